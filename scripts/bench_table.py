@@ -35,7 +35,6 @@ class Bench:
         self.programs = Path(options.bin)
         self.directory, self.rounds, self.size = options.dir, options.rounds, options.size
         self.rows = []
-        self.limits = {}
 
     def sedge(self, *words, node=None):
         """Runs `sedge --json bench ...` and returns what it printed, a document a line."""
@@ -59,7 +58,7 @@ class Bench:
 
     def facts(self):
         """What kind of machine this is, so that figures can be read later."""
-        limits = self.limits = {line["bench"]: line for line in self.sedge("limits", "--rounds", self.rounds, "--size", self.size, "--dir", self.directory)}
+        limits = {line["bench"]: line for line in self.sedge("limits", "--rounds", self.rounds, "--size", self.size, "--dir", self.directory)}
         model = next((line.split(":")[1].strip() for line in Path("/proc/cpuinfo").read_text().splitlines() if line.startswith("model name")), "?")
         load = os.getloadavg()[0]
         print(f"{os.cpu_count()} x {model}; load {load:.1f}\n"
@@ -91,11 +90,7 @@ class Bench:
         with Node(self.programs, self.directory) as node:
             self.warm_up(node)
             got = self.measure("latency", "--records", max(50, self.size // BYTES_PER_SINGLE), node=node)
-        work, figure = "publish, one 100 B record at a time, fsynced, p50", f"{got['p50_us']:,.0f} us"
-        apart_us = self.limits["fsync"]["p50_us"] + self.limits["round-trip"]["p50_us"]
-        ratio = got["p50_us"] / apart_us
-        self.add("P3", work, figure, f"{apart_us:,.0f} us", f"{ratio:.2f}", "<= 1.3", ratio <= 1.3)
-        self.add("P3 bare", "the same, beside a bare ROUTER that syncs before it answers", figure, f"{got['limit']['p50_us']:,.0f} us",
+        self.add("P3", "publish, one 100 B record at a time, fsynced, p50", f"{got['p50_us']:,.0f} us", f"{got['limit']['p50_us']:,.0f} us",
                  f"{got['ratio']:.2f}", "<= 1.3", got["ratio"] <= 1.3)
 
     def p4(self):

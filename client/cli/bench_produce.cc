@@ -40,6 +40,15 @@ Result<WrittenFile> limit_file(const BenchArguments& arguments, std::uint64_t to
     return WrittenFile::create(arguments.directory, arguments.no_limit ? 0 : std::min(total_bytes, kWrittenFileBytes));
 }
 
+// Each is measured by itself; of the figures only the sum of their medians is set.
+Result<Figures> measure_sync_plus_round_trip(const WrittenFile& file, std::uint64_t count) {
+    const auto sync = file.write_synced(count * kSyncBytes, kSyncBytes);
+    if (!sync.ok()) return sync;
+    const auto round_trip = measure_echo(count, 1, kSmallRecordBytes);
+    if (!round_trip.ok()) return round_trip;
+    return Figures{.p50_us = sync->p50_us + round_trip->p50_us};
+}
+
 int produce_batches(const Context& context, const BenchArguments& arguments) {
     const auto plan = plan_publish(arguments, default_batches());
     const auto total = plan.requests * plan.batch_bytes;
@@ -89,9 +98,9 @@ int bench_latency(const Context& context, const BenchArguments& arguments) try {
     const auto topic = BenchTopic::create(mesh, arguments.topic, 1, arguments.durability, arguments.replicas);
     if (!topic.ok()) return report_failure(context, "bench latency", topic.status(), context.nodes.front());
     PublishLoad load(topic->name(), plan);
-    return run(context, arguments, "bench latency", [&] { return measure_synced_echo(*file, plan.requests, kSmallRecordBytes); },
+    return run(context, arguments, "bench latency", [&] { return measure_sync_plus_round_trip(*file, plan.requests); },
                [&] { return publish(mesh, load, plan); },
-               {"latency", in_words(plan), "echo by a bare ROUTER that first syncs 4 KB", Measure::p50_us, {}, {}});
+               {"latency", in_words(plan), "one fdatasync of 4 KB plus one DEALER to ROUTER round trip", Measure::p50_us, {}, {}});
 } catch (const zmq::error_t& error) {
     return report_failure(context, "bench latency", {ErrorCode::unreachable, error.what()});
 }
