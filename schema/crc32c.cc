@@ -85,22 +85,31 @@ ShiftTable make_shift_table() {
     return table;
 }
 
-std::uint32_t over_lane(const ShiftTable& table, std::uint32_t crc) {
-    return table.part[0][crc & 0xFF] ^ table.part[1][crc >> 8 & 0xFF] ^ table.part[2][crc >> 16 & 0xFF] ^
-           table.part[3][crc >> 24];
+std::uint32_t over_lane(std::uint32_t crc) {
+    static const ShiftTable kShift = make_shift_table();
+    return kShift.part[0][crc & 0xFF] ^ kShift.part[1][crc >> 8 & 0xFF] ^ kShift.part[2][crc >> 16 & 0xFF] ^ kShift.part[3][crc >> 24];
 }
 
+struct Lanes {
+    static constexpr std::size_t kBytes = 3 * kLaneBytes;
+
+    // The next word of each lane; the first one's is `at`.
+    void add(const std::byte* at) {
+        a = step64(a, word_at(at));
+        b = step64(b, word_at(at + kLaneBytes));
+        c = step64(c, word_at(at + 2 * kLaneBytes));
+    }
+    // The checksum of what `before` covers, followed by the lanes.
+    std::uint32_t joined_to(std::uint32_t before) const { return over_lane(over_lane(over_lane(before) ^ a) ^ b) ^ c; }
+
+    std::uint32_t a = 0, b = 0, c = 0;
+};
+
 std::uint32_t update_by_lanes(std::uint32_t crc, const std::byte* at, std::size_t size) {
-    static const ShiftTable kShift = make_shift_table();
-    for (; size >= 3 * kLaneBytes; size -= 3 * kLaneBytes, at += 3 * kLaneBytes) {
-        std::uint32_t b = 0;
-        std::uint32_t c = 0;
-        for (std::size_t i = 0; i < kLaneBytes; i += 8) {
-            crc = step64(crc, word_at(at + i));
-            b = step64(b, word_at(at + kLaneBytes + i));
-            c = step64(c, word_at(at + 2 * kLaneBytes + i));
-        }
-        crc = over_lane(kShift, over_lane(kShift, crc) ^ b) ^ c;
+    for (; size >= Lanes::kBytes; size -= Lanes::kBytes, at += Lanes::kBytes) {
+        Lanes lanes;
+        for (std::size_t i = 0; i < kLaneBytes; i += 8) lanes.add(at + i);
+        crc = lanes.joined_to(crc);
     }
     for (; size >= 8; size -= 8, at += 8) crc = step64(crc, word_at(at));
     for (; size > 0; --size, ++at) crc = step8(crc, *at);
@@ -133,30 +142,66 @@ template <int kBits>
     return _mm_xor_si128(_mm_clmulepi64_si128(bytes, powers, 0x00), _mm_clmulepi64_si128(bytes, powers, 0x11));
 }
 
-// Multiplying without carries is up to twice as fast as the lanes, on some processors: V. Gopal et al., "Fast CRC Computation for Generic
-// Polynomials Using PCLMULQDQ Instruction", Intel 2009. Four sums of 16 bytes stand for everything before; the last 16 bytes, which have
-// the same remainder as all of it, are left to the checksum's own instruction.
-[[gnu::target("pclmul")]] std::uint32_t update_by_folding(std::uint32_t crc, const std::byte* at, std::size_t size) {
-    constexpr std::size_t kBlockBytes = 4 * sizeof(__m128i);
-    if (size < kBlockBytes) return update_by_lanes(crc, at, size);
-    const auto load = [](const std::byte* from) { return _mm_loadu_si128(reinterpret_cast<const __m128i*>(from)); };
-    __m128i a = _mm_xor_si128(load(at), _mm_cvtsi32_si128(static_cast<int>(crc)));
-    __m128i b = load(at + 16), c = load(at + 32), d = load(at + 48);
-    for (at += kBlockBytes, size -= kBlockBytes; size >= kBlockBytes; at += kBlockBytes, size -= kBlockBytes) {
-        a = _mm_xor_si128(moved<512>(a), load(at));
-        b = _mm_xor_si128(moved<512>(b), load(at + 16));
-        c = _mm_xor_si128(moved<512>(c), load(at + 32));
-        d = _mm_xor_si128(moved<512>(d), load(at + 48));
+// Multiplying without carries: V. Gopal et al., "Fast CRC Computation for Generic Polynomials Using PCLMULQDQ Instruction", Intel 2009. Four
+// sums of 16 bytes stand for everything before; the last 16 bytes, which have the same remainder as all of it, are left to the checksum's own
+// instruction.
+class FoldedSums {
+  public:
+    static constexpr std::size_t kBlockBytes = 4 * sizeof(__m128i);
+
+    // Of what `crc` covers, followed by the block `at`.
+    FoldedSums(std::uint32_t crc, const std::byte* at)
+        : a_(_mm_xor_si128(load(at), _mm_cvtsi32_si128(static_cast<int>(crc)))), b_(load(at + 16)), c_(load(at + 32)), d_(load(at + 48)) {}
+
+    [[gnu::target("pclmul")]] void add(const std::byte* at) {
+        a_ = _mm_xor_si128(moved<512>(a_), load(at));
+        b_ = _mm_xor_si128(moved<512>(b_), load(at + 16));
+        c_ = _mm_xor_si128(moved<512>(c_), load(at + 32));
+        d_ = _mm_xor_si128(moved<512>(d_), load(at + 48));
     }
-    for (const __m128i next : {b, c, d}) a = _mm_xor_si128(moved<128>(a), next);
-    std::array<std::byte, sizeof a> rest;
-    std::memcpy(rest.data(), &a, sizeof a);
-    return update_by_lanes(update_by_lanes(0, rest.data(), rest.size()), at, size);
+
+    [[gnu::target("pclmul")]] std::uint32_t checksum() const {
+        __m128i sum = a_;
+        for (const __m128i next : {b_, c_, d_}) sum = _mm_xor_si128(moved<128>(sum), next);
+        std::array<std::uint64_t, 2> halves;
+        std::memcpy(halves.data(), &sum, sizeof sum);
+        return step64(step64(0, halves[0]), halves[1]);
+    }
+
+  private:
+    static __m128i load(const std::byte* from) { return _mm_loadu_si128(reinterpret_cast<const __m128i*>(from)); }
+    __m128i a_, b_, c_, d_;
+};
+
+[[gnu::target("pclmul")]] std::uint32_t update_by_folding(std::uint32_t crc, const std::byte* at, std::size_t size) {
+    constexpr std::size_t kBlockBytes = FoldedSums::kBlockBytes;
+    if (size < kBlockBytes) return update_by_lanes(crc, at, size);
+    FoldedSums sums(crc, at);
+    for (at += kBlockBytes, size -= kBlockBytes; size >= kBlockBytes; at += kBlockBytes, size -= kBlockBytes) sums.add(at);
+    return update_by_lanes(sums.checksum(), at, size);
+}
+
+// On some processors folding is nearly twice as fast as the lanes, on others it is the other way round. They use different parts of a
+// processor, so both run at once: the front of each stretch is folded while the lanes take the rest.
+[[gnu::target("pclmul")]] std::uint32_t update_by_both(std::uint32_t crc, const std::byte* at, std::size_t size) {
+    constexpr std::size_t kLaneStepBytes = 32, kSteps = kLaneBytes / kLaneStepBytes;
+    constexpr std::size_t kFrontBytes = (1 + kSteps) * FoldedSums::kBlockBytes, kStretchBytes = kFrontBytes + Lanes::kBytes;
+    for (; size >= kStretchBytes; size -= kStretchBytes, at += kStretchBytes) {
+        FoldedSums front(crc, at);
+        Lanes rest;
+        for (std::size_t step = 0; step < kSteps; ++step) {
+            front.add(at + (1 + step) * FoldedSums::kBlockBytes);
+#pragma GCC unroll 4
+            for (std::size_t i = 0; i < kLaneStepBytes; i += 8) rest.add(at + kFrontBytes + step * kLaneStepBytes + i);
+        }
+        crc = rest.joined_to(front.checksum());
+    }
+    return update_by_folding(crc, at, size);
 }
 
 std::uint32_t update(std::uint32_t crc, const std::byte* at, std::size_t size) {
     static const bool kFolds = __builtin_cpu_supports("pclmul") != 0;
-    return kFolds ? update_by_folding(crc, at, size) : update_by_lanes(crc, at, size);
+    return kFolds ? update_by_both(crc, at, size) : update_by_lanes(crc, at, size);
 }
 
 #else

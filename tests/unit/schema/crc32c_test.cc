@@ -1,6 +1,7 @@
 #include "schema/crc32c.h"
 
 #include <catch2/catch.hpp>
+#include <random>
 
 #include "schema/partitioner.h"
 
@@ -11,6 +12,14 @@ namespace {
 Buffer filled(std::size_t size, unsigned step) {
     Buffer bytes(size);
     for (std::size_t i = 0; i < size; ++i) bytes[i] = static_cast<std::byte>((i * step) & 0xFF);
+    return bytes;
+}
+
+// Without a period: lanes that were mixed up must give another checksum.
+Buffer irregular(std::size_t size) {
+    std::mt19937 random(1);
+    Buffer bytes(size);
+    for (std::byte& byte : bytes) byte = static_cast<std::byte>(random() & 0xFF);
     return bytes;
 }
 
@@ -35,9 +44,10 @@ TEST_CASE("the fast ways agree with the definition at every size and alignment",
         }
         return ~crc;
     };
-    const Buffer bytes = filled(7000, 13);
+    const Buffer bytes = irregular(16'000);
     for (std::size_t from = 0; from < 9; ++from) {
-        for (const std::size_t size : {0u, 1u, 7u, 8u, 9u, 63u, 64u, 65u, 127u, 128u, 255u, 257u, 767u, 768u, 1023u, 3071u, 3072u, 3073u, 6144u, 6990u}) {
+        for (const std::size_t size : {0u, 1u, 7u, 8u, 9u, 63u, 64u, 65u, 127u, 128u, 255u, 257u, 767u, 768u, 1023u, 3071u, 3072u, 3073u,
+                                       5183u, 5184u, 5185u, 6144u, 6990u, 10'368u, 15'990u}) {
             const ByteView part = ByteView(bytes).subspan(from, size);
             CHECK(crc32c(part) == by_definition(part));
             CHECK(crc32c_by_lanes(part) == by_definition(part));
@@ -48,14 +58,14 @@ TEST_CASE("the fast ways agree with the definition at every size and alignment",
 }
 
 TEST_CASE("a checksum can be taken in parts, at any size", "[crc32c]") {
-    const Buffer bytes = filled(10'000, 7);
+    const Buffer bytes = irregular(10'000);
     const std::uint32_t whole = crc32c(bytes);
     for (const std::size_t cut : {std::size_t{0}, std::size_t{1}, std::size_t{7}, std::size_t{3071}, std::size_t{3072}, std::size_t{9999}})
         CHECK(crc32c(ByteView(bytes).subspan(cut), crc32c(ByteView(bytes).first(cut))) == whole);
 }
 
 TEST_CASE("checksums of two parts give that of the whole, whichever was taken first", "[crc32c]") {
-    const Buffer bytes = filled(70'000, 11);
+    const Buffer bytes = irregular(70'000);
     const std::uint32_t whole = crc32c(bytes);
     for (const std::size_t cut : {0u, 1u, 40u, 4'096u, 65'535u, 69'999u, 70'000u}) {
         const ByteView b = ByteView(bytes).subspan(cut);
