@@ -29,10 +29,9 @@ void JournalCatalogue::add_batches(std::uint64_t segment_id, const std::vector<S
     }
 }
 
-Buffer JournalCatalogue::encode_index(std::uint64_t segment_id) const {
+const SegmentIndexBuilder& JournalCatalogue::open_index(std::uint64_t segment_id) const {
     const std::lock_guard lock(mutex_);
-    const Segment& segment = *segments_.at(segment_id);
-    return segment.open->encode(segment.nonce);
+    return *segments_.at(segment_id)->open;
 }
 
 void JournalCatalogue::seal(std::uint64_t segment_id, std::uint64_t used_bytes, std::uint64_t file_bytes,

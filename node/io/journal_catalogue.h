@@ -42,7 +42,8 @@ class JournalCatalogue {
     // --- Segments, in the order of their ids ---
     void add_segment(std::shared_ptr<Segment> segment);
     void add_batches(std::uint64_t segment_id, const std::vector<SegmentWriter::Placed>& batches);
-    Buffer encode_index(std::uint64_t segment_id) const;
+    // Of the segment that is being written, until seal(). Only for its writer: nobody else changes it.
+    const SegmentIndexBuilder& open_index(std::uint64_t segment_id) const;
     void seal(std::uint64_t segment_id, std::uint64_t used_bytes, std::uint64_t file_bytes, std::shared_ptr<const SegmentIndex> index);
 
     // These partitions' logs begin anew in the newest segment: what older ones hold of them is dead. A start does not know it any more, and

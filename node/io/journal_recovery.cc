@@ -198,14 +198,13 @@ void JournalRecovery::rebuild(const SegmentRecord& record, const File& file, con
     for (const RebuiltIndex::Lost& lost : rebuilt.lost) report_quarantine(health_, lost.partition, lost.base, lost.end);
     if (!rebuilt.lost.empty()) newest_damaged_id_ = std::max(newest_damaged_id_, record.id);
     if (!rebuilt.is_whole) damaged(record.id, "a commit in it is damaged; what it held is not served");
-    Buffer block = rebuilt.index.encode(record.nonce);
     const File writable = File::open(segment.path, O_RDWR);
     const bool in_doubt = damaged_ids_.contains(record.id) || !rebuilt.lost.empty();  // nothing of a damaged segment is given away
     const bool is_final = !rebuilt.was_refused && !refused_ids_.contains(record.id);
-    if (is_final && writable.is_open() && writable.write_at(record.used_bytes, block) == 0 &&
-        (in_doubt || writable.cut_unused(record.used_bytes + block.size()) == 0) && writable.sync() == 0)
+    if (is_final && writable.is_open() && rebuilt.index.write(writable, record.used_bytes, record.nonce) == 0 &&
+        (in_doubt || writable.cut_unused(record.used_bytes + rebuilt.index.block_bytes()) == 0) && writable.sync() == 0)
         segment.index = SegmentIndex::open(writable, record.used_bytes, record.nonce);
-    if (!segment.index) segment.index = SegmentIndex::in_memory(std::move(block), record.nonce);
+    if (!segment.index) segment.index = SegmentIndex::in_memory(rebuilt.index.encode(record.nonce), record.nonce);
 }
 
 void JournalRecovery::damaged(std::uint64_t segment_id, const std::string& what) {

@@ -127,19 +127,19 @@ void JournalWriter::seal() {
     record.state = SegmentState::sealed;
     record.last_sequence = next_sequence_ - 1;
     record.used_bytes = segment_->end_of_pages();
-    Buffer block = catalogue_.encode_index(record.id);
+    const SegmentIndexBuilder& built = catalogue_.open_index(record.id);
     segment_.reset();
     const std::string path = options_.directory + "/" + segment_file_name(record.id);
     const File file = File::open(path, O_RDWR);
-    int error = file.is_open() ? file.write_at(record.used_bytes, block) : errno;
+    int error = file.is_open() ? built.write(file, record.used_bytes, record.nonce) : errno;
     // Every start seals a segment, so one that holds little must not keep a whole segment's blocks.
-    if (error == 0) error = file.cut_unused(record.used_bytes + block.size());
+    if (error == 0) error = file.cut_unused(record.used_bytes + built.block_bytes());
     if (error == 0) error = file.sync();
     if (error != 0 && !means_full(error))
         die({ErrorCode::storage_failed, std::string("cannot seal a log segment: ") + std::strerror(error)});
     auto index = error == 0 ? SegmentIndex::open(file, record.used_bytes, record.nonce) : nullptr;
     // No room for the index, or the disk gave back something else: it stays in memory, and the next start makes it again.
-    if (!index) index = SegmentIndex::in_memory(std::move(block), record.nonce);
+    if (!index) index = SegmentIndex::in_memory(built.encode(record.nonce), record.nonce);
     catalogue_.seal(record.id, record.used_bytes, file.size_bytes(), std::move(index));
     store_manifest();
 }

@@ -96,9 +96,8 @@ SegmentCopy::Outcome SegmentCopy::finish() {
     if (entries_ > 0)
         if (const Outcome outcome = write_value(); outcome != Outcome::good) return outcome;
     record_.used_bytes = value_page_;
-    const Buffer block = built_.encode(record_.nonce);
-    if (file_.write_at(value_page_, block) != 0) return Outcome::failed;
-    if (::ftruncate(file_.descriptor(), static_cast<off_t>(value_page_ + block.size())) != 0 || file_.sync() != 0) return Outcome::failed;
+    if (built_.write(file_, value_page_, record_.nonce) != 0) return Outcome::failed;
+    if (::ftruncate(file_.descriptor(), static_cast<off_t>(value_page_ + built_.block_bytes())) != 0 || file_.sync() != 0) return Outcome::failed;
     index_ = SegmentIndex::open(file_, record_.used_bytes, record_.nonce);
     return index_ ? Outcome::good : Outcome::failed;
 }

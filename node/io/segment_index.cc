@@ -15,14 +15,16 @@ constexpr std::size_t kHeaderBytes = 32, kSpanBytes = 64, kRunBytes = 48, kRunCr
 constexpr std::uint64_t kMaxSpans = 1u << 20;
 static_assert(kMaxSpans >= limits::kMaxPartitionsPerNode);
 constexpr std::uint64_t kRunsAtOnce = 64;  // read from the disk
+constexpr std::size_t kWrittenAtOnceBytes = 256u << 10;
 constexpr std::uint64_t kSizeUnitBytes = 4096;
 
 template <class... Words>
 void append_words(Buffer& out, Words... words) {
+    std::size_t at = out.size();
+    out.resize(at + sizeof...(words) * sizeof(std::uint64_t));
     for (const std::uint64_t word : {static_cast<std::uint64_t>(words)...}) {
-        const std::size_t at = out.size();
-        out.resize(at + sizeof word);
         store_le(MutableBytes(out), at, word);
+        at += sizeof word;
     }
 }
 
@@ -67,8 +69,7 @@ std::uint32_t block_crc(std::uint64_t nonce, ByteView counts, ByteView directory
 // --- SegmentIndexBuilder ---
 
 void SegmentIndexBuilder::add(const PartitionId& partition, const BatchHeader& batch, std::uint64_t entry_at, std::uint64_t stored_bytes) {
-    add_lost(partition, batch.base_offset, batch.end_offset());
-    Part& part = parts_.at(partition);
+    Part& part = part_spanning(partition, batch.base_offset, batch.end_offset());
     part.span.end = batch.end_offset();  // a log that was cut off and went on ends where it is now
     part.span.max_timestamp_ms = std::max(part.span.max_timestamp_ms, batch.max_timestamp_ms);
     part.span.bytes += stored_bytes;
@@ -79,6 +80,8 @@ void SegmentIndexBuilder::add(const PartitionId& partition, const BatchHeader& b
         // A log that was cut off, or damage: what was stored last counts.
         while (!runs.empty() && runs.back().base >= batch.base_offset) runs.pop_back();
         if (!runs.empty()) runs.back().end = std::min(runs.back().end, batch.base_offset);
+        // Not doubled: partitions that are written alike would all do so at once, and the index takes 10 MB as it is.
+        if (runs.size() == runs.capacity()) runs.reserve(runs.size() + runs.size() / 4 + 1);
         runs.push_back({batch.base_offset, batch.end_offset(), entry_at, stored_bytes, batch.max_timestamp_ms});
         part.span.runs = runs.size();
         return;
@@ -99,11 +102,13 @@ void SegmentIndexBuilder::cut_off(const PartitionId& partition, Offset from) {
     part.span.first = std::min(part.span.first, part.span.end);
 }
 
-void SegmentIndexBuilder::add_lost(const PartitionId& partition, Offset base, Offset end) {
-    const auto [found, is_new] = parts_.try_emplace(partition, Part{{partition, base, end, 0, 0, 0, 0}, {}});
-    IndexSpan& span = found->second.span;
-    span.first = std::min(span.first, base);
-    span.end = std::max(span.end, end);
+void SegmentIndexBuilder::add_lost(const PartitionId& partition, Offset base, Offset end) { part_spanning(partition, base, end); }
+
+SegmentIndexBuilder::Part& SegmentIndexBuilder::part_spanning(const PartitionId& partition, Offset base, Offset end) {
+    Part& part = parts_.try_emplace(partition, Part{{partition, base, end, 0, 0, 0, 0}, {}}).first->second;
+    part.span.first = std::min(part.span.first, base);
+    part.span.end = std::max(part.span.end, end);
+    return part;
 }
 
 const IndexSpan* SegmentIndexBuilder::find(const PartitionId& partition) const {
@@ -122,21 +127,48 @@ std::vector<BatchRun> SegmentIndexBuilder::runs_from(const PartitionId& partitio
     return {from, to};
 }
 
-Buffer SegmentIndexBuilder::encode(std::uint64_t segment_nonce) const {
-    Buffer directory, runs;
-    std::uint64_t first_run = 0;
+std::uint64_t SegmentIndexBuilder::block_bytes() const {
+    std::uint64_t bytes = kHeaderBytes;
+    for (const auto& [id, part] : parts_) bytes += kSpanBytes + part.runs.size() * kRunBytes;
+    return bytes;
+}
+
+Buffer SegmentIndexBuilder::encode_header_and_directory(std::uint64_t segment_nonce) const {
+    Buffer directory;
+    std::uint64_t runs = 0;
     for (const auto& [id, part] : parts_) {
-        append_span(directory, part.span, first_run);
-        for (const BatchRun& run : part.runs) append_run(runs, run);
-        first_run += part.runs.size();
+        append_span(directory, part.span, runs);
+        runs += part.runs.size();
     }
     Buffer counts;
-    append_words(counts, parts_.size(), first_run, 0);
+    append_words(counts, parts_.size(), runs, 0);
     Buffer out(8);
     store_le(MutableBytes(out), 0, kIndexMagic);
     store_le(MutableBytes(out), 4, block_crc(segment_nonce, counts, directory));
-    for (const Buffer* part : {&counts, &directory, &runs}) out.insert(out.end(), part->begin(), part->end());
+    for (const Buffer* part : {&counts, &directory}) out.insert(out.end(), part->begin(), part->end());
     return out;
+}
+
+Buffer SegmentIndexBuilder::encode(std::uint64_t segment_nonce) const {
+    Buffer out = encode_header_and_directory(segment_nonce);
+    out.reserve(static_cast<std::size_t>(block_bytes()));
+    for (const auto& [id, part] : parts_)
+        for (const BatchRun& run : part.runs) append_run(out, run);
+    return out;
+}
+
+int SegmentIndexBuilder::write(const File& file, std::uint64_t at, std::uint64_t segment_nonce) const {
+    Buffer piece = encode_header_and_directory(segment_nonce);
+    for (const auto& [id, part] : parts_) {
+        for (const BatchRun& run : part.runs) {
+            append_run(piece, run);
+            if (piece.size() < kWrittenAtOnceBytes) continue;
+            if (const int error = file.write_at(at, piece)) return error;
+            at += piece.size();
+            piece.clear();
+        }
+    }
+    return file.write_at(at, piece);
 }
 
 // --- SegmentIndex ---

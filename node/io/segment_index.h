@@ -63,7 +63,10 @@ class SegmentIndexBuilder {
     const IndexSpan* find(const PartitionId& partition) const;
     // The runs of `partition` from the one that holds `offset`, or the first one behind it.
     std::vector<BatchRun> runs_from(const PartitionId& partition, Offset offset, RunLimit limit) const;
-    // The block's bytes.
+    std::uint64_t block_bytes() const;
+    // Writes the block at `at`, without ever holding all of it in memory, and does not sync. 0 or an errno value.
+    int write(const File& file, std::uint64_t at, std::uint64_t segment_nonce) const;
+    // The same bytes, for a block that cannot go to the disk.
     Buffer encode(std::uint64_t segment_nonce) const;
 
   private:
@@ -71,6 +74,10 @@ class SegmentIndexBuilder {
         IndexSpan span;
         std::vector<BatchRun> runs;
     };
+    // The partition's, made or widened so that it spans these offsets.
+    Part& part_spanning(const PartitionId& partition, Offset base, Offset end);
+    Buffer encode_header_and_directory(std::uint64_t segment_nonce) const;
+
     std::map<PartitionId, Part> parts_;
 };
 

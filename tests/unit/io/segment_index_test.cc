@@ -1,5 +1,6 @@
 #include "node/io/segment_index.h"
 
+#include <fcntl.h>
 #include <sys/mman.h>
 
 #include <catch2/catch.hpp>
@@ -62,6 +63,19 @@ TEST_CASE("an index on the disk answers as the one in memory", "[segment_index]"
             }
         }
     }
+}
+
+TEST_CASE("an index that is written in pieces is the same block", "[segment_index]") {
+    const std::uint64_t runs = GENERATE(0u, 1u, 20'000u);
+    SegmentIndexBuilder built;
+    for (std::uint64_t i = 0; i < runs; ++i) add(built, i % 2 == 0 ? kFirst : kThird, i / 2, 1, i * 100);
+    const File file = file_with({});
+    REQUIRE(built.write(file, kAt, kNonce) == 0);
+    REQUIRE(file.size_bytes() == kAt + built.block_bytes());
+    Buffer written(built.block_bytes());
+    REQUIRE(file.read_at(kAt, written) == std::ssize(written));
+    CHECK((written == built.encode(kNonce)));
+    CHECK(built.write(File::open("/dev/full", O_WRONLY), kAt, kNonce) == ENOSPC);
 }
 
 TEST_CASE("a lookup brings as many runs as hold the bytes that are wanted", "[segment_index]") {
