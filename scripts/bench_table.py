@@ -18,6 +18,7 @@ UNITS = {"KB": 10**3, "MB": 10**6, "GB": 10**9}
 BYTES_PER_REQUEST = 1_000       # P1: 256,000 requests at the default size
 BYTES_PER_SINGLE = 128_000      # P3: 2,000 records at the default size
 LOG_PER_SIZE = 40               # P8: 10 GB at the default size
+SHORT_ROUNDS = 5                # P3, P4: so many for each of --rounds; they are short, and scatter with where threads happen to run
 IDLE_AFTER_S = 1.0
 FAILOVERS = int(os.environ.get("FAILOVERS", "10"))
 WARM_UP_ROUNDS = 3              # three segments of the usual size at the default --size
@@ -45,8 +46,8 @@ class Bench:
             raise SystemExit(f"bench: `{' '.join(map(str, command))}` ended with {done.returncode}:\n{done.stderr}")
         return [json.loads(line) for line in done.stdout.splitlines()]
 
-    def measure(self, *words, node):
-        return self.sedge(*words, "--rounds", self.rounds, "--dir", self.directory, node=node)[0]
+    def measure(self, *words, node, times=1):
+        return self.sedge(*words, "--rounds", times * self.rounds, "--dir", self.directory, node=node)[0]
 
     def add(self, name, work, figure, limit, ratio, target, reached):
         self.rows.append((name, work, figure, limit, ratio, target, "yes" if reached else "NO"))
@@ -89,14 +90,14 @@ class Bench:
     def p3(self):
         with Node(self.programs, self.directory) as node:
             self.warm_up(node)
-            got = self.measure("latency", "--records", max(50, self.size // BYTES_PER_SINGLE), node=node)
+            got = self.measure("latency", "--records", max(50, self.size // BYTES_PER_SINGLE), node=node, times=SHORT_ROUNDS)
         self.add("P3", "publish, one 100 B record at a time, fsynced, p50", f"{got['p50_us']:,.0f} us", f"{got['limit']['p50_us']:,.0f} us",
                  f"{got['ratio']:.2f}", "<= 1.3", got["ratio"] <= 1.3)
 
     def p4(self):
         for name, words in (("P4", ()), ("P4 lib", ("--library",))):
             with Node(self.programs, self.directory) as node:
-                got = self.measure("consume", "--size", self.size, *words, node=node)
+                got = self.measure("consume", "--size", self.size, *words, node=node, times=SHORT_ROUNDS)
             self.add(name, "consume, 1 KB records in batches" + (", through libsedge" if words else ""), f"{got['mb_per_s']:,.0f} MB/s",
                      f"{got['limit']['mb_per_s']:,.0f} MB/s", f"{got['ratio']:.2f}", ">= 0.70", got["ratio"] >= 0.7)
 
@@ -130,6 +131,7 @@ class Bench:
                 records = max(2_000, self.size // BYTES_PER_REQUEST)
                 self.sedge("produce", "--per-request", "--no-limit", "--rounds", 2, "--records", records, node=node)
                 self.sedge("produce", "--no-limit", "--rounds", 2, "--size", self.size, node=node)
+                self.sedge("partitions", "--per-request", "--no-limit", "--rounds", 4, "--records", records, node=node)  # the largest index
                 self.sedge("consume", "--no-limit", "--rounds", 2, "--size", self.size, node=node)
         full = peak.value / 2**20
         self.add("P7", "resident memory, idle", f"{idle:.1f} MB", "", "", "<= 10 MB", idle <= 10)
