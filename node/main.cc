@@ -113,6 +113,7 @@ class Node {
             return fail(status);
         }
         EventLoopOptions options;
+        options.busy_poll = config_.busy_poll && usable_processors() > 1;  // a single one has nobody to wake
         const BrokerOptions& budgets = config_.broker;
         options.max_anonymous_bytes = budgets.recent_bytes + 2 * budgets.max_unsynced_bytes + budgets.max_reply_bytes + kReadAheadBytes;
         EventLoop loop(options, hooks(), *broker_, *journal_, *door_, waker_, clock_, &signals_, peers_.get());

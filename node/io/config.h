@@ -28,6 +28,7 @@ struct NodeConfig {
     std::vector<std::pair<std::string, std::string>> labels;
     LogLevel log_level = LogLevel::info;
     bool trust_clock = false;
+    bool busy_poll = true;
     std::size_t max_connections = 1024;
     std::optional<std::uint64_t> segment_bytes;  // default: by the size of the disk
     std::size_t read_threads = 1;

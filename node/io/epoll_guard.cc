@@ -7,6 +7,8 @@
 #include <atomic>
 #include <unordered_map>
 
+#include "node/io/busy_poll.h"
+
 namespace sedge::node {
 namespace {
 
@@ -64,7 +66,7 @@ extern "C" int epoll_ctl(int epoll, int operation, int fd, epoll_event* event) n
 
 extern "C" int epoll_wait(int epoll, epoll_event* events, int most, int timeout_ms) {
     using namespace sedge::node;
-    const int found = ::epoll_pwait(epoll, events, most, timeout_ms, nullptr);
+    const int found = shared_busy_poll().wait(timeout_ms, [&](int wait_ms) { return ::epoll_pwait(epoll, events, most, wait_ms, nullptr); });
     for (int i = 0; i < found; ++i)
         if ((events[i].events & (EPOLLERR | EPOLLHUP)) != 0) tell_as_readiness(epoll, events[i]);
     return found;

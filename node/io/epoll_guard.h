@@ -5,7 +5,8 @@
 // "!_io_error", in stream_engine_base.cpp. Any client may so end a node.
 //
 // So this program has an epoll_ctl and an epoll_wait of its own, which the dynamic linker gives to libzmq, too. They pass everything on, but a
-// connection that libzmq does not read from is not said to be broken. It finds out when it reads again.
+// connection that libzmq does not read from is not said to be broken. It finds out when it reads again. Being the one place where libzmq's
+// threads wait, this epoll_wait also has them take part in busy_poll.
 #pragma once
 
 namespace sedge::node {

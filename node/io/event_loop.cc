@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "node/io/busy_poll.h"
 #include "node/io/log.h"
 #include "node/io/process.h"
 
@@ -187,6 +188,7 @@ bool EventLoop::commit_inline(JournalWrite& write) {
     for (const auto& entry : write.entries) bytes += entry.payload.size();
     if (bytes > options_.inline_commit_bytes || now_.monotonic_ms < no_inline_before_ms_ || !journal_.commit_inline(write)) return false;
     ++counts_.inline_commits;
+    if (options_.busy_poll && shared_busy_poll().on_commit(BusyPoll::Clock::now(), turn_messages_)) ++counts_.busy_polls;
     appended_ = write.token;
     const std::uint64_t begun_ms = now_.monotonic_ms;
     now_ = clock_.now();
@@ -258,7 +260,7 @@ void EventLoop::sleep() {
     constexpr std::ptrdiff_t kPeers = 2, kSignals = 3, kFirstAside = 3;
     if (peers_ != nullptr)
         for (const int fd : peers_->monitor_fds()) polled_.push_back({fd, POLLIN, 0});
-    const int ready = ::poll(polled_.data(), polled_.size(), timeout_ms);
+    const int ready = shared_busy_poll().wait(timeout_ms, [this](int wait_ms) { return ::poll(polled_.data(), polled_.size(), wait_ms); });
     waker_.woken(ready > 0 && polled_[0].revents != 0);
     peers_are_silent_ = ready >= 0 && polled_[kPeers].revents == 0;
     now_ = clock_.now();

@@ -31,6 +31,8 @@ struct EventLoopOptions {
     // A turn of so little is committed on the loop's own thread if nothing else is under way: it saves two thread switches.
     std::size_t inline_commit_messages = 4;
     std::size_t inline_commit_bytes = 64u << 10;
+    // Between such commits, see busy_poll.h. For one loop of a process at most.
+    bool busy_poll = false;
     // While the broker takes no input, clients fill zmq's queues, which know no bytes. With more anonymous memory than this the loop
     // reads on all the same, and the broker refuses what is above its budgets. 0: never.
     std::uint64_t max_anonymous_bytes = 0;
@@ -59,7 +61,7 @@ class EventLoop {
     void request_stop();
 
     struct Statistics {
-        std::uint64_t turns = 0, sleeps = 0, inline_commits = 0, writes = 0, sheddings = 0;
+        std::uint64_t turns = 0, sleeps = 0, inline_commits = 0, busy_polls = 0, writes = 0, sheddings = 0;
     };
     const Statistics& statistics() const { return counts_; }
 

@@ -10,6 +10,9 @@ namespace sedge::node {
 // Raises the limit of open descriptors to what is needed if it may, and returns how many there are then.
 std::size_t reserve_descriptors(std::size_t needed);
 
+// On how many processors this thread may run; 1 if the system does not say.
+int usable_processors();
+
 // Few arenas; large blocks come from the system and go back to it. Before any thread is made.
 void tune_allocator();
 // From now on large blocks, such as messages, come from the heap and stay there until trim_memory(). Called once the node serves: at its start LMDB
