@@ -52,6 +52,14 @@ Result<BatchHeader> check_client_batch(ByteView bytes, const Topic& topic) {
     return header;
 }
 
+// The batch that is the rest of a frame from `at` on. Budgets count the batch alone, so it keeps its frame only if it is nearly all of it.
+SharedBytes keep_batch(BytePool& pool, InboundMessage& message, std::size_t frame, std::size_t at) {
+    constexpr std::size_t kBatchBytesPerOther = 16;
+    const ByteView batch = message.bytes(frame).subspan(at);
+    if (batch.size() <= BytePool::kLargestBytes) return pool.copy(batch);
+    return at * kBatchBytesPerOther <= batch.size() ? message.share(frame).part(at, batch.size()) : SharedBytes::copy_of(batch);
+}
+
 }  // namespace
 
 void Broker::State::on_produce(Now now, const ConnectionId& from, const Request& request, InboundMessage& message) {
@@ -244,9 +252,7 @@ Status Broker::State::produce_batch(Now now, const ConnectionId& from, const Req
     header = read_batch_header(bytes);
     turn_entry_bytes += entry_bytes;
     turn.bytes += bytes.size() + kRequestOverheadBytes;
-    // A large batch keeps the message that brought it; a small one would keep too much around itself.
-    const bool is_small = bytes.size() <= BytePool::kLargestBytes;
-    append_batch(topic, partition, is_small ? pool.copy(bytes) : message.share(frame).part(at, bytes.size()), *header);
+    append_batch(topic, partition, keep_batch(pool, message, frame, at), *header);
     answer_produce(now, from, request, topic, partition, header->end_offset(),
                    {partition.id.partition, offset, durable_copies(topic), 1, false});
     return {};
