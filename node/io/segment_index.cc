@@ -158,17 +158,20 @@ Buffer SegmentIndexBuilder::encode(std::uint64_t segment_nonce) const {
 }
 
 int SegmentIndexBuilder::write(const File& file, std::uint64_t at, std::uint64_t segment_nonce) const {
-    Buffer piece = encode_header_and_directory(segment_nonce);
+    const Buffer front = encode_header_and_directory(segment_nonce);
+    std::uint64_t piece_at = at + front.size();
+    Buffer piece;
     for (const auto& [id, part] : parts_) {
         for (const BatchRun& run : part.runs) {
             append_run(piece, run);
             if (piece.size() < kWrittenAtOnceBytes) continue;
-            if (const int error = file.write_at(at, piece)) return error;
-            at += piece.size();
+            if (const int error = file.write_at(piece_at, piece)) return error;
+            piece_at += piece.size();
             piece.clear();
         }
     }
-    return file.write_at(at, piece);
+    if (const int error = file.write_at(piece_at, piece)) return error;
+    return file.write_at(at, front);  // last: a start looks only at this, and must not believe a block that found no room
 }
 
 // --- SegmentIndex ---
