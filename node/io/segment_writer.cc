@@ -23,8 +23,8 @@ constexpr unsigned kEnvFlags = MDB_NOSUBDIR | MDB_NOSYNC | MDB_NOLOCK | MDB_NOTL
 //   copy does.
 constexpr std::uint64_t kDirectBytes = 16u << 10;
 // - Below this, if the file's blocks were never written: a sync of blocks that are written for the first time takes two to four times as long,
-//   and the arena pays that once for all its groups. Larger groups would write too much twice.
-constexpr std::uint64_t kSmallBelowBytes = 64u << 10;
+//   and the arena pays that once for all its groups. Larger groups would write too much twice; a batch of at most 64 KB that is nearly full is one.
+constexpr std::uint64_t kSmallBelowBytes = 56u << 10;
 constexpr std::uint64_t kArenaBytes = 256u << 10;
 constexpr std::uint64_t kArenaGroups = 16;  // at least, of the size of the first: so what does not fit at its end is a small part of it
 
