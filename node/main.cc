@@ -9,7 +9,6 @@
 #include "node/core/broker.h"
 #include "node/io/config.h"
 #include "node/io/data_directory.h"
-#include "node/io/epoll_guard.h"
 #include "node/io/event_loop.h"
 #include "node/io/front_door.h"
 #include "node/io/http_server.h"
@@ -37,7 +36,7 @@ constexpr int kStorageFailure = 74;  // EX_IOERR: the journal could not be trust
 // Segments open for reads; libraries, HTTP, the journal; a full backlog; links to 50 peers; connections from peers.
 constexpr std::size_t kOtherDescriptors = 64 + 64 + 256 + 512 + kMaxIncomingPeers;
 constexpr std::uint64_t kTrimIntervalMs = 2'000;
-constexpr std::uint64_t kReadAheadBytes = 24u << 20;  // of requests that zmq may hold beside the broker's budgets
+constexpr std::uint64_t kQuietBytes = 64u << 10;  // received in that time
 constexpr int kHttpBacklog = 16;
 // Making a damaged list of segments anew reads the whole log, on a slow disk for longer than a start may take: an hour from now on.
 constexpr const char* kLongStart = "EXTEND_TIMEOUT_USEC=3600000000";
@@ -114,8 +113,6 @@ class Node {
         }
         EventLoopOptions options;
         options.busy_poll = config_.busy_poll && usable_processors() > 1;  // a single one has nobody to wake
-        const BrokerOptions& budgets = config_.broker;
-        options.max_anonymous_bytes = budgets.recent_bytes + 2 * budgets.max_unsynced_bytes + budgets.max_reply_bytes + kReadAheadBytes;
         EventLoop loop(options, hooks(), *broker_, *journal_, *door_, waker_, clock_, &signals_, peers_.get());
         loop_ = &loop;
         const bool clean = loop.run();
@@ -267,11 +264,13 @@ class Node {
         if (http_) publish(now, door, std::move(problems));
         if (now.monotonic_ms < next_trim_ms_) return;
         next_trim_ms_ = now.monotonic_ms + kTrimIntervalMs;
-        // Memory of a burst goes back, once, when the burst is over.
-        const bool quiet = door.messages_received == messages_at_trim_;
-        if (quiet && !trimmed_) trim_memory();
-        trimmed_ = quiet;
-        messages_at_trim_ = door.messages_received;
+        trim_if_quiet(door.bytes_received + peers_->statistics().bytes_received);
+    }
+
+    // Memory of a burst goes back when the burst is over, though a trickle goes on.
+    void trim_if_quiet(std::uint64_t bytes_received) {
+        const bool is_quiet = bytes_received - std::exchange(received_at_look_, bytes_received) <= kQuietBytes;
+        if (is_quiet) trim_memory();
     }
 
     void publish(Now now, const FrontDoor::Statistics& door, std::vector<HealthProblem> problems) {
@@ -297,9 +296,8 @@ class Node {
     std::unique_ptr<HttpServer> http_;
     const EventLoop* loop_ = nullptr;
     bool stopping_ = false;
-    bool trimmed_ = false;
     std::uint64_t next_trim_ms_ = 0;
-    std::uint64_t messages_at_trim_ = 0;
+    std::uint64_t received_at_look_ = 0;  // bytes
 };
 
 int run(const std::vector<std::string>& arguments) {
@@ -310,7 +308,6 @@ int run(const std::vector<std::string>& arguments) {
     }
     set_log_level(invocation.config.log_level);
     tune_allocator();
-    guard_epoll();
     // libzmq numbers connections from rand() on, and ends the process when a client has claimed the next number as its identity.
     std::srand(static_cast<unsigned>(random_bits()));
     auto signals = Signals::open();

@@ -19,7 +19,7 @@ class BusyPoll {
 
     // From one commit to the next. Where that takes longer, waking up is a small part of it.
     static constexpr std::chrono::microseconds kWindow{500};
-    // So many commits in a row have to come within it. As many more earn one that is late: now and then a sync takes longer.
+    // So many commits in a row have to come within it. After twice as many, one may be late: now and then a sync takes longer.
     static constexpr int kCloseCommits = 8;
     // A thread that has yielded waits for the other's whole time slice, where a sleeping one would have been woken. When a look takes so long,
     // polling pauses: briefly, since any machine stalls now and then, and twice as long each time that it happens again at once.
@@ -27,9 +27,9 @@ class BusyPoll {
     static constexpr std::chrono::milliseconds kShortestPause{8}, kLongestPause{1'024};
     static constexpr int kCommitsToForget = 128;  // after so many that were polled for, it has not happened again at once
 
-    // Event loop only. An inline commit has ended, in a turn with so many `requests` of clients. True: threads poll for the next.
-    // Several in flight hide each other's waits, so a commit of anything but one counts as late.
-    bool on_commit(Clock::time_point now, std::uint64_t requests);
+    // Event loop only. An inline commit has ended. True: threads poll for the next. `is_one_at_a_time`: of a single request that followed an
+    // answer. Any other counts as late: several in flight hide each other's waits, and with acks=0 nobody waits.
+    bool on_commit(Clock::time_point now, bool is_one_at_a_time);
     // Any thread. Another one has kept its processor for kDisplacedAfter.
     void on_displaced() { was_displaced_.store(true, std::memory_order_relaxed); }
 
@@ -62,7 +62,7 @@ class BusyPoll {
     std::int64_t polled_since_pause_ = 0;  // commits
 };
 
-// The one that the event loop shares with libzmq's threads, which can be handed nothing: they come to it through epoll_guard.
+// The one that the event loop shares with libzmq's threads, which can be handed nothing: they come to it through zmq_hooks.
 BusyPoll& shared_busy_poll();
 
 }  // namespace sedge::node

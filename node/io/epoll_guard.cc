@@ -1,13 +1,9 @@
 #include "node/io/epoll_guard.h"
 
-#include <sys/epoll.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
-#include <atomic>
 #include <unordered_map>
-
-#include "node/io/busy_poll.h"
 
 namespace sedge::node {
 namespace {
@@ -17,8 +13,6 @@ struct Polled {
     std::uint32_t events = 0;    // that libzmq wants to hear of
     bool is_set_aside = false;   // the kernel does not poll it: it is broken, and nobody wants to know
 };
-
-std::atomic<bool> is_guarding{false};
 
 // By what epoll gives back for them. libzmq changes what a thread polls in that thread only; others may add to it, and those are no connections.
 thread_local std::unordered_map<const void*, Polled> polled_here;
@@ -49,13 +43,8 @@ void tell_as_readiness(int epoll, epoll_event& event) {
 
 }  // namespace
 
-void guard_epoll() { is_guarding.store(true); }
-
-}  // namespace sedge::node
-
-extern "C" int epoll_ctl(int epoll, int operation, int fd, epoll_event* event) noexcept {
-    using namespace sedge::node;
-    if (!is_guarding.load(std::memory_order_relaxed) || event == nullptr) return kernel_epoll_ctl(epoll, operation, fd, event);
+int guarded_epoll_ctl(int epoll, int operation, int fd, epoll_event* event) {
+    if (event == nullptr) return kernel_epoll_ctl(epoll, operation, fd, event);
     const auto known = polled_here.find(key_of(*event));
     if (operation == EPOLL_CTL_MOD && known != polled_here.end()) return change(epoll, fd, *event, known->second);
     const bool is_gone = operation == EPOLL_CTL_DEL && known != polled_here.end() && known->second.is_set_aside;
@@ -64,10 +53,11 @@ extern "C" int epoll_ctl(int epoll, int operation, int fd, epoll_event* event) n
     return is_gone ? 0 : kernel_epoll_ctl(epoll, operation, fd, event);
 }
 
-extern "C" int epoll_wait(int epoll, epoll_event* events, int most, int timeout_ms) {
-    using namespace sedge::node;
-    const int found = shared_busy_poll().wait(timeout_ms, [&](int wait_ms) { return ::epoll_pwait(epoll, events, most, wait_ms, nullptr); });
+int guarded_epoll_wait(int epoll, epoll_event* events, int most, int timeout_ms) {
+    const int found = ::epoll_pwait(epoll, events, most, timeout_ms, nullptr);
     for (int i = 0; i < found; ++i)
         if ((events[i].events & (EPOLLERR | EPOLLHUP)) != 0) tell_as_readiness(epoll, events[i]);
     return found;
 }
+
+}  // namespace sedge::node

@@ -4,14 +4,15 @@
 // handles what it had read before as soon as the queue has room. A heartbeat (ZMTP PING) among that wants an answer, and an assertion fails:
 // "!_io_error", in stream_engine_base.cpp. Any client may so end a node.
 //
-// So this program has an epoll_ctl and an epoll_wait of its own, which the dynamic linker gives to libzmq, too. They pass everything on, but a
-// connection that libzmq does not read from is not said to be broken. It finds out when it reads again. Being the one place where libzmq's
-// threads wait, this epoll_wait also has them take part in busy_poll.
+// So libzmq gets these two (zmq_hooks). They do what the system's do, but a connection that libzmq does not read from is not said to be broken. It
+// finds out when it reads again.
 #pragma once
+
+#include <sys/epoll.h>
 
 namespace sedge::node {
 
-// For what is polled from then on. Before the first zmq socket.
-void guard_epoll();
+int guarded_epoll_ctl(int epoll, int operation, int fd, epoll_event* event);
+int guarded_epoll_wait(int epoll, epoll_event* events, int most, int timeout_ms);
 
 }  // namespace sedge::node

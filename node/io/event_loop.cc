@@ -4,8 +4,6 @@
 #include <utility>
 
 #include "node/io/busy_poll.h"
-#include "node/io/log.h"
-#include "node/io/process.h"
 
 namespace sedge::node {
 namespace {
@@ -14,8 +12,6 @@ namespace {
 constexpr std::uint64_t kAsideIntervalMs = 50;
 // Clients that take answers do not wake the loop; while it waits for that it looks by itself.
 constexpr int kRepliesTakenPollMs = 5;
-constexpr std::uint64_t kMemoryCheckIntervalMs = 20;
-constexpr std::uint64_t kUnfinishedIntervalMs = 500;
 // A turn takes no more messages after this time: some are small and take long, such as batches that are compressed well.
 constexpr std::uint64_t kMaxReceiveMs = 10;
 // When the disk took so long for one write, the next ones are left to the writer's thread for a while: this one has peers to answer.
@@ -77,10 +73,11 @@ bool EventLoop::receive() {
     std::size_t bytes = 0;
     const std::uint64_t until_ms = coarse_monotonic_ms() + kMaxReceiveMs;
     for (turn_messages_ = 0; turn_messages_ < options_.max_turn_messages && bytes < options_.max_turn_bytes; ++turn_messages_) {
-        if (turn_messages_ != 0 && coarse_monotonic_ms() >= until_ms) break;
+        // Unless it is asked so, libzmq notices other clients only after a hundred frames of those that it knows to have some.
+        if (turn_messages_ != 0 && coarse_monotonic_ms() >= until_ms) return door_.has_input();
         const bool journal_waits = durable_ >= appended_ || waker_.is_pending();
         if (journal_waits && turn_messages_ >= options_.max_turn_messages_if_journal_waits) break;
-        if (!reads_clients() || !door_.receive(from_, message_)) return false;
+        if (!broker_.wants_input() || !door_.receive(from_, message_)) return false;
         bytes += message_.total_bytes();
         broker_.on_message(now_, from_, message_);
     }
@@ -102,25 +99,6 @@ bool EventLoop::receive_peers() {
     }
     message_.clear();
     return more_waits;
-}
-
-bool EventLoop::reads_clients() { return broker_.wants_input() || must_shed(); }
-
-// Only asked while the broker takes no input.
-bool EventLoop::must_shed() {
-    if (options_.max_anonymous_bytes == 0) return false;
-    if (now_.monotonic_ms < next_memory_check_ms_) return shedding_;
-    next_memory_check_ms_ = now_.monotonic_ms + kMemoryCheckIntervalMs;
-    const auto too_much = [&] { return process_memory().anonymous_bytes > options_.max_anonymous_bytes; };
-    const bool was_shedding = std::exchange(shedding_, too_much());
-    if (!shedding_ || was_shedding) return shedding_;
-    trim_memory();  // it may only be the allocator that keeps it
-    shedding_ = too_much();
-    if (!shedding_) return false;
-    ++counts_.sheddings;
-    log_warning("shedding_load", {{"reason", "clients send more than the disk takes, and memory is used up"},
-                                  {"max_anonymous_bytes", options_.max_anonymous_bytes}});
-    return true;
 }
 
 void EventLoop::report_durable(WriteToken token) {
@@ -175,6 +153,7 @@ void EventLoop::begin_stop() {
 }
 
 void EventLoop::send(Send&& answer) {
+    has_answered_ = true;
     // A refused answer is gone: nobody else will report it.
     const std::size_t reply_bytes = answer.reply_bytes;
     const ConnectionId* to = &answer.to;  // send() takes the frames, not the address
@@ -188,7 +167,8 @@ bool EventLoop::commit_inline(JournalWrite& write) {
     for (const auto& entry : write.entries) bytes += entry.payload.size();
     if (bytes > options_.inline_commit_bytes || now_.monotonic_ms < no_inline_before_ms_ || !journal_.commit_inline(write)) return false;
     ++counts_.inline_commits;
-    if (options_.busy_poll && shared_busy_poll().on_commit(BusyPoll::Clock::now(), turn_messages_)) ++counts_.busy_polls;
+    const bool is_one_at_a_time = std::exchange(has_answered_, false) && turn_messages_ == 1;
+    if (options_.busy_poll && shared_busy_poll().on_commit(BusyPoll::Clock::now(), is_one_at_a_time)) ++counts_.busy_polls;
     appended_ = write.token;
     const std::uint64_t begun_ms = now_.monotonic_ms;
     now_ = clock_.now();
@@ -230,27 +210,11 @@ int EventLoop::sleep_ms() {
     return broker_.wants_input() ? wait_ms : std::min(wait_ms, kRepliesTakenPollMs);
 }
 
-// Requires that no message waits.
-void EventLoop::bound_unfinished() {
-    next_unfinished_ms_ = now_.monotonic_ms + kUnfinishedIntervalMs;
-    const std::size_t cut = door_.bound_unfinished() + (peers_ == nullptr ? 0 : peers_->bound_unfinished());
-    if (std::exchange(has_cut_, cut > 0)) trim_memory();  // by now zmq has let go of what those had sent
-}
-
 void EventLoop::sleep() {
     const int timeout_ms = sleep_ms();
     // The order matters: first announce the sleep, then look once more, then sleep.
     if (!waker_.prepare_sleep()) return;
-    const bool clients_wait = door_.has_input();
-    if (clients_wait && reads_clients()) {
-        waker_.woken(false);
-        return;
-    }
-    if (!clients_wait && now_.monotonic_ms >= next_unfinished_ms_) {
-        // Much may have come since the doors were found empty. Whoever has asked them must not wait: their descriptors have nothing more to tell.
-        if (door_.has_input() || (peers_ != nullptr && peers_->has_input())) return waker_.woken(false);
-        bound_unfinished();
-    }
+    if (door_.has_input() && broker_.wants_input()) return waker_.woken(false);
     ++counts_.sleeps;
     polled_.assign({{waker_.fd(), POLLIN, 0},
                     {door_.fd(), POLLIN, 0},
@@ -262,8 +226,9 @@ void EventLoop::sleep() {
         for (const int fd : peers_->monitor_fds()) polled_.push_back({fd, POLLIN, 0});
     const int ready = shared_busy_poll().wait(timeout_ms, [this](int wait_ms) { return ::poll(polled_.data(), polled_.size(), wait_ms); });
     waker_.woken(ready > 0 && polled_[0].revents != 0);
-    peers_are_silent_ = ready >= 0 && polled_[kPeers].revents == 0;
     now_ = clock_.now();
+    // Now and then they are asked all the same: heartbeats use up their budget, but wake nobody.
+    peers_are_silent_ = ready > 0 && polled_[kPeers].revents == 0 && now_.monotonic_ms < next_aside_ms_;
     const bool is_aside = std::any_of(polled_.begin() + kFirstAside, polled_.end(), [](const pollfd& each) { return each.revents != 0; });
     if (ready > 0 && is_aside) look_aside(polled_[kSignals].revents != 0);
 }

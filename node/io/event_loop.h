@@ -33,9 +33,6 @@ struct EventLoopOptions {
     std::size_t inline_commit_bytes = 64u << 10;
     // Between such commits, see busy_poll.h. For one loop of a process at most.
     bool busy_poll = false;
-    // While the broker takes no input, clients fill zmq's queues, which know no bytes. With more anonymous memory than this the loop
-    // reads on all the same, and the broker refuses what is above its budgets. 0: never.
-    std::uint64_t max_anonymous_bytes = 0;
     std::uint64_t housekeeping_interval_ms = 1'000;
     std::uint64_t shutdown_limit_ms = 30'000;
 };
@@ -61,7 +58,7 @@ class EventLoop {
     void request_stop();
 
     struct Statistics {
-        std::uint64_t turns = 0, sleeps = 0, inline_commits = 0, busy_polls = 0, writes = 0, sheddings = 0;
+        std::uint64_t turns = 0, sleeps = 0, inline_commits = 0, busy_polls = 0, writes = 0;
     };
     const Statistics& statistics() const { return counts_; }
 
@@ -69,8 +66,6 @@ class EventLoop {
     bool turn();
     bool receive();
     bool receive_peers();
-    bool reads_clients();
-    bool must_shed();
     void collect();
     void tick();
     void look_aside(bool poll_says_signal);
@@ -78,7 +73,6 @@ class EventLoop {
     bool commit_inline(JournalWrite& write);
     void report_durable(WriteToken token);
     void send(Send&& answer);
-    void bound_unfinished();
     void sleep();
     int sleep_ms();
     void begin_stop();
@@ -103,15 +97,12 @@ class EventLoop {
     WriteToken appended_;
     WriteToken durable_;
     bool ready_ = false;
-    bool shedding_ = false;
+    bool has_answered_ = false;      // a client, since the last inline commit
     bool peers_are_silent_ = false;  // as the last poll said
-    std::uint64_t next_memory_check_ms_ = 0;
     std::uint64_t no_inline_before_ms_ = 0;
     bool stopping_ = false;
     std::uint64_t stop_began_ms_ = 0;
     std::uint64_t next_aside_ms_ = 0;
-    std::uint64_t next_unfinished_ms_ = 0;
-    bool has_cut_ = false;  // connections off, at the last look
     std::uint64_t next_housekeeping_ms_ = 0;
     std::atomic<bool> stop_requested_{false};
     Statistics counts_;

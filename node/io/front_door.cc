@@ -40,7 +40,7 @@ Result<std::unique_ptr<FrontDoor>> FrontDoor::open(const FrontDoorOptions& optio
 }
 
 FrontDoor::FrontDoor(const FrontDoorOptions& options)
-    : options_(options), ledger_(options.replies), incoming_({options.max_connections, kMostRequestBytes}) {
+    : options_(options), ledger_(options.replies), incoming_(options.max_connections, {kMostRequestBytes}) {
     zmq_msg_init(&routing_id_);
 }
 
@@ -79,7 +79,10 @@ bool FrontDoor::receive(ConnectionId& from, ZmqInbound& message) {
     while (true) {
         const Received received = receive_message(socket_, &routing_id_, message);
         was_empty_ = received == Received::nothing;
-        if (was_empty_) return false;
+        if (was_empty_) {
+            incoming_.on_drained();
+            return false;
+        }
         ++counts_.messages_received;
         counts_.bytes_received += message.total_bytes();
         if (!incoming_.admit(&routing_id_, message)) continue;

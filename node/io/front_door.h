@@ -55,8 +55,6 @@ class FrontDoor {
     int monitor_fd() const { return monitor_fd_; }
     // When monitor_fd() is readable, and now and then.
     void watch_connections() { incoming_.watch(); }
-    // Now and then, while there is no input.
-    std::size_t bound_unfinished() { return incoming_.bound_unfinished(); }
 
     struct Statistics {
         std::uint64_t messages_received = 0, bytes_received = 0, answers_sent = 0;

@@ -1,29 +1,19 @@
 #include "node/io/incoming_connections.h"
 
-#include <linux/tcp.h>
-#include <netinet/in.h>
 #include <sys/socket.h>
 
-#include <algorithm>
 #include <string_view>
-#include <tuple>
-#include <utility>
-#include <vector>
 
 #include "node/io/listener.h"
 #include "node/io/log.h"
+#include "node/io/wall_clock.h"
+#include "node/io/zmq_hooks.h"
 #include "node/io/zmq_socket.h"
 
 namespace sedge::node {
 namespace {
 
-constexpr std::uint64_t kSmallBytes = 64u << 10;  // not worth a connection
-
-std::uint64_t received_bytes(int fd) {
-    tcp_info info{};
-    socklen_t size = sizeof info;
-    return ::getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &size) == 0 ? info.tcpi_bytes_received : 0;
-}
+constexpr std::uint64_t kLogCutsEveryMs = 10'000;
 
 // A client may claim any identity. A huge one would be kept with each of its requests; and of those that begin with a zero, zmq gives five bytes to
 // whoever claims none, while the broker knows requests from other nodes by longer ones.
@@ -42,16 +32,19 @@ bool hang_up(int fd) {
 
 }  // namespace
 
+IncomingConnections::IncomingConnections(std::size_t max_connections, ReceiveBudget::Limits received)
+    : max_connections_(max_connections), budget_(std::make_shared<ReceiveBudget>(received, hang_up)) {}
+
 void IncomingConnections::begin(void* monitor, int listen_fd) {
     monitor_ = monitor;
     listen_fd_ = listen_fd;
+    read_within_budget(listen_fd, budget_);
 }
 
 void IncomingConnections::watch() {
     while (const auto event = next_event(monitor_)) {
         if (event->kind == ZMQ_EVENT_ACCEPTED) {
-            connections_[event->value] = {};
-            last_sender_.clear();
+            connections_.insert(event->value);
             ++counts_.accepted;
         } else if (event->kind == ZMQ_EVENT_DISCONNECTED) {
             connections_.erase(event->value);
@@ -59,61 +52,31 @@ void IncomingConnections::watch() {
             ++counts_.handshakes_failed;
         }
     }
-    const bool is_full = connections_.size() >= limits_.connections;
+    const bool is_full = connections_.size() >= max_connections_;
     if (is_full != counts_.is_holding && hold_connections(listen_fd_, is_full)) counts_.is_holding = is_full;
+    log_cuts();
 }
 
 bool IncomingConnections::admit(zmq_msg_t* identity, const ZmqInbound& message) {
     const std::string_view sender(static_cast<const char*>(zmq_msg_data(identity)), zmq_msg_size(identity));
-    if (!is_allowed(sender)) {
-        if (hang_up(message.source_fd())) ++counts_.cut_off;
-        return false;
-    }
-    if (sender == last_sender_) return true;
-    last_sender_ = sender;
-    const auto connection = connections_.find(message.source_fd());
-    if (connection == connections_.end())
-        has_unknown_finished_ = true;
-    else
-        connection->second.has_finished = connection->second.is_known = true;
-    return true;
+    if (is_allowed(sender)) return true;
+    if (hang_up(message.source_fd())) ++counts_.cut_off;
+    return false;
 }
 
-std::size_t IncomingConnections::bound_unfinished() {
-    watch();  // whoever has finished a message must be known by now
-    last_sender_.clear();
-    const bool has_unknown_finished = std::exchange(has_unknown_finished_, false);
-    struct Unfinished {
-        bool goes_on;
-        std::uint64_t bytes;
-        int fd;
-    };
-    std::vector<Unfinished> unfinished;
-    std::uint64_t in_all = 0;
-    for (auto& [fd, connection] : connections_) {
-        const std::uint64_t received = received_bytes(fd);
-        const bool goes_on = std::exchange(connection.received, received) != received;
-        const bool has_finished = std::exchange(connection.has_finished, false) || (has_unknown_finished && !connection.is_known);
-        if (has_finished) connection.finished_at = received;
-        const std::uint64_t bytes = received - std::min(received, connection.finished_at);
-        in_all += bytes;
-        if (bytes > kSmallBytes) unfinished.push_back({goes_on, bytes, fd});
-    }
-    const auto order = [this](const Unfinished& each) { return std::tuple(each.bytes <= limits_.message_bytes, each.goes_on, each.bytes); };
-    std::sort(unfinished.begin(), unfinished.end(), [&](const Unfinished& a, const Unfinished& b) { return order(a) < order(b); });
-    std::size_t cut = 0;
-    for (; cut < unfinished.size() && (in_all > limits_.unfinished_bytes || unfinished[cut].bytes > limits_.message_bytes); ++cut) {
-        hang_up(unfinished[cut].fd);
-        in_all -= unfinished[cut].bytes;
-    }
-    counts_.cut_off += cut;
-    if (cut > 0) log_warning("hung_up", {{"connections", cut}, {"reason", "messages that do not end, or are too large, take too much memory"}});
-    return cut;
+void IncomingConnections::log_cuts() {
+    const std::uint64_t cuts = budget_->cut_off() - logged_cuts_;
+    if (cuts == 0 || coarse_monotonic_ms() < next_log_ms_) return;
+    logged_cuts_ += cuts;
+    next_log_ms_ = coarse_monotonic_ms() + kLogCutsEveryMs;
+    log_warning("hung_up", {{"connections", cuts}, {"port", local_port(listen_fd_)},
+                            {"reason", "they do not speak ZeroMQ, or their messages are too large or do not end"}});
 }
 
 IncomingConnections::Statistics IncomingConnections::statistics() const {
     Statistics now = counts_;
     now.open = connections_.size();
+    now.cut_off += budget_->cut_off();
     return now;
 }
 

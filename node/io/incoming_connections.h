@@ -1,31 +1,26 @@
-// The connections that others make to a ROUTER of ours: how many there may be, who they may claim to be, and how much may have come of messages
-// that are not whole. Event loop only.
-//
-// libzmq bounds whole messages only. Frames of one that never ends, and identities as large as a frame, pile up in it unseen. So each connection
-// is asked how much it has received since it last finished a message.
+// The connections that others make to a ROUTER of ours: how many there may be, who they may claim to be, and how much of what they send libzmq
+// may hold. Event loop only.
 #pragma once
 
 #include <zmq.h>
 
 #include <cstddef>
 #include <cstdint>
-#include <map>
-#include <string>
+#include <memory>
+#include <set>
 
+#include "node/io/receive_budget.h"
 #include "node/io/zmq_message.h"
 
 namespace sedge::node {
 
 class IncomingConnections {
   public:
-    struct Limits {
-        std::size_t connections;                       // more have to wait, in the kernel
-        std::size_t message_bytes;                     // no message that anybody needs is larger
-        std::size_t unfinished_bytes = 128u << 20;     // of messages that have not come whole, in all
-    };
-    explicit IncomingConnections(Limits limits) : limits_(limits) {}
+    // More than `max_connections` have to wait, in the kernel.
+    IncomingConnections(std::size_t max_connections, ReceiveBudget::Limits received);
 
-    // The socket's monitor, which tells at least who was accepted and who is gone, and the descriptor that it listens on. Both stay the caller's.
+    // Before the socket is bound: its monitor, which tells at least who was accepted and who is gone, and the descriptor that it is to listen on.
+    // Both stay the caller's.
     void begin(void* monitor, int listen_fd);
     // Notes who came and went, and holds new ones off at the limit.
     void watch();
@@ -33,33 +28,26 @@ class IncomingConnections {
     // A message was received; `identity` is the frame that a ROUTER puts before it. False: nobody may claim that one, and the connection is ended if
     // it is known. Such a message must not be answered.
     bool admit(zmq_msg_t* identity, const ZmqInbound& message);
-
-    // Hangs up on whoever is above a limit, and answers on how many. Above that for all: first on those who have come to a halt, then on those who
-    // have sent least, so that others do finish. Only while no message waits to be received, since those would count.
-    std::size_t bound_unfinished();
+    // The socket was asked, and had no message. Connections that were held back are read again.
+    void on_drained() { budget_->on_drained(); }
 
     struct Statistics {
         std::size_t open = 0;
         std::uint64_t accepted = 0, handshakes_failed = 0;
-        std::uint64_t cut_off = 0;  // for their identity, or for messages that do not end
+        std::uint64_t cut_off = 0;  // for their identity, or by the budget
         bool is_holding = false;    // of new ones
     };
     Statistics statistics() const;
 
   private:
-    struct Connection {
-        std::uint64_t received = 0;     // bytes, at the last look
-        std::uint64_t finished_at = 0;  // of these, when it last had finished a message
-        bool has_finished = false;      // one, since the last look
-        bool is_known = false;          // its messages say where they come from; those of peers with ZMTP 2 do not
-    };
+    void log_cuts();
 
-    const Limits limits_;
+    const std::size_t max_connections_;
+    const std::shared_ptr<ReceiveBudget> budget_;  // with libzmq's thread
     void* monitor_ = nullptr;
     int listen_fd_ = -1;
-    std::map<int, Connection> connections_;  // by descriptor
-    std::string last_sender_;                // many messages come in a row
-    bool has_unknown_finished_ = false;      // a message of a connection that is not known, since the last look
+    std::set<int> connections_;  // their descriptors
+    std::uint64_t logged_cuts_ = 0, next_log_ms_ = 0;
     Statistics counts_;
 };
 

@@ -26,14 +26,6 @@ std::string reason_of(int error) {
     return std::strerror(error);
 }
 
-std::uint16_t port_of(int fd) {
-    sockaddr_storage bound{};
-    socklen_t size = sizeof bound;
-    if (::getsockname(fd, reinterpret_cast<sockaddr*>(&bound), &size) != 0) return 0;
-    if (bound.ss_family == AF_INET6) return ntohs(reinterpret_cast<const sockaddr_in6*>(&bound)->sin6_port);
-    return ntohs(reinterpret_cast<const sockaddr_in*>(&bound)->sin_port);
-}
-
 // The descriptor, or -1 with errno.
 int listen_on(const addrinfo& info, int backlog) {
     const int fd = ::socket(info.ai_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, info.ai_protocol);
@@ -66,7 +58,7 @@ Result<Listener> Listener::open(const HostPort& address, int backlog) {
         for (const addrinfo* info = found; info != nullptr; info = info->ai_next) {
             if ((info->ai_family == AF_INET) != wants_v4) continue;
             const int fd = listen_on(*info, backlog);
-            if (fd >= 0) return Listener(fd, HostPort{address.host, port_of(fd)});
+            if (fd >= 0) return Listener(fd, HostPort{address.host, local_port(fd)});
             error = errno;
         }
     }
@@ -85,6 +77,14 @@ Listener::~Listener() {
 }
 
 int Listener::release() { return std::exchange(fd_, -1); }
+
+std::uint16_t local_port(int fd) {
+    sockaddr_storage bound{};
+    socklen_t size = sizeof bound;
+    if (::getsockname(fd, reinterpret_cast<sockaddr*>(&bound), &size) != 0) return 0;
+    if (bound.ss_family == AF_INET6) return ntohs(reinterpret_cast<const sockaddr_in6*>(&bound)->sin6_port);
+    return ntohs(reinterpret_cast<const sockaddr_in*>(&bound)->sin_port);
+}
 
 bool hold_connections(int fd, bool held) {
     sock_filter drop_all{BPF_RET | BPF_K, 0, 0, 0};

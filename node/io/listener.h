@@ -27,6 +27,9 @@ class Listener {
     HostPort address_;
 };
 
+// Of a TCP socket; 0 of what is no socket.
+std::uint16_t local_port(int fd);
+
 // While `held`, the kernel ignores whoever knocks at listening socket `fd`; they knock again by themselves. Connections that
 // exist are left alone: unbinding the socket would close them all.
 bool hold_connections(int fd, bool held);

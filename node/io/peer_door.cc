@@ -51,7 +51,7 @@ Result<std::unique_ptr<PeerDoor>> PeerDoor::open(const PeerDoorOptions& options)
     return door;
 }
 
-PeerDoor::PeerDoor(const PeerDoorOptions& options) : options_(options), incoming_({options.max_incoming, kMostMessageBytes}) { zmq_msg_init(&sender_); }
+PeerDoor::PeerDoor(const PeerDoorOptions& options) : options_(options), incoming_(options.max_incoming, {kMostMessageBytes}) { zmq_msg_init(&sender_); }
 
 PeerDoor::~PeerDoor() {
     for (auto& [address, link] : links_) close(link);
@@ -90,7 +90,10 @@ bool PeerDoor::receive(ZmqInbound& message) {
     while (true) {
         message.clear();
         const Received received = receive_message(socket_, &sender_, message);
-        if (received == Received::nothing) return false;
+        if (received == Received::nothing) {
+            incoming_.on_drained();
+            return false;
+        }
         if (!incoming_.admit(&sender_, message)) continue;  // who it is from, the envelope says
         ++counts_.messages_received;
         counts_.bytes_received += message.total_bytes();

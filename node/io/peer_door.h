@@ -57,9 +57,6 @@ class PeerDoor {
     // what waits for them. Holds new connections off at the limit.
     void watch_links(std::uint64_t now_ms, const std::function<void(NodeId)>& lost);
 
-    // Now and then, while there is no input.
-    std::size_t bound_unfinished() { return incoming_.bound_unfinished(); }
-
     int fd() const { return fd_; }
     bool has_input();
     // What to poll beside fd(): readable when a connection came or went. Changes with every new link.

@@ -16,7 +16,8 @@ std::vector<Metric> shell_metrics(const FrontDoor::Statistics& door, const PeerD
     counter("sedge_bytes_received_total", "Bytes of messages received from clients.", door.bytes_received);
     counter("sedge_answers_sent_total", "Answers handed to the network.", door.answers_sent);
     counter("sedge_dropped_too_many_frames_total", "Messages dropped for having too many frames.", door.dropped_too_many_frames);
-    counter("sedge_connections_cut_off_total", "Connections cut off for endless messages or huge identities.", door.incoming.cut_off);
+    counter("sedge_connections_cut_off_total", "Connections cut off for a frame, message or identity above its limit, or for not speaking ZeroMQ.",
+            door.incoming.cut_off);
     counter("sedge_dropped_unroutable_total", "Answers dropped because the client was gone.", door.dropped_unroutable);
     counter("sedge_dropped_unread_total", "Answers dropped because the client does not read.", door.dropped_unread);
     counter("sedge_connections_accepted_total", "Connections accepted.", door.incoming.accepted);
@@ -35,8 +36,7 @@ std::vector<Metric> shell_metrics(const FrontDoor::Statistics& door, const PeerD
     counter("sedge_loop_turns_total", "Turns of the event loop.", loop.turns);
     counter("sedge_loop_sleeps_total", "Turns of the event loop that ended in sleep.", loop.sleeps);
     counter("sedge_loop_inline_commits_total", "Writes committed on the event loop's thread.", loop.inline_commits);
-    counter("sedge_loop_busy_polls_total", "Such writes after which threads stayed awake for the next one (busy_poll).", loop.busy_polls);
-    counter("sedge_loop_sheddings_total", "Times that memory was used up and requests were refused for it.", loop.sheddings);
+    counter("sedge_loop_busy_polls_total", "Commits after which threads stayed awake for the next one (busy_poll).", loop.busy_polls);
     counter("sedge_journal_commits_total", "Group commits.", journal.commits);
     counter("sedge_journal_syncs_total", "Syncs of the journal.", journal.syncs);
     counter("sedge_journal_stored_bytes_total", "Bytes of entries stored.", journal.bytes_stored);

@@ -109,6 +109,15 @@ def test_frame_over_the_limit_costs_only_its_sender(node, bystander):
         hostile.receive(0.2)
 
 
+def test_frame_over_the_limit_is_counted_and_a_client_that_leaves_is_not(node):
+    with Client(node) as polite:
+        polite.request("hello")
+    with Client(node) as hostile:
+        hostile.socket.send(b"x" * (9 << 20))
+        wait_until(lambda: node.metric("sedge_connections_accepted_total") >= 3, "it was hung up on, and has come again")
+    assert node.metric("sedge_connections_cut_off_total") == 1
+
+
 def test_half_open_handshakes(node, bystander):
     held = []
     greeting = b"\xff" + b"\x00" * 8 + b"\x7f"

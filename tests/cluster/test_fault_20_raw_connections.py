@@ -1,9 +1,12 @@
 """FAULTS 20: connections that libzmq lets nobody make, and that it does not survive by itself."""
 
+import contextlib
+
 import msgpack
 import pytest
 
 from harness import Client, wait_until
+from harness.batch import batch
 from harness.zmtp import COMMAND, MORE, PING, RawDealer, frame
 
 HELLO = frame(msgpack.packb([1, "hello", 7, {}]))
@@ -27,28 +30,59 @@ def test_connections_that_break_while_heartbeats_wait(port):
         dealer.reset()
 
 
-def test_message_that_never_ends(node, port):
-    before = node.memory_kb()
+@pytest.mark.parametrize("part", [frame(bytes(MEGABYTE), MORE), frame(b"", MORE) * 50_000, frame(bytes(MEGABYTE), MORE) + frame(PING, COMMAND)],
+                         ids=["large frames", "empty frames", "heartbeats within"])
+def test_message_that_never_ends(node, port, part):
     dealer = RawDealer(port)
-    part = frame(b"x" * MEGABYTE, MORE)
+    dealer.send(HELLO)
     with pytest.raises(ConnectionError):
-        for _ in range(20_000):
+        for _ in range(500):
             dealer.send(part)
-    wait_until(lambda: node.memory_kb() < before + 200_000, "the memory of an endless message to be free again")
+    assert node.memory_kb("VmHWM") < 64_000
 
 
-def test_huge_identity(node):
-    """Old clients may claim one. It would be kept with each of their requests."""
+def test_many_messages_that_halt_before_their_end(node, port):
+    dealers = [RawDealer(port) for _ in range(50)]
+    for dealer in dealers:
+        with contextlib.suppress(ConnectionError):
+            dealer.send(HELLO + frame(bytes(MEGABYTE), MORE) * 8)
+    assert node.memory_kb("VmHWM") < 200_000
+    for dealer in dealers:
+        dealer.reset()
+    wait_until(lambda: node.memory_kb() < 40_000, "their memory to be free again")
+
+
+def test_sender_is_held_back_while_the_disk_stalls(powerfs, new_node):
+    node = new_node(data=powerfs.mountpoint / "node").start()
     with Client(node) as client:
         client.create_topic("t")
-    before = node.memory_kb()
-    dealer = RawDealer(node.port, identity=b"i" * MEGABYTE, old=True)
-    for number in range(400):
-        dealer.send(frame(msgpack.packb([1, "fetch", number, {"topic": "t", "partition": 0, "offset": 0, "max_wait_ms": 60_000}])))
+    powerfs.slow(3_000)
+    record = frame(msgpack.packb([1, "produce", 7, {"topic": "t", "value": bytes(1_000_000)}]))
+    RawDealer(node.port).send_what_fits(memoryview(record * 300))
+    assert node.memory_kb("VmHWM") < 64_000
+    powerfs.slow(0)
+
+
+def test_small_batches_behind_huge_headers(node):
+    request = msgpack.packb([1, "produce", 7, {"topic": "t", "partition": 0, "unknown": bytes(2_000_000)}]) + batch([bytes(5_000)])
     with Client(node) as client:
-        client.request("hello")
-    wait_until(lambda: node.metric("sedge_messages_received_total") >= 400, "all of its requests to be read")
-    assert node.memory_kb() < before + 50_000
+        client.create_topic("t")
+        for _ in range(100):
+            client.socket.send(request)
+            client.receive().check()
+        assert [value for _, _, value in client.fetch_all("t")] == [bytes(5_000)] * 100
+    assert node.memory_kb("VmHWM") < 64_000
+
+
+def test_huge_identity(port):
+    """Old clients may claim one. It would be kept with each of their requests."""
+    wait_until(RawDealer(port, identity=b"i" * 10_000, old=True).was_cut_off, "the node to hang up")
+
+
+def test_old_client_is_served(node):
+    dealer = RawDealer(node.port, old=True)
+    dealer.send(HELLO)
+    wait_until(lambda: node.metric("sedge_answers_sent_total") == 1, "an answer")
 
 
 def test_identity_of_another_node(node):

@@ -10,9 +10,9 @@ namespace {
 
 struct PacedCommits {
     // After how many of `count` commits, `apart` from each other, threads poll.
-    int polled_of(int count, BusyPoll::Clock::duration apart, std::uint64_t requests = 1) {
+    int polled_of(int count, BusyPoll::Clock::duration apart, bool is_one_at_a_time = true) {
         int polled = 0;
-        for (int i = 0; i < count; ++i) polled += busy.on_commit(now += apart, requests) ? 1 : 0;
+        for (int i = 0; i < count; ++i) polled += busy.on_commit(now += apart, is_one_at_a_time) ? 1 : 0;
         return polled;
     }
     // For how long nobody polls once a thread was displaced.
@@ -50,8 +50,8 @@ TEST_CASE_METHOD(PacedCommits, "nobody polls for a slow disk, a slow client or s
 }
 
 TEST_CASE_METHOD(PacedCommits, "nobody polls for several requests in flight, or for what peers send", "[busy_poll]") {
-    CHECK(polled_of(100, 200us, 0) == 0);
-    for (int round = 0; round < 100; ++round) CHECK(polled_of(1, 200us, 1) + polled_of(1, 200us, 3) == 0);
+    CHECK(polled_of(100, 200us, false) == 0);
+    for (int round = 0; round < 100; ++round) CHECK(polled_of(1, 200us) + polled_of(1, 200us, false) == 0);
 }
 
 TEST_CASE_METHOD(PacedCommits, "polling outlasts one late commit, and not two", "[busy_poll]") {

@@ -18,7 +18,7 @@ namespace {
 // A whole node on a thread of its own, its disk in memory.
 class RunningNode {
   public:
-    explicit RunningNode(BrokerOptions options = {}, bool held = false, EventLoopOptions loop_options = {}) : broker_(std::move(options)) {
+    explicit RunningNode(BrokerOptions options = {}, bool held = false) : broker_(std::move(options)) {
         FrontDoorOptions front;
         front.listen = {"127.0.0.1", 0};
         front.linger_ms = 0;
@@ -31,7 +31,7 @@ class RunningNode {
         EventLoopHooks hooks;
         hooks.ready = [this] { ready_.set_value(); };
         hooks.stopping = [this] { stopping_.set_value(); };
-        loop_ = std::make_unique<EventLoop>(loop_options, hooks, broker_, journal_, *door_, waker_, clock_, nullptr);
+        loop_ = std::make_unique<EventLoop>(EventLoopOptions{}, hooks, broker_, journal_, *door_, waker_, clock_, nullptr);
         ended_ = std::async(std::launch::async, [this] { return loop_->run(); });
     }
     ~RunningNode() {
@@ -222,27 +222,20 @@ TEST_CASE("a client that never reads does not hinder another", "[event_loop]") {
     }
 }
 
-TEST_CASE("with memory used up the node reads on and refuses, rather than let requests pile up", "[event_loop]") {
+TEST_CASE("what is sent while the disk stalls is stored afterwards, all of it and in order", "[event_loop]") {
     BrokerOptions options;
     options.max_unsynced_bytes = 1u << 20;
-    EventLoopOptions loop;
-    loop.max_anonymous_bytes = 1;  // always used up
-    RunningNode node(options, false, loop);
+    RunningNode node(options);
     Client client(node.address());
     client.create_topic();
     node.journal().hold(true);
     auto request = plain("");
     request.value.reset();
     const std::string batch = batch_of(100'000);
-    constexpr std::uint64_t kRequests = 40;
+    constexpr std::uint64_t kRequests = 200;  // several times what the door takes in
     for (std::uint64_t id = 0; id < kRequests; ++id) client.send({encoded(id, request), batch});
-    // Nothing is stored yet, so these are the refused ones.
-    const auto refused = client.answer_to(request);
-    REQUIRE(std::holds_alternative<ErrorResponse>(refused.body));
-    CHECK(std::get<ErrorResponse>(refused.body).status.code == ErrorCode::busy);
-    CHECK(refused.correlation_id > 10);
     node.journal().hold(false);
-    for (std::uint64_t i = 1; i < kRequests; ++i) client.answer_to(request);
+    for (std::uint64_t id = 0; id < kRequests; ++id) CHECK(std::get<ProduceResponse>(client.answer_to(request).body).offset == Offset{id});
 }
 
 TEST_CASE("a stop refuses new records, stores what was accepted, and answers it", "[event_loop]") {
