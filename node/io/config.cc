@@ -147,6 +147,17 @@ std::string in_force(const Invocation& invocation, const std::map<std::string_vi
     return out;
 }
 
+// Each option with where it was set, if it was, and its value; then the remedy.
+std::string describe(const ConfigConflict& conflict, const NodeConfig& config, const std::map<std::string_view, std::string>& origins) {
+    std::string out;
+    for (const std::string_view key : conflict.keys) {
+        const auto origin = origins.find(key);
+        if (!out.empty()) out += " and ";
+        out += (origin == origins.end() ? std::string(key) : origin->second) + " = " + find_config_option(key)->show(config);
+    }
+    return out + ": " + std::string(conflict.remedy);
+}
+
 }  // namespace
 
 std::optional<std::string> process_environment(const std::string& name) {
@@ -188,8 +199,8 @@ Invocation read_invocation(const std::vector<std::string>& arguments, const Envi
             return leave(kUsageExitStatus, "sedged: " + status.message + "\n");
         if (!values.empty()) origins[option.key] = values.front().origin;
     }
-    if (auto status = check_config(invocation.config); !status.ok())
-        return leave(kUsageExitStatus, "sedged: " + status.message + "\n");
+    if (const auto conflict = find_conflict(invocation.config))
+        return leave(kUsageExitStatus, "sedged: " + describe(*conflict, invocation.config, origins) + "\n");
     if (invocation.action == Invocation::Action::check) invocation.output = in_force(invocation, origins);
     return invocation;
 }

@@ -1,8 +1,5 @@
 #include "node/io/config_file.h"
 
-#define TOML_EXCEPTIONS 0
-#include <toml++/toml.h>
-
 #include <cerrno>
 #include <cstring>
 #include <filesystem>
@@ -11,6 +8,7 @@
 #include <sstream>
 
 #include "node/io/config_options.h"
+#include "node/io/toml_library.h"
 
 namespace sedge::node {
 namespace {
@@ -61,13 +59,16 @@ Status read_list(const toml::node& node, const std::string& path, const std::str
 Status read_option(const toml::key& toml_key, const toml::node& node, const std::string& path, ConfigFile& out) {
     const std::string key(toml_key.str());
     const ConfigOption* option = find_config_option(key);
+    if (option == nullptr && node.is_table() && !node.as_table()->is_inline())
+        return invalid_config(at_line(path, toml_key.source()) + ": there is no section [" + key + "]; options stand at the top of the file");
     if (option == nullptr) return unknown_key(at_line(path, toml_key.source()), key);
     auto& values = out[key];
     if (option->kind == ConfigOption::Kind::list) return read_list(node, path, key, values);
     const std::string origin = at_line(path, node.source()) + ": " + key;
     auto text = scalar_text(node);
     if (!text) {
-        const std::string form = option->value_name.empty() ? "true or false" : "\"" + std::string(option->value_name) + "\"";
+        const bool is_switch = option->value_name.empty() || option->value_name == "true|false";
+        const std::string form = is_switch ? "true or false" : "\"" + std::string(option->value_name) + "\"";
         return invalid_config(origin + ": must be a single value: " + key + " = " + form);
     }
     values.push_back({*std::move(text), origin});
@@ -80,7 +81,8 @@ Result<ConfigFile> parse_config(const std::string& text, const std::string& path
     const auto parsed = toml::parse(std::string_view(text), std::string_view(path));
     if (!parsed) {
         const auto& error = parsed.error();
-        return invalid_config(at_line(path, error.source()) + ": not valid TOML: " + std::string(error.description()));
+        return invalid_config(at_line(path, error.source()) + ": not valid TOML: " + std::string(error.description()) +
+                              "; a line is key = \"text\", a number, true or false");
     }
     ConfigFile file;
     for (const auto& [key, node] : parsed.table())

@@ -254,7 +254,7 @@ const std::array kOptions{
                  "retention by time runs even if the system does not call its clock synchronised", set_flag<&N::trust_clock>,
                  show_flag<&N::trust_clock>},
     ConfigOption{"busy_poll", "--busy-poll", Kind::one, "true|false",
-                 "stay awake between single records that come within 0.5 ms: faster answers for more processor time (default: true)",
+                 "stay awake between single records that are synced within 0.5 ms: faster answers for more processor time (default: true)",
                  set_flag<&N::busy_poll>, show_flag<&N::busy_poll>},
     ConfigOption{"max_connections", "--max-connections", Kind::one, "N", "clients connected at once; more have to wait",
                  set_number<&N::max_connections, 1, 100'000>, show_number<&N::max_connections>},
@@ -321,14 +321,19 @@ std::string environment_name(const ConfigOption& option) {
     return name;
 }
 
-Status check_config(const NodeConfig& config) {
+std::optional<ConfigConflict> find_conflict(const NodeConfig& config) {
     if (config.listen.port > std::numeric_limits<std::uint16_t>::max() - kHttpPortDistance)
-        return invalid_config("listen: port " + std::to_string(config.listen.port) + " leaves no room for HTTP at port + 79; use 65456 or less");
+        return ConfigConflict{{"listen"}, "the port leaves no room for HTTP at port + 79; use 65456 or less"};
     if (config.broker.membership.ping_timeout_ms >= config.broker.membership.probe_interval_ms)
-        return invalid_config("probe_timeout is not less than probe_interval");
+        return ConfigConflict{{"probe_timeout", "probe_interval"}, "the first must be less than the second"};
     if (config.broker.max_reply_bytes_per_connection > config.broker.max_reply_bytes)
-        return invalid_config("max_reply_bytes_per_connection is more than max_reply_bytes");
-    return {};
+        return ConfigConflict{{"max_reply_bytes_per_connection", "max_reply_bytes"}, "the first must not be more than the second"};
+    constexpr const char* kOwnPorts = "each needs a port of its own";
+    const auto collide = [](const HostPort& a, const HostPort& b) { return a == b && a.port != 0; };
+    if (collide(config.peer_address(), config.listen)) return ConfigConflict{{"peer_listen", "listen"}, kOwnPorts};
+    if (config.http && collide(config.http_address(), config.listen)) return ConfigConflict{{"http_listen", "listen"}, kOwnPorts};
+    if (config.http && collide(config.http_address(), config.peer_address())) return ConfigConflict{{"http_listen", "peer_listen"}, kOwnPorts};
+    return std::nullopt;
 }
 
 }  // namespace sedge::node

@@ -1,6 +1,7 @@
 // The table of everything that can be configured: one line an option, whatever the source of its value.
 #pragma once
 
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -27,7 +28,12 @@ struct ConfigOption {
 std::span<const ConfigOption> config_options();
 const ConfigOption* find_config_option(std::string_view key);
 std::string environment_name(const ConfigOption& option);
+
 // What no single option can know: limits that depend on each other.
-Status check_config(const NodeConfig& config);
+struct ConfigConflict {
+    std::vector<std::string_view> keys;
+    std::string_view remedy;
+};
+std::optional<ConfigConflict> find_conflict(const NodeConfig& config);
 
 }  // namespace sedge::node

@@ -101,7 +101,7 @@ TEST_CASE("the mesh: whom to join, who votes, and how soon the silent count as d
 
     CHECK_THAT(run({"--voters", "2"}).output, Contains("--voters: \"2\" is not 1, 3 or 5"));
     CHECK_THAT(run({"--probe-interval", "1ms"}).output, Contains("is not from 20ms to 1m"));
-    CHECK_THAT(run({"--probe-interval", "100ms"}).output, Contains("probe_timeout is not less than probe_interval"));
+    CHECK_THAT(run({"--probe-interval", "100ms"}).output, Contains("--probe-interval = \"100ms\": the first must be less than the second"));
     CHECK_THAT(run({"--join", "a:65535"}).output, Contains("is not the address that a member's clients use"));
 }
 
@@ -138,6 +138,20 @@ TEST_CASE("what is wrong is named with its place and what would be right", "[con
     CHECK_THAT(run({"--label", "note=" + std::string(257, 'x')}).output, Contains("256 bytes at most"));
     CHECK_THAT(run({"--label", "sedge.disk=full"}).output, Contains("the node's own"));
     CHECK(run({"--listen", "127.0.0.1:65500"}).exit_status == 2);
+}
+
+TEST_CASE("typing errors that the TOML library did not expect are errors like others", "[config]") {
+    for (const char* text : {"a = [}", "[=", "name = \xc3\xa4"})
+        CHECK_THAT(parse_config(text, "f.toml").status().message, Contains("f.toml:1: not valid TOML"));
+    CHECK_THAT(parse_config("[node]\n", "f.toml").status().message, Contains("f.toml:1: there is no section [node]"));
+}
+
+TEST_CASE("options that do not go together are named with their places and values", "[config]") {
+    const TemporaryFile file("\nprobe_timeout = \"5s\"\n");
+    CHECK_THAT(run({"--config", file.path()}).output, Contains(file.path() + ":2: probe_timeout = \"5s\" and probe_interval = "));
+    for (const char* option : {"--http-listen", "--peer-listen"}) CHECK_THAT(run({option, "127.0.0.1:7701"}).output, Contains("a port of its own"));
+    CHECK(run({"--http-listen", "127.0.0.1:7702"}).exit_status == 2);
+    CHECK(run({"--listen", "127.0.0.1:0"}).exit_status == 0);
 }
 
 TEST_CASE("the example file names every option with its default", "[config]") {
