@@ -47,9 +47,9 @@ struct BrokerOptions {
     // Kept free in each segment for what must get through on a full disk, see RoomFor.
     std::uint64_t admin_reserve_bytes = 512u << 10;
     // Records kept in memory so that consumers at the end never touch the disk; over all partitions.
-    std::size_t recent_bytes = 16u << 20;
+    std::size_t recent_bytes = 12u << 20;
     // Records accepted but not yet durable; above it wants_input() is false and the shell stops reading its clients.
-    std::size_t max_unsynced_bytes = 16u << 20;
+    std::size_t max_unsynced_bytes = 12u << 20;
     // Answers handed to the shell that a client has not taken yet: per connection and over all. Above it: busy.
     std::size_t max_reply_bytes_per_connection = 8u << 20;
     std::size_t max_reply_bytes = 24u << 20;

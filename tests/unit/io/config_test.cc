@@ -110,7 +110,7 @@ TEST_CASE("--check prints what is in force and where it came from", "[config]") 
     CHECK(got.action == Invocation::Action::check);
     CHECK_THAT(got.output, Contains("data = \"here\"  # --data\n"));
     CHECK_THAT(got.output, Contains("log_level = \"debug\"  # environment SEDGE_LOG_LEVEL\n"));
-    CHECK_THAT(got.output, Contains("recent_bytes = \"16MB\"\n"));
+    CHECK_THAT(got.output, Contains("recent_bytes = \"12MB\"\n"));
     // What it prints can be read back.
     CHECK(parse_config(got.output, "printed").ok());
     CHECK_THAT(run({"--check", "--name", "edge1", "--listen", "0.0.0.0:7701"}).output, Contains("advertise = \"edge1:7701\"\n"));
