@@ -37,8 +37,9 @@ std::string render(const HttpResponse& response, bool with_body) {
     return out;
 }
 
-// `head`: everything up to the empty line.
-std::string answer(std::string_view head, const HttpServer::Handler& handler) {
+}  // namespace
+
+std::string answer_http(std::string_view head, const HttpServer::Handler& handler) {
     const std::string_view line = head.substr(0, head.find("\r\n"));
     const auto first = line.find(' ');
     const auto second = first == std::string_view::npos ? first : line.find(' ', first + 1);
@@ -50,8 +51,6 @@ std::string answer(std::string_view head, const HttpServer::Handler& handler) {
     if (method != "GET" && method != "HEAD") return render({405, "text/plain", "only GET\n"}, true);
     return render(handler(path), method == "GET");
 }
-
-}  // namespace
 
 struct HttpServer::Connection {
     explicit Connection(int socket) : fd(socket), deadline(Clock::now() + std::chrono::milliseconds(kDeadlineMs)) {}
@@ -89,7 +88,7 @@ bool HttpServer::Connection::read_request(const Handler& handler) {
     input.append(buffer, static_cast<std::size_t>(got));
     const auto end = input.find("\r\n\r\n");
     if (end != std::string::npos)
-        output = answer(std::string_view(input).substr(0, end), handler);
+        output = answer_http(std::string_view(input).substr(0, end), handler);
     else if (input.size() > kMaxRequestBytes)
         output = render({431, "text/plain", "the request is too long\n"}, true);
     return true;

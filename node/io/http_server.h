@@ -45,4 +45,7 @@ class HttpServer {
     std::thread thread_;
 };
 
+// The bytes that answer a request. `head`: whatever came before its empty line.
+std::string answer_http(std::string_view head, const HttpServer::Handler& handler);
+
 }  // namespace sedge::node

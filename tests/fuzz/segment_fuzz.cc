@@ -1,9 +1,10 @@
-// A segment file with any content: scanned, walked, indexed; never beyond its end, never a crash.
+// A segment file with any content: scanned, walked, indexed, read; never beyond its end, never a crash.
 #include <sys/mman.h>
 #include <unistd.h>
 
 #include <span>
 
+#include "node/io/batch_run_reader.h"
 #include "node/io/manifest.h"
 #include "node/io/segment_index.h"
 #include "node/io/segment_rebuild.h"
@@ -36,6 +37,18 @@ Buffer with_valid_headers(ByteView bytes) {
     return out;
 }
 
+// As if an index had named the whole file as one run: what a run holds may have been damaged in any way since.
+void read_as_run(const node::File& file, const PartitionId& partition) {
+    const auto segment = std::make_shared<node::Segment>(node::Segment{1, kNonce, "segment", 0, nullptr, nullptr});
+    const node::BatchRun run{Offset{0}, Offset{UINT64_MAX}, 0, file.size_bytes(), 0};
+    node::BatchRunReader reader(run.bytes);
+    reader.begin({segment, std::make_shared<const node::File>(::dup(file.descriptor())), run}, partition);
+    while (const auto batch = reader.next(Offset{0})) {
+        fuzz_require(check_appended_batch(batch->bytes).ok(), "only intact batches are served");
+        reader.keep(*batch);
+    }
+}
+
 }  // namespace
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
@@ -53,6 +66,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     for (const node::IndexSpan& span : again->spans()) {
         const auto runs = again->runs_from(file, span.partition, span.first, {SIZE_MAX});
         fuzz_require(runs.outcome == node::SegmentIndex::Outcome::good && runs.runs.size() <= span.runs);
+        read_as_run(file, span.partition);
     }
     for (std::uint64_t at = 0; at < size; at += kPageBytes) {
         const auto block = node::SegmentIndex::open(file, at, kNonce);
