@@ -23,6 +23,9 @@
 
 namespace sedge {
 
+// Made when a group is first asked for. It has one partition: whoever leads that coordinates all groups.
+inline constexpr std::string_view kGroupsTopic = "__groups";
+
 
 enum class Acks : std::uint8_t { none, leader, all };
 

@@ -63,6 +63,7 @@ void add_topic_commands(CLI::App& app, Context& context) {
 
     auto* remove = add(*topic, "delete", "Delete a topic and all its records", "sedge topic delete readings");
     remove->add_option("name", arguments->name, "The topic")->required();
+    remove->add_flag("--accept-loss", arguments->accept_loss, "Needed for __groups, where the nodes keep how far every consumer group has read");
     run(remove, context, arguments, topic_delete);
 
     auto* recover = add(*topic, "recover", "Bring back partitions whose in-sync replicas are all lost or damaged, from whatever is left",

@@ -47,6 +47,10 @@ int topic_alter(const Context& context, const TopicArguments& arguments) {
 }
 
 int topic_delete(const Context& context, const TopicArguments& arguments) {
+    if (arguments.name == kGroupsTopic && !arguments.accept_loss) {
+        std::fputs("sedge: every consumer group would forget how far it has read; if you mean it, add --accept-loss\n", stderr);
+        return kUsage;
+    }
     Admin admin(context.connect_options(), context.timeout_ms);
     const auto status = admin.delete_topic(arguments.name);
     if (!status.ok()) return report_failure(context, "delete topic " + arguments.name, status, admin.last_node());

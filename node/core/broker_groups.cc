@@ -76,8 +76,8 @@ void Broker::State::add_groups_problem(std::vector<HealthProblem>& all) const {
     if (topic == nullptr || topic->description.replicas > 1 || group_replicas() == 1) return;
     all.push_back({std::string(kGroupsOnOneNode), std::string(kGroupsTopic),
                    "the consumer groups were made when the mesh had one node, and only that keeps how far they have read. `sedge topic delete " +
-                       std::string(kGroupsTopic) + "` has them begin anew, on several nodes: stop their members first and note their offsets (sedge group describe), "
-                       "then set them again (sedge group seek)"});
+                       std::string(kGroupsTopic) + " --accept-loss` has them begin anew, on several nodes: stop their members first and note their offsets "
+                       "(sedge group describe), then set them again (sedge group seek)"});
 }
 
 // --- The coordinator, and the log that it knows everything from ---

@@ -13,9 +13,6 @@
 
 namespace sedge::node {
 
-// Made when a group is first asked for. It has one partition: whoever leads that coordinates all groups.
-inline constexpr std::string_view kGroupsTopic = "__groups";
-
 using ConsumerGroups = std::map<std::string, ConsumerGroup, std::less<>>;
 
 // Replaces all that was known of the members.

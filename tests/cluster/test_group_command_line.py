@@ -1,6 +1,7 @@
 """`sedge consume -g` and `sedge group` as users and scripts hold them: what was printed is read, and nothing else."""
 
 import fcntl
+import itertools
 import json
 import os
 import signal
@@ -30,6 +31,17 @@ def numbers(first, last):
 def member_count(sedge, group="g"):
     found = [each["members"] for each in sedge.json("group", "list")["groups"] if each["group"] == group]
     return found[0] if found else 0
+
+
+def test_the_topic_of_the_groups_is_not_deleted_by_mistake(sedge):
+    sedge.run("topic", "create", "t")
+    publish(sedge, 0, 3)
+    assert len(sedge.lines("consume", "t", "-g", "g", "-e")) == 3
+    refused = sedge.run("topic", "delete", "__groups", ok=False)
+    assert refused.returncode == 2 and b"--accept-loss" in refused.stderr
+    assert sedge.lines("consume", "t", "-g", "g", "-e") == []
+    sedge.run("topic", "delete", "__groups", "--accept-loss")
+    assert len(sedge.lines("consume", "t", "-g", "g", "-e")) == 3
 
 
 def test_each_run_goes_on_where_the_last_one_stopped(sedge):
@@ -108,24 +120,34 @@ def test_a_member_leaves_when_nobody_reads_its_output(sedge):
     assert member_count(sedge) == 0
 
 
-def test_nothing_is_committed_of_a_new_topic_before_it_was_printed(sedge):
-    """The reader is slow, and the topic is deleted and made anew meanwhile."""
+def read_slowly_while_topic_is_made_anew(sedge, name):
+    """Of topic and group. True: the member went on into the new topic. It ends instead if it hears of the deletion before its group tells."""
     filler = "." * 200
-    sedge.run("topic", "create", "t")
-    sedge.run("produce", "t", stdin=f"old{filler}\n".encode() * 2_000)
+    sedge.run("topic", "create", name)
+    sedge.run("produce", name, stdin=f"old{filler}\n".encode() * 2_000)
     reader, writer = os.pipe()
     fcntl.fcntl(writer, fcntl.F_SETPIPE_SZ, 4096)
-    run = sedge.spawn("consume", "t", "-g", "g", stdout=writer)
+    run = sedge.spawn("consume", name, "-g", name, stdout=writer)
     os.close(writer)
-    with open(reader, "rb", buffering=0) as output:
+    with open(reader, "rb", buffering=256) as output:
         assert output.read(3) == b"old"
-        sedge.run("topic", "delete", "t")
-        sedge.run("topic", "create", "t")
-        sedge.run("produce", "t", stdin=f"new{filler}\n".encode() * 2_000)
-        while b"new" not in output.read(200):
-            pass
-    run.wait()
-    assert len(sedge.lines("consume", "t", "-g", "g", "-e")) > 1_900
+        sedge.run("topic", "delete", name)
+        sedge.run("topic", "create", name)
+        sedge.run("produce", name, stdin=f"new{filler}\n".encode() * 2_000)
+        went_on = any(line.startswith(b"new") for line in output)
+    assert run.wait() == 5 or went_on
+    return went_on
+
+
+def test_nothing_is_committed_of_a_new_topic_before_it_was_printed(sedge):
+    names = (f"t{number}" for number in itertools.count())
+
+    def has_held_for_a_member_that_went_on():
+        name = next(names)
+        went_on = read_slowly_while_topic_is_made_anew(sedge, name)
+        assert len(sedge.lines("consume", name, "-g", name, "-e")) > 1_900
+        return went_on
+    wait_until(has_held_for_a_member_that_went_on, "a member goes on into the new topic")
 
 
 def test_a_member_that_was_stopped_prints_nothing_that_others_have_read(sedge, tmp_path):

@@ -16,7 +16,7 @@ void MeshWorld::on_written(const node::JournalEntry& entry) {
     known_topics_.on_written(entry);
     if (entry.type != EntryType::log_start) return;
     const std::string& name = known_topics_.name_of(entry.partition.topic);
-    if (name == node::kGroupsTopic) return mark("snapshots of groups");
+    if (name == kGroupsTopic) return mark("snapshots of groups");
     const auto topic = std::ranges::find_if(topics_, [&](const MeshTopic& each) { return each.name == name; });
     if (!topic->expires()) violated("records of " + name + ", which keeps them, expire");
     mark("records expired");

@@ -182,7 +182,7 @@ void MeshWorld::read_everything() {
         for (const auto& view : node->broker().partitions()) ends[view.id] = std::max(ends[view.id], view.high_watermark.value);
     for (std::size_t node = 0; node < nodes_.size(); ++node)
         for (const auto& view : nodes_[node]->broker().partitions())
-            if (view.topic != node::kGroupsTopic) clients_.push_back(std::make_unique<MeshReader>("r" + view.topic + std::to_string(view.id.partition.value) + "." + nodes_[node]->name(), random_.fork(),
+            if (view.topic != kGroupsTopic) clients_.push_back(std::make_unique<MeshReader>("r" + view.topic + std::to_string(view.id.partition.value) + "." + nodes_[node]->name(), random_.fork(),
                                                             client_world_, view.topic, view.id, node, ends[view.id]));
     const std::uint64_t deadline_us = clock_.now_us() + kReadWithinUs;
     while (!std::ranges::all_of(clients_, [](const auto& client) { return client->is_idle(); })) {
