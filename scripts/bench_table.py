@@ -3,10 +3,12 @@
 import argparse
 import json
 import os
+import statistics
 import subprocess
 import sys
 import tempfile
 import time
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from bench_mesh import BenchMesh
@@ -127,15 +129,18 @@ class Bench:
         with Node(self.programs, self.directory) as node:
             time.sleep(IDLE_AFTER_S)
             idle = node.memory_bytes("VmRSS") / 2**20
+            records = max(2_000, self.size // BYTES_PER_REQUEST)
+            loads = (("produce", "--per-request", "--rounds", 2, "--records", records),
+                     ("produce", "--rounds", 2, "--size", self.size),
+                     ("partitions", "--per-request", "--rounds", 4, "--records", records),  # the largest index
+                     ("consume", "--rounds", 2, "--size", self.size))
             with Peak(lambda: node.memory_bytes("RssAnon")) as peak:
-                records = max(2_000, self.size // BYTES_PER_REQUEST)
-                self.sedge("produce", "--per-request", "--no-limit", "--rounds", 2, "--records", records, node=node)
-                self.sedge("produce", "--no-limit", "--rounds", 2, "--size", self.size, node=node)
-                self.sedge("partitions", "--per-request", "--no-limit", "--rounds", 4, "--records", records, node=node)  # the largest index
-                self.sedge("consume", "--no-limit", "--rounds", 2, "--size", self.size, node=node)
+                for at_once in (1, len(loads)):
+                    with ThreadPoolExecutor(at_once) as clients:
+                        list(clients.map(lambda words: self.sedge(*words, "--no-limit", node=node), loads))
         full = peak.value / 2**20
         self.add("P7", "resident memory, idle", f"{idle:.1f} MB", "", "", "<= 10 MB", idle <= 10)
-        self.add("P7", "anonymous memory at most, under full load", f"{full:.1f} MB", "", "", "<= 64 MB", full <= 64)
+        self.add("P7", "anonymous memory at most, under four full loads, in turn and at once", f"{full:.1f} MB", "", "", "<= 64 MB", full <= 64)
 
     def p8(self):
         log = self.size * LOG_PER_SIZE
@@ -146,11 +151,23 @@ class Bench:
 
     def p9(self):
         with Node(self.programs, self.directory) as node:
-            before, device_before = node.written_bytes(), node.device_bytes()
-            got = self.sedge("produce", "--no-limit", "--rounds", 1, "--size", self.size, "--batch-bytes", 64 << 10, node=node)[0]
-            ratio = (node.written_bytes() - before) / got["bytes"]
-            device = "" if device_before is None else f" (disk: {(node.device_bytes() - device_before) / got['bytes']:.2f})"
-        self.add("P9", "bytes written per byte stored, batches of 64 KB", f"{ratio:.2f}{device}", "1", f"{ratio:.2f}", "<= 1.1", ratio <= 1.1)
+            self.add_bytes_written("P9", "batches of 64 KB, 8 in flight, new files", node, in_flight=8)
+            self.warm_up(node)
+            self.add_bytes_written("P9 lone", "a batch of 64 KB at a time, reused files", node, in_flight=1)
+
+    def add_bytes_written(self, name, work, node, in_flight):
+        def written_bytes():
+            os.sync()
+            return node.device_bytes() or node.written_bytes()
+
+        ratios = []
+        for _ in range(self.rounds):
+            before = written_bytes()
+            got = self.sedge("produce", "--no-limit", "--rounds", 1, "--size", self.size // self.rounds, "--batch-bytes", 64 << 10,
+                             "--in-flight", in_flight, node=node)[0]
+            ratios.append((written_bytes() - before) / got["bytes"])
+        ratio = statistics.median(ratios)
+        self.add(name, f"bytes written per byte stored, {work}", f"{ratio:.2f}", "1", f"{ratio:.2f}", "<= 1.1", ratio <= 1.1)
 
     def p10(self):
         for name, words in (("P10", ("--size", self.size)), ("P10 req", ("--per-request", "--records", max(2_000, self.size // BYTES_PER_REQUEST)))):

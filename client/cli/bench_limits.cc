@@ -25,7 +25,7 @@ struct Limit {
 
 std::uint64_t or_default(std::uint64_t value, std::uint64_t otherwise) { return value != 0 ? value : otherwise; }
 
-std::vector<Limit> all_limits(const BenchArguments& arguments, const WrittenFile& file) {
+std::vector<Limit> all_limits(const BenchArguments& arguments, const WrittenFile& file, const WrittenFile& pages) {
     const auto records = arguments.records;
     const auto size = arguments.size_bytes;
     const auto depth = or_default(arguments.in_flight, kManyInFlight);
@@ -35,13 +35,13 @@ std::vector<Limit> all_limits(const BenchArguments& arguments, const WrittenFile
         {"round-trip", "DEALER to ROUTER echo of 100 B, one at a time", Measure::p50_us,
          [=] { return measure_echo(or_default(records, kRoundTrips), 1, kSmallRecordBytes); }},
         {"synced-round-trip", "DEALER to ROUTER echo of 100 B, one at a time, each after pwrite and fdatasync of 4 KB", Measure::p50_us,
-         [=, &file] { return measure_synced_echo(file, or_default(records, kSyncs), kSmallRecordBytes); }},
+         [=, &pages] { return measure_synced_echo(pages, or_default(records, kSyncs), kSmallRecordBytes); }},
         {"stream", "ROUTER to DEALER stream in 64 KB frames", Measure::mb_per_s,
          [=] { return measure_stream(or_default(size, kStreamBytes), kStreamFrameBytes); }},
         {"disk", "pwrite and fdatasync of 1 MB pieces to a file written before", Measure::mb_per_s,
          [=, &file] { return file.write_synced(or_default(size, kDiskBytes), kDiskPieceBytes); }},
         {"fsync", "pwrite and fdatasync of 4 KB to a file written before", Measure::p50_us,
-         [=, &file] { return file.write_synced(or_default(records, kSyncs) * kSyncBytes, kSyncBytes); }},
+         [=, &pages] { return pages.write_synced(or_default(records, kSyncs) * kSyncBytes, kSyncBytes); }},
     };
 }
 
@@ -49,10 +49,12 @@ std::vector<Limit> all_limits(const BenchArguments& arguments, const WrittenFile
 
 int bench_limits(const Context& context, const BenchArguments& arguments) {
     const auto file_bytes = std::min(or_default(arguments.size_bytes, kWrittenFileBytes), kWrittenFileBytes);
-    const auto file = WrittenFile::create(arguments.directory, file_bytes);
+    const auto file = WrittenFile::create(arguments.directory, file_bytes, kDiskPieceBytes);
     if (!file.ok()) return report_failure(context, "bench limits", file.status());
+    const auto pages = WrittenFile::create(arguments.directory, kSyncs * kSyncBytes, kSyncBytes);
+    if (!pages.ok()) return report_failure(context, "bench limits", pages.status());
     const auto& wanted = arguments.limits;
-    for (const auto& limit : all_limits(arguments, *file)) {
+    for (const auto& limit : all_limits(arguments, *file, *pages)) {
         if (!wanted.empty() && std::find(wanted.begin(), wanted.end(), limit.name) == wanted.end()) continue;
         BenchReport report{limit.name, limit.work, {}, limit.measure, {}, {}};
         const auto status = take_turns(arguments.rounds, {}, limit.run, report);

@@ -23,7 +23,8 @@ Result<Figures> measure_stream(std::uint64_t total_bytes, std::size_t frame_byte
 // A file in `directory` whose blocks were written before, so that a sync has no blocks to allocate. Gone when closed.
 class WrittenFile {
   public:
-    static Result<WrittenFile> create(const std::string& directory, std::uint64_t bytes);
+    // `piece_bytes`: as it will be written later. The page cache keeps it in pieces of that size, and a small write into a large one takes longer.
+    static Result<WrittenFile> create(const std::string& directory, std::uint64_t bytes, std::size_t piece_bytes);
     WrittenFile(WrittenFile&& other) noexcept;
     WrittenFile& operator=(WrittenFile&&) = delete;
     ~WrittenFile();

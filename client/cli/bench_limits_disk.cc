@@ -38,13 +38,13 @@ bool write_at(int file, const std::vector<char>& bytes, std::uint64_t at) {
 
 }  // namespace
 
-Result<WrittenFile> WrittenFile::create(const std::string& directory, std::uint64_t bytes) {
+Result<WrittenFile> WrittenFile::create(const std::string& directory, std::uint64_t bytes, std::size_t piece_bytes) {
     std::string path = directory + "/sedge-bench-XXXXXX";
     const int descriptor = mkstemp(path.data());
     if (descriptor < 0) return failed(("cannot make a file in " + directory).c_str());
     WrittenFile file(descriptor, bytes);
     unlink(path.c_str());
-    const auto piece = noise(kDiskPieceBytes);
+    const auto piece = noise(piece_bytes);
     for (std::uint64_t at = 0; at < bytes; at += piece.size())
         if (!write_at(descriptor, piece, at)) return failed("writing the file for the disk's limits");
     if (fsync(descriptor) != 0) return failed("fsync");

@@ -36,8 +36,8 @@ int run(const Context& context, const BenchArguments& arguments, const char* wha
 const char* by(const BenchArguments& arguments) { return arguments.library ? ", through libsedge" : ""; }
 
 // Empty when there is no limit to measure: whoever counts what the disk is given must not find this in it.
-Result<WrittenFile> limit_file(const BenchArguments& arguments, std::uint64_t total_bytes) {
-    return WrittenFile::create(arguments.directory, arguments.no_limit ? 0 : std::min(total_bytes, kWrittenFileBytes));
+Result<WrittenFile> limit_file(const BenchArguments& arguments, std::uint64_t total_bytes, std::size_t piece_bytes) {
+    return WrittenFile::create(arguments.directory, arguments.no_limit ? 0 : std::min(total_bytes, kWrittenFileBytes), piece_bytes);
 }
 
 // Each is measured by itself; of the figures only the sum of their medians is set.
@@ -52,7 +52,7 @@ Result<Figures> measure_sync_plus_round_trip(const WrittenFile& file, std::uint6
 int produce_batches(const Context& context, const BenchArguments& arguments) {
     const auto plan = plan_publish(arguments, default_batches());
     const auto total = plan.requests * plan.batch_bytes;
-    const auto file = limit_file(arguments, total);
+    const auto file = limit_file(arguments, total, kDiskPieceBytes);
     if (!file.ok()) return report_failure(context, "bench produce", file.status());
     std::deque<PublishLoad> loads;  // outlive the socket that borrows from them
     BenchMesh mesh(context);
@@ -92,7 +92,7 @@ int bench_latency(const Context& context, const BenchArguments& arguments) try {
     otherwise.in_flight = 1;
     otherwise.merge = false;
     const auto plan = plan_publish(arguments, otherwise);
-    const auto file = limit_file(arguments, plan.requests * kSyncBytes);
+    const auto file = limit_file(arguments, plan.requests * kSyncBytes, kSyncBytes);
     if (!file.ok()) return report_failure(context, "bench latency", file.status());
     BenchMesh mesh(context);
     const auto topic = BenchTopic::create(mesh, arguments.topic, 1, arguments.durability, arguments.replicas);

@@ -1,6 +1,7 @@
 // `sedge bench restart`: how soon a node that was killed is ready again.
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <cstdlib>
 #include <filesystem>
 #include <optional>
@@ -14,6 +15,7 @@ namespace sedge::cli {
 namespace {
 
 constexpr std::uint64_t kLogBytes = 10'000'000'000;
+constexpr std::uint64_t kRefillBytes = 230'000'000;  // most of a segment of the largest default size
 
 // Gone, with all that is in it, when this is.
 class TemporaryDirectory {
@@ -51,9 +53,10 @@ Result<Figures> fill(const Context& context, const PublishPlan& plan, const std:
     return publish(mesh, *load, plan);
 }
 
-// One start after a kill: all acknowledged records must be there.
+// One start after a kill: all acknowledged records must be there. Before the next kill it gets `refill`, which is added to `filled`: a start
+// verifies only what was written since the one before.
 Result<Figures> restart(const Context& context, const std::string& program, const std::string& data, const std::string& topic,
-                        const Figures& filled) {
+                        const PublishPlan& refill, Figures& filled) {
     auto daemon = BenchDaemon::start(program, data);
     if (!daemon.ok()) return daemon.status();
     auto there = context;
@@ -65,6 +68,9 @@ Result<Figures> restart(const Context& context, const std::string& program, cons
     Figures figures = filled;
     figures.seconds = daemon->seconds_to_ready();
     figures.p50_us = figures.max_us = figures.seconds * 1e6;
+    const auto more = fill(there, refill, topic);
+    if (!more.ok()) return more;
+    filled.records += more->records;
     return figures;
 }
 
@@ -83,12 +89,14 @@ int bench_restart(const Context& context, const BenchArguments& arguments) try {
     if (!first.ok()) return report_failure(context, "bench restart", first.status());
     auto there = context;
     there.nodes = {first->address()};
-    const auto filled = fill(there, plan, topic);
+    auto filled = fill(there, plan, topic);
     if (!filled.ok()) return report_failure(there, "bench restart", filled.status(), first->address());
     first.value().kill();
 
+    auto refill = plan;
+    refill.requests = std::clamp<std::uint64_t>(kRefillBytes / plan.batch_bytes, 1, plan.requests);
     BenchReport report{"restart", fmt::format("ready after kill -9 with a log of {:.1f} GB", static_cast<double>(filled->bytes) / 1e9), "", Measure::p50_us, {}, {}};
-    const auto status = take_turns(arguments.rounds, {}, [&] { return restart(context, program, data, topic, *filled); }, report);
+    const auto status = take_turns(arguments.rounds, {}, [&] { return restart(context, program, data, topic, refill, filled.value()); }, report);
     if (!status.ok()) return report_failure(context, "bench restart", status);
     print_report(context, report);
     return kDone;
