@@ -28,6 +28,8 @@ LAZY_SHARE = 4  # what is slow with a sync for every message is measured with a 
 # (key, head, unit, is more better)
 COLUMNS = (("requests", "a request a record, 1,000 in flight", "/s", True), ("batches", "batches of 1,000 records", "/s", True),
            ("single", "one at a time, p50", " us", False), ("consume", "consume", "/s", True), ("idle", "idle memory", " MB", False))
+# (key, peer, how many times its rate Sedge is to reach)
+TARGETS = (("batches", "Redis", 3), ("requests", "Redis", 1), ("consume", "NATS", 3))
 
 
 class Peer:
@@ -157,6 +159,15 @@ def print_table(rounds_of, what):
     widths = [max(len(line[i]) for line in lines if i < len(line)) for i in range(len(lines[0]))]
     for line in lines:
         print("  ".join(cell.rjust(width) if i else cell.ljust(width) for i, (cell, width) in enumerate(zip(line, widths))).rstrip())
+    print_targets(medians)
+
+
+def print_targets(medians):
+    heads = {key: head for key, head, _, _ in COLUMNS}
+    for key, peer, times in TARGETS:
+        ours, theirs = (medians.get(name, {}).get(key) for name in ("Sedge", peer))
+        if ours and theirs:
+            print(f"  {heads[key]}: {ours / theirs:.2f} x {peer}, target {times} x: {'yes' if ours >= times * theirs else 'NO'}")
 
 
 def main():
@@ -166,7 +177,7 @@ def main():
     parser.add_argument("--peers", default="build/peers")
     parser.add_argument("--dir", default=".")
     parser.add_argument("--records", type=int, default=200_000)
-    parser.add_argument("--rounds", type=int, default=3)
+    parser.add_argument("--rounds", type=int, default=5)
     parser.add_argument("--only", default="", help="for example redis,sedge")
     options = parser.parse_args()
     few = max(1_000, options.records // LAZY_SHARE // 5)
