@@ -1,9 +1,12 @@
 """A node starts, says that it is ready, serves, leaves cleanly, and comes back with everything."""
 
+import os
 import signal
 import socket
+import urllib.request
 
-from harness import Client, Sedge
+from harness import Client, Sedge, wait_until
+from harness.node import PATIENCE_S
 
 
 def test_ready_line_names_node_and_address(node):
@@ -48,6 +51,38 @@ def test_taken_port_is_named(new_node):
     assert refused.returncode != 0
     assert str(node.port) in refused.stderr
     node.start()  # nothing was left behind that stands in the way
+
+
+def test_directory_without_permission_is_named(new_node):
+    node = new_node()
+    node.data.mkdir(mode=0o500)
+    if os.geteuid() == 0:
+        node.prefix = ["setpriv", "--bounding-set=-dac_override", "--inh-caps=-dac_override"]
+    refused = node.run_to_end()
+    assert refused.returncode == 1
+    [line] = refused.stderr.splitlines()
+    assert str(node.data) in line and "permission" in line.lower()
+
+
+def test_service_manager_is_told_of_ready_and_stopping(new_node):
+    with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as manager:
+        manager.bind("")  # the kernel chooses an abstract name
+        manager.settimeout(PATIENCE_S)
+        node = new_node(environment={"NOTIFY_SOCKET": "@" + manager.getsockname()[1:].decode()}).start()
+        assert manager.recv(1024).startswith(b"EXTEND_TIMEOUT_USEC=")
+        assert manager.recv(1024).startswith(b"READY=1\n")
+        assert node.stop() == 0
+        assert manager.recv(1024) == b"STOPPING=1"
+
+
+def test_healthz_says_that_all_is_well(node):
+    def is_healthy():
+        try:
+            with urllib.request.urlopen(f"http://127.0.0.1:{node.port + 79}/healthz", timeout=PATIENCE_S) as answer:
+                return answer.status == 200
+        except urllib.error.HTTPError:
+            return False
+    wait_until(is_healthy, "/healthz answers 200")
 
 
 def test_bad_configuration_names_file_and_line(new_node, tmp_path):

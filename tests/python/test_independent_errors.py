@@ -1,4 +1,4 @@
-"""Every error of section 7 of schema/PROTOCOL.md that a client can bring about; those of a failing disk are in tests/cluster."""
+"""Every error of section 7 of schema/PROTOCOL.md that a client can bring about; those of a failing disk are in cluster.independent_bad_days."""
 
 import os
 
