@@ -2,6 +2,10 @@
 // client/serializer_json.h.
 #pragma once
 
+#if __cplusplus < 202002L
+#error "libsedge needs C++20: compile with -std=c++20"
+#endif
+
 #include "client/admin.h"
 #include "client/consumer.h"
 #include "client/group_consumer.h"
