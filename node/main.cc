@@ -308,8 +308,6 @@ int run(const std::vector<std::string>& arguments) {
     }
     set_log_level(invocation.config.log_level);
     tune_allocator();
-    // libzmq numbers connections from rand() on, and ends the process when a client has claimed the next number as its identity.
-    std::srand(static_cast<unsigned>(random_bits()));
     auto signals = Signals::open();
     if (!signals.ok()) return fail(signals.status());
     Node node(arguments, std::move(invocation.config), *signals);

@@ -133,6 +133,7 @@ void EventLoop::tick() {
 void EventLoop::look_aside(bool poll_says_signal) {
     next_aside_ms_ = now_.monotonic_ms + kAsideIntervalMs;
     door_.watch_connections();
+    peers_are_silent_ = false;  // asking settles their budget, of which a connection that broke may have left some
     if (peers_ != nullptr) peers_->watch_links(now_.monotonic_ms, [this](NodeId node) { broker_.on_peer_lost(now_, node); });
     if (signals_ == nullptr || !poll_says_signal) return;
     switch (signals_->next()) {
@@ -226,9 +227,8 @@ void EventLoop::sleep() {
         for (const int fd : peers_->monitor_fds()) polled_.push_back({fd, POLLIN, 0});
     const int ready = shared_busy_poll().wait(timeout_ms, [this](int wait_ms) { return ::poll(polled_.data(), polled_.size(), wait_ms); });
     waker_.woken(ready > 0 && polled_[0].revents != 0);
+    peers_are_silent_ = ready > 0 && polled_[kPeers].revents == 0;
     now_ = clock_.now();
-    // Now and then they are asked all the same: heartbeats use up their budget, but wake nobody.
-    peers_are_silent_ = ready > 0 && polled_[kPeers].revents == 0 && now_.monotonic_ms < next_aside_ms_;
     const bool is_aside = std::any_of(polled_.begin() + kFirstAside, polled_.end(), [](const pollfd& each) { return each.revents != 0; });
     if (ready > 0 && is_aside) look_aside(polled_[kSignals].revents != 0);
 }

@@ -60,7 +60,6 @@ Status FrontDoor::serve() {
     set_options(socket_, {options_.linger_ms, kSendQueueMessages, kReceiveQueueMessages, options_.handshake_timeout_ms, kClientKeepaliveIdleS,
                           kClientKeepaliveIntervalS, kClientKeepaliveProbes, kStuckClientMs});
     set_option(socket_, ZMQ_ROUTER_MANDATORY, 1);
-    set_option(socket_, ZMQ_ROUTER_HANDOVER, 1);  // else zmq keeps what a second client of one identity sends, for ever
     monitor_ = open_monitor(context_, socket_, kMonitorEndpoint, kMonitoredEvents);
     if (monitor_ == nullptr) return zmq_failure("zmq monitor");
     incoming_.begin(monitor_, listener_->fd());
@@ -85,7 +84,7 @@ bool FrontDoor::receive(ConnectionId& from, ZmqInbound& message) {
         }
         ++counts_.messages_received;
         counts_.bytes_received += message.total_bytes();
-        if (!incoming_.admit(&routing_id_, message)) continue;
+        incoming_.on_taken(&routing_id_, message);
         if (received == Received::message) {
             from.value.assign(static_cast<const char*>(zmq_msg_data(&routing_id_)), zmq_msg_size(&routing_id_));
             return true;

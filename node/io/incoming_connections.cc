@@ -1,8 +1,7 @@
 #include "node/io/incoming_connections.h"
 
-#include <sys/socket.h>
-
 #include <string_view>
+#include <utility>
 
 #include "node/io/listener.h"
 #include "node/io/log.h"
@@ -14,26 +13,12 @@ namespace sedge::node {
 namespace {
 
 constexpr std::uint64_t kLogCutsEveryMs = 10'000;
-
-// A client may claim any identity. A huge one would be kept with each of its requests; and of those that begin with a zero, zmq gives five bytes to
-// whoever claims none, while the broker knows requests from other nodes by longer ones.
-bool is_allowed(std::string_view identity) {
-    constexpr std::size_t kMostBytes = 255;  // as libzmq's own clients know it
-    constexpr std::size_t kGivenBytes = 5;
-    return identity.size() <= kMostBytes && (identity.size() == kGivenBytes || !identity.starts_with('\0'));
-}
-
-// libzmq notices, and closes it. The other side hears of that at once: without SO_LINGER it could wait a minute for room in a queue that is gone.
-bool hang_up(int fd) {
-    const linger at_once{1, 0};
-    ::setsockopt(fd, SOL_SOCKET, SO_LINGER, &at_once, sizeof at_once);
-    return ::shutdown(fd, SHUT_RDWR) == 0;
-}
+constexpr std::uint64_t kReportedAtOnceBytes = 256u << 10;
 
 }  // namespace
 
 IncomingConnections::IncomingConnections(std::size_t max_connections, ReceiveBudget::Limits received)
-    : max_connections_(max_connections), budget_(std::make_shared<ReceiveBudget>(received, hang_up)) {}
+    : max_connections_(max_connections), budget_(std::make_shared<ReceiveBudget>(received)) {}
 
 void IncomingConnections::begin(void* monitor, int listen_fd) {
     monitor_ = monitor;
@@ -57,26 +42,38 @@ void IncomingConnections::watch() {
     log_cuts();
 }
 
-bool IncomingConnections::admit(zmq_msg_t* identity, const ZmqInbound& message) {
+// Many come from one sender in a row. The budget has a lock and libzmq looks a descriptor up by name, so both are asked once for many.
+void IncomingConnections::on_taken(zmq_msg_t* identity, const ZmqInbound& message) {
     const std::string_view sender(static_cast<const char*>(zmq_msg_data(identity)), zmq_msg_size(identity));
-    if (is_allowed(sender)) return true;
-    if (hang_up(message.source_fd())) ++counts_.cut_off;
-    return false;
+    if (sender != last_sender_) {
+        report_taken();
+        last_sender_ = sender;
+        last_fd_ = message.source_fd();
+    }
+    unreported_bytes_ += message.total_bytes() + message.frames() * ZmtpMeter::kFrameCostBytes;
+    if (unreported_bytes_ >= kReportedAtOnceBytes) report_taken();
+}
+
+void IncomingConnections::report_taken() { budget_->on_taken(last_fd_, std::exchange(unreported_bytes_, 0)); }
+
+void IncomingConnections::on_drained() {
+    unreported_bytes_ = 0;
+    budget_->on_drained();
 }
 
 void IncomingConnections::log_cuts() {
-    const std::uint64_t cuts = budget_->cut_off() - logged_cuts_;
+    const std::uint64_t cuts = budget_->connections_cut_off() - logged_cuts_;
     if (cuts == 0 || coarse_monotonic_ms() < next_log_ms_) return;
     logged_cuts_ += cuts;
     next_log_ms_ = coarse_monotonic_ms() + kLogCutsEveryMs;
     log_warning("hung_up", {{"connections", cuts}, {"port", local_port(listen_fd_)},
-                            {"reason", "they do not speak ZeroMQ, or their messages are too large or do not end"}});
+                            {"reason", "they do not speak the protocol, a message is too large, or too many large ones are on their way at once"}});
 }
 
 IncomingConnections::Statistics IncomingConnections::statistics() const {
     Statistics now = counts_;
     now.open = connections_.size();
-    now.cut_off += budget_->cut_off();
+    now.cut_off = budget_->connections_cut_off();
     return now;
 }
 

@@ -1,5 +1,5 @@
-// The connections that others make to a ROUTER of ours: how many there may be, who they may claim to be, and how much of what they send libzmq
-// may hold. Event loop only.
+// The connections that others make to a ROUTER of ours: how many there may be, and how much of what they send libzmq may hold.
+// Event loop only.
 #pragma once
 
 #include <zmq.h>
@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <memory>
 #include <set>
+#include <string>
 
 #include "node/io/receive_budget.h"
 #include "node/io/zmq_message.h"
@@ -25,21 +26,21 @@ class IncomingConnections {
     // Notes who came and went, and holds new ones off at the limit.
     void watch();
 
-    // A message was received; `identity` is the frame that a ROUTER puts before it. False: nobody may claim that one, and the connection is ended if
-    // it is known. Such a message must not be answered.
-    bool admit(zmq_msg_t* identity, const ZmqInbound& message);
-    // The socket was asked, and had no message. Connections that were held back are read again.
-    void on_drained() { budget_->on_drained(); }
+    // A message was received; `identity` is the frame that a ROUTER puts before it.
+    void on_taken(zmq_msg_t* identity, const ZmqInbound& message);
+    // The socket was asked, and had no message.
+    void on_drained();
 
     struct Statistics {
         std::size_t open = 0;
         std::uint64_t accepted = 0, handshakes_failed = 0;
-        std::uint64_t cut_off = 0;  // for their identity, or by the budget
+        std::uint64_t cut_off = 0;  // by the budget
         bool is_holding = false;    // of new ones
     };
     Statistics statistics() const;
 
   private:
+    void report_taken();
     void log_cuts();
 
     const std::size_t max_connections_;
@@ -47,6 +48,9 @@ class IncomingConnections {
     void* monitor_ = nullptr;
     int listen_fd_ = -1;
     std::set<int> connections_;  // their descriptors
+    std::string last_sender_;
+    int last_fd_ = -1;
+    std::uint64_t unreported_bytes_ = 0;  // taken from that one
     std::uint64_t logged_cuts_ = 0, next_log_ms_ = 0;
     Statistics counts_;
 };

@@ -73,7 +73,6 @@ Status PeerDoor::start() {
     set_common_options(socket_, options_);
     monitor_ = open_monitor(context_, socket_, kMonitorEndpoint, kIncomingEvents);
     if (monitor_ == nullptr) return zmq_failure("zmq monitor");
-    set_option(socket_, ZMQ_ROUTER_HANDOVER, 1);  // else zmq keeps what a second one of the same identity sends, for ever
     incoming_.begin(monitor_, listener->fd());
     set_option(socket_, ZMQ_USE_FD, listener->fd());
     if (zmq_bind(socket_, ("tcp://*:" + std::to_string(address_.port)).c_str()) != 0)
@@ -94,7 +93,7 @@ bool PeerDoor::receive(ZmqInbound& message) {
             incoming_.on_drained();
             return false;
         }
-        if (!incoming_.admit(&sender_, message)) continue;  // who it is from, the envelope says
+        incoming_.on_taken(&sender_, message);  // who it is from, the envelope says
         ++counts_.messages_received;
         counts_.bytes_received += message.total_bytes();
         if (received == Received::message) return true;

@@ -13,6 +13,7 @@
 #include <cstdio>
 #include <cstdlib>
 #include <memory>
+#include <mutex>
 
 namespace sedge::node {
 namespace {
@@ -21,6 +22,15 @@ namespace {
 constexpr int kMmapThresholdBytes = 16 << 20, kMmapThresholdAtStartBytes = 512 << 10;
 constexpr int kTrimThresholdBytes = 16 << 20;
 constexpr int kArenas = 2;
+
+void change_wishes_for_mapping(int by) {
+    constexpr int kMmapThresholdOnWishBytes = 128 << 10;
+    static std::mutex mutex;
+    static int wishes = 0;
+    const std::lock_guard lock(mutex);
+    wishes += by;
+    ::mallopt(M_MMAP_THRESHOLD, wishes > 0 ? kMmapThresholdOnWishBytes : kMmapThresholdBytes);
+}
 
 }  // namespace
 
@@ -46,7 +56,10 @@ void tune_allocator() {
     ::mallopt(M_ARENA_MAX, kArenas);
 }
 
-void keep_large_blocks() { ::mallopt(M_MMAP_THRESHOLD, kMmapThresholdBytes); }
+void keep_large_blocks() { change_wishes_for_mapping(0); }
+
+LargeBlocksMapped::LargeBlocksMapped() { change_wishes_for_mapping(1); }
+LargeBlocksMapped::~LargeBlocksMapped() { change_wishes_for_mapping(-1); }
 
 void trim_memory() { ::malloc_trim(0); }
 

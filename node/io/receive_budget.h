@@ -1,16 +1,17 @@
 // Bounds what libzmq holds of all that comes to one ROUTER. By itself it counts whole messages only, of whatever size, and the frames of one that
-// never ends not at all. So it asks here before each read, and tells what it got (zmq_hooks).
+// never ends not at all. So it asks here before each read, and tells what it got (zmq_hooks). All sizes are costs, as ZmtpMeter counts them.
 //
-// Invariant: whole messages that wait for the event loop take about `queued_bytes`, and kQueuedAtMost times that whatever clients do; beyond it
-// connections are not read, so TCP holds their senders back. Messages that are not whole take `unfinished_bytes`; beyond it connections are cut off.
+// Invariant: once `queued_bytes` of whole messages wait for the event loop, a connection is read only while it has less than its share, so TCP
+// holds its sender back and others are served meanwhile. Messages that are not whole take `unfinished_bytes`; beyond it connections are cut off.
+// Beside both, each connection may have kSmallBytes and one read.
 //
-// For libzmq's thread, unless it says otherwise. No system calls.
+// Any thread: libzmq's reads, the event loop takes.
 #pragma once
 
-#include <atomic>
 #include <cstdint>
-#include <functional>
 #include <map>
+#include <mutex>
+#include <vector>
 
 #include "node/io/zmtp_meter.h"
 
@@ -20,53 +21,52 @@ class ReceiveBudget {
   public:
     struct Limits {
         std::uint64_t message_bytes;  // no message that anybody needs is larger
-        std::uint64_t queued_bytes = 4u << 20;
+        std::uint64_t queued_bytes = 6u << 20;
         std::uint64_t unfinished_bytes = 128u << 20;
     };
-    static constexpr std::uint64_t kQueuedAtMost = 8;
-    static constexpr std::uint64_t kSmallBytes = 64u << 10;  // who has less is not made to wait for the sake of others, nor cut off
-    static constexpr std::uint64_t kHaltedAfterMs = 500;
+    static constexpr std::uint64_t kSmallBytes = 64u << 10;
+    static constexpr std::uint64_t kHaltedAfterMs = 2'000;  // a message that has not grown by kSmallBytes for so long
 
-    // `hang_up` has libzmq notice a connection that is cut off, though nothing comes over it.
-    ReceiveBudget(Limits limits, std::function<void(int fd)> hang_up);
+    explicit ReceiveBudget(Limits limits) : limits_(limits) {}
 
-    void on_opened(int fd) { connections_.try_emplace(fd); }
+    // Nobody reads a link that this node has made: it is cut off if a message comes over it.
+    enum class Origin : std::uint8_t { accepted, dialled };
+    void on_opened(int fd, Origin origin);
     void on_closed(int fd);
 
-    // Descriptors that were not opened here are always read.
-    enum class Verdict : std::uint8_t { read, wait, cut_off };
+    // Descriptors that were not opened here are always read. `read_little`: kSmallBytes at most.
+    enum class Verdict : std::uint8_t { read, read_little, wait, cut_off };
     Verdict before_read(int fd, std::uint64_t now_ms);
-    // False: it is cut off, and libzmq must not see these bytes.
-    bool on_read(int fd, ByteView bytes, std::uint64_t now_ms);
+    // Returns whom to hang up on. If that is `fd`, libzmq must not see these bytes.
+    [[nodiscard]] std::vector<int> on_read(int fd, MutableBytes bytes, std::uint64_t now_ms);
 
-    // Any thread. No message waits any more. Counting from there needs no word of each one that is taken, or that libzmq drops.
-    void on_drained() { drains_.fetch_add(1, std::memory_order_relaxed); }
-    // Any thread. How many connections so far.
-    std::uint64_t cut_off() const { return cut_off_.load(std::memory_order_relaxed); }
+    // Messages that had come over `fd` wait no more; -1: it is not known over which.
+    void on_taken(int fd, std::uint64_t bytes);
+    // None waits. That also settles what libzmq has dropped without a word.
+    void on_drained();
+
+    std::uint64_t announced_bytes() const;  // see ZmtpMeter; of all connections
+    std::uint64_t connections_cut_off() const;
 
   private:
-    struct Queued {
-        void forget_before(std::uint64_t drain) {
-            if (since_drain != drain) *this = {drain, 0};
-        }
-        std::uint64_t since_drain = 0;
-        std::uint64_t bytes = 0;
-    };
     struct Connection {
-        ZmtpMeter meter;
-        Queued queued;
-        std::uint64_t last_ready_ms = 0;
+        Origin origin;
+        ZmtpMeter meter = {};
+        std::uint64_t progress_ms = 0;
         bool is_cut_off = false;
     };
-    void cut_off(int fd, Connection& connection);
-    void bound_unfinished(std::uint64_t now_ms);
+    Verdict verdict_on(int fd, const Connection& connection) const;
+    void add_those_in_excess(std::vector<int>& cut_off, std::uint64_t now_ms);
 
     const Limits limits_;
-    const std::function<void(int)> hang_up_;
-    std::map<int, Connection> connections_;  // by descriptor
-    Queued queued_;
-    std::uint64_t unfinished_bytes_ = 0;  // also of those that are cut off, until libzmq has closed them
-    std::atomic<std::uint64_t> drains_{0}, cut_off_{0};
+    mutable std::mutex mutex_;
+    std::map<int, Connection> connections_;   // by descriptor
+    std::map<int, std::uint64_t> queued_by_;  // those of them that have messages waiting
+    std::uint64_t queued_bytes_ = 0;
+    std::uint64_t left_behind_bytes_ = 0;     // of these, by connections that are closed
+    std::uint64_t unfinished_bytes_ = 0;      // also of those that are cut off, until libzmq has closed them
+    std::uint64_t announced_bytes_ = 0;
+    std::uint64_t connections_cut_off_ = 0;
 };
 
 }  // namespace sedge::node

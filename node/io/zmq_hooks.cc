@@ -4,14 +4,17 @@
 #include <sys/epoll.h>
 #include <sys/socket.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <map>
 #include <mutex>
+#include <optional>
 #include <utility>
 
 #include "node/io/busy_poll.h"
 #include "node/io/epoll_guard.h"
 #include "node/io/listener.h"
+#include "node/io/process.h"
 #include "node/io/wall_clock.h"
 
 namespace sedge::node {
@@ -19,33 +22,49 @@ namespace {
 
 // A connection that has to wait stays readable. When there are only such, the thread rests for so long.
 constexpr int kRestMs = 1;
+// Of frames that have begun. From the heap they take their whole size, sooner or later; mapped, only what has come of them.
+constexpr std::uint64_t kMostAnnouncedInHeapBytes = 24u << 20;
 
 // By listening descriptor, until a thread of libzmq begins to poll that.
 std::mutex unclaimed_mutex;
 std::map<int, std::shared_ptr<ReceiveBudget>> unclaimed_budgets;
 
+// libzmq notices, and closes it. The other side hears of that at once: without SO_LINGER it could wait a minute for room in a queue that is gone.
+void hang_up(int fd) {
+    const linger at_once{1, 0};
+    ::setsockopt(fd, SOL_SOCKET, SO_LINGER, &at_once, sizeof at_once);
+    ::shutdown(fd, SHUT_RDWR);
+}
+
 class BudgetedReads {
   public:
     void on_polled(int fd) {
         if (budget_ == nullptr) return claim(fd);
-        if (local_port(fd) == port_) budget_->on_opened(fd);
+        budget_->on_opened(fd, local_port(fd) == port_ ? ReceiveBudget::Origin::accepted : ReceiveBudget::Origin::dialled);
     }
 
     void on_no_longer_polled(int fd) {
-        if (budget_ != nullptr) budget_->on_closed(fd);
+        if (budget_ == nullptr) return;
+        budget_->on_closed(fd);
+        choose_where_frames_go();
     }
 
     ssize_t receive(int fd, void* buffer, std::size_t size, int flags) {
         if (budget_ == nullptr) return ::recvfrom(fd, buffer, size, flags, nullptr, nullptr);
         const std::uint64_t now_ms = coarse_monotonic_ms();
         switch (budget_->before_read(fd, now_ms)) {
-            case ReceiveBudget::Verdict::read: has_read_ = true; break;
+            case ReceiveBudget::Verdict::read: break;
+            case ReceiveBudget::Verdict::read_little: size = std::min<std::size_t>(size, ReceiveBudget::kSmallBytes); break;
             case ReceiveBudget::Verdict::wait: has_held_ = true; return fail_with(EAGAIN);
             case ReceiveBudget::Verdict::cut_off: return fail_with(ECONNRESET);
         }
+        has_read_ = true;
         const ssize_t got = ::recvfrom(fd, buffer, size, flags, nullptr, nullptr);
         if (got <= 0) return got;
-        return budget_->on_read(fd, {static_cast<const std::byte*>(buffer), static_cast<std::size_t>(got)}, now_ms) ? got : fail_with(ECONNRESET);
+        const auto cut_off = budget_->on_read(fd, {static_cast<std::byte*>(buffer), static_cast<std::size_t>(got)}, now_ms);
+        for (const int each : cut_off) hang_up(each);
+        choose_where_frames_go();
+        return std::ranges::count(cut_off, fd) == 0 ? got : fail_with(ECONNRESET);
     }
 
     void before_wait() {
@@ -62,12 +81,20 @@ class BudgetedReads {
         port_ = local_port(fd);
     }
 
+    void choose_where_frames_go() {
+        if (budget_->announced_bytes() <= kMostAnnouncedInHeapBytes)
+            mapped_.reset();
+        else if (!mapped_)
+            mapped_.emplace();
+    }
+
     static ssize_t fail_with(int error) {
         errno = error;
         return -1;
     }
 
     std::shared_ptr<ReceiveBudget> budget_;
+    std::optional<LargeBlocksMapped> mapped_;
     std::uint16_t port_ = 0;
     bool has_read_ = false, has_held_ = false;  // since the last wait
 };

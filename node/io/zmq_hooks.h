@@ -9,8 +9,8 @@
 
 namespace sedge::node {
 
-// The connections that libzmq accepts from `listen_fd` are read as `budget` allows. Before zmq_bind, in a context that has one I/O thread and
-// listens nowhere else. Any thread.
+// The connections that libzmq accepts from `listen_fd`, and those that its context makes afterwards, are read as `budget` allows. Before zmq_bind,
+// in a context that has one I/O thread and listens nowhere else. Any thread.
 void read_within_budget(int listen_fd, std::shared_ptr<ReceiveBudget> budget);
 
 }  // namespace sedge::node

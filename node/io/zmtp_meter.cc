@@ -1,35 +1,29 @@
 #include "node/io/zmtp_meter.h"
 
 #include <algorithm>
+#include <string_view>
 #include <utility>
 
 #include "schema/limits.h"
 
 namespace sedge::node {
 
-std::uint64_t ZmtpMeter::on_read(ByteView bytes) {
-    std::uint64_t finished_bytes = 0, read_cost_bytes = kReadCostBytes;
+std::uint64_t ZmtpMeter::on_read(MutableBytes bytes) {
+    std::uint64_t finished_bytes = 0;
     while (!bytes.empty()) {
         const auto byte = std::to_integer<std::uint8_t>(bytes.front());
         std::size_t taken = 1;
         switch (expected_) {
             case Expected::greeting: on_greeting(byte); break;
-            case Expected::flags:
-                on_flags(byte);
-                unfinished_bytes_ += kFrameCostBytes + std::exchange(read_cost_bytes, 0);
-                break;
+            case Expected::flags: on_flags(byte); break;
             case Expected::size: on_size(byte); break;
-            case Expected::body:
-                taken = static_cast<std::size_t>(std::min<std::uint64_t>(body_bytes_left_, bytes.size()));
-                body_bytes_left_ -= taken;
-                unfinished_bytes_ += taken;
-                break;
+            case Expected::body: taken = on_body(bytes); break;
             case Expected::nothing: return finished_bytes;
         }
         bytes = bytes.subspan(taken);
-        if (expected_ != Expected::body || body_bytes_left_ != 0) continue;
+        if (expected_ != Expected::body || body_bytes_read_ != body_bytes_) continue;
         expected_ = Expected::flags;
-        if (!more_follows_) finished_bytes += std::exchange(unfinished_bytes_, 0);
+        if (std::exchange(frame_, Frame::command) == Frame::last_part) finished_bytes += std::exchange(unfinished_bytes_, 0);
     }
     return finished_bytes;
 }
@@ -47,19 +41,49 @@ void ZmtpMeter::on_greeting(std::uint8_t byte) {
 
 void ZmtpMeter::on_flags(std::uint8_t byte) {
     constexpr std::uint8_t kMore = 1, kLong = 2, kCommand = 4;
-    const bool is_command = (byte & kCommand) != 0;
-    const bool is_first = std::exchange(is_first_frame_, false);
-    more_follows_ = (byte & kMore) != 0 || (is_command && more_follows_);  // a heartbeat within a message does not end it
-    max_body_bytes_ = is_command || is_first ? kMaxCommandBytes : limits::kMaxFrameBytes;
+    expected_ = Expected::size;
     size_bytes_left_ = (byte & kLong) != 0 ? 8 : 1;
-    // In ZMTP 2 the identity is one frame, and no command: libzmq would drop that, and take the next frame for it.
-    const bool hides_identity = is_first && is_version_2_ && (is_command || more_follows_);
-    expected_ = hides_identity ? Expected::nothing : Expected::size;
+    body_bytes_ = body_bytes_read_ = 0;
+    if (frame_ == Frame::handshake) {
+        if (is_version_2_ && byte != 0) expected_ = Expected::nothing;  // libzmq might take the next frame for the identity
+    } else if ((byte & kCommand) == 0) {
+        frame_ = (byte & kMore) != 0 ? Frame::part : Frame::last_part;
+        unfinished_bytes_ += kFrameCostBytes;
+    }
 }
 
 void ZmtpMeter::on_size(std::uint8_t byte) {
-    body_bytes_left_ = body_bytes_left_ << 8 | byte;
-    if (--size_bytes_left_ == 0) expected_ = body_bytes_left_ <= max_body_bytes_ ? Expected::body : Expected::nothing;
+    body_bytes_ = body_bytes_ << 8 | byte;
+    if (--size_bytes_left_ != 0) return;
+    const bool is_of_message = frame_ == Frame::part || frame_ == Frame::last_part;
+    const std::uint64_t max_bytes = is_of_message ? limits::kMaxFrameBytes : is_version_2_ ? 0 : kMaxCommandBytes;
+    expected_ = body_bytes_ <= max_bytes ? Expected::body : Expected::nothing;
+}
+
+std::size_t ZmtpMeter::on_body(MutableBytes bytes) {
+    // A command begins with the length of its name. libzmq queues SUBSCRIBE and CANCEL like messages, and none of PING, PONG and ERROR.
+    constexpr std::byte kLongestName{5};
+    bytes = bytes.first(static_cast<std::size_t>(std::min<std::uint64_t>(body_bytes_ - body_bytes_read_, bytes.size())));
+    if (frame_ == Frame::handshake)
+        hide_identity(bytes);
+    else if (frame_ != Frame::command)
+        unfinished_bytes_ += bytes.size();
+    else if (body_bytes_read_ == 0 && bytes.front() > kLongestName)
+        expected_ = Expected::nothing;
+    body_bytes_read_ += bytes.size();
+    return bytes.size();
+}
+
+// The property gets another name, which libzmq does not know.
+void ZmtpMeter::hide_identity(MutableBytes bytes) {
+    constexpr std::string_view kName = "Identity";
+    for (std::byte& byte : bytes) {
+        const char letter = std::to_integer<char>(byte);
+        if (letter != kName[identity_letters_]) identity_letters_ = 0;
+        if (letter != kName[identity_letters_] || ++identity_letters_ < kName.size()) continue;
+        byte = std::byte{'_'};
+        identity_letters_ = 0;
+    }
 }
 
 }  // namespace sedge::node

@@ -136,9 +136,8 @@ def test_duplicate_identities(node, bystander):
     for twin in twins:
         twin.send("hello")
     bystander.request("hello")
-    # One of them, the first or the last to connect, is served; none of them takes the node down.
-    wait_until(lambda: any(twin.receive(0) is not None for twin in twins), "an answer for one of the twins")
     for twin in twins:
+        twin.receive().check()
         twin.close()
     with Client(node, identity=b"twin") as late:
         wait_until(lambda: late.send("hello") and late.receive(0.5), "the identity to be free again")

@@ -52,6 +52,18 @@ def test_many_messages_that_halt_before_their_end(node, port):
     wait_until(lambda: node.memory_kb() < 40_000, "their memory to be free again")
 
 
+def test_frames_that_are_only_announced_keep_nothing_of_those_before(node):
+    """Each gets the memory that a whole one has just left, unless that went back to the system."""
+    whole = frame(bytes(4 * MEGABYTE))
+    dealers = [RawDealer(node.port) for _ in range(100)]
+    for dealer in dealers:
+        dealer.send(whole + HELLO)
+        while b"ok" not in (answer := dealer.socket.recv(1024)):
+            assert answer
+        dealer.send(whole[:100])
+    assert node.memory_kb("VmHWM") < 100_000
+
+
 def test_sender_is_held_back_while_the_disk_stalls(powerfs, new_node):
     node = new_node(data=powerfs.mountpoint / "node").start()
     with Client(node) as client:
@@ -87,9 +99,20 @@ def test_old_client_is_served(node):
 
 def test_identity_of_another_node(node):
     """The node knows requests that others sent on by identities like this one: answers to it could pass for answers to others."""
-    dealer = RawDealer(node.port, identity=b"\0" + b"n" * 16)
-    dealer.send(HELLO)
-    wait_until(dealer.was_cut_off, "the node to hang up")
+    with Client(node, identity=b"\0" + b"n" * 16) as client:
+        client.request("hello")  # answered here, not sent on
+
+
+def test_connections_of_one_identity_are_all_closed(node, port):
+    before = node.open_files()
+    twins = [RawDealer(port, identity=b"twin") for _ in range(50)]
+    for twin in twins:
+        twin.send(HELLO)
+    received = "sedge_messages_received_total" if port == node.port else "sedge_peer_messages_received_total"
+    wait_until(lambda: node.metric(received) == len(twins), "all are heard")
+    for twin in twins:
+        twin.reset()
+    wait_until(lambda: node.open_files() <= before + 5, "the node to close them")
 
 
 def test_identity_that_zmq_would_give_next(node):

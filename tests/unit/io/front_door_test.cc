@@ -148,7 +148,7 @@ TEST_CASE("a message with too many frames is dropped whole", "[front_door]") {
     const auto door = open_front_door();
     ZmqPeer peer(door->address());
     peer.send(std::vector<std::string>(limits::kMaxFramesPerMessage + 1, "x"));
-    peer.send(std::vector<std::string>(5'000, "x"));
+    peer.send(std::vector<std::string>(1'000, "x"));
     peer.send(std::vector<std::string>(limits::kMaxFramesPerMessage, "y"));
     ConnectionId from;
     ZmqInbound message;
@@ -184,7 +184,7 @@ TEST_CASE("above the limit new clients wait, and existing ones notice nothing", 
     CHECK(wait_for(*door, [&] { return door->statistics().incoming.accepted == 3; }));
 }
 
-TEST_CASE("a client that stops in the handshake is dropped, and a second with the same identity takes its place", "[front_door]") {
+TEST_CASE("a client that stops in the handshake is dropped, and a second with the same identity takes nobody's place", "[front_door]") {
     auto with = options();
     with.handshake_timeout_ms = 50;
     const auto door = open_front_door(with);
@@ -203,11 +203,11 @@ TEST_CASE("a client that stops in the handshake is dropped, and a second with th
     ZmqInbound message;
     REQUIRE(receive(*door, from, message));
     ZmqPeer twin(door->address(), "me");
-    twin.send({"twin"});  // zmq would keep it for ever otherwise
-    ConnectionId same;
-    REQUIRE(receive(*door, same, message));
+    twin.send({"twin"});
+    ConnectionId other;
+    REQUIRE(receive(*door, other, message));
     CHECK(as_text(message.bytes(0)) == "twin");
-    CHECK(same == from);
+    CHECK(other != from);
 }
 
 TEST_CASE("a frame above the limit ends its connection only", "[front_door]") {

@@ -10,9 +10,11 @@ using namespace sedge::node;
 
 namespace {
 
+std::uint64_t feed(ZmtpMeter& meter, std::string bytes) { return meter.on_read(std::as_writable_bytes(std::span(bytes))); }
+
 ZmtpMeter meter_after(const std::string& bytes) {
     ZmtpMeter meter;
-    meter.on_read(as_bytes(bytes));
+    feed(meter, bytes);
     return meter;
 }
 
@@ -22,18 +24,17 @@ TEST_CASE("a message ends with its last byte, wherever reads end", "[zmtp_meter]
     const char revision = GENERATE(char{1}, char{3});
     const std::string message = zmtp::frame(300, zmtp::kMore) + zmtp::frame(0, zmtp::kMore) + zmtp::frame(5);
     ZmtpMeter meter = meter_after(zmtp::handshake(revision));
-    const std::uint64_t whole = meter.on_read(as_bytes(message));
-    CHECK(whole == 305 + 3 * ZmtpMeter::kFrameCostBytes + ZmtpMeter::kReadCostBytes);
-    for (std::size_t cut = 1; cut < message.size(); ++cut) {
-        CHECK(meter.on_read(as_bytes(message).first(cut)) == 0);
-        CHECK(meter.on_read(as_bytes(message).subspan(cut)) >= whole);
+    for (std::size_t cut = 0; cut < message.size(); ++cut) {
+        CHECK(feed(meter, message.substr(0, cut)) == 0);
+        CHECK(feed(meter, message.substr(cut)) == 305 + 3 * ZmtpMeter::kFrameCostBytes);
         CHECK(meter.unfinished_bytes() == 0);
     }
 }
 
 TEST_CASE("neither a message before nor a heartbeat within hides one that does not end", "[zmtp_meter]") {
-    const ZmtpMeter meter = meter_after(zmtp::handshake() + zmtp::frame(9) + zmtp::frame(100'000, zmtp::kMore) + zmtp::frame(7, zmtp::kCommand));
-    CHECK(meter.unfinished_bytes() == 100'007 + 2 * ZmtpMeter::kFrameCostBytes);
+    const ZmtpMeter meter = meter_after(zmtp::handshake() + zmtp::frame(9) + zmtp::frame(100'000, zmtp::kMore) + "\4\7\4PINGxx");
+    CHECK_FALSE(meter.is_refused());
+    CHECK(meter.unfinished_bytes() == 100'000 + ZmtpMeter::kFrameCostBytes);
 }
 
 TEST_CASE("frames above their limits are refused by their headers", "[zmtp_meter]") {
@@ -48,4 +49,23 @@ TEST_CASE("frames above their limits are refused by their headers", "[zmtp_meter
 
 TEST_CASE("what libzmq would read as ZMTP 1 is refused", "[zmtp_meter]") {
     for (const std::string& bytes : {std::string("GET /"), "\xff" + std::string(9, '\0'), zmtp::greeting(0)}) CHECK(meter_after(bytes).is_refused());
+}
+
+TEST_CASE("subscriptions are refused", "[zmtp_meter]") {
+    for (const char* command : {"\4\12\11SUBSCRIBE", "\4\7\6CANCEL"}) CHECK(meter_after(zmtp::handshake() + command).is_refused());
+}
+
+TEST_CASE("an identity is hidden wherever reads end, and messages are left alone", "[zmtp_meter]") {
+    const auto sent_with = [](const std::string& name) {
+        return zmtp::greeting(3) + zmtp::long_header(12, zmtp::kCommand) + "Iden" + name + zmtp::long_header(8) + "Identity";
+    };
+    for (std::size_t cut = 0; cut < sent_with("Identity").size(); ++cut) {
+        std::string sent = sent_with("Identity");
+        const MutableBytes bytes = std::as_writable_bytes(std::span(sent));
+        ZmtpMeter meter;
+        meter.on_read(bytes.first(cut));
+        meter.on_read(bytes.subspan(cut));
+        CHECK(sent == sent_with("Identit_"));
+    }
+    CHECK(meter_after(zmtp::greeting(1) + zmtp::frame(1)).is_refused());
 }
