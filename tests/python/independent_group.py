@@ -135,8 +135,8 @@ class GroupMember:
 
     def _accept(self, where, answer):
         """The records of an answer, which count as read from now on."""
-        if self._topic_ids.setdefault(where, answer["topic_id"]) != answer["topic_id"]:  # deleted and made anew: our offset means nothing there
-            self._topic_ids[where], self.positions[where] = answer["topic_id"], answer["start"]
+        if self._topic_ids.setdefault(where, answer["topic_id"]) != answer["topic_id"]:  # deleted and made anew: the group has not given us this one
+            del self.positions[where]
             return []
         records = [Record(value, key, list(headers.items()), at, offset) for offset, at, key, value, headers in answer["records"]]
         if records:

@@ -189,15 +189,19 @@ def test_a_group_goes_on_over_a_restart(node, client, join):
     assert sorted(itertools.chain(*read(members, range(40, 80)))) == list(range(40, 80))
 
 
-def test_a_topic_that_is_made_anew_is_read_from_its_start(client, join):
+@pytest.mark.parametrize("fetches_first", [True, False])
+def test_a_topic_that_is_made_anew_is_read_from_its_start(client, join, monkeypatch, fetches_first):
     member = join()
     produce(client, range(40))
     read([member], range(40))
     client.delete_topic("t")
     client.create_topic("t", partitions=PARTITIONS)
     produce(client, range(100, 180))
+    if fetches_first:
+        with monkeypatch.context() as patch:
+            patch.setattr(Client, "has_answer", lambda *_: False)  # it finds the new topic before the group has told it anything
+            assert member.poll() + member.poll() == []
     assert sorted(*read([member], range(100, 180))) == list(range(100, 180))
-    until(lambda: client.ask("describe_group", group="g")["members"][0]["partitions"])  # those of the new topic
     member.leave()
     assert committed(client) == dict.fromkeys(range(PARTITIONS), 20)
 
