@@ -48,9 +48,13 @@ void ZmqInbound::accept() {
 }
 
 void ZmqInbound::clear() {
-    // Receiving into a slot closes what it held; so only a slot with a shared copy has something to do now.
-    for (std::size_t i = 0; i < count_; ++i)
+    for (std::size_t i = 0; i < count_; ++i) {
         if (shared_[i].owner()) shared_[i] = {};
+        // Receiving into a slot closes what it held, but no message may ever reach this one again.
+        if (views_[i].size() <= kCopyBytes) continue;
+        zmq_msg_close(&frames_[i]);
+        zmq_msg_init(&frames_[i]);
+    }
     count_ = 0;
     total_bytes_ = 0;
 }

@@ -22,6 +22,10 @@ def port(request, node):
         client.request("hello")
 
 
+def messages_received(node, port):
+    return node.metric("sedge_messages_received_total" if port == node.port else "sedge_peer_messages_received_total")
+
+
 def test_connections_that_break_while_heartbeats_wait(port):
     """libzmq's assertion !_io_error: the queue is full, a heartbeat is behind it, and the connection is gone."""
     for _ in range(60):
@@ -50,6 +54,15 @@ def test_many_messages_that_halt_before_their_end(node, port):
     for dealer in dealers:
         dealer.reset()
     wait_until(lambda: node.memory_kb() < 40_000, "their memory to be free again")
+
+
+def test_large_frames_at_the_end_of_ever_shorter_messages(node, port):
+    """No later frame takes their place."""
+    dealer, lengths = RawDealer(port), range(63, 33, -1)
+    for length in lengths:
+        dealer.send(frame(b"", MORE) * length + frame(bytes(8 * MEGABYTE)))
+    wait_until(lambda: messages_received(node, port) == len(lengths), "all are heard")
+    assert node.memory_kb("VmHWM") < 64_000
 
 
 def test_frames_that_are_only_announced_keep_nothing_of_those_before(node):
@@ -108,8 +121,7 @@ def test_connections_of_one_identity_are_all_closed(node, port):
     twins = [RawDealer(port, identity=b"twin") for _ in range(50)]
     for twin in twins:
         twin.send(HELLO)
-    received = "sedge_messages_received_total" if port == node.port else "sedge_peer_messages_received_total"
-    wait_until(lambda: node.metric(received) == len(twins), "all are heard")
+    wait_until(lambda: messages_received(node, port) == len(twins), "all are heard")
     for twin in twins:
         twin.reset()
     wait_until(lambda: node.open_files() <= before + 5, "the node to close them")
