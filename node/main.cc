@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "node/core/broker.h"
+#include "node/io/allocator.h"
 #include "node/io/config.h"
 #include "node/io/data_directory.h"
 #include "node/io/event_loop.h"

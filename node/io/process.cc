@@ -1,6 +1,5 @@
 #include "node/io/process.h"
 
-#include <malloc.h>
 #include <pthread.h>
 #include <sched.h>
 #include <sys/random.h>
@@ -13,26 +12,8 @@
 #include <cstdio>
 #include <cstdlib>
 #include <memory>
-#include <mutex>
 
 namespace sedge::node {
-namespace {
-
-// A megabyte that is mapped and unmapped for every message costs more in page faults than in copying.
-constexpr int kMmapThresholdBytes = 16 << 20, kMmapThresholdAtStartBytes = 512 << 10;
-constexpr int kTrimThresholdBytes = 16 << 20;
-constexpr int kArenas = 2;
-
-void change_wishes_for_mapping(int by) {
-    constexpr int kMmapThresholdOnWishBytes = 128 << 10;
-    static std::mutex mutex;
-    static int wishes = 0;
-    const std::lock_guard lock(mutex);
-    wishes += by;
-    ::mallopt(M_MMAP_THRESHOLD, wishes > 0 ? kMmapThresholdOnWishBytes : kMmapThresholdBytes);
-}
-
-}  // namespace
 
 std::size_t reserve_descriptors(std::size_t needed) {
     rlimit limit{};
@@ -49,19 +30,6 @@ int usable_processors() {
     cpu_set_t allowed;
     return ::sched_getaffinity(0, sizeof allowed, &allowed) == 0 ? CPU_COUNT(&allowed) : 1;
 }
-
-void tune_allocator() {
-    ::mallopt(M_MMAP_THRESHOLD, kMmapThresholdAtStartBytes);
-    ::mallopt(M_TRIM_THRESHOLD, kTrimThresholdBytes);
-    ::mallopt(M_ARENA_MAX, kArenas);
-}
-
-void keep_large_blocks() { change_wishes_for_mapping(0); }
-
-LargeBlocksMapped::LargeBlocksMapped() { change_wishes_for_mapping(1); }
-LargeBlocksMapped::~LargeBlocksMapped() { change_wishes_for_mapping(-1); }
-
-void trim_memory() { ::malloc_trim(0); }
 
 ProcessMemory process_memory() {
     const std::unique_ptr<std::FILE, int (*)(std::FILE*)> file(std::fopen("/proc/self/statm", "re"), &std::fclose);

@@ -11,10 +11,10 @@
 #include <optional>
 #include <utility>
 
+#include "node/io/allocator.h"
 #include "node/io/busy_poll.h"
 #include "node/io/epoll_guard.h"
 #include "node/io/listener.h"
-#include "node/io/process.h"
 #include "node/io/wall_clock.h"
 
 namespace sedge::node {
