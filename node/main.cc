@@ -37,7 +37,7 @@ constexpr int kStorageFailure = 74;  // EX_IOERR: the journal could not be trust
 // Segments open for reads; libraries, HTTP, the journal; a full backlog; links to 50 peers; connections from peers.
 constexpr std::size_t kOtherDescriptors = 64 + 64 + 256 + 512 + kMaxIncomingPeers;
 constexpr std::uint64_t kTrimIntervalMs = 2'000;
-constexpr std::uint64_t kQuietBytes = 64u << 10;  // received in that time
+constexpr std::uint64_t kQuietBytes = 64u << 10;  // received and sent in that time
 constexpr int kHttpBacklog = 16;
 // Making a damaged list of segments anew reads the whole log, on a slow disk for longer than a start may take: an hour from now on.
 constexpr const char* kLongStart = "EXTEND_TIMEOUT_USEC=3600000000";
@@ -265,12 +265,13 @@ class Node {
         if (http_) publish(now, door, std::move(problems));
         if (now.monotonic_ms < next_trim_ms_) return;
         next_trim_ms_ = now.monotonic_ms + kTrimIntervalMs;
-        trim_if_quiet(door.bytes_received + peers_->statistics().bytes_received);
+        const auto peers = peers_->statistics();
+        trim_if_quiet(door.bytes_received + door.bytes_sent + peers.bytes_received + peers.bytes_sent);
     }
 
     // Memory of a burst goes back when the burst is over, though a trickle goes on.
-    void trim_if_quiet(std::uint64_t bytes_received) {
-        const bool is_quiet = bytes_received - std::exchange(received_at_look_, bytes_received) <= kQuietBytes;
+    void trim_if_quiet(std::uint64_t traffic_bytes) {
+        const bool is_quiet = traffic_bytes - std::exchange(traffic_at_look_bytes_, traffic_bytes) <= kQuietBytes;
         if (is_quiet) trim_memory();
     }
 
@@ -298,7 +299,7 @@ class Node {
     const EventLoop* loop_ = nullptr;
     bool stopping_ = false;
     std::uint64_t next_trim_ms_ = 0;
-    std::uint64_t received_at_look_ = 0;  // bytes
+    std::uint64_t traffic_at_look_bytes_ = 0;
 };
 
 int run(const std::vector<std::string>& arguments) {

@@ -116,7 +116,7 @@ bool FrontDoor::send(Send&& answer, std::uint64_t now_ms) {
         ++counts_.dropped_unread;
         return false;
     }
-    send_frames(answer, booking.receipt);
+    if (send_frames(answer, booking.receipt)) counts_.bytes_sent += wire_bytes;
     return true;
 }
 

@@ -57,7 +57,7 @@ class FrontDoor {
     void watch_connections() { incoming_.watch(); }
 
     struct Statistics {
-        std::uint64_t messages_received = 0, bytes_received = 0, answers_sent = 0;
+        std::uint64_t messages_received = 0, bytes_received = 0, answers_sent = 0, bytes_sent = 0;
         std::uint64_t dropped_too_many_frames = 0;  // messages
         std::uint64_t dropped_unroutable = 0;       // answers to clients that are gone
         std::uint64_t dropped_unread = 0;           // answers to clients that do not read

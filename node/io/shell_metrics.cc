@@ -15,6 +15,7 @@ std::vector<Metric> shell_metrics(const FrontDoor::Statistics& door, const PeerD
     counter("sedge_messages_received_total", "Messages received from clients.", door.messages_received);
     counter("sedge_bytes_received_total", "Bytes of messages received from clients.", door.bytes_received);
     counter("sedge_answers_sent_total", "Answers handed to the network.", door.answers_sent);
+    counter("sedge_bytes_sent_total", "Bytes of answers handed to the network.", door.bytes_sent);
     counter("sedge_dropped_too_many_frames_total", "Messages dropped for having too many frames.", door.dropped_too_many_frames);
     counter("sedge_connections_cut_off_total", "Connections cut off for breaking the protocol, or at a limit for frames or unfinished messages.",
             door.incoming.cut_off);
