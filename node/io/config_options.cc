@@ -296,6 +296,12 @@ const std::array kOptions{
                  show_budget_ms<&B::retention_check_interval_ms>},
 };
 
+bool is_wildcard(const HostPort& address) { return address.host == "*" || address.host == "0.0.0.0" || address.host == "::"; }
+
+bool collide(const HostPort& a, const HostPort& b) {
+    return a.port == b.port && a.port != 0 && (a.host == b.host || is_wildcard(a) || is_wildcard(b));
+}
+
 }  // namespace
 
 HostPort NodeConfig::http_address() const { return http_listen.value_or(port_above(listen, kHttpPortDistance)); }
@@ -303,7 +309,7 @@ HostPort NodeConfig::peer_address() const { return peer_listen.value_or(port_abo
 HostPort NodeConfig::stream_address() const { return stream_listen.value_or(port_above(listen, kStreamPortDistance)); }
 HostPort NodeConfig::advertised(HostPort listening) const {
     HostPort address = advertise.value_or(std::move(listening));
-    if (address.host == "*" || address.host == "0.0.0.0" || address.host == "::") address.host = name;
+    if (is_wildcard(address)) address.host = name;
     return address;
 }
 
@@ -322,14 +328,16 @@ std::string environment_name(const ConfigOption& option) {
 }
 
 std::optional<ConfigConflict> find_conflict(const NodeConfig& config) {
-    if (config.listen.port > std::numeric_limits<std::uint16_t>::max() - kHttpPortDistance)
+    const int ports_above = std::numeric_limits<std::uint16_t>::max() - config.listen.port;
+    if (config.http && !config.http_listen && ports_above < kHttpPortDistance)
         return ConfigConflict{{"listen"}, "the port leaves no room for HTTP at port + 79; use 65456 or less"};
+    if (ports_above < kStreamPortDistance)
+        return ConfigConflict{{"listen"}, "the port leaves no room for other nodes at port + 1 and + 2; use 65533 or less"};
     if (config.broker.membership.ping_timeout_ms >= config.broker.membership.probe_interval_ms)
         return ConfigConflict{{"probe_timeout", "probe_interval"}, "the first must be less than the second"};
     if (config.broker.max_reply_bytes_per_connection > config.broker.max_reply_bytes)
         return ConfigConflict{{"max_reply_bytes_per_connection", "max_reply_bytes"}, "the first must not be more than the second"};
     constexpr const char* kOwnPorts = "each needs a port of its own";
-    const auto collide = [](const HostPort& a, const HostPort& b) { return a == b && a.port != 0; };
     if (collide(config.peer_address(), config.listen)) return ConfigConflict{{"peer_listen", "listen"}, kOwnPorts};
     if (config.http && collide(config.http_address(), config.listen)) return ConfigConflict{{"http_listen", "listen"}, kOwnPorts};
     if (config.http && collide(config.http_address(), config.peer_address())) return ConfigConflict{{"http_listen", "peer_listen"}, kOwnPorts};
