@@ -9,7 +9,7 @@ target_link_libraries(sedge_client PUBLIC $<BUILD_INTERFACE:sedge_options> sedge
 file(GLOB cli_sources CONFIGURE_DEPENDS cli/*.cc)
 list(FILTER cli_sources EXCLUDE REGEX "/cli/main\\.cc$")
 add_library(sedge_cli_parts STATIC ${cli_sources})
-target_link_libraries(sedge_cli_parts PUBLIC sedge_client PRIVATE PkgConfig::zmq ${LMDB_LIBRARY} fmt::fmt)
+target_link_libraries(sedge_cli_parts PUBLIC sedge_client PRIVATE PkgConfig::zmq fmt::fmt)
 add_executable(sedge_cli cli/main.cc)
 set_target_properties(sedge_cli PROPERTIES OUTPUT_NAME sedge)
 target_link_libraries(sedge_cli PRIVATE sedge_cli_parts)

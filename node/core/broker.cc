@@ -57,41 +57,40 @@ ErrorResponse misunderstood(const RequestError& error) {
 void Broker::on_message(Now now, const ConnectionId& from, InboundMessage& message) { state_->on_client(now, from, message); }
 
 void Broker::State::on_client(Now now, const ConnectionId& from, InboundMessage& message) {
-    State& s = *this;
     if (message.frames() == 0) {
-        ++s.counters.undecodable;
+        ++counters.undecodable;
         return;
     }
     const auto decoded = decode_request(message.bytes(0));
     if (const auto* error = std::get_if<RequestError>(&decoded)) {
         if (!error->correlation_id) {
-            ++s.counters.undecodable;
+            ++counters.undecodable;
             return;
         }
-        ++s.counters.errors[error->status.code];
-        return s.answer(from, *error->correlation_id, misunderstood(*error));
+        ++counters.errors[error->status.code];
+        return answer(from, *error->correlation_id, misunderstood(*error));
     }
     const auto& request = std::get<Request>(decoded);
     const RequestBody& body = request.body;
-    if (s.route(now, from, request, message)) return;
-    if (std::holds_alternative<ProduceRequest>(body)) return s.on_produce(now, from, request, message);
-    if (!s.accounts.may_ask(from))
-        return s.refuse(from, request.correlation_id, unread_answers());
-    if (std::holds_alternative<FetchRequest>(body)) return s.on_fetch(now, from, request);
-    ++s.counters.other_requests;
-    if (std::holds_alternative<ListOffsetsRequest>(body)) return s.on_list_offsets(from, request);
-    if (std::holds_alternative<MetadataRequest>(body)) return s.on_metadata(from, request);
-    if (std::holds_alternative<HelloRequest>(body)) return s.on_hello(from, request);
-    if (std::holds_alternative<DescribeTopicRequest>(body)) return s.on_describe_topic(now, from, request);
-    if (std::holds_alternative<ClusterInfoRequest>(body)) return s.on_cluster_info(from, request);
-    if (std::holds_alternative<ClusterHealthRequest>(body)) return s.on_cluster_health(now, from, request);
-    if (is_about_groups(body)) return s.on_group_request(now, from, request);
-    if (s.shutting_down)
-        return s.refuse(from, request.correlation_id, s.stopping());
-    if (std::holds_alternative<CreateTopicRequest>(body)) return s.on_create_topic(now, from, request);
-    if (std::holds_alternative<AlterTopicRequest>(body)) return s.on_alter_topic(now, from, request);
-    if (std::holds_alternative<RecoverTopicRequest>(body)) return s.on_recover_topic(now, from, request);
-    s.on_delete_topic(now, from, request);
+    if (route(now, from, request, message)) return;
+    if (std::holds_alternative<ProduceRequest>(body)) return on_produce(now, from, request, message);
+    if (!accounts.may_ask(from))
+        return refuse(from, request.correlation_id, unread_answers());
+    if (std::holds_alternative<FetchRequest>(body)) return on_fetch(now, from, request);
+    ++counters.other_requests;
+    if (std::holds_alternative<ListOffsetsRequest>(body)) return on_list_offsets(from, request);
+    if (std::holds_alternative<MetadataRequest>(body)) return on_metadata(from, request);
+    if (std::holds_alternative<HelloRequest>(body)) return on_hello(from, request);
+    if (std::holds_alternative<DescribeTopicRequest>(body)) return on_describe_topic(now, from, request);
+    if (std::holds_alternative<ClusterInfoRequest>(body)) return on_cluster_info(from, request);
+    if (std::holds_alternative<ClusterHealthRequest>(body)) return on_cluster_health(now, from, request);
+    if (is_about_groups(body)) return on_group_request(now, from, request);
+    if (shutting_down)
+        return refuse(from, request.correlation_id, stopping());
+    if (std::holds_alternative<CreateTopicRequest>(body)) return on_create_topic(now, from, request);
+    if (std::holds_alternative<AlterTopicRequest>(body)) return on_alter_topic(now, from, request);
+    if (std::holds_alternative<RecoverTopicRequest>(body)) return on_recover_topic(now, from, request);
+    on_delete_topic(now, from, request);
 }
 
 void Broker::on_reply_taken(const ConnectionId& from, std::size_t reply_bytes) {

@@ -92,7 +92,6 @@ class Membership {
         Member member;
         std::uint64_t since_ms = 0;            // of the present state
         std::vector<NodeId> suspected_by;
-        std::uint64_t confirmations_wanted = 0;
         bool connection_broke = false;         // while suspect
         std::uint64_t remind_ms = 0;           // while suspect: when it is asked again
     };

@@ -30,7 +30,6 @@ class LocalHealth {
     static constexpr std::uint32_t kWorst = 8;
     void worse(std::uint32_t by = 1) { score_ = std::min(score_ + by, kWorst); }
     void better() { score_ = score_ == 0 ? 0 : score_ - 1; }
-    std::uint32_t score() const { return score_; }
     std::uint64_t stretch(std::uint64_t time_ms) const { return time_ms * (score_ + 1); }
 
   private:

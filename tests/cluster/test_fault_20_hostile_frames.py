@@ -140,7 +140,7 @@ def test_duplicate_identities(node, bystander):
         twin.receive().check()
         twin.close()
     with Client(node, identity=b"twin") as late:
-        wait_until(lambda: late.send("hello") and late.receive(0.5), "the identity to be free again")
+        late.request("hello")
 
 
 def test_unknown_apis_and_versions_are_answered(bystander):
