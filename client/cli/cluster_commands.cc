@@ -18,9 +18,10 @@ int cluster_info(const Context& context) {
     for (const auto& node : cluster->nodes) {
         std::vector<std::string> labels;
         for (const auto& [key, value] : node.labels) labels.push_back(key + "=" + value);
-        table.row({node.name, node.address, node.state, node.version, node.voter ? "yes" : "no", labels.empty() ? "-" : join(labels)});
+        table.row({node.name, node.address, node.state, node.version, node.voter ? "yes" : "no", labels.empty() ? "-" : join(labels)},
+                  node.state == "alive" ? Tone::plain : node.state == "dead" ? Tone::bad : Tone::warning);
     }
-    return print("mesh  " + cluster->mesh_id + "\n\n" + table.text(context.stdout_is_terminal)) ? kDone : kLeftUndone;
+    return print("mesh  " + cluster->mesh_id + "\n\n" + table.text(context.display)) ? kDone : kLeftUndone;
 }
 
 namespace {
@@ -48,7 +49,7 @@ int cluster_voters(const Context& context) {
         const bool will = cluster->next_voters.empty() ? node.voter : next;
         if (node.voter || will) table.row({node.name, node.state, node.voter ? "yes" : "no", cluster->next_voters.empty() ? "-" : will ? "yes" : "no"});
     }
-    return print(voters_text(*cluster) + "\n" + table.text(context.stdout_is_terminal)) ? kDone : kLeftUndone;
+    return print(voters_text(*cluster) + "\n" + table.text(context.display)) ? kDone : kLeftUndone;
 }
 
 namespace {
@@ -81,12 +82,12 @@ int cluster_health(const Context& context) {
     if (!health.ok()) return report_failure(context, "cluster health", health.status(), admin.last_node());
     const int code = health->healthy ? kDone : kRefused;
     if (context.json) return print(json_of(*health)) ? code : static_cast<int>(kLeftUndone);
-    std::string text = health->healthy ? "healthy\n" : "not healthy\n";
+    std::string text = in_tone(health->healthy ? "healthy" : "not healthy", health->healthy ? Tone::good : Tone::bad, context.display) + "\n";
     if (!health->problems.empty()) {
         Table table({"PROBLEM", "SUBJECT", "WHAT TO DO"});
-        for (const auto& problem : context.stdout_is_terminal ? merged(health->problems) : health->problems)
+        for (const auto& problem : context.display != Display::pipe ? merged(health->problems) : health->problems)
             table.row({problem.kind, problem.subject, problem.message});
-        text += "\n" + table.text(context.stdout_is_terminal);
+        text += "\n" + table.text(context.display);
     }
     return print(text) ? code : static_cast<int>(kLeftUndone);
 }

@@ -9,6 +9,7 @@
 
 #include "client/admin.h"
 #include "client/cli/exit_code.h"
+#include "client/cli/table.h"
 #include "client/connect_options.h"
 #include "schema/status.h"
 
@@ -19,7 +20,7 @@ struct Context {
     bool json = false;                  // --json: one document, or one line a record
     std::uint32_t timeout_ms = 10'000;  // --timeout
     bool timeout_given = false;         // the user chose it
-    bool stdout_is_terminal = false;    // tables may have colour
+    Display display = Display::pipe;    // of stdout
     bool stderr_is_terminal = false;    // a progress line may be drawn
 
     // The chosen command, set by its callback while the command line is parsed; main() runs it afterwards and exits with

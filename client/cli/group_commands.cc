@@ -61,7 +61,7 @@ std::string text_or(const std::optional<Number>& number, const char* absent) {
 std::string table_of_members(const Context& context, const std::vector<GroupMemberInfo>& members) {
     Table table({"MEMBER", "TOPICS", "PARTITIONS"});
     for (const auto& each : members) table.row({each.member, join(each.topics), std::to_string(each.partitions.size())});
-    return table.text(context.stdout_is_terminal);
+    return table.text(context.display);
 }
 
 std::string table_of_partitions(const Context& context, const std::vector<GroupLag>& lags) {
@@ -69,7 +69,7 @@ std::string table_of_partitions(const Context& context, const std::vector<GroupL
     for (const GroupLag& each : lags)
         table.row({each.topic, std::to_string(each.partition.value), text_or(each.committed, "none"), text_or(each.end, "?"),
                    text_or(each.lag(), "?"), each.member.empty() ? "none" : each.member});
-    return table.text(context.stdout_is_terminal);
+    return table.text(context.display);
 }
 
 Result<std::vector<PartitionIndex>> chosen_partitions(Admin& admin, const GroupArguments& arguments) {
@@ -92,7 +92,7 @@ int group_list(const Context& context) {
     if (context.json) return print(json_of(*groups)) ? kDone : kLeftUndone;
     Table table({"GROUP", "MEMBERS"});
     for (const auto& group : *groups) table.row({group.group, std::to_string(group.members)});
-    return print(table.text(context.stdout_is_terminal)) ? kDone : kLeftUndone;
+    return print(table.text(context.display)) ? kDone : kLeftUndone;
 }
 
 int group_describe(const Context& context, const GroupArguments& arguments) {

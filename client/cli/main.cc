@@ -48,10 +48,17 @@ void open_closed_descriptors() {
         if (fcntl(fd, F_GETFD) < 0 && open("/dev/null", O_RDONLY) != fd) std::abort();  // what is written there fails, and is told
 }
 
+// NO_COLOR: no-color.org.
+Display display_of_stdout() {
+    if (isatty(STDOUT_FILENO) == 0) return Display::pipe;
+    const char* const no_colour = std::getenv("NO_COLOR");
+    return no_colour != nullptr && *no_colour != '\0' ? Display::terminal_without_colour : Display::terminal;
+}
+
 int run(int argc, char** argv) {
     open_closed_descriptors();
     Context context;
-    context.stdout_is_terminal = isatty(STDOUT_FILENO) != 0;
+    context.display = display_of_stdout();
     context.stderr_is_terminal = isatty(STDERR_FILENO) != 0;
 
     // Batches of a megabyte come and go: keep their memory instead of asking the kernel for fresh pages each time.

@@ -7,35 +7,43 @@
 namespace sedge::cli {
 namespace {
 
-constexpr std::string_view kBold = "\x1b[1m";
-constexpr std::string_view kPlain = "\x1b[0m";
+// ECMA-48, Select Graphic Rendition.
+std::string escape_of(Tone tone) {
+    switch (tone) {
+        case Tone::title: return "\x1b[1m";
+        case Tone::good: return "\x1b[32m";
+        case Tone::warning: return "\x1b[33m";
+        case Tone::bad: return "\x1b[31m";
+        case Tone::plain: break;
+    }
+    return "\x1b[0m";
+}
+
+std::string aligned(const std::vector<std::string>& cells, const std::vector<std::size_t>& widths) {
+    std::string line;
+    for (std::size_t i = 0; i < cells.size(); ++i) {
+        line += cells[i];
+        if (i + 1 < cells.size()) line.append(widths[i] - cells[i].size() + 2, ' ');
+    }
+    return line;
+}
 
 }  // namespace
 
-std::string Table::text(bool terminal) const {
-    std::string out;
-    if (!terminal) {
-        out += join(titles_, "\t") + "\n";
-        for (const auto& cells : rows_) out += join(cells, "\t") + "\n";
-        return out;
-    }
+std::string in_tone(std::string text, Tone tone, Display display) {
+    if (display != Display::terminal || tone == Tone::plain) return text;
+    return escape_of(tone) + text + escape_of(Tone::plain);
+}
+
+std::string Table::text(Display display) const {
     std::vector<std::size_t> widths;
-    for (const auto& title : titles_) widths.push_back(title.size());
-    for (const auto& cells : rows_)
-        for (std::size_t i = 0; i < cells.size() && i < widths.size(); ++i) widths[i] = std::max(widths[i], cells[i].size());
-    const auto line = [&](const std::vector<std::string>& cells) {
-        for (std::size_t i = 0; i < cells.size(); ++i) {
-            out += cells[i];
-            if (i + 1 < cells.size()) out.append(widths[i] - cells[i].size() + 2, ' ');
-        }
-    };
-    out += kBold;
-    line(titles_);
-    out.append(kPlain).append("\n");
-    for (const auto& cells : rows_) {
-        line(cells);
-        out += '\n';
+    for (const auto& [cells, tone] : rows_) {
+        widths.resize(std::max(widths.size(), cells.size()));
+        for (std::size_t i = 0; i < cells.size(); ++i) widths[i] = std::max(widths[i], cells[i].size());
     }
+    std::string out;
+    for (const auto& [cells, tone] : rows_)
+        out += in_tone(display == Display::pipe ? join(cells, "\t") : aligned(cells, widths), tone, display) + "\n";
     return out;
 }
 

@@ -9,16 +9,25 @@
 
 namespace sedge::cli {
 
+// How text is shown: a pipe gets neither alignment nor colour.
+enum class Display : std::uint8_t { pipe, terminal_without_colour, terminal };
+
+enum class Tone : std::uint8_t { plain, title, good, warning, bad };
+std::string in_tone(std::string text, Tone tone, Display display);
+
 // Rows under titles: aligned on a terminal, else separated by tabs.
 class Table {
   public:
-    explicit Table(std::vector<std::string> titles) : titles_(std::move(titles)) {}
-    void row(std::vector<std::string> cells) { rows_.push_back(std::move(cells)); }
-    std::string text(bool terminal) const;
+    explicit Table(std::vector<std::string> titles) { row(std::move(titles), Tone::title); }
+    void row(std::vector<std::string> cells, Tone tone = Tone::plain) { rows_.push_back({std::move(cells), tone}); }
+    std::string text(Display display) const;
 
   private:
-    std::vector<std::string> titles_;
-    std::vector<std::vector<std::string>> rows_;
+    struct Row {
+        std::vector<std::string> cells;
+        Tone tone;
+    };
+    std::vector<Row> rows_;  // the titles first
 };
 
 // "999 B", "12.3 MB": powers of 1000.

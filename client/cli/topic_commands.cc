@@ -87,7 +87,7 @@ int topic_list(const Context& context) {
         const auto replicas = topic.partitions.empty() ? 0 : topic.partitions.front().replicas.size();
         table.row({topic.name, std::to_string(topic.partitions.size()), std::to_string(replicas)});
     }
-    return print(table.text(context.stdout_is_terminal)) ? kDone : kLeftUndone;
+    return print(table.text(context.display)) ? kDone : kLeftUndone;
 }
 
 int topic_describe(const Context& context, const TopicArguments& arguments) {
@@ -101,8 +101,9 @@ int topic_describe(const Context& context, const TopicArguments& arguments) {
         table.row({std::to_string(partition.partition.value), partition.leader.value_or("none"), std::to_string(partition.epoch.value),
                    join(partition.replicas), join(partition.isr), std::to_string(partition.start.value),
                    std::to_string(partition.end.value), std::to_string(partition.high_watermark.value),
-                   context.stdout_is_terminal ? human_bytes(partition.bytes) : std::to_string(partition.bytes)});
-    text += table.text(context.stdout_is_terminal);
+                   context.display != Display::pipe ? human_bytes(partition.bytes) : std::to_string(partition.bytes)},
+                  !partition.leader ? Tone::bad : partition.isr.size() < partition.replicas.size() ? Tone::warning : Tone::plain);
+    text += table.text(context.display);
     // What is wrong with its partitions, and what to do.
     if (const auto health = admin.cluster_health(); health.ok())
         for (const auto& problem : health->problems)

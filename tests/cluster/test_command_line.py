@@ -1,12 +1,13 @@
 """`sedge` as users and scripts hold it: output, JSON, exit codes, pipes and signals."""
 
 import json
+import os
 import signal
 import subprocess
 
 import pytest
 
-from harness import Client, Sedge
+from harness import Client, Sedge, wait_until
 
 
 @pytest.fixture
@@ -71,6 +72,16 @@ def test_produce_without_acknowledgements_is_over_when_the_node_has_read_all(sed
     done = sedge.run("produce", "t", "--acks", 0, stdin=b"".join(b"%d\n" % n for n in range(10_000)))
     assert b"10000 records sent" in done.stderr
     assert sedge.lines("consume", "t", "-e") == [str(n) for n in range(10_000)]
+
+
+@pytest.mark.parametrize("no_colour, shown", [("", b"\x1b[32mhealthy\x1b[0m\r\n"), ("1", b"healthy\r\n")])
+def test_a_terminal_gets_colour_unless_it_wants_none(sedge, monkeypatch, no_colour, shown):
+    wait_until(lambda: sedge.health()["healthy"], "all is well")
+    monkeypatch.setenv("NO_COLOR", no_colour)
+    screen, terminal = os.openpty()
+    with open(screen, "rb") as output, open(terminal, "wb") as stdout:
+        assert sedge.spawn("cluster", "health", stdout=stdout).wait() == 0
+        assert output.readline() == shown
 
 
 def test_records_as_json(sedge):
