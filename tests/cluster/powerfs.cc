@@ -5,7 +5,7 @@
 //   cut drop|tear|reorder SEED    the power goes; BACKING is what is left; everything fails from now on. "cut kept=.. torn=.. .."
 //   kill_at write|sync N PID      SIGKILL to PID inside the N-th write or sync from now on (before that sync has any effect)
 //   slow MS                       each sync of a file takes so long from now on
-//   fail_sync N                   the next N syncs of files fail with EIO, and what they should have written never reaches the disk
+//   fail_sync N [SUFFIX]          the next N syncs of files (whose names end so) fail with EIO; what they should have written never reaches the disk
 //   bad NAME AT BYTES             reads of files of this name fail with EIO in this range, as of bad sectors; 0 bytes: nowhere
 //   stats                         "stats writes=.. syncs=.. unsynced=.. failed=.. killed=0|1"
 // End of stdin: everything is synced, stored, unmounted.
@@ -46,6 +46,7 @@ struct State {
     bool cut = false;
     std::uint64_t writes = 0, syncs = 0, failed = 0;
     std::uint64_t fail_syncs = 0;
+    std::string fail_suffix;
     std::string bad_file;
     std::uint64_t bad_at = 0, bad_bytes = 0;
     std::chrono::milliseconds sync_takes{0};
@@ -184,7 +185,7 @@ void take_time() {
     if (takes.count() > 0) state().faster.wait_for(lock, takes, [&] { return state().sync_takes < takes; });
 }
 
-int do_fsync(const char*, int, fuse_file_info* info) {
+int do_fsync(const char* path, int, fuse_file_info* info) {
     take_time();
     return locked([&](Disk& disk) {
         auto& inode = *opened(info).inode;
@@ -193,7 +194,7 @@ int do_fsync(const char*, int, fuse_file_info* info) {
         if (state().killed) {
             return -EIO;  // the power went before this sync did anything; nobody is left to see the answer
         }
-        if (state().fail_syncs > 0) {
+        if (state().fail_syncs > 0 && std::string_view(path == nullptr ? "" : path).ends_with(state().fail_suffix)) {
             --state().fail_syncs;
             ++state().failed;
             disk.fail_sync(inode);
@@ -356,7 +357,8 @@ std::string obey(const std::string& line) {
         return "ok";
     }
     if (command == "fail_sync") {
-        words >> it.fail_syncs;
+        it.fail_suffix.clear();
+        words >> it.fail_syncs >> it.fail_suffix;
         return "ok";
     }
     if (command == "bad") {

@@ -71,7 +71,8 @@ def test_produce_without_acknowledgements_is_over_when_the_node_has_read_all(sed
     sedge.run("topic", "create", "t")
     done = sedge.run("produce", "t", "--acks", 0, stdin=b"".join(b"%d\n" % n for n in range(10_000)))
     assert b"10000 records sent" in done.stderr
-    assert sedge.lines("consume", "t", "-e") == [str(n) for n in range(10_000)]
+    assert sedge.json("topic", "describe", "t")["partitions"][0]["end"] == 10_000  # the last ones may not be synced yet
+    assert sedge.lines("consume", "t", "-n", 10_000) == [str(n) for n in range(10_000)]
 
 
 @pytest.mark.parametrize("no_colour, shown", [("", b"\x1b[32mhealthy\x1b[0m\r\n"), ("1", b"healthy\r\n")])

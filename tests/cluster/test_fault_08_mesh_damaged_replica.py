@@ -2,7 +2,7 @@
 
 import random
 
-from harness import FollowingLoad, Mesh
+from harness import FollowingLoad, Mesh, wait_until
 
 
 def test_damaged_replica_is_filled_again(new_node):
@@ -23,6 +23,7 @@ def test_damaged_replica_is_filled_again(new_node):
                 byte = file.read(1)
                 file.seek(at)
                 file.write(bytes([byte[0] ^ 0x10]))
+    wait_until(lambda: len(mesh.partition("t", asked=leader)["isr"]) == 2, "the others go on without it")
     victim.start()
     mesh.wait_in_sync("t", 3)
     mesh.wait_together()

@@ -14,7 +14,7 @@ def test_failed_sync_ends_the_process_and_loses_nothing(powerfs, new_node, then)
     for attempt in range(3):
         load = Load(node, "steady", name=f"load{attempt}").start().wait_acknowledged(200)
         loads.append(load)
-        powerfs.fail_sync(1)  # the sync after it would succeed: it must not be trusted
+        powerfs.fail_sync(1, ".seg")  # the sync after it would succeed: it must not be trusted
         wait_until(lambda: not node.running(), "the node to exit after a failed sync")
         load.stop()
         assert node.wait_end() != 0

@@ -17,7 +17,7 @@ def test_replica_whose_sync_fails_rejoins(powerfs, new_node):
     mesh.wait_together()
     mesh.create_topic("t", min_insync="2")
     load = FollowingLoad(mesh, "t").start().wait_acknowledged(50)
-    powerfs.fail_sync(1)
+    powerfs.fail_sync(1, ".seg")
     wait_until(lambda: not victim.running(), "the node to exit after a failed sync")
     assert victim.wait_end() != 0
     load.wait_acknowledged(50)

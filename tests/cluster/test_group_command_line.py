@@ -188,6 +188,7 @@ def test_a_signal_before_the_end_is_not_success(sedge):
 def test_waiting_for_a_mesh_that_is_gone_has_an_end(node, sedge):
     sedge.run("topic", "create", "t")
     publish(sedge, 0, 10)
+    sedge.run("consume", "t", "-g", "first", "-e")  # has the groups' topic made, which takes several syncs
     sedge.timeout = "1s"
     runs = [sedge.spawn("consume", "t", "-n", 11, *group, stdout=subprocess.PIPE, stderr=subprocess.PIPE) for group in ((), ("-g", "g"))]
     for run in runs:

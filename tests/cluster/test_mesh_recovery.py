@@ -46,6 +46,7 @@ def test_a_partition_goes_on_without_its_in_sync_replicas_when_told_to(new_node)
     produce(witness, "t", [b"on one", b"on one, too"])
     leader.kill()
     behind.start()
+    wait_until(lambda: any(each["name"] == behind.options[1] and each["state"] == "alive" for each in mesh.info(witness)), "it is seen to be back")
     sedge = Sedge(witness)
     command = wait_until(lambda: sedge.advice("partition_without_leader"), "health to say what to do").split(": ")[-1]
     assert command == "sedge topic recover t -p 0 --accept-loss"

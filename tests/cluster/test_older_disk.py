@@ -1,6 +1,6 @@
 """A data directory that is not the newest one: an older copy put back, or a copy that runs beside its original. Nothing acknowledged is lost."""
 
-import os
+import contextlib
 import shutil
 
 import pytest
@@ -23,7 +23,7 @@ def copy_of(node, tmp_path):
 
 
 def copy_if_there(source, target):
-    if os.path.exists(source):
+    with contextlib.suppress(FileNotFoundError):
         shutil.copy2(source, target)
 
 

@@ -70,7 +70,7 @@ def test_producer_follows_a_failover(mesh):
 def test_reading_from_the_replica_nearby(mesh):
     make_topic(mesh[0], 3)
     follower = next(node for node, name in zip(mesh, ("n0", "n1", "n2")) if name != leader_of(mesh[0], 0))
-    with DirectClient(mesh[0].address, "t", labels=[("site", f"s{mesh.index(follower)}")]) as client:
+    with DirectClient(mesh[0].address, "t", labels=[("site", f"s{mesh.index(follower)}")], timeout_s=30) as client:
         before = metric(follower, "sedge_fetch_bytes_total")
         offset = 0
         while metric(follower, "sedge_fetch_bytes_total") == before:

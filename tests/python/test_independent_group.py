@@ -34,9 +34,9 @@ def join(node, topic):
 
 
 def produce(client, numbers):
-    """As many to each partition."""
-    for n in numbers:
-        client.produce("t", b"%d" % n, partition=n % PARTITIONS)
+    """As many to each partition. All at once: a sync for each might outlast a short session."""
+    for sent in [client.send("produce", topic="t", value=b"%d" % n, partition=n % PARTITIONS) for n in numbers]:
+        client.receive(sent)
 
 
 def read(members, wanted):

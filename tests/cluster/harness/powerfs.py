@@ -44,8 +44,8 @@ class PowerFs:
     def stats(self):
         return self.command("stats")
 
-    def fail_sync(self, count):
-        return self.command(f"fail_sync {count}")
+    def fail_sync(self, count, suffix=""):
+        return self.command(f"fail_sync {count} {suffix}")
 
     def bad_sectors(self, name, at, size):
         """Reads of files of this name fail in this range."""

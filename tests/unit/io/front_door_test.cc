@@ -184,7 +184,7 @@ TEST_CASE("above the limit new clients wait, and existing ones notice nothing", 
     CHECK(wait_for(*door, [&] { return door->statistics().incoming.accepted == 3; }));
 }
 
-TEST_CASE("a client that stops in the handshake is dropped, and a second with the same identity takes nobody's place", "[front_door]") {
+TEST_CASE("a client that stops in the handshake is dropped", "[front_door]") {
     auto with = options();
     with.handshake_timeout_ms = 50;
     const auto door = open_front_door(with);
@@ -196,7 +196,10 @@ TEST_CASE("a client that stops in the handshake is dropped, and a second with th
     CHECK(wait_for(*door, [&] { return door->statistics().incoming.handshakes_failed >= 1 && door->statistics().incoming.open == 0; }));
     zmq_close(stream);
     zmq_ctx_term(context);
+}
 
+TEST_CASE("a second client with the same identity takes nobody's place", "[front_door]") {
+    const auto door = open_front_door();
     ZmqPeer owner(door->address(), "me");
     owner.send({"owner"});
     ConnectionId from;

@@ -70,9 +70,12 @@ class MemoryJournal : public Journal {
         if (!held_) waker_.wake();
     }
     bool commit_inline(JournalWrite& write) override {
-        const std::lock_guard lock(mutex_);
+        std::unique_lock lock(mutex_);
         if (!inline_allowed_ || held_) return false;
-        for (const auto until = std::chrono::steady_clock::now() + inline_time_; std::chrono::steady_clock::now() < until;) {}
+        const auto until = std::chrono::steady_clock::now() + inline_time_;
+        lock.unlock();  // the test looks on meanwhile
+        while (std::chrono::steady_clock::now() < until) {}
+        lock.lock();
         store(write);
         reported_ = write.token;
         ++inline_commits_;
