@@ -44,12 +44,11 @@ def test_consumer_that_never_reads(node):
     deaf = Client(node)
     deaf.socket.setsockopt(zmq.RCVHWM, 1)
     deaf.socket.setsockopt(zmq.RCVBUF, 4096)
-    before = node.memory_kb()
     for number in range(20_000):
         deaf.send("fetch", topic="big", partition=0, offset=number % 40, max_bytes=4 << 20)
     load = Load(node, "big", window=8).start().wait_acknowledged(500)
     load.stop()
-    assert node.memory_kb() < before + 300_000, "answers that nobody reads pile up"
+    assert node.memory_kb("VmHWM") < 64_000, "answers that nobody reads pile up"
     deaf.close()
     with Client(node) as client:
         assert client.request("hello").fields

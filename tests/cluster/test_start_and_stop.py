@@ -101,6 +101,20 @@ def test_broken_toml_names_file_and_line(new_node, tmp_path):
     assert "sedge.toml" in refused.stderr and "1" in refused.stderr
 
 
+def test_sighup_reloads_and_a_broken_file_changes_nothing(new_node, tmp_path):
+    file = tmp_path / "sedge.toml"
+    file.write_text('log_level = "warning"\n')
+    node = new_node(options=["--config", str(file)]).start()
+    for text, event in (('log_level = "info"\n', "reloaded"), ("log_level = [}\n", "reload_refused")):
+        file.write_text(text)
+        node.process.send_signal(signal.SIGHUP)
+        wait_until(lambda: event in node.log(), f"{event} in the log")
+    with Client(node) as client:
+        client.create_topic("still_here")
+    assert node.stop() == 0
+    assert "stopped" in node.log()  # which the first level does not show
+
+
 def test_check_prints_what_is_in_force_and_starts_nothing(new_node):
     node = new_node()
     checked = node.run_to_end("--check")
@@ -112,5 +126,13 @@ def test_check_prints_what_is_in_force_and_starts_nothing(new_node):
 def test_unreachable_node_is_exit_code_3(new_node):
     node = new_node()  # never started
     done = Sedge(node, timeout="2s").run("topic", "list", ok=False)
-    assert done.returncode in (3, 4)
+    assert done.returncode == 3
     assert node.address.encode() in done.stderr
+
+
+def test_answer_that_does_not_come_in_time_is_exit_code_4(powerfs, new_node):
+    node = new_node(data=powerfs.mountpoint / "node", options=["--segment-bytes", "8MB"]).start()
+    powerfs.slow(PATIENCE_S * 1000)
+    done = Sedge(node, timeout="2s").run("topic", "create", "t", ok=False)
+    powerfs.slow(0)
+    assert done.returncode == 4, done.stderr

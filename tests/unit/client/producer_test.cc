@@ -47,6 +47,24 @@ TEST_CASE("records are acknowledged with their offsets", "[producer]") {
     CHECK(producer.stats().acknowledged == 2);
 }
 
+TEST_CASE("records go where the partitioner says", "[producer]") {
+    struct AlwaysLast final : Partitioner {
+        PartitionIndex choose(std::string_view, std::optional<ByteView>, std::uint32_t count) override { return PartitionIndex{count - 1}; }
+    };
+    const auto partitions_by = [](std::shared_ptr<Partitioner> partitioner) {
+        test::FakeBroker broker;
+        broker.add_topic("t", 3);
+        auto options = small_batches();
+        options.partitioner = std::move(partitioner);
+        Producer producer(to(broker), options);
+        std::vector<std::uint32_t> partitions;
+        for (int i = 0; i < 4; ++i) partitions.push_back(producer.submit({.topic = "t", .value = as_bytes("v")}).get().partition.value);
+        return partitions;
+    };
+    CHECK(partitions_by(make_round_robin_partitioner()) == std::vector<std::uint32_t>{0, 1, 2, 0});
+    CHECK(partitions_by(std::make_shared<AlwaysLast>()) == std::vector<std::uint32_t>{2, 2, 2, 2});
+}
+
 TEST_CASE("without acknowledgements records are done when the node has read them", "[producer]") {
     test::FakeBroker broker;
     broker.add_topic("t", 1);

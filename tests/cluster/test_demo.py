@@ -1,0 +1,16 @@
+"""What scripts/demo shows to a new user."""
+
+import subprocess
+import sys
+from pathlib import Path
+
+from harness.node import BIN, PATIENCE_S
+
+STORY = Path(__file__).resolve().parents[2] / "scripts" / "demo_story.py"
+
+
+def test_the_demo_ends_in_nothing_lost(monkeypatch):
+    monkeypatch.setenv("SEDGE_CONFIG", "/dev/null")
+    done = subprocess.run([sys.executable, "-B", STORY, BIN], capture_output=True, text=True, timeout=2 * PATIENCE_S, check=False)
+    assert done.returncode == 0, done.stdout + done.stderr
+    assert "nothing lost" in done.stdout.splitlines()[-1]
