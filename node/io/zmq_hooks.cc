@@ -20,7 +20,7 @@
 namespace sedge::node {
 namespace {
 
-// A connection that has to wait stays readable. When there are only such, the thread rests for so long.
+// A connection that has to wait stays readable. After a round in which no other was read, the thread rests for so long.
 constexpr int kRestMs = 1;
 // Of frames that have begun. From the heap they take their whole size, sooner or later; mapped, only what has come of them.
 constexpr std::uint64_t kMostAnnouncedInHeapBytes = 24u << 20;
