@@ -152,6 +152,8 @@ class Bench:
     def p9(self):
         with Node(self.programs, self.directory) as node:
             self.add_bytes_written("P9", "batches of 64 KB, 8 in flight, new files", node, in_flight=8)
+        with Node(self.programs, self.directory) as node:
+            self.add_bytes_written("P9 new", "a batch of 64 KB at a time, new files", node, in_flight=1)
             self.warm_up(node)
             self.add_bytes_written("P9 lone", "a batch of 64 KB at a time, reused files", node, in_flight=1)
 
