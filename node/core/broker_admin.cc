@@ -265,8 +265,11 @@ void Broker::State::apply_retention(Now now) {
                 partition->retention.keep_from(partition->start, partition->high_watermark, partition->end, topic->retention(), now.wall_ms) > keep)
                 waits_for_clock = name;
             if (keep <= partition->start) continue;
-            // The rest comes at the next check.
-            if (++moves > kMaxStartMoves || !make_room(now, SegmentBudget::entry_bytes(0), RoomFor::deletion).ok()) return;
+            if (++moves > kMaxStartMoves) {
+                next_retention_ms = now.monotonic_ms + 1;  // a whole interval later the same partitions might come first again
+                return;
+            }
+            if (!make_room(now, SegmentBudget::entry_bytes(0), RoomFor::deletion).ok()) return;
             counters.records_expired += keep - partition->start;
             move_log_start(*partition, keep);
         }

@@ -185,6 +185,19 @@ TEST_CASE("retention by age moves the start, and releases only what is durably g
     CHECK(body_of<ProduceResponse>(shell.ask(plain_record("t", "next"))).offset == Offset{4});
 }
 
+TEST_CASE("retention reaches the last topic, however many partitions before it expire", "[broker_segments]") {
+    constexpr std::uint32_t kMany = 4'200;
+    BrokerShell shell;
+    shell.now.wall_ms = 1'700'000'000'000;
+    shell.ask(create_request("a", kMany, {{"retention", "1s"}}));
+    shell.ask(create_request("z", 1, {{"retention", "1s"}}));
+    for (std::uint32_t i = 0; i < kMany; ++i) shell.send("c", plain_record("a", "v", i));
+    shell.ask(plain_record("z", "v"));
+    shell.pass(3'600'000);
+    shell.pass(1);
+    CHECK(shell.error_of(fetch_request("z", 0)) == ErrorCode::offset_out_of_range);
+}
+
 TEST_CASE("retention by age pauses while the clock is not trusted", "[broker_segments]") {
     BrokerShell shell;
     shell.now.wall_ms = 1'000'000'000;
