@@ -48,7 +48,14 @@ Result<BatchHeader> check_client_batch(ByteView bytes, const Topic& topic) {
     if (header->is_lost) return Status{ErrorCode::corrupt_batch, "the batch has unknown flags"};
     if (header->size_bytes != bytes.size()) return Status{ErrorCode::corrupt_batch, "bytes follow the batch; a request has one batch"};
     if (header->size_bytes > topic.description.config.max_batch_bytes) return too_large(topic);
-    if (Status status = for_each_record(bytes, [](Offset, const RecordView&) { return true; }); !status.ok()) return status;
+    std::uint64_t latest_ms = 0;
+    const auto note_time = [&latest_ms](Offset, const RecordView& record) {
+        latest_ms = std::max(latest_ms, record.timestamp_ms);
+        return true;
+    };
+    if (Status status = for_each_record(bytes, note_time); !status.ok()) return status;
+    if (latest_ms != header->max_timestamp_ms)  // searches by time rely on it
+        return Status{ErrorCode::corrupt_batch, "max_timestamp_ms must be the highest time of the batch's records, " + std::to_string(latest_ms)};
     return header;
 }
 

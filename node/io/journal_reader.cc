@@ -21,6 +21,7 @@ ReadResult failed() { return {ReadResult::Outcome::failed, {}, {}, {}}; }
 
 // The first record of the batch at or after the time, from `start` on.
 std::optional<Offset> find_in_batch(ByteView batch, Offset start, std::uint64_t timestamp_ms) {
+    if (const auto header = read_batch_header(batch); header.ok() && header->max_timestamp_ms < timestamp_ms) return std::nullopt;
     std::optional<Offset> found;
     (void)for_each_record(batch, [&](Offset offset, const RecordView& record) {
         if (offset < start || record.timestamp_ms < timestamp_ms) return true;

@@ -167,7 +167,9 @@ Buffer batch_around(std::string_view body, std::uint32_t count, Codec codec = Co
 TEST_CASE("no batch that would poison its consumers gets in", "[broker_produce]") {
     BrokerShell shell;
     shell.ask(create_request("t"));
-    const std::string record = "\x93\x01\xc0\xc0";
+    const std::string record("\x93\x00\xc0\xc0", 4);
+    for (const char* other_time : {"\x93\x01\xc0\xc0", "\x93\xff\xc0\xc0"})  // than the header says
+        CHECK(shell.error_of(batch_request("t"), batch_around(other_time, 1)) == ErrorCode::corrupt_batch);
     CHECK(shell.error_of(batch_request("t"), batch_around(record, 1)) == ErrorCode::ok);
     CHECK(shell.error_of(batch_request("t"), batch_around(record, 2)) == ErrorCode::corrupt_batch);
     CHECK(shell.error_of(batch_request("t"), batch_around(record + record, 1)) == ErrorCode::corrupt_batch);
