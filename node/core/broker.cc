@@ -145,7 +145,7 @@ void Broker::take_effects(Now now, Effects& out) {
     s.close_turn(now);
     if (!s.mesh.to_stream.empty() || s.mesh.catch_up.next_ms() <= now.monotonic_ms) s.stream(now);
     s.flush_outbox();
-    s.plain_records.forget();
+    s.plain_records.end_turn();
     out.clear();
     std::swap(out, s.effects);  // so that both keep their memory
 }

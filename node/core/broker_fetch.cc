@@ -88,8 +88,9 @@ void Broker::State::serve_batches(const PendingFetch& fetch, const Partition& pa
 
 void Broker::State::serve_plain(const PendingFetch& fetch, const Partition& partition, const std::vector<SharedBytes>& batches) {
     FetchResponse response{partition.start, partition.end, partition.high_watermark, {}, partition.id.topic};
-    if (Status status = plain_records.read(batches, fetch.offset, fetch.max_bytes, response.records); !status.ok())
-        return refuse(fetch.from, fetch.correlation_id, {ErrorCode::damaged, "these records cannot be read: " + status.message});
+    const Status status = plain_records.read(batches, fetch.offset, fetch.max_bytes, response.records);
+    if (status.code == ErrorCode::busy) return refuse(fetch.from, fetch.correlation_id, status);
+    if (!status.ok()) return refuse(fetch.from, fetch.correlation_id, {ErrorCode::damaged, "these records cannot be read: " + status.message});
     for (const SharedBytes& each : batches) counters.fetched_bytes += each.size();
     answer(fetch.from, fetch.correlation_id, response);
 }

@@ -33,9 +33,15 @@ Result<ByteView> PlainRecordReader::body_of(const BatchHeader& header, ByteView 
     if (header.codec != Codec::none) forget();
     const auto body = batch_body(header, batch, body_);
     if (!body.ok() || header.codec == Codec::none) return body;
+    work_bytes_ += body->size();
     packed_ = owner;
     packed_at_ = batch.data();
     return body;
+}
+
+void PlainRecordReader::end_turn() {
+    work_bytes_ = 0;
+    forget();
 }
 
 void PlainRecordReader::forget() {
@@ -62,8 +68,11 @@ Status PlainRecordReader::read(std::span<const SharedBytes> batches, Offset from
             const auto header = read_batch_header(rest);
             if (!header.ok()) return header.status();
             if (header->end_offset() > from) {
+                if (work_bytes_ >= kWorkPerTurnBytes)
+                    return out.empty() ? Status{ErrorCode::busy, "too many large batches are being read as plain records; try again"} : Status{};
                 const auto body = body_of(*header, rest, each);
                 if (!body.ok()) return body.status();
+                if (from > header->base_offset) work_bytes_ += body->size() / header->count * (from - header->base_offset);
                 if (Status status = for_each_record_of(*header, *body, take); !status.ok()) return status;
             }
             rest = rest.subspan(header->size_bytes);

@@ -13,18 +13,23 @@ namespace sedge::node {
 
 class PlainRecordReader {
   public:
+    // Of what is unpacked, or passed over on the way to an offset, in one turn. Answers need not be large for that, so no other budget sees it.
+    static constexpr std::size_t kWorkPerTurnBytes = 64u << 20;
+
     // Appends the records from `from` on, up to limits::kMaxPlainRecords and about max_bytes of keys, values and headers; one at least.
-    // `batches`: each one or more whole batches, checked. corrupt_batch if one does not parse after all.
+    // `batches`: each one or more whole batches, checked. corrupt_batch if one does not parse after all; busy if this turn has done enough.
     Status read(std::span<const SharedBytes> batches, Offset from, std::size_t max_bytes, std::vector<PlainRecord>& out);
     // The last compressed batch is kept unpacked, since many may wait for the same one: until this is called.
-    void forget();
+    void end_turn();
 
   private:
     Result<ByteView> body_of(const BatchHeader& header, ByteView batch, const SharedBytes& owner);
+    void forget();
 
     SharedBytes packed_;  // whose address so belongs to nothing else
     const std::byte* packed_at_ = nullptr;
     Buffer body_;
+    std::size_t work_bytes_ = 0;
 };
 
 }  // namespace sedge::node

@@ -70,6 +70,25 @@ TEST_CASE("many who wait for the same compressed batch get what each asked for",
     }
 }
 
+TEST_CASE("those who wait cannot make one turn unpack without end", "[broker_fetch]") {
+    BrokerShell shell;
+    shell.ask(create_request("t"));
+    constexpr std::size_t kLargeBytes = 4'000'000;
+    std::vector<std::uint64_t> waiting(100);
+    for (std::uint64_t& id : waiting) id = shell.send("c", fetch_request("t", 0, 60'000));
+    shell.send("p", batch_request("t"), make_batch({std::string(2000, 'a')}, {}, Codec::zstd));
+    shell.send("p", batch_request("t"), make_batch({std::string(kLargeBytes, 'b')}, {}, Codec::zstd));  // unpacked, and then too large
+    shell.settle();
+    std::size_t served = 0;
+    for (const std::uint64_t id : waiting) {
+        const ErrorCode code = BrokerShell::error(shell.take(id).value());
+        CHECK((code == ErrorCode::ok || code == ErrorCode::busy));
+        served += code == ErrorCode::ok ? 1 : 0;
+    }
+    CHECK(served == PlainRecordReader::kWorkPerTurnBytes / kLargeBytes + 1);
+    CHECK(values_of(shell.ask(fetch_request("t", 0))).size() == 1);
+}
+
 TEST_CASE("plain records are bounded by bytes and by number", "[broker_fetch]") {
     BrokerShell shell;
     shell.ask(create_request("t"));
