@@ -50,6 +50,8 @@ Status set_max_batch_bytes(TopicConfig& config, std::string_view value) {
 }  // namespace
 
 Status set_config(TopicConfig& config, std::string_view key, std::string_view value) {
+    if (value.size() > limits::kMaxConfigValueBytes)
+        return wrong(excerpt(key), value, "at most " + std::to_string(limits::kMaxConfigValueBytes) + " characters");
     if (key == "min_insync") return set_min_insync(config, value);
     if (key == "retention") return set_retention(config, value);
     if (key == "retention_bytes") return set_retention_bytes(config, value);

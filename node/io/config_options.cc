@@ -99,6 +99,8 @@ Status set_budget_ms(NodeConfig& config, std::string_view value) {
     const auto duration_ms = parse_time_span_ms(value);
     if (!duration_ms.ok()) return duration_ms.status();
     if (*duration_ms < least_ms) return invalid_config(in_quotes(value) + " is less than " + format_duration_ms(least_ms));
+    constexpr std::uint64_t kCenturyMs = 36'500ull * 86'400'000;  // times are added to it
+    if (*duration_ms > kCenturyMs) return invalid_config(in_quotes(value) + " is more than " + format_duration_ms(kCenturyMs));
     config.broker.*Member = *duration_ms;
     return {};
 }

@@ -74,3 +74,8 @@ TEST_CASE("what is shown can be set again", "[topic_config]") {
     CHECK(shown(TopicConfig{}).at("max_batch_bytes") == "1MB");
     CHECK(shown(TopicConfig{}).at("retention") == "7d");
 }
+
+TEST_CASE("a value is short, since a change keeps it while it waits", "[topic_config]") {
+    TopicConfig config;
+    CHECK(set(config, "retention", "7" + std::string(100, ' ') + "d") == ErrorCode::invalid_config);
+}

@@ -150,6 +150,7 @@ TEST_CASE("options that do not go together are named with their places and value
     const TemporaryFile file("\nprobe_timeout = \"5s\"\n");
     CHECK_THAT(run({"--config", file.path()}).output, Contains(file.path() + ":2: probe_timeout = \"5s\" and probe_interval = "));
     for (const char* option : {"--http-listen", "--peer-listen"}) CHECK_THAT(run({option, "127.0.0.1:7701"}).output, Contains("a port of its own"));
+    CHECK_THAT(run({"--retention-check-interval", "18446744073709551615ms"}).output, Contains("is more than"));
     CHECK_THAT(run({"--listen", "*:7701", "--peer-listen", "127.0.0.1:7701"}).output, Contains("a port of its own"));
     CHECK_THAT(run({"--listen", "127.0.0.1:65500"}).output, Contains("no room for HTTP"));
     CHECK(run({"--listen", "127.0.0.1:65500", "--http-listen", "127.0.0.1:8080"}).action == Invocation::Action::run);
