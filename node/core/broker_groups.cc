@@ -247,20 +247,36 @@ std::uint64_t Broker::State::next_groups_tick_ms() const {
 
 void Broker::State::shorten_groups_log(Now now, Topic& topic) {
     Partition& log = *topic.partitions.front();
-    if (groups.snapshot) {
-        if (log.high_watermark < groups.snapshot->end || !make_room(now, SegmentBudget::entry_bytes(0), RoomFor::deletion).ok()) return;
+    if (groups.snapshot && groups.snapshot->end) {
+        if (log.high_watermark < *groups.snapshot->end || !make_room(now, SegmentBudget::entry_bytes(0), RoomFor::deletion).ok()) return;
         move_log_start(log, groups.snapshot->begin);
         return groups.snapshot.reset();
     }
-    if (groups.bytes_since < std::max(options.group_log_bytes, 4 * groups.snapshot_bytes)) return;
+    if (!groups.snapshot && groups.bytes_since < std::max(options.group_log_bytes, 4 * groups.snapshot_bytes)) return;
     if (!room_for_groups(now, topic, RoomFor::records).has_all()) return;
-    close_batch(now, log);  // a log begins with a whole batch
-    const Offset begin = log.end;
-    groups.bytes_since = 0;
-    for (const GroupCoordinator::Record& each : groups.coordinator->snapshot())
-        if (!store_group_record(now, topic, each, RoomFor::records).ok()) return;  // another time
-    groups.snapshot_bytes = std::exchange(groups.bytes_since, 0);
-    groups.snapshot = {begin, log.end};
+    if (!groups.snapshot) {
+        close_batch(now, log);  // a log begins with a whole batch
+        groups.snapshot = {log.end};
+        groups.snapshot_bytes = 0;
+    }
+    continue_snapshot(now, topic);
+}
+
+// A part at each tick: the whole may be larger than a segment.
+void Broker::State::continue_snapshot(Now now, Topic& topic) {
+    for (std::size_t bytes = 0; bytes < options.group_log_bytes / 4;) {
+        GroupCoordinator::SnapshotCursor behind = groups.snapshot->cursor;
+        const auto record = groups.coordinator->next_of_snapshot(behind);
+        if (!record) {
+            groups.snapshot->end = topic.partitions.front()->end;
+            groups.bytes_since = 0;
+            return;
+        }
+        if (!store_group_record(now, topic, *record, RoomFor::records).ok()) return;
+        groups.snapshot->cursor = std::move(behind);
+        bytes += logged_bytes(record->group.size(), record->value.size());
+        groups.snapshot_bytes += logged_bytes(record->group.size(), record->value.size());
+    }
 }
 
 }  // namespace sedge::node

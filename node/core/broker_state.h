@@ -393,6 +393,7 @@ struct Broker::State {
     void tick_groups(Now now);
     std::uint64_t next_groups_tick_ms() const;
     void shorten_groups_log(Now now, Topic& topic);
+    void continue_snapshot(Now now, Topic& topic);
 
     // --- broker_fetch.cc ---
     void on_fetch(Now now, const ConnectionId& from, const Request& request);

@@ -402,22 +402,22 @@ void GroupCoordinator::forget_deleted_topics() {
     }
 }
 
-std::vector<GroupCoordinator::Record> GroupCoordinator::snapshot() const {
-    std::vector<Record> records;
-    for (const auto& [name, group] : groups_) {
-        if (!group.members.by_id.empty()) records.push_back({name, encode_members_record(group.members)});
-        std::vector<std::pair<PartitionId, ReadPosition>> offsets;
-        const auto flush = [&, &name = name] {  // clang 14 does not capture a structured binding by itself
-            if (!offsets.empty()) records.push_back({name, encode_offsets_record(offsets)});
-            offsets.clear();
-        };
-        for (const auto& each : group.committed) {
-            offsets.push_back(each);
-            if (offsets.size() == kOffsetsPerRecord) flush();
+std::optional<GroupCoordinator::Record> GroupCoordinator::next_of_snapshot(SnapshotCursor& cursor) const {
+    for (auto each = groups_.lower_bound(cursor.group); each != groups_.end(); ++each) {
+        const auto& [name, group] = *each;
+        if (name != cursor.group || !cursor.committed) {
+            cursor = {name, PartitionId{}};
+            if (!group.members.by_id.empty()) return Record{name, encode_members_record(group.members)};
         }
-        flush();
+        std::vector<std::pair<PartitionId, ReadPosition>> offsets;
+        auto next = group.committed.lower_bound(*cursor.committed);
+        while (next != group.committed.end() && offsets.size() < kOffsetsPerRecord) offsets.emplace_back(*next++);
+        if (offsets.empty()) continue;
+        cursor.committed = offsets.back().first;
+        ++cursor.committed->partition.value;
+        return Record{name, encode_offsets_record(offsets)};
     }
-    return records;
+    return std::nullopt;
 }
 
 std::optional<TopicPartitions> GroupCoordinator::find_topic(std::string_view name) const {

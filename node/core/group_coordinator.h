@@ -79,8 +79,14 @@ class GroupCoordinator {
     // Whose heartbeats wait: they have to ask the next coordinator.
     std::vector<Asker> take_waiting();
 
-    // Everything that is known, as records that can take the place of all earlier ones.
-    std::vector<Record> snapshot() const;
+    // A snapshot says everything that is known once more, a record at a time. Groups may change between them: together with the records of those
+    // changes they can take the place of all earlier ones.
+    struct SnapshotCursor {
+        std::string group;                     // this one, or the next that there is
+        std::optional<PartitionId> committed;  // from here on; absent: its members come first
+    };
+    // Moves the cursor behind it. nullopt: that was all.
+    std::optional<Record> next_of_snapshot(SnapshotCursor& cursor) const;
     const ConsumerGroups& groups() const { return groups_; }
     std::size_t members() const { return sessions_.size(); }
 

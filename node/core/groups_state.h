@@ -36,7 +36,9 @@ struct GroupsState {
 
     // The log is kept short: a snapshot of everything takes the place of what was before it, once it is committed.
     struct Snapshot {
-        Offset begin, end;
+        Offset begin;
+        GroupCoordinator::SnapshotCursor cursor = {};
+        std::optional<Offset> end = {};  // once it is whole
     };
     std::optional<Snapshot> snapshot;
     std::size_t snapshot_bytes = 0;   // of the last one

@@ -68,6 +68,7 @@ struct BrokerOptions {
     std::size_t max_group_partitions = 100'000;  // that they share out
     std::size_t max_group_offsets = 100'000;
     // Their topic is rewritten as a snapshot once it has grown by this much, or by four times the last snapshot if that is more.
+    // A quarter of it is written at each tick.
     std::size_t group_log_bytes = 4u << 20;
     // Files with records that were cut off from this node's logs; the oldest go. 0: none are kept.
     std::uint64_t cut_off_bytes = 64u << 20;

@@ -312,6 +312,38 @@ TEST_CASE("the groups' log stays short, however much is committed", "[broker_gro
     CHECK(shell.committed(0) == 2'499);
 }
 
+TEST_CASE("a snapshot that is larger than a segment is written in parts, while the groups change", "[broker_groups]") {
+    BrokerOptions options;
+    options.segment_bytes = 1u << 20;
+    options.admin_reserve_bytes = 64u << 10;
+    options.group_log_bytes = 1u << 20;
+    GroupShell shell(4, options);
+    constexpr std::size_t kGroups = 100;  // of 16 KB each
+    std::vector<std::string> topics;
+    for (std::size_t i = 0; i < limits::kMaxGroupTopics; ++i) topics.push_back(std::to_string(i) + std::string(240, 'x'));
+    const std::vector<std::string_view> names(topics.begin(), topics.end());
+    for (std::size_t i = 0; i < kGroups; ++i)
+        REQUIRE(shell.error_of(GroupHeartbeatRequest{"h" + std::to_string(i), "m", 0, names, limits::kMaxSessionMs, 0, false}) == ErrorCode::ok);
+    const auto log = [&] {
+        const auto all = shell.broker().partitions();
+        return *std::find_if(all.begin(), all.end(), [](const auto& each) { return each.topic == "__groups"; });
+    };
+
+    std::uint64_t ticks = 0;
+    while (log().start == Offset{0} && ++ticks < 20) {
+        REQUIRE(shell.commit("", 0, ticks) == ErrorCode::ok);
+        shell.pass(1'000);
+        shell.settle();
+    }
+    CHECK(log().start > Offset{0});
+    CHECK(log().end - log().start <= kGroups + 1 + ticks);
+    shell.crash();
+    shell.settle();
+    shell.error_of(ListGroupsRequest{});
+    CHECK(body_of<ListGroupsResponse>(shell.ask(ListGroupsRequest{})).groups.size() == kGroups + 1);
+    CHECK(shell.committed(0) == ticks);
+}
+
 TEST_CASE("a node that coordinates groups rests while it hears about the topics of its first peer", "[broker_groups]") {
     MeshShell mesh(2, 1);
     GroupHeartbeatRequest joins;
