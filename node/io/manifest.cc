@@ -82,11 +82,13 @@ std::string segment_file_name(std::uint64_t id) {
 
 std::optional<std::uint64_t> segment_id_of(std::string_view file_name) {
     constexpr std::string_view kSuffix = ".seg";
+    constexpr std::uint64_t kMostSegments = 1ull << 63;  // ids count on from the highest that there is, and must not wrap around
     if (!file_name.ends_with(kSuffix)) return std::nullopt;
     std::uint64_t id = 0;
     const char* const end = file_name.data() + file_name.size() - kSuffix.size();
     const auto [stop, error] = std::from_chars(file_name.data(), end, id, 16);
     if (error != std::errc() || stop != end || segment_file_name(id) != file_name) return std::nullopt;
+    if (id >= kMostSegments) return std::nullopt;
     return id;
 }
 

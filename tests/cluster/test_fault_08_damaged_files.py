@@ -2,6 +2,7 @@
 
 import os
 import random
+import shutil
 
 import pytest
 
@@ -182,3 +183,14 @@ def test_bad_sectors_in_a_segment_that_was_just_begun_keep_no_node_from_starting
         assert client.produce("t", b"new") == (0, 20)
         wait_until(lambda: unhealthy(client), "health to tell of the bad sectors")
     node.kill()
+
+
+def test_a_segment_of_another_node_makes_no_own_one_dead(written, new_node):
+    other = new_node("other", options=written.options)
+    own = sorted((written.data / "journal").glob("*.seg"))
+    while max((path.name for path in other.data.glob("journal/*.seg")), default="") <= own[-1].name:
+        assert other.start().stop() == 0  # each start begins a segment
+    shutil.copy(max(other.data.glob("journal/*.seg")), written.data / "journal")
+    for _ in range(2):
+        assert written.start().stop() == 0
+    assert all(path.exists() for path in own[:-1])

@@ -40,6 +40,7 @@ TEST_CASE("a damaged list is noticed, wherever it is hit", "[manifest]") {
 TEST_CASE("segments are named by their id", "[manifest]") {
     CHECK(segment_file_name(0x12) == "0000000000000012.seg");
     CHECK(segment_id_of("0000000000000012.seg") == 0x12);
-    for (const char* name : {"", ".seg", "12.seg", "0000000000000012.SEG", "000000000000001g.seg", "00000000000000012.seg", "manifest"})
+    for (const char* name : {"", ".seg", "12.seg", "0000000000000012.SEG", "000000000000001g.seg", "00000000000000012.seg", "manifest",
+                             "fffffffffffffffd.seg"})
         CHECK(!segment_id_of(name));
 }
