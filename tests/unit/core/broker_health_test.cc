@@ -55,6 +55,18 @@ TEST_CASE("without a majority of voters nothing waits in silence", "[broker_heal
     CHECK(MeshShell::error(mesh.ask(0, CreateTopicRequest{"late", 1, 1, {}})) == ErrorCode::ok);
 }
 
+TEST_CASE("three nodes are not healthy before they could do without the first", "[broker_health]") {
+    MeshShell mesh(3);
+    std::uint32_t voters = 0;
+    REQUIRE(mesh.until([&] {
+        const ClusterInfoResponse before = body_of<ClusterInfoResponse>(mesh.ask(0, ClusterInfoRequest{}));
+        const bool is_healthy = body_of<ClusterHealthResponse>(mesh.ask(0, ClusterHealthRequest{})).healthy;
+        voters = body_of<ClusterInfoResponse>(mesh.ask(0, ClusterInfoRequest{})).voters;
+        return before.nodes.size() == 3 && is_healthy;
+    }));
+    CHECK(voters == 3);
+}
+
 TEST_CASE("a mesh is not healthy while a vote is lost with its disk", "[broker_health]") {
     Health mesh(3);
     CHECK(mesh.until([&] { return mesh.is_healthy(); }));
