@@ -77,7 +77,9 @@ void add_topic_commands(CLI::App& app, Context& context) {
 
 void add_produce_command(CLI::App& app, Context& context) {
     const auto arguments = std::make_shared<ProduceArguments>();
-    auto* produce_command = add(app, "produce", "Publish standard input, a record a line, each sent as it comes",
+    auto* produce_command = add(app, "produce",
+                                "Publish standard input, a record a line (all before its \\n), each sent as it comes. Lines that are not "
+                                "acknowledged in time are named, and the next ones go on",
                                 "echo 'boiler:71.5' | sedge produce readings -K :");
     produce_command->add_option("topic", arguments->topic, "Where to")->required();
     auto* key = produce_command->add_option("-k,--key", arguments->key, "The key of every record");

@@ -10,9 +10,11 @@
 #include <cstring>
 #include <mutex>
 #include <random>
+#include <utility>
 
 #include "client/admin.h"
 #include "client/cli/commands.h"
+#include "client/cli/failed_lines.h"
 #include "client/cli/json_output.h"
 #include "client/cli/line_reader.h"
 #include "client/cli/output.h"
@@ -28,7 +30,8 @@ namespace {
 
 constexpr std::uint32_t kLingerMs = 5;                  // nobody sees it; a slow pipe's line is pushed at once anyway
 constexpr std::uint32_t kDeliveryTimeoutMs = 30'000;    // unless --timeout was given: a restart of a node is ridden over
-constexpr std::size_t kNamedLines = 10;                 // of those that were not acknowledged
+constexpr std::chrono::milliseconds kTellAfter{1'000};  // of trouble, while the run goes on: a short one tells at its end
+constexpr std::chrono::seconds kTellAgainAfter{10};
 constexpr std::uint32_t kFlushSliceMs = 100;            // between looks at the signals while waiting for the last answers
 constexpr int kRoomCheckMs = 5;                         // between looks at a full buffer: a small part of it leaves meanwhile
 constexpr std::uint32_t kSendWaitsMs = 1'000;
@@ -37,16 +40,19 @@ constexpr std::uint64_t kProgressEvery = 1u << 16;      // records
 // What became of the records. Filled on the producer's thread, read on ours.
 struct Outcome {
     std::mutex mutex;
-    std::uint64_t failed = 0;
-    std::vector<std::uint64_t> first_lines;
+    FailedLines failed;
     Status first_failure;
+    Status untold_failure;         // the first since the user was told of some
     std::string acknowledgements;  // text for -v, not yet printed
-    EventFd has_text;              // tells the reading loop to print it
+    EventFd has_text;              // tells the reading loop to print it, or of a failure
 
     void fail(std::uint64_t line, const Status& status) {
         const std::lock_guard lock(mutex);
-        if (failed++ == 0) first_failure = status;
-        if (first_lines.size() < kNamedLines) first_lines.push_back(line);
+        if (failed.count() == 0) first_failure = status;
+        failed.add(line);
+        if (!untold_failure.ok()) return;
+        untold_failure = status;
+        has_text.signal();
     }
 };
 
@@ -201,6 +207,20 @@ class ProduceRun {
         if (!text.empty() && !output_failed_) output_failed_ = !print(text);
     }
 
+    // Input may never end. True: there are failures that it is too early for.
+    bool tell_failures() {
+        std::unique_lock lock(outcome_.mutex);
+        if (outcome_.untold_failure.ok()) return false;
+        const auto now = std::chrono::steady_clock::now();
+        if (now < tell_at_) return true;
+        tell_at_ = now + kTellAgainAfter;
+        const std::string text = std::exchange(outcome_.untold_failure, {}).message + "; going on. So far " + outcome_.failed.text();
+        lock.unlock();
+        clear_progress();
+        std::fprintf(stderr, "sedge: %s\n", text.c_str());
+        return false;
+    }
+
     // Lines that nobody has sent yet. Whoever types them, or follows a log, has sent them all when a signal comes.
     bool has_input() {
         pollfd input{STDIN_FILENO, POLLIN, 0};
@@ -211,12 +231,14 @@ class ProduceRun {
     // True: there is input, or its end. False: something else is up.
     bool wait_for_input() {
         print_acknowledgements();
+        tell_failures();
         std::array<pollfd, 3> items{{{STDIN_FILENO, POLLIN, 0}, {stop_signal_fd(), POLLIN, 0}, {outcome_.has_text.get(), POLLIN, 0}}};
         if (poll(items.data(), 1, 0) > 0) return true;
         producer_.push();  // nothing follows at once: what is there leaves now
         for (;;) {
             print_acknowledgements();
-            if (poll(items.data(), items.size(), -1) < 0 || stop_signals() != 0) return false;
+            const int wait_ms = tell_failures() ? static_cast<int>(kTellAfter.count()) : -1;
+            if (poll(items.data(), items.size(), wait_ms) < 0 || stop_signals() != 0) return false;
             if (items[0].revents != 0) return true;
             if (items[2].revents != 0) outcome_.has_text.drain();
         }
@@ -225,13 +247,23 @@ class ProduceRun {
     // Waits for the last acknowledgements; a second SIGINT gives them up.
     void settle() {
         const int signals_before = stop_signals();
+        const auto tell_at = std::chrono::steady_clock::now() + kTellAfter;
+        bool has_told = false;
         while (!producer_.flush(kFlushSliceMs).ok() && stop_signals() <= std::max(signals_before, 1)) {
+            if (stop_signals() != 0 && std::chrono::steady_clock::now() >= tell_at && !std::exchange(has_told, true)) {
+                clear_progress();
+                std::fputs("sedge: waiting for the last acknowledgements; another signal gives them up\n", stderr);
+            }
             print_acknowledgements();
             draw_progress();
         }
         producer_.abandon();
         print_acknowledgements();
-        if (drew_progress_) std::fputs("\r\x1b[K", stderr);
+        clear_progress();
+    }
+
+    void clear_progress() {
+        if (std::exchange(drew_progress_, false)) std::fputs("\r\x1b[K", stderr);
     }
 
     void draw_progress() {
@@ -246,13 +278,9 @@ class ProduceRun {
         const auto acknowledged = producer_.stats().acknowledged;
         const std::lock_guard lock(outcome_.mutex);
         int code = kDone;
-        if (outcome_.failed > 0) {
-            std::string lines;
-            for (const auto line : outcome_.first_lines) lines.append(lines.empty() ? "" : ", ").append(std::to_string(line));
-            if (outcome_.failed > outcome_.first_lines.size()) lines += ", ...";
+        if (outcome_.failed.count() > 0) {
             report_failure(context_, "produce to " + arguments_.topic, outcome_.first_failure);
-            std::fprintf(stderr, "sedge: %llu records were not acknowledged: line %s\n", static_cast<unsigned long long>(outcome_.failed),
-                         lines.c_str());
+            std::fprintf(stderr, "sedge: %s\n", outcome_.failed.text().c_str());
             code = kLeftUndone;
         }
         if (is_cut_off_)
@@ -271,6 +299,7 @@ class ProduceRun {
     ProducerRecord record_;        // reused: its constant parts are filled once
     LineReader lines_;
     std::uint64_t line_number_ = 0;
+    std::chrono::steady_clock::time_point tell_at_ = std::chrono::steady_clock::now() + kTellAfter;
     bool ended_ = false;
     bool hopeless_ = false;
     bool drew_progress_ = false;

@@ -139,6 +139,16 @@ def test_produce_sends_each_line_as_it_comes(node, sedge):
     assert b"3 records acknowledged" in errors
 
 
+def test_produce_tells_of_lost_lines_while_its_input_goes_on(node, sedge):
+    sedge.run("topic", "create", "t")
+    producer = sedge.spawn("produce", "t", "-K", ":", stdin=subprocess.PIPE, stderr=subprocess.PIPE)
+    producer.stdin.write(b"a:1\nno key\nb:2\n")
+    producer.stdin.flush()
+    assert producer.stderr.readline().endswith(b"1 record was not acknowledged: line 2\n")
+    assert b"2 records acknowledged" in producer.communicate()[1]
+    assert producer.returncode == 5
+
+
 def test_a_signal_before_the_end_is_not_success(node, sedge):
     """`sedge produce t < spool && rm spool` must not remove what was not sent."""
     sedge.run("topic", "create", "t")
