@@ -16,10 +16,15 @@ CLI::App* add(CLI::App& app, const std::string& name, const std::string& what, c
     return command;
 }
 
-// CLI11's own complaint names the range of a double.
+// CLI11's own complaint names the range of a double, and it takes 010 for 8.
 CLI::Validator whole_number() {
-    return CLI::Validator(
-        [](const std::string& text) { return parse_whole_number(text) ? std::string() : "'" + text + "' is not a whole number (0 or more)"; }, "");
+    const auto make_plain = [](std::string& text) {
+        const auto number = parse_whole_number(text);
+        if (!number) return "'" + text + "' is not a whole number (0 or more)";
+        text = std::to_string(*number);
+        return std::string();
+    };
+    return {make_plain, ""};
 }
 
 // Runs `work` with the arguments that the command line filled in.
@@ -40,9 +45,9 @@ void add_topic_commands(CLI::App& app, Context& context) {
     auto* create = add(*topic, "create", "Make a topic", "sedge topic create readings -p 4 -c retention=7d");
     create->add_option("name", arguments->name, "Its name: letters, digits, '.', '_', '-'")->required();
     create->add_option("-p,--partitions", arguments->partitions, "How many partitions")
-        ->check(CLI::Range(1u, limits::kMaxPartitionsPerTopic))->capture_default_str();
+        ->transform(whole_number())->check(CLI::Range(1u, limits::kMaxPartitionsPerTopic))->capture_default_str();
     create->add_option("-r,--replicas", arguments->replicas, "On how many nodes")
-        ->check(CLI::Range(1u, limits::kMaxReplicas))->capture_default_str();
+        ->transform(whole_number())->check(CLI::Range(1u, limits::kMaxReplicas))->capture_default_str();
     create->add_option("-c,--config", arguments->config,
                        "key=value of min_insync, retention (7d), retention_bytes, cleanup=delete, durability=fsync|os, max_batch_bytes")
         ->allow_extra_args(false)->type_name("KEY=VALUE");
@@ -69,7 +74,7 @@ void add_topic_commands(CLI::App& app, Context& context) {
     auto* recover = add(*topic, "recover", "Bring back partitions whose in-sync replicas are all lost or damaged, from whatever is left",
                         "sedge topic recover readings -p 3 --accept-loss");
     recover->add_option("name", arguments->name, "The topic")->required();
-    recover->add_option("-p,--partition", arguments->partition, "Only this partition; else all that need it")->check(CLI::NonNegativeNumber);
+    recover->add_option("-p,--partition", arguments->partition, "Only this partition; else all that need it")->transform(whole_number());
     recover->add_flag("--accept-loss", arguments->accept_loss, "Acknowledged records may be lost: needed, since this cannot be undone");
     recover->add_flag("--damaged", arguments->damaged, "Give up only records that are damaged on the leader's disk and that no living replica has");
     run(recover, context, arguments, topic_recover);
@@ -84,7 +89,7 @@ void add_produce_command(CLI::App& app, Context& context) {
     produce_command->add_option("topic", arguments->topic, "Where to")->required();
     auto* key = produce_command->add_option("-k,--key", arguments->key, "The key of every record");
     produce_command->add_option("-K,--key-delimiter", arguments->key_delimiter, "Each line is KEY, this delimiter, VALUE")->excludes(key);
-    produce_command->add_option("-p,--partition", arguments->partition, "The partition; else by the key's hash")->check(whole_number());
+    produce_command->add_option("-p,--partition", arguments->partition, "The partition; else by the key's hash")->transform(whole_number());
     produce_command->add_option("-H,--header", arguments->headers, "A header of every record; may be repeated")
         ->allow_extra_args(false)->type_name("NAME=VALUE");
     produce_command->add_option("-z,--compression", arguments->compression, "Compress batches")->check(CLI::IsMember({"zstd", "lz4"}));
@@ -99,11 +104,11 @@ void add_consume_command(CLI::App& app, Context& context) {
     auto* consume_command = add(app, "consume", "Print records", "sedge consume readings -o -10 -e -f '%p %o %k %v\\n'");
     consume_command->add_option("topic", arguments->topic, "Where from")->required();
     consume_command->add_option("-p,--partition", arguments->partitions, "Only these partitions, for example 0,2")
-        ->delimiter(',')->allow_extra_args(false)->check(whole_number());
+        ->delimiter(',')->allow_extra_args(false)->transform(whole_number());
     consume_command->add_option("-o,--offset", arguments->from,
                                 "Where to begin: beginning, end, an offset, -N (the last N of each partition), @TIME (seconds or ms since 1970, or ISO 8601 in UTC)")
         ->capture_default_str();
-    consume_command->add_option("-n,--count", arguments->count, "Stop after so many records")->check(whole_number());
+    consume_command->add_option("-n,--count", arguments->count, "Stop after so many records")->transform(whole_number());
     consume_command->add_flag("-e,--exit", arguments->stop_at_end, "Stop at the end; with -g as soon as the group has read all that was there");
     consume_command->add_option("-f,--format", arguments->format,
                                 "%t topic, %p partition, %o offset, %T timestamp, %k key, %v value, %h headers, \\n, \\t")
@@ -133,7 +138,7 @@ void add_group_commands(CLI::App& app, Context& context) {
                      "sedge group seek alarms --topic readings --to @2025-03-01");
     seek->add_option("name", arguments->name, "The group")->required();
     seek->add_option("--topic", arguments->topic, "The topic")->required();
-    seek->add_option("-p,--partition", arguments->partition, "Only this partition")->check(whole_number());
+    seek->add_option("-p,--partition", arguments->partition, "Only this partition")->transform(whole_number());
     seek->add_option("--to", arguments->to, "beginning, end, an offset, -N (the last N of each partition), @TIME")->required();
     run(seek, context, arguments, group_seek);
 

@@ -85,6 +85,10 @@ def test_a_terminal_gets_colour_unless_it_wants_none(sedge, monkeypatch, no_colo
         assert output.readline() == shown
 
 
+def test_numbers_are_decimal(sedge):
+    assert len(sedge.json("topic", "create", "t", "-p", "010")["partitions"]) == 10
+
+
 def test_records_as_json(sedge):
     sedge.run("topic", "create", "t")
     acknowledged = sedge.run("--json", "produce", "t", "-k", "k", "-v", stdin=b"plain\n\xff\xfe\n").stdout.splitlines()
