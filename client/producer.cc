@@ -21,6 +21,8 @@ constexpr std::size_t kRecordFramingBytes = 32;
 constexpr std::uint64_t kStuckAfterMs = 100;
 // What a topic does not take is not asked about more often.
 constexpr std::uint64_t kLookUpAgainMs = 30'000;
+// So long it is believed that a partition has no leader, without trying it.
+constexpr std::uint64_t kLeaderlessMs = 1'000;
 // By one record. The next one goes on from there.
 constexpr std::uint32_t kMostPassedOver = 16;
 
@@ -98,7 +100,8 @@ PartitionIndex Producer::Impl::choose(const Topic& topic, std::optional<ByteView
 
 bool Producer::Impl::is_stuck(const Partition& partition) {
     if (!partition.complete.empty()) return true;
-    return partition.filling && Connection::now_ms() >= partition.filling->leaves_ms + kStuckAfterMs;
+    if (partition.filling) return Connection::now_ms() >= partition.filling->leaves_ms + kStuckAfterMs;
+    return Connection::now_ms() < partition.leaderless_until_ms;
 }
 
 Status Producer::Impl::check(const Topic& topic, const ProducerRecord& record, std::size_t payload) {
@@ -151,6 +154,8 @@ Status Producer::Impl::look_up(Lock& lock, const std::string& name) {
     topic.looked_up_ms = Connection::now_ms();
     while (topic.partitions.size() < topic.partition_count)
         topic.partitions.push_back(make_partition(topic, static_cast<std::uint32_t>(topic.partitions.size())));
+    for (std::size_t i = 0; i < topic.partition_count; ++i)
+        topic.partitions[i]->leaderless_until_ms = answer->topic.partitions[i].leader ? 0 : topic.looked_up_ms + kLeaderlessMs;
     return {};
 }
 

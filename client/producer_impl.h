@@ -46,6 +46,7 @@ class Producer::Impl final : public Connection::Worker {
         std::unique_ptr<OutgoingBatch> filling;               // under the lock
         std::size_t last_bytes = 0, last_count = 0;           // of the batch before it: the next one will be about as large
         std::deque<std::unique_ptr<OutgoingBatch>> complete;  // under the lock
+        std::uint64_t leaderless_until_ms = 0;                // as far as the last look-up counts; under the lock
         bool listed = false;                                  // in active_, under the lock
         // The connection's thread's.
         std::unique_ptr<PartitionSender> sender;

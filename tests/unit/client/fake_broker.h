@@ -290,7 +290,7 @@ class FakeBroker {
         for (const auto& partition : topics_[name].partitions) {
             PartitionInfo entry;
             entry.partition = PartitionIndex{index++};
-            entry.leader = partition.leader;
+            if (!partition.leader.empty()) entry.leader = partition.leader;
             for (const auto& node : mesh_->nodes) entry.replicas.push_back(node.name);
             entry.isr = entry.replicas;
             entry.start = partition.start;

@@ -313,6 +313,14 @@ TEST_CASE("records without a key pass over a partition that nobody leads", "[pro
     CHECK(producer.stats().acknowledged == kRecords);
 }
 
+TEST_CASE("not even the first record goes to a partition that is said to have no leader", "[producer]") {
+    test::FakeBroker broker;
+    broker.add_topic("t", 3);
+    broker.lead("t", "");
+    Producer producer(to(broker), {});
+    CHECK(producer.submit({.topic = "t", .value = as_bytes("x")}).get().partition == PartitionIndex{1});
+}
+
 TEST_CASE("a topic that was made anew with more partitions gets records in all of them", "[producer]") {
     test::FakeBroker broker;
     broker.add_topic("t", 1);
