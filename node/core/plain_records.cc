@@ -55,6 +55,8 @@ Status PlainRecordReader::read(std::span<const SharedBytes> batches, Offset from
     std::size_t taken_bytes = 0;
     bool is_full = false;
     const auto take = [&](Offset offset, const RecordView& record) {
+        // Their names were checked byte by byte, also if the record is not taken.
+        for (const RecordHeader& header : record.headers) work_bytes_ += kRecordOverheadBytes + header.name.size();
         if (offset < from) return true;
         const std::size_t size = size_of(record);
         is_full = !out.empty() && (taken_bytes + size > max_bytes || out.size() >= limits::kMaxPlainRecords);

@@ -13,7 +13,7 @@ namespace sedge::node {
 
 class PlainRecordReader {
   public:
-    // Of what is unpacked, or passed over on the way to an offset, in one turn. Answers need not be large for that, so no other budget sees it.
+    // Of what one turn unpacks, checks, or passes over on the way to an offset. Answers need not be large for that, so no other budget sees it.
     static constexpr std::size_t kWorkPerTurnBytes = 64u << 20;
 
     // Appends the records from `from` on, up to limits::kMaxPlainRecords and about max_bytes of keys, values and headers; one at least.

@@ -76,8 +76,17 @@ TEST_CASE("those who wait cannot make one turn unpack without end", "[broker_fet
     constexpr std::size_t kLargeBytes = 4'000'000;
     std::vector<std::uint64_t> waiting(100);
     for (std::uint64_t& id : waiting) id = shell.send("c", fetch_request("t", 0, 60'000));
-    shell.send("p", batch_request("t"), make_batch({std::string(2000, 'a')}, {}, Codec::zstd));
-    shell.send("p", batch_request("t"), make_batch({std::string(kLargeBytes, 'b')}, {}, Codec::zstd));  // unpacked, and then too large
+    const std::string large(kLargeBytes, 'b');  // too large to follow another record in an answer
+    SECTION("two batches that push each other out") {
+        shell.send("p", batch_request("t"), make_batch({std::string(2000, 'a')}, {}, Codec::zstd));
+        shell.send("p", batch_request("t"), make_batch({large}, {}, Codec::zstd));
+    }
+    SECTION("one batch with a long name of a header") {
+        BatchBuilder builder(Codec::zstd);
+        builder.add(1000, std::nullopt, as_bytes("a"));
+        builder.add(1000, std::nullopt, std::nullopt, {{large, {}}});
+        shell.send("p", batch_request("t"), builder.finish());
+    }
     shell.settle();
     std::size_t served = 0;
     for (const std::uint64_t id : waiting) {
@@ -85,7 +94,8 @@ TEST_CASE("those who wait cannot make one turn unpack without end", "[broker_fet
         CHECK((code == ErrorCode::ok || code == ErrorCode::busy));
         served += code == ErrorCode::ok ? 1 : 0;
     }
-    CHECK(served == PlainRecordReader::kWorkPerTurnBytes / kLargeBytes + 1);
+    CHECK(served >= PlainRecordReader::kWorkPerTurnBytes / kLargeBytes);
+    CHECK(served <= PlainRecordReader::kWorkPerTurnBytes / kLargeBytes + 1);
     CHECK(values_of(shell.ask(fetch_request("t", 0))).size() == 1);
 }
 
