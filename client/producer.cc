@@ -100,8 +100,8 @@ PartitionIndex Producer::Impl::choose(const Topic& topic, std::optional<ByteView
 
 bool Producer::Impl::is_stuck(const Partition& partition) {
     if (!partition.complete.empty()) return true;
-    if (partition.filling) return Connection::now_ms() >= partition.filling->leaves_ms + kStuckAfterMs;
-    return Connection::now_ms() < partition.leaderless_until_ms;
+    const std::uint64_t now_ms = Connection::now_ms();
+    return now_ms < partition.leaderless_until_ms || (partition.filling && now_ms >= partition.filling->leaves_ms + kStuckAfterMs);
 }
 
 Status Producer::Impl::check(const Topic& topic, const ProducerRecord& record, std::size_t payload) {
