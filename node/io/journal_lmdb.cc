@@ -53,7 +53,8 @@ class LmdbJournal final : public Journal {
         recovery_.reset();
         if (writer_.manifest().keep_to != 0)
             health_.report(kKeptProblem, "journal",
-                           "parts of the log could not be read at a start: older segments stay on the disk until each of their records has expired");
+                           "at a start, parts of the log could not be read or were not on its list: older segments stay on the disk until each "
+                           "of their records has expired");
         return status;
     }
 

@@ -102,7 +102,9 @@ void JournalRecovery::list_unknown_files(bool manifest_is_trusted, Opened& opene
         const Found found = given_up ? Found::nothing : list_from_file(name, *id, opened.manifest);
         if (manifest_is_trusted && found == Found::nothing) opened.dead.push_back(name);
         if (!manifest_is_trusted || found != Found::values) continue;
-        health_.report("manifest", name, "the list of log segments was older than this segment, which was added to it");
+        health_.report("manifest", name,
+                       "the list of log segments was older than this segment, which was added to it. If it is another node's: stop this one, "
+                       "move this file, all later ones and the file 'manifest' away, and start again");
         opened.manifest.keep_to = newest_listed;  // if it is another journal's, its checkpoint knows nothing of what lives in ours
     }
     if (manifest_is_trusted || segments.empty()) return;

@@ -190,7 +190,13 @@ def test_a_segment_of_another_node_makes_no_own_one_dead(written, new_node):
     own = sorted((written.data / "journal").glob("*.seg"))
     while max((path.name for path in other.data.glob("journal/*.seg")), default="") <= own[-1].name:
         assert other.start().stop() == 0  # each start begins a segment
-    shutil.copy(max(other.data.glob("journal/*.seg")), written.data / "journal")
+    journal, stray = written.data / "journal", max(other.data.glob("journal/*.seg"))
+    shutil.copy(stray, journal)
     for _ in range(2):
         assert written.start().stop() == 0
-    assert all(path.exists() for path in own[:-1])
+    assert all(path.exists() for path in own)
+
+    for path in [journal / "manifest", *(path for path in journal.glob("*.seg") if path.name >= stray.name)]:  # as health advises
+        path.unlink()
+    with Client(written.start()) as client:
+        assert [found for _, _, found in client.fetch_all("t")] == [value(number) for number in range(0, RECORDS, 2)]
