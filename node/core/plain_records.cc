@@ -1,5 +1,7 @@
 #include "node/core/plain_records.h"
 
+#include <algorithm>
+
 #include "schema/limits.h"
 #include "schema/record_batch.h"
 
@@ -29,13 +31,14 @@ PlainRecord plain_record(Offset offset, const RecordView& record) {
 }  // namespace
 
 Result<ByteView> PlainRecordReader::body_of(const BatchHeader& header, ByteView batch, const SharedBytes& owner) {
-    if (packed_at_ == batch.data()) return ByteView(body_);
+    // Small batches come as another copy each time.
+    const ByteView packed = batch.first(header.size_bytes);
+    if (packed_.view().data() == packed.data() || std::ranges::equal(packed_.view(), packed)) return ByteView(body_);
     if (header.codec != Codec::none) forget();
     const auto body = batch_body(header, batch, body_);
     if (!body.ok() || header.codec == Codec::none) return body;
     work_bytes_ += body->size();
-    packed_ = owner;
-    packed_at_ = batch.data();
+    packed_ = owner.part(static_cast<std::size_t>(packed.data() - owner.view().data()), packed.size());
     return body;
 }
 
@@ -45,9 +48,8 @@ void PlainRecordReader::end_turn() {
 }
 
 void PlainRecordReader::forget() {
-    if (packed_at_ == nullptr) return;
+    if (packed_.size() == 0) return;
     packed_ = {};
-    packed_at_ = nullptr;
     body_ = {};
 }
 

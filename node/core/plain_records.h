@@ -27,7 +27,6 @@ class PlainRecordReader {
     void forget();
 
     SharedBytes packed_;  // whose address so belongs to nothing else
-    const std::byte* packed_at_ = nullptr;
     Buffer body_;
     std::size_t work_bytes_ = 0;
 };
