@@ -42,7 +42,8 @@ std::string hint_for(ErrorCode code) {
     switch (code) {
         case ErrorCode::unreachable: return "is sedged running there? choose other nodes with --nodes HOST:PORT or SEDGE_NODES";
         case ErrorCode::timed_out:
-            return "see `sedge cluster health`, or give it longer with --timeout. If nothing ever answers: is that the port of --listen, not the next?";
+            return "see `sedge cluster health`, or give it longer with --timeout. "
+                   "If nothing ever answers: is that the port of --listen, not the next?";
         case ErrorCode::unknown_topic: return "see `sedge topic list`, or make it with `sedge topic create`";
         case ErrorCode::unknown_group: return "see `sedge group list`";
         case ErrorCode::offset_out_of_range: return "choose where to go on: -o beginning, or for a group `sedge group seek`";

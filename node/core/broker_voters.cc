@@ -93,7 +93,8 @@ std::string Broker::State::advice_without_majority() const {
 void Broker::State::add_voter_problems(Now now, std::vector<HealthProblem>& all) const {
     if (!has_majority(now)) return all.push_back({"no_majority", "mesh", advice_without_majority()});
     if (mesh.registers->voters().voters.size() == 1 && voters_for(mesh.membership->living(), options.voters) > 1)
-        all.push_back({"one_voter", "mesh", "nodes have joined, but still one decides alone, and nothing could take its place. More vote within seconds"});
+        all.push_back({"one_voter", "mesh",
+                       "nodes have joined, but still one decides alone, and nothing could take its place. More vote within seconds"});
     const MissingVotes missing = missing_votes();
     if (now.monotonic_ms < mesh.started_ms + mesh_limits::kSilenceMs || missing.lost + missing.unknown == 0) return;
     all.push_back({"vote_lost", "mesh",
