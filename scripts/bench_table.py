@@ -22,6 +22,7 @@ BYTES_PER_SINGLE = 128_000      # P3: 2,000 records at the default size
 LOG_PER_SIZE = 40               # P8: 10 GB at the default size
 SHORT_ROUNDS = 5                # P3, P4: so many for each of --rounds; they are short, and scatter with where threads happen to run
 IDLE_AFTER_S = 1.0
+MUCH_STOLEN = 0.03              # of the processors' time: other load, which no load average shows
 FAILOVERS = int(os.environ.get("FAILOVERS", "10"))
 WARM_UP_ROUNDS = 3              # three segments of the usual size at the default --size
 
@@ -31,6 +32,11 @@ def parse_size(text):
         if text.upper().endswith(unit):
             return int(float(text[: -len(unit)]) * factor)
     return int(text)
+
+
+def stolen_s():
+    """For how long the processors of a virtual machine have been kept from running, since it started; proc(5)."""
+    return int(Path("/proc/stat").read_text().split()[8]) / os.sysconf("SC_CLK_TCK") / os.cpu_count()
 
 
 class Bench:
@@ -203,9 +209,15 @@ def main():
     if unknown:
         parser.error(f"no such row: {', '.join(unknown)}; there are {', '.join(rows)}")
     bench.facts()
+    stolen = []
     for name in wanted:
+        began, stolen_before_s = time.monotonic(), stolen_s()
         rows[name]()
+        if (share := (stolen_s() - stolen_before_s) / (time.monotonic() - began)) >= MUCH_STOLEN:
+            stolen.append(f"{name} {share:.0%}")
     bench.print_table()
+    if stolen:
+        print(f"\nThe host of this virtual machine kept its processors for a part of the time: {', '.join(stolen)}")
 
 
 main()
