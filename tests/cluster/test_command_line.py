@@ -8,6 +8,7 @@ import subprocess
 import pytest
 
 from harness import Client, Sedge, wait_until
+from harness.node import PATIENCE_S
 
 
 @pytest.fixture
@@ -205,3 +206,11 @@ def test_offset_that_one_partition_does_not_have(sedge):
 def test_unknown_host_is_named(sedge):
     sedge.nodes, sedge.timeout = "no..host:7701", "1s"  # no name service has to be asked for this one
     assert b"cannot look up no..host" in sedge.run("topic", "list", ok=False).stderr
+
+
+def test_answer_that_does_not_come_in_time_is_exit_code_4(powerfs, new_node):
+    node = new_node(data=powerfs.mountpoint / "node", options=["--segment-bytes", "8MB"]).start()
+    powerfs.slow(PATIENCE_S * 1000)
+    done = Sedge(node, timeout="2s").run("topic", "create", "t", ok=False)
+    powerfs.slow(0)
+    assert done.returncode == 4, done.stderr

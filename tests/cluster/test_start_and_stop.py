@@ -128,11 +128,3 @@ def test_unreachable_node_is_exit_code_3(new_node):
     done = Sedge(node, timeout="2s").run("topic", "list", ok=False)
     assert done.returncode == 3
     assert node.address.encode() in done.stderr
-
-
-def test_answer_that_does_not_come_in_time_is_exit_code_4(powerfs, new_node):
-    node = new_node(data=powerfs.mountpoint / "node", options=["--segment-bytes", "8MB"]).start()
-    powerfs.slow(PATIENCE_S * 1000)
-    done = Sedge(node, timeout="2s").run("topic", "create", "t", ok=False)
-    powerfs.slow(0)
-    assert done.returncode == 4, done.stderr
