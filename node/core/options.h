@@ -72,6 +72,9 @@ struct BrokerOptions {
     std::size_t group_log_bytes = 4u << 20;
     // Files with records that were cut off from this node's logs; the oldest go. 0: none are kept.
     std::uint64_t cut_off_bytes = 64u << 20;
+    // The background scrub reads and verifies stored records at this rate at most, see scrubber.h. 0: no scrub.
+    std::uint64_t scrub_bytes_per_second = 1u << 20;
+    std::uint64_t scrub_min_pause_ms = 30'000;  // between two passes
     std::uint64_t default_retention_ms = 7ull * 24 * 3600 * 1000;
     // A segment that holds records is rolled after this time, so that its dead records can leave the disk.
     std::uint64_t segment_max_age_ms = 24ull * 3600 * 1000;
