@@ -3,6 +3,8 @@
 #include <charconv>
 #include <span>
 
+#include "schema/quantity_reader.h"
+
 namespace sedge {
 namespace {
 
@@ -11,24 +13,12 @@ struct Unit {
     std::uint64_t factor;
 };
 
-// The largest first; of those that mean the same the first one is written.
-constexpr Unit kSizeUnits[] = {{"TB", 1ull << 40}, {"TiB", 1ull << 40}, {"T", 1ull << 40}, {"GB", 1ull << 30}, {"GiB", 1ull << 30},
-                               {"G", 1ull << 30},  {"MB", 1ull << 20},  {"MiB", 1ull << 20}, {"M", 1ull << 20}, {"KB", 1ull << 10},
-                               {"KiB", 1ull << 10}, {"K", 1ull << 10},  {"", 1},            {"B", 1}};
+// The units that are written, the largest first. Releases that know no weeks must be able to read them.
+constexpr Unit kSizeUnits[] = {{"TB", 1ull << 40}, {"GB", 1ull << 30}, {"MB", 1ull << 20}, {"KB", 1ull << 10}, {"", 1}};
 constexpr Unit kDurationUnits[] = {{"d", 86'400'000}, {"h", 3'600'000}, {"m", 60'000}, {"s", 1'000}, {"ms", 1}};
 
-std::optional<std::uint64_t> parse(std::string_view text, std::span<const Unit> units) {
-    std::uint64_t number = 0;
-    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-    if (error != std::errc()) return std::nullopt;
-    auto name = text.substr(static_cast<std::size_t>(end - text.data()));
-    while (name.starts_with(' ')) name.remove_prefix(1);
-    for (const Unit& unit : units) {
-        if (unit.name != name) continue;
-        if (number > UINT64_MAX / unit.factor) return std::nullopt;
-        return number * unit.factor;
-    }
-    return std::nullopt;
+std::optional<std::uint64_t> value_of(const QuantityReading& reading) {
+    return reading.problem.empty() ? std::optional(reading.value) : std::nullopt;
 }
 
 std::string format(std::uint64_t number, std::span<const Unit> units) {
@@ -47,8 +37,10 @@ std::optional<std::uint64_t> parse_whole_number(std::string_view text) {
     return number;
 }
 
-std::optional<std::uint64_t> parse_size_bytes(std::string_view text) { return parse(text, kSizeUnits); }
-std::optional<std::uint64_t> parse_duration_ms(std::string_view text) { return parse(text, kDurationUnits); }
+std::optional<std::uint64_t> parse_size_bytes(std::string_view text) { return value_of(read_size_bytes(text)); }
+std::optional<std::uint64_t> parse_duration_ms(std::string_view text) { return value_of(read_duration_ms(text)); }
+std::string size_problem(std::string_view text) { return std::string(read_size_bytes(text).problem); }
+std::string duration_problem(std::string_view text) { return std::string(read_duration_ms(text).problem); }
 std::string format_size_bytes(std::uint64_t bytes) { return format(bytes, kSizeUnits); }
 std::string format_duration_ms(std::uint64_t duration_ms) { return format(duration_ms, kDurationUnits); }
 

@@ -3,20 +3,13 @@
 
 #include "schema/field_writer.h"
 #include "schema/limits.h"
+#include "schema/printable.h"
 #include "schema/response.h"
 
 namespace sedge {
 namespace {
 
 std::uint32_t size_of(const auto& list) { return static_cast<std::uint32_t>(list.size()); }
-
-// Messages quote what clients sent, and a msgpack str must be UTF-8 for their decoders: other bytes than plain ASCII become '?'.
-std::string printable(std::string_view text) {
-    std::string out(text);
-    for (char& c : out)
-        if (c < ' ' || c > '~') c = '?';
-    return out;
-}
 
 struct ResponseFieldsWriter : FieldWriter {
     void names(std::string_view name, const std::vector<std::string>& values) {

@@ -200,6 +200,6 @@ TEST_CASE("values: addresses, sizes, durations", "[config]") {
     for (const char* bad : {"", "MB", "-1", "1XB", "99999999999999999999", "18446744073709551615KB"}) CHECK_FALSE(parse_bytes(bad).ok());
     CHECK(parse_time_span_ms("7d").value() == 7ull * 24 * 3600 * 1000);
     CHECK(parse_time_span_ms("250ms").value() == 250);
-    for (const char* bad : {"", "7", "d", "1w"}) CHECK_FALSE(parse_time_span_ms(bad).ok());
+    for (const char* bad : {"", "7", "d", "1M"}) CHECK_FALSE(parse_time_span_ms(bad).ok());
     CHECK(edit_distance("listen", "lisen") == 1);
 }

@@ -89,7 +89,7 @@ TEST_CASE("what is not an answer of this version is none", "[responses]") {
 TEST_CASE("texts of errors are plain, whatever they quote", "[responses]") {
     const auto response = decode_response(encoded(ErrorResponse{{ErrorCode::unknown_topic, "topic '\xff\n\x1b[2J'"}, {}, {}, {}}), 0);
     REQUIRE(response.ok());
-    CHECK(std::get<ErrorResponse>(response->body).status.message == "topic '???[2J'");
+    CHECK(std::get<ErrorResponse>(response->body).status.message == "topic '\\xff\\n\\x1b[2J'");
 }
 
 TEST_CASE("a node that lies about sizes gets no memory for it", "[responses]") {
