@@ -3,10 +3,18 @@
 #include <array>
 #include <cstring>
 
-#if defined(__SSE4_2__)
+// The build assumes no optional instruction. Only the functions with these attributes may use them, after a check at run time.
+#if defined(__x86_64__)
 #include <immintrin.h>
-#elif defined(__ARM_FEATURE_CRC32)
+#define SEDGE_WITH_CRC [[gnu::target("sse4.2")]]
+#define SEDGE_WITH_CLMUL [[gnu::target("sse4.2,pclmul")]]
+#elif defined(__aarch64__) && defined(__clang__)
+#include <sys/auxv.h>
+#define SEDGE_WITH_CRC [[gnu::target("crc")]]
+#elif defined(__aarch64__)
 #include <arm_acle.h>
+#include <sys/auxv.h>
+#define SEDGE_WITH_CRC [[gnu::target("+crc")]]
 #endif
 
 namespace sedge {
@@ -43,7 +51,7 @@ std::uint32_t update_by_table(std::uint32_t crc, const std::byte* at, std::size_
     return crc;
 }
 
-#if defined(__SSE4_2__) || defined(__ARM_FEATURE_CRC32)
+#if defined(SEDGE_WITH_CRC)
 
 std::uint64_t word_at(const std::byte* at) {
     std::uint64_t word;
@@ -51,12 +59,15 @@ std::uint64_t word_at(const std::byte* at) {
     return word;
 }
 
-#if defined(__SSE4_2__)
-std::uint32_t step8(std::uint32_t crc, std::byte byte) { return _mm_crc32_u8(crc, std::to_integer<std::uint8_t>(byte)); }
-std::uint32_t step64(std::uint32_t crc, std::uint64_t word) { return static_cast<std::uint32_t>(_mm_crc32_u64(crc, word)); }
+#if defined(__x86_64__)
+SEDGE_WITH_CRC std::uint32_t step8(std::uint32_t crc, std::byte byte) { return _mm_crc32_u8(crc, std::to_integer<std::uint8_t>(byte)); }
+SEDGE_WITH_CRC std::uint32_t step64(std::uint32_t crc, std::uint64_t word) { return static_cast<std::uint32_t>(_mm_crc32_u64(crc, word)); }
+#elif defined(__clang__)  // its arm_acle.h hides the intrinsics unless the whole build may use them
+SEDGE_WITH_CRC std::uint32_t step8(std::uint32_t crc, std::byte byte) { return __builtin_arm_crc32cb(crc, std::to_integer<std::uint8_t>(byte)); }
+SEDGE_WITH_CRC std::uint32_t step64(std::uint32_t crc, std::uint64_t word) { return __builtin_arm_crc32cd(crc, word); }
 #else
-std::uint32_t step8(std::uint32_t crc, std::byte byte) { return __crc32cb(crc, std::to_integer<std::uint8_t>(byte)); }
-std::uint32_t step64(std::uint32_t crc, std::uint64_t word) { return __crc32cd(crc, word); }
+SEDGE_WITH_CRC std::uint32_t step8(std::uint32_t crc, std::byte byte) { return __crc32cb(crc, std::to_integer<std::uint8_t>(byte)); }
+SEDGE_WITH_CRC std::uint32_t step64(std::uint32_t crc, std::uint64_t word) { return __crc32cd(crc, word); }
 #endif
 
 // The instruction takes three cycles but one can start in each, so three lanes run side by side and are joined afterwards: joining
@@ -94,7 +105,7 @@ struct Lanes {
     static constexpr std::size_t kBytes = 3 * kLaneBytes;
 
     // The next word of each lane; the first one's is `at`.
-    void add(const std::byte* at) {
+    SEDGE_WITH_CRC void add(const std::byte* at) {
         a = step64(a, word_at(at));
         b = step64(b, word_at(at + kLaneBytes));
         c = step64(c, word_at(at + 2 * kLaneBytes));
@@ -105,7 +116,7 @@ struct Lanes {
     std::uint32_t a = 0, b = 0, c = 0;
 };
 
-std::uint32_t update_by_lanes(std::uint32_t crc, const std::byte* at, std::size_t size) {
+SEDGE_WITH_CRC std::uint32_t update_by_lanes(std::uint32_t crc, const std::byte* at, std::size_t size) {
     for (; size >= Lanes::kBytes; size -= Lanes::kBytes, at += Lanes::kBytes) {
         Lanes lanes;
         for (std::size_t i = 0; i < kLaneBytes; i += 8) lanes.add(at + i);
@@ -125,7 +136,7 @@ std::uint32_t update_by_lanes(std::uint32_t crc, const std::byte* at, std::size_
 // Checksums are polynomials over GF(2), reflected: the top bit is x^0. Powers and products are taken modulo the checksum's own polynomial.
 constexpr std::uint32_t kOne = 0x8000'0000;
 
-#if defined(__SSE4_2__)
+#if defined(__x86_64__)
 
 constexpr int power_of_x(int exponent) {
     std::uint32_t power = kOne;
@@ -136,7 +147,7 @@ constexpr int power_of_x(int exponent) {
 // 16 bytes as what they count for when `kBits` bits follow: each half times the power of x that it moves by. 32 more or fewer since the
 // halves are 64 bits and the powers 32, one fewer since the product of reflected polynomials comes out shifted by one.
 template <int kBits>
-[[gnu::target("pclmul")]] __m128i moved(__m128i bytes) {
+SEDGE_WITH_CLMUL __m128i moved(__m128i bytes) {
     constexpr int kLowHalf = power_of_x(kBits + 32 - 1), kHighHalf = power_of_x(kBits - 32 - 1);
     const __m128i powers = _mm_setr_epi32(kLowHalf, 0, kHighHalf, 0);
     return _mm_xor_si128(_mm_clmulepi64_si128(bytes, powers, 0x00), _mm_clmulepi64_si128(bytes, powers, 0x11));
@@ -153,14 +164,14 @@ class FoldedSums {
     FoldedSums(std::uint32_t crc, const std::byte* at)
         : a_(_mm_xor_si128(load(at), _mm_cvtsi32_si128(static_cast<int>(crc)))), b_(load(at + 16)), c_(load(at + 32)), d_(load(at + 48)) {}
 
-    [[gnu::target("pclmul")]] void add(const std::byte* at) {
+    SEDGE_WITH_CLMUL void add(const std::byte* at) {
         a_ = _mm_xor_si128(moved<512>(a_), load(at));
         b_ = _mm_xor_si128(moved<512>(b_), load(at + 16));
         c_ = _mm_xor_si128(moved<512>(c_), load(at + 32));
         d_ = _mm_xor_si128(moved<512>(d_), load(at + 48));
     }
 
-    [[gnu::target("pclmul")]] std::uint32_t checksum() const {
+    SEDGE_WITH_CLMUL std::uint32_t checksum() const {
         __m128i sum = a_;
         for (const __m128i next : {b_, c_, d_}) sum = _mm_xor_si128(moved<128>(sum), next);
         std::array<std::uint64_t, 2> halves;
@@ -173,7 +184,7 @@ class FoldedSums {
     __m128i a_, b_, c_, d_;
 };
 
-[[gnu::target("pclmul")]] std::uint32_t update_by_folding(std::uint32_t crc, const std::byte* at, std::size_t size) {
+SEDGE_WITH_CLMUL std::uint32_t update_by_folding(std::uint32_t crc, const std::byte* at, std::size_t size) {
     constexpr std::size_t kBlockBytes = FoldedSums::kBlockBytes;
     if (size < kBlockBytes) return update_by_lanes(crc, at, size);
     FoldedSums sums(crc, at);
@@ -183,7 +194,7 @@ class FoldedSums {
 
 // On some processors folding is nearly twice as fast as the lanes, on others it is the other way round. They use different parts of a
 // processor, so both run at once: the front of each stretch is folded while the lanes take the rest.
-[[gnu::target("pclmul")]] std::uint32_t update_by_both(std::uint32_t crc, const std::byte* at, std::size_t size) {
+SEDGE_WITH_CLMUL std::uint32_t update_by_both(std::uint32_t crc, const std::byte* at, std::size_t size) {
     constexpr std::size_t kLaneStepBytes = 32, kSteps = kLaneBytes / kLaneStepBytes;
     constexpr std::size_t kFrontBytes = (1 + kSteps) * FoldedSums::kBlockBytes, kStretchBytes = kFrontBytes + Lanes::kBytes;
     for (; size >= kStretchBytes; size -= kStretchBytes, at += kStretchBytes) {
@@ -199,16 +210,33 @@ class FoldedSums {
     return update_by_folding(crc, at, size);
 }
 
-std::uint32_t update(std::uint32_t crc, const std::byte* at, std::size_t size) {
-    static const bool kFolds = __builtin_cpu_supports("pclmul") != 0;
-    return kFolds ? update_by_both(crc, at, size) : update_by_lanes(crc, at, size);
+#endif
+
+bool has_crc_instruction() {
+#if defined(__x86_64__)
+    __builtin_cpu_init();  // a caller's static initializer may run before the one that does this
+    return __builtin_cpu_supports("sse4.2") != 0;
+#elif defined(__aarch64__)
+    return (::getauxval(AT_HWCAP) & HWCAP_CRC32) != 0;
+#else
+    return false;
+#endif
 }
 
-#else
+using CrcUpdate = std::uint32_t (*)(std::uint32_t crc, const std::byte* at, std::size_t size);
 
-std::uint32_t update(std::uint32_t crc, const std::byte* at, std::size_t size) { return update_by_lanes(crc, at, size); }
-
+CrcUpdate fastest_update() {
+    if (!has_crc_instruction()) return update_by_table;
+#if defined(__x86_64__)
+    if (__builtin_cpu_supports("pclmul") != 0) return update_by_both;
 #endif
+    return update_by_lanes;
+}
+
+std::uint32_t update(std::uint32_t crc, const std::byte* at, std::size_t size) {
+    static const CrcUpdate kFastest = fastest_update();
+    return kFastest(crc, at, size);
+}
 
 constexpr std::uint32_t times(std::uint32_t a, std::uint32_t b) {
     std::uint32_t product = 0;
@@ -238,6 +266,7 @@ std::uint32_t crc32c_join(std::uint32_t a, std::uint32_t b, std::size_t b_bytes)
 std::uint32_t crc32c(ByteView bytes, std::uint32_t previous) { return ~update(~previous, bytes.data(), bytes.size()); }
 
 std::uint32_t crc32c_by_lanes(ByteView bytes, std::uint32_t previous) {
+    if (!has_crc_instruction()) return crc32c_by_table(bytes, previous);
     return ~update_by_lanes(~previous, bytes.data(), bytes.size());
 }
 
