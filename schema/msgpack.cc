@@ -1,6 +1,7 @@
 #include "schema/msgpack.h"
 
 #include <bit>
+#include <cmath>
 #include <cstring>
 
 #include "schema/limits.h"
@@ -179,6 +180,17 @@ std::optional<double> MsgpackReader::real() {
     if (!bits) return std::nullopt;
     if (wide) return std::bit_cast<double>(*bits);
     return std::bit_cast<float>(static_cast<std::uint32_t>(*bits));
+}
+
+bool MsgpackReader::read_whole_float(std::uint64_t& out) {
+    constexpr double kMostExact = 9'007'199'254'740'992.0;  // 2^53: larger integers may have been rounded
+    const auto value = real();
+    if (!value || !(*value >= 0 && *value <= kMostExact) || std::trunc(*value) != *value) {
+        fail();
+        return false;
+    }
+    out = static_cast<std::uint64_t>(*value);
+    return true;
 }
 
 std::optional<ByteView> MsgpackReader::sized(std::uint64_t size) {

@@ -53,6 +53,8 @@ class MsgpackReader {
     // The same into `out`, and whether it was there: what the busiest loops use, since compilers keep `out` in a register.
     bool read_uint(std::uint64_t& out);
     bool read_sint(std::int64_t& out);
+    // As read_uint, but also takes a float without a fraction, up to 2^53: JavaScript encodes large integers so.
+    bool read_whole(std::uint64_t& out);
     bool read_str(std::string_view& out);
     bool read_blob(ByteView& out);
     bool read_array(std::uint32_t& out);
@@ -70,6 +72,7 @@ class MsgpackReader {
 
   private:
     std::nullopt_t fail();
+    bool read_whole_float(std::uint64_t& out);
     std::optional<std::uint64_t> tagged(std::size_t width);  // the number of `width` bytes behind the tag
     std::optional<ByteView> sized(std::uint64_t size);
     std::optional<std::uint32_t> count(std::uint8_t fix, std::uint8_t tag16, std::size_t bytes_each);
@@ -100,6 +103,11 @@ inline bool MsgpackReader::read_uint(std::uint64_t& out) {
     const auto value = uint();
     if (value) out = *value;
     return value.has_value();
+}
+
+inline bool MsgpackReader::read_whole(std::uint64_t& out) {
+    constexpr std::byte kFloatTag{0xCA}, kEitherWidth{0xFE};
+    return at_ != end_ && (*at_ & kEitherWidth) == kFloatTag ? read_whole_float(out) : read_uint(out);
 }
 
 inline bool MsgpackReader::read_sint(std::int64_t& out) {

@@ -34,13 +34,13 @@ bool read_topic(MsgpackReader& reader, std::string_view& out, Why& why) {
 
 bool read_u32(MsgpackReader& reader, std::string_view name, std::uint32_t& out, Why& why) {
     std::uint64_t value = 0;
-    if (!reader.read_uint(value) || value > UINT32_MAX) return wrong_field(why, name, "an integer from 0 to 4294967295");
+    if (!reader.read_whole(value) || value > UINT32_MAX) return wrong_field(why, name, "an integer from 0 to 4294967295");
     out = static_cast<std::uint32_t>(value);
     return true;
 }
 
 bool read_u64(MsgpackReader& reader, std::string_view name, std::uint64_t& out, Why& why) {
-    return reader.read_uint(out) || wrong_field(why, name, "an integer, 0 or more");
+    return reader.read_whole(out) || wrong_field(why, name, "an integer, 0 or more");
 }
 
 bool read_flag(MsgpackReader& reader, std::string_view name, bool& out, Why& why) {
@@ -57,8 +57,10 @@ bool read_config(MsgpackReader& reader, std::vector<std::pair<std::string_view, 
     out.clear();
     if (!reader.read_map(size) || size > kMaxConfigKeys) return wrong_field(why, "config", kWanted);
     for (std::uint32_t i = 0; i < size; ++i) {
-        auto& [key, value] = out.emplace_back();
-        if (!reader.read_str(key) || !reader.read_str(value)) return wrong_field(why, "config", kWanted);
+        std::string_view key;
+        if (!reader.read_str(key)) return wrong_field(why, "config", kWanted);
+        if (reader.nil()) continue;
+        if (!reader.read_str(out.emplace_back(key, "").second)) return wrong_field(why, "config", kWanted);
     }
     return true;
 }
@@ -127,7 +129,7 @@ bool read_acks(MsgpackReader& reader, Acks& out, Why& why) {
         return true;
     }
     std::uint64_t value = 0;
-    if (!reader.read_uint(value) || value > 1) return wrong_field(why, "acks", kWanted);
+    if (!reader.read_whole(value) || value > 1) return wrong_field(why, "acks", kWanted);
     out = value == 0 ? Acks::none : Acks::leader;
     return true;
 }
@@ -235,8 +237,8 @@ bool read_field(MsgpackReader& reader, FieldName name, CommitOffsetsRequest& req
         GroupOffset& each = request.offsets.emplace_back();
         std::uint64_t partition = 0, last_epoch = 0;
         std::uint32_t elements = 0;
-        const bool is_whole = reader.read_array(elements) && elements >= 3 && reader.read_str(each.topic) && reader.read_uint(partition) &&
-                              reader.read_uint(each.offset.value) && (elements == 3 || reader.read_uint(last_epoch)) &&
+        const bool is_whole = reader.read_array(elements) && elements >= 3 && reader.read_str(each.topic) && reader.read_whole(partition) &&
+                              reader.read_whole(each.offset.value) && (elements == 3 || reader.nil() || reader.read_whole(last_epoch)) &&
                               reader.skip(elements - std::min(elements, 4u));
         if (!is_whole || partition > UINT32_MAX || last_epoch > UINT32_MAX) return wrong_field(why, name, kWanted);
         each.partition.value = static_cast<std::uint32_t>(partition);
@@ -275,7 +277,7 @@ constexpr std::array<std::string_view, 1> kRequired<DeleteGroupRequest>{"group"}
 template <class Body>
 bool read_fields(MsgpackReader& reader, RequestBody& out, Why& why) {
     std::uint32_t size = 0;
-    if (!reader.read_map(size)) {
+    if (!reader.nil() && !reader.read_map(size)) {
         why = bad("the header's fourth element must be a map of fields");
         return false;
     }
@@ -287,6 +289,8 @@ bool read_fields(MsgpackReader& reader, RequestBody& out, Why& why) {
             why = bad("a field's name must be a string");
             return false;
         }
+        // A nil field counts as left out. A nil key or value also replaces an earlier one: see read_blob().
+        if (name != "value" && name != "key" && reader.nil()) continue;
         for (std::size_t k = 0; k < is_there.size(); ++k) is_there[k] = is_there[k] || name == kRequired<Body>[k];
         if (!read_field(reader, name, body, why)) return false;
     }
@@ -348,8 +352,8 @@ bool read_body(MsgpackReader& reader, std::uint64_t version, std::string_view na
 // The elements before the fields; false if it is no request.
 bool read_front(MsgpackReader& reader, std::uint64_t& version, std::string_view& name, std::uint64_t& correlation_id) {
     std::uint32_t size = 0;
-    return reader.read_array(size) && size == 4 && reader.read_uint(version) && reader.read_str(name) &&
-           reader.read_uint(correlation_id);
+    return reader.read_array(size) && size == 4 && reader.read_whole(version) && reader.read_str(name) &&
+           reader.read_whole(correlation_id);
 }
 
 }  // namespace

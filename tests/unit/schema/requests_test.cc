@@ -108,32 +108,31 @@ TEST_CASE("fields of the wrong type are named", "[requests]") {
         const char* field;
         std::vector<std::function<void(MsgpackWriter&)>> values;
     };
-    const auto nil = [](MsgpackWriter& w) { w.nil(); };
     const auto text = [](MsgpackWriter& w) { w.str("seven"); };
     const auto negative = [](MsgpackWriter& w) { w.sint(-1); };
     const auto huge = [](MsgpackWriter& w) { w.uint(1ull << 32); };
     const auto list = [](MsgpackWriter& w) { w.array(1), w.uint(1); };
     const std::vector<Case> cases = {
-        {"produce", "topic", {nil, negative, list}},
-        {"produce", "partition", {nil, text, negative, huge}},
-        {"produce", "acks", {nil, text, negative, [](MsgpackWriter& w) { w.uint(2); }}},
-        {"produce", "merge", {nil, text, [](MsgpackWriter& w) { w.uint(1); }}},
+        {"produce", "topic", {negative, list}},
+        {"produce", "partition", {text, negative, huge}},
+        {"produce", "acks", {text, negative, [](MsgpackWriter& w) { w.uint(2); }}},
+        {"produce", "merge", {text, [](MsgpackWriter& w) { w.uint(1); }}},
         {"produce", "key", {list, negative}},
         {"produce", "value", {list, negative}},
-        {"produce", "timestamp_ms", {nil, text, negative}},
-        {"produce", "headers", {nil, text, list, [](MsgpackWriter& w) { w.map(1), w.uint(1), w.str("x"); }, [](MsgpackWriter& w) { w.map(1), w.str("x"), w.uint(1); },
+        {"produce", "timestamp_ms", {text, negative}},
+        {"produce", "headers", {text, list, [](MsgpackWriter& w) { w.map(1), w.uint(1), w.str("x"); }, [](MsgpackWriter& w) { w.map(1), w.str("x"), w.uint(1); },
                                 [](MsgpackWriter& w) { w.map(1), w.str("\xff"), w.str("x"); },
                                 [](MsgpackWriter& w) { w.map(65); for (int i = 0; i < 130; ++i) w.str("x"); }}},
-        {"fetch", "offset", {nil, text, negative}},
-        {"fetch", "max_bytes", {nil, text, huge}},
-        {"fetch", "max_wait_ms", {nil, text, huge}},
-        {"fetch", "plain", {nil, text}},
-        {"metadata", "topics", {nil, text, list}},
-        {"create_topic", "partitions", {nil, text, huge}},
-        {"create_topic", "replicas", {nil, text, huge}},
-        {"create_topic", "config", {nil, text, [](MsgpackWriter& w) { w.map(1), w.str("retention"), w.uint(7); }}},
-        {"alter_topic", "config", {nil, text, list}},
-        {"list_offsets", "at", {nil, text, negative}},
+        {"fetch", "offset", {text, negative}},
+        {"fetch", "max_bytes", {text, huge}},
+        {"fetch", "max_wait_ms", {text, huge}},
+        {"fetch", "plain", {text}},
+        {"metadata", "topics", {text, list}},
+        {"create_topic", "partitions", {text, huge}},
+        {"create_topic", "replicas", {text, huge}},
+        {"create_topic", "config", {text, [](MsgpackWriter& w) { w.map(1), w.str("retention"), w.uint(7); }}},
+        {"alter_topic", "config", {text, list}},
+        {"list_offsets", "at", {text, negative}},
     };
     for (const Case& each : cases) {
         for (std::size_t i = 0; i < each.values.size(); ++i) {
