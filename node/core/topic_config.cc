@@ -1,13 +1,14 @@
 #include "node/core/topic_config.h"
 
+#include "node/core/topic_config_names.h"
 #include "schema/quantity.h"
 
 namespace sedge::node {
 namespace {
 
-Status wrong(std::string_view key, std::string_view value, std::string_view wanted) {
+Status wrong(std::string_view key, std::string_view value, std::string_view wanted, const std::string& cause = {}) {
     return {ErrorCode::invalid_config,
-            std::string(key) + "=" + std::string(excerpt(value)) + ": wanted " + std::string(wanted)};
+            std::string(key) + "=" + std::string(excerpt(value)) + ": wanted " + std::string(wanted) + (cause.empty() ? "" : " (" + cause + ")")};
 }
 
 Status set_min_insync(TopicConfig& config, std::string_view value) {
@@ -18,23 +19,24 @@ Status set_min_insync(TopicConfig& config, std::string_view value) {
 }
 
 Status set_retention(TopicConfig& config, std::string_view value) {
-    if (value == "-1" || value == "forever") {
+    if (means_unlimited(value)) {
         config.retention_ms.reset();
         return {};
     }
     const auto retention_ms = parse_duration_ms(value);
-    if (!retention_ms || *retention_ms == 0) return wrong("retention", value, "a time such as 90s, 12h or 7d, or -1 for ever");
+    if (!retention_ms || *retention_ms == 0)
+        return wrong("retention", value, "a time such as 90s, 12h or 7d, or -1 for ever", duration_problem(value));
     config.retention_ms = *retention_ms;
     return {};
 }
 
 Status set_retention_bytes(TopicConfig& config, std::string_view value) {
-    if (value == "-1") {
+    if (means_unlimited(value)) {
         config.retention_bytes.reset();
         return {};
     }
     const auto bytes = parse_size_bytes(value);
-    if (!bytes || *bytes == 0) return wrong("retention_bytes", value, "a size such as 100MB, or -1 for no bound");
+    if (!bytes || *bytes == 0) return wrong("retention_bytes", value, "a size such as 100MB, or -1 for no bound", size_problem(value));
     config.retention_bytes = *bytes;
     return {};
 }
@@ -42,7 +44,7 @@ Status set_retention_bytes(TopicConfig& config, std::string_view value) {
 Status set_max_batch_bytes(TopicConfig& config, std::string_view value) {
     const auto bytes = parse_size_bytes(value);
     if (!bytes || *bytes < limits::kMinBatchBytes || *bytes > limits::kMaxBatchBytes)
-        return wrong("max_batch_bytes", value, "1KB to 4MB");
+        return wrong("max_batch_bytes", value, "1KB to 4MB", size_problem(value));
     config.max_batch_bytes = *bytes;
     return {};
 }
@@ -62,11 +64,15 @@ Status set_config(TopicConfig& config, std::string_view key, std::string_view va
         return {};
     }
     if (key == "cleanup") {
-        if (value == "compact") return {ErrorCode::invalid_config, "cleanup=compact is not there yet; use cleanup=delete"};
+        if (value.find("compact") != std::string_view::npos) return {ErrorCode::invalid_config, "cleanup=compact is not there yet; use cleanup=delete"};
         return value == "delete" ? Status{} : wrong(key, value, "delete");
     }
-    return {ErrorCode::invalid_config, "there is no key '" + std::string(excerpt(key)) +
-                                           "'; known: min_insync, retention, retention_bytes, cleanup, durability, max_batch_bytes"};
+    const auto native = native_topic_setting(key, value);
+    if (!native.ok()) return native.status();
+    if (native->key.empty()) return {};
+    Status status = set_config(config, native->key, native->value);
+    if (!status.ok()) status.message = std::string(excerpt(key)) + " sets " + status.message;
+    return status;
 }
 
 std::vector<std::pair<std::string, std::string>> config_pairs(const TopicConfig& config) {
