@@ -35,6 +35,7 @@ struct HelloRequest {};
 // "metadata": nodes, and the topics named (all if none are): id, partitions, leaders.
 struct MetadataRequest {
     std::vector<std::string_view> topics;
+    std::optional<std::string_view> after{};  // asks for one page of the topics whose names sort after this one
 };
 
 // "create_topic"; the keys of config are min_insync, retention, retention_bytes, cleanup, durability and max_batch_bytes.

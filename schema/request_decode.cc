@@ -88,6 +88,7 @@ bool read_topics(MsgpackReader& reader, std::vector<std::string_view>& out, std:
 }
 
 bool read_field(MsgpackReader& reader, FieldName name, MetadataRequest& request, Why& why) {
+    if (name == "after") return reader.read_str(request.after.emplace()) || wrong_field(why, name, "a string");
     return name == "topics" ? read_topics(reader, request.topics, limits::kMaxTopics, why) : skip_unknown(reader, name, why);
 }
 

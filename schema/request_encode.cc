@@ -20,7 +20,8 @@ struct RequestFieldsWriter : FieldWriter {
     void operator()(const ClusterInfoRequest&) { writer.map(0); }
     void operator()(const ClusterHealthRequest&) { writer.map(0); }
     void operator()(const MetadataRequest& request) {
-        writer.map(1);
+        writer.map(request.after ? 2 : 1);
+        if (request.after) field("after", *request.after);
         writer.str("topics");
         writer.array(static_cast<std::uint32_t>(request.topics.size()));
         for (const auto topic : request.topics) writer.str(topic);

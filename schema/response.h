@@ -62,6 +62,7 @@ struct MetadataResponse {
     std::vector<NodeInfo> nodes;
     std::vector<TopicInfo> topics;        // without config and offsets
     std::vector<std::string> unknown;     // topics that were asked for and do not exist
+    bool more = false;                    // further topics follow: ask again with `after` set to the last name
 };
 
 struct TopicResponse {  // to create_topic, alter_topic, describe_topic

@@ -157,6 +157,7 @@ bool read_fields(MsgpackReader& reader, MetadataResponse& response) {
         if (name == "topics")
             return read_list(reader, response.topics, [&](TopicInfo& each) { return read_topic(reader, each); });
         if (name == "unknown") return read_names(reader, response.unknown);
+        if (name == "more") return read_flag(reader, response.more);
         return reader.skip();
     });
 }

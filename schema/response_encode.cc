@@ -71,7 +71,8 @@ struct ResponseFieldsWriter : FieldWriter {
     }
 
     void operator()(const MetadataResponse& response) {
-        writer.map(3);
+        writer.map(response.more ? 4 : 3);
+        if (response.more) flag("more", true);
         nodes(response.nodes);
         writer.str("topics");
         writer.array(size_of(response.topics));
