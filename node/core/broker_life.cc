@@ -162,7 +162,7 @@ void Broker::State::on_join_answer(Now now, const PeerEnvelope& envelope) {
     if (!answer->refused.empty()) {
         if (life.stage != Stage::asking) return;
         // A name may seem to be taken until the others know that its last owner is dead.
-        if (is_double || now.monotonic_ms >= life.check_in->began_ms() + life_limits::kRefusedMs) end_process(answer->refused);
+        if (is_double || life.refusals.is_final(now.monotonic_ms)) end_process(answer->refused);
         return;
     }
     if (is_double || answer->mesh_id != options.mesh_id) return;

@@ -7,6 +7,7 @@
 #include <string>
 
 #include "node/core/check_in.h"
+#include "node/core/join_refusals.h"
 #include "node/core/node_life.h"
 
 namespace sedge::node {
@@ -21,6 +22,7 @@ struct LifeState {
     };
     Stage stage = Stage::alone;
     std::optional<CheckIn> check_in;   // while asking
+    JoinRefusals refusals{life_limits::kRefusedMs};
     bool is_announced = true;          // this start speaks as its node: nobody else seems to
     bool is_older = false;             // it began on an older disk, or on a copy
     bool keeps_logs = false;           // it has only lost votes

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <array>
 
+#include "node/core/join_refusals.h"
 #include "node/core/peer_envelope.h"
 #include "node/io/log.h"
 #include "node/io/node_identity.h"
@@ -53,7 +54,7 @@ Result<JoinAnswer> join_mesh(const JoinOptions& options, PeerDoor& door, WallClo
     std::size_t next = 0;
     bool others_wait = false;  // somebody asks this node to let it in
     std::uint64_t ask_ms = 0, tell_ms = clock.now().monotonic_ms + options.tell_every_ms;
-    const std::uint64_t give_up_ms = clock.now().monotonic_ms + options.accept_refusal_after_ms;
+    JoinRefusals refusals(options.accept_refusal_after_ms);
     while (true) {
         const std::uint64_t now_ms = clock.now().monotonic_ms;
         if (now_ms >= ask_ms) {
@@ -71,7 +72,7 @@ Result<JoinAnswer> join_mesh(const JoinOptions& options, PeerDoor& door, WallClo
         while (door.receive(message)) {
             others_wait = others_wait || is_join_request(message);
             auto answer = answer_in(message, options.self.id);
-            if (!answer || (!answer->refused.empty() && now_ms < give_up_ms)) continue;
+            if (!answer || (!answer->refused.empty() && !refusals.is_final(now_ms))) continue;
             if (!answer->refused.empty()) return Status{ErrorCode::invalid_config, "the mesh refuses this node: " + answer->refused};
             return std::move(*answer);
         }
