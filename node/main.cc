@@ -167,6 +167,7 @@ class Node {
             join.start_nonce = options_.start_nonce;
             NodeFacts facts{options_.node_name, options_.advertised_address, options_.peer_address, {}, options_.software,
                             options_.labels, options_.start_nonce, {}};
+            advertise_feature_level(facts, options_.feature_level);
             join.self = {options_.node_id, options_.starts << 32, MemberState::alive, std::move(facts)};
             auto answer = join_mesh(join, *peers_, clock_, signals_);
             if (!answer.ok()) return answer.status();

@@ -36,6 +36,7 @@ std::vector<NodeInfo> Broker::State::nodes() const {
         const bool is_unheard = each.id != options.node_id && each.is_living() && mesh.life.check_in && !mesh.life.check_in->has_answer_of(each.id);
         const MemberState state = is_unheard ? MemberState::suspect : each.state;
         out.push_back({facts.name, facts.client_address, name_of_state(state), facts.version, votes, facts.labels});
+        std::erase_if(out.back().labels, [](const auto& label) { return label.first == kFeatureLevelLabel; });
         std::erase_if(out.back().labels, [](const auto& label) { return label.first == kSegmentLabel; });  // of no interest to people
     }
     return out;
@@ -147,7 +148,7 @@ void Broker::State::on_metadata(const ConnectionId& from, const Request& request
         else
             response.unknown.emplace_back(name);
     }
-    if (!response.unknown.empty() && !mesh.life.may_replicate()) return refuse(from, request.correlation_id, no_topic(response.unknown.front()));
+    if (!response.unknown.empty() && !mesh.life.knows_all_topics()) return refuse(from, request.correlation_id, no_topic(response.unknown.front()));
     answer(from, request.correlation_id, response);
 }
 

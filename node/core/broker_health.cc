@@ -32,6 +32,7 @@ std::vector<HealthProblem> Broker::State::problems(Now now) const {
                        "larger segments (--segment-bytes)"});
     add_voter_problems(now, all);
     add_life_problems(now, all);
+    add_feature_level_problems(all);
     add_node_problems(all);
     add_noticed_problems(now, all);
     add_disk_problems(all);

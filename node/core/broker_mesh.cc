@@ -17,6 +17,7 @@ constexpr std::uint64_t kMembershipSeed = 0x6d656d62, kRegistersSeed = 0x7265676
 Member self_of(const BrokerOptions& options, AcceptorId acceptor) {
     NodeFacts facts{options.node_name, options.advertised_address, options.peer_address, {}, options.software, options.labels,
                     options.start_nonce, acceptor};
+    advertise_feature_level(facts, options.feature_level);
     if (options.segment_bytes < BrokerOptions().segment_bytes && facts.labels.size() < gossip_limits::kMaxLabels)
         facts.labels.emplace_back(kSegmentLabel, std::to_string(options.segment_bytes));
     return {options.node_id, options.starts << 32, MemberState::alive, std::move(facts)};
@@ -64,6 +65,7 @@ void Broker::State::start_mesh(Now now) {
     if (!others.empty()) mesh.membership->meet(now.monotonic_ms, others);
     mesh.registers->on_members(mesh.membership->members());
     mesh.members_changed = true;
+    restore_feature_level();
     if (!others.empty()) check_in(now, false);
     renew_lazy_logs();
     const bool decides_alone = mesh.registers->is_only_voter() && mesh.membership->known() <= 1;
@@ -84,7 +86,10 @@ void Broker::State::tick_mesh(Now now) {
     // Whoever is not even asked must not seem dead.
     if (mesh.life.may_speak() && now.monotonic_ms >= mesh.membership->next_tick_ms()) mesh.membership->on_tick(now.monotonic_ms);
     if (now.monotonic_ms >= mesh.registers->next_tick_ms()) mesh.registers->on_tick(now.monotonic_ms);
-    if (now.monotonic_ms >= mesh.next_voters_ms) want_voters(now);
+    if (now.monotonic_ms >= mesh.next_voters_ms) {
+        want_voters(now);
+        raise_feature_level(now);
+    }
     if (now.monotonic_ms >= mesh.next_roles_ms) tick_roles(now);
     if (shutting_down) hand_over(now);
     if (now.monotonic_ms >= mesh.next_join_ms) ask_to_join(now);

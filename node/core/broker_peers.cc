@@ -142,7 +142,11 @@ void Broker::State::on_join(Now now, const PeerEnvelope& envelope) {
     const Member* namesake = member(facts.name);
     const bool is_taken = namesake != nullptr && namesake->id != request->self.id && namesake->is_living();
     mesh.notes.on_join_request(now.monotonic_ms, request->self, is_taken);
-    if (is_taken)
+    // A node that is starting only remembers who was alive. A namesake at the very address of the request is about to be found dead.
+    if (is_taken && (!mesh.life.may_replicate() || namesake->facts.peer_address == facts.peer_address)) return;
+    if (feature_level_of(request->self) < feature_level())
+        answer.refused = too_old_for_mesh(request->self, feature_level());
+    else if (is_taken)
         answer.refused = "a node named '" + facts.name + "' is alive in this mesh; give this one another --name";
     else if (member(request->self.id) == nullptr && mesh.membership->known() >= limits::kMaxNodes)
         answer.refused = "the mesh has " + std::to_string(limits::kMaxNodes) + " nodes, which is the most";

@@ -151,6 +151,14 @@ struct Broker::State {
     std::string name_of(NodeId id) const;
     std::uint64_t next_mesh_tick_ms() const;
 
+    // --- broker_features.cc ---
+    // The formats of this level may be written and sent.
+    std::uint32_t feature_level() const { return mesh.feature_level; }
+    void restore_feature_level();
+    void apply_feature_level(ByteView value);
+    void raise_feature_level(Now now);
+    void add_feature_level_problems(std::vector<HealthProblem>& all) const;
+
     // --- broker_peers.cc: messages between nodes ---
     void on_peer(Now now, const PeerEnvelope& envelope, InboundMessage& message);
     void ask_to_join(Now now);

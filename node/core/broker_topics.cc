@@ -31,6 +31,9 @@ void Broker::State::apply_news(Now now) {
             apply_partition(now, *partition, value);
         } else if (const auto node = node_of_life(key)) {
             apply_life(now, *node, value);
+        } else if (key == kFeatureLevelKey) {
+            apply_feature_level(value);
+            mesh.registers->remember(key);
         } else if (key == kVotersKey) {
             review_life(now);
         }

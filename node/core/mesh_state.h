@@ -13,6 +13,7 @@
 
 #include "node/core/catch_up.h"
 #include "node/core/effects.h"
+#include "node/core/feature_level.h"
 #include "node/core/life_state.h"
 #include "node/core/membership.h"
 #include "node/core/peer_notes.h"
@@ -140,6 +141,7 @@ struct MeshState {
     std::vector<Member> stored_members;         // as the journal has them
     bool has_acceptor = false;                  // the journal holds the memory of a voter
     bool members_changed = false;
+    std::uint32_t feature_level = kFirstFeatureLevel;  // agreed by the mesh
 
     std::deque<RegisterKey> news;               // whose newest known values are to be applied; again later, for want of room on the disk
     // What is to be done once a change of a register is over, after its news.

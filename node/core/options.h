@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "node/core/feature_level.h"
 #include "node/core/membership.h"
 #include "schema/ids.h"
 #include "schema/version.h"
@@ -19,6 +20,7 @@ struct BrokerOptions {
     std::string mesh_id;                  // 32 hex digits
     std::string advertised_address;       // "tcp://host:port" for clients
     std::string software = kSoftware;
+    std::uint32_t feature_level = kNewestFeatureLevel;  // the highest that this node understands; tests lower it
     std::uint64_t random_seed = 0;        // from the shell; the core draws topic ids from it
     // Who this node is in its mesh.
     NodeId node_id{1};                    // random, made with the data directory
@@ -35,6 +37,8 @@ struct BrokerOptions {
     // is needed to cut them off, and has to fit a segment of its followers, too, who may follow other leaders as well.
     std::size_t max_uncommitted_batches = 16'384;
     std::uint64_t replica_lag_ms = 5'000; // a replica that is not up to date for so long leaves the ISR
+    // How long a restarted replica waits for another log of the ISR to compare with before it leads alone. UINT64_MAX: for ever.
+    std::uint64_t isr_wait_ms = 120'000;
     std::uint64_t restore_leader_ms = 10'000;  // a leader that is not the preferred one gives way to it after this time in sync
     std::uint64_t replace_voter_ms = 30'000;  // a voter that is dead for so long gives its vote to another node, if there is one
     std::size_t voters = 5;               // how many memories are to vote, once there are as many nodes: 1, 3 or 5
