@@ -6,11 +6,17 @@ project(sedge VERSION ${version} LANGUAGES CXX)
 set(CMAKE_CXX_STANDARD 20)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
-set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
-set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
+if(PROJECT_IS_TOP_LEVEL)
+    set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
+    set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
+endif()
 
-option(SEDGE_TESTS "Build the tests, the simulators and the benchmarks" ON)
-option(SEDGE_FUZZ "Build the libFuzzer targets (clang only)" OFF)
+# A project that adds Sedge with FetchContent or add_subdirectory gets only the library, unless it sets these options.
+include(CMakeDependentOption)
+option(SEDGE_PROGRAMS "Build sedged and the sedge command as well as libsedge" ${PROJECT_IS_TOP_LEVEL})
+option(SEDGE_INSTALL "Add Sedge's files to the install target" ${PROJECT_IS_TOP_LEVEL})
+cmake_dependent_option(SEDGE_TESTS "Build the tests, the simulators and the benchmarks" ON "PROJECT_IS_TOP_LEVEL;SEDGE_PROGRAMS" OFF)
+cmake_dependent_option(SEDGE_FUZZ "Build the libFuzzer targets (clang only)" OFF "PROJECT_IS_TOP_LEVEL;SEDGE_PROGRAMS" OFF)
 # With sanitizers a build takes half the time without optimization, but simulations would take five times as long.
 set(SEDGE_SIMULATED_OPTIONS "" CACHE STRING "Extra compiler options for the code that simulations run: schema, core and the simulators")
 
@@ -19,17 +25,29 @@ find_package(Threads REQUIRED)
 pkg_check_modules(zmq REQUIRED IMPORTED_TARGET libzmq)
 pkg_check_modules(zstd REQUIRED IMPORTED_TARGET libzstd)
 pkg_check_modules(lz4 REQUIRED IMPORTED_TARGET liblz4)
-find_package(fmt REQUIRED)
-find_package(spdlog REQUIRED)
-find_library(LMDB_LIBRARY lmdb REQUIRED)
+if(SEDGE_PROGRAMS)
+    find_package(fmt REQUIRED)
+    find_package(spdlog REQUIRED)
+    find_library(LMDB_LIBRARY lmdb REQUIRED)
+endif()
+
+# Our sources must find our headers first, even if a parent project has its own schema/status.h on the include path.
+include_directories(BEFORE ${PROJECT_SOURCE_DIR})
+# With a parent's CMAKE_INCLUDE_CURRENT_DIR, schema/limits.h would hide the C library's <limits.h>.
+set(CMAKE_INCLUDE_CURRENT_DIR OFF)
 
 # What every target of ours is compiled with; third-party headers come in as system headers.
 add_library(sedge_options INTERFACE)
-target_include_directories(sedge_options INTERFACE ${CMAKE_SOURCE_DIR})
-target_compile_options(sedge_options INTERFACE -Wall -Wextra -Wpedantic -Wshadow -Wconversion -Wsign-conversion
-    -Wnon-virtual-dtor -Wold-style-cast -Werror -fno-strict-aliasing)
+if(PROJECT_IS_TOP_LEVEL)
+    target_compile_options(sedge_options INTERFACE -Wall -Wextra -Wpedantic -Wshadow -Wconversion -Wsign-conversion
+        -Wnon-virtual-dtor -Wold-style-cast -Werror)
+else()
+    # A parent project's compiler or warning flags must not fail the build of a dependency.
+    target_compile_options(sedge_options INTERFACE -w)
+endif()
+target_compile_options(sedge_options INTERFACE -fno-strict-aliasing)
 # The same program wherever it is built: no path of this machine in it, and one compiler cache for all clones.
-target_compile_options(sedge_options INTERFACE -fmacro-prefix-map=${CMAKE_SOURCE_DIR}/=)
+target_compile_options(sedge_options INTERFACE -fmacro-prefix-map=${PROJECT_SOURCE_DIR}/=)
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
     # g++ 12 sees overflows and broken bounds in std::vector's own copies at -O2 that are not there (GCC bugs 105329, 105651).
     target_compile_options(sedge_options INTERFACE -Wno-stringop-overflow -Wno-array-bounds -Wno-restrict)
@@ -42,7 +60,9 @@ elseif(CMAKE_SYSTEM_PROCESSOR MATCHES "aarch64|arm64")
 endif()
 
 add_subdirectory(schema)
-add_subdirectory(node)
+if(SEDGE_PROGRAMS)
+    add_subdirectory(node)
+endif()
 add_subdirectory(client)
 if(SEDGE_TESTS OR SEDGE_FUZZ)
     enable_testing()

@@ -13,7 +13,13 @@ target_link_libraries(sedge_io PUBLIC sedge_core PkgConfig::zmq ${LMDB_LIBRARY} 
 if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/main.cc)
     add_executable(sedged main.cc)
     target_link_libraries(sedged PRIVATE sedge_io spdlog::spdlog fmt::fmt)
+endif()
+
+if(SEDGE_INSTALL)
     install(TARGETS sedged)
     install(FILES sedged.service DESTINATION lib/systemd/system)
-    install(FILES sedge.toml ../README.md ../schema/PROTOCOL.md DESTINATION share/doc/sedge)
+    install(FILES sedge.toml ../README.md ../LICENSE ../schema/PROTOCOL.md DESTINATION share/doc/sedge)
+    # The manual's relative links expect the layout of the source tree.
+    install(DIRECTORY ../docs DESTINATION share/doc/sedge)
+    install(FILES ../schema/PROTOCOL.md DESTINATION share/doc/sedge/schema)
 endif()

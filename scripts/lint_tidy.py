@@ -15,9 +15,12 @@ FILES_PER_BATCH = 12
 LIBRARIES = ("libzmq", "spdlog", "fuse3")
 
 
-def compiler_flags(root: Path) -> list[str]:
+def compiler_flags(root: Path, include_dir: str) -> list[str]:
+    """Also writes the public headers to `include_dir`, for programs that include <sedge/sedge.h>."""
+    stage_headers = root / "client/package/stage_headers.cmake"
+    subprocess.run(["cmake", f"-DSEDGE_INCLUDE_DIR={include_dir}", "-P", stage_headers], check=True)
     libraries = subprocess.run(["pkg-config", "--cflags", *LIBRARIES], check=True, stdout=subprocess.PIPE, text=True)
-    return ["-std=c++20", f"-I{root}", *libraries.stdout.split()]
+    return ["-std=c++20", f"-I{root}", "-isystem", include_dir, *libraries.stdout.split()]
 
 
 def batches_of(paths: list[Path]) -> list[list[Path]]:
@@ -47,6 +50,6 @@ def check_batch(root: Path, flags: list[str], batch: list[Path]) -> str:
 
 def run_clang_tidy(root: Path, paths: list[Path], jobs: int) -> str:
     """Returns the findings in the given absolute paths, or an empty string."""
-    flags = compiler_flags(root)
-    with ThreadPoolExecutor(jobs) as pool:
+    with tempfile.TemporaryDirectory() as include_dir, ThreadPoolExecutor(jobs) as pool:
+        flags = compiler_flags(root, include_dir)
         return "".join(pool.map(lambda batch: check_batch(root, flags, batch), batches_of(paths)))

@@ -4,3 +4,16 @@ if(NOT CMAKE_CXX_FLAGS_DEBUG MATCHES "sanitize" OR NOT CMAKE_BUILD_TYPE STREQUAL
         COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/test_package.sh ${CMAKE_BINARY_DIR} ${CMAKE_CXX_COMPILER})
     set_tests_properties(package.client PROPERTIES TIMEOUT 300 LABELS "package")
 endif()
+
+# libsedge as a dependency of an application with clashing header names: installed, and built from source.
+find_program(SEDGE_PYTHON python3 PATHS /usr/bin NO_DEFAULT_PATH REQUIRED)
+if(TEST package.client)
+    foreach(name installed from_source)
+        add_test(NAME package.${name}
+                 COMMAND ${SEDGE_PYTHON} -B -m pytest -q --tb=short -p no:cacheprovider
+                         --basetemp=${CMAKE_CURRENT_BINARY_DIR}/${name} test_${name}.py
+                 WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
+        set_tests_properties(package.${name} PROPERTIES TIMEOUT 600 LABELS package COST 50
+                             ENVIRONMENT "SEDGE_BUILD=${CMAKE_BINARY_DIR};CXX=${CMAKE_CXX_COMPILER}")
+    endforeach()
+endif()
