@@ -1,17 +1,18 @@
 """A sedged of our own: started on free ports of 127.0.0.1, waited for, stopped, killed, started again."""
 
 import os
-import random
 import select
 import shutil
 import signal
-import socket
 import subprocess
 import sys
 import threading
 import time
 import urllib.request
 from pathlib import Path
+
+sys.path.append(str(Path(__file__).resolve().parents[3] / "scripts"))
+from free_ports import free_base_port
 
 BIN = Path(os.environ.get("SEDGE_BIN", Path(__file__).resolve().parents[3] / "build" / "bin"))
 
@@ -29,32 +30,6 @@ def wait_until(condition, what, timeout_s=PATIENCE_S):
             return value
         assert time.monotonic() < deadline, f"waited {timeout_s} s in vain: {what}"
         pause.wait(0.02)
-
-
-_given = set()  # ports of nodes that may not run yet
-
-
-def free_base_port():
-    """A port P such that P, P+1, P+2 (clients, peers, stream) and P+79 (HTTP) are free, below the range of outgoing connections."""
-    for _ in range(1000):
-        base = random.randrange(10_000, 32_000)
-        ports = {base, base + 1, base + 2, base + 79}
-        probes = []
-        try:
-            for port in ports - _given:
-                probe = socket.socket()
-                probes.append(probe)
-                probe.bind(("127.0.0.1", port))
-            if ports & _given:
-                continue
-            _given.update(ports)
-            return base
-        except OSError:
-            continue
-        finally:
-            for probe in probes:
-                probe.close()
-    raise AssertionError("no free ports")
 
 
 class Node:
