@@ -1,17 +1,25 @@
-# Real processes, real sockets, real disks: each test_<name>.py is cluster.<name>, one at a time.
+# Real processes, real sockets, real disks: each test_<name>.py is cluster.<name>.
 find_program(SEDGE_PYTHON python3 PATHS /usr/bin NO_DEFAULT_PATH REQUIRED)
 
 # The disk that loses power needs FUSE; its tests say so and are skipped without it.
 pkg_check_modules(fuse3 IMPORTED_TARGET fuse3)
 set(environment "SEDGE_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY}" "PYTHONDONTWRITEBYTECODE=1")
+# scripts/test builds this target first, and compiles the other tests while the integration tests run.
+add_custom_target(cluster_programs)
+add_dependencies(cluster_programs sedged sedge_cli)
 if(fuse3_FOUND)
     add_executable(powerfs powerfs.cc power_disk.cc)
     target_link_libraries(powerfs PRIVATE sedge_options PkgConfig::fuse3 Threads::Threads)
+    add_dependencies(cluster_programs powerfs)
     list(APPEND environment "SEDGE_POWERFS=$<TARGET_FILE:powerfs>")
 endif()
 
 # Short ones that cover most of the code run under the sanitizers too.
 set(sanitized start_and_stop fault_20_hostile_frames)
+
+# scripts/test runs two integration tests at a time. These run alone: they need idle cores, saturate the cores or the
+# kernel's socket buffers, or use ports that free_base_port() has not reserved.
+set(alone busy_poll fault_19_slow_node fault_19_slow_replica fault_20_raw_connections fault_20_storming_clients join)
 
 file(GLOB stories CONFIGURE_DEPENDS test_*.py)
 foreach(story ${stories})
@@ -27,5 +35,10 @@ foreach(story ${stories})
     if(name IN_LIST sanitized)
         list(APPEND labels sanitize)
     endif()
-    set_tests_properties(cluster.${name} PROPERTIES TIMEOUT 600 RUN_SERIAL TRUE LABELS "${labels}" ENVIRONMENT "${environment}")
+    set_tests_properties(cluster.${name} PROPERTIES TIMEOUT 600 LABELS "${labels}" ENVIRONMENT "${environment}")
+    if(name IN_LIST alone)
+        set_tests_properties(cluster.${name} PROPERTIES RUN_SERIAL TRUE)
+    endif()
 endforeach()
+# This test pauses a leader for a minute, so it starts first.
+set_tests_properties(cluster.fault_10_paused_leader PROPERTIES COST 100)
