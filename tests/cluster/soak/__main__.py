@@ -2,6 +2,7 @@
 
 import argparse
 import os
+import subprocess
 import sys
 import tempfile
 import time
@@ -39,6 +40,13 @@ def run(name, options):
     return all(row.held for row in rows)
 
 
+def released_sedged():
+    built = subprocess.run([Path(__file__).resolve().parents[3] / "scripts/build_release"], stdout=subprocess.PIPE, text=True)
+    if built.returncode != 0:
+        sys.exit("soak: `upgraded` needs the released commit's sedged: see above, or name one with --old")
+    return Path(built.stdout.strip()) / "sedged"
+
+
 def main():
     end_cleanly()
     parser = argparse.ArgumentParser(prog="scripts/soak", description="What a mesh must survive again and again, with real nodes.")
@@ -46,13 +54,18 @@ def main():
     parser.add_argument("--rounds", type=int, default=100, help="how often the leader fails, or all nodes are restarted (100)")
     parser.add_argument("--size", type=parse_size, default="10GB", help="what a follower is refilled with (10GB)")
     parser.add_argument("--nodes", type=int, default=30, help="how far the mesh grows (30)")
-    parser.add_argument("--old", help="an older build's sedged, for `upgraded`, which is left out without it")
+    parser.add_argument("--old", help="an older build's sedged, for `upgraded` (default: scripts/build_release builds the released commit)")
     parser.add_argument("--dir", default=os.environ.get("SEDGE_SOAK_DIR", "."), type=Path, help="where the nodes keep their data meanwhile")
     options = parser.parse_args()
     unknown = [name for name in options.work if name not in WORK]
     if unknown:
         parser.error(f"no such work: {', '.join(unknown)}; there are {', '.join(WORK)}")
-    held = [run(name, options) for name in options.work or [name for name in WORK if options.old or name != "upgraded"]]
+    work = options.work or list(WORK)
+    if "upgraded" in work:
+        options.old = options.old or released_sedged()
+        if not os.path.isfile(options.old) or not os.access(options.old, os.X_OK):
+            parser.error(f"--old {options.old} is not a program")
+    held = [run(name, options) for name in work]
     sys.exit(0 if all(held) else 1)
 
 

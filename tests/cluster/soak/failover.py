@@ -149,8 +149,6 @@ def restarted(nodes, options):
 
 def upgraded(nodes, options):
     """Three nodes of an older build are replaced one after the other; in between, old and new ones lead and follow each other."""
-    if not options.old:
-        raise SystemExit("soak: upgraded needs --old PROGRAM, an older build's sedged")
     work = Work(nodes, program=options.old)
     gaps_s = []
     for node in work.mesh.nodes:
