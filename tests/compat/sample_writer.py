@@ -1,0 +1,157 @@
+"""The program behind write_samples: fills real nodes, ends them, and packs their data directories."""
+
+import json
+import socket
+import sys
+import tarfile
+import tempfile
+from pathlib import Path
+
+import interface
+from harness import Client, Mesh, Nodes, Sedge, wait_until
+from samples import CONTENTS_NAME, WRITER_HOSTS, WRITER_PORT, machine_text_in, read_contents, request
+
+OPTIONS = ["--retention-check-interval", "100ms", "--trust-clock", "--default-retention", "36500d"]
+FILLER_SEGMENTS = 4
+
+
+def start_mesh(nodes, count):
+    mesh = Mesh(nodes.make, count, OPTIONS, segment_bytes="8MB")
+    for node, host in zip(mesh.nodes, WRITER_HOSTS.values(), strict=False):
+        node.port, node.address = WRITER_PORT, f"{host}:{WRITER_PORT}"
+        if "--join" in node.options:
+            node.options[node.options.index("--join") + 1] = mesh.nodes[0].address
+    return mesh.start()
+
+
+def write_records(node, client, label):
+    """Plain records of each kind, and batches of an idempotent producer with each codec. Returns the values."""
+    values = [b"%s %d" % (label, number) for number in range(12)] + [b"", bytes(range(256)), label * 9_000]
+    for number, value in enumerate(values):
+        more = {"key": b"key %d" % number, "headers": {"unit": b"kelvin"}} if number % 2 else {}
+        request(client, "produce", topic="readings", partition=number % 3, value=value, **more)
+    request(client, "produce", topic="readings", partition=0, key=b"tombstone")
+    for codec in ([], ["-z", "zstd"], ["-z", "lz4"]):
+        lines = [b"%s %s line %d" % (label, "".join(codec).encode(), number) for number in range(50)]
+        Sedge(node).run("produce", "batches", *codec, stdin=b"\n".join(lines) + b"\n")
+        values += lines
+    return values
+
+
+def force_cleaner_copy(mesh, client):
+    """Expires all but a few records of several segments, so that each node's cleaner copies the few."""
+    values = [b"setting %d" % number for number in range(FILLER_SEGMENTS)]
+    for value in values:
+        request(client, "produce", topic="settings", value=value)
+        for _ in range(8):
+            request(client, "produce", topic="expired", value=bytes(1_000_000))
+    request(client, "alter_topic", topic="expired", config={"retention": "1s"})
+
+    def all_expired():
+        partition = mesh.partition("expired")
+        return partition["start"] == partition["end"]
+
+    wait_until(all_expired, "the filler expires")
+    for node in mesh.nodes:
+        wait_until(lambda node=node: node.metric("sedge_journal_cleaned_segments_total"), "the cleaner writes a copy")
+    request(client, "alter_topic", topic="expired", config={"retention": "-1"})
+    request(client, "produce", topic="expired", value=b"after the gap")
+    return [*values, b"after the gap"]
+
+
+def write_groups(client):
+    # `sedge consume -g` would store the host's name as part of the member's.
+    for group, offset in (("alarms", 2), ("archive", 4), ("deleted", 1)):
+        request(client, "commit_offsets", group=group, offsets=[["readings", index, offset, 0] for index in range(3)])
+    request(client, "delete_group", group="deleted")
+    request(client, "group_heartbeat", group="archive", member="member-1", topics=["readings"], session_ms=1000)
+
+
+def fill(mesh):
+    """Returns every value that must be readable."""
+    first, replicas = mesh.nodes[0], len(mesh.nodes)
+    mesh.create_topic("readings", 3, replicas, min_insync=str(min(replicas, 2)), max_batch_bytes="512KB")
+    mesh.create_topic("batches", 1, replicas, retention="-1", retention_bytes="1GB")
+    for topic in ("settings", "expired"):
+        mesh.create_topic(topic, 1, replicas)
+    mesh.create_topic("empty", 2, 1, durability="os")
+    with Client(first) as client:
+        for topic in ("deleted", "recreated"):
+            mesh.create_topic(topic, 1, replicas)
+            request(client, "produce", topic=topic, value=b"of a deleted topic")
+            request(client, "delete_topic", topic=topic)
+        mesh.create_topic("recreated", 2, 1)
+        request(client, "produce", topic="recreated", partition=1, value=b"of the second topic")
+        values = [b"of the second topic", *write_records(first, client, b"early")]
+        write_groups(client)
+        values += force_cleaner_copy(mesh, client)
+
+    # A restart seals a segment and starts a new leader epoch.
+    restarted = mesh.leader("readings")
+    restarted.restart()
+    mesh.wait_together()
+    for topic, partition in [("readings", 0), ("readings", 1), ("readings", 2), ("batches", 0)]:
+        mesh.wait_in_sync(topic, replicas, partition)
+    with Client(first) as client:
+        wait_until(lambda: Sedge(first).health()["healthy"], "the mesh is healthy")
+        request(client, "commit_offsets", group="alarms", offsets=[["readings", 1, 3, 0]])
+        return values + write_records(first, client, b"late")
+
+
+def anonymous(member):
+    member.uid = member.gid = member.mtime = 0
+    member.uname = member.gname = ""
+    return member
+
+
+def write_sample(sample, count, kill):
+    with tempfile.TemporaryDirectory() as scratch:
+        nodes = Nodes(scratch)
+        try:
+            mesh = start_mesh(nodes, count)
+            values = fill(mesh)
+            contents = read_contents(mesh.nodes[0])
+            for node in mesh.nodes:
+                node.process.kill() if kill else node.process.terminate()
+            assert [node.wait_end() for node in mesh.nodes] == [-9 if kill else 0] * count
+            partitions = [each for topic in contents["topics"].values() for each in topic["partitions"]]
+            read = [record[3] for each in partitions for record in each["records"] if record[3] is not None]
+            assert sorted(read) == sorted(value.decode("latin-1") for value in values)
+            (Path(scratch) / CONTENTS_NAME).write_text(json.dumps(contents))
+            with tarfile.open(sample, "x:xz", format=tarfile.USTAR_FORMAT) as archive:
+                for name in [CONTENTS_NAME, *(node.data.name for node in mesh.nodes)]:
+                    archive.add(Path(scratch) / name, name, filter=anonymous)
+        finally:
+            nodes.clean_up(show_logs=False)
+    host = socket.gethostname().encode()
+    # A very short host name occurs in checksums by chance.
+    if found := machine_text_in(sample, scratch.encode(), *([host] if len(host) >= 5 else [])):
+        sample.unlink()
+        sys.exit(f"{sample.name} was discarded, because it contains text of this machine: {found}")
+
+
+def write_interface(path):
+    with tempfile.TemporaryDirectory() as scratch:
+        nodes = Nodes(scratch)
+        try:
+            path.write_text(json.dumps(interface.observe(nodes.make, Path(scratch)), indent=1) + "\n")
+        finally:
+            nodes.clean_up(show_logs=False)
+
+
+def main(folder):
+    folder.mkdir(exist_ok=True)
+    writers = {
+        "node-stopped.tar.xz": lambda path: write_sample(path, 1, kill=False),
+        "node-killed.tar.xz": lambda path: write_sample(path, 1, kill=True),
+        "mesh-killed.tar.xz": lambda path: write_sample(path, 3, kill=True),
+        "interface.json": write_interface,
+    }
+    for name, write in writers.items():
+        existed = (folder / name).exists()
+        if not existed:
+            write(folder / name)
+        print(f"{'kept' if existed else 'wrote'} {name}, {(folder / name).stat().st_size} bytes", flush=True)
+
+
+main(Path(sys.argv[1]))

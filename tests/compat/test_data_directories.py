@@ -1,0 +1,71 @@
+"""Data directories of earlier releases open with all their records, offsets, topic settings and groups."""
+
+import contextlib
+import socket
+
+import pytest
+
+from harness import Client, Mesh, Sedge, wait_until
+from samples import VERSIONS, WRITER_HOSTS, WRITER_PORT, machine_text_in, missing_from, read_contents, request, unpack
+
+LMDB_MAGIC = (0xBEEFC0DE).to_bytes(4, "little")
+NAMES = ["node-stopped", "node-killed", "mesh-killed"]
+SAMPLES = [pytest.param(v / f"{name}.tar.xz", id=f"{v.name}/{name}") for v in VERSIONS for name in NAMES]
+
+
+@pytest.fixture
+def former_addresses():
+    """The nodes try the peer addresses in the sample. The test holds these without listening, so they refuse."""
+    with contextlib.ExitStack() as stack:
+        for host in WRITER_HOSTS.values():
+            held = stack.enter_context(socket.socket())
+            held.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+            held.bind((host, WRITER_PORT + 1))
+        yield
+
+
+def start_together(mesh):
+    for node in mesh.nodes:
+        node.spawn()
+    for node in mesh.nodes:
+        node.wait_ready()
+    mesh.wait_together()
+    for node in mesh.nodes:
+        wait_until(lambda node=node: Sedge(node).health()["healthy"], f"{node.data.name} reports a healthy mesh")
+
+
+def has_cleaner_copy(directory):
+    """A copy has no LMDB meta page, which every other segment starts with."""
+    return any(LMDB_MAGIC not in path.read_bytes()[:64] for path in directory.glob("journal/*.seg"))
+
+
+@pytest.mark.parametrize("sample", SAMPLES)
+def test_sample_opens_whole_and_takes_new_records(sample, tmp_path, new_node, former_addresses):
+    expected = unpack(sample, tmp_path)
+    count = sum((tmp_path / name).exists() for name in WRITER_HOSTS)
+    mesh = Mesh(new_node, count, ["--trust-clock", "--retention-check-interval", "100ms"], segment_bytes="8MB")
+    assert all(has_cleaner_copy(node.data) for node in mesh.nodes)
+    if count > 1:
+        mesh.nodes[0].options += ["--join", mesh.nodes[1].address]
+    start_together(mesh)
+    for node in mesh.nodes:
+        assert missing_from(read_contents(node), expected) == []
+
+    with Client(mesh.nodes[-1]) as client:
+        for name, topic in expected["topics"].items():
+            for index, partition in enumerate(topic["partitions"]):
+                produced = request(client, "produce", topic=name, partition=index, value=b"new", timestamp_ms=1)
+                assert produced["offset"] == partition["end"]
+                partition["records"].append([partition["end"], 1, None, "new", {}])
+                partition["end"] += 1
+
+    # The directories now mix files of both releases.
+    for node in mesh.nodes:
+        node.kill()
+    start_together(mesh)
+    assert missing_from(read_contents(mesh.nodes[0]), expected) == []
+
+
+@pytest.mark.parametrize("sample", SAMPLES)
+def test_sample_names_no_machine(sample):
+    assert machine_text_in(sample) == []

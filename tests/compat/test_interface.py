@@ -1,0 +1,20 @@
+"""The flags, settings, output fields, exit codes and metrics of earlier releases are still there."""
+
+import json
+
+import interface
+from samples import VERSIONS, missing_from
+
+
+def test_nothing_was_removed_or_changed(new_node, tmp_path):
+    observed = interface.observe(new_node, tmp_path)
+    assert VERSIONS
+    for version in VERSIONS:
+        assert missing_from(observed, json.loads((version / "interface.json").read_text()), version.name) == []
+
+
+def test_the_comparison_allows_only_additions():
+    old = {"exit": 0, "json": [{"topic": "str"}]}
+    assert missing_from({"exit": 0, "json": [{"topic": "str", "bytes": "int"}], "more": 1}, old) == []
+    assert missing_from({"exit": 1, "json": [{"name": "str"}]}, old) == ["/exit is 1, not 0", "/json/0/topic is gone"]
+    assert missing_from({"exit": 0, "json": []}, old) == ["/json has 0 entries, not 1"]
