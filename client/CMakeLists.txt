@@ -53,6 +53,7 @@ install(EXPORT sedge-targets NAMESPACE sedge:: DESTINATION ${sedge_cmake_dir})
 install(DIRECTORY ${SEDGE_INCLUDE_DIR}/sedge DESTINATION ${CMAKE_INSTALL_INCLUDEDIR})
 file(RELATIVE_PATH sedge_up "/${CMAKE_INSTALL_LIBDIR}/pkgconfig" "/")  # wherever it is installed
 configure_file(package/sedge.pc.in sedge.pc @ONLY)
-write_basic_package_version_file(sedge-config-version.cmake COMPATIBILITY SameMinorVersion)
+# Releases only add to the library, so find_package(sedge 0.1) accepts every later one.
+write_basic_package_version_file(sedge-config-version.cmake COMPATIBILITY AnyNewerVersion)
 install(FILES package/sedge-config.cmake ${CMAKE_CURRENT_BINARY_DIR}/sedge-config-version.cmake DESTINATION ${sedge_cmake_dir})
 install(FILES ${CMAKE_CURRENT_BINARY_DIR}/sedge.pc DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig)
