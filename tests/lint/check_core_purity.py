@@ -10,6 +10,8 @@ BANNED_HEADERS = {
     "fcntl.h", "pthread.h", "zmq.h", "zmq.hpp", "lmdb.h", "spdlog/spdlog.h", "cstdlib", "stdlib.h",
 }
 BANNED_PREFIXES = ("sys/", "netinet/", "arpa/", "boost/", "spdlog/", "zmq", "lmdb")
+# On ARM, only this header reports whether the processor has CRC instructions. The checksum is the same either way.
+ALLOWED_INCLUDES = {("schema/crc32c.cc", "sys/auxv.h")}
 BANNED_WORDS = [
     (r"\bstd::(?:jthread|thread|mutex|async|atomic\w*|condition_variable)\b", "no threads in the core"),
     (r"\bstd::chrono\b|\b(?:system|steady|high_resolution)_clock\b|\bclock_gettime\b|\bgettimeofday\b|(?<![\w.>:])time\s*\(\s*(?:nullptr|NULL|0|&)",
@@ -58,6 +60,8 @@ def main():
             unordered |= declared_unordered(codes[header])
         for number, line in enumerate(without_comments(path.read_text(), keep_strings=True).splitlines(), 1):
             include = re.match(r"\s*#\s*include\s+<([^>]+)>", line)
+            if include and (name_of(path), include.group(1)) in ALLOWED_INCLUDES:
+                continue
             if include and (include.group(1) in BANNED_HEADERS or include.group(1).startswith(BANNED_PREFIXES)):
                 complaints.add(path, number, f"<{include.group(1)}> does not belong in the core")
         for number, line in enumerate(code.splitlines(), 1):
