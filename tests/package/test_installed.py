@@ -50,6 +50,15 @@ def test_an_own_header_wins_and_libsedge_never_includes_it(prefix, tmp_path, fla
     assert own_headers_seen(names) == len(names)
 
 
+def test_the_manuals_examples_compile(prefix):
+    """Each C++ block of docs/library.md is the body of a main()."""
+    blocks = re.findall(r"^```cpp\n(.*?)^```$", (ROOT / "docs/library.md").read_text(), re.DOTALL | re.MULTILINE)
+    assert blocks
+    source = "#include <sedge/sedge.h>\n#include <iostream>\n"
+    source += "".join(f"int example_{number}() {{\n{block}return 0;\n}}\n" for number, block in enumerate(blocks))
+    run(CXX, "-std=c++20", *pkg_config(prefix, "--cflags"), "-fsyntax-only", "-x", "c++", "-", input=source)
+
+
 def test_the_manual_is_installed_with_working_links(prefix):
     documents = prefix / "share/doc/sedge"
     pages = [documents / "README.md", *documents.glob("docs/*.md")]
