@@ -12,6 +12,7 @@ from itertools import groupby
 from pathlib import Path
 
 FILES_PER_BATCH = 12
+ENTRY_POINT = re.compile(rb"\bint (?:main|LLVMFuzzerTestOneInput)\(")
 LIBRARIES = ("libzmq", "spdlog", "fuse3")
 
 
@@ -20,12 +21,15 @@ def compiler_flags(root: Path, include_dir: str) -> list[str]:
     stage_headers = root / "client/package/stage_headers.cmake"
     subprocess.run(["cmake", f"-DSEDGE_INCLUDE_DIR={include_dir}", "-P", stage_headers], check=True)
     libraries = subprocess.run(["pkg-config", "--cflags", *LIBRARIES], check=True, stdout=subprocess.PIPE, text=True)
-    return ["-std=c++20", f"-I{root}", "-isystem", include_dir, *libraries.stdout.split()]
+    staged = ["-isystem", include_dir, "-isystem", f"{include_dir}/sedge/unprefixed"]
+    return ["-std=c++20", f"-I{root}", *staged, *libraries.stdout.split()]
 
 
 def batches_of(paths: list[Path]) -> list[list[Path]]:
-    batches = []
-    for _, group in groupby(sorted(paths, key=lambda path: (path.parent, path.name)), key=lambda path: path.parent):
+    programs = [path for path in paths if ENTRY_POINT.search(path.read_bytes())]
+    batches = [[path] for path in programs]
+    others = set(paths) - set(programs)
+    for _, group in groupby(sorted(others, key=lambda path: (path.parent, path.name)), key=lambda path: path.parent):
         files = list(group)
         batches += [files[first : first + FILES_PER_BATCH] for first in range(0, len(files), FILES_PER_BATCH)]
     return batches
@@ -42,7 +46,7 @@ def check_batch(root: Path, flags: list[str], batch: list[Path]) -> str:
     if done.returncode == 0:
         return ""
     if len(batch) > 1 and "clang-diagnostic-error" in done.stdout:
-        # Two files may define the same name, such as main().
+        # Two files may define the same name in their anonymous namespaces.
         middle = len(batch) // 2
         return check_batch(root, flags, batch[:middle]) + check_batch(root, flags, batch[middle:])
     return done.stdout or done.stderr or f"clang-tidy exited with {done.returncode}\n"
