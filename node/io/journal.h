@@ -20,6 +20,7 @@ namespace sedge::node {
 
 struct JournalOptions {
     std::string directory;                        // exists, owned by this process (locked by its caller)
+    std::uint64_t node_id = 1;                    // written into each segment, see foreign_segments.h
     std::uint64_t segment_bytes = 256ull << 20;   // as BrokerOptions::segment_bytes
     std::size_t max_commit_bytes = 4u << 20;      // larger groups become several commits
     std::size_t read_threads = 1;
@@ -84,6 +85,8 @@ class Journal {
     // Any thread. The newest commit that is on the disk for sure. Commits are numbered on over all starts. 0: they are not.
     virtual std::uint64_t synced_to() const { return 0; }
     virtual std::vector<HealthProblem> problems() const = 0;
+    // Event loop only, now and then: withdraws problems that an operator has fixed from outside.
+    virtual void recheck_problems() {}
     struct Statistics {
         std::uint64_t commits = 0, syncs = 0, bytes_stored = 0, bytes_written = 0;
         std::uint64_t segments = 0, segment_bytes = 0, sync_time_us = 0, cold_reads = 0;

@@ -31,11 +31,12 @@ class LmdbJournal final : public Journal {
           catalogue_(options_.max_open_files, health_),
           store_(options_.directory, segment_file_bytes(options_.segment_bytes), options_.max_spare_segments, [this] { on_room_changed(); }),
           writer_(options_, catalogue_, store_, health_),
-          recovery_(std::make_unique<JournalRecovery>(options_.directory, catalogue_, health_)),
+          foreign_(options_.directory, options_.node_id, health_),
+          recovery_(std::make_unique<JournalRecovery>(options_.directory, catalogue_, health_, foreign_)),
           cut_off_(options_.cut_off_directory, options_.cut_off_bytes),
           reader_(catalogue_, health_, cut_off_),
           reads_(reader_, options_.wake),
-          cleaner_(options_.directory, options_.segment_bytes, catalogue_, store_, list_for_cleaner()) {}
+          cleaner_(options_.directory, options_.segment_bytes, options_.node_id, catalogue_, store_, list_for_cleaner()) {}
 
     ~LmdbJournal() override { close(); }
 
@@ -129,6 +130,10 @@ class LmdbJournal final : public Journal {
     std::uint64_t synced_to() const override { return writer_.counts().synced_to; }
 
     std::vector<HealthProblem> problems() const override { return health_.problems(); }
+
+    void recheck_problems() override {
+        if (foreign_.forget_removed()) options_.wake();
+    }
 
     Statistics statistics() const override {
         const JournalWriter::Counts& counts = writer_.counts();
@@ -341,6 +346,7 @@ class LmdbJournal final : public Journal {
     JournalCatalogue catalogue_;
     SegmentStore store_;
     JournalWriter writer_;
+    ForeignSegments foreign_;
     std::unique_ptr<JournalRecovery> recovery_;
     CutOffStore cut_off_;
     JournalReader reader_;

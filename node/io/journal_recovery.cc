@@ -68,7 +68,7 @@ Result<Manifest> JournalRecovery::read_manifest(bool& is_trusted) {
     Buffer bytes(static_cast<std::size_t>(file.size_bytes()));
     if (file.read_at(0, bytes) == static_cast<std::int64_t>(bytes.size())) {
         auto manifest = decode_manifest(as_text(bytes));
-        is_trusted = manifest.ok();
+        is_trusted = manifest.ok() && !foreign_.is_foreign(*manifest);
         if (is_trusted) return manifest;
     }
     return Manifest{};
@@ -118,6 +118,7 @@ Result<JournalRecovery::Opened> JournalRecovery::open() {
     if (!manifest.ok()) return manifest.status();
     opened.manifest = std::move(*manifest);
     mark_ = read_durable_mark(directory_);
+    if (Status status = foreign_.set_aside(is_trusted ? &opened.manifest : nullptr, mark_); !status.ok()) return status;
     const Manifest before = opened.manifest;
     list_unknown_files(is_trusted, opened);
     bool changed = opened.manifest != before;

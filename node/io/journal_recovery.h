@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "node/io/durable_mark.h"
+#include "node/io/foreign_segments.h"
 #include "node/io/health_board.h"
 #include "node/io/journal.h"
 #include "node/io/journal_catalogue.h"
@@ -24,8 +25,8 @@ namespace sedge::node {
 
 class JournalRecovery {
   public:
-    JournalRecovery(std::string directory, JournalCatalogue& catalogue, HealthBoard& health)
-        : directory_(std::move(directory)), catalogue_(catalogue), health_(health) {}
+    JournalRecovery(std::string directory, JournalCatalogue& catalogue, HealthBoard& health, ForeignSegments& foreign)
+        : directory_(std::move(directory)), catalogue_(catalogue), health_(health), foreign_(foreign) {}
 
     struct Opened {
         Manifest manifest;              // true and durable
@@ -60,6 +61,7 @@ class JournalRecovery {
     const std::string directory_;
     JournalCatalogue& catalogue_;
     HealthBoard& health_;
+    ForeignSegments& foreign_;
     std::map<std::uint64_t, std::shared_ptr<Segment>> opened_;
     std::map<std::uint64_t, std::vector<ScannedValue>> scanned_;
     std::optional<DurableMark> mark_;

@@ -113,7 +113,7 @@ void JournalWriter::roll() {
 
 void JournalWriter::open_segment(std::uint64_t id, std::uint64_t nonce, Blocks blocks) {
     const std::string path = options_.directory + "/" + segment_file_name(id);
-    auto writer = SegmentWriter::open(path, id, nonce, file_bytes_, blocks);
+    auto writer = SegmentWriter::open(path, id, nonce, file_bytes_, blocks, options_.node_id);
     if (!writer.ok()) die(writer.status());
     segment_ = std::move(*writer);
     catalogue_.add_segment(

@@ -37,9 +37,10 @@ std::size_t replayed_from(const std::vector<SegmentRecord>& segments) {
 
 }  // namespace
 
-SegmentCleaner::SegmentCleaner(std::string directory, std::uint64_t segment_bytes, JournalCatalogue& catalogue, SegmentStore& store,
+SegmentCleaner::SegmentCleaner(std::string directory, std::uint64_t segment_bytes, std::uint64_t node_id, JournalCatalogue& catalogue,
+                               SegmentStore& store,
                                List list)
-    : directory_(std::move(directory)), segment_bytes_(segment_bytes), catalogue_(catalogue), store_(store), list_(std::move(list)) {}
+    : directory_(std::move(directory)), segment_bytes_(segment_bytes), node_id_(node_id), catalogue_(catalogue), store_(store), list_(std::move(list)) {}
 
 void SegmentCleaner::start() { thread_ = std::thread([this] { run(); }); }
 
@@ -122,7 +123,7 @@ bool SegmentCleaner::clean(const Manifest& manifest, const CleaningRow& row, std
     std::vector<std::uint64_t> ids;
     for (std::size_t i = 0; i < row.count; ++i) ids.push_back(manifest.segments[row.first + i].id);
     working_since_ = Clock::now();
-    SegmentCopy copy(copy_id, manifest.segments[row.first].first_sequence, [this] { return rest(); });
+    SegmentCopy copy(copy_id, manifest.segments[row.first].first_sequence, node_id_, [this] { return rest(); });
     const auto outcome = copy_living(ids, row.living_bytes, copy);
     if (outcome == SegmentCopy::Outcome::good && take_place(ids, copy)) return true;
     ::unlink(path_of(kCleanedCopyName).c_str());

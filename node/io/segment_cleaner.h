@@ -40,7 +40,8 @@ class SegmentCleaner {
             replace;
     };
 
-    SegmentCleaner(std::string directory, std::uint64_t segment_bytes, JournalCatalogue& catalogue, SegmentStore& store, List list);
+    SegmentCleaner(std::string directory, std::uint64_t segment_bytes, std::uint64_t node_id, JournalCatalogue& catalogue, SegmentStore& store,
+                   List list);
     ~SegmentCleaner() { stop(); }
 
     void start();
@@ -74,6 +75,7 @@ class SegmentCleaner {
 
     const std::string directory_;
     const std::uint64_t segment_bytes_;
+    const std::uint64_t node_id_;
     JournalCatalogue& catalogue_;
     SegmentStore& store_;
     const List list_;

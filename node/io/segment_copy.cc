@@ -18,8 +18,9 @@ constexpr std::size_t kCopiedRunsAtOnce = 1024;
 
 }  // namespace
 
-SegmentCopy::SegmentCopy(std::uint64_t id, std::uint64_t first_sequence, Pause pause)
+SegmentCopy::SegmentCopy(std::uint64_t id, std::uint64_t first_sequence, std::uint64_t owner, Pause pause)
     : pause_(std::move(pause)),
+      owner_(owner),
       page_bytes_(lmdb_page_bytes()),
       record_{id, new_segment_nonce(), SegmentState::sealed, first_sequence, first_sequence - 1, 0},
       value_page_(kLmdbMetaPages * page_bytes_) {  // those stay empty
@@ -83,7 +84,7 @@ SegmentCopy::Outcome SegmentCopy::add_batch(const PartitionId& partition, ByteVi
 SegmentCopy::Outcome SegmentCopy::write_value() {
     // A copy is part of the journal only once all of it is on the disk: so each value may say of itself that it is.
     const std::uint64_t sequence = ++record_.last_sequence;
-    const ValueHeader header{record_.nonce, record_.id, sequence, value_.size() - kLmdbPageHeaderBytes, entries_, sequence};
+    const ValueHeader header{record_.nonce, record_.id, sequence, value_.size() - kLmdbPageHeaderBytes, entries_, sequence, owner_};
     write_value_header(header, MutableBytes(value_).subspan(kLmdbPageHeaderBytes));
     value_.resize(round_up(value_.size(), page_bytes_));
     if (file_.write_at(value_page_, value_) != 0 || file_.sync() != 0) return Outcome::failed;

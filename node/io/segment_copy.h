@@ -28,7 +28,7 @@ class SegmentCopy {
     using Pause = std::function<bool()>;
 
     // Of a segment `id` whose values count from `first_sequence` on.
-    SegmentCopy(std::uint64_t id, std::uint64_t first_sequence, Pause pause);
+    SegmentCopy(std::uint64_t id, std::uint64_t first_sequence, std::uint64_t owner, Pause pause);
 
     // Makes the file at `path`, with room for so many bytes of records.
     Outcome begin(const std::string& path, std::uint64_t expected_bytes);
@@ -48,6 +48,7 @@ class SegmentCopy {
     Outcome write_value();
 
     const Pause pause_;
+    const std::uint64_t owner_;  // see ValueHeader
     const std::size_t page_bytes_;
     SegmentRecord record_;
     File file_;

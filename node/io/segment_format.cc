@@ -41,6 +41,7 @@ void write_value_header(const ValueHeader& header, MutableBytes out) {
     store_le(bytes, 32, header.entry_count);
     store_le(bytes, 40, header.segment_id);
     store_le(bytes, 48, header.durable_to);
+    store_le(bytes, 56, header.owner);
     seal_header(bytes, kValueMagic);
 }
 
@@ -53,6 +54,7 @@ std::optional<ValueHeader> read_value_header(ByteView bytes) {
     header.entry_count = load_le<std::uint32_t>(bytes, 32);
     header.segment_id = load_le<std::uint64_t>(bytes, 40);
     header.durable_to = load_le<std::uint64_t>(bytes, 48);
+    header.owner = load_le<std::uint64_t>(bytes, 56);
     return header;
 }
 

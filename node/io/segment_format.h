@@ -3,7 +3,7 @@
 //   value header, 64 bytes, then `entry_count` entries one after the other
 //      0 u32 magic "SGV1"   4 u32 CRC-32C of bytes 8..64   8 u64 segment nonce   16 u64 sequence
 //     24 u64 size of the value in bytes, this header included   32 u32 entry_count   36 u32 0   40 u64 segment id
-//     48 u64 durable_to   56 zeros
+//     48 u64 durable_to   56 u64 id of the node that wrote it (0 from release 0.1, which also ignores it)
 //   entry header, 64 bytes, then the payload, then zeros up to a multiple of 8
 //      0 u32 magic "SGE1"   4 u32 CRC-32C of the segment nonce, then bytes 8..64   8 u8 type   9 zeros   12 u32 partition
 //     16 16 bytes of topic id   32 u64 base_offset   40 u64 payload size   48 u32 payload CRC   52 u32 records   56 zeros
@@ -43,6 +43,7 @@ struct ValueHeader {
     std::uint64_t size_bytes = 0;
     std::uint32_t entry_count = 0;
     std::uint64_t durable_to = 0;
+    std::uint64_t owner = 0;
 };
 
 struct EntryHeader {

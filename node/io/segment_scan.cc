@@ -102,6 +102,25 @@ ValueState check_value(const File& file, const ScannedValue& value) {
     return filled ? state : ValueState::damaged;
 }
 
+std::uint64_t lmdb_used_bytes(const File& file) {
+    FileWindow window(file);
+    return lmdb_end(window, file.size_bytes());
+}
+
+std::vector<Buffer> entry_payloads(const File& file, const std::vector<ScannedValue>& values, EntryType type) {
+    std::vector<Buffer> payloads;
+    if (values.empty()) return payloads;
+    EntryWalker walker(file, values.front().header.segment_nonce);
+    const auto collect = [&](const EntryHeader& entry, std::uint64_t at) {
+        if (entry.type != type) return true;
+        const ByteView payload = walker.peek(at, static_cast<std::size_t>(entry.payload_bytes));
+        if (payload.size() == entry.payload_bytes && payload_is_intact(entry, payload)) payloads.emplace_back(payload.begin(), payload.end());
+        return true;
+    };
+    for (const ScannedValue& value : values) walker.walk(value, collect);
+    return payloads;
+}
+
 ScanResult scan_segment(const File& file, std::uint64_t id, std::uint64_t nonce, std::uint64_t end, std::uint64_t step_bytes) {
     ScanResult result;
     FileWindow window(file);

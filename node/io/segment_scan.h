@@ -30,6 +30,12 @@ struct ScanResult {
 // pages, which may be larger than where the file is read: they are looked for at every 4 KB (fuzzing: less).
 ScanResult scan_segment(const File& file, std::uint64_t id, std::uint64_t nonce, std::uint64_t end = 0, std::uint64_t step_bytes = kJournalPageBytes);
 
+// How much of the file LMDB has used, according to its meta pages; 0 if they cannot be read.
+std::uint64_t lmdb_used_bytes(const File& file);
+
+// The intact payloads of all entries of one type in these values, in order.
+std::vector<Buffer> entry_payloads(const File& file, const std::vector<ScannedValue>& values, EntryType type);
+
 // Views of a file through a window that grows when it moves on in small steps, and stays small when it hops.
 class FileWindow {
   public:

@@ -15,7 +15,8 @@ namespace sedge::node {
 namespace {
 
 // One process, one writer, no LMDB readers: no lock file. Syncs are ours to place.
-constexpr unsigned kEnvFlags = MDB_NOSUBDIR | MDB_NOSYNC | MDB_NOLOCK | MDB_NOTLS | MDB_NOMEMINIT | MDB_NORDAHEAD;
+// Never add MDB_NOMEMINIT: the unused parts of pages would carry heap memory, such as other clients' requests, into the file.
+constexpr unsigned kEnvFlags = MDB_NOSUBDIR | MDB_NOSYNC | MDB_NOLOCK | MDB_NOTLS | MDB_NORDAHEAD;
 
 // A run of small groups gets an arena: one LMDB value of zeros, in whose pages the groups are then written directly, each with the header of a
 // value of its own. Recovery and reads look at those headers only and see no difference. What is small, two in a row:
@@ -103,11 +104,12 @@ Result<Buffer> empty_lmdb_pages(std::uint64_t map_bytes) {
 }
 
 Result<std::unique_ptr<SegmentWriter>> SegmentWriter::open(const std::string& path, std::uint64_t id, std::uint64_t nonce,
-                                                           std::uint64_t file_bytes, Blocks blocks) {
+                                                           std::uint64_t file_bytes, Blocks blocks, std::uint64_t owner) {
     MDB_env* env = nullptr;
     int code = mdb_env_create(&env);
     if (code != 0) return failed("cannot open a segment", code);
     std::unique_ptr<SegmentWriter> writer(new SegmentWriter(env, id, nonce, file_bytes, blocks));
+    writer->owner_ = owner;
     code = mdb_env_set_mapsize(env, file_bytes);
     if (code == 0) code = mdb_env_open(env, path.c_str(), kEnvFlags, 0640);
     if (code == 0) code = mdb_env_get_fd(env, &writer->descriptor_);
@@ -133,7 +135,7 @@ SegmentWriter::~SegmentWriter() { mdb_env_close(env_); }
 
 Status SegmentWriter::commit(std::uint64_t sequence, std::uint64_t durable_to, bool sync_follows, std::span<const JournalWrite> writes,
                              Commit& done) {
-    ValueHeader header{nonce_, id_, sequence, kValueHeaderBytes, 0, durable_to};
+    ValueHeader header{nonce_, id_, sequence, kValueHeaderBytes, 0, durable_to, owner_};
     for (const JournalWrite& write : writes) {
         header.size_bytes += stored_bytes(write);
         header.entry_count += static_cast<std::uint32_t>(write.entries.size());

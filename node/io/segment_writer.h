@@ -38,7 +38,7 @@ class SegmentWriter {
 
     // Opens a prepared file of `file_bytes`. An error text on failure.
     static Result<std::unique_ptr<SegmentWriter>> open(const std::string& path, std::uint64_t id, std::uint64_t nonce, std::uint64_t file_bytes,
-                                                       Blocks blocks);
+                                                       Blocks blocks, std::uint64_t owner = 0);
     ~SegmentWriter();
     SegmentWriter(const SegmentWriter&) = delete;
     SegmentWriter& operator=(const SegmentWriter&) = delete;
@@ -78,6 +78,7 @@ class SegmentWriter {
     int descriptor_ = -1;
     const std::uint64_t id_;
     const std::uint64_t nonce_;
+    std::uint64_t owner_ = 0;  // see ValueHeader
     const std::uint64_t file_bytes_;
     const Blocks blocks_;
     const std::size_t page_bytes_;
