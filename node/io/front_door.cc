@@ -7,8 +7,10 @@
 #include <utility>
 
 #include "node/io/listener.h"
+#include "node/io/reply_envelope.h"
 #include "node/io/zmq_socket.h"
 #include "schema/limits.h"
+#include "schema/response.h"
 
 namespace sedge::node {
 namespace {
@@ -86,21 +88,31 @@ bool FrontDoor::receive(ConnectionId& from, ZmqInbound& message) {
         counts_.bytes_received += message.total_bytes();
         incoming_.on_taken(&routing_id_, message);
         if (received == Received::message) {
-            from.value.assign(static_cast<const char*>(zmq_msg_data(&routing_id_)), zmq_msg_size(&routing_id_));
+            const std::string_view routing_id(static_cast<const char*>(zmq_msg_data(&routing_id_)), zmq_msg_size(&routing_id_));
+            if (!open_envelope(routing_id, message, from)) reject_undecodable(from);
             return true;
         }
         ++counts_.dropped_too_many_frames;
     }
 }
 
-bool FrontDoor::send_frames(Send& answer, const std::shared_ptr<void>& receipt) {
-    const std::string& to = answer.to.value;
+// A REQ socket could never send again without a response.
+void FrontDoor::reject_undecodable(const ConnectionId& from) {
+    Send answer{from, {}, {}, 0};
+    const Status status{ErrorCode::bad_request, "a request is a msgpack array [version, api, correlation_id, fields]"};
+    encode_response(0, ErrorResponse{status, {}, {}, {}}, answer.header);
+    send(std::move(answer), last_send_ms_);
+}
+
+bool FrontDoor::send_frames(std::span<const std::string_view> address, Send& answer, const std::shared_ptr<void>& receipt) {
+    const std::string_view to = address.front();
     was_empty_ = false;  // sending, zmq may notice what has come
     if (zmq_send(socket_, to.data(), to.size(), ZMQ_SNDMORE | ZMQ_DONTWAIT) < 0) {
         ++(errno == EHOSTUNREACH ? counts_.dropped_unroutable : counts_.dropped_unread);
         return false;
     }
     // From here on the ROUTER takes the frames without waiting.
+    for (const std::string_view frame : address.subspan(1)) zmq_send(socket_, frame.data(), frame.size(), ZMQ_SNDMORE);
     const bool share_header = receipt && (answer.body.empty() || answer.header.size() >= kSharedHeaderBytes);
     const bool sent = send_message(socket_, std::move(answer.header), share_header, std::move(answer.body), receipt, 0);
     ++(sent ? counts_.answers_sent : counts_.dropped_unroutable);
@@ -108,15 +120,31 @@ bool FrontDoor::send_frames(Send& answer, const std::shared_ptr<void>& receipt) 
 }
 
 bool FrontDoor::send(Send&& answer, std::uint64_t now_ms) {
+    last_send_ms_ = now_ms;
+    if (!has_envelope(answer.to)) {
+        const std::string_view routing_id = answer.to.value;
+        return book_and_send(answer.to, answer.reply_bytes, std::span(&routing_id, 1), answer, now_ms);
+    }
+    constexpr std::size_t kRoutingIdAndDelimiter = 2;
+    const std::vector<std::string_view> address = address_frames(answer.to);
+    if (address.size() <= kRoutingIdAndDelimiter) return book_and_send(answer.to, answer.reply_bytes, address, answer, now_ms);
+    // A client can invent any number of envelopes, so all of them share the budget of their connection.
+    book_and_send(ConnectionId{std::string(address.front())}, 0, address, answer, now_ms);
+    return false;
+}
+
+bool FrontDoor::book_and_send(const ConnectionId& account, std::size_t reply_bytes, std::span<const std::string_view> address, Send& answer,
+                              std::uint64_t now_ms) {
     std::size_t wire_bytes = answer.header.size();
+    for (const std::string_view frame : address.subspan(1)) wire_bytes += frame.size();
     for (const auto& body : answer.body) wire_bytes += body.size();
     const bool wants_receipt = !answer.body.empty() || answer.header.size() >= kSharedHeaderBytes;
-    const auto booking = ledger_.book(answer.to, wire_bytes, answer.reply_bytes, wants_receipt, now_ms);
+    const auto booking = ledger_.book(account, wire_bytes, reply_bytes, wants_receipt, now_ms);
     if (!booking.accepted) {
         ++counts_.dropped_unread;
         return false;
     }
-    if (send_frames(answer, booking.receipt)) counts_.bytes_sent += wire_bytes;
+    if (send_frames(address, answer, booking.receipt)) counts_.bytes_sent += wire_bytes;
     return true;
 }
 

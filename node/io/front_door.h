@@ -5,7 +5,9 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
+#include <string_view>
 
 #include "node/core/effects.h"
 #include "node/io/config_values.h"
@@ -38,10 +40,10 @@ class FrontDoor {
 
     const HostPort& address() const { return address_; }
 
-    // The next message, without its routing id; false if there is none now. Messages with too many frames are dropped in here.
+    // The next message, without its routing id and envelope (reply_envelope.h); false if there is none now. Messages with too many frames are dropped in here.
     bool receive(ConnectionId& from, ZmqInbound& message);
-    // Never blocks: an answer that cannot be queued is dropped and counted. False if it was dropped before it was booked: then its
-    // reply_bytes will not come back by collect_taken().
+    // Never blocks: an answer that cannot be queued is dropped and counted. False if its reply_bytes will not come back by
+    // collect_taken(): it was dropped before it was booked, or it goes to a client that shares its connection with others.
     bool send(Send&& answer, std::uint64_t now_ms);
 
     using Taken = std::function<void(const ConnectionId&, std::size_t reply_bytes)>;
@@ -67,7 +69,10 @@ class FrontDoor {
     Statistics statistics() const;
 
   private:
-    bool send_frames(Send& answer, const std::shared_ptr<void>& receipt);
+    bool send_frames(std::span<const std::string_view> address, Send& answer, const std::shared_ptr<void>& receipt);
+    bool book_and_send(const ConnectionId& account, std::size_t reply_bytes, std::span<const std::string_view> address, Send& answer,
+                       std::uint64_t now_ms);
+    void reject_undecodable(const ConnectionId& from);
 
     const FrontDoorOptions options_;
     ReplyLedger ledger_;
@@ -79,6 +84,7 @@ class FrontDoor {
     int fd_ = -1;
     int monitor_fd_ = -1;
     bool was_empty_ = false;  // when the socket was last used: then the descriptor tells of what has come since
+    std::uint64_t last_send_ms_ = 0;
     zmq_msg_t routing_id_;
     IncomingConnections incoming_;
     Statistics counts_;

@@ -41,6 +41,28 @@ ZmqInbound::~ZmqInbound() {
 
 int ZmqInbound::source_fd() const { return count_ == 0 ? -1 : zmq_msg_get(&frames_[0], ZMQ_SRCFD); }
 
+bool ZmqInbound::is_from_req_socket() const {
+    const char* type = count_ == 0 ? nullptr : zmq_msg_gets(&frames_[0], "Socket-Type");
+    return type != nullptr && std::strcmp(type, "REQ") == 0;
+}
+
+void ZmqInbound::drop_front(std::size_t frames) {
+    const std::size_t kept = std::exchange(count_, 0) - frames;
+    total_bytes_ = 0;
+    while (count_ < kept) {
+        zmq_msg_move(next_slot(), &frames_[count_ + frames]);
+        accept();
+    }
+}
+
+void ZmqInbound::replace(std::size_t frame, ByteView bytes) {
+    zmq_msg_t copy;
+    if (!init_copied_message(copy, bytes)) return;
+    zmq_msg_move(&frames_[frame], &copy);
+    total_bytes_ = total_bytes_ - views_[frame].size() + bytes.size();
+    views_[frame] = view_of(frames_[frame]);
+}
+
 void ZmqInbound::accept() {
     views_[count_] = view_of(frames_[count_]);
     total_bytes_ += views_[count_].size();

@@ -35,6 +35,11 @@ class ZmqInbound : public InboundMessage {
     std::size_t total_bytes() const { return total_bytes_; }
     // Of the connection that it came over; -1: not known, as with peers that speak ZMTP 2.
     int source_fd() const;
+    bool is_from_req_socket() const;
+
+    // Before any frame is shared: removes the first frames, or gives one frame a copy of other bytes.
+    void drop_front(std::size_t frames);
+    void replace(std::size_t frame, ByteView bytes);
 
   private:
     std::array<zmq_msg_t, limits::kMaxFramesPerMessage> frames_;
