@@ -7,14 +7,17 @@
 #include <vector>
 
 #include "node/core/broker.h"
+#include "node/io/advertised_peer.h"
 #include "node/io/allocator.h"
 #include "node/io/config.h"
+#include "node/io/config_environment.h"
 #include "node/io/data_directory.h"
 #include "node/io/event_loop.h"
 #include "node/io/front_door.h"
 #include "node/io/http_server.h"
 #include "node/io/join.h"
 #include "node/io/journal.h"
+#include "node/io/lmdb_check.h"
 #include "node/io/log.h"
 #include "node/io/metrics_text.h"
 #include "node/io/peer_door.h"
@@ -26,6 +29,7 @@
 #include "node/io/shell_metrics.h"
 #include "node/io/signals.h"
 #include "node/io/snapshot_board.h"
+#include "node/io/transport_limits.h"
 #include "node/io/waker.h"
 #include "node/io/wall_clock.h"
 
@@ -52,7 +56,7 @@ std::size_t allowed_connections(std::size_t wanted) {
     return allowed;
 }
 
-BrokerOptions broker_options(const NodeConfig& config, const NodeIdentity& identity, const HostPort& listening, const HostPort& peers,
+BrokerOptions broker_options(const NodeConfig& config, const NodeIdentity& identity, const HostPort& listening, std::string peer_address,
                              std::uint64_t start_nonce) {
     BrokerOptions options = config.broker;
     options.node_name = identity.node_name;
@@ -65,7 +69,7 @@ BrokerOptions broker_options(const NodeConfig& config, const NodeIdentity& ident
     options.labels = config.labels;
     for (const HostPort& each : config.join)
         options.join_addresses.push_back("tcp://" + to_string(port_above(each, kPeerPortDistance)));
-    options.peer_address = "tcp://" + to_string(HostPort{config.advertised(peers).host, peers.port});
+    options.peer_address = std::move(peer_address);
     options.advertised_address = "tcp://" + to_string(config.advertised(listening));
     options.random_seed = random_bits();
     // Another one after each start, and on a new disk others than on the old one: by it readers notice that a log began anew.
@@ -132,11 +136,15 @@ class Node {
   private:
     // In this order: a second daemon is told so before it touches anything, a taken port is noticed before the journal is read.
     Status open() {
+        if (auto status = check_lmdb_layout(); !status.ok()) return status;
         auto directory = DataDirectory::open(config_.data_directory, config_.name);
         if (!directory.ok()) return directory.status();
         directory_ = std::make_unique<DataDirectory>(std::move(directory).value());
         if (const std::string& name = directory_->identity().node_name; name != config_.name)
             log_info("name_kept", {{"name", name}, {"ignored", config_.name}});
+        if (is_in_memory(directory_->journal_path()))
+            log_warning("data_in_memory", {{"data", config_.data_directory},
+                                           {"hint", "the directory is on tmpfs or ramfs: all records are lost at a reboot or power cut"}});
 
         FrontDoorOptions door;
         door.listen = config_.listen;
@@ -151,7 +159,9 @@ class Node {
         if (!peer_door.ok()) return peer_door.status();
         peers_ = std::move(peer_door).value();
         if (auto status = open_http(); !status.ok()) return status;
-        options_ = broker_options(config_, directory_->identity(), door_->address(), peers_->address(), random_bits());
+        const NodeIdentity& identity = directory_->identity();
+        std::string peer_address = choose_peer_address(config_, door_->address(), peers_->address(), directory_->journal_path(), identity.node_id);
+        options_ = broker_options(config_, identity, door_->address(), std::move(peer_address), random_bits());
         if (auto status = find_mesh(); !status.ok()) return status;
         if (auto status = open_journal(); !status.ok()) return status;
         return door_->serve();
@@ -197,6 +207,7 @@ class Node {
         broker_ = std::make_unique<Broker>(options);
         JournalOptions journal;
         journal.directory = directory_->journal_path();
+        journal.node_id = options.node_id.value;
         journal.segment_bytes = options.segment_bytes;
         journal.read_threads = config_.read_threads;
         journal.cut_off_directory = config_.data_directory + "/cut-off";
@@ -261,6 +272,8 @@ class Node {
 
     void housekeeping(Now now) {
         const auto door = door_->statistics();
+        transport_limits_.update(door, peers_->statistics(), now.monotonic_ms);
+        journal_->recheck_problems();
         auto problems = broker_->health(now);
         problem_log_.update(problems);
         if (http_) publish(now, door, std::move(problems));
@@ -290,6 +303,7 @@ class Node {
     Waker waker_;
     SnapshotBoard board_;
     ProblemLog problem_log_;
+    TransportLimits transport_limits_;
     std::unique_ptr<DataDirectory> directory_;  // first in, last out: the lock covers all that follows
     std::unique_ptr<Broker> broker_;
     std::unique_ptr<Journal> journal_;
@@ -305,6 +319,13 @@ class Node {
 
 int run(const std::vector<std::string>& arguments) {
     Invocation invocation = read_invocation(arguments, process_environment);
+    for (std::string& warning : unknown_variable_warnings(process_variable_names())) invocation.warnings.push_back(std::move(warning));
+    for (const std::string& warning : invocation.warnings) {
+        if (invocation.action == Invocation::Action::run)
+            log_warning("doubtful_setting", {{"reason", warning}});
+        else
+            std::fprintf(stderr, "sedged: warning: %s\n", warning.c_str());
+    }
     if (invocation.action != Invocation::Action::run) {
         std::fputs(invocation.output.c_str(), invocation.exit_status == 0 ? stdout : stderr);
         return invocation.exit_status;

@@ -15,6 +15,7 @@ inline constexpr auto kDaemonVariables = std::to_array<std::string_view>({
     "SEDGE_DATA",
     "SEDGE_LISTEN",
     "SEDGE_ADVERTISE",
+    "SEDGE_ADVERTISE_PEER",
     "SEDGE_PEER_LISTEN",
     "SEDGE_STREAM_LISTEN",
     "SEDGE_HTTP_LISTEN",

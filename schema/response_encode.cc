@@ -5,11 +5,15 @@
 #include "schema/limits.h"
 #include "schema/printable.h"
 #include "schema/response.h"
+#include "schema/utf8.h"
 
 namespace sedge {
 namespace {
 
 std::uint32_t size_of(const auto& list) { return static_cast<std::uint32_t>(list.size()); }
+
+// Many decoders reject a whole response for one str that is not UTF-8.
+std::string valid_utf8(const std::string& text) { return is_utf8(as_bytes(text)) ? text : printable(text); }
 
 struct ResponseFieldsWriter : FieldWriter {
     void names(std::string_view name, const std::vector<std::string>& values) {
@@ -27,7 +31,9 @@ struct ResponseFieldsWriter : FieldWriter {
             field("state", node.state);
             field("version", node.version);
             flag("voter", node.voter);
-            pairs("labels", node.labels);
+            writer.str("labels");
+            writer.map(size_of(node.labels));
+            for (const auto& [key, value] : node.labels) field(key, valid_utf8(value));
         }
     }
 
@@ -139,8 +145,8 @@ struct ResponseFieldsWriter : FieldWriter {
         for (const HealthProblem& problem : response.problems) {
             writer.map(3);
             field("kind", problem.kind);
-            field("subject", problem.subject);
-            field("message", problem.message);
+            field("subject", valid_utf8(problem.subject));
+            field("message", valid_utf8(problem.message));
         }
     }
 

@@ -9,21 +9,17 @@
 #include <sstream>
 
 #include "node/io/config_file.h"
+#include "node/io/config_help.h"
 #include "node/io/config_options.h"
+#include "schema/closest_name.h"
 #include "schema/limits.h"
+#include "schema/printable.h"
 
 namespace sedge::node {
 namespace {
 
 constexpr int kUsageExitStatus = 2;
 constexpr const char* kDefaultConfigFile = "/etc/sedge/sedge.toml";
-constexpr const char* kExamples = R"(Examples:
-  sedged --data ./data                              a node for this machine on port 7701
-  sedged --data /srv/sedge --listen 0.0.0.0:7701 --advertise edge1.local:7701
-  sedged --data ./b --listen 10.0.0.2:7701 --name b --join 10.0.0.1:7701   joins the mesh of that node
-  sedged --config /etc/sedge/sedge.toml --check     says what is in force, and starts nothing
-Every option can also stand in the file (TOML, _ for -) or in the environment (SEDGE_DATA, SEDGE_LOG_LEVEL, ...);
---label is called labels there.)";
 
 Invocation leave(int status, std::string output) {
     Invocation invocation;
@@ -31,6 +27,10 @@ Invocation leave(int status, std::string output) {
     invocation.exit_status = status;
     invocation.output = std::move(output);
     return invocation;
+}
+
+Invocation usage_error(const std::string& message, const char* advice = "") {
+    return leave(kUsageExitStatus, "sedged: " + printable(message) + "\n" + advice);
 }
 
 // What the command line gave, by the option's key.
@@ -60,17 +60,18 @@ void declare_options(CLI::App& app, CommandLine& line) {
     }
     app.add_flag("--check", line.check, "validate, print what is in force, and end");
     app.set_version_flag("--version", std::string(BrokerOptions{}.software));
-    app.footer(kExamples);
+    app.formatter_fn([](const CLI::App*, const std::string&, CLI::AppFormatMode) { return daemon_help(); });
 }
 
 // Of what the command line has that nobody asked for: an option if there is one, since the next word is probably its value.
 std::string unknown_word(const std::vector<std::string>& words) {
-    const auto option = std::find_if(words.begin(), words.end(), [](const std::string& word) { return word.starts_with("--"); });
+    const auto option = std::find_if(words.begin(), words.end(), [](const std::string& word) { return word.starts_with('-'); });
     if (option == words.end()) return "what is '" + words.front() + "'? Options begin with --";
-    std::vector<std::string_view> known;
+    std::vector<std::string_view> known{"--config", "--check", "--help", "--version"};
     for (const auto& each : config_options()) known.push_back(each.option);
-    const auto meant = nearest_word(*option, known);
-    return "there is no option " + *option + (meant.empty() ? "" : "; did you mean " + std::string(meant) + "?");
+    const std::string name = option->substr(0, option->find('='));
+    const auto meant = closest_name(name, known);
+    return "there is no option " + name + (meant.empty() ? "" : "; did you mean " + std::string(meant) + "?");
 }
 
 // nullopt: go on.
@@ -86,9 +87,9 @@ std::optional<Invocation> parse_command_line(const std::vector<std::string>& arg
         app.exit(success, out, ignored);
         return leave(0, out.str());
     } catch (const CLI::ExtrasError&) {
-        return leave(kUsageExitStatus, "sedged: " + unknown_word(app.remaining()) + "\nTry: sedged --help\n");
+        return usage_error(unknown_word(app.remaining()), "Try: sedged --help\n");
     } catch (const CLI::ParseError& error) {
-        return leave(kUsageExitStatus, std::string("sedged: ") + error.what() + "\nTry: sedged --help\n");
+        return usage_error(error.what(), "Try: sedged --help\n");
     }
 }
 
@@ -107,14 +108,26 @@ std::vector<ConfigValue> with_origin(const std::vector<std::string>& texts, cons
 }
 
 // A list is separated by commas, anything else is taken as it is.
-std::vector<ConfigValue> environment_values(const ConfigOption& option, const std::string& text) {
+std::vector<ConfigValue> environment_values(const ConfigOption& option, std::string text) {
+    // An environment file from Windows leaves a carriage return. A data directory that was created with one keeps its name.
+    if (text.ends_with('\r') && (option.key != "data" || ::access(text.c_str(), F_OK) != 0)) text.pop_back();
     const std::string origin = "environment " + environment_name(option);
     if (option.kind != ConfigOption::Kind::list) return {{text, origin}};
     std::vector<ConfigValue> values;
     std::istringstream parts(text);
     for (std::string part; std::getline(parts, part, ',');)
-        if (!part.empty()) values.push_back({part, origin});
+        if (const auto first = part.find_first_not_of(' '); first != std::string::npos) values.push_back({part.substr(first), origin});
     return values;
+}
+
+void add_label_warnings(const std::vector<ConfigValue>& labels, std::vector<std::string>& warnings) {
+    for (const ConfigValue& label : labels) {
+        const std::string key = label.text.substr(0, label.text.find('='));
+        const std::string place = printable(label.origin) + ": \"" + key + "\"";
+        if (label.is_in_section && find_config_option(key) != nullptr)
+            warnings.push_back(place + " stands below [labels], so it is a label and not an option; options belong above that line");
+        if (!is_printable(label.text)) warnings.push_back(place + " has control characters or is not UTF-8: " + printable(label.text));
+    }
 }
 
 std::string host_name() {
@@ -136,12 +149,12 @@ std::string choose_file(const CommandLine& line, const Environment& environment)
 }
 
 std::string in_force(const Invocation& invocation, const std::map<std::string_view, std::string>& origins) {
-    std::string out = "# in force; read from: " + (invocation.config_file.empty() ? "no file" : invocation.config_file) + "\n";
+    std::string out = "# in force; read from: " + (invocation.config_file.empty() ? "no file" : printable(invocation.config_file)) + "\n";
     for (const auto& option : config_options()) {
         std::string line(option.key);
         line += " = " + option.show(invocation.config);
         const auto origin = origins.find(option.key);
-        if (origin != origins.end()) line += "  # " + origin->second;
+        if (origin != origins.end()) line += "  # " + printable(origin->second);
         out += line + "\n";
     }
     return out;
@@ -176,7 +189,7 @@ Invocation read_invocation(const std::vector<std::string>& arguments, const Envi
     ConfigFile file;
     if (!invocation.config_file.empty()) {
         auto read = read_config_file(invocation.config_file);
-        if (!read.ok()) return leave(kUsageExitStatus, "sedged: " + read.status().message + "\n");
+        if (!read.ok()) return usage_error(read.status().message);
         file = std::move(*read);
     }
 
@@ -195,12 +208,12 @@ Invocation read_invocation(const std::vector<std::string>& arguments, const Envi
             given = true;
         }
         if (!given) continue;
-        if (auto status = apply(invocation.config, option, values); !status.ok())
-            return leave(kUsageExitStatus, "sedged: " + status.message + "\n");
+        if (auto status = apply(invocation.config, option, values); !status.ok()) return usage_error(status.message);
+        if (option.key == "labels") add_label_warnings(values, invocation.warnings);
         if (!values.empty()) origins[option.key] = values.front().origin;
     }
     if (const auto conflict = find_conflict(invocation.config))
-        return leave(kUsageExitStatus, "sedged: " + describe(*conflict, invocation.config, origins) + "\n");
+        return usage_error(describe(*conflict, invocation.config, origins));
     if (invocation.action == Invocation::Action::check) invocation.output = in_force(invocation, origins);
     return invocation;
 }

@@ -23,6 +23,7 @@ struct NodeConfig {
     std::optional<HostPort> http_listen;    // port + 79
     bool http = true;
     std::optional<HostPort> advertise;      // what others are told; default: where the node listens
+    std::optional<HostPort> advertise_peer; // what other nodes are told; default: see advertised_peer()
     std::vector<HostPort> join;
     std::string name;                       // default: the host's name
     std::vector<std::pair<std::string, std::string>> labels;
@@ -38,8 +39,11 @@ struct NodeConfig {
     HostPort peer_address() const;
     HostPort stream_address() const;
     // What clients are told, if the node listens for them there. An address that means "every" is none to connect to: then its host is the node's
-    // name. Peers are told the same host, with their own port.
+    // name.
     HostPort advertised(HostPort listening) const;
+    // What other nodes are told, given the bound addresses: `advertise_peer`, or else the advertised host. A peer port that is one above the
+    // client port is advertised as one above the advertised port, so that a mapped range of ports works.
+    HostPort advertised_peer(const HostPort& clients, const HostPort& peers) const;
 };
 
 // What to do with a command line.
@@ -50,6 +54,7 @@ struct Invocation {
     std::string output;        // of `check` and `exit`: for stdout if the exit status is 0, else for stderr
     std::string config_file;   // empty: none was read
     NodeConfig config;
+    std::vector<std::string> warnings;  // about settings that are valid but probably a mistake
 };
 
 using Environment = std::function<std::optional<std::string>(const std::string& name)>;

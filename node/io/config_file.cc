@@ -1,17 +1,21 @@
 #include "node/io/config_file.h"
 
+#include <array>
 #include <cerrno>
 #include <cstring>
 #include <filesystem>
 #include <fstream>
 #include <optional>
-#include <sstream>
 
 #include "node/io/config_options.h"
+#include "node/io/config_text.h"
 #include "node/io/toml_library.h"
+#include "schema/closest_name.h"
 
 namespace sedge::node {
 namespace {
+
+constexpr std::size_t kMaxConfigFileBytes = 1u << 20;
 
 std::string at_line(const std::string& path, const toml::source_region& source) {
     return path + ":" + std::to_string(source.begin.line);
@@ -29,7 +33,7 @@ Status unknown_key(const std::string& where, std::string_view key) {
     std::vector<std::string_view> known;
     for (const auto& option : config_options()) known.push_back(option.key);
     std::string message = where + ": there is no option \"" + std::string(key) + "\"";
-    const auto meant = nearest_word(key, known);
+    const auto meant = closest_name(key, known);
     message += meant.empty() ? "; sedged --help lists them" : "; did you mean \"" + std::string(meant) + "\"?";
     return invalid_config(std::move(message));
 }
@@ -40,7 +44,7 @@ Status read_list(const toml::node& node, const std::string& path, const std::str
         const std::string origin = at_line(path, element.source()) + ": " + key;
         auto text = scalar_text(element);
         if (!text) return invalid_config(origin + ": every value must be text in quotes");
-        out.push_back({prefix + *text, origin});
+        out.push_back({prefix + *text, origin, node.is_table() && !node.as_table()->is_inline()});
         return {};
     };
     if (const auto* array = node.as_array()) {
@@ -78,7 +82,9 @@ Status read_option(const toml::key& toml_key, const toml::node& node, const std:
 }  // namespace
 
 Result<ConfigFile> parse_config(const std::string& text, const std::string& path) {
-    const auto parsed = toml::parse(std::string_view(text), std::string_view(path));
+    const auto plain = plain_toml(text, path);
+    if (!plain.ok()) return plain.status();
+    const auto parsed = toml::parse(std::string_view(*plain), std::string_view(path));
     if (!parsed) {
         const auto& error = parsed.error();
         return invalid_config(at_line(path, error.source()) + ": not valid TOML: " + std::string(error.description()) +
@@ -94,10 +100,12 @@ Result<ConfigFile> read_config_file(const std::string& path) {
     std::error_code ignored;
     if (std::filesystem::is_directory(path, ignored)) return invalid_config(path + ": cannot be read: it is a directory");
     std::ifstream in(path, std::ios::binary);
-    std::ostringstream text;
-    if (in) text << in.rdbuf();
-    if (!in || in.bad()) return invalid_config(path + ": cannot be read: " + std::strerror(errno));
-    return parse_config(text.str(), path);
+    std::string text;
+    std::array<char, 4096> piece{};
+    while (in && text.size() <= kMaxConfigFileBytes) text.append(piece.data(), static_cast<std::size_t>(in.read(piece.data(), piece.size()).gcount()));
+    if (!in.is_open() || in.bad()) return invalid_config(path + ": cannot be read: " + std::strerror(errno));
+    if (text.size() > kMaxConfigFileBytes) return invalid_config(path + ": a configuration file has at most 1MB");
+    return parse_config(text, path);
 }
 
 }  // namespace sedge::node

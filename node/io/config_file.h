@@ -12,6 +12,7 @@ namespace sedge::node {
 struct ConfigValue {
     std::string text;
     std::string origin;  // for error messages: `/etc/sedge/sedge.toml:12: listen`
+    bool is_in_section = false;  // stands below a line such as [labels]
 };
 
 // By key; a key that is no list has one value.

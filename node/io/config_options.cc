@@ -2,11 +2,16 @@
 
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <limits>
+#include <utility>
 
 #include "node/core/gossip_message.h"
+#include "node/core/topic_config_names.h"
+#include "schema/closest_name.h"
 #include "schema/limits.h"
+#include "schema/printable.h"
 #include "schema/quantity.h"
 
 namespace sedge::node {
@@ -20,9 +25,14 @@ std::string in_quotes(std::string_view text) {
     std::string out = "\"";
     for (const char c : text) {
         if (c == '"' || c == '\\') out += '\\';
-        out += c;
+        if (static_cast<unsigned char>(c) < ' ') {  // as TOML escapes them
+            out += c < 0x10 ? "\\u000" : "\\u001";
+            out += "0123456789abcdef"[c & 0xF];
+        } else {
+            out += c;
+        }
     }
-    return out + '"';
+    return printable(out) + '"';
 }
 
 Status check_name(std::string_view name, std::string_view what) {
@@ -98,7 +108,7 @@ template <auto Member, std::uint64_t least_ms>
 Status set_budget_ms(NodeConfig& config, std::string_view value) {
     const auto duration_ms = parse_time_span_ms(value);
     if (!duration_ms.ok()) return duration_ms.status();
-    if (*duration_ms < least_ms) return invalid_config(in_quotes(value) + " is less than " + format_duration_ms(least_ms));
+    if (std::cmp_less(*duration_ms, least_ms)) return invalid_config(in_quotes(value) + " is less than " + format_duration_ms(least_ms));
     constexpr std::uint64_t kCenturyMs = 36'500ull * 86'400'000;  // times are added to it
     if (*duration_ms > kCenturyMs) return invalid_config(in_quotes(value) + " is more than " + format_duration_ms(kCenturyMs));
     config.broker.*Member = *duration_ms;
@@ -123,6 +133,15 @@ std::string show_gossip_ms(const NodeConfig& config) {
     return in_quotes(format_duration_ms(config.broker.membership.*Member));
 }
 
+Status set_isr_wait(NodeConfig& config, std::string_view value) {
+    if (!means_unlimited(value)) return set_budget_ms<&BrokerOptions::isr_wait_ms, 0>(config, value);
+    config.broker.isr_wait_ms = UINT64_MAX;
+    return {};
+}
+std::string show_isr_wait(const NodeConfig& config) {
+    return config.broker.isr_wait_ms == UINT64_MAX ? "\"forever\"" : show_budget_ms<&BrokerOptions::isr_wait_ms>(config);
+}
+
 Status set_voters(NodeConfig& config, std::string_view value) {
     if (value != "1" && value != "3" && value != "5") return invalid_config(in_quotes(value) + " is not 1, 3 or 5");
     config.broker.voters = static_cast<std::size_t>(value.front() - '0');
@@ -131,6 +150,12 @@ Status set_voters(NodeConfig& config, std::string_view value) {
 
 Status set_data(NodeConfig& config, std::string_view value) {
     if (value.empty()) return invalid_config("a directory is needed, for example /var/lib/sedge");
+    // The node would create a directory with this odd name and start empty.
+    const bool is_odd = value.find_first_of("~\"' ") == 0 || value.ends_with(' ') || value.starts_with("\u00a0") || value.ends_with("\u00a0") ||
+                        std::any_of(value.begin(), value.end(), [](unsigned char c) { return c < ' '; });
+    if (is_odd && ::access(std::string(value).c_str(), F_OK) != 0)
+        return invalid_config(in_quotes(value) + " has a ~ that no shell expanded, or stray quotes, spaces or control characters; " +
+                              "give the full path, or create the directory if this is its name");
     config.data_directory = value;
     return {};
 }
@@ -179,7 +204,7 @@ std::string show_labels(const NodeConfig& config) {
 }
 
 Status set_log_level_option(NodeConfig& config, std::string_view value) {
-    const auto level = log_level_from(value);
+    const auto level = log_level_from(folded_name(value) == "warn" ? "warning" : folded_name(value));
     if (!level) return invalid_config(in_quotes(value) + " is not debug, info, warning or error");
     config.log_level = *level;
     return {};
@@ -187,7 +212,7 @@ Status set_log_level_option(NodeConfig& config, std::string_view value) {
 
 Status set_segment_bytes(NodeConfig& config, std::string_view value) {
     config.segment_bytes.reset();
-    if (value == "auto") return {};
+    if (folded_name(value) == "auto") return {};
     const auto bytes = parse_bytes(value);
     if (!bytes.ok()) return bytes.status();
     if (auto status = check_range(value, *bytes, kLeastSegmentBytes, 4096 * kMiB); !status.ok()) return status;
@@ -214,9 +239,12 @@ const std::array kOptions{
                  [](const N& c) { return in_quotes(c.data_directory); }},
     ConfigOption{"listen", "--listen", Kind::one, "HOST:PORT", "where clients connect (default: 127.0.0.1:7701)", set_address<&N::listen>,
                  [](const N& c) { return in_quotes(to_string(c.listen)); }},
-    ConfigOption{"advertise", "--advertise", Kind::one, "HOST:PORT", "the address that others are told, if it is another",
+    ConfigOption{"advertise", "--advertise", Kind::one, "HOST:PORT", "the address at which others reach this node, as behind NAT (default: --listen)",
                  set_address<&N::advertise>,
                  [](const N& c) { return in_quotes(to_string(c.advertised(c.listen))); }},
+    ConfigOption{"advertise_peer", "--advertise-peer", Kind::one, "HOST:PORT",
+                 "the address at which other nodes reach the peer port (default: --advertise, port + 1)", set_address<&N::advertise_peer>,
+                 [](const N& c) { return in_quotes(to_string(c.advertised_peer(c.listen, c.peer_address()))); }},
     ConfigOption{"peer_listen", "--peer-listen", Kind::one, "HOST:PORT", "where peers connect (default: port + 1)",
                  set_address<&N::peer_listen>, show_address<&N::peer_address>},
     ConfigOption{"stream_listen", "--stream-listen", Kind::one, "HOST:PORT",
@@ -247,6 +275,9 @@ const std::array kOptions{
                  show_gossip_ms<&M::digest_interval_ms>},
     ConfigOption{"replica_lag", "--replica-lag", Kind::one, "DURATION", "a replica that is behind for so long leaves the in-sync ones",
                  set_budget_ms<&B::replica_lag_ms, 500>, show_budget_ms<&B::replica_lag_ms>},
+    ConfigOption{"isr_wait", "--isr-wait", Kind::one, "DURATION|forever",
+                 "how long a restarted replica waits to compare its log with another in-sync replica before it leads alone", set_isr_wait,
+                 show_isr_wait},
     ConfigOption{"replace_voter", "--replace-voter", Kind::one, "DURATION",
                  "a voter that is dead for so long gives its vote to another node", set_budget_ms<&B::replace_voter_ms, 1'000>,
                  show_budget_ms<&B::replace_voter_ms>},
@@ -265,6 +296,8 @@ const std::array kOptions{
     ConfigOption{"cut_off_bytes", "--cut-off-bytes", Kind::one, "SIZE",
                  "files with records that were cut off after a leader died; the oldest go. 0: none are kept",
                  set_budget_bytes<&B::cut_off_bytes, 0, kMostBudgetBytes>, show_budget_bytes<&B::cut_off_bytes>},
+    ConfigOption{"scrub_rate", "--scrub-rate", Kind::one, "SIZE", "bytes a second that the background scrub verifies; 0 turns it off",
+                 set_budget_bytes<&B::scrub_bytes_per_second, 0, kMostBudgetBytes>, show_budget_bytes<&B::scrub_bytes_per_second>},
     ConfigOption{"read_threads", "--read-threads", Kind::one, "N", "threads that read old records from the disk",
                  set_number<&N::read_threads, 1, 16>, show_number<&N::read_threads>},
     ConfigOption{"recent_bytes", "--recent-bytes", Kind::one, "SIZE", "newest records kept in memory for consumers",
@@ -312,6 +345,14 @@ HostPort NodeConfig::stream_address() const { return stream_listen.value_or(port
 HostPort NodeConfig::advertised(HostPort listening) const {
     HostPort address = advertise.value_or(std::move(listening));
     if (is_wildcard(address)) address.host = name;
+    return address;
+}
+HostPort NodeConfig::advertised_peer(const HostPort& clients, const HostPort& peers) const {
+    HostPort address = advertise_peer.value_or(HostPort{advertised(peers).host, peers.port});
+    if (is_wildcard(address)) address.host = name;
+    const bool follows_client_port = !advertise_peer && advertise && peers.port == clients.port + kPeerPortDistance;
+    if (follows_client_port) address.port = port_above(*advertise, kPeerPortDistance).port;
+    if (address.port == 0) address.port = peers.port;
     return address;
 }
 

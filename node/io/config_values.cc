@@ -1,9 +1,8 @@
 #include "node/io/config_values.h"
 
 #include <algorithm>
-#include <numeric>
-#include <vector>
 
+#include "schema/closest_name.h"
 #include "schema/quantity.h"
 
 namespace sedge::node {
@@ -29,6 +28,9 @@ Result<HostPort> parse_host_port(std::string_view text) {
     else if (host.find_first_of("[]:") != std::string_view::npos)
         return failure();
     if (host.empty() || host.find_first_of(" \t/\"") != std::string_view::npos) return failure();
+    // No host has such a name: these characters were pasted with it.
+    const auto is_stray = [](char c) { return c < '!' || c > '~' || c == '\'' || c == ',' || c == ';'; };
+    if (std::any_of(host.begin(), host.end(), is_stray)) return failure();
     const auto port = parse_number(given.substr(colon + 1), 0, UINT16_MAX);
     if (!port.ok()) return failure();
     return HostPort{std::string(host), static_cast<std::uint16_t>(*port)};
@@ -52,35 +54,20 @@ Result<std::uint64_t> parse_number(std::string_view text, std::uint64_t least, s
 
 Result<std::uint64_t> parse_bytes(std::string_view text) {
     if (const auto bytes = parse_size_bytes(text)) return *bytes;
-    return wrong(text, "a size", "64MB");
+    return invalid_config("\"" + std::string(text) + "\" is not a size: " + size_problem(text));
 }
 
 Result<std::uint64_t> parse_time_span_ms(std::string_view text) {
     if (const auto duration_ms = parse_duration_ms(text)) return *duration_ms;
-    return wrong(text, "a duration", "500ms, 10s, 12h or 7d");
+    return invalid_config("\"" + std::string(text) + "\" is not a duration: " + duration_problem(text));
 }
 
 Result<bool> parse_bool(std::string_view text) {
     for (const std::string_view word : {"true", "1", "yes", "on"})
-        if (text == word) return true;
+        if (folded_name(text) == word) return true;
     for (const std::string_view word : {"false", "0", "no", "off"})
-        if (text == word) return false;
+        if (folded_name(text) == word) return false;
     return Status{ErrorCode::invalid_config, "\"" + std::string(text) + "\" is neither true nor false"};
-}
-
-std::size_t edit_distance(std::string_view a, std::string_view b) {
-    std::vector<std::size_t> row(b.size() + 1);
-    std::iota(row.begin(), row.end(), std::size_t{0});
-    for (std::size_t i = 1; i <= a.size(); ++i) {
-        std::size_t diagonal = row[0];
-        row[0] = i;
-        for (std::size_t j = 1; j <= b.size(); ++j) {
-            const std::size_t replaced = diagonal + (a[i - 1] == b[j - 1] ? 0 : 1);
-            diagonal = row[j];
-            row[j] = std::min({replaced, row[j] + 1, row[j - 1] + 1});
-        }
-    }
-    return row[b.size()];
 }
 
 }  // namespace sedge::node

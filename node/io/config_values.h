@@ -38,23 +38,4 @@ Result<std::uint64_t> parse_time_span_ms(std::string_view text);
 // "true" or "false" (also 1/0, yes/no, on/off).
 Result<bool> parse_bool(std::string_view text);
 
-// Of `words`, the one that `word` was probably meant to be; empty if none is near.
-template <class Words>
-std::string_view nearest_word(std::string_view word, const Words& words);
-// How many letters have to be changed, added or dropped to make one of the other.
-std::size_t edit_distance(std::string_view a, std::string_view b);
-
-template <class Words>
-std::string_view nearest_word(std::string_view word, const Words& words) {
-    std::string_view best;
-    std::size_t least = word.size() / 3 + 2;
-    for (const std::string_view candidate : words) {
-        const std::size_t distance = edit_distance(word, candidate);
-        if (distance >= least) continue;
-        least = distance;
-        best = candidate;
-    }
-    return best;
-}
-
 }  // namespace sedge::node

@@ -3,9 +3,11 @@
 #include <dirent.h>
 #include <fcntl.h>
 #include <linux/fs.h>
+#include <linux/magic.h>
 #include <sys/ioctl.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
+#include <sys/vfs.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -99,6 +101,11 @@ std::optional<std::uint64_t> free_bytes(const File& file) {
     struct statvfs disk{};
     if (::fstatvfs(file.descriptor(), &disk) != 0 || disk.f_blocks == 0) return std::nullopt;
     return static_cast<std::uint64_t>(::geteuid() == 0 ? disk.f_bfree : disk.f_bavail) * disk.f_frsize;
+}
+
+bool is_in_memory(const std::string& path) {
+    struct statfs file_system {};
+    return ::statfs(path.c_str(), &file_system) == 0 && (file_system.f_type == TMPFS_MAGIC || file_system.f_type == RAMFS_MAGIC);
 }
 
 bool means_full(int error) { return error == ENOSPC || error == EDQUOT || error == EFBIG; }

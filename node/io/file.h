@@ -54,6 +54,9 @@ class File {
 // not tell.
 std::optional<std::uint64_t> free_bytes(const File& file);
 
+// Is this path on a file system that lives in memory (tmpfs, ramfs)?
+bool is_in_memory(const std::string& path);
+
 // Is it an errno value for a disk, or a quota, that is used up?
 bool means_full(int error);
 

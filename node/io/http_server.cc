@@ -10,6 +10,9 @@
 #include <chrono>
 #include <vector>
 
+#include "node/io/limit_log.h"
+#include "node/io/wall_clock.h"
+
 namespace sedge::node {
 namespace {
 
@@ -121,7 +124,9 @@ HttpServer::~HttpServer() {
 void HttpServer::serve() {
     std::vector<Connection> connections;
     std::vector<pollfd> polled;
+    LimitLog limit("http_connections", "new HTTP connections wait until others close");
     while (true) {
+        if (connections.size() >= kMaxConnections) limit.reached(coarse_monotonic_ms());
         polled.clear();
         polled.push_back({stop_fd_, POLLIN, 0});
         polled.push_back({connections.size() < kMaxConnections ? listener_.fd() : -1, POLLIN, 0});

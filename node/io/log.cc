@@ -7,6 +7,8 @@
 #include <array>
 #include <memory>
 
+#include "schema/printable.h"
+
 namespace sedge::node {
 namespace {
 
@@ -39,28 +41,16 @@ bool needs_quotes(std::string_view text) {
     if (text.empty()) return true;
     for (const char c : text)
         if (c <= ' ' || c == '"' || c == '\\' || c == '=' || c == 0x7f) return true;  // c < 0: UTF-8, as signed char
-    return false;
+    return !is_printable(text);
 }
 
 void append_quoted(std::string& out, std::string_view text) {
-    constexpr std::string_view kHex = "0123456789abcdef";
-    out += '"';
+    std::string escaped;
     for (const char c : text) {
-        const auto byte = static_cast<unsigned char>(c);
-        if (c == '"' || c == '\\') {
-            out += '\\';
-            out += c;
-        } else if (c == '\n') {
-            out += "\\n";
-        } else if (byte < 0x20 || byte == 0x7f) {
-            out += "\\x";
-            out += kHex[byte >> 4];
-            out += kHex[byte & 15];
-        } else {
-            out += c;
-        }
+        if (c == '"' || c == '\\') escaped += '\\';
+        escaped += c;
     }
-    out += '"';
+    out += '"' + printable(escaped) + '"';
 }
 
 }  // namespace

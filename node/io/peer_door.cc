@@ -208,6 +208,7 @@ void PeerDoor::send(SendPeer&& message, std::uint64_t now_ms) {
     const std::size_t most = link != nullptr && is_reached(*link, message) ? options_.max_waiting_bytes : options_.max_unconnected_bytes;
     if (link == nullptr || link->waiting->load() + bytes > most) {
         ++counts_.dropped;
+        if (link != nullptr && is_reached(*link, message)) ++counts_.dropped_at_full_queue;
         return;
     }
     std::shared_ptr<void> receipt;

@@ -65,6 +65,7 @@ class PeerDoor {
     struct Statistics {
         std::uint64_t messages_received = 0, bytes_received = 0, messages_sent = 0, bytes_sent = 0;
         std::uint64_t dropped = 0;  // at a limit, or since the peer's address makes no sense or is not known yet
+        std::uint64_t dropped_at_full_queue = 0;  // of those: to a connected peer
         std::uint64_t connections_lost = 0;
         std::size_t links = 0, connected = 0;
         IncomingConnections::Statistics incoming = {};

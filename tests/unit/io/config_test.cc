@@ -201,5 +201,4 @@ TEST_CASE("values: addresses, sizes, durations", "[config]") {
     CHECK(parse_time_span_ms("7d").value() == 7ull * 24 * 3600 * 1000);
     CHECK(parse_time_span_ms("250ms").value() == 250);
     for (const char* bad : {"", "7", "d", "1M"}) CHECK_FALSE(parse_time_span_ms(bad).ok());
-    CHECK(edit_distance("listen", "lisen") == 1);
 }

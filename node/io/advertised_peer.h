@@ -1,0 +1,19 @@
+// Chooses the address at which other nodes are told to reach this node.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "node/io/config.h"
+
+namespace sedge::node {
+
+// Returns "tcp://host:port". `clients` and `peers` are the bound addresses.
+//
+// The rule is NodeConfig::advertised_peer(), with one exception. Release 0.1 always advertised the bound peer port, so
+// a node whose client port alone is mapped worked with it. If the journal shows that the mesh knows the node by that
+// address, the node keeps it and logs `peer_address_kept`.
+std::string choose_peer_address(const NodeConfig& config, const HostPort& clients, const HostPort& peers,
+                                const std::string& journal_directory, std::uint64_t node_id);
+
+}  // namespace sedge::node

@@ -1,0 +1,30 @@
+// Turns the statistics of the client and peer listeners into `limit_reached` log lines. Event loop only.
+#pragma once
+
+#include <cstdint>
+
+#include "node/io/front_door.h"
+#include "node/io/limit_log.h"
+#include "node/io/peer_door.h"
+
+namespace sedge::node {
+
+class TransportLimits {
+  public:
+    void update(const FrontDoor::Statistics& clients, const PeerDoor::Statistics& peers, std::uint64_t now_ms) {
+        if (clients.incoming.is_holding) connections_.reached(now_ms);
+        if (peers.incoming.is_holding) peer_connections_.reached(now_ms);
+        unread_.update(clients.dropped_unread, now_ms);
+        frames_.update(clients.dropped_too_many_frames, now_ms);
+        peer_queue_.update(peers.dropped_at_full_queue, now_ms);
+    }
+
+  private:
+    LimitLog connections_{"max_connections", "new clients wait until others disconnect; raise --max-connections"};
+    LimitLog peer_connections_{"peer_connections", "new connections to the peer port wait until others close"};
+    LimitLog unread_{"max_reply_bytes", "responses were dropped because a client does not read them"};
+    LimitLog frames_{"message_frames", "messages with more than 64 frames were dropped"};
+    LimitLog peer_queue_{"peer_queue_bytes", "messages to a connected node were dropped because its link is too slow"};
+};
+
+}  // namespace sedge::node
