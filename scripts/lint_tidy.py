@@ -16,13 +16,16 @@ ENTRY_POINT = re.compile(rb"\bint (?:main|LLVMFuzzerTestOneInput)\(")
 LIBRARIES = ("libzmq", "spdlog", "fuse3")
 
 
-def compiler_flags(root: Path, include_dir: str) -> list[str]:
-    """Also writes the public headers to `include_dir`, for programs that include <sedge/sedge.h>."""
+def project_flags(root: Path) -> list[str]:
+    libraries = subprocess.run(["pkg-config", "--cflags", *LIBRARIES], check=True, stdout=subprocess.PIPE, text=True)
+    return ["-std=c++20", f"-I{root}", *libraries.stdout.split()]
+
+
+def application_flags(root: Path, include_dir: str) -> list[str]:
+    """For programs that include <sedge/sedge.h>. Writes the public headers to `include_dir`."""
     stage_headers = root / "client/package/stage_headers.cmake"
     subprocess.run(["cmake", f"-DSEDGE_INCLUDE_DIR={include_dir}", "-P", stage_headers], check=True)
-    libraries = subprocess.run(["pkg-config", "--cflags", *LIBRARIES], check=True, stdout=subprocess.PIPE, text=True)
-    staged = ["-isystem", include_dir, "-isystem", f"{include_dir}/sedge/unprefixed"]
-    return ["-std=c++20", f"-I{root}", *staged, *libraries.stdout.split()]
+    return ["-std=c++20", "-isystem", include_dir, "-isystem", f"{include_dir}/sedge/unprefixed"]
 
 
 def batches_of(paths: list[Path]) -> list[list[Path]]:
@@ -55,5 +58,10 @@ def check_batch(root: Path, flags: list[str], batch: list[Path]) -> str:
 def run_clang_tidy(root: Path, paths: list[Path], jobs: int) -> str:
     """Returns the findings in the given absolute paths, or an empty string."""
     with tempfile.TemporaryDirectory() as include_dir, ThreadPoolExecutor(jobs) as pool:
-        flags = compiler_flags(root, include_dir)
-        return "".join(pool.map(lambda batch: check_batch(root, flags, batch), batches_of(paths)))
+        project, application = project_flags(root), application_flags(root, include_dir)
+
+        def check(batch: list[Path]) -> str:
+            is_application = b"\n#include <sedge/" in b"\n" + batch[0].read_bytes()
+            return check_batch(root, application if is_application else project, batch)
+
+        return "".join(pool.map(check, batches_of(paths)))
