@@ -101,13 +101,14 @@ def test_the_connection_limit_is_logged(new_node):
         wait_until(lambda: "limit_reached limit=max_connections" in node.log(), "the limit in the log")
 
 
-def test_requests_do_not_leak_into_segments(new_node):
-    marker = b"only-in-hello-requests"
-    node = new_node(options=["--segment-bytes", "8MB"]).start()
+def test_heap_memory_does_not_leak_into_segments(new_node):
+    # With this setting glibc fills every new allocation with 0x5a, the complement of 165.
+    node = new_node(options=["--segment-bytes", "8MB"], environment={"MALLOC_PERTURB_": "165"}).start()
     with Client(node) as client:
         client.create_topic("t")
-        for number in range(40):
-            client.request("hello", padding=marker * (200 + 150 * number))
-            client.produce("t", bytes(60_000 + 777 * number))
+        for number in range(20):
+            client.produce("t", bytes(60_000 * (number % 3) + 777 * number))
     assert node.stop() == 0
-    assert sum(path.read_bytes().count(marker) for path in node.data.glob("journal/*.seg")) == 0
+    content = b"".join(path.read_bytes() for path in node.data.glob("journal/*.seg"))
+    assert len(content) > 1_000_000
+    assert content.count(b"\x5a" * 8) == 0
