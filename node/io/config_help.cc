@@ -52,9 +52,13 @@ std::string help_entry(std::string_view usage, std::string_view description, con
     return out + line + "\n";
 }
 
-// Empty if the option's description explains its default, or if the option is a list.
+// An option whose default depends on other options or on the machine explains it at the end of its description.
+constexpr std::string_view kDefaultNoteStart = "(default";
+
 std::string default_note(const ConfigOption& option) {
-    if (option.kind == ConfigOption::Kind::list || option.help.find("(default") != std::string_view::npos) return {};
+    if (option.kind == ConfigOption::Kind::list) return {};
+    const std::size_t own_note = option.help.find(kDefaultNoteStart);
+    if (own_note != std::string_view::npos) return std::string(option.help.substr(own_note));
     std::string value = option.show(NodeConfig{});
     std::erase(value, '"');
     return "(default: " + value + ")";
@@ -70,7 +74,8 @@ std::string daemon_help() {
     out += help_entry("--config FILE", "the configuration file", "(default: /etc/sedge/sedge.toml, if it exists)");
     for (const ConfigOption& option : config_options()) {
         const std::string value = option.value_name.empty() ? "" : " " + std::string(option.value_name);
-        out += help_entry(std::string(option.option) + value, option.help, default_note(option));
+        const std::string_view description = option.help.substr(0, option.help.find(kDefaultNoteStart));
+        out += help_entry(std::string(option.option) + value, description, default_note(option));
     }
     return out + std::string(kHelpFooter);
 }

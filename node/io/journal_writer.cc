@@ -1,6 +1,7 @@
 #include "node/io/journal_writer.h"
 
 #include <fcntl.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
@@ -101,7 +102,9 @@ void JournalWriter::synced() {
 
 void JournalWriter::roll() {
     seal();
-    const std::uint64_t id = next_id_ | 1;  // even ones are left for the cleaner's copies, which must fit in between
+    std::uint64_t id = next_id_ | 1;  // even ones are left for the cleaner's copies, which must fit in between
+    // A file that was copied here while the node runs is not overwritten; the next start sets it aside.
+    while (::access((options_.directory + "/" + segment_file_name(id)).c_str(), F_OK) == 0) id += 2;
     next_id_ = id + 1;
     const std::uint64_t nonce = new_segment_nonce();
     const auto blocks = store_.take(segment_file_name(id));

@@ -52,14 +52,14 @@ bool open_envelope(std::string_view routing_id, ZmqInbound& message, ConnectionI
     append_address_frame(from.value, routing_id);
     if (frames == 0) return true;
     for (std::size_t i = 0; i < frames; ++i) append_address_frame(from.value, as_text(message.bytes(i)));
-    // Behind a proxy the type of the original socket is unknown.
-    const bool waits_for_response = frames > 1 || message.is_from_req_socket();
+    const bool is_req_socket = message.is_from_req_socket();
+    const bool waits_for_response = is_req_socket || frames > 1;  // a proxy hides the type of the original socket
     message.drop_front(frames);
     const auto decoded = decode_request(message.bytes(0));
     const auto* request = std::get_if<Request>(&decoded);
     const auto* produce = request != nullptr ? std::get_if<ProduceRequest>(&request->body) : nullptr;
     if (waits_for_response && produce != nullptr && produce->acks == Acks::none) require_response(*request, message);
-    return has_correlation_id(decoded);
+    return !is_req_socket || has_correlation_id(decoded);
 }
 
 bool has_envelope(const ConnectionId& connection) { return connection.value.starts_with(kEnvelopeMarker); }

@@ -18,7 +18,7 @@ inline constexpr std::size_t kMaxEnvelopeFrameBytes = 255;  // ZeroMQ's limit fo
 
 // Removes the envelope from `message`, if it has one, and sets `from` to the address for responses.
 // A sender that cannot go on without a response gets acks=1 in place of acks=0.
-// Returns false if the message has an envelope but no request header: the core would not respond to it.
+// Returns false if a REQ socket sent something other than a request, which the core drops without a response.
 bool open_envelope(std::string_view routing_id, ZmqInbound& message, ConnectionId& from);
 
 // False if the connection id is a plain routing id.

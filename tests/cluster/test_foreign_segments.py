@@ -123,3 +123,18 @@ def test_foreign_segment_without_a_usable_manifest(new_node, manifest):
     with Client(own.start()) as client:
         assert values(client, "own") == [b"0"]
         assert "foreign_segment" in dict(problems(client))
+
+
+def test_foreign_segment_that_arrives_while_the_node_runs(new_node):
+    own, other = (new_node(name, options=["--segment-bytes", "8MB"]) for name in ("own", "other"))
+    run_once(other, "other", b"0")
+    run_once(other, "other", b"1")
+    stray = segments(other)[-1]
+    with Client(own.start()) as client:
+        client.create_topic("own")
+        shutil.copy(stray, own.data / "journal")
+        for _ in range(20):  # more than one segment
+            client.produce("own", bytes(500_000))
+    with Client(own.restart()) as client:
+        assert len(values(client, "own")) == 20
+    assert (own.data / "journal" / f"{stray.name}.foreign").read_bytes() == stray.read_bytes()

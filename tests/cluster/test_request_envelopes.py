@@ -53,7 +53,8 @@ def test_every_kind_of_response_has_the_envelope(context, node, kind):
     assert b"awaited" * 10_000 in b"".join(client.receive()[2])
 
     client.socket.send_multipart([*client.envelope, b"no msgpack"])
-    assert client.receive()[0] == "bad_request"
+    if kind in ("req", "correlated"):  # a DEALER's message without a header is dropped
+        assert client.receive()[0] == "bad_request"
 
     client.send("produce", topic="t", value=b"unacknowledged", acks=0)
     if kind != "dealer":  # the others could not send again without a response
