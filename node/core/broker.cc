@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "node/core/broker_state.h"
+#include "node/core/broker_monitor.h"
 
 namespace sedge::node {
 namespace {
@@ -28,7 +28,10 @@ Broker::State::State(BrokerOptions broker_options)
                 options.max_waiting_fetches}),
       segment(options.segment_bytes, options.admin_reserve_bytes, options.journal_page_bytes) {
     mesh.registers = make_registers();
+    monitor = std::make_unique<Monitor>(*this);
 }
+
+Broker::State::~State() = default;
 
 Broker::Broker(BrokerOptions options) : state_(std::make_unique<State>(std::move(options))) {}
 Broker::~Broker() = default;
@@ -39,6 +42,7 @@ void Broker::start(Now now, JournalRoom room) {
     s.segment.on_room(room);
     // On a full disk there is nothing to write to yet: then on_room() begins the first segment.
     s.start_mesh(now);
+    s.monitor->start(now);
     if (s.segment.can_roll(RoomFor::upkeep)) s.roll(now);
 }
 
@@ -83,7 +87,7 @@ void Broker::State::on_client(Now now, const ConnectionId& from, InboundMessage&
     if (std::holds_alternative<HelloRequest>(body)) return on_hello(from, request);
     if (std::holds_alternative<DescribeTopicRequest>(body)) return on_describe_topic(now, from, request);
     if (std::holds_alternative<ClusterInfoRequest>(body)) return on_cluster_info(from, request);
-    if (std::holds_alternative<ClusterHealthRequest>(body)) return on_cluster_health(now, from, request);
+    if (std::holds_alternative<ClusterHealthRequest>(body)) return monitor->on_cluster_health(now, from, request.correlation_id);
     if (is_about_groups(body)) return on_group_request(now, from, request);
     if (shutting_down)
         return refuse(from, request.correlation_id, stopping());
@@ -108,12 +112,13 @@ void Broker::on_room(Now now, JournalRoom room) {
     s.roll(now);
 }
 
-void Broker::on_storage_problems(std::vector<HealthProblem> problems) { state_->storage_problems = std::move(problems); }
+void Broker::on_storage_problems(std::vector<HealthProblem> problems) { state_->monitor->storage().on_journal_problems(std::move(problems)); }
 
 void Broker::on_tick(Now now) {
     State& s = *state_;
     s.tick_mesh(now);
     s.tick_groups(now);
+    s.monitor->on_tick(now);
     for (PendingFetch& fetch : s.waiters.take_expired(now.monotonic_ms, s.catalogue)) {
         s.accounts.end_wait(fetch.from);
         s.serve(std::move(fetch), false);
@@ -164,7 +169,7 @@ bool Broker::is_idle() const {
 
 std::uint64_t Broker::next_tick_ms() const {
     return std::min({state_->next_retention_ms, state_->waiters.next_deadline_ms().value_or(UINT64_MAX), state_->next_mesh_tick_ms(),
-                     state_->next_groups_tick_ms()});
+                     state_->next_groups_tick_ms(), state_->monitor->next_tick_ms()});
 }
 
 std::vector<HealthProblem> Broker::health(Now now) const { return state_->problems(now); }

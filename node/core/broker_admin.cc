@@ -4,7 +4,7 @@
 #include <memory>
 #include <set>
 
-#include "node/core/broker_state.h"
+#include "node/core/broker_monitor.h"
 #include "node/core/placement.h"
 
 namespace sedge::node {
@@ -126,11 +126,18 @@ void Broker::State::on_create_topic(Now now, const ConnectionId& from, const Req
         partitions += each.partitions;
     }
     if (create.topic == kGroupsTopic) topics = partitions = 0;  // there is always room for this one
-    Status status = check_shape(create, topics, partitions, max_partitions(smallest_segment_bytes()), holders.size());
+    const std::size_t most_partitions = max_partitions(smallest_segment_bytes());
+    Status status = check_shape(create, topics, partitions, most_partitions, holders.size());
+    if (topics >= limits::kMaxTopics)
+        monitor->events().on_limit("topics", status.message);
+    else if (partitions + create.partitions > most_partitions)
+        monitor->events().on_limit("partitions", status.message);
     if (status.ok()) status = apply_config(create.config, create.replicas, description.config);
-    if (status.ok() && mesh.registers->is_full(most_register_bytes()))
+    if (status.ok() && mesh.registers->is_full(most_register_bytes())) {
         status = {ErrorCode::invalid_config, "so many topics and partitions were made and deleted that the memory of them is full: use topics that "
                                              "exist, or start the nodes with larger segments (--segment-bytes)"};
+        monitor->events().on_limit("registers", status.message);
+    }
     const RoomFor purpose = create.topic == kGroupsTopic ? RoomFor::sharing : RoomFor::records;
     if (status.ok()) status = make_room(now, SegmentBudget::entry_bytes(kMaxDescriptionBytes), purpose);
     if (!status.ok()) return refuse(from, request.correlation_id, std::move(status));

@@ -1,7 +1,7 @@
 // Records that do not verify on the disk of their own leader (DESIGN 7).
 //
-// As long as another log may have them nothing is lost: a log in sync leads on, and this one is filled again from there. A replica that has
-// them and is out of sync need only catch up for that; one that is away is waited for. Where no living replica has them, followers stop at that
+// As long as another log may have them nothing is lost: the leader repairs them from there (log_repair.h). If its disk cannot do that, a log
+// in sync leads on, and this one is filled again. A replica that is away is waited for. Where no living replica has them, followers stop at that
 // place, and everybody is told: consumers by an error of its own, people by each node's health.
 //
 // Invariant: whether records are lost is decided by a user, once, and holds for all replicas. `sedge topic recover` has the leader begin an epoch
@@ -9,7 +9,7 @@
 // that over before it counts, even if its disk has the records. So no two logs ever differ in what can be read.
 #include <algorithm>
 
-#include "node/core/broker_state.h"
+#include "node/core/broker_monitor.h"
 #include "node/core/gossip_message.h"
 #include "node/core/placement.h"
 
@@ -21,18 +21,6 @@ std::string text_of(Offset from, Offset to) {
 }
 
 }  // namespace
-
-Offset end_of_batches(Offset from, const std::vector<SharedBytes>& batches) {
-    for (const SharedBytes& frame : batches) {
-        for (ByteView rest = frame.view(); !rest.empty();) {
-            const auto header = read_batch_header(rest);
-            if (!header.ok()) return from;
-            from = header->end_offset();
-            rest = rest.subspan(header->size_bytes);
-        }
-    }
-    return from;
-}
 
 // --- What is known of it ---
 
@@ -46,12 +34,14 @@ void Broker::State::note_damage(Now now, Partition& partition, Offset from, Offs
     }
     std::erase_if(all, [&](const ReplicaLog::Damage& each) { return each.from < found.to && found.from < each.to; });
     if (all.size() >= ReplicaLog::kMaxDamage) return;  // it is found again when some of these are dealt with
-    found.is_elsewhere = is_elsewhere(now, *partition.role->leader, found);
+    // Only a leader can tell. What a follower found must not be given up if that follower leads after a recovery.
+    found.is_elsewhere = !partition.role->leader || is_elsewhere(now, *partition.role->leader, found);
     all.insert(std::find_if(all.begin(), all.end(), [&](const ReplicaLog::Damage& each) { return each.from > found.from; }), found);
 }
 
 // Has a living follower what is damaged here? It shares this log's history up to where it asked to follow.
 bool Broker::State::is_elsewhere(Now now, const LeaderRole& leader, const ReplicaLog::Damage& damage) const {
+    if (damage.was_refused) return false;
     return std::any_of(leader.cursors.begin(), leader.cursors.end(),
                        [&](const auto& each) { return each.second.acknowledged >= damage.to && !is_gone(each.first, 0, now); });
 }
@@ -64,17 +54,20 @@ bool Broker::State::is_awaited(Now now, const Partition& partition, const Replic
     return !are_all_here && now.monotonic_ms < std::max(damage.since_ms, partition.role->since_ms) + mesh_limits::kReplicaBackMs;
 }
 
-// As a follower it begins its log anew, see rejoin(). Only a log that its leader still hears of may take over: it may have been made anew too.
+// A leader that cannot repair its damage in place resigns. If its disk is the reason, it begins its log anew as a follower, see rejoin().
+// Only a log that its leader still hears of may take over: it may have been made anew too.
 void Broker::State::leave_damaged(Now now, Partition& partition) {
     ReplicaRole& role = *partition.role;
     if (!role.leader || role.is_asking) return;
+    const bool needs_refill = std::ranges::any_of(partition.log->damage, &ReplicaLog::Damage::needs_refill);
+    if (partition.log->damage.empty() || (!needs_refill && monitor->peers_are_upgraded())) return;
     const LeaderReplicas& replicas = role.leader->replicas;
     const auto& isr = replicas.chosen().isr;
     const bool has_successor = std::any_of(isr.begin(), isr.end(), [&](const Replica& each) {
         return each.node != options.node_id && replicas.followers().contains(each) && !is_gone(each.node, 0, now);
     });
     if (!has_successor) return;  // another one may come back
-    partition.log->is_damaged = true;
+    partition.log->is_damaged = partition.log->is_damaged || needs_refill;
     resign_from(now, partition);
 }
 
@@ -85,11 +78,11 @@ void Broker::State::refuse_damaged(Now now, const PendingFetch& fetch, Partition
     const auto again = [&](const char* what) {
         refuse(fetch.from, fetch.correlation_id, {ErrorCode::not_leader, "the records at this offset are damaged on " + node_name() + "; " + what});
     };
+    monitor->suspect_damage(partition, fetch.offset);
     if (!partition.role->leads()) return again("ask the partition's leader");
     leave_damaged(now, partition);
     const auto& all = partition.log->damage;
     const auto known = std::find_if(all.begin(), all.end(), [&](const ReplicaLog::Damage& each) { return each.from <= fetch.offset && fetch.offset < each.to; });
-    if (known == all.end()) look_for_damage(partition, fetch.offset);
     if (known == all.end() || is_awaited(now, partition, *known)) return again("another replica may serve them soon: try again");
     const Topic& topic = *catalogue.find(partition.id.topic);
     refuse(fetch.from, fetch.correlation_id,
@@ -97,46 +90,11 @@ void Broker::State::refuse_damaged(Now now, const PendingFetch& fetch, Partition
                                     advice_on_damage(topic, partition.id.partition, text_of(known->from, known->to), options.node_name)});
 }
 
-// A consumer may ask for an offset in the midst of a batch, and records are lost by whole batches, or logs would be cut otherwise. Retention
-// knows where some begin: from the last of those the log is read up to there.
-void Broker::State::look_for_damage(Partition& partition, Offset at) {
-    if (partition.role->leader->looks_for_damage) return;
-    Offset from = partition.start;
-    for (const RetentionLog::Piece& piece : partition.retention.pieces())
-        if (piece.base <= at) from = std::max(from, piece.base);
-    read_for_damage({partition.id, partition.role->epoch, from, at});
-}
-
-void Broker::State::read_for_damage(DamageSearch search) {
-    constexpr std::size_t kAtOnceBytes = 1u << 20;
-    Partition& partition = *catalogue.find(search.partition);
-    while (const auto lost_to = partition.lost_until(search.from)) search.from = *lost_to;
-    // What is not stored yet would pass for damaged.
-    const Offset stored = std::min(partition.role->leader->replicas.own_end(), partition.next_lost(search.from));
-    partition.role->leader->looks_for_damage = search.from <= search.at && search.from < stored;
-    if (!partition.role->leader->looks_for_damage) return;
-    effects.reads.emplace_back(ReadRecords{++last_read_id, search.partition, search.from, stored, kAtOnceBytes});
-    mesh.searches.emplace(last_read_id, search);
-}
-
-void Broker::State::on_damage_read(Now now, DamageSearch search, const ReadResult& result) {
-    Partition* partition = catalogue.find(search.partition);
-    if (partition == nullptr || partition->role == nullptr || !partition->role->leads() || partition->role->epoch != search.epoch) return;
-    const Offset before = search.from;
-    if (result.outcome == ReadResult::Outcome::damaged) {
-        search.from = std::max(result.next_offset, before + 1);
-        note_damage(now, *partition, before, search.from);
-    } else if (result.outcome == ReadResult::Outcome::found) {
-        search.from = end_of_batches(before, result.batches);
-    }
-    if (search.from > before) return read_for_damage(search);
-    partition->role->leader->looks_for_damage = false;  // the disk failed for now
-}
-
 // --- People are told ---
 
 void Broker::State::look_at_damage(Now now, const Topic& topic, Partition& partition, std::string& told) {
-    leave_damaged(now, partition);
+    // During an upgrade only a reader makes it resign: two damaged replicas would otherwise hand over to each other without end.
+    if (monitor->peers_are_upgraded()) leave_damaged(now, partition);
     for (ReplicaLog::Damage& each : partition.log->damage) {
         each.is_elsewhere = is_elsewhere(now, *partition.role->leader, each);
         if (each.is_elsewhere) continue;

@@ -2,7 +2,7 @@
 #include <algorithm>
 #include <set>
 
-#include "node/core/broker_state.h"
+#include "node/core/broker_monitor.h"
 #include "node/core/placement.h"
 
 namespace sedge::node {
@@ -17,6 +17,26 @@ const char* name_of_state(MemberState state) {
         case MemberState::left: return "left";
     }
     return "";
+}
+
+// At most what the metadata of the topic takes: a partition names its leader, its replicas and its ISR.
+std::size_t metadata_bytes(const TopicDescription& topic) {
+    constexpr std::size_t kFixedBytes = 100;
+    std::size_t name_bytes = topic.nodes.empty() ? limits::kMaxNodeNameBytes : 0;
+    for (const std::string& node : topic.nodes) name_bytes = std::max(name_bytes, node.size());
+    return kFixedBytes + topic.name.size() + topic.partitions * (kFixedBytes + (2 * topic.replicas + 1) * (name_bytes + 2));
+}
+
+// All names, or with `after` one page of those behind it. True if more pages follow.
+bool list_topics(const Catalogue& catalogue, std::optional<std::string_view> after, std::set<std::string_view>& names) {
+    constexpr std::size_t kPageBytes = 2u << 20;
+    std::size_t bytes = 0;
+    for (auto at = catalogue.topics().upper_bound(after.value_or("")); at != catalogue.topics().end(); ++at) {
+        bytes += metadata_bytes(at->second->description);
+        if (after && !names.empty() && bytes > kPageBytes) return true;
+        names.insert(at->first);
+    }
+    return false;
 }
 
 }  // namespace
@@ -108,6 +128,7 @@ bool Broker::State::ask_leaders(Now now, const ConnectionId& from, std::uint64_t
 }
 
 void Broker::State::on_leader_described(std::uint64_t description, NodeId leader, ByteView answered) {
+    if (monitor->survey().on_response(description, leader, answered)) return;
     const auto found = mesh.descriptions.find(description);
     if (found == mesh.descriptions.end()) return;
     TopicDescriptionWanted& wanted = found->second;
@@ -140,8 +161,7 @@ void Broker::State::on_metadata(const ConnectionId& from, const Request& request
     const auto& ask = std::get<MetadataRequest>(request.body);
     MetadataResponse response{nodes(), {}, {}};
     std::set<std::string_view> names(ask.topics.begin(), ask.topics.end());
-    if (ask.topics.empty())
-        for (const auto& [name, topic] : catalogue.topics()) names.insert(name);
+    if (ask.topics.empty()) response.more = list_topics(catalogue, ask.after, names);
     for (const std::string_view name : names) {
         if (const Topic* topic = catalogue.find(name))
             response.topics.push_back(describe(*topic, false));

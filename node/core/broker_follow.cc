@@ -1,7 +1,7 @@
 // A follower and its leader: the follower asks, cuts off what is not the leader's history, stores what it is sent, and says how far.
 #include <algorithm>
 
-#include "node/core/broker_state.h"
+#include "node/core/broker_monitor.h"
 #include "node/core/log_entries.h"
 
 namespace sedge::node {
@@ -22,6 +22,7 @@ Offset rejoin_point(const Lineage& mine, Offset start, Offset end, const Lineage
 void Broker::State::ask_to_follow(Now now, Partition& partition) {
     ReplicaRole& role = *partition.role;
     if (!role.epoch_durable || !role.chosen || role.chosen->epoch != role.epoch || role.chosen->resigned) return;
+    if (partition.log->is_damaged && !monitor->repair().may_refill(partition)) return;  // it would only drop what it is sent
     FollowerRole& follower = *role.follower;
     follower.asked_ms = now.monotonic_ms;
     ++follower.unanswered;
@@ -154,18 +155,15 @@ void Broker::State::on_chunk(Now now, NodeId from, std::uint64_t nonce, const Ch
 bool Broker::State::rejoin(Now now, Partition& partition, const Chunk& chunk) {
     ReplicaLog& log = *partition.log;
     FollowerRole& follower = *partition.role->follower;
-    if (log.is_damaged || !log.damage.empty()) {  // now that a leader is there who has what is missing here
-        begin_log(now, partition, chunk.start);
-        return false;
-    }
+    if (log.is_damaged && !monitor->repair().may_refill(partition)) return false;
     const bool is_empty = log.lineage.steps().empty();
     Offset common = is_empty ? std::min(partition.end, chunk.end)
                              : std::min(common_end(log.lineage, partition.end, *chunk.lineage, chunk.end), partition.end);
     common = std::min(common, chunk.base);  // before it, if records are lost there of which this log has some
     // What the leader's retention has passed is not worth keeping.
     if (!is_kept_aside(partition, std::max({common, partition.start, chunk.start}))) return false;
-    if (common < std::max({chunk.start, partition.start, partition.high_watermark}) || (is_empty && chunk.base != partition.end)) {
-        // Retention went past this log's end, or what was committed here is not in the leader's history: it begins anew.
+    if (log.is_damaged || common < std::max({chunk.start, partition.start, partition.high_watermark}) || (is_empty && chunk.base != partition.end)) {
+        // It is damaged, retention went past its end, or what was committed here is not in the leader's history: it begins anew.
         begin_log(now, partition, chunk.start);
         return false;  // under its new id it asks again
     } else if (common < partition.end) {

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <set>
 
-#include "node/core/broker_state.h"
+#include "node/core/broker_monitor.h"
 #include "node/core/placement.h"
 
 namespace sedge::node {
@@ -142,7 +142,7 @@ void Broker::State::on_groups_read(Now now, const ReadResult& result) {
     if (!still_coordinates()) return stop_coordinating();
     Partition& log = *catalogue.find(groups.log);
     if (result.outcome == ReadResult::Outcome::damaged && log.role != nullptr) {
-        note_damage(now, log, groups.read_to, result.next_offset);
+        monitor->on_damage(now, log, groups.read_to, result.next_offset);
         return leave_damaged(now, log);
     }
     if (result.outcome == ReadResult::Outcome::damaged) groups.read_to = std::max(result.next_offset, groups.read_to + 1);

@@ -3,24 +3,16 @@
 #include <map>
 #include <set>
 
-#include "node/core/broker_state.h"
+#include "node/core/broker_monitor.h"
 
 namespace sedge::node {
 
-void Broker::State::on_cluster_health(Now now, const ConnectionId& from, const Request& request) {
-    auto all = problems(now);
-    const bool is_healthy = std::none_of(all.begin(), all.end(), needs_action);
-    answer(from, request.correlation_id, ClusterHealthResponse{is_healthy, std::move(all)});
-}
-
 std::vector<HealthProblem> Broker::State::problems(Now now) const {
-    std::vector<HealthProblem> all = storage_problems;
+    std::vector<HealthProblem> all;
+    monitor->storage().add_problems(all);
     if (segment.disk_full())
         all.push_back({"disk_full", options.node_name,
                        "no room for the next log segment: free space, lower retention or delete topics; reads go on"});
-    if (restore_gaps != 0)
-        all.push_back({"quarantine", options.node_name,
-                       std::to_string(restore_gaps) + " entries of the journal were missing at the start; see the log of the start"});
     if (!waits_for_clock.empty())
         all.push_back({"clock_not_synchronised", options.node_name,
                        "records of topic '" + waits_for_clock + "' and perhaps others are past their retention, and stay: nobody says that this machine's "
@@ -37,7 +29,7 @@ std::vector<HealthProblem> Broker::State::problems(Now now) const {
     add_noticed_problems(now, all);
     add_disk_problems(all);
     add_damage_problems(all);
-    add_partition_problems(has_majority(now), all);
+    add_partition_problems(now, all);
     add_groups_problem(all);
     return all;
 }
@@ -118,8 +110,10 @@ void Broker::State::add_noticed_problems(Now now, std::vector<HealthProblem>& al
 
 // --- Partitions ---
 
-void Broker::State::add_partition_problems(bool can_decide, std::vector<HealthProblem>& all) const {
+void Broker::State::add_partition_problems(Now now, std::vector<HealthProblem>& all) const {
     constexpr std::size_t kMostNamed = 100;
+    const std::size_t most = all.size() + kMostNamed;
+    const bool can_decide = has_majority(now);
     std::vector<HealthProblem> not_in_sync;  // listed last: these partitions work
     std::set<std::string> living;
     for (const Member& each : mesh.membership->members())
@@ -128,12 +122,14 @@ void Broker::State::add_partition_problems(bool can_decide, std::vector<HealthPr
         if (topic->is_local) continue;
         const std::size_t min_insync = topic->description.config.min_insync;
         for (const auto& partition : topic->partitions) {
-            if (all.size() >= kMostNamed) return;
+            if (all.size() >= most) return;
             const PartitionInfo info = describe(*topic, *partition);
+            const auto is_living = [&](const std::string& each) { return living.contains(each); };
+            const bool is_forming = now.monotonic_ms < topic->is_new_until_ms && info.epoch <= Epoch{1} && partition->end == Offset{};
+            if (is_forming && can_decide && std::ranges::all_of(info.replicas, is_living)) continue;
             const std::string subject = name + "/" + std::to_string(info.partition.value);
             // The dead are in the ISR until that is agreed.
-            const auto in_sync = static_cast<std::size_t>(
-                std::count_if(info.isr.begin(), info.isr.end(), [&](const std::string& each) { return living.contains(each); }));
+            const auto in_sync = static_cast<std::size_t>(std::ranges::count_if(info.isr, is_living));
             const std::string count = std::to_string(in_sync) + " of " + std::to_string(info.replicas.size()) + " replicas are in sync";
             if (!info.leader)
                 all.push_back({"partition_without_leader", subject,
@@ -149,7 +145,7 @@ void Broker::State::add_partition_problems(bool can_decide, std::vector<HealthPr
         }
     }
     for (HealthProblem& each : not_in_sync)
-        if (all.size() < kMostNamed) all.push_back(std::move(each));
+        if (all.size() < most) all.push_back(std::move(each));
 }
 
 }  // namespace sedge::node

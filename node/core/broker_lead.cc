@@ -1,7 +1,7 @@
 // A leader and its followers: what they are sent, what they have, and what is committed by it (DESIGN 7).
 #include <algorithm>
 
-#include "node/core/broker_state.h"
+#include "node/core/broker_monitor.h"
 #include "node/core/frames.h"
 #include "node/core/log_entries.h"
 #include "node/core/placement.h"
@@ -219,7 +219,7 @@ bool Broker::State::finish_replica_read(Now now, const ReplicaRead& read, ReadRe
         return false;
     }
     if (result.outcome == ReadResult::Outcome::damaged && read.from >= partition->start) {  // below it nothing needs to be there
-        note_damage(now, *partition, read.from, result.next_offset);
+        monitor->on_damage(now, *partition, read.from, result.next_offset);
         leave_damaged(now, *partition);
     }
     if (result.outcome != ReadResult::Outcome::found || result.batches.empty()) return false;  // again at the next tick

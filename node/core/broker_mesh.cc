@@ -2,7 +2,7 @@
 #include <algorithm>
 #include <charconv>
 
-#include "node/core/broker_state.h"
+#include "node/core/broker_monitor.h"
 #include "node/core/join_message.h"
 #include "node/core/log_entries.h"
 #include "node/core/member_codec.h"
@@ -162,6 +162,7 @@ bool Broker::State::pump_registers(Now now) {
 void Broker::State::pump_membership(Now now) {
     for (const Membership::Change& change : mesh.membership->take_changes()) {
         mesh.members_changed = true;
+        monitor->on_member(change);
         const bool is_down = !change.now.is_living();
         if (!is_down) continue;
         for (auto& [ticket, each] : mesh.forwarded)

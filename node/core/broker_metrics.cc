@@ -1,5 +1,5 @@
 // What /metrics shows of the core.
-#include "node/core/broker_state.h"
+#include "node/core/broker_monitor.h"
 
 namespace sedge::node {
 
@@ -43,6 +43,7 @@ std::vector<Metric> Broker::metrics() const {
         gauge("sedge_groups", "Consumer groups, on the node that coordinates them", s.groups.coordinator->groups().size());
         gauge("sedge_group_members", "Members of consumer groups, on the node that coordinates them", s.groups.coordinator->members());
     }
+    s.monitor->add_metrics(out);
     add_mesh_metrics(out);
     return out;
 }

@@ -1,7 +1,7 @@
 // Messages between nodes: where each kind goes, and the answers to those who want to join.
 #include <algorithm>
 
-#include "node/core/broker_state.h"
+#include "node/core/broker_monitor.h"
 #include "node/core/join_message.h"
 #include "node/core/log_entries.h"
 
@@ -9,7 +9,8 @@ namespace sedge::node {
 
 void Broker::State::send_peer(NodeId to, const std::string& address, PeerKind kind, ByteView payload, std::vector<SharedBytes> body) {
     if (address.empty()) return;
-    const bool is_bulk = kind == PeerKind::chunks || kind == PeerKind::forward_request || kind == PeerKind::forward_reply;
+    const bool is_bulk = kind == PeerKind::chunks || kind == PeerKind::forward_request || kind == PeerKind::forward_reply ||
+                         kind == PeerKind::repair_reply;
     SendPeer send{to, address, {}, std::move(body), is_bulk};
     PeerEnvelope envelope{kPeerVersion, options.mesh_id, options.node_id, options.start_nonce, to, kind, payload};
     if (!mesh.life.check_in) envelope.disk = own_disk();  // until then nobody is to remember it
@@ -113,6 +114,11 @@ void Broker::State::on_peer(Now now, const PeerEnvelope& envelope, InboundMessag
         case PeerKind::log_state:
             if (on_log_state(now, envelope)) return;
             break;
+        case PeerKind::repair_request:
+        case PeerKind::repair_reply:
+        case PeerKind::log_ends:
+            if (monitor->on_peer(now, envelope, message)) return;
+            break;
         case PeerKind::join_answer:
         case PeerKind::join_request: return;  // taken before, whatever mesh the sender names
     }
@@ -148,8 +154,10 @@ void Broker::State::on_join(Now now, const PeerEnvelope& envelope) {
         answer.refused = too_old_for_mesh(request->self, feature_level());
     else if (is_taken)
         answer.refused = "a node named '" + facts.name + "' is alive in this mesh; give this one another --name";
-    else if (member(request->self.id) == nullptr && mesh.membership->known() >= limits::kMaxNodes)
+    else if (member(request->self.id) == nullptr && mesh.membership->known() >= limits::kMaxNodes) {
         answer.refused = "the mesh has " + std::to_string(limits::kMaxNodes) + " nodes, which is the most";
+        monitor->events().on_limit("nodes", answer.refused);
+    }
     if (answer.refused.empty()) {
         answer.mesh_id = options.mesh_id;
         answer.members = mesh.membership->members();

@@ -21,6 +21,7 @@ void read_headers(ByteView bytes, std::vector<RecordHeader>& out) {
     const std::uint32_t size = reader.map().value_or(0);
     for (std::uint32_t i = 0; i < size; ++i) {
         const auto name = reader.str();
+        if (name && reader.nil()) continue;  // a nil header is left out
         const auto value = name ? reader.blob() : std::nullopt;
         if (!value) return;
         out.push_back({*name, *value});

@@ -2,7 +2,7 @@
 // asked for is looked at again when it begins and when it ends: meanwhile topics go and logs lose their beginning.
 #include <algorithm>
 
-#include "node/core/broker_state.h"
+#include "node/core/broker_monitor.h"
 
 namespace sedge::node {
 namespace {
@@ -80,11 +80,7 @@ void Broker::on_read(Now now, std::uint64_t read_id, ReadResult result) {
         s.mesh.keeping.erase(kept);
         return s.on_kept_aside(now, done);
     }
-    if (const auto search = s.mesh.searches.find(read_id); search != s.mesh.searches.end()) {
-        const DamageSearch done = search->second;
-        s.mesh.searches.erase(search);
-        return s.on_damage_read(now, done, result);
-    }
+    if (s.monitor->on_read(now, read_id, result)) return;
     if (const auto replica = s.mesh.reads.find(read_id); replica != s.mesh.reads.end()) {
         const ReplicaRead read = replica->second;
         s.mesh.reads.erase(replica);
@@ -111,6 +107,7 @@ void Broker::State::finish(Now now, const PendingFetch& fetch, ReadResult& resul
     if (result.outcome == ReadResult::Outcome::damaged && partition->role != nullptr) return refuse_damaged(now, fetch, *partition);
     if (result.outcome == ReadResult::Outcome::damaged) {
         const Offset next = std::max(result.next_offset, fetch.offset + 1);
+        monitor->on_damage(now, *partition, fetch.offset, next);
         return refuse(fetch.from, fetch.correlation_id,
                       {ErrorCode::damaged, "the records from offset " + std::to_string(fetch.offset.value) + " to " +
                                                std::to_string(next.value - 1) + " are damaged on the disk and quarantined"},

@@ -114,8 +114,8 @@ LogState Broker::State::state_of_log(const Partition& partition) const {
     if (partition.role->follower) remembered = std::max(remembered, partition.role->follower->leader_end);
     LogState state{partition.id, partition.log->id, partition.last_epoch, partition.end, remembered, partition.log->is_damaged};
     for (const ReplicaLog::Damage& each : partition.log->damage)
-        if (!each.is_elsewhere && partition.role->leads()) state.damage.push_back({each.from, each.to});
-    state.is_damaged = state.is_damaged || !state.damage.empty();
+        if (partition.role->leads() ? !each.is_elsewhere : each.was_refused) state.damage.push_back({each.from, each.to});
+    state.is_damaged = state.is_damaged || (partition.role->leads() && !state.damage.empty());
     return state;
 }
 
@@ -170,7 +170,9 @@ void Broker::State::decide_recovery(Now now, const PartitionId& id) {
     const PartitionRegister& lost = *recovery.lost;
     const auto& logs = recovery.logs;
     const bool is_one_in_sync = std::any_of(logs.begin(), logs.end(), [&](const auto& each) {
-        return !each.second.is_damaged && lost.in_sync({each.first, each.second.log});
+        // A follower that lacks the same records as its leader is of no help.
+        const bool is_whole = !each.second.is_damaged && (each.second.damage.empty() || !logs.contains(lost.leader));
+        return is_whole && lost.in_sync({each.first, each.second.log});
     });
     const bool all_superseded = std::all_of(lost.isr.begin(), lost.isr.end(), [&](const Replica& each) { return is_superseded(recovery, each); });
     if (is_one_in_sync || (recovery.request == 0 && !all_superseded)) return end_recovery(id, {});

@@ -162,10 +162,10 @@ void Broker::State::try_take_over(Now now, const Topic& topic, Partition& partit
     if (shutting_down || !chosen.in_sync(self)) return;
     // Who cannot store the new epoch would win it and never lead.
     if (!segment.fits(turn_entry_bytes + SegmentBudget::entry_bytes(8), RoomFor::upkeep) && !segment.can_roll(RoomFor::upkeep)) return;
-    if ((partition.log->is_damaged || !partition.log->damage.empty()) && chosen.isr.size() > 1) return;  // others may have what is missing here
+    if (partition.log->is_damaged && chosen.isr.size() > 1) return;  // others may have what is missing here
     // Another one first; but a leader that only serves readers is better than none.
     const bool is_urgent = now.monotonic_ms >= partition.role->follower->heard_ms + mesh_limits::kSilenceMs;
-    if (!mesh.can_store && has_successor(now, chosen) && !is_urgent) return;
+    if ((!mesh.can_store || !partition.log->damage.empty()) && has_successor(now, chosen) && !is_urgent) return;
     const bool was_leader = chosen.leader == options.node_id;
     const bool own_restart = was_leader && chosen.leader_nonce != options.start_nonce;
     if (!own_restart && !chosen.resigned && !is_gone(chosen.leader, chosen.leader_nonce, now)) return;

@@ -19,6 +19,7 @@
 #include "node/core/client_accounts.h"
 #include "node/core/coalescer.h"
 #include "node/core/fetch_waiters.h"
+#include "node/core/frames.h"
 #include "node/core/groups_state.h"
 #include "node/core/health_text.h"
 #include "node/core/join_message.h"
@@ -97,6 +98,7 @@ struct Counters {
 
 struct Broker::State {
     explicit State(BrokerOptions broker_options);
+    ~State();
 
     void on_client(Now now, const ConnectionId& from, InboundMessage& message);
 
@@ -271,9 +273,6 @@ struct Broker::State {
     bool is_awaited(Now now, const Partition& partition, const ReplicaLog::Damage& damage) const;
     void leave_damaged(Now now, Partition& partition);
     void refuse_damaged(Now now, const PendingFetch& fetch, Partition& partition);
-    void look_for_damage(Partition& partition, Offset at);
-    void read_for_damage(DamageSearch search);
-    void on_damage_read(Now now, DamageSearch search, const ReadResult& result);
     // Adds what is to be told of it to `told`.
     void look_at_damage(Now now, const Topic& topic, Partition& partition, std::string& told);
     std::string advice_on_damage(const Topic& topic, PartitionIndex partition, std::string_view offsets, std::string_view leader) const;
@@ -453,11 +452,10 @@ struct Broker::State {
     void add_replica_metrics(const Topic& topic, const Partition& partition, std::vector<Metric>& out) const;
 
     // --- broker_health.cc: what is wrong, for people ---
-    void on_cluster_health(Now now, const ConnectionId& from, const Request& request);
     std::vector<HealthProblem> problems(Now now) const;
     void add_node_problems(std::vector<HealthProblem>& all) const;
     void add_noticed_problems(Now now, std::vector<HealthProblem>& all) const;
-    void add_partition_problems(bool can_decide, std::vector<HealthProblem>& all) const;
+    void add_partition_problems(Now now, std::vector<HealthProblem>& all) const;
 
     std::string node_name() const { return "node '" + options.node_name + "'"; }
     Status stopping() const { return {ErrorCode::shutting_down, node_name() + " is stopping; try again soon"}; }
@@ -505,7 +503,8 @@ struct Broker::State {
     MeshState mesh;
     GroupsState groups;
     std::uint64_t make_groups_topic_ms = 0;  // not before
-    std::vector<HealthProblem> storage_problems;
+    class Monitor;  // broker_monitor.h
+    std::unique_ptr<Monitor> monitor;
     std::uint64_t restore_gaps = 0;  // entries that the journal lost, as seen while restoring
     std::uint64_t next_retention_ms = 0;
     std::string waits_for_clock;  // a topic whose records would have expired if the clock were trusted
@@ -528,8 +527,6 @@ inline std::uint64_t append_time_ms(Now now) { return now.wall_is_trusted ? now.
 
 // The batches that stand in every log for lost records: the same bytes, whoever makes them, so they have no time. There is one for each epoch.
 std::vector<SharedBytes> lost_batches(const Partition& partition, Offset from, Offset to);
-// Of a read; its batches are verified and without gaps.
-Offset end_of_batches(Offset from, const std::vector<SharedBytes>& batches);
 
 // A node's own label that names what is damaged on its disk and nowhere else; nodes of every version pass it on.
 inline constexpr std::string_view kDamageLabel = "sedge.damaged";

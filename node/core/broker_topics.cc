@@ -2,7 +2,7 @@
 #include <algorithm>
 #include <set>
 
-#include "node/core/broker_state.h"
+#include "node/core/broker_monitor.h"
 #include "node/core/log_entries.h"
 #include "node/core/placement.h"
 
@@ -90,6 +90,7 @@ bool Broker::State::apply_topic(Now now, const TopicRegister& value) {
         close_batches(now);
         add_entry({EntryType::topic_deleted, {known->description.id, {}}, {}, {}});
         turn_syncs = true;
+        monitor->on_topic_deleted(*known);
         forget_topic(*known);
         known = nullptr;
     }
@@ -118,6 +119,7 @@ bool Broker::State::add_topic(Now now, const TopicDescription& description) {
     turn_syncs = true;
     Topic& added = catalogue.add(description);
     added.is_agreed = true;
+    monitor->on_topic_created(now, added);
     make_roles(added);
     if (mesh.replicated_partitions > 0) mesh.next_roles_ms = now.monotonic_ms;
     return true;
@@ -169,6 +171,7 @@ void Broker::State::apply_partition(Now now, const PartitionId& id, ByteView val
     ReplicaRole& role = *partition->role;
     const Replica self = replica_here(*partition);
     const bool is_put_out = role.chosen && role.chosen->in_sync(self) && !chosen->in_sync(self);
+    monitor->on_register(now, *partition, *chosen);
     role.chosen = std::move(*chosen);
     role.was_read = true;
     review(now, *partition);

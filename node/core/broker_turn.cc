@@ -2,7 +2,7 @@
 #include <algorithm>
 #include <cassert>
 
-#include "node/core/broker_state.h"
+#include "node/core/broker_monitor.h"
 #include "node/core/checkpoint.h"
 #include "node/core/log_entries.h"
 #include "node/core/member_codec.h"
@@ -245,6 +245,7 @@ void Broker::State::refuse(const ConnectionId& to, std::uint64_t correlation_id,
     if (status.code == ErrorCode::unknown_topic && (is_forwarded(to) || !mesh.life.knows_all_topics()))
         status = {ErrorCode::not_leader, node_name() + " may not know all topics yet; try again"};
     ++counters.errors[status.code];
+    monitor->on_refusal(status);
     answer(to, correlation_id, ErrorResponse{std::move(status), next_offset, {}, {}});
 }
 

@@ -36,6 +36,7 @@ struct Topic {
     std::vector<std::unique_ptr<Partition>> partitions;
     bool is_local = true;  // this node alone keeps all of it
     bool is_agreed = false;  // it was known to be chosen since this start: whatever else is known later is newer
+    std::uint64_t is_new_until_ms = 0;  // monotonic; until then health does not expect leaders and full ISRs
 
     RetentionPolicy retention() const { return {description.config.retention_ms, description.config.retention_bytes}; }
     Partition* partition(PartitionIndex index) {

@@ -43,6 +43,9 @@ struct ReadRecords {
     Offset offset;       // the first batch read is the one that holds it
     Offset end;          // read no batch at or beyond it
     std::size_t max_bytes = 0;  // stop before exceeding it; the first batch is always read
+    // If not empty: another replica's batches for these offsets, to be written over those that are damaged here. The result then has the
+    // leading ones that are intact and synced now, or is `damaged` if the disk cannot repair the first one.
+    SharedBytes replacement = {};
 };
 
 // Find the first record at or after a time. Answered by Broker::on_read with `offset`.
@@ -101,6 +104,8 @@ struct Remark {
     std::string event;
     std::string reason;
     bool is_last = false;  // the process must end at once: nothing else is carried out
+    bool is_warning = true;
+    std::vector<std::pair<std::string, std::string>> fields = {};  // before the reason, which may then be empty
 };
 
 struct Effects {

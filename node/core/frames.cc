@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "schema/record_batch.h"
+
 namespace sedge::node {
 namespace {
 
@@ -33,6 +35,18 @@ std::vector<SharedBytes> join_frames(std::vector<SharedBytes> frames, std::size_
     }
     if (!open.empty()) out.push_back(join(std::move(open)));
     return out;
+}
+
+Offset end_of_batches(Offset from, const std::vector<SharedBytes>& batches) {
+    for (const SharedBytes& frame : batches) {
+        for (ByteView rest = frame.view(); !rest.empty();) {
+            const auto header = read_batch_header(rest);
+            if (!header.ok()) return from;
+            from = header->end_offset();
+            rest = rest.subspan(header->size_bytes);
+        }
+    }
+    return from;
 }
 
 }  // namespace sedge::node

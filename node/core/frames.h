@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "schema/bytes.h"
+#include "schema/ids.h"
 #include "schema/limits.h"
 
 namespace sedge::node {
@@ -18,5 +19,8 @@ inline constexpr std::size_t kFrameWorthBytes = 16u << 10;
 
 // The same bytes in at most `most` frames, which is at least 1. Copies only where there are more: small frames join their neighbours.
 std::vector<SharedBytes> join_frames(std::vector<SharedBytes> frames, std::size_t most);
+
+// Of a read; its batches are verified and without gaps.
+Offset end_of_batches(Offset from, const std::vector<SharedBytes>& batches);
 
 }  // namespace sedge::node

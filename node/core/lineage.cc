@@ -32,6 +32,11 @@ std::optional<Epoch> Lineage::epoch_of(Offset offset) const {
     return found;
 }
 
+Offset Lineage::epoch_end(Offset offset) const {
+    const auto next = std::ranges::upper_bound(steps_, offset, {}, &Step::first);
+    return next == steps_.end() ? Offset{UINT64_MAX} : next->first;
+}
+
 std::optional<Lineage> Lineage::from_steps(std::vector<Step> steps) {
     const auto not_rising = [](const Step& a, const Step& b) { return a.epoch >= b.epoch || a.first >= b.first; };
     if (std::adjacent_find(steps.begin(), steps.end(), not_rising) != steps.end()) return std::nullopt;

@@ -31,6 +31,8 @@ class Lineage {
     std::optional<Epoch> last_epoch() const;
     // The epoch that wrote `offset`; nullopt below the first step. Requires that the log reaches beyond `offset`.
     std::optional<Epoch> epoch_of(Offset offset) const;
+    // Where the first epoch after that of `offset` begins; the highest offset if there is none.
+    Offset epoch_end(Offset offset) const;
 
     // From steps in rising order; nullopt otherwise (they may come from a disk or a peer).
     static std::optional<Lineage> from_steps(std::vector<Step> steps);

@@ -96,13 +96,6 @@ struct ReplicaRead {
     Offset from;
 };
 
-// A leader reads its log from `from` on, to find where the damaged batches begin that hold `at`.
-struct DamageSearch {
-    PartitionId partition;
-    Epoch epoch;
-    Offset from, at;
-};
-
 // Records of a follower that are copied before they are cut off.
 struct KeptAside {
     PartitionId partition;
@@ -154,7 +147,6 @@ struct MeshState {
     CatchUp catch_up;
     std::map<std::uint64_t, ReplicaRead> reads;  // by read id
     std::map<std::uint64_t, KeptAside> keeping;  // by read id
-    std::map<std::uint64_t, DamageSearch> searches;  // by read id
     std::map<std::uint64_t, ForwardedRequest> forwarded;  // by ticket
     std::size_t forwarded_waits = 0;                      // how many of them wait for new records
     std::map<std::uint64_t, TopicDescriptionWanted> descriptions;

@@ -62,6 +62,8 @@ bool Partition::cut_off(Offset to, std::size_t& known_producers) {
     known_producers += producers.size();
     log->lineage.truncate(to);
     std::erase_if(log->lost, [to](const ReplicaLog::Lost& lost) { return lost.from >= to; });
+    std::erase_if(log->damage, [to](const ReplicaLog::Damage& damage) { return damage.from >= to; });
+    if (!log->damage.empty()) log->damage.back().to = std::min(log->damage.back().to, to);
     if (to < end) log->cut_records += end - to;
     end = std::min(end, to);
     high_watermark = std::min(high_watermark, end);

@@ -35,11 +35,14 @@ struct ReplicaLog {
     };
 
     static constexpr std::size_t kMaxDamage = 64;  // known at once
-    // Whole batches that do not verify on this disk, as this start found out while it led; see broker_damage.cc.
+    // Whole batches that do not verify on this disk, as this start found out; see log_repair.h and broker_damage.cc.
     struct Damage {
         Offset from, to;
         std::uint64_t since_ms = 0;
         bool is_elsewhere = false;  // a living replica has them; as of the last tick
+        bool was_refused = false;   // every living replica has replied that it does not have the first batch
+        bool needs_refill = false;  // a replica had the batch, but this disk could not store it in place
+        std::uint64_t retry_ms = 0;
     };
 
     LogId id;

@@ -78,7 +78,6 @@ struct LeaderRole {
     std::uint64_t gives_way_since_ms = 0;  // another is to take over, see broker_give_way.cc; 0: not
     bool hands_back = false;               // and that is the preferred leader, who can wait
     bool has_resigned = false;             // it asked for that: from then on others may lead at any time
-    bool looks_for_damage = false;         // a search is under way, see broker_damage.cc
 };
 
 struct FollowerRole {

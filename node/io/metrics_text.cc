@@ -5,6 +5,8 @@
 #include <string_view>
 #include <unordered_map>
 
+#include "schema/printable.h"
+
 namespace sedge::node {
 namespace {
 
@@ -37,7 +39,7 @@ void append_sample(std::string& out, const Metric& metric) {
     out += metric.name;
     for (std::size_t i = 0; i < metric.labels.size(); ++i) {
         out.append(i == 0 ? "{" : ",").append(metric.labels[i].first).append("=\"");
-        append_escaped(out, metric.labels[i].second, true);
+        append_escaped(out, printable(metric.labels[i].second), true);
         out += '"';
     }
     out += metric.labels.empty() ? " " : "} ";

@@ -7,6 +7,13 @@
 
 namespace sedge::node {
 
+void log_remark(const Remark& remark) {
+    std::string line = remark.event;
+    for (const auto& [key, value] : remark.fields) line += format_event("", {{key, value}});
+    if (!remark.reason.empty()) line += format_event("", {{"reason", remark.reason}});
+    log_event(remark.is_last ? LogLevel::error : remark.is_warning ? LogLevel::warning : LogLevel::info, line);
+}
+
 void ProblemLog::update(const std::vector<HealthProblem>& problems) {
     std::map<std::string, std::set<std::string>> present;
     std::map<std::string, std::vector<const HealthProblem*>> begun;

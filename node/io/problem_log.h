@@ -6,9 +6,13 @@
 #include <string>
 #include <vector>
 
+#include "node/core/effects.h"
 #include "schema/response.h"
 
 namespace sedge::node {
+
+// Writes the line that the core asks for.
+void log_remark(const Remark& remark);
 
 class ProblemLog {
   public:

@@ -1,5 +1,12 @@
 #include "node/io/shell_metrics.h"
 
+#include <fcntl.h>
+
+#include <algorithm>
+#include <map>
+
+#include "node/core/health_text.h"
+#include "node/io/file.h"
 #include "node/io/process.h"
 
 namespace sedge::node {
@@ -53,6 +60,21 @@ std::vector<Metric> shell_metrics(const FrontDoor::Statistics& door, const PeerD
     gauge("process_resident_memory_bytes", "Resident memory.", memory.resident_bytes);
     gauge("sedge_process_anonymous_memory_bytes", "Resident memory that no file backs.", memory.anonymous_bytes);
     return out;
+}
+
+void add_operator_metrics(const std::vector<HealthProblem>& problems, const std::string& data_directory, std::vector<Metric>& out) {
+    out.push_back({"sedge_healthy", "1 if this node knows of no problem that needs action.", false, {},
+                   std::ranges::none_of(problems, needs_action) ? 1.0 : 0.0});
+    // The common kinds are there at 0, so that a healthy node has the metric. Other kinds appear with their first problem.
+    std::map<std::string_view, double> counts;
+    for (const char* kind : {"node_dead", "no_majority", "partition_without_leader", "too_few_in_sync", "replicas_not_in_sync", "disk_full",
+                             "quarantine", "replica_damaged", "records_damaged", "clock_off"})
+        counts[kind] = 0;
+    for (const HealthProblem& each : problems) ++counts[each.kind];
+    for (const auto& [kind, count] : counts)
+        out.push_back({"sedge_health_problems", "Problems and notices that this node knows of, by kind.", false, {{"kind", std::string(kind)}}, count});
+    if (const auto bytes = free_bytes(File::open(data_directory, O_RDONLY | O_DIRECTORY)))
+        out.push_back({"sedge_disk_free_bytes", "Free space of the data directory's file system.", false, {}, static_cast<double>(*bytes)});
 }
 
 }  // namespace sedge::node

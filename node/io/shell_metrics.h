@@ -15,4 +15,7 @@ namespace sedge::node {
 std::vector<Metric> shell_metrics(const FrontDoor::Statistics& door, const PeerDoor::Statistics& peers,
                                   const EventLoop::Statistics& loop, const Journal::Statistics& journal);
 
+// Adds sedge_healthy and sedge_health_problems, which agree with /healthz, and sedge_disk_free_bytes.
+void add_operator_metrics(const std::vector<HealthProblem>& problems, const std::string& data_directory, std::vector<Metric>& out);
+
 }  // namespace sedge::node

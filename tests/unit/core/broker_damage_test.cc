@@ -80,7 +80,7 @@ TEST_CASE("damaged records that another replica may have are told of and waited 
     // It comes back with the records: nothing is lost.
     mesh.start(mesh.complete);
     REQUIRE(mesh.until([&] { return mesh.in_sync(3) && mesh.told().empty(); }, 60'000));
-    CHECK(mesh.leader("t") != mesh.leading);
+    CHECK(mesh.node(mesh.leading).damaged.empty());
     CHECK(values_of(mesh.fetch(0)).size() == mesh.stored);
     CHECK(mesh.are_equal());
 }

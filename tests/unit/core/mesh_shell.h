@@ -42,6 +42,8 @@ class MeshShell {
         std::size_t reads_done = 0;
         std::vector<Buffer> kept_aside;  // batches, before they were cut off
         std::set<std::pair<PartitionId, std::uint64_t>> damaged;  // batches that do not verify, by their first offset
+        bool can_repair = true;                                   // them in place
+        std::vector<Remark> remarks;                              // of all its starts
         std::size_t newest_roll = 0;
         bool is_full = false;     // no further segment can be made
         bool has_last_segment = true;  // see JournalRoom::is_last
@@ -75,6 +77,7 @@ class MeshShell {
     std::function<bool()> loses = [] { return false; };
     std::size_t max_uncommitted_batches = BrokerOptions().max_uncommitted_batches;  // of nodes that start from then on
     std::size_t recent_bytes = BrokerOptions().recent_bytes;                        // the same
+    std::uint64_t scrub_bytes_per_second = 0;                                       // the same
     std::size_t link_bytes_per_ms = 0;  // 0: any number at once. Records wait for each other, and nothing else waits for them
     std::map<std::size_t, std::uint64_t> clock_ahead_ms;  // of a node's wall clock
     std::map<std::size_t, std::string> software;          // of a node, from its next start on
@@ -99,6 +102,7 @@ class MeshShell {
         options.replica_lag_ms = 1'000;
         options.max_uncommitted_batches = max_uncommitted_batches;
         options.recent_bytes = recent_bytes;
+        options.scrub_bytes_per_second = scrub_bytes_per_second;
         options.segment_bytes = 16u << 20;
         if (software.contains(i)) options.software = software[i];
         if (i > 0 || node.starts > 1 || wiped_founder)
@@ -293,6 +297,7 @@ class MeshShell {
         Effects effects;
         node.broker->take_effects(now_at(i), effects);
         for (const Remark& remark : effects.remarks) {
+            node.remarks.push_back(remark);
             if (!remark.is_last) continue;
             node.last_words = remark.reason;
             return kill(i, false);
@@ -350,6 +355,10 @@ class MeshShell {
             }
     }
     ReadResult find(std::size_t i, const ReadRecords& read) {
+        if (!read.replacement.empty() && nodes_[i].can_repair)
+            std::erase_if(nodes_[i].damaged, [&](const auto& each) {
+                return each.first == read.partition && each.second >= read.offset.value && each.second < read.end.value;
+            });
         ReadResult result;
         std::map<std::uint64_t, Buffer> all;
         for (const auto& write : nodes_[i].stored) apply(write, read.partition, all);
