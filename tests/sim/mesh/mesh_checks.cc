@@ -189,6 +189,7 @@ bool MeshWorld::is_healthy(const MeshTopic& topic, std::string& why) const {
             if (view.leads) ++led[view.id.partition.value];
             if (view.leads && view.isr.size() != topic.replicas) return why += " has replicas out of sync", false;
             if (!view.is_kept) continue;
+            if (node->disk().is_damaged(view.id)) return why += " stays damaged on " + node->name(), false;
             const auto [at, is_new] = ends.emplace(view.id.partition.value, view.end.value);
             if (at->second != view.end.value) return why += " has replicas with other ends", false;
             if (view.high_watermark != view.end) return why += " has uncommitted records", false;

@@ -156,7 +156,39 @@ bool MeshDisk::has_unsynced(EntryType type) const {
 // --- Reading, and what may be wrong with it ---
 
 bool MeshDisk::damage(const PartitionId& partition, std::uint64_t offset) {
-    return log_of(stored_, partition).contains(offset) && damaged_.emplace(partition, offset).second;
+    if (!log_of(stored_, partition).contains(offset) || !damaged_.emplace(partition, offset).second) return false;
+    bad_sectors_.erase({partition, offset});  // of an earlier copy of the log
+    return true;
+}
+
+bool MeshDisk::damage_for_good(const PartitionId& partition, std::uint64_t offset) {
+    return damage(partition, offset) && bad_sectors_.emplace(partition, offset).second;
+}
+
+bool MeshDisk::has_bad_sector(const PartitionId& partition) const {
+    return std::ranges::any_of(bad_sectors_, [&](const auto& each) { return each.first == partition && damaged_.contains(each); });
+}
+
+bool MeshDisk::holds(const PartitionId& partition, std::uint64_t offset, const SharedBytes& batch) const {
+    const auto has_it = [&](const MeshLog& log) { return log.contains(offset) && std::ranges::equal(log.at(offset).view(), batch.view()); };
+    return has_it(log_of(stored_, partition)) && has_it(log_of(written_, partition)) && !is_damaged(partition, offset);
+}
+
+node::ReadResult MeshDisk::repair(const node::ReadRecords& wanted, bool really_writes) {
+    const MeshLog& log = log_of(index_, wanted.partition);
+    const ByteView all = wanted.replacement.view();
+    std::size_t done = 0;
+    while (done < all.size()) {
+        const auto header = read_batch_header(all.subspan(done));
+        const std::pair place(wanted.partition, header->base_offset.value);
+        const auto stored = log.find(place.second);
+        if (stored == log.end() || !std::ranges::equal(stored->second.view(), all.subspan(done, header->size_bytes))) break;
+        if (damaged_.contains(place) && bad_sectors_.contains(place)) break;
+        if (really_writes) damaged_.erase(place);
+        done += header->size_bytes;
+    }
+    if (done == 0) return {node::ReadResult::Outcome::damaged, {}, wanted.end, {}};
+    return {node::ReadResult::Outcome::found, {wanted.replacement.part(0, done)}, {}, {}};
 }
 
 bool MeshDisk::is_damaged(const PartitionId& partition) const {

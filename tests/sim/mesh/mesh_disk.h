@@ -30,6 +30,8 @@ class MeshDisk {
     std::uint64_t sync(std::uint64_t now_us, const OnStored& on_stored);
     std::uint64_t next_sync_us() const { return synced_ == writes_.size() ? UINT64_MAX : writes_[synced_].due_us; }
     node::ReadResult read(const node::ReadRecords& wanted, bool checks_sums) const;
+    // Writes `wanted.replacement` over the batches that are damaged, as node/io/batch_repair.h does.
+    node::ReadResult repair(const node::ReadRecords& wanted, bool really_writes);
 
     // --- When it ends ---
     // Killed: the system keeps what it was given. Without power a part of that may be there all the same, in order.
@@ -62,6 +64,12 @@ class MeshDisk {
     // A bit of the batch flips. False: it is not there, not synced, or was hit before.
     bool damage(const PartitionId& partition, std::uint64_t offset);
     bool is_damaged(const PartitionId& partition) const;
+    bool is_damaged(const PartitionId& partition, std::uint64_t offset) const { return damaged_.contains({partition, offset}); }
+    // The same, in a sector that cannot be written: only a new copy of the log helps.
+    bool damage_for_good(const PartitionId& partition, std::uint64_t offset);
+    bool has_bad_sector(const PartitionId& partition) const;
+    // Is this very batch synced here, and intact?
+    bool holds(const PartitionId& partition, std::uint64_t offset, const SharedBytes& batch) const;
     // All records are gone, and nothing says so: a planted bug.
     void lose_records();
     // It passes for one that has got so far: a planted bug.
@@ -94,6 +102,7 @@ class MeshDisk {
     std::map<PartitionId, MeshLog> index_;  // where reads look
     std::map<PartitionId, MeshLog> buried_;
     std::set<std::pair<PartitionId, std::uint64_t>> damaged_;  // by the first offset of the batch
+    std::set<std::pair<PartitionId, std::uint64_t>> bad_sectors_;  // those that are among them cannot be repaired
 };
 
 }  // namespace sedge::sim

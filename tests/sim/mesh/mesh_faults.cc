@@ -1,6 +1,7 @@
 // What goes wrong in a simulated mesh, one thing at a time.
 #include <algorithm>
 
+#include "tests/sim/mesh/mesh_rot.h"
 #include "tests/sim/mesh/mesh_world.h"
 
 namespace sedge::sim {
@@ -52,6 +53,7 @@ void MeshWorld::inject(Fault fault) {
         case Fault::full_disk: return fill_disk(victim);
         case Fault::flip_bits: return flip_bits();
         case Fault::damage_last: return damage_last();
+        case Fault::rot: return mark(rot(nodes_, topics_, random_, [this](const std::string& what) { note(what); }));
         case Fault::change_voters: return change_voters();
         case Fault::lone_leader: return lone_leader();
         case Fault::power_beside_paused: return power_beside_paused(victim);

@@ -65,6 +65,7 @@ void MeshWorld::collect_marks(MeshNode& node) {
         Counted{"sedge_isr_shrinks_total", "isr shrinks"},     Counted{"sedge_isr_grows_total", "isr grows"},
         Counted{"sedge_truncations_total", "truncations"},     Counted{"sedge_logs_made_total", "logs made anew"},
         Counted{"sedge_replica_gaps_total", "gaps repaired"},  Counted{"sedge_forwarded_total", "forwarded"},
+        Counted{"sedge_repaired_records_total", "records repaired"},
         Counted{"sedge_replica_reads_total", "reads for followers"}, Counted{"sedge_segment_rolls_total", "segments begun"}};
     for (const auto& metric : node.broker().metrics())
         for (const Counted& each : kCounted)

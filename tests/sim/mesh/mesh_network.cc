@@ -4,6 +4,7 @@
 #include "node/core/peer_envelope.h"
 #include "node/core/replica_messages.h"
 #include "schema/limits.h"
+#include "tests/sim/mesh/mesh_rot.h"
 #include "tests/sim/mesh/mesh_world.h"
 #include "tests/sim/violation.h"
 
@@ -83,6 +84,7 @@ void MeshWorld::note_message(const Link& link, const node::PeerEnvelope& envelop
 // --- Planted bugs that lie in messages ---
 
 Frames MeshWorld::with_bug(Frames frames) const {
+    if (options_.bug == MeshBug::refill_unverified) return without_verification(std::move(frames));
     const bool changes_chunks = options_.bug == MeshBug::watermark_past_gap;
     const bool changes_progress = options_.bug == MeshBug::acknowledge_received || options_.bug == MeshBug::endless_lease;
     if (!changes_chunks && !changes_progress) return frames;

@@ -106,6 +106,8 @@ void MeshNode::start(node::Now now, const std::vector<node::Member>& known, cons
     // Small ones: a restart then begins from a checkpoint that was taken in the midst of work.
     options.segment_bytes = random_.one_in(2) ? 8u << 20 : random_.magnitude(512u << 10, 2u << 20);
     options.max_uncommitted_batches = 256;
+    options.scrub_bytes_per_second = 8u << 20;
+    options.scrub_min_pause_ms = 3'000;
     options.group_log_bytes = 4'000;
     options.recent_bytes = random_.one_in(3) ? 0 : 1u << 20;
     last_words_.clear();
@@ -228,7 +230,9 @@ bool MeshNode::complete(node::Now now, std::uint64_t now_us) {
         reads_.pop_front();
         const auto* records = std::get_if<node::ReadRecords>(&read);
         node::ReadResult result{node::ReadResult::Outcome::failed, {}, {}, {}};  // nobody asks for times
-        if (records != nullptr) result = disk_.read(*records, bug_ != MeshBug::skip_checksum);
+        if (records != nullptr)
+            result = records->replacement.empty() ? disk_.read(*records, bug_ != MeshBug::skip_checksum)
+                                                  : disk_.repair(*records, bug_ != MeshBug::skip_repair);
         if (result.outcome == node::ReadResult::Outcome::damaged) ++damage_found;
         broker_->on_read(now, std::visit([](const auto& each) { return each.read_id; }, read), std::move(result));
     }

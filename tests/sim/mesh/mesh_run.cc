@@ -24,6 +24,8 @@ constexpr std::array kBugs{
     MeshBugName{MeshBug::skip_checksum, "skip_checksum"},
     MeshBugName{MeshBug::forget_deletion, "forget_deletion"},
     MeshBugName{MeshBug::trust_any_disk, "trust_any_disk"},
+    MeshBugName{MeshBug::skip_repair, "skip_repair", "rot"},
+    MeshBugName{MeshBug::refill_unverified, "refill_unverified", "rot"},
     MeshBugName{MeshBug::give_away_early, "give_away_early", "rebalance"},
 };
 

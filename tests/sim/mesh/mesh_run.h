@@ -29,6 +29,8 @@ enum class MeshBug : std::uint8_t {
     skip_checksum,            // damaged records are served
     forget_deletion,          // a restart forgets that a topic was deleted
     trust_any_disk,           // a backup passes for the newest disk
+    skip_repair,              // a replica calls a damaged batch repaired without writing it
+    refill_unverified,        // a follower discards its damaged log although the leader has not read its own
     give_away_early,          // a partition goes to another member of its group before the one who had it has let go
 };
 

@@ -25,6 +25,7 @@ enum class Fault : std::uint8_t {
     full_disk,         // for a while
     flip_bits,         // in a batch that another log in sync has too
     damage_last,       // in a batch of the only log that is in sync; somebody accepts the loss
+    rot,               // in committed batches of any replicas, as long as each batch is intact somewhere
     change_voters,     // the option, as nodes restart with it
     lone_leader,       // a leader whose followers fell out of the ISR loses power
     power_beside_paused,  // one node loses power while all others are paused
