@@ -1,0 +1,85 @@
+# Alerting rules for Sedge. Name this file under `rule_files` in prometheus.yml, and scrape /metrics of every node
+# (client port + 79) in a job named "sedge". With several meshes, give each its own job whose name starts with "sedge".
+groups:
+  - name: sedge
+    rules:
+      - alert: SedgeNodeDown
+        expr: up{job=~"sedge.*"} == 0
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "Prometheus cannot reach the Sedge node {{ $labels.instance }}."
+
+      - alert: SedgeUnhealthy
+        expr: sedge_healthy == 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} reports a problem that needs action."
+          description: "`sedge cluster health` names the problem and says what to do."
+
+      - alert: SedgeUnavailable
+        expr: max by (job, kind) (sedge_health_problems{kind=~"no_majority|partition_without_leader|too_few_in_sync"}) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The mesh rejects some requests: {{ $labels.kind }}."
+          description: "Start the nodes that are down. `sedge cluster health` names them."
+
+      - alert: SedgeUnderReplicated
+        expr: max by (job) (sedge_under_replicated_partitions) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} partitions have fewer in-sync replicas than replicas."
+
+      - alert: SedgeRecordsDamaged
+        expr: sedge_health_problems{kind=~"records_damaged|replica_damaged|quarantine"} > 0
+        for: 10m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} reports damaged records that no replica has repaired."
+          description: "`sedge cluster health` names the partition and the node."
+
+      - alert: SedgeDiskCorruptsData
+        expr: increase(sedge_repaired_records_total[1d]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} repaired damaged records from a replica. Its disk may be failing."
+
+      - alert: SedgeDiskFull
+        expr: sedge_disk_full == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has no space for its next log segment."
+          description: "Free space, lower the retention or delete topics. sedge_topic_bytes shows the largest topics."
+
+      - alert: SedgeDiskFillingUp
+        expr: predict_linear(sedge_disk_free_bytes[6h], 24 * 3600) < 0
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "At the current rate the disk of {{ $labels.instance }} is full within a day."
+
+      - alert: SedgeGroupLagGrowing
+        expr: >-
+          max by (job, group, topic) (sedge_group_lag) > 1000
+          and max by (job, group, topic) (deriv(sedge_group_lag[15m])) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "Group {{ $labels.group }} is {{ $value }} records behind in {{ $labels.topic }} and falls further behind."
+
+      - alert: SedgeLeadersFlapping
+        expr: sum by (job) (changes(sedge_elections_total[30m])) > 10
+        labels: {severity: warning}
+        annotations:
+          summary: "Partition leaders change again and again. Look for node_dead in the logs of the nodes."
+
+      - alert: SedgeClockOff
+        expr: max by (job) (sedge_health_problems{kind="clock_off"}) > 0
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "The clock of a node differs from the others. `sedge cluster health` names the node."
