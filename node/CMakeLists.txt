@@ -18,7 +18,7 @@ endif()
 if(SEDGE_INSTALL)
     install(TARGETS sedged)
     install(FILES sedged.service DESTINATION lib/systemd/system)
-    install(FILES sedge.toml ../README.md ../LICENSE ../schema/PROTOCOL.md DESTINATION share/doc/sedge)
+    install(FILES sedge.toml prometheus-rules.yml ../README.md ../LICENSE ../schema/PROTOCOL.md DESTINATION share/doc/sedge)
     # The manual's relative links expect the layout of the source tree.
     install(DIRECTORY ../docs DESTINATION share/doc/sedge)
     install(FILES ../schema/PROTOCOL.md DESTINATION share/doc/sedge/schema)

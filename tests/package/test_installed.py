@@ -63,6 +63,6 @@ def test_the_manual_is_installed_with_working_links(prefix):
     documents = prefix / "share/doc/sedge"
     pages = [documents / "README.md", *documents.glob("docs/*.md")]
     assert {page.name for page in pages[1:]} == {page.name for page in ROOT.glob("docs/*.md")}
-    assert (documents / "sedge.toml").exists() and (documents / "PROTOCOL.md").exists()
+    assert all((documents / name).exists() for name in ("sedge.toml", "PROTOCOL.md", "prometheus-rules.yml"))
     for link in re.findall(r"\]\(([^):#]+)[)#]", pages[0].read_text()):
         assert (documents / link).exists(), link
