@@ -74,6 +74,10 @@ Link::Link(zmq::context_t& context, const std::string& address, bool ipv6)
     }
 }
 
+// libzmq's I/O thread sends monitor events with a blocking send. An event after `monitor_` has closed, such as the end of an unanswered connection
+// attempt, would block that thread for good, and with it every other link of the context.
+Link::~Link() { zmq_socket_monitor(socket_.handle(), nullptr, 0); }
+
 Link::State Link::update() {
     zmq::message_t event;
     zmq::message_t endpoint;

@@ -18,6 +18,9 @@ class Link {
 
     // `ipv6`: a name is looked up among those addresses, and only among them.
     Link(zmq::context_t& context, const std::string& address, bool ipv6);
+    ~Link();
+    Link(const Link&) = delete;
+    Link& operator=(const Link&) = delete;
 
     // Takes what the monitor has seen since the last call.
     State update();

@@ -37,10 +37,17 @@ std::string join(const std::vector<std::string>& parts) {
     return all;
 }
 
+// An address that drops packets must not use up a short time-out before the other addresses have had their turn.
+std::uint64_t first_attempt_ms(const ConnectOptions& options) {
+    constexpr std::uint64_t kLeastAttemptMs = 250;
+    const std::size_t addresses = plain_addresses(options.nodes).size();
+    return addresses < 2 ? kAttemptMs : std::clamp<std::uint64_t>(options.connect_timeout_ms / addresses, kLeastAttemptMs, kAttemptMs);
+}
+
 }  // namespace
 
 Router::Router(const ConnectOptions& options, std::atomic<std::uint64_t>& next_id)
-    : options_(options), next_id_(next_id), addresses_(plain_addresses(options.nodes), options.reconnect_min_ms, options.reconnect_max_ms), home_lasts_ms_(kHomeLastsMs), attempt_ms_(kAttemptMs) {}
+    : options_(options), next_id_(next_id), addresses_(plain_addresses(options.nodes), options.reconnect_min_ms, options.reconnect_max_ms), home_lasts_ms_(kHomeLastsMs), attempt_ms_(first_attempt_ms(options)) {}
 
 bool Router::take_answers(std::uint64_t now_ms) {
     now_ms_ = now_ms;

@@ -1,5 +1,9 @@
 #include "client/connection.h"
 
+#include <arpa/inet.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
 #include <catch2/catch.hpp>
 #include <future>
 #include <thread>
@@ -26,6 +30,23 @@ TEST_CASE("a connection goes round the nodes until one answers", "[connection]")
     const auto reply = connection.call(DescribeTopicRequest{"t"});
     CHECK(reply.status.ok());
     CHECK(reply.node == there.address());
+}
+
+TEST_CASE("an address that drops connection attempts does not block the next one", "[connection]") {
+    sockaddr_in address{AF_INET, 0, {htonl(INADDR_LOOPBACK)}, {}};
+    auto* generic = reinterpret_cast<sockaddr*>(&address);
+    socklen_t size = sizeof address;
+    const int listener = socket(AF_INET, SOCK_STREAM, 0);
+    const int filler = socket(AF_INET, SOCK_STREAM, 0);  // takes the only place in the backlog
+    REQUIRE((bind(listener, generic, size) == 0 && listen(listener, 0) == 0 && getsockname(listener, generic, &size) == 0));
+    REQUIRE(connect(filler, generic, size) == 0);
+    test::FakeBroker there;
+    {
+        Connection connection({.nodes = {"127.0.0.1:" + std::to_string(ntohs(address.sin_port)), there.address()}});
+        CHECK(connection.call(HelloRequest{}).node == there.address());
+    }
+    close(filler);
+    close(listener);
 }
 
 TEST_CASE("nobody there is unreachable, and says who was asked", "[connection]") {
