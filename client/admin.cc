@@ -1,13 +1,18 @@
 #include "client/admin.h"
 
 #include <algorithm>
+#include <iterator>
 #include <mutex>
 
+#include "client/commit_size.h"
 #include "client/connection.h"
 #include "client/start_offsets.h"
 
 namespace sedge {
 namespace {
+
+// A description may be a megabyte, and a node keeps only so many unread responses for one connection.
+constexpr std::size_t kDescriptionsAtOnce = 64;
 
 std::vector<std::pair<std::string_view, std::string_view>> views(const TopicConfig& config) {
     std::vector<std::pair<std::string_view, std::string_view>> out;
@@ -23,11 +28,24 @@ class Admin::Impl {
 
     template <class Answer>
     Result<Answer> ask(const RequestBody& request, bool* retried_blindly = nullptr) {
-        auto reply = connection_.call_until(request, timeout_ms_, retried_blindly);
-        remember(reply.node);
-        if (!reply.status.ok()) return std::move(reply.status);
-        if (auto* answer = std::get_if<Answer>(&reply.body)) return std::move(*answer);
-        return Status{ErrorCode::bad_request, "the node's answer makes no sense"};
+        return answer_in<Answer>(connection_.call_until(request, timeout_ms_, retried_blindly));
+    }
+
+    // Once the mesh has stopped answering, the remaining names fail at once instead of each waiting for the time-out.
+    template <class Request, class Answer>
+    std::vector<Result<Answer>> ask_about_each(const std::vector<std::string>& names) {
+        std::vector<Result<Answer>> answers;
+        while (answers.size() < names.size()) {
+            std::vector<RequestBody> requests;
+            for (std::size_t i = answers.size(); i < names.size() && requests.size() < kDescriptionsAtOnce; ++i) requests.emplace_back(Request{names[i]});
+            bool is_hopeless = true;
+            for (Reply& reply : connection_.call_all_until(requests, timeout_ms_)) {
+                is_hopeless = is_hopeless && is_retriable(reply.status.code);
+                answers.push_back(answer_in<Answer>(std::move(reply)));
+            }
+            if (is_hopeless) answers.resize(names.size(), Status(answers.back().status()));
+        }
+        return answers;
     }
 
     Result<TopicInfo> ask_topic(const RequestBody& request, bool* retried_blindly = nullptr) {
@@ -55,6 +73,14 @@ class Admin::Impl {
     }
 
   private:
+    template <class Answer>
+    Result<Answer> answer_in(Reply reply) {
+        remember(reply.node);
+        if (!reply.status.ok()) return std::move(reply.status);
+        if (auto* answer = std::get_if<Answer>(&reply.body)) return std::move(*answer);
+        return Status{ErrorCode::bad_request, "the node's answer makes no sense"};
+    }
+
     void remember(const std::string& node) {
         const std::lock_guard lock(mutex_);
         last_node_ = node;
@@ -99,10 +125,25 @@ Result<std::vector<RecoveredPartition>> Admin::recover_topic(std::string_view na
 
 Result<TopicInfo> Admin::describe_topic(std::string_view name) { return impl_->ask_topic(DescribeTopicRequest{name}); }
 
+std::vector<Result<TopicInfo>> Admin::describe_topics(const std::vector<std::string>& names) {
+    std::vector<Result<TopicInfo>> topics;
+    for (auto& answer : impl_->ask_about_each<DescribeTopicRequest, TopicResponse>(names))
+        topics.push_back(answer.ok() ? Result<TopicInfo>(std::move(answer->topic)) : Result<TopicInfo>(answer.status()));
+    return topics;
+}
+
 Result<std::vector<TopicInfo>> Admin::list_topics() {
-    auto answer = impl_->ask<MetadataResponse>(MetadataRequest{});
-    if (!answer.ok()) return answer.status();
-    auto topics = std::move(answer->topics);
+    // In pages, since all topics of a large mesh do not fit one frame. Older nodes ignore `after` and send all at once.
+    std::vector<TopicInfo> topics;
+    for (bool has_more = true; has_more;) {
+        const std::string after = topics.empty() ? std::string() : topics.back().name;
+        MetadataRequest request;
+        request.after = after;
+        auto page = impl_->ask<MetadataResponse>(request);
+        if (!page.ok()) return page.status();
+        has_more = page->more && !page->topics.empty() && page->topics.back().name > after;
+        std::move(page->topics.begin(), page->topics.end(), std::back_inserter(topics));
+    }
     std::sort(topics.begin(), topics.end(), [](const TopicInfo& a, const TopicInfo& b) { return a.name < b.name; });
     return topics;
 }
@@ -115,13 +156,23 @@ Result<std::vector<GroupSummary>> Admin::list_groups() {
 
 Result<DescribeGroupResponse> Admin::describe_group(std::string_view group) { return impl_->ask<DescribeGroupResponse>(DescribeGroupRequest{group}); }
 
+std::vector<Result<DescribeGroupResponse>> Admin::describe_groups(const std::vector<std::string>& groups) {
+    return impl_->ask_about_each<DescribeGroupRequest, DescribeGroupResponse>(groups);
+}
+
 Status Admin::seek_group(std::string_view group, const std::vector<CommittedOffset>& offsets) {
     CommitOffsetsRequest request;
     request.group = group;
     request.rewind = true;
-    for (const auto& each : offsets) request.offsets.push_back({each.topic, each.partition, each.offset});
-    const auto answer = impl_->ask<CommitOffsetsResponse>(request);
-    return answer.ok() ? Status{} : answer.status();
+    std::size_t most = limits::kMaxCommittedAtOnce;
+    for (const auto& each : offsets) most = std::min(most, most_offsets_per_commit(each.topic));
+    auto next = offsets.begin();
+    do {
+        request.offsets.clear();
+        for (; next != offsets.end() && request.offsets.size() < most; ++next) request.offsets.push_back({next->topic, next->partition, next->offset});
+        if (const auto answer = impl_->ask<CommitOffsetsResponse>(request); !answer.ok()) return answer.status();
+    } while (next != offsets.end());
+    return {};
 }
 
 Status Admin::delete_group(std::string_view group) {

@@ -52,6 +52,8 @@ class Admin {
     Result<std::vector<RecoveredPartition>> recover_topic(std::string_view name, std::optional<PartitionIndex> partition = std::nullopt, bool damaged = false);
     // With configuration, and each partition's offsets.
     Result<TopicInfo> describe_topic(std::string_view name);
+    // The same of many topics, in their order, with few round trips. Each fails by itself.
+    std::vector<Result<TopicInfo>> describe_topics(const std::vector<std::string>& names);
     // All topics, by name; without configuration and offsets.
     Result<std::vector<TopicInfo>> list_topics();
 
@@ -59,6 +61,7 @@ class Admin {
     Result<std::vector<GroupSummary>> list_groups();
     // unknown_group: there is none of this name.
     Result<DescribeGroupResponse> describe_group(std::string_view group);
+    std::vector<Result<DescribeGroupResponse>> describe_groups(const std::vector<std::string>& groups);
     // Sets where a group goes on, forwards or back, and makes the group if there is none. group_in_use: it has members. Offsets are not checked: a
     // reader that is sent beyond the end of a partition takes the log for another one, and begins at its start.
     Status seek_group(std::string_view group, const std::vector<CommittedOffset>& offsets);

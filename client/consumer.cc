@@ -4,10 +4,12 @@
 #include <chrono>
 #include <condition_variable>
 #include <deque>
+#include <map>
 #include <mutex>
 #include <utility>
 
 #include "client/connection.h"
+#include "client/fetch_window.h"
 #include "client/never.h"
 #include "client/partition_reader.h"
 #include "client/start_offsets.h"
@@ -60,7 +62,7 @@ class Consumer::Impl final : public Connection::Worker {
     Status assign_topic(std::string_view topic, StartAt start, std::uint32_t timeout_ms);
     Batches poll_batches(std::uint32_t timeout_ms);
     bool has_more() const;
-    std::optional<Offset> position(std::string_view topic, PartitionIndex partition) const;
+    std::optional<StartAt> resume_point(std::string_view topic, PartitionIndex partition) const;
     std::vector<Assignment> positions() const;
     Trouble trouble() const;
     Trouble trouble(std::string_view topic, PartitionIndex partition) const;
@@ -77,6 +79,7 @@ class Consumer::Impl final : public Connection::Worker {
         std::size_t answer_bytes = 0;       // of the last answer: the next one will be about as large
         Status trouble{};                   // since the last good answer, and since when
         std::uint64_t trouble_since_ms = 0;
+        bool is_in_active_queue = false;
         Trouble trouble_now() const { return {trouble, Connection::now_ms() - trouble_since_ms}; }
     };
     using PartitionPtr = std::shared_ptr<Partition>;
@@ -88,8 +91,14 @@ class Consumer::Impl final : public Connection::Worker {
         std::size_t bytes = 0;
     };
 
-    void fetch(const PartitionPtr& partition, const PartitionReader::Fetch& fetch, std::uint64_t now_ms);
-    void on_answer(const PartitionPtr& partition, std::uint64_t id, bool any_replica, Reply& reply, std::size_t expected_bytes);
+    using Lane = FetchWindow::Lane;
+
+    const Partition* find(std::string_view topic, PartitionIndex index) const;  // under the lock
+    bool may_fetch(Lane lane) const { return !is_full() && window_.has_capacity(lane, partitions_.size()); }
+    void fetch_from(const PartitionPtr& partition, Lane lane, std::uint64_t now_ms);
+    void fetch(const PartitionPtr& partition, const PartitionReader::Fetch& fetch, Lane lane, std::uint64_t now_ms);
+    void on_answer(const PartitionPtr& partition, std::uint64_t id, bool any_replica, Lane lane, Reply& reply, std::size_t expected_bytes);
+    void set_trouble(Partition& partition, const Status& status, std::uint64_t now_ms);  // under the lock
     void hand_over(const PartitionPtr& partition, Ready ready, Offset end);  // under the lock
     std::uint32_t fetch_bytes() const;
     bool is_full() const { return ready_bytes_ + expected_bytes_ >= options_.buffer_bytes; }
@@ -102,6 +111,10 @@ class Consumer::Impl final : public Connection::Worker {
     mutable std::mutex mutex_;
     std::condition_variable arrived_;
     std::vector<PartitionPtr> partitions_;
+    std::map<std::pair<std::string_view, std::uint32_t>, const Partition*> by_name_;  // points into partitions_
+    std::size_t troubled_count_ = 0;
+    FetchWindow window_;
+    std::deque<PartitionPtr> active_;  // while sweeping: partitions that have just returned records
     std::deque<Ready> ready_;
     std::size_t ready_bytes_ = 0;
     std::size_t expected_bytes_ = 0;  // of answers under way, taken to be as large as the last one
@@ -126,7 +139,11 @@ Status Consumer::Impl::assign(const std::vector<Assignment>& assignments, std::u
     {
         const std::lock_guard lock(mutex_);
         for (const auto& partition : partitions_) partition->dropped = true;
+        by_name_.clear();
         partitions_ = std::move(partitions);
+        for (const auto& partition : partitions_) by_name_.try_emplace({*partition->topic, partition->index.value}, partition.get());
+        troubled_count_ = 0;
+        active_.clear();
         ready_.clear();
         ready_bytes_ = expected_bytes_ = 0;
         first_ = 0;
@@ -159,63 +176,69 @@ std::uint64_t Consumer::Impl::work(std::uint64_t now_ms) {
     look_at_ms_ = kNever;
     if (partitions_.empty()) return kNever;
     const auto count = partitions_.size();
+    for (; !active_.empty() && may_fetch(Lane::active); active_.pop_front()) {
+        active_.front()->is_in_active_queue = false;
+        fetch_from(active_.front(), Lane::active, now_ms);
+    }
     for (std::size_t i = 0; i < count; ++i) {
-        if (is_full()) {
+        if (!may_fetch(Lane::sweep)) {
             first_ = (first_ + i) % count;
             return kNever;  // the next answer or poll() looks again
         }
         const auto& partition = partitions_[(first_ + i) % count];
-        while (has_room(partition->reader)) {
-            const auto next = partition->reader.next_fetch(now_ms);
-            if (!next) break;
-            fetch(partition, *next, now_ms);
-        }
+        fetch_from(partition, Lane::sweep, now_ms);
         look_at_ms_ = std::min(look_at_ms_, partition->reader.resumes_ms());
     }
     return look_at_ms_;
 }
 
-void Consumer::Impl::fetch(const PartitionPtr& partition, const PartitionReader::Fetch& fetch, std::uint64_t now_ms) {
+void Consumer::Impl::fetch_from(const PartitionPtr& partition, Lane lane, std::uint64_t now_ms) {
+    while (has_room(partition->reader) && window_.has_capacity(lane, partitions_.size())) {
+        const auto next = partition->reader.next_fetch(now_ms);
+        if (!next) break;
+        fetch(partition, *next, lane, now_ms);
+    }
+}
+
+void Consumer::Impl::fetch(const PartitionPtr& partition, const PartitionReader::Fetch& fetch, Lane lane, std::uint64_t now_ms) {
     FetchRequest request;
     request.topic = *partition->topic;
     request.partition = partition->index;
     request.offset = fetch.offset;
     request.max_bytes = fetch.wants_one_batch ? 1 : fetch_bytes();
-    request.max_wait_ms = fetch.wants_one_batch ? 0 : std::min(options_.max_wait_ms, limits::kMaxFetchWaitMs);
+    request.max_wait_ms = fetch.wants_one_batch ? 0 : window_.wait_ms(std::min(options_.max_wait_ms, limits::kMaxFetchWaitMs), partitions_.size());
     request.any_replica = !options_.labels.empty() && now_ms >= partition->leader_until_ms;
     auto route = request.any_replica ? connection_.to_nearest(*partition->topic, partition->index, options_.labels)
                                      : connection_.to_leader(*partition->topic, partition->index);
     const auto expected_bytes = partition->reader.is_behind() ? partition->answer_bytes : 0;
     expected_bytes_ += expected_bytes;
+    window_.on_sent(lane);
     connection_.send(
         request, {}, request.max_wait_ms + connection_.options().request_timeout_ms,
-        [this, partition, id = fetch.id, any_replica = request.any_replica, expected_bytes](Reply& reply) {
-            on_answer(partition, id, any_replica, reply, expected_bytes);
+        [this, partition, id = fetch.id, any_replica = request.any_replica, lane, expected_bytes](Reply& reply) {
+            on_answer(partition, id, any_replica, lane, reply, expected_bytes);
         },
         std::move(route));
 }
 
-void Consumer::Impl::on_answer(const PartitionPtr& partition, std::uint64_t id, bool any_replica, Reply& reply, std::size_t expected_bytes) {
+void Consumer::Impl::on_answer(const PartitionPtr& partition, std::uint64_t id, bool any_replica, Lane lane, Reply& reply, std::size_t expected_bytes) {
     std::size_t answer_bytes = 0;
     for (const auto& frame : reply.frames) answer_bytes += frame.size();
     auto answer = read_answer(reply, partition->topic, partition->index);  // checksums, outside the lock
     const auto now = Connection::now_ms();
     const std::lock_guard lock(mutex_);
+    const bool asked_too_much = window_.on_response(lane, answer.status.code == ErrorCode::busy);
+    look_ = true;
     if (partition->dropped) return;
     expected_bytes_ -= expected_bytes;
     if (answer_bytes != 0) partition->answer_bytes = answer_bytes;
-    look_ = true;
     if (any_replica && !answer.status.ok()) partition->leader_until_ms = now + kLeaderInsteadMs;
-    if (answer.status.ok()) {
-        partition->trouble = {};
-    } else if (partition->trouble.ok()) {
-        partition->trouble = answer.status;
-        partition->trouble_since_ms = now;
-    }
+    if (!asked_too_much) set_trouble(*partition, answer.status, now);
     PartitionReader::Output output;
     partition->reader.on_answer(now, id, std::move(answer), output);
-    if (partition->reader.stopped()) partition->trouble = {};  // it is told as a problem, and keeps nobody waiting
+    if (partition->reader.stopped()) set_trouble(*partition, {}, now);  // it is told as a problem, and keeps nobody waiting
     if (output.batches.empty() && output.problems.empty()) return;
+    if (window_.is_sweeping(partitions_.size()) && !std::exchange(partition->is_in_active_queue, true)) active_.push_back(partition);
     // A few compressed bytes may be many records: each poll() unpacks one such batch.
     Ready ready;
     for (auto& batch : output.batches) {
@@ -228,6 +251,14 @@ void Consumer::Impl::on_answer(const PartitionPtr& partition, std::uint64_t id, 
     ready.output.problems = std::move(output.problems);
     hand_over(partition, std::move(ready), partition->reader.next_offset());
     arrived_.notify_all();
+}
+
+// The first failure since the last good response is kept.
+void Consumer::Impl::set_trouble(Partition& partition, const Status& status, std::uint64_t now_ms) {
+    if (status.ok() == partition.trouble.ok()) return;
+    troubled_count_ = status.ok() ? troubled_count_ - 1 : troubled_count_ + 1;
+    partition.trouble = status;
+    partition.trouble_since_ms = now_ms;
 }
 
 void Consumer::Impl::hand_over(const PartitionPtr& partition, Ready ready, Offset end) {
@@ -262,11 +293,16 @@ bool Consumer::Impl::has_more() const {
     return !ready_.empty();
 }
 
-std::optional<Offset> Consumer::Impl::position(std::string_view topic, PartitionIndex index) const {
+const Consumer::Impl::Partition* Consumer::Impl::find(std::string_view topic, PartitionIndex index) const {
+    const auto found = by_name_.find({topic, index.value});
+    return found == by_name_.end() ? nullptr : found->second;
+}
+
+std::optional<StartAt> Consumer::Impl::resume_point(std::string_view topic, PartitionIndex index) const {
     const std::lock_guard lock(mutex_);
-    for (const auto& partition : partitions_)
-        if (partition->index == index && *partition->topic == topic) return partition->position.next;
-    return std::nullopt;
+    const Partition* partition = find(topic, index);
+    if (partition == nullptr) return std::nullopt;
+    return StartAt::position(partition->position, partition->reader.topic_id());
 }
 
 std::vector<Assignment> Consumer::Impl::positions() const {
@@ -279,6 +315,7 @@ std::vector<Assignment> Consumer::Impl::positions() const {
 
 Consumer::Trouble Consumer::Impl::trouble() const {
     const std::lock_guard lock(mutex_);
+    if (troubled_count_ == 0) return {};
     const Partition* worst = nullptr;
     for (const auto& each : partitions_)
         if (!each->trouble.ok() && (worst == nullptr || each->trouble_since_ms < worst->trouble_since_ms)) worst = each.get();
@@ -287,9 +324,8 @@ Consumer::Trouble Consumer::Impl::trouble() const {
 
 Consumer::Trouble Consumer::Impl::trouble(std::string_view topic, PartitionIndex index) const {
     const std::lock_guard lock(mutex_);
-    for (const auto& each : partitions_)
-        if (each->index == index && *each->topic == topic && !each->trouble.ok()) return each->trouble_now();
-    return {};
+    const Partition* partition = find(topic, index);
+    return partition == nullptr || partition->trouble.ok() ? Trouble{} : partition->trouble_now();
 }
 
 Consumer::Consumer(ConnectOptions connect, ConsumerOptions options)
@@ -305,8 +341,10 @@ Status Consumer::assign_topic(std::string_view topic, StartAt start, std::uint32
 Batches Consumer::poll_batches(std::uint32_t timeout_ms) { return impl_->poll_batches(timeout_ms); }
 bool Consumer::has_more() const { return impl_->has_more(); }
 std::optional<Offset> Consumer::position(std::string_view topic, PartitionIndex partition) const {
-    return impl_->position(topic, partition);
+    const auto point = resume_point(topic, partition);
+    return point ? std::optional(Offset{point->value}) : std::nullopt;
 }
+std::optional<StartAt> Consumer::resume_point(std::string_view topic, PartitionIndex partition) const { return impl_->resume_point(topic, partition); }
 std::vector<Assignment> Consumer::positions() const { return impl_->positions(); }
 Consumer::Trouble Consumer::trouble() const { return impl_->trouble(); }
 Consumer::Trouble Consumer::trouble(std::string_view topic, PartitionIndex partition) const { return impl_->trouble(topic, partition); }

@@ -118,7 +118,8 @@ struct Batches {
     std::vector<ConsumerProblem> problems;
 };
 
-// One thread at a time may use it; it reads ahead by itself.
+// One thread at a time may use it; it reads ahead by itself. With more than 1,000 partitions it polls the idle ones in turn, so the first record
+// after a pause may arrive up to a second late.
 class Consumer {
   public:
     explicit Consumer(ConnectOptions connect = {}, ConsumerOptions options = {});
@@ -140,6 +141,8 @@ class Consumer {
     bool has_more() const;
     // The offset of the next record that poll() will return; nullopt if the partition is not assigned.
     std::optional<Offset> position(std::string_view topic, PartitionIndex partition) const;
+    // The same as assign() takes it, with the leader epoch and the topic id.
+    std::optional<StartAt> resume_point(std::string_view topic, PartitionIndex partition) const;
     // Of all partitions, as assign() takes them: to go on here later.
     std::vector<Assignment> positions() const;
     // What keeps records from coming, and for how long; ok if nothing does. It is retried all the while.

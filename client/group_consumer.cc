@@ -11,6 +11,7 @@
 #include <random>
 #include <set>
 
+#include "client/commit_size.h"
 #include "client/connection.h"
 #include "client/group_session.h"
 #include "client/in_turns.h"
@@ -73,7 +74,10 @@ class GroupConsumer::Impl final : public Connection::Worker {
 
     Records poll(std::uint32_t timeout_ms);
     Status commit(const Positions& next, std::uint32_t timeout_ms);
+    void commit_in_background(const Positions& next);
+    void set_paused(bool is_paused) { is_paused_ = is_paused; }
     Positions positions() const;
+    Result<Positions> own_positions_up_to(const std::vector<GroupPosition>& next) const;
     bool is_member() const;
     Status trouble() const;
     std::uint64_t work(std::uint64_t now_ms) override;
@@ -86,6 +90,7 @@ class GroupConsumer::Impl final : public Connection::Worker {
         return session_.member() == reading_as_ && session_.owns(session_clock_ms());
     }
     void read_again();
+    void note_dealt_with();
     void wait_for_news(std::uint32_t timeout_ms);
     void say_that_it_polls();
     void follow_group();
@@ -105,6 +110,7 @@ class GroupConsumer::Impl final : public Connection::Worker {
         CommitOffsetsRequest request;  // points into `next`
     };
     Commit make_commit(Positions next) const;
+    std::size_t offsets_per_commit() const;
     void on_committed(const Commit& commit, const Status& status);
     void leave();
 
@@ -129,6 +135,8 @@ class GroupConsumer::Impl final : public Connection::Worker {
     // The application's thread only:
     std::string reading_as_;              // the member that they were given to
     Positions dealt_with_;
+    std::optional<Place> last_polled_;    // the one partition that the last poll() has moved beyond dealt_with_
+    bool is_paused_ = false;
     std::uint64_t next_commit_ms_ = 0;
     Status start_failure_;                // some cannot be read yet: nobody says where they begin
     std::uint64_t start_again_ms_ = kNever;
@@ -199,7 +207,7 @@ void GroupConsumer::Impl::leave() {
 
 Records GroupConsumer::Impl::poll(std::uint32_t timeout_ms) {
     const std::uint64_t until_ms = Connection::now_ms() + timeout_ms;
-    dealt_with_ = positions();
+    note_dealt_with();
     for (;;) {
         say_that_it_polls();
         follow_group();
@@ -208,7 +216,7 @@ Records GroupConsumer::Impl::poll(std::uint32_t timeout_ms) {
         const std::uint64_t now_ms = Connection::now_ms();
         const auto left_ms = until_ms - std::min(until_ms, now_ms);
         const auto wait_ms = static_cast<std::uint32_t>(std::min<std::uint64_t>(left_ms, std::min(kLookAtGroupMs, options_.session_ms / 100)));
-        if (!owns()) {  // perhaps only for a moment: nobody else has its partitions as long as the group knows it
+        if (is_paused_ || !owns()) {  // perhaps only for a moment: nobody else has its partitions as long as the group knows it
             if (left_ms == 0) return {};
             wait_for_news(wait_ms);
             continue;
@@ -219,8 +227,20 @@ Records GroupConsumer::Impl::poll(std::uint32_t timeout_ms) {
             continue;
         }
         look_at_problems(records);
-        if (!records.empty() || !records.problems().empty() || left_ms == 0) return records;
+        if (!records.empty())
+            last_polled_.emplace(records[0].topic, records[0].partition.value);
+        else if (!records.problems().empty())
+            last_polled_.emplace(records.problems().front().topic, records.problems().front().partition.value);
+        if (last_polled_ || left_ms == 0) return records;
     }
+}
+
+// Consumer::poll() returns records of one partition at a time. Looking at all of them after each would take quadratic time.
+void GroupConsumer::Impl::note_dealt_with() {
+    const std::optional<Place> place = std::exchange(last_polled_, std::nullopt);
+    const auto entry = place ? dealt_with_.find(*place) : dealt_with_.end();
+    if (entry == dealt_with_.end()) return;
+    if (const auto at = consumer_.resume_point(place->first, PartitionIndex{place->second})) entry->second = {Offset{at->value}, at->last_epoch};
 }
 
 // What the last poll() returned was dealt with, and nothing after it.
@@ -248,8 +268,9 @@ void GroupConsumer::Impl::say_that_it_polls() {
 void GroupConsumer::Impl::follow_group() {
     std::unique_lock lock(mutex_);
     const std::string member = session_.member();
-    const GroupHeartbeatResponse told = session_.told();
     const bool has_news = session_.has_news();
+    if (member == reading_as_ && !has_news && Connection::now_ms() < start_again_ms_) return;  // before the assignment is copied: it may be large
+    const GroupHeartbeatResponse told = session_.told();
     lock.unlock();
     if (member != reading_as_) {  // it was put out: whoever reads now goes on from what is committed, and so will this one
         keep_committed();
@@ -397,6 +418,20 @@ Positions GroupConsumer::Impl::positions() const {
     return out;
 }
 
+Result<Positions> GroupConsumer::Impl::own_positions_up_to(const std::vector<GroupPosition>& next) const {
+    const Positions own = positions();
+    Positions offsets;
+    for (const GroupPosition& each : next) {
+        const Place place{each.topic, each.partition.value};
+        const auto position = own.find(place);
+        if (position == own.end())
+            return Status{ErrorCode::not_assigned,
+                          "partition " + std::to_string(each.partition.value) + " of topic '" + each.topic + "' is not this member's"};
+        offsets[place] = each.next < position->second.next ? ReadPosition{each.next} : position->second;
+    }
+    return offsets;
+}
+
 bool GroupConsumer::Impl::is_member() const {
     const std::lock_guard lock(mutex_);
     return session_.told().epoch != 0 && !session_.has_news() && session_.member() == reading_as_ && start_failure_.ok();
@@ -424,12 +459,18 @@ GroupConsumer::Impl::Commit GroupConsumer::Impl::make_commit(Positions next) con
         const auto owned = owned_.find(each.first);
         return owned == owned_.end() || (owned->second && each.second.next <= owned->second->next);
     });
-    keep_next(commit.next, limits::kMaxCommittedAtOnce, committed_last_);
+    keep_next(commit.next, offsets_per_commit(), committed_last_);
     for (const auto& [place, at] : commit.next) {
         commit.request.offsets.push_back({place.first, PartitionIndex{place.second}, at.next, at.last_epoch});
         commit.request.rewind = commit.request.rewind || gone_back_.contains(place);
     }
     return commit;
+}
+
+std::size_t GroupConsumer::Impl::offsets_per_commit() const {
+    std::size_t most = limits::kMaxCommittedAtOnce;
+    for (const std::string& topic : topics_) most = std::min(most, most_offsets_per_commit(topic));
+    return most;
 }
 
 void GroupConsumer::Impl::on_committed(const Commit& commit, const Status& status) {
@@ -448,7 +489,7 @@ void GroupConsumer::Impl::on_committed(const Commit& commit, const Status& statu
 }
 
 Status GroupConsumer::Impl::commit(const Positions& next, std::uint32_t timeout_ms) {
-    for (std::size_t requests = 0; requests < next.size() / limits::kMaxCommittedAtOnce + 2; ++requests) {
+    for (std::size_t requests = 0; requests < next.size() / offsets_per_commit() + 2; ++requests) {
         const Commit commit = make_commit(next);
         if (commit.request.offsets.empty()) break;
         const Reply reply = connection_.call_until(commit.request, timeout_ms);
@@ -463,7 +504,11 @@ void GroupConsumer::Impl::commit_now_and_then() {
     const std::uint64_t now_ms = Connection::now_ms();
     if (options_.commit_every_ms == 0 || now_ms < next_commit_ms_) return;
     next_commit_ms_ = now_ms + options_.commit_every_ms;
-    const auto commit = std::make_shared<const Commit>(make_commit(dealt_with_));
+    commit_in_background(dealt_with_);
+}
+
+void GroupConsumer::Impl::commit_in_background(const Positions& next) {
+    const auto commit = std::make_shared<const Commit>(make_commit(next));
     {
         const std::lock_guard lock(mutex_);
         if (commit->request.offsets.empty() || std::exchange(is_committing_, true)) return;
@@ -484,18 +529,17 @@ GroupConsumer::~GroupConsumer() = default;
 Records GroupConsumer::poll(std::uint32_t timeout_ms) { return impl_->poll(timeout_ms); }
 Status GroupConsumer::commit(std::uint32_t timeout_ms) { return impl_->commit(impl_->positions(), timeout_ms); }
 Status GroupConsumer::commit(const std::vector<GroupPosition>& next, std::uint32_t timeout_ms) {
-    const Positions own = impl_->positions();
-    Positions offsets;
-    for (const GroupPosition& each : next) {
-        const Place place{each.topic, each.partition.value};
-        const auto position = own.find(place);
-        if (position == own.end())
-            return {ErrorCode::not_assigned,
-                    "partition " + std::to_string(each.partition.value) + " of topic '" + each.topic + "' is not this member's"};
-        offsets[place] = each.next < position->second.next ? ReadPosition{each.next} : position->second;
-    }
-    return impl_->commit(offsets, timeout_ms);
+    const auto offsets = impl_->own_positions_up_to(next);
+    return offsets.ok() ? impl_->commit(*offsets, timeout_ms) : offsets.status();
 }
+Status GroupConsumer::commit_async(const std::vector<GroupPosition>& next) {
+    const auto offsets = impl_->own_positions_up_to(next);
+    if (!offsets.ok()) return offsets.status();
+    impl_->commit_in_background(*offsets);
+    return {};
+}
+void GroupConsumer::pause() { impl_->set_paused(true); }
+void GroupConsumer::resume() { impl_->set_paused(false); }
 std::vector<GroupPosition> GroupConsumer::positions() const { return as_list(impl_->positions()); }
 bool GroupConsumer::is_member() const { return impl_->is_member(); }
 Status GroupConsumer::trouble() const { return impl_->trouble(); }

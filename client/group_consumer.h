@@ -70,6 +70,12 @@ class GroupConsumer {
     Status commit(std::uint32_t timeout_ms = 10'000);
     // The same up to these offsets, of which the records have not been dealt with. Never more than poll() has returned.
     Status commit(const std::vector<GroupPosition>& next, std::uint32_t timeout_ms = 10'000);
+    // The same without waiting for the response. It does nothing while an earlier one is unanswered, so call it regularly; a failure shows in trouble().
+    Status commit_async(const std::vector<GroupPosition>& next);
+
+    // While paused, poll() returns no records, but keeps the member in its group and hands partitions over. For an application whose output is blocked.
+    void pause();
+    void resume();
 
     // What is this member's own now, and what poll() returns next of each.
     std::vector<GroupPosition> positions() const;

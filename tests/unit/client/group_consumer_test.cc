@@ -412,6 +412,25 @@ TEST_CASE("an application that hangs loses its partitions, until it polls again"
     member.read(10);
 }
 
+TEST_CASE("a paused member gets no records, commits in the background and hands partitions over", "[group_consumer]") {
+    test::FakeBroker broker;
+    broker.add_topic("t", 2);
+    append_to(broker, 0, 5);
+    Group group(broker);
+    Member member(broker, only_commit_commits());
+    member.read(5);
+    member.consumer.pause();
+    append_to(broker, 0, 5);
+    append_to(broker, 1, 5);
+    REQUIRE(member.consumer.commit_async({{"t", PartitionIndex{0}, Offset{3}}}).ok());
+    wait_until([&] { return group.committed()[0] == 3; });
+    Member second(broker, only_commit_commits());
+    member.own(1);
+    CHECK(member.values.size() == 5);
+    member.consumer.resume();
+    member.read(10);
+}
+
 TEST_CASE("an application hears of partitions that go while it may still commit", "[group_consumer]") {
     test::FakeBroker broker;
     broker.add_topic("t", 2);
