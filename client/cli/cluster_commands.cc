@@ -5,7 +5,9 @@
 #include "client/cli/commands.h"
 #include "client/cli/json_output.h"
 #include "client/cli/output.h"
+#include "client/cli/problem_groups.h"
 #include "client/cli/table.h"
+#include "schema/printable.h"
 
 namespace sedge::cli {
 
@@ -32,7 +34,7 @@ std::string voters_text(const ClusterInfoResponse& cluster) {
                                      [](const NodeInfo& node) { return node.voter && node.state == "alive"; });
     std::string text = std::to_string(cluster.voters) + (cluster.voters == 1 ? " node votes, " : " nodes vote, ") + std::to_string(alive) +
                        (static_cast<std::uint32_t>(alive) * 2 > cluster.voters ? " alive" : " alive: too few to decide anything; start the others") + "\n";
-    if (!cluster.next_voters.empty()) text += "a change is under way: " + join(cluster.next_voters) + " are to vote\n";
+    if (!cluster.next_voters.empty()) text += "a change is under way: " + printable(join(cluster.next_voters)) + " are to vote\n";
     return text;
 }
 
@@ -52,30 +54,6 @@ int cluster_voters(const Context& context) {
     return print(voters_text(*cluster) + "\n" + table.text(context.display)) ? kDone : kLeftUndone;
 }
 
-namespace {
-
-// For people: what is wrong with several partitions in the same way is told once.
-std::vector<HealthProblem> merged(const std::vector<HealthProblem>& problems) {
-    constexpr std::size_t kMostNamed = 5;
-    std::vector<HealthProblem> out;
-    std::vector<std::size_t> counts;
-    for (const HealthProblem& each : problems) {
-        const auto is_same = [&](const HealthProblem& known) { return known.kind == each.kind && known.message == each.message; };
-        const auto same = std::find_if(out.begin(), out.end(), is_same);
-        if (same == out.end()) {
-            out.push_back(each);
-            counts.push_back(1);
-        } else if (++counts[static_cast<std::size_t>(same - out.begin())] <= kMostNamed) {
-            same->subject += ", " + each.subject;
-        }
-    }
-    for (std::size_t i = 0; i < out.size(); ++i)
-        if (counts[i] > kMostNamed) out[i].subject += " and " + std::to_string(counts[i] - kMostNamed) + " more";
-    return out;
-}
-
-}  // namespace
-
 int cluster_health(const Context& context) {
     Admin admin(context.connect_options(), context.timeout_ms);
     const auto health = admin.cluster_health();
@@ -85,7 +63,7 @@ int cluster_health(const Context& context) {
     std::string text = in_tone(health->healthy ? "healthy" : "not healthy", health->healthy ? Tone::good : Tone::bad, context.display) + "\n";
     if (!health->problems.empty()) {
         Table table({"PROBLEM", "SUBJECT", "WHAT TO DO"});
-        for (const auto& problem : context.display != Display::pipe ? merged(health->problems) : health->problems)
+        for (const auto& problem : grouped_problems(health->problems, context.display != Display::pipe))
             table.row({problem.kind, problem.subject, problem.message});
         text += "\n" + table.text(context.display);
     }

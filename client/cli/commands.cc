@@ -10,9 +10,29 @@
 namespace sedge::cli {
 namespace {
 
-CLI::App* add(CLI::App& app, const std::string& name, const std::string& what, const std::string& example) {
+constexpr const char* kPositionNotes =
+    "A POSITION is one of:\n"
+    "  beginning, earliest      the oldest record\n"
+    "  end, latest              after the newest record\n"
+    "  1500                     this offset\n"
+    "  -10                      10 records before the end of each partition\n"
+    "  @-1h, @now, @+5m         a time relative to now\n"
+    "  @2025-03-01T12:00+01:00  ISO 8601; UTC if no zone is given\n"
+    "  @1740830400              a Unix time in s, ms, us or ns";
+
+constexpr const char* kGroupNotes =
+    "With -g and a pipe, a record is committed once it has been read from the pipe, and sedge waits for a slow reader. A reader that buffers "
+    "(head, grep, awk, Python's sys.stdin) takes more than it has handled: if it stops early, the group skips those records. The shell's "
+    "`while read` takes one line at a time. To read a fixed number of records, use -n instead of head.";
+
+constexpr const char* kProduceNotes =
+    "Values are sent byte for byte, including a \\r before the \\n; for a file from Windows, -D '\\r\\n' drops it. With -K or --input json, blank "
+    "lines and byte order marks are skipped. UTF-16 text is converted to UTF-8, except with --input raw. A line that is not acknowledged is "
+    "reported by its number, the following lines are still sent, and the exit code is 5.";
+
+CLI::App* add(CLI::App& app, const std::string& name, const std::string& what, const std::string& example, const std::string& notes = {}) {
     auto* command = app.add_subcommand(name, what);
-    command->footer("\nExample: " + example);
+    command->footer((notes.empty() ? "" : "\n" + notes + "\n") + "\nExample: " + example);
     return command;
 }
 
@@ -38,44 +58,46 @@ void run(CLI::App* command, Context& context, const std::shared_ptr<Arguments>& 
 }  // namespace
 
 void add_topic_commands(CLI::App& app, Context& context) {
-    auto* topic = add(app, "topic", "Make, look at, change and delete topics", "sedge topic list");
+    auto* topic = add(app, "topic", "Create, inspect, change and delete topics", "sedge topic list");
     topic->require_subcommand(1);
     const auto arguments = std::make_shared<TopicArguments>();
 
-    auto* create = add(*topic, "create", "Make a topic", "sedge topic create readings -p 4 -c retention=7d");
-    create->add_option("name", arguments->name, "Its name: letters, digits, '.', '_', '-'")->required();
-    create->add_option("-p,--partitions", arguments->partitions, "How many partitions")
+    auto* create = add(*topic, "create", "Create a topic", "sedge topic create readings -p 4 -c retention=7d");
+    create->add_option("name", arguments->name, "The topic's name: letters, digits, '.', '_' and '-'")->required();
+    create->add_option("-p,--partitions", arguments->partitions, "Number of partitions, 1 to " + std::to_string(limits::kMaxPartitionsPerTopic))
         ->transform(whole_number())->check(CLI::Range(1u, limits::kMaxPartitionsPerTopic))->capture_default_str();
-    create->add_option("-r,--replicas", arguments->replicas, "On how many nodes")
+    create->add_option("-r,--replicas", arguments->replicas, "Copies of each partition, each on another node, 1 to " + std::to_string(limits::kMaxReplicas))
         ->transform(whole_number())->check(CLI::Range(1u, limits::kMaxReplicas))->capture_default_str();
     create->add_option("-c,--config", arguments->config,
-                       "key=value of min_insync, retention (7d), retention_bytes, cleanup=delete, durability=fsync|os, max_batch_bytes")
+                       "A setting; may be repeated: min_insync=2, retention=7d, retention_bytes=1GB, cleanup=delete, durability=fsync|os, "
+                       "max_batch_bytes=1MB. Kafka's names, such as retention.ms, work too")
         ->allow_extra_args(false)->type_name("KEY=VALUE");
+    create->add_flag("--if-not-exists", arguments->if_not_exists, "Succeed if the topic exists already, and leave it unchanged");
     run(create, context, arguments, topic_create);
 
-    auto* list = add(*topic, "list", "All topics", "sedge topic list --json");
+    auto* list = add(*topic, "list", "List the topics, with the bytes of one copy of each", "sedge topic list --json");
     run(list, context, arguments, [](const Context& c, const TopicArguments&) { return topic_list(c); });
 
-    auto* describe = add(*topic, "describe", "One topic: configuration, and each partition's leader and offsets",
+    auto* describe = add(*topic, "describe", "Show a topic's configuration, and each partition's leader and offsets",
                          "sedge topic describe readings");
     describe->add_option("name", arguments->name, "The topic")->required();
     run(describe, context, arguments, topic_describe);
 
     auto* alter = add(*topic, "alter", "Change a topic's configuration", "sedge topic alter readings retention=30d");
     alter->add_option("name", arguments->name, "The topic")->required();
-    alter->add_option("config,-c,--config", arguments->config, "What to change")->required()->type_name("KEY=VALUE");
+    alter->add_option("config,-c,--config", arguments->config, "The settings to change, as KEY=VALUE; see `sedge topic create --help`")->required()->type_name("KEY=VALUE");
     run(alter, context, arguments, topic_alter);
 
     auto* remove = add(*topic, "delete", "Delete a topic and all its records", "sedge topic delete readings");
     remove->add_option("name", arguments->name, "The topic")->required();
-    remove->add_flag("--accept-loss", arguments->accept_loss, "Needed for __groups, where the nodes keep how far every consumer group has read");
+    remove->add_flag("--accept-loss", arguments->accept_loss, "Required to delete __groups, which holds the committed offsets of all consumer groups");
     run(remove, context, arguments, topic_delete);
 
-    auto* recover = add(*topic, "recover", "Bring back partitions whose in-sync replicas are all lost or damaged, from whatever is left",
+    auto* recover = add(*topic, "recover", "Recover partitions whose in-sync replicas are all lost or damaged, from the best remaining replica",
                         "sedge topic recover readings -p 3 --accept-loss");
     recover->add_option("name", arguments->name, "The topic")->required();
-    recover->add_option("-p,--partition", arguments->partition, "Only this partition; else all that need it")->transform(whole_number());
-    recover->add_flag("--accept-loss", arguments->accept_loss, "Acknowledged records may be lost: needed, since this cannot be undone");
+    recover->add_option("-p,--partition", arguments->partition, "Only this partition (default: all that need it)")->transform(whole_number());
+    recover->add_flag("--accept-loss", arguments->accept_loss, "Confirm that acknowledged records may be lost for good (required)");
     recover->add_flag("--damaged", arguments->damaged, "Give up only records that are damaged on the leader's disk and that no living replica has");
     run(recover, context, arguments, topic_recover);
 }
@@ -83,79 +105,89 @@ void add_topic_commands(CLI::App& app, Context& context) {
 void add_produce_command(CLI::App& app, Context& context) {
     const auto arguments = std::make_shared<ProduceArguments>();
     auto* produce_command = add(app, "produce",
-                                "Publish standard input, a record a line (all before its \\n), each sent as it comes. Lines that are not "
-                                "acknowledged in time are named, and the next ones go on",
-                                "echo 'boiler:71.5' | sedge produce readings -K :");
-    produce_command->add_option("topic", arguments->topic, "Where to")->required();
-    auto* key = produce_command->add_option("-k,--key", arguments->key, "The key of every record");
-    produce_command->add_option("-K,--key-delimiter", arguments->key_delimiter, "Each line is KEY, this delimiter, VALUE")->excludes(key);
-    produce_command->add_option("-p,--partition", arguments->partition, "The partition; else by the key's hash")->transform(whole_number());
+                                "Publish records from standard input or files, by default one for each line",
+                                "echo 'boiler:71.5' | sedge produce readings -K :", kProduceNotes);
+    produce_command->add_option("topic", arguments->topic, "The topic")->required();
+    produce_command->add_option("file", arguments->files, "Files to read, in order; - is standard input (default: standard input)");
+    produce_command->add_option("--input", arguments->input,
+                                "lines: each line is a value. json: each line is an object as `consume --json` prints it, with key, value, headers and "
+                                "timestamp_ms. raw: all of standard input, or each file, is one record")
+        ->type_name("lines|json|raw")->check(CLI::IsMember({"lines", "json", "raw"}))->capture_default_str();
+    produce_command->add_option("-D,--delimiter", arguments->delimiter, "The end of a record; understands \\n, \\r, \\t, \\0 and \\xHH (default: \\n)");
+    produce_command->add_flag("-Z,--tombstone", arguments->empty_is_null, "Send an empty value as null (a tombstone)");
+    auto* key = produce_command->add_option("-k,--key", arguments->key, "The key of every record (default: none)");
+    produce_command->add_option("-K,--key-delimiter", arguments->key_delimiter, "Split each line into key and value at the first such delimiter")->excludes(key);
+    produce_command->add_option("-p,--partition", arguments->partition, "The partition (default: chosen by the key's hash)")->transform(whole_number());
     produce_command->add_option("-H,--header", arguments->headers, "A header of every record; may be repeated")
         ->allow_extra_args(false)->type_name("NAME=VALUE");
-    produce_command->add_option("-z,--compression", arguments->compression, "Compress batches")->check(CLI::IsMember({"zstd", "lz4"}));
-    produce_command->add_option("--acks", arguments->acks, "What an acknowledgement means: 0 nothing, 1 stored by the leader, all in-sync replicas")
-        ->check(CLI::IsMember({"0", "1", "all"}))->capture_default_str();
+    produce_command->add_option("-z,--compression", arguments->compression, "Compress batches (default: none)")
+        ->type_name("zstd|lz4")->check(CLI::IsMember({"zstd", "lz4"}));
+    produce_command->add_option("--acks", arguments->acks, "Who must store a record before it is acknowledged: nobody, the leader, or all in-sync replicas")
+        ->type_name("0|1|all")->check(CLI::IsMember({"0", "1", "all"}))->capture_default_str();
     produce_command->add_flag("-v,--verbose", arguments->verbose, "Print each acknowledgement");
     run(produce_command, context, arguments, produce);
 }
 
 void add_consume_command(CLI::App& app, Context& context) {
     const auto arguments = std::make_shared<ConsumeArguments>();
-    auto* consume_command = add(app, "consume", "Print records", "sedge consume readings -o -10 -e -f '%p %o %k %v\\n'");
-    consume_command->add_option("topic", arguments->topic, "Where from")->required();
-    consume_command->add_option("-p,--partition", arguments->partitions, "Only these partitions, for example 0,2")
+    auto* consume_command = add(app, "consume", "Print the records of one or more topics", "sedge consume readings -o -10 -e -f '%p %o %k %v\\n'",
+                                std::string(kPositionNotes) + "\n\n" + kGroupNotes);
+    consume_command->add_option("topic", arguments->topics, "The topics")->required();
+    consume_command->add_option("-p,--partition", arguments->partitions, "Only these partitions, for example 0,2 (default: all)")
         ->delimiter(',')->allow_extra_args(false)->transform(whole_number());
-    consume_command->add_option("-o,--offset", arguments->from,
-                                "Where to begin: beginning, end, an offset, -N (the last N of each partition), @TIME (seconds or ms since 1970, or ISO 8601 in UTC)")
-        ->capture_default_str();
-    consume_command->add_option("-n,--count", arguments->count, "Stop after so many records")->transform(whole_number());
-    consume_command->add_flag("-e,--exit", arguments->stop_at_end, "Stop at the end; with -g as soon as the group has read all that was there");
+    consume_command->add_option("-o,--offset", arguments->from, "Where to begin")->type_name("POSITION")->capture_default_str();
+    consume_command->add_option("--until", arguments->until, "Stop before this position in each partition; waits until it is reached, unless -e is given")
+        ->type_name("POSITION");
+    consume_command->add_option("--wait", arguments->wait, "Stop after this long without a record, such as 5s (default: wait for ever)")->type_name("DURATION");
+    consume_command->add_option("-n,--count", arguments->count, "Stop after this many records")->transform(whole_number());
+    consume_command->add_flag("-e,--exit", arguments->stop_at_end, "Stop at the current end; with -g, once the whole group has reached it");
     consume_command->add_option("-f,--format", arguments->format,
                                 "%t topic, %p partition, %o offset, %T timestamp, %k key, %v value, %h headers, \\n, \\t")
         ->capture_default_str();
     consume_command->add_option("--label", arguments->labels,
-                                "Where you are, wide to narrow (--label site=oslo --label rack=2): reads from the in-sync replica nearest to that")
+                                "Client location, such as --label site=oslo --label rack=2, widest first; reads go to the nearest in-sync replica")
         ->allow_extra_args(false)->type_name("KEY=VALUE");
     consume_command->add_option("-g,--group", arguments->group,
-                                "As a member of this consumer group: its members share the partitions and go on where the group stopped; "
-                                "-o counts only where it has not begun");
+                                "Join this consumer group: members share the partitions and resume at the committed offsets; "
+                                "-o applies only to partitions without one")->type_name("NAME");
     run(consume_command, context, arguments, consume);
 }
 
 void add_group_commands(CLI::App& app, Context& context) {
-    auto* group = add(app, "group", "Consumer groups: who reads what, and how far", "sedge group describe alarms");
+    auto* group = add(app, "group", "Inspect, reposition and delete consumer groups", "sedge group describe alarms");
     group->require_subcommand(1);
     const auto arguments = std::make_shared<GroupArguments>();
 
-    auto* list = add(*group, "list", "All groups", "sedge group list --json");
+    auto* list = add(*group, "list", "List the groups, with their members and total lag", "sedge group list --json");
     run(list, context, arguments, [](const Context& c, const GroupArguments&) { return group_list(c); });
 
-    auto* describe = add(*group, "describe", "One group: its members, what each reads, and how far behind it is", "sedge group describe alarms");
+    auto* describe = add(*group, "describe", "Show a group's members, and its offset and lag in each partition", "sedge group describe alarms");
     describe->add_option("name", arguments->name, "The group")->required();
     run(describe, context, arguments, group_describe);
 
-    auto* seek = add(*group, "seek", "Have a group go on elsewhere in a topic; it must have no members at the moment",
-                     "sedge group seek alarms --topic readings --to @2025-03-01");
+    auto* seek = add(*group, "seek", "Set a group's committed offsets in a topic; the group must have no members",
+                     "sedge group seek alarms --topic readings --to @2025-03-01", kPositionNotes);
     seek->add_option("name", arguments->name, "The group")->required();
-    seek->add_option("--topic", arguments->topic, "The topic")->required();
-    seek->add_option("-p,--partition", arguments->partition, "Only this partition")->transform(whole_number());
-    seek->add_option("--to", arguments->to, "beginning, end, an offset, -N (the last N of each partition), @TIME")->required();
+    seek->add_option("--topic", arguments->topic, "The topic")->type_name("NAME")->required();
+    seek->add_option("-p,--partition", arguments->partition, "Only this partition (default: all)")->transform(whole_number());
+    seek->add_option("--to", arguments->to, "Where the group resumes")->type_name("POSITION")->required();
+    seek->add_flag("--dry-run", arguments->dry_run, "Print the new offsets without changing anything");
     run(seek, context, arguments, group_seek);
 
-    auto* remove = add(*group, "delete", "Forget a group and how far it has read", "sedge group delete alarms");
+    auto* remove = add(*group, "delete", "Delete a group and its committed offsets", "sedge group delete alarms");
     remove->add_option("name", arguments->name, "The group")->required();
     run(remove, context, arguments, group_delete);
 }
 
 void add_cluster_commands(CLI::App& app, Context& context) {
-    auto* cluster = add(app, "cluster", "Look at the mesh", "sedge cluster info");
+    auto* cluster = add(app, "cluster", "Inspect the nodes and the health of the mesh", "sedge cluster info");
     cluster->require_subcommand(1);
     const auto nothing = std::make_shared<int>();
-    auto* info = add(*cluster, "info", "The nodes, their state and versions", "sedge cluster info");
+    auto* info = add(*cluster, "info", "List the nodes, with their states and versions", "sedge cluster info");
     run(info, context, nothing, [](const Context& c, int) { return cluster_info(c); });
-    auto* health = add(*cluster, "health", "Exits 0 only when no node is in trouble, and every partition has a leader and all its replicas in sync", "sedge cluster health || alarm");
+    auto* health = add(*cluster, "health", "List the problems of the mesh. Exits 0 only if no node has a problem, and every partition has a leader and all its replicas in sync", "sedge cluster health || alarm");
     run(health, context, nothing, [](const Context& c, int) { return cluster_health(c); });
-    auto* voters = add(*cluster, "voters", "Which nodes decide about topics and leaders, and a change of them under way", "sedge cluster voters");
+    auto* voters = add(*cluster, "voters", "List the nodes that vote on topics and leaders, and any change of voters in progress", "sedge cluster voters");
     run(voters, context, nothing, [](const Context& c, int) { return cluster_voters(c); });
 }
 

@@ -29,6 +29,7 @@ struct TopicArguments {
     std::optional<std::uint32_t> partition;
     bool accept_loss = false;
     bool damaged = false;
+    bool if_not_exists = false;
 };
 int topic_create(const Context& context, const TopicArguments& arguments);
 int topic_list(const Context& context);
@@ -39,6 +40,10 @@ int topic_recover(const Context& context, const TopicArguments& arguments);
 
 struct ProduceArguments {
     std::string topic;
+    std::vector<std::string> files;            // none: standard input
+    std::string input = "lines";               // "lines", "json", "raw"
+    std::optional<std::string> delimiter;      // -D: the end of a record
+    bool empty_is_null = false;                // -Z
     std::optional<std::string> key;            // -k: of every record
     std::optional<std::string> key_delimiter;  // -K: each line is key, delimiter, value
     std::optional<std::uint32_t> partition;
@@ -50,9 +55,11 @@ struct ProduceArguments {
 int produce(const Context& context, const ProduceArguments& arguments);
 
 struct ConsumeArguments {
-    std::string topic;
+    std::vector<std::string> topics;
     std::vector<std::uint32_t> partitions; // none: all
     std::string from = "beginning";
+    std::optional<std::string> until;      // as `from`
+    std::optional<std::string> wait;       // a duration
     std::optional<std::uint64_t> count;
     bool stop_at_end = false;
     std::string format = "%v\\n";
@@ -66,6 +73,7 @@ struct GroupArguments {
     std::string topic;
     std::optional<std::uint32_t> partition;
     std::string to;                        // as ConsumeArguments::from
+    bool dry_run = false;
 };
 int group_list(const Context& context);
 int group_describe(const Context& context, const GroupArguments& arguments);

@@ -1,4 +1,6 @@
 // Records of the partitions that the user chose.
+#include <algorithm>
+
 #include "client/cli/consume_source.h"
 
 namespace sedge::cli {
@@ -6,12 +8,12 @@ namespace {
 
 class AssignedSource final : public RecordSource {
   public:
-    AssignedSource(const Context& context, std::string topic, StartAt start, ConsumerOptions options)
-        : timeout_ms_(context.timeout_ms), topic_(std::move(topic)), start_(start), consumer_(context.connect_options(), std::move(options)) {}
+    AssignedSource(const Context& context, StartAt start, ConsumerOptions options)
+        : timeout_ms_(context.timeout_ms), start_(start), consumer_(context.connect_options(), std::move(options)) {}
 
-    Status begin(const std::vector<PartitionIndex>& partitions) override {
+    Status begin(const std::vector<Place>& places) override {
         std::vector<Assignment> assignments;
-        for (const PartitionIndex partition : partitions) assignments.push_back({topic_, partition, start_});
+        for (const auto& [topic, partition] : places) assignments.push_back({topic, PartitionIndex{partition}, start_});
         return consumer_.assign(assignments, timeout_ms_);
     }
 
@@ -19,32 +21,34 @@ class AssignedSource final : public RecordSource {
     bool has_more() const override { return consumer_.has_more(); }
 
     void remove_reached(Ends& ends) override {
-        std::erase_if(ends, [this](const auto& entry) { return *consumer_.position(topic_, PartitionIndex{entry.first}) >= entry.second; });
+        std::erase_if(ends, [this](const auto& entry) { return has_reached(entry); });
+    }
+
+    bool expects_records(const Ends& ends) const override {
+        return !std::all_of(ends.begin(), ends.end(), [this](const auto& entry) { return has_reached(entry); });
     }
 
     Trouble trouble(const Ends& ends) const override {
         Consumer::Trouble worst = ends.empty() ? consumer_.trouble() : Consumer::Trouble{};
-        for (const auto& [partition, end] : ends) {
-            auto trouble = consumer_.trouble(topic_, PartitionIndex{partition});
+        for (const auto& [place, end] : ends) {
+            auto trouble = consumer_.trouble(place.first, PartitionIndex{place.second});
             if (!trouble.status.ok() && (worst.status.ok() || trouble.for_ms > worst.for_ms)) worst = std::move(trouble);
         }
         return {std::move(worst.status), worst.for_ms};
     }
 
-    void on_printed(const Records&, std::size_t) override {}
-    Status commit_printed() override { return {}; }
-
   private:
+    bool has_reached(const Ends::value_type& end) const { return *consumer_.position(end.first.first, PartitionIndex{end.first.second}) >= end.second; }
+
     const std::uint32_t timeout_ms_;
-    const std::string topic_;
     const StartAt start_;
     Consumer consumer_;
 };
 
 }  // namespace
 
-std::unique_ptr<RecordSource> read_assigned(const Context& context, std::string topic, StartAt start, ConsumerOptions options) {
-    return std::make_unique<AssignedSource>(context, std::move(topic), start, std::move(options));
+std::unique_ptr<RecordSource> read_assigned(const Context& context, StartAt start, ConsumerOptions options) {
+    return std::make_unique<AssignedSource>(context, start, std::move(options));
 }
 
 }  // namespace sedge::cli

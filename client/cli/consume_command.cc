@@ -1,19 +1,21 @@
 // `sedge consume`: records as lines.
+#include <unistd.h>
+
 #include <algorithm>
 #include <csignal>
-#include <cstdio>
 #include <memory>
 #include <set>
 
 #include "client/admin.h"
+#include "client/cli/clocks.h"
 #include "client/cli/commands.h"
+#include "client/cli/complaint.h"
+#include "client/cli/consume_plan.h"
 #include "client/cli/consume_source.h"
-#include "client/cli/json_output.h"
 #include "client/cli/output.h"
-#include "client/cli/parse.h"
-#include "client/cli/record_format.h"
+#include "client/cli/record_printer.h"
+#include "client/cli/stop_points.h"
 #include "client/cli/stop_signal.h"
-#include "schema/request.h"
 
 namespace sedge::cli {
 namespace {
@@ -21,210 +23,228 @@ namespace {
 constexpr std::uint32_t kSignalCheckMs = 100;  // between looks at the signals
 // Trouble that lasts this long is told to somebody who waits.
 constexpr std::uint64_t kTellTroubleMs = 3'000;
+// How long the reader of the output gets to catch up after a signal, and before partitions go to another member.
+constexpr std::uint64_t kCatchUpMs = 1'500;
+// Checking progress visits every partition. With more than these it is done every kSignalCheckMs, not after every poll.
+constexpr std::size_t kFewPartitions = 64;
 
 class ConsumeRun {
   public:
-    ConsumeRun(const Context& context, const ConsumeArguments& arguments, RecordFormat format, StartAt start, std::unique_ptr<RecordSource> source)
-        : context_(context), arguments_(arguments), format_(std::move(format)), start_(start), source_(std::move(source)) {}
+    ConsumeRun(const Context& context, const ConsumeArguments& arguments, ConsumePlan plan)
+        : context_(context), arguments_(arguments), plan_(std::move(plan)), stops_(arguments.stop_at_end, plan_.until, arguments.group.has_value()),
+          output_(STDOUT_FILENO, arguments.group.has_value()), printer_(output_, plan_.format, arguments.count) {}
 
     int run() {
         if (const int code = prepare(); code != kDone) return code;
         catch_stop_signals();           // until here one ends the program at once
         std::signal(SIGPIPE, SIG_IGN);  // a group has to be left, and told what was read
         read();
-        output_.flush();
-        release_stop_signals();  // a second one need not wait for the mesh
-        if (const Status status = source_->commit_printed(); !status.ok()) {
+        release_stop_signals();  // a second one need not wait for the reader or the mesh
+        finish_output();
+        if (const Status status = source_->commit_read(); !status.ok()) {
             const int code = report_failure(context_, "commit the last records of group " + *arguments_.group + ", which will be read again", status);
             if (code_ == kDone) code_ = code;
         }
-        return output_.failed() ? static_cast<int>(kLeftUndone) : code_;
+        return output_.error() != 0 ? static_cast<int>(kLeftUndone) : code_;
     }
 
   private:
     int prepare() {
         Admin admin(context_.connect_options(), context_.timeout_ms);
-        const auto topic = admin.describe_topic(arguments_.topic);
-        if (!topic.ok()) return fail(admin, topic.status());
-        std::vector<PartitionIndex> chosen;
-        for (const auto index : arguments_.partitions) {
-            if (index >= topic->partitions.size()) return fail(admin, no_such_partition(index, topic->partitions.size()));
-            if (std::find(chosen.begin(), chosen.end(), PartitionIndex{index}) == chosen.end()) chosen.push_back({index});
+        std::vector<Place> places;
+        for (const std::string& topic : plan_.topics) {
+            const auto chosen = choose_partitions(context_, admin, arguments_, plan_.start, topic);
+            if (!chosen.ok()) return report_failure(context_, "consume " + topic, chosen.status(), admin.last_node());
+            if (chosen->has_left_out) code_ = kLeftUndone;
+            for (const PartitionIndex partition : chosen->partitions) places.emplace_back(topic, partition.value);
         }
-        if (chosen.empty())
-            for (const auto& partition : topic->partitions) chosen.push_back(partition.partition);
-        if (const Status status = leave_out_unreachable(admin, chosen); !status.ok()) return fail(admin, status);
-        for (const PartitionIndex partition : chosen) open_partitions_.insert(partition.value);
-        if (start_.kind == StartAt::Kind::offset) {
-            const std::string_view advice = arguments_.group ? "begin at -N or @TIME" : "choose one with -p, or begin at -N or @TIME";
-            const Status status = check_not_beyond_end(admin, arguments_.topic, chosen, Offset{start_.value}, advice);
-            if (!status.ok()) return fail(admin, status);
-        }
-        if (const Status status = source_->begin(chosen); !status.ok()) return fail(admin, status);
-        return look_at_ends(admin, chosen);  // not before: "the last 10" are counted from an end that may have moved on
+        open_partitions_.insert(places.begin(), places.end());
+        context_.prefer_node(admin.last_node());
+        source_ = make_source();
+        Status status = source_->begin(places);
+        if (status.ok()) status = stops_.begin(admin, places);  // not before: "the last 10" are counted from an end that may have moved on
+        return status.ok() ? kDone : report_failure(context_, what(), status, admin.last_node());
     }
 
-    // With -e: others can be read to their end all the same. Fails if there are none.
-    Status leave_out_unreachable(Admin& admin, std::vector<PartitionIndex>& partitions) {
-        if (!arguments_.stop_at_end) return {};
-        const auto ends = admin.each_offset_at(arguments_.topic, partitions, StartAt::end());
-        const bool is_any_there = std::any_of(ends.begin(), ends.end(), [](const auto& end) { return end.ok(); });
-        if (!is_any_there && !ends.empty()) return ends.front().status();
-        std::vector<PartitionIndex> there;
-        for (std::size_t i = 0; i < partitions.size(); ++i) {
-            if (ends[i].ok()) {
-                there.push_back(partitions[i]);
-                continue;
-            }
-            report_failure(context_, "read partition " + std::to_string(partitions[i].value), ends[i].status());
-            code_ = kLeftUndone;
-        }
-        partitions = std::move(there);
-        return {};
+    std::unique_ptr<RecordSource> make_source() {
+        if (!arguments_.group) return read_assigned(context_, plan_.start, plan_.consumer);
+        const auto on_taken = [this](const std::set<Place>& places, bool still_own) { hand_over(places, still_own); };
+        return read_as_member(context_, {*arguments_.group, plan_.topics, plan_.start, !plan_.until, on_taken, plan_.consumer});
     }
 
-    int fail(const Admin& admin, const Status& status) const {
-        return report_failure(context_, "consume " + arguments_.topic, status, admin.last_node());
-    }
-
-    // -e stops at the ends as they are now, however fast the topic grows.
-    int look_at_ends(Admin& admin, const std::vector<PartitionIndex>& chosen) {
-        if (!arguments_.stop_at_end) return kDone;
-        const auto ends = admin.end_offsets(arguments_.topic, chosen);
-        if (!ends.ok()) return fail(admin, ends.status());
-        for (std::size_t i = 0; i < chosen.size(); ++i) ends_[chosen[i].value] = (*ends)[i];
-        return kDone;
-    }
+    std::string what() const { return "consume " + join(plan_.topics, " "); }
 
     void read() {
-        while (stop_signals() == 0 && !finished()) {
-            const auto records = source_->poll(kSignalCheckMs);
-            source_->on_printed(records, write(records));
-            for (const auto& problem : records.problems()) tell(problem);
-            if (output_.is_closed()) return;
-            // While records come all is well. Not with -e: they may be new ones, while another partition never gets to its end.
-            if (!records.empty() && !arguments_.stop_at_end) continue;
-            if (has_lost_reader()) return;  // `| head` has seen enough, and no record may ever come
-            if (gives_up()) return;
-        }
-        if (has_end() && stop_signals() != 0 && !finished()) {
-            std::fputs("sedge: stopped by a signal, before the end\n", stderr);
-            code_ = kLeftUndone;
+        last_record_ms_ = monotonic_ms();
+        while (stop_signals() == 0 && !output_.is_closed()) {
+            if (!print_held()) continue;
+            for (const auto& problem : printer_.take_problems()) tell(problem);
+            if (is_time_to_check()) check_progress();
+            if (!finished()) {
+                poll();
+                continue;
+            }
+            write();
+            if (output_.is_all_read()) return;
+            wait_for_reader();
         }
     }
 
-    bool has_end() const { return arguments_.stop_at_end || arguments_.count; }
-
-    bool finished() {
-        if (arguments_.count && written_ >= *arguments_.count) return true;
-        if (open_partitions_.empty()) return true;
-        if (!arguments_.stop_at_end) return false;
-        source_->remove_reached(ends_);
-        return ends_.empty();
+    void poll() {
+        Records records = source_->poll(kSignalCheckMs);
+        was_idle_ = records.empty();
+        if (records.empty() && records.problems().empty()) return;
+        Place place = records.empty() ? Place{records.problems().front().topic, records.problems().front().partition.value}
+                                      : Place{records[0].topic, records[0].partition.value};
+        const Offset limit = stops_.limit(place, records);
+        printer_.hold(std::move(records), std::move(place), limit);
     }
 
-    // What a group has given to this member it gives to nobody else, so that is printed even if it came after the start.
-    bool is_wanted(const ConsumerRecord& record) const {
-        if (!arguments_.stop_at_end || arguments_.group) return true;
-        const auto end = ends_.find(record.partition.value);
-        return end != ends_.end() && record.offset < end->second;
-    }
-
-    // Returns how many of them, from the first on, standard output has taken.
-    std::size_t write(const Records& records) {
-        std::size_t seen = 0;
-        std::size_t flushed = 0;
-        for (const auto& record : records) {
-            if (arguments_.count && written_ >= *arguments_.count) break;
-            ++seen;
-            if (!is_wanted(record)) continue;
-            ++written_;
-            if (context_.json)
-                append_json(record, output_.text());
-            else
-                format_.append(record, output_.text());
-            if (!output_.flush_if_large()) return flushed;
-            if (output_.text().empty()) flushed = seen;
-        }
-        if (source_->has_more()) return flushed;
-        return output_.flush() ? seen : flushed;
-    }
-
-    void tell(const ConsumerProblem& problem) {
-        const auto partition = problem.topic + " partition " + std::to_string(problem.partition.value);
-        code_ = kLeftUndone;
-        if (problem.has_gone_back()) {
-            std::fprintf(stderr, "sedge: %s: read again from offset %llu, not on from %llu: %s\n", partition.c_str(),
-                         static_cast<unsigned long long>(problem.to.value), static_cast<unsigned long long>(problem.from.value),
-                         problem.status.message.c_str());
-            return;
-        }
-        if (!problem.stopped) {
-            std::fprintf(stderr, "sedge: %s: skipped records %llu to %llu: %s\n", partition.c_str(),
-                         static_cast<unsigned long long>(problem.from.value), static_cast<unsigned long long>(problem.to.value - 1),
-                         problem.status.message.c_str());
-            return;
-        }
-        ends_.erase(problem.partition.value);
-        if (open_partitions_.erase(problem.partition.value) == 0) return;  // a group has given it to this member again
-        report_failure(context_, "consume " + partition + " from offset " + std::to_string(problem.from.value), problem.status);
-    }
-
-    // Is it in vain to wait any longer? Then code_ says why.
-    bool gives_up() {
-        const auto trouble = source_->trouble(ends_);
-        if (trouble.status.ok()) {
-            told_ = false;
-            return false;
-        }
-        const bool is_too_long = trouble.hope == RecordSource::Hope::for_a_while && has_end() && trouble.for_ms >= context_.timeout_ms;
-        if (trouble.hope == RecordSource::Hope::none || is_too_long) {
-            code_ = report_failure(context_, "consume " + arguments_.topic, trouble.status);
-            return true;
-        }
-        if (!told_ && trouble.for_ms >= kTellTroubleMs) {
-            std::fprintf(stderr, "sedge: waiting: %s\n", trouble.status.message.c_str());
-            told_ = true;
-        }
+    // True when the next records may be polled.
+    bool print_held() {
+        if (printer_.has_records()) last_record_ms_ = monotonic_ms();
+        printer_.format_some();
+        if (!printer_.wants_write() && source_->has_more()) return true;
+        write();
+        if (output_.unwritten_bytes() == 0) return !printer_.has_records();
+        wait_for_reader();
         return false;
     }
 
-    const Context& context_;
+    void write() {
+        output_.write();
+        source_->on_read(output_.take_read());
+    }
+
+    void wait_for_reader() {
+        output_.wait(kSignalCheckMs);
+        source_->keep_alive();
+        last_record_ms_ = monotonic_ms();
+    }
+
+    template <class Condition>
+    void let_reader_catch_up(Condition is_behind) {
+        const std::uint64_t until_ms = monotonic_ms() + kCatchUpMs;
+        for (write(); is_behind() && !output_.is_closed() && monotonic_ms() < until_ms; write()) output_.wait(kSignalCheckMs);
+    }
+
+    // The next owner begins after what is committed. Records that are still in the pipe then are delivered twice.
+    void hand_over(const std::set<Place>& places, bool still_own) {
+        has_handed_over_ = true;
+        printer_.discard(places);
+        if (still_own) let_reader_catch_up([&] { return output_.has_unread(places); });
+        output_.forget(places);
+    }
+
+    void finish_output() {
+        let_reader_catch_up([this] { return !output_.is_all_read(); });
+        output_.complete_record();
+        source_->on_read(output_.take_read());
+        if (output_.error() != 0) report_output_error(output_.error());
+        if (stop_signals() == 0 || !has_end() || (finished() && output_.is_all_read())) return;
+        OutputStream(STDERR_FILENO).write_some("sedge: stopped by a signal, before the end\n");  // stderr may be blocked too
+        code_ = kLeftUndone;
+    }
+
+    bool has_end() const { return stops_.is_bounded() || arguments_.count || plan_.wait_ms; }
+
+    bool finished() {
+        return is_over_ || printer_.has_printed_enough() || open_partitions_.empty() || (stops_.is_bounded() && stops_.remaining().empty());
+    }
+
+    bool is_time_to_check() {
+        return !finished() && (open_partitions_.size() <= kFewPartitions || monotonic_ms() >= checked_ms_ + kSignalCheckMs);
+    }
+
+    void check_progress() {
+        if (stops_.is_until_due()) {
+            Admin admin(context_.connect_options(), context_.timeout_ms);
+            if (const Status status = stops_.resolve_until(admin); !status.ok()) return give_up(status);
+        }
+        if (stops_.is_bounded()) source_->remove_reached(stops_.remaining());
+        // While records come all is well. Not with -e: they may be new ones, while another partition never gets to its end.
+        if (!finished() && (was_idle_ || stops_.is_bounded())) {
+            if (output_.has_lost_reader()) return;  // `| head` has seen enough, and no record may ever come
+            check_trouble();
+            if (!is_over_ && plan_.wait_ms && monotonic_ms() - last_record_ms_ >= *plan_.wait_ms) check_silence();
+        }
+        checked_ms_ = monotonic_ms();
+    }
+
+    // --wait ends the run with success only if the silence is the topics' own, not that of a node that is slow or gone.
+    void check_silence() {
+        std::vector<Place> places;
+        for (const Place& place : open_partitions_)
+            if (!stops_.is_bounded() || stops_.remaining().contains(place)) places.push_back(place);
+        Admin admin(context_.connect_options(), context_.timeout_ms);
+        const auto ends = offsets_in(admin, places, StartAt::end());
+        if (!ends.ok()) return give_up(ends.status());
+        is_over_ = !source_->expects_records(*ends);
+        last_record_ms_ = monotonic_ms();
+    }
+
+    void give_up(const Status& status) {
+        code_ = report_failure(context_, what(), status);
+        if (status.code == ErrorCode::unknown_topic && has_handed_over_) code_ = kLeftUndone;  // as when a fetch finds the topic deleted
+        is_over_ = true;
+    }
+
+    void tell(const ConsumerProblem& problem) {
+        const Place place{problem.topic, problem.partition.value};
+        const auto partition = problem.topic + " partition " + std::to_string(problem.partition.value);
+        const auto from = std::to_string(problem.from.value);
+        code_ = kLeftUndone;
+        if (problem.status.code == ErrorCode::unknown_topic || problem.has_gone_back()) {
+            output_.forget({place});
+            source_->on_log_replaced(place);
+        }
+        if (problem.has_gone_back())
+            return complain(partition + ": read again from offset " + std::to_string(problem.to.value) + ", not on from " + from + ": " + problem.status.message);
+        if (!problem.stopped)
+            return complain(partition + ": skipped records " + from + " to " + std::to_string(problem.to.value - 1) + ": " + problem.status.message);
+        stops_.remaining().erase(place);
+        if (open_partitions_.erase(place) == 0) return;  // a group has given it to this member again
+        report_failure(context_, "consume " + partition + " from offset " + from, problem.status);
+    }
+
+    // Gives up if it is in vain to wait any longer.
+    void check_trouble() {
+        const auto trouble = source_->trouble(stops_.remaining());
+        if (trouble.status.ok()) {
+            told_ = false;
+            return;
+        }
+        const bool is_too_long = trouble.hope == RecordSource::Hope::for_a_while && has_end() && trouble.for_ms >= context_.timeout_ms;
+        if (trouble.hope == RecordSource::Hope::none || is_too_long) return give_up(trouble.status);
+        if (!told_ && trouble.for_ms >= kTellTroubleMs) {
+            complain("waiting: " + trouble.status.message);
+            told_ = true;
+        }
+    }
+
+    Context context_;
     const ConsumeArguments& arguments_;
-    const RecordFormat format_;
-    const StartAt start_;
-    const std::unique_ptr<RecordSource> source_;
-    Ends ends_;                                // with -e
-    std::set<std::uint32_t> open_partitions_;  // all but those that have stopped for good
-    std::uint64_t written_ = 0;
+    const ConsumePlan plan_;
+    StopPoints stops_;
+    RecordOutput output_;
+    RecordPrinter printer_;
+    std::unique_ptr<RecordSource> source_;
+    std::set<Place> open_partitions_;  // all but those that have stopped for good
+    std::uint64_t last_record_ms_ = 0;
+    std::uint64_t checked_ms_ = 0;
     int code_ = kDone;
+    bool was_idle_ = false;  // the last poll returned no records
+    bool is_over_ = false;   // --wait has expired, or the run has given up
+    bool has_handed_over_ = false;
     bool told_ = false;
-    Output output_;
 };
 
 }  // namespace
 
 int consume(const Context& context, const ConsumeArguments& arguments) {
-    auto format = RecordFormat::parse(arguments.format);
-    const auto start = parse_start(arguments.from);
-    const Status group = arguments.group ? check_group_name(*arguments.group) : Status{};
-    if (!format.ok() || !start.ok() || !group.ok()) {
-        const Status& wrong = !format.ok() ? format.status() : !start.ok() ? start.status() : group;
-        std::fprintf(stderr, "sedge: %s\n", wrong.message.c_str());
-        return kUsage;
-    }
-    if (arguments.group && !arguments.partitions.empty()) {
-        std::fputs("sedge: -g and -p exclude each other: the group shares out the partitions\n", stderr);
-        return kUsage;
-    }
-    auto labels = parse_pairs(arguments.labels, "--label site=oslo");
-    if (!labels) return kUsage;
-    ConsumerOptions options;
-    options.labels = std::move(*labels);
-    options.follows_new_log = !arguments.stop_at_end;  // with -e it would wait for the old log's end for ever
-    auto source = arguments.group ? read_as_member(context, arguments.topic, *arguments.group, *start, std::move(options))
-                                  : read_assigned(context, arguments.topic, *start, std::move(options));
-    return ConsumeRun(context, arguments, std::move(*format), *start, std::move(source)).run();
+    auto plan = plan_consume(arguments, context.json);
+    if (!plan.ok()) return refuse_usage(plan.status().message);
+    return ConsumeRun(context, arguments, std::move(*plan)).run();
 }
 
 }  // namespace sedge::cli

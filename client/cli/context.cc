@@ -10,6 +10,9 @@
 #include <memory>
 #include <thread>
 
+#include "client/cli/complaint.h"
+#include "schema/printable.h"
+
 namespace sedge::cli {
 namespace {
 
@@ -75,6 +78,24 @@ ConnectOptions Context::connect_options() const {
     return options;
 }
 
+void Context::prefer_node(const std::string& address) {
+    const auto found = std::find(nodes.begin(), nodes.end(), address);
+    if (found != nodes.end()) std::rotate(nodes.begin(), found, found + 1);
+}
+
+Status with_suggestion(Admin& admin, Status status, const std::string& name) {
+    std::vector<std::string> names;
+    if (status.code == ErrorCode::unknown_topic) {
+        if (const auto topics = admin.list_topics(); topics.ok())
+            for (const TopicInfo& topic : *topics) names.push_back(topic.name);
+    } else if (status.code == ErrorCode::unknown_group) {
+        if (const auto groups = admin.list_groups(); groups.ok())
+            for (const GroupSummary& group : *groups) names.push_back(group.group);
+    }
+    status.message += did_you_mean(name, names);
+    return status;
+}
+
 Status no_such_partition(std::uint32_t partition, std::size_t partitions) {
     return {ErrorCode::unknown_partition, "there is no partition " + std::to_string(partition) + "; it has " + std::to_string(partitions)};
 }
@@ -112,10 +133,10 @@ int report_failure(const Context& context, std::string_view what, const Status& 
         text.append(", tried");
         for (const auto& tried : context.nodes) text.append(" ").append(tried);
     }
-    text.append("]\n");
+    text = printable(text) + "]\n";
     if (status.code == ErrorCode::unreachable)
         for (const auto& tried : context.nodes)
-            if (const auto why = has_host_name(tried) ? why_unknown(tried) : std::string(); !why.empty()) text.append("  ").append(why).append("\n");
+            if (const auto why = has_host_name(tried) ? why_unknown(tried) : std::string(); !why.empty()) text.append("  ").append(printable(why)).append("\n");
     const auto hint = hint_for(status.code);
     if (!hint.empty()) text.append("  hint: ").append(hint).append("\n");
     std::fputs(text.c_str(), stderr);

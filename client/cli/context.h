@@ -28,11 +28,15 @@ struct Context {
     std::function<int()> action;
 
     ConnectOptions connect_options() const;
+    // Moves a node that has answered to the front, so that later connections do not wait for an address that is down.
+    void prefer_node(const std::string& address);
 };
 
 // Prints "sedge: WHAT: MESSAGE [CODE, node ADDRESS]" and a hint on what to do, on stderr; returns the exit code that fits.
 // `node` may be empty: then the addresses that were tried are named instead.
 int report_failure(const Context& context, std::string_view what, const Status& status, std::string_view node = {});
+// For unknown_topic and unknown_group: adds the existing name that is closest to `name`, if one is close.
+Status with_suggestion(Admin& admin, Status status, const std::string& name);
 // What a command says of a partition that a topic with so many does not have.
 Status no_such_partition(std::uint32_t partition, std::size_t partitions);
 // A reader that begins beyond the end of a partition stops at once, and with -e without a word. `advice`: for a topic with several partitions.

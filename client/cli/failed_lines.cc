@@ -22,4 +22,10 @@ std::string FailedLines::text() const {
     return count_ == lowest_.size() ? text : text + " and others up to " + std::to_string(highest_);
 }
 
+std::string FailedLines::text(const std::function<std::string(std::uint64_t)>& name_of) const {
+    std::string text = std::to_string(count_) + (count_ == 1 ? " record was" : " records were") + " not acknowledged: ";
+    for (const std::uint64_t line : lowest_) text.append(line == *lowest_.begin() ? "" : ", ").append(name_of(line));
+    return count_ == lowest_.size() ? text : text + " and others up to " + name_of(highest_);
+}
+
 }  // namespace sedge::cli

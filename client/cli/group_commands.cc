@@ -1,20 +1,20 @@
 // `sedge group ...`: the work.
-#include <cstdio>
 #include <map>
 #include <optional>
 #include <type_traits>
 
 #include "client/admin.h"
 #include "client/cli/commands.h"
+#include "client/cli/complaint.h"
 #include "client/cli/json_output.h"
 #include "client/cli/output.h"
 #include "client/cli/parse.h"
+#include "client/cli/place.h"
 #include "client/cli/table.h"
+#include "client/cli/totals.h"
 
 namespace sedge::cli {
 namespace {
-
-using Place = std::pair<std::string, std::uint32_t>;  // topic, partition
 
 // What the group has committed or its members own, by topic and partition.
 std::vector<GroupLag> partitions_of(const DescribeGroupResponse& group) {
@@ -74,7 +74,7 @@ std::string table_of_partitions(const Context& context, const std::vector<GroupL
 
 Result<std::vector<PartitionIndex>> chosen_partitions(Admin& admin, const GroupArguments& arguments) {
     const auto topic = admin.describe_topic(arguments.topic);
-    if (!topic.ok()) return topic.status();
+    if (!topic.ok()) return with_suggestion(admin, topic.status(), arguments.topic);
     const std::size_t count = topic->partitions.size();
     if (arguments.partition && *arguments.partition >= count) return no_such_partition(*arguments.partition, count);
     if (arguments.partition) return std::vector{PartitionIndex{*arguments.partition}};
@@ -83,15 +83,31 @@ Result<std::vector<PartitionIndex>> chosen_partitions(Admin& admin, const GroupA
     return all;
 }
 
+// What --dry-run prints: where the group would go on, beside where it is.
+int show_planned_seek(const Context& context, const std::string& name, const DescribeGroupResponse& group, const std::vector<CommittedOffset>& offsets) {
+    if (!group.members.empty()) complain("note: group " + name + " has members at the moment; stop them before the real seek");
+    if (context.json) return print(json_of_seek(name, offsets, true)) ? kDone : kLeftUndone;
+    Offsets committed;
+    for (const auto& each : group.offsets) committed[{each.topic, each.partition.value}] = each.offset;
+    std::string text;
+    for (const auto& each : offsets) {
+        const auto now = committed.find({each.topic, each.partition.value});
+        text += "group " + name + " would go on at offset " + std::to_string(each.offset.value) + " of " + each.topic + " partition " +
+                std::to_string(each.partition.value) + " (now: " + (now == committed.end() ? "none" : std::to_string(now->second.value)) + ")\n";
+    }
+    return print(text) ? kDone : kLeftUndone;
+}
+
 }  // namespace
 
 int group_list(const Context& context) {
     Admin admin(context.connect_options(), context.timeout_ms);
     const auto groups = admin.list_groups();
     if (!groups.ok()) return report_failure(context, "list groups", groups.status(), admin.last_node());
-    if (context.json) return print(json_of(*groups)) ? kDone : kLeftUndone;
-    Table table({"GROUP", "MEMBERS"});
-    for (const auto& group : *groups) table.row({group.group, std::to_string(group.members)});
+    const Totals lags = group_lags(admin, *groups);
+    if (context.json) return print(json_of(*groups, lags)) ? kDone : kLeftUndone;
+    Table table({"GROUP", "MEMBERS", "LAG"});
+    for (std::size_t i = 0; i < groups->size(); ++i) table.row({(*groups)[i].group, std::to_string((*groups)[i].members), text_or(lags[i], "?")});
     return print(table.text(context.display)) ? kDone : kLeftUndone;
 }
 
@@ -99,7 +115,7 @@ int group_describe(const Context& context, const GroupArguments& arguments) {
     Admin admin(context.connect_options(), context.timeout_ms);
     const auto what = "describe group " + arguments.name;
     const auto group = admin.describe_group(arguments.name);
-    if (!group.ok()) return report_failure(context, what, group.status(), admin.last_node());
+    if (!group.ok()) return report_failure(context, what, with_suggestion(admin, group.status(), arguments.name), admin.last_node());
     std::vector<GroupLag> lags = partitions_of(*group);
     if (const Status status = add_ends(admin, lags); !status.ok()) return report_failure(context, what, status, admin.last_node());
     if (context.json) return print(json_of(arguments.name, *group, lags)) ? kDone : kLeftUndone;
@@ -112,10 +128,7 @@ int group_describe(const Context& context, const GroupArguments& arguments) {
 int group_seek(const Context& context, const GroupArguments& arguments) {
     const auto what = "seek group " + arguments.name;
     const auto start = parse_start(arguments.to);
-    if (!start.ok()) {
-        std::fprintf(stderr, "sedge: %s\n", start.status().message.c_str());
-        return kUsage;
-    }
+    if (!start.ok()) return refuse_usage(start.status().message);
     Admin admin(context.connect_options(), context.timeout_ms);
     const auto fail = [&](const Status& status) { return report_failure(context, what, status, admin.last_node()); };
     const auto partitions = chosen_partitions(admin, arguments);
@@ -131,10 +144,16 @@ int group_seek(const Context& context, const GroupArguments& arguments) {
     for (std::size_t i = 0; i < partitions->size(); ++i) offsets.push_back({arguments.topic, (*partitions)[i], (*starts)[i]});
 
     const auto before = admin.describe_group(arguments.name);
+    if (arguments.dry_run) {
+        if (before.ok()) return show_planned_seek(context, arguments.name, *before, offsets);
+        if (before.status().code != ErrorCode::unknown_group) return fail(before.status());
+        complain("note: the real seek would create the group: " + with_suggestion(admin, before.status(), arguments.name).message);
+        return show_planned_seek(context, arguments.name, {}, offsets);
+    }
     if (const Status status = admin.seek_group(arguments.name, offsets); !status.ok()) return fail(status);
     if (!before.ok() && before.status().code == ErrorCode::unknown_group)
-        std::fprintf(stderr, "sedge: there was no group %s before; if you meant another one, see `sedge group list`\n", arguments.name.c_str());
-    if (context.json) return print(json_of_seek(arguments.name, offsets)) ? kDone : kLeftUndone;
+        complain("there was no group " + arguments.name + " before; if you meant another one, see `sedge group list`");
+    if (context.json) return print(json_of_seek(arguments.name, offsets, false)) ? kDone : kLeftUndone;
     std::string text;
     for (const auto& each : offsets)
         text += "group " + arguments.name + " goes on at offset " + std::to_string(each.offset.value) + " of " + each.topic + " partition " +
@@ -145,7 +164,7 @@ int group_seek(const Context& context, const GroupArguments& arguments) {
 int group_delete(const Context& context, const GroupArguments& arguments) {
     Admin admin(context.connect_options(), context.timeout_ms);
     const auto status = admin.delete_group(arguments.name);
-    if (!status.ok()) return report_failure(context, "delete group " + arguments.name, status, admin.last_node());
+    if (!status.ok()) return report_failure(context, "delete group " + arguments.name, with_suggestion(admin, status, arguments.name), admin.last_node());
     return print(context.json ? json_of_deleted_group(arguments.name) : "group " + arguments.name + " deleted\n") ? kDone : kLeftUndone;
 }
 

@@ -69,19 +69,34 @@ void add_header(Json& headers, const RecordHeader& header) {
         known = Json::array({known, one.begin().value()});
 }
 
+// An object of headers cannot show the order of repeated names, nor tell a binary header "a" from a text header "a_base64".
+bool needs_header_list(const std::vector<RecordHeader>& headers) {
+    for (auto header = headers.begin(); header != headers.end(); ++header) {
+        const auto has_same_name = [&](const RecordHeader& other) { return other.name == header->name; };
+        if (header->name.ends_with("_base64") || std::any_of(headers.begin(), header, has_same_name)) return true;
+    }
+    return false;
+}
+
+Json total_json(const std::optional<std::uint64_t>& total) { return total ? Json(*total) : Json(nullptr); }
+
 }  // namespace
 
-std::string json_of(const std::vector<TopicInfo>& topics) {
+std::string json_of(const std::vector<TopicInfo>& topics, const Totals& bytes) {
     Json json;
     json["topics"] = Json::array();
-    for (const auto& topic : topics) json["topics"].push_back(topic_json(topic, false));
+    for (std::size_t i = 0; i < topics.size(); ++i) {
+        json["topics"].push_back(topic_json(topics[i], false));
+        json["topics"].back()["bytes"] = total_json(bytes[i]);
+    }
     return document(json);
 }
 
-std::string json_of(const std::vector<GroupSummary>& groups) {
+std::string json_of(const std::vector<GroupSummary>& groups, const Totals& lags) {
     Json json;
     json["groups"] = Json::array();
-    for (const auto& group : groups) json["groups"].push_back({{"group", group.group}, {"members", group.members}});
+    for (std::size_t i = 0; i < groups.size(); ++i)
+        json["groups"].push_back({{"group", groups[i].group}, {"members", groups[i].members}, {"lag", total_json(lags[i])}});
     return document(json);
 }
 
@@ -109,9 +124,10 @@ std::string json_of(std::string_view group, const DescribeGroupResponse& descrip
     return document(json);
 }
 
-std::string json_of_seek(std::string_view group, const std::vector<CommittedOffset>& offsets) {
+std::string json_of_seek(std::string_view group, const std::vector<CommittedOffset>& offsets, bool is_dry_run) {
     Json json;
     json["group"] = group;
+    if (is_dry_run) json["dry_run"] = true;
     json["partitions"] = Json::array();
     for (const auto& each : offsets)
         json["partitions"].push_back({{"topic", each.topic}, {"partition", each.partition.value}, {"committed", each.offset.value}});
@@ -120,7 +136,11 @@ std::string json_of_seek(std::string_view group, const std::vector<CommittedOffs
 
 std::string json_of_deleted_group(std::string_view group) { return document({{"deleted", group}}); }
 
-std::string json_of(const TopicInfo& topic) { return document(topic_json(topic, true)); }
+std::string json_of(const TopicInfo& topic, std::optional<bool> is_created) {
+    Json json = topic_json(topic, true);
+    if (is_created) json["created"] = *is_created;
+    return document(json);
+}
 
 std::string json_of(const ClusterInfoResponse& cluster) {
     Json json;
@@ -180,6 +200,13 @@ void append_json(const ConsumerRecord& record, std::string& out) {
     auto headers = Json::object();
     for (const auto& header : record.headers) add_header(headers, header);
     json["headers"] = std::move(headers);
+    if (needs_header_list(record.headers)) {
+        for (const auto& header : record.headers) {
+            Json entry{{"name", header.name}};
+            put_bytes(entry, "value", header.value);
+            json["header_list"].push_back(std::move(entry));
+        }
+    }
     out += dump(json);
 }
 

@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "client/cli/totals.h"
 #include "client/consumer.h"
 #include "client/producer.h"
 #include "schema/response.h"
@@ -28,15 +29,15 @@ struct GroupLag {
 };
 
 // One document each, with its newline.
-std::string json_of(const std::vector<TopicInfo>& topics);
-std::string json_of(const TopicInfo& topic);
+std::string json_of(const std::vector<TopicInfo>& topics, const Totals& bytes);
+std::string json_of(const TopicInfo& topic, std::optional<bool> is_created = std::nullopt);
 std::string json_of(const ClusterInfoResponse& cluster);
 std::string json_of(const ClusterHealthResponse& health);
 std::string json_of_voters(const ClusterInfoResponse& cluster);
 std::string json_of_deleted(std::string_view topic);
-std::string json_of(const std::vector<GroupSummary>& groups);
+std::string json_of(const std::vector<GroupSummary>& groups, const Totals& lags);
 std::string json_of(std::string_view group, const DescribeGroupResponse& description, const std::vector<GroupLag>& lags);
-std::string json_of_seek(std::string_view group, const std::vector<CommittedOffset>& offsets);
+std::string json_of_seek(std::string_view group, const std::vector<CommittedOffset>& offsets, bool is_dry_run);
 std::string json_of_deleted_group(std::string_view group);
 std::string json_of_recovered(std::string_view topic, const std::vector<RecoveredPartition>& partitions);
 // One line each, appended.

@@ -13,8 +13,6 @@
 namespace sedge::cli {
 namespace {
 
-constexpr std::size_t kLargeBytes = 256u << 10;
-
 // errno of the write that failed, 0 if all is written.
 int write_all(std::string_view text) {
     while (!text.empty()) {
@@ -32,35 +30,14 @@ int write_all(std::string_view text) {
     return 0;
 }
 
-bool tell(int error) {
-    if (error == 0 || error == EPIPE) return false;
-    std::fprintf(stderr, "sedge: writing standard output failed: %s\n", std::strerror(error));
-    return true;
-}
-
 }  // namespace
 
-bool has_lost_reader() {
-    pollfd output{STDOUT_FILENO, 0, 0};
-    return poll(&output, 1, 0) > 0 && (output.revents & POLLERR) != 0;
-}
+void report_output_error(int error) { std::fprintf(stderr, "sedge: writing standard output failed: %s\n", std::strerror(error)); }
 
 bool print(std::string_view text) {
     const int error = write_all(text);
-    tell(error);
+    if (error != 0 && error != EPIPE) report_output_error(error);
     return error == 0;
-}
-
-bool Output::flush_if_large() { return text_.size() < kLargeBytes ? !closed_ : flush(); }
-
-bool Output::flush() {
-    if (!closed_) {
-        const int error = write_all(text_);
-        closed_ = error != 0;
-        failed_ = tell(error);
-    }
-    text_.clear();
-    return !closed_;
 }
 
 }  // namespace sedge::cli

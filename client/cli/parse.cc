@@ -1,8 +1,11 @@
 #include "client/cli/parse.h"
 
+#include <algorithm>
 #include <chrono>
-#include <cstdio>
 
+#include "client/cli/clocks.h"
+#include "client/cli/complaint.h"
+#include "client/cli/parse_time.h"
 #include "schema/quantity.h"
 
 namespace sedge::cli {
@@ -38,60 +41,122 @@ bool take_fraction(std::string_view& text, int& milliseconds) {
     return true;
 }
 
-// "Z", "+01:00", "-0530", or nothing.
+std::size_t leading_digits(std::string_view text) { return std::min(text.find_first_not_of("0123456789"), text.size()); }
+
+// "z", "utc", "+01:00", "-0530", or nothing. Go prints the zone's name after the offset, Java in brackets.
 bool take_zone(std::string_view& text, int& minutes) {
     minutes = 0;
-    if (text.empty() || take(text, 'Z')) return text.empty();
+    text = trimmed(text);
+    if (text.empty() || text == "z" || text == "utc" || text == "gmt") return true;
     const bool behind = text.front() == '-';
     if (!take(text, '+') && !take(text, '-')) return false;
     int hours = 0;
     int rest = 0;
     if (!take_digits(text, 2, hours)) return false;
-    take(text, ':');
-    if (!text.empty() && !take_digits(text, 2, rest)) return false;
+    if ((take(text, ':') || leading_digits(text) > 0) && !take_digits(text, 2, rest)) return false;
     minutes = (hours * 60 + rest) * (behind ? -1 : 1);
-    return text.empty();
+    const bool has_name = (text.starts_with('[') && text.ends_with(']')) ||
+                          (text.starts_with(' ') && text.find_first_not_of("abcdefghijklmnopqrstuvwxyz", 1) == std::string_view::npos);
+    return hours < 24 && rest < 60 && (text.empty() || has_name);
+}
+
+// "w09-6" or "w096", after the year. The first week is the one with January 4, and a week belongs to the year of its Thursday.
+std::optional<std::chrono::sys_days> take_week_date(std::string_view& text, std::chrono::year year) {
+    using namespace std::chrono;
+    int week = 0, weekday_number = 1;
+    if (!take_digits(text, 2, week)) return std::nullopt;
+    if ((take(text, '-') || leading_digits(text) > 0) && !take_digits(text, 1, weekday_number)) return std::nullopt;
+    const sys_days fourth{year / January / 4};
+    const sys_days monday = fourth - (weekday{fourth} - Monday) + weeks{week - 1};
+    if (weekday_number < 1 || weekday_number > 7 || year_month_day{monday + days{3}}.year() != year) return std::nullopt;
+    return monday + days{weekday_number - 1};
+}
+
+// "2025-03-01", "2025/03/01", "20250301", "2025-03", "2025-060", "2025-w09-6".
+std::optional<std::chrono::sys_days> take_date(std::string_view& text) {
+    using namespace std::chrono;
+    int year_number = 0, month_number = 0, day_number = 1;
+    if (!take_digits(text, 4, year_number)) return std::nullopt;
+    const year the_year{year_number};
+    const char separator = take(text, '-') ? '-' : take(text, '/') ? '/' : '\0';
+    if (take(text, 'w')) return take_week_date(text, the_year);
+    if (separator == '-' && leading_digits(text) == 3) {
+        take_digits(text, 3, day_number);
+        const sys_days date = sys_days{the_year / January / 1} + days{day_number - 1};
+        return year_month_day{date}.year() == the_year ? std::optional(date) : std::nullopt;
+    }
+    if (!take_digits(text, 2, month_number)) return std::nullopt;
+    const bool is_month_alone = separator == '-' && text.empty();
+    if (!is_month_alone && ((separator != '\0' && !take(text, separator)) || !take_digits(text, 2, day_number))) return std::nullopt;
+    const year_month_day date{the_year, month{static_cast<unsigned>(month_number)}, day{static_cast<unsigned>(day_number)}};
+    return date.ok() ? std::optional(sys_days{date}) : std::nullopt;
+}
+
+// "12:00", "12:00:00,5", "120000", as milliseconds since midnight.
+bool take_time_of_day(std::string_view& text, std::int64_t& time_ms) {
+    int hour = 0, minute = 0, second = 0, milliseconds = 0;
+    if (!take_digits(text, 2, hour)) return false;
+    const bool has_colons = take(text, ':');
+    if (!take_digits(text, 2, minute)) return false;
+    if (has_colons ? take(text, ':') : leading_digits(text) > 0) {
+        if (!take_digits(text, 2, second)) return false;
+        if ((take(text, '.') || take(text, ',')) && !take_fraction(text, milliseconds)) return false;
+    }
+    time_ms = ((std::int64_t{hour} * 60 + minute) * 60 + second) * 1000 + milliseconds;
+    return minute <= 59 && second <= 60 && (hour <= 23 || time_ms == 24 * 3'600'000);
 }
 
 }  // namespace
 
-std::optional<std::uint64_t> parse_iso_time(std::string_view text) {
-    int year = 0, month = 0, day = 0, hour = 0, minute = 0, second = 0, milliseconds = 0, zone = 0;
-    if (!take_digits(text, 4, year) || !take(text, '-') || !take_digits(text, 2, month) || !take(text, '-') || !take_digits(text, 2, day))
-        return std::nullopt;
-    if (take(text, 'T') || take(text, ' ')) {
-        if (!take_digits(text, 2, hour) || !take(text, ':') || !take_digits(text, 2, minute)) return std::nullopt;
-        if (take(text, ':') && !take_digits(text, 2, second)) return std::nullopt;
-        if (take(text, '.') && !take_fraction(text, milliseconds)) return std::nullopt;
-    }
-    if (!take_zone(text, zone)) return std::nullopt;
-    const std::chrono::year_month_day date{std::chrono::year{year}, std::chrono::month{static_cast<unsigned>(month)},
-                                           std::chrono::day{static_cast<unsigned>(day)}};
-    if (!date.ok() || hour > 23 || minute > 59 || second > 60) return std::nullopt;
-    const auto days = std::chrono::sys_days(date).time_since_epoch().count();
-    const auto seconds = ((std::int64_t{days} * 24 + hour) * 60 + minute - zone) * 60 + second;
-    if (seconds < 0) return std::nullopt;
-    return static_cast<std::uint64_t>(seconds * 1000 + milliseconds);
+std::string_view trimmed(std::string_view text) {
+    constexpr std::string_view kSpace = " \t\r\n";
+    text.remove_prefix(std::min(text.find_first_not_of(kSpace), text.size()));
+    return text.substr(0, text.find_last_not_of(kSpace) + 1);
 }
 
-Result<StartAt> parse_start(std::string_view text) {
-    const Status wrong{ErrorCode::bad_request, "'" + std::string(text) +
-                                                   "' is not a starting point; use beginning, end, an offset, -N for the last N, or @TIME "
-                                                   "(seconds or milliseconds since 1970, or ISO 8601)"};
-    if (text == "beginning" || text == "start") return StartAt::beginning();
-    if (text == "end") return StartAt::end();
-    if (text.starts_with('@')) {
-        const auto number = parse_whole_number(text.substr(1));
-        const auto time = number ? number : parse_iso_time(text.substr(1));
-        if (!time) return wrong;
-        // What `date +%s` prints would be in January 1970, taken as milliseconds.
-        constexpr std::uint64_t kLeastMilliseconds = 100'000'000'000;
-        return StartAt::time(number && *number < kLeastMilliseconds ? *number * 1000 : *time);
-    }
+std::string lower_case(std::string_view text) {
+    std::string lower(text);
+    for (char& letter : lower)
+        if (letter >= 'A' && letter <= 'Z') letter = static_cast<char>(letter - 'A' + 'a');
+    return lower;
+}
+
+std::optional<std::uint64_t> parse_iso_time(std::string_view text) {
+    const std::string lower = lower_case(text);
+    text = lower;
+    const auto date = take_date(text);
+    if (!date) return std::nullopt;
+    std::int64_t time_ms = 0;
+    const bool has_time = take(text, 't') || (take(text, ' ') && leading_digits(text) > 0);
+    int zone_minutes = 0;
+    if ((has_time && !take_time_of_day(text, time_ms)) || !take_zone(text, zone_minutes)) return std::nullopt;
+    const std::int64_t unix_ms = (std::int64_t{date->time_since_epoch().count()} * 24 * 60 - zone_minutes) * 60'000 + time_ms;
+    if (unix_ms < 0) return std::nullopt;
+    return static_cast<std::uint64_t>(unix_ms);
+}
+
+Result<StartAt> parse_start(std::string_view text, std::string_view role) {
+    text = trimmed(text);
+    const std::string word = lower_case(text);
+    if (word == "beginning" || word == "start" || word == "earliest") return StartAt::beginning();
+    if (word == "end" || word == "latest") return StartAt::end();
     const bool from_end = text.starts_with('-');
-    const auto number = parse_whole_number(text.substr(from_end ? 1 : 0));
-    if (!number) return wrong;
-    return from_end ? StartAt::before_end(*number) : StartAt::offset(Offset{*number});
+    const std::string_view digits = text.substr(from_end ? 1 : 0);
+    if (const auto number = parse_whole_number(digits)) return from_end ? StartAt::before_end(*number) : StartAt::offset(Offset{*number});
+    const bool is_marked = text.starts_with('@');
+    const auto time = parse_time(text.substr(is_marked ? 1 : 0), unix_time_ms());
+    // Without the @, "1.000" and "1000-10" are more likely mistyped offsets than times.
+    const bool looks_like_time = is_marked || digits.find_first_not_of("0123456789.-") != std::string_view::npos || std::count(text.begin(), text.end(), '-') == 2;
+    if (time.ok() && looks_like_time) return StartAt::time(*time);
+    const std::string wrong = "'" + std::string(text) + "' is not a " + std::string(role) + " point";
+    if (is_marked) return Status{ErrorCode::bad_request, wrong + ": " + time.status().message};
+    return Status{ErrorCode::bad_request, wrong + "; use beginning, end, an offset, -N for the last N, or @TIME (@-1h, @2025-03-01T12:00Z, a Unix time)" +
+                                              did_you_mean(text, {"beginning", "earliest", "end", "latest"})};
+}
+
+std::string wrong_duration(std::string_view option, const std::string& text) {
+    const std::string problem = duration_problem(text);
+    return std::string(option) + " " + text + ": " + (problem.empty() ? "wanted a time above zero, such as 500ms, 10s or 2m" : problem);
 }
 
 std::optional<std::pair<std::string, std::string>> parse_pair(std::string_view text) {
@@ -105,7 +170,7 @@ std::optional<std::vector<std::pair<std::string, std::string>>> parse_pairs(cons
     for (const auto& text : texts) {
         auto pair = parse_pair(text);
         if (!pair) {
-            std::fprintf(stderr, "sedge: '%s' is not key=value, for example %s\n", text.c_str(), example);
+            complain("'" + text + "' is not key=value, for example " + example);
             return std::nullopt;
         }
         pairs.push_back(std::move(*pair));

@@ -7,19 +7,19 @@
 #include <chrono>
 #include <csignal>
 #include <cstdio>
-#include <cstring>
 #include <mutex>
 #include <random>
 #include <utility>
 
 #include "client/admin.h"
 #include "client/cli/commands.h"
+#include "client/cli/complaint.h"
 #include "client/cli/failed_lines.h"
+#include "client/cli/input_files.h"
 #include "client/cli/json_output.h"
-#include "client/cli/line_reader.h"
 #include "client/cli/output.h"
 #include "client/cli/parse.h"
-#include "client/cli/record_format.h"
+#include "client/cli/record_parser.h"
 #include "client/cli/stop_signal.h"
 #include "client/event_fd.h"
 #include "client/partitioner.h"
@@ -36,6 +36,7 @@ constexpr std::uint32_t kFlushSliceMs = 100;            // between looks at the 
 constexpr int kRoomCheckMs = 5;                         // between looks at a full buffer: a small part of it leaves meanwhile
 constexpr std::uint32_t kSendWaitsMs = 1'000;
 constexpr std::uint64_t kProgressEvery = 1u << 16;      // records
+constexpr std::size_t kMaxJsonLineBytes = 8 * limits::kMaxBatchBytes;  // JSON writes a control character as six bytes
 
 // What became of the records. Filled on the producer's thread, read on ours.
 struct Outcome {
@@ -58,11 +59,9 @@ struct Outcome {
 
 // What to say with an option that makes no sense; empty if all do.
 std::string check(const ProduceArguments& arguments) {
-    if (arguments.key_delimiter && arguments.key_delimiter->empty()) return "-K needs a delimiter, for example -K :";
     if (arguments.verbose && arguments.acks == "0") return "-v prints acknowledgements, and --acks 0 asks for none";
-    for (const auto& header : arguments.headers)
-        if (!parse_pair(header)) return "'" + header + "' is not name=value";
-    return {};
+    const std::string wrong = check_input_options(arguments);
+    return wrong.empty() ? check_input_files(arguments.files) : wrong;
 }
 
 std::uint32_t delivery_timeout_ms(const Context& context) { return context.timeout_given ? context.timeout_ms : kDeliveryTimeoutMs; }
@@ -89,46 +88,34 @@ class ProduceRun {
     ProduceRun(const Context& context, const ProduceArguments& arguments)
         : context_(context),
           arguments_(arguments),
-          lines_(STDIN_FILENO, limits::kMaxBatchBytes),
-          producer_(impatient(context.connect_options()), options_for(context, arguments)) {
-        for (const auto& header : arguments.headers) headers_.push_back(*parse_pair(header));
-        for (const auto& [name, value] : headers_) record_.headers.push_back({name, as_bytes(value)});
-        record_.topic = arguments_.topic;
-        if (arguments_.key_delimiter) key_delimiter_ = unescaped(*arguments_.key_delimiter);
-        if (arguments_.key) record_.key = as_bytes(*arguments_.key);
-        if (arguments_.partition) record_.partition = PartitionIndex{*arguments_.partition};
-    }
+          input_(arguments.files, record_delimiter(arguments), arguments.input == "json" ? kMaxJsonLineBytes : limits::kMaxBatchBytes),
+          parser_(arguments),
+          producer_(impatient(context.connect_options()), options_for(context, arguments)) {}
     ~ProduceRun() { producer_.abandon(); }
     ProduceRun(const ProduceRun&) = delete;
     ProduceRun& operator=(const ProduceRun&) = delete;
 
     int run() {
-        bool more = true;
-        while (more && stop_signals() == 0 && !hopeless_) {
+        while (stop_signals() == 0 && !hopeless_) {
             send_lines();
             if (ended_ || hopeless_) break;
-            more = wait_for_input() ? lines_.fill() || ended_after_fill() : stop_signals() == 0;
+            if (wait_for_input()) input_.fill();
         }
-        is_cut_off_ = is_cut_off_ || ((stop_signals() != 0 || hopeless_) && !ended_ && has_input());
-        if (lines_.error() != 0) std::fprintf(stderr, "sedge: reading standard input failed: %s\n", std::strerror(lines_.error()));
+        // Whoever types the lines, or follows a log, has sent them all when a signal comes.
+        if (!last_sent_line_ && !ended_ && input_.has_more()) last_sent_line_ = input_.line_number();
         settle();
         return conclude();
     }
 
   private:
-    // The reader still holds a last line without newline.
-    bool ended_after_fill() {
-        send_lines();
-        return false;
-    }
-
     void send_lines() {
         std::string_view line;
         while (stop_signals() == 0 && !hopeless_) {
-            switch (lines_.next(line)) {
+            switch (input_.next(line)) {
                 case LineReader::Next::line: send(line); break;
                 case LineReader::Next::too_long:
-                    outcome_.fail(++line_number_, {ErrorCode::record_too_large, "the line is longer than any record may be"});
+                    outcome_.fail(input_.line_number(), {ErrorCode::record_too_large, arguments_.input == "raw" ? "the file is larger than any record may be"
+                                                                                                                 : "the line is longer than any record may be"});
                     break;
                 case LineReader::Next::wait: return;
                 case LineReader::Next::end: ended_ = true; return;
@@ -137,33 +124,26 @@ class ProduceRun {
     }
 
     void send(std::string_view line) {
-        record_.tag = ++line_number_;
-        if (!key_delimiter_.empty()) {
-            const auto at = line.find(key_delimiter_);
-            if (at == std::string_view::npos) {
-                outcome_.fail(line_number_, {ErrorCode::bad_request, "the line has no '" + *arguments_.key_delimiter + "' between key and value"});
-                return;
-            }
-            record_.key = as_bytes(line.substr(0, at));
-            line.remove_prefix(at + key_delimiter_.size());
-        }
-        record_.value = as_bytes(line);
-        const auto status = send_when_there_is_room();
+        const std::uint64_t line_number = input_.line_number();
+        const auto record = parser_.parse(line, input_.is_whole_file());
+        if (!record.ok()) return outcome_.fail(line_number, record.status());
+        if (*record == nullptr) return;
+        (*record)->tag = line_number;
+        const auto status = send_when_there_is_room(**record);
         if (is_retriable(status.code) && stop_signals() != 0) {  // stopped meanwhile
-            --line_number_;
-            is_cut_off_ = true;
+            last_sent_line_ = line_number - 1;
         } else if (!status.ok()) {
-            outcome_.fail(line_number_, status);
+            outcome_.fail(line_number, status);
             // One record may be too large; but if there is no topic or no node, the next record fares no better.
             hopeless_ = status.code != ErrorCode::record_too_large;
         }
-        if (line_number_ % kProgressEvery == 0) draw_progress();
+        if (line_number % kProgressEvery == 0) draw_progress();
     }
 
     // Retriable when a signal came first. Whatever is in the buffer is acknowledged or given up within the time-out, so there is room by then; and a
     // node that was away when the first record came may be back.
-    Status send_when_there_is_room() {
-        const auto send = [this] { return producer_.send(record_, [this](const Delivery& delivery) { on_delivery(delivery); }); };
+    Status send_when_there_is_room(const ProducerRecord& record) {
+        const auto send = [&] { return producer_.send(record, [this](const Delivery& delivery) { on_delivery(delivery); }); };
         auto status = send();
         if (!is_retriable(status.code)) return status;
         const auto give_up_at = std::chrono::steady_clock::now() + std::chrono::milliseconds(delivery_timeout_ms(context_));
@@ -214,25 +194,24 @@ class ProduceRun {
         const auto now = std::chrono::steady_clock::now();
         if (now < tell_at_) return true;
         tell_at_ = now + kTellAgainAfter;
-        const std::string text = std::exchange(outcome_.untold_failure, {}).message + "; going on. So far " + outcome_.failed.text();
+        const std::string text = std::exchange(outcome_.untold_failure, {}).message + "; going on. So far " + failed_text();
         lock.unlock();
         clear_progress();
-        std::fprintf(stderr, "sedge: %s\n", text.c_str());
+        complain(text);
         return false;
     }
 
-    // Lines that nobody has sent yet. Whoever types them, or follows a log, has sent them all when a signal comes.
-    bool has_input() {
-        pollfd input{STDIN_FILENO, POLLIN, 0};
-        if (lines_.has_more()) return true;
-        return poll(&input, 1, 0) > 0 && (input.revents & POLLIN) != 0 && lines_.fill();  // a file is readable at its end, too
+    // Under the outcome's lock.
+    std::string failed_text() const {
+        if (!input_.has_named_files()) return outcome_.failed.text();
+        return outcome_.failed.text([this](std::uint64_t line) { return input_.name_of(line); });
     }
 
     // True: there is input, or its end. False: something else is up.
     bool wait_for_input() {
         print_acknowledgements();
         tell_failures();
-        std::array<pollfd, 3> items{{{STDIN_FILENO, POLLIN, 0}, {stop_signal_fd(), POLLIN, 0}, {outcome_.has_text.get(), POLLIN, 0}}};
+        std::array<pollfd, 3> items{{{input_.fd(), POLLIN, 0}, {stop_signal_fd(), POLLIN, 0}, {outcome_.has_text.get(), POLLIN, 0}}};
         if (poll(items.data(), 1, 0) > 0) return true;
         producer_.push();  // nothing follows at once: what is there leaves now
         for (;;) {
@@ -267,9 +246,9 @@ class ProduceRun {
     }
 
     void draw_progress() {
-        if (!context_.stderr_is_terminal || isatty(STDIN_FILENO) != 0) return;
+        if (!context_.stderr_is_terminal || isatty(input_.fd()) != 0) return;
         const auto stats = producer_.stats();
-        std::fprintf(stderr, "\r%llu records read, %llu acknowledged", static_cast<unsigned long long>(line_number_),
+        std::fprintf(stderr, "\r%llu records read, %llu acknowledged", static_cast<unsigned long long>(input_.line_number()),
                      static_cast<unsigned long long>(stats.acknowledged));
         drew_progress_ = true;
     }
@@ -280,13 +259,17 @@ class ProduceRun {
         int code = kDone;
         if (outcome_.failed.count() > 0) {
             report_failure(context_, "produce to " + arguments_.topic, outcome_.first_failure);
-            std::fprintf(stderr, "sedge: %s\n", outcome_.failed.text().c_str());
+            if (outcome_.first_failure.code == ErrorCode::record_too_large)
+                std::fputs("  hint: `sedge topic alter NAME max_batch_bytes=4MB` allows the largest records there can be\n", stderr);
+            complain(failed_text());
             code = kLeftUndone;
         }
-        if (is_cut_off_)
-            std::fprintf(stderr, "sedge: stopped%s: the lines behind line %llu were not sent\n", hopeless_ ? "" : " by a signal",
-                         static_cast<unsigned long long>(line_number_));
-        if (lines_.error() != 0 || output_failed_ || is_cut_off_) code = kLeftUndone;
+        if (last_sent_line_) {
+            const bool is_raw = arguments_.input == "raw";
+            const std::string rest = is_raw ? "the files from " + input_.name_of(*last_sent_line_ + 1) + " on" : "the lines behind " + input_.name_of(*last_sent_line_);
+            complain(std::string(hopeless_ ? "stopped" : "stopped by a signal") + ": " + rest + " were not sent");
+        }
+        if (input_.has_failed() || output_failed_ || last_sent_line_) code = kLeftUndone;
         std::fprintf(stderr, "%llu records %s\n", static_cast<unsigned long long>(acknowledged),
                      arguments_.acks == "0" ? "sent, unacknowledged" : "acknowledged");
         return code;
@@ -294,17 +277,14 @@ class ProduceRun {
 
     const Context& context_;
     const ProduceArguments& arguments_;
-    std::vector<std::pair<std::string, std::string>> headers_;
-    std::string key_delimiter_;    // empty: lines are values alone
-    ProducerRecord record_;        // reused: its constant parts are filled once
-    LineReader lines_;
-    std::uint64_t line_number_ = 0;
+    InputFiles input_;
+    RecordParser parser_;
     std::chrono::steady_clock::time_point tell_at_ = std::chrono::steady_clock::now() + kTellAfter;
     bool ended_ = false;
     bool hopeless_ = false;
     bool drew_progress_ = false;
     bool output_failed_ = false;
-    bool is_cut_off_ = false;
+    std::optional<std::uint64_t> last_sent_line_;  // if the run has stopped before the end of its input
     Outcome outcome_;
     Producer producer_;            // last: its callbacks use the above
 };
@@ -312,22 +292,21 @@ class ProduceRun {
 }  // namespace
 
 int produce(const Context& context, const ProduceArguments& arguments) {
-    if (const auto wrong = check(arguments); !wrong.empty()) {
-        std::fprintf(stderr, "sedge: %s\n", wrong.c_str());
-        return kUsage;
-    }
+    if (const auto wrong = check(arguments); !wrong.empty()) return refuse_usage(wrong);
+    Context preferring = context;
     {
         // A wrong topic is told before the first line is typed.
         Admin admin(context.connect_options(), context.timeout_ms);
         const auto topic = admin.describe_topic(arguments.topic);
-        if (!topic.ok()) return report_failure(context, "produce to " + arguments.topic, topic.status(), admin.last_node());
+        if (!topic.ok()) return report_failure(context, "produce to " + arguments.topic, with_suggestion(admin, topic.status(), arguments.topic), admin.last_node());
         if (arguments.partition && *arguments.partition >= topic->partitions.size())
             return report_failure(context, "produce to " + arguments.topic,
                                   no_such_partition(*arguments.partition, topic->partitions.size()), admin.last_node());
+        preferring.prefer_node(admin.last_node());
     }
     catch_stop_signals();
     std::signal(SIGPIPE, SIG_IGN);  // nobody reads what -v prints: the records are to be sent all the same
-    return ProduceRun(context, arguments).run();
+    return ProduceRun(preferring, arguments).run();
 }
 
 }  // namespace sedge::cli

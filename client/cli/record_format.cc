@@ -45,6 +45,18 @@ std::string unescaped(std::string_view text) {
     return out;
 }
 
+std::string unescaped_delimiter(std::string_view text) {
+    std::string out;
+    while (!text.empty()) {
+        unsigned char byte = 0;
+        const bool is_hex = text.size() >= 4 && text.starts_with("\\x") && std::from_chars(text.data() + 2, text.data() + 4, byte, 16).ptr == text.data() + 4;
+        const std::string_view piece = text.substr(0, is_hex ? 4 : text.front() == '\\' ? 2 : 1);
+        out += is_hex ? std::string(1, static_cast<char>(byte)) : unescaped(piece);
+        text.remove_prefix(piece.size());
+    }
+    return out;
+}
+
 Result<RecordFormat> RecordFormat::parse(std::string_view text) {
     RecordFormat format;
     std::string literal;

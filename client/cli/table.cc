@@ -4,6 +4,8 @@
 #include <array>
 #include <cstdio>
 
+#include "schema/printable.h"
+
 namespace sedge::cli {
 namespace {
 
@@ -19,11 +21,16 @@ std::string escape_of(Tone tone) {
     return "\x1b[0m";
 }
 
+// In characters, not bytes: continuation bytes of UTF-8 take no column.
+std::size_t width_of(const std::string& cell) {
+    return static_cast<std::size_t>(std::count_if(cell.begin(), cell.end(), [](unsigned char byte) { return (byte & 0xc0) != 0x80; }));
+}
+
 std::string aligned(const std::vector<std::string>& cells, const std::vector<std::size_t>& widths) {
     std::string line;
     for (std::size_t i = 0; i < cells.size(); ++i) {
         line += cells[i];
-        if (i + 1 < cells.size()) line.append(widths[i] - cells[i].size() + 2, ' ');
+        if (i + 1 < cells.size()) line.append(widths[i] - width_of(cells[i]) + 2, ' ');
     }
     return line;
 }
@@ -35,11 +42,16 @@ std::string in_tone(std::string text, Tone tone, Display display) {
     return escape_of(tone) + text + escape_of(Tone::plain);
 }
 
+void Table::row(std::vector<std::string> cells, Tone tone) {
+    for (std::string& cell : cells) cell = printable(cell);
+    rows_.push_back({std::move(cells), tone});
+}
+
 std::string Table::text(Display display) const {
     std::vector<std::size_t> widths;
     for (const auto& [cells, tone] : rows_) {
         widths.resize(std::max(widths.size(), cells.size()));
-        for (std::size_t i = 0; i < cells.size(); ++i) widths[i] = std::max(widths[i], cells[i].size());
+        for (std::size_t i = 0; i < cells.size(); ++i) widths[i] = std::max(widths[i], width_of(cells[i]));
     }
     std::string out;
     for (const auto& [cells, tone] : rows_)

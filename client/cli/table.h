@@ -15,11 +15,11 @@ enum class Display : std::uint8_t { pipe, terminal_without_colour, terminal };
 enum class Tone : std::uint8_t { plain, title, good, warning, bad };
 std::string in_tone(std::string text, Tone tone, Display display);
 
-// Rows under titles: aligned on a terminal, else separated by tabs.
+// Rows under titles: aligned on a terminal, else separated by tabs. Control characters in a cell are escaped.
 class Table {
   public:
     explicit Table(std::vector<std::string> titles) { row(std::move(titles), Tone::title); }
-    void row(std::vector<std::string> cells, Tone tone = Tone::plain) { rows_.push_back({std::move(cells), tone}); }
+    void row(std::vector<std::string> cells, Tone tone = Tone::plain);
     std::string text(Display display) const;
 
   private:

@@ -1,12 +1,17 @@
 // `sedge topic ...`: the work.
+#include <algorithm>
 #include <cstdio>
 
 #include "client/admin.h"
 #include "client/cli/commands.h"
+#include "client/cli/complaint.h"
 #include "client/cli/json_output.h"
 #include "client/cli/output.h"
 #include "client/cli/parse.h"
+#include "client/cli/problem_groups.h"
 #include "client/cli/table.h"
+#include "client/cli/totals.h"
+#include "schema/printable.h"
 
 namespace sedge::cli {
 namespace {
@@ -16,14 +21,41 @@ constexpr const char* kConfigExample = "retention=7d";
 std::string config_text(const TopicInfo& topic) {
     std::vector<std::string> parts;
     for (const auto& [key, value] : topic.config) parts.push_back(key + "=" + value);
-    return join(parts, " ");
+    return printable(join(parts, " "));
 }
 
-int show_topic(const Context& context, const TopicInfo& topic, const char* done) {
-    if (context.json) return print(json_of(topic)) ? kDone : kLeftUndone;
-    const auto line = std::string("topic ") + topic.name + " " + done + ": " + std::to_string(topic.partitions.size()) +
-                      (topic.partitions.size() == 1 ? " partition" : " partitions") + ", " + config_text(topic) + "\n";
+std::size_t replicas_of(const TopicInfo& topic) { return topic.partitions.empty() ? 0 : topic.partitions.front().replicas.size(); }
+
+std::string shape_text(std::size_t partitions, std::size_t replicas) {
+    return std::to_string(partitions) + (partitions == 1 ? " partition, " : " partitions, ") + std::to_string(replicas) + (replicas == 1 ? " replica" : " replicas");
+}
+
+int show_topic(const Context& context, const TopicInfo& topic, const char* done, std::optional<bool> is_created = std::nullopt) {
+    if (context.json) return print(json_of(topic, is_created)) ? kDone : kLeftUndone;
+    const auto line = "topic " + topic.name + " " + done + ": " + shape_text(topic.partitions.size(), replicas_of(topic)) + ", " + config_text(topic) + "\n";
     return print(line) ? kDone : kLeftUndone;
+}
+
+void hint_at_replicas(Admin& admin, const TopicInfo& topic) {
+    constexpr std::ptrdiff_t kNodesForFailover = 3;
+    if (replicas_of(topic) != 1) return;
+    const auto cluster = admin.cluster_info();
+    if (!cluster.ok()) return;
+    const auto nodes = std::count_if(cluster->nodes.begin(), cluster->nodes.end(), [](const NodeInfo& node) { return node.state != "left"; });
+    if (nodes < kNodesForFailover) return;
+    complain("hint: this mesh has " + std::to_string(nodes) + " nodes, but " + topic.name +
+             " keeps one copy of each record; a topic created with -r 3 (--replicas) survives the loss of a node");
+}
+
+int show_existing_topic(const Context& context, const TopicInfo& topic, const TopicArguments& arguments) {
+    if (topic.partitions.size() != arguments.partitions || replicas_of(topic) != arguments.replicas)
+        complain("note: " + topic.name + " was left as it is, and does not have the requested " + shape_text(arguments.partitions, arguments.replicas));
+    return show_topic(context, topic, "exists already", false);
+}
+
+int report_topic_failure(const Context& context, Admin& admin, const std::string& verb, const std::string& name, const Status& status) {
+    const std::string node = admin.last_node();
+    return report_failure(context, verb + " topic " + name, with_suggestion(admin, status, name), node);
 }
 
 }  // namespace
@@ -33,8 +65,16 @@ int topic_create(const Context& context, const TopicArguments& arguments) {
     if (!config) return kUsage;
     Admin admin(context.connect_options(), context.timeout_ms);
     const auto made = admin.create_topic({arguments.name, arguments.partitions, arguments.replicas, std::move(*config)});
+    // Also when too few nodes are alive for its replicas: a start-up script must get past a topic that is there.
+    if (!made.ok() && arguments.if_not_exists && exit_code_of(made.status()) == kRefused) {
+        const auto existing = admin.describe_topic(arguments.name);
+        if (existing.ok() && made.status().code != ErrorCode::topic_exists) complain("note: " + made.status().message);
+        if (existing.ok()) return show_existing_topic(context, *existing, arguments);
+    }
     if (!made.ok()) return report_failure(context, "create topic " + arguments.name, made.status(), admin.last_node());
-    return show_topic(context, *made, "created");
+    const int code = show_topic(context, *made, "created", arguments.if_not_exists ? std::optional(true) : std::nullopt);
+    hint_at_replicas(admin, *made);
+    return code;
 }
 
 int topic_alter(const Context& context, const TopicArguments& arguments) {
@@ -42,7 +82,7 @@ int topic_alter(const Context& context, const TopicArguments& arguments) {
     if (!config) return kUsage;
     Admin admin(context.connect_options(), context.timeout_ms);
     const auto altered = admin.alter_topic(arguments.name, *config);
-    if (!altered.ok()) return report_failure(context, "alter topic " + arguments.name, altered.status(), admin.last_node());
+    if (!altered.ok()) return report_topic_failure(context, admin, "alter", arguments.name, altered.status());
     return show_topic(context, *altered, "altered");
 }
 
@@ -53,7 +93,7 @@ int topic_delete(const Context& context, const TopicArguments& arguments) {
     }
     Admin admin(context.connect_options(), context.timeout_ms);
     const auto status = admin.delete_topic(arguments.name);
-    if (!status.ok()) return report_failure(context, "delete topic " + arguments.name, status, admin.last_node());
+    if (!status.ok()) return report_topic_failure(context, admin, "delete", arguments.name, status);
     return print(context.json ? json_of_deleted(arguments.name) : "topic " + arguments.name + " deleted\n") ? kDone : kLeftUndone;
 }
 
@@ -65,11 +105,11 @@ int topic_recover(const Context& context, const TopicArguments& arguments) {
     Admin admin(context.connect_options(), context.timeout_ms);
     const auto partition = arguments.partition ? std::optional(PartitionIndex{*arguments.partition}) : std::nullopt;
     const auto recovered = admin.recover_topic(arguments.name, partition, arguments.damaged);
-    if (!recovered.ok()) return report_failure(context, "recover topic " + arguments.name, recovered.status(), admin.last_node());
+    if (!recovered.ok()) return report_topic_failure(context, admin, "recover", arguments.name, recovered.status());
     if (context.json) return print(json_of_recovered(arguments.name, *recovered)) ? kDone : kLeftUndone;
     std::string text;
     for (const auto& each : *recovered) {
-        text += "partition " + std::to_string(each.partition.value) + " goes on at node " + each.node;
+        text += "partition " + std::to_string(each.partition.value) + " goes on at node " + printable(each.node);
         if (each.lost_to > each.lost_from)
             text += "; offsets " + std::to_string(each.lost_from.value) + " to " + std::to_string(each.lost_to.value - 1) + " are lost";
         text += "\n";
@@ -81,11 +121,13 @@ int topic_list(const Context& context) {
     Admin admin(context.connect_options(), context.timeout_ms);
     const auto topics = admin.list_topics();
     if (!topics.ok()) return report_failure(context, "list topics", topics.status(), admin.last_node());
-    if (context.json) return print(json_of(*topics)) ? kDone : kLeftUndone;
-    Table table({"TOPIC", "PARTITIONS", "REPLICAS"});
-    for (const auto& topic : *topics) {
-        const auto replicas = topic.partitions.empty() ? 0 : topic.partitions.front().replicas.size();
-        table.row({topic.name, std::to_string(topic.partitions.size()), std::to_string(replicas)});
+    const Totals bytes = topic_bytes(admin, *topics);
+    if (context.json) return print(json_of(*topics, bytes)) ? kDone : kLeftUndone;
+    Table table({"TOPIC", "PARTITIONS", "REPLICAS", "BYTES"});
+    for (std::size_t i = 0; i < topics->size(); ++i) {
+        const TopicInfo& topic = (*topics)[i];
+        const std::string size = !bytes[i] ? "?" : context.display != Display::pipe ? human_bytes(*bytes[i]) : std::to_string(*bytes[i]);
+        table.row({topic.name, std::to_string(topic.partitions.size()), std::to_string(replicas_of(topic)), size});
     }
     return print(table.text(context.display)) ? kDone : kLeftUndone;
 }
@@ -93,7 +135,7 @@ int topic_list(const Context& context) {
 int topic_describe(const Context& context, const TopicArguments& arguments) {
     Admin admin(context.connect_options(), context.timeout_ms);
     const auto topic = admin.describe_topic(arguments.name);
-    if (!topic.ok()) return report_failure(context, "describe topic " + arguments.name, topic.status(), admin.last_node());
+    if (!topic.ok()) return report_topic_failure(context, admin, "describe", arguments.name, topic.status());
     if (context.json) return print(json_of(*topic)) ? kDone : kLeftUndone;
     std::string text = "topic   " + topic->name + "\nid      " + to_string(topic->id) + "\nconfig  " + config_text(*topic) + "\n\n";
     Table table({"PARTITION", "LEADER", "EPOCH", "REPLICAS", "ISR", "START", "END", "HIGH_WATERMARK", "BYTES"});
@@ -105,9 +147,10 @@ int topic_describe(const Context& context, const TopicArguments& arguments) {
                   !partition.leader ? Tone::bad : partition.isr.size() < partition.replicas.size() ? Tone::warning : Tone::plain);
     text += table.text(context.display);
     // What is wrong with its partitions, and what to do.
-    if (const auto health = admin.cluster_health(); health.ok())
-        for (const auto& problem : health->problems)
-            if (problem.subject.starts_with(topic->name + "/")) text += "\n" + problem.subject + ": " + problem.message + "\n";
+    if (auto health = admin.cluster_health(); health.ok()) {
+        std::erase_if(health->problems, [&](const HealthProblem& problem) { return !problem.subject.starts_with(topic->name + "/"); });
+        for (const auto& problem : grouped_problems(health->problems, false)) text += "\n" + printable(problem.subject + ": " + problem.message) + "\n";
+    }
     return print(text) ? kDone : kLeftUndone;
 }
 

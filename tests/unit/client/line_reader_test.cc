@@ -72,5 +72,26 @@ TEST_CASE("lines that are too long are named and skipped, however they arrive", 
     CHECK(take(reader).empty());
 }
 
+Lines read_in_pieces(const std::string& input, std::size_t piece_bytes, const std::string& delimiter) {
+    Pipe pipe;
+    LineReader reader(pipe.ends[0], 10, delimiter);
+    Lines lines;
+    for (std::size_t at = 0; pipe.ends[1] >= 0; at += piece_bytes) {
+        at < input.size() ? pipe.put(input.substr(at, piece_bytes)) : pipe.finish();
+        reader.fill();
+        for (auto& line : take(reader)) lines.push_back(std::move(line));
+    }
+    return lines;
+}
+
+TEST_CASE("delimiters and UTF-16 characters may be split between reads", "[line_reader]") {
+    using namespace std::string_literals;
+    const std::size_t piece_bytes = GENERATE(1u, 2u, 3u, 5u, 100u);
+    CHECK(read_in_pieces("a\nb\r\n0123456789\r\n0123456789ab\r\n\r\nc\r", piece_bytes, "\r\n") == Lines{"a\nb", "0123456789", "<long>", "", "c\r"});
+    CHECK(read_in_pieces("\xff\xfek\0\n\0\x3d\xd8\x25\xdd\n\0"s, piece_bytes, "\n") == Lines{"k", "\xf0\x9f\x94\xa5"});
+    CHECK(read_in_pieces("\xff\xfe\nbinary\n", piece_bytes, "\n") == Lines{"\xff\xfe", "binary"});
+    CHECK(read_in_pieces("\xff\xfek\0\n\0"s, piece_bytes, "") == Lines{"\xff\xfek\0\n\0"s});
+}
+
 }  // namespace
 }  // namespace sedge::cli

@@ -16,5 +16,11 @@ TEST_CASE("tables are aligned on a terminal and tabbed in a pipe", "[table]") {
     CHECK(human_bytes(12'300'000) == "12.3 MB");
 }
 
+TEST_CASE("a cell is one line of text, as wide as its characters", "[table]") {
+    Table table({"k\u00fcche", "N"});
+    table.row({"a\tb\n", "\x1b[31m"});
+    CHECK(table.text(Display::terminal_without_colour) == "k\u00fcche   N\na\\tb\\n  \\x1b[31m\n");
+}
+
 }  // namespace
 }  // namespace sedge::cli

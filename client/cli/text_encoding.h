@@ -1,0 +1,41 @@
+// Recognises text in UTF-16 or UTF-32, which Windows tools write, and converts it to UTF-8 as it arrives.
+#pragma once
+
+#include <iconv.h>
+
+#include <string>
+#include <string_view>
+
+namespace sedge::cli {
+
+inline constexpr std::string_view kUtf8ByteOrderMark = "\xef\xbb\xbf";
+
+struct WideEncoding {
+    const char* name = nullptr;  // for iconv; null: the input is not wide text
+    std::size_t mark_bytes = 0;  // of its byte order mark
+};
+
+// Looks at the first bytes of an input. A byte order mark alone is not enough, since binary records may begin with the
+// same two bytes: the text after it must look like wide text too.
+WideEncoding detect_wide_encoding(std::string_view start);
+// True if `start` is too short for detect_wide_encoding() to decide.
+bool may_become_wide_encoding(std::string_view start);
+
+class WideTextDecoder {
+  public:
+    explicit WideTextDecoder(const char* encoding);
+    ~WideTextDecoder();
+    WideTextDecoder(const WideTextDecoder&) = delete;
+    WideTextDecoder& operator=(const WideTextDecoder&) = delete;
+
+    // Appends the UTF-8 of `bytes` to `out`; an incomplete last character waits for the next call. False if the input
+    // is not valid in the encoding.
+    bool decode(std::string_view bytes, std::string& out);
+    bool is_inside_character() const { return !pending_.empty(); }
+
+  private:
+    iconv_t converter_;
+    std::string pending_;
+};
+
+}  // namespace sedge::cli

@@ -1,0 +1,111 @@
+"""`sedge consume | script`: a group commits what the script has read, and a signal ends a blocked consumer."""
+
+import fcntl
+import os
+import signal
+import socket
+import struct
+import subprocess
+import termios
+
+import pytest
+
+from harness import Sedge, wait_until
+from harness.node import PATIENCE_S
+
+COUNT = 2000
+
+
+@pytest.fixture
+def sedge(node):
+    sedge = Sedge(node)
+    sedge.run("topic", "create", "t")
+    sedge.run("produce", "t", stdin=b"".join(b"%d\n" % n for n in range(COUNT)))
+    return sedge
+
+
+def start_member(sedge, *options, topic="t"):
+    """Its output is unbuffered, so readline() takes one byte at a time, as the shell's `read` does."""
+    return sedge.spawn("consume", topic, "-g", "g", *options, stdout=subprocess.PIPE, bufsize=0)
+
+
+def bytes_in(pipe):
+    return struct.unpack("i", fcntl.ioctl(pipe, termios.FIONREAD, bytes(4)))[0]
+
+
+def committed(sedge):
+    return [each["committed"] for each in sedge.json("group", "describe", "g")["partitions"]]
+
+
+def rest(sedge):
+    return [int(line) for line in sedge.lines("consume", "t", "-g", "g", "-e")]
+
+
+@pytest.mark.parametrize("options", [(), ("-e",), ("-n", 10)])
+def test_the_group_resumes_after_the_last_line_that_was_read_whole(sedge, options):
+    run = start_member(sedge, *options)
+    assert [int(run.stdout.readline()) for _ in range(5)] == list(range(5))
+    assert run.stdout.read(1) == b"5"
+    run.stdout.close()
+    assert run.wait(PATIENCE_S) == 0
+    assert rest(sedge) == list(range(5, COUNT))
+
+
+def test_progress_is_committed_while_the_script_is_busy(sedge):
+    run = start_member(sedge)
+    for _ in range(3):
+        run.stdout.readline()
+    wait_until(lambda: committed(sedge) == [3], "three records are committed")
+    run.kill()
+    run.wait()
+    assert committed(sedge) == [3]
+
+
+def test_a_socket_is_treated_like_a_pipe(sedge):
+    ours, theirs = socket.socketpair()
+    with theirs:
+        run = sedge.spawn("consume", "t", "-g", "g", "-e", stdout=theirs)
+    with ours:
+        assert ours.recv(1) == b"0"
+    assert run.wait(PATIENCE_S) == 0
+    assert rest(sedge) == list(range(COUNT))
+
+
+def test_a_busy_script_stays_a_member_and_shares_its_partitions(sedge):
+    sedge.run("topic", "create", "jobs", "-p", 4)
+    sedge.run("produce", "jobs", "-K", ":", stdin=b"".join(b"%d:%d\n" % (n, n) for n in range(COUNT)))
+    busy = start_member(sedge, "-e", topic="jobs")
+    seen = [busy.stdout.readline()]
+    (member,) = sedge.json("group", "describe", "g")["members"]
+    other = start_member(sedge, "-e", topic="jobs")
+    seen.append(other.stdout.readline())  # the busy member has given up partitions while its output was blocked
+    assert member["member"] in [each["member"] for each in sedge.json("group", "describe", "g")["members"]]
+    with subprocess.Popen(["cat"], stdin=other.stdout, stdout=subprocess.PIPE) as reader:
+        seen += busy.stdout.readlines() + reader.stdout.readlines()
+    assert (busy.wait(), other.wait()) == (0, 0)
+    assert set(map(int, seen)) == set(range(COUNT))
+    assert len(seen) <= COUNT + 2  # only what was in the pipe comes twice
+
+
+@pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM])
+@pytest.mark.parametrize("group", [(), ("-g", "g")], ids=["alone", "group"])
+def test_one_signal_ends_a_blocked_consumer_between_two_records(sedge, group, number):
+    line = b"x" * 100_000 + b"\n"
+    sedge.run("topic", "create", "large")
+    sedge.run("produce", "large", stdin=line * 5)
+    run = sedge.spawn("consume", "large", "-e", *group, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+    wait_until(lambda: bytes_in(run.stdout) == fcntl.fcntl(run.stdout, fcntl.F_GETPIPE_SZ), "the pipe is full")
+    run.send_signal(number)
+    assert run.wait(PATIENCE_S) == 5
+    assert run.stdout.read() == line + b"sedge: stopped by a signal, before the end\n"
+    assert len(sedge.lines("consume", "large", "-e", *group)) == 5
+
+
+def test_the_pipe_stays_blocking_for_other_writers(sedge):
+    reader, writer = os.pipe()
+    run = sedge.spawn("consume", "t", stdout=writer)
+    assert os.read(reader, 1) == b"0"
+    assert os.get_blocking(writer)
+    os.close(reader)
+    os.close(writer)
+    assert run.wait(PATIENCE_S) == 0
