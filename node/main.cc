@@ -243,7 +243,7 @@ class Node {
         };
         made.housekeeping = [this](Now now) { housekeeping(now); };
         made.remark = [](const Remark& remark) {
-            log_event(remark.is_last ? LogLevel::error : LogLevel::warning, remark.event, {{"reason", remark.reason}});
+            log_remark(remark);
             if (remark.is_last) std::_Exit(kFailure);
         };
         return made;
@@ -293,6 +293,7 @@ class Node {
         auto metrics = broker_->metrics();
         const auto more = shell_metrics(door, peers_->statistics(), loop_->statistics(), journal_->statistics());
         metrics.insert(metrics.end(), more.begin(), more.end());
+        add_operator_metrics(problems, config_.data_directory, metrics);
         board_.publish({now.monotonic_ms, metrics_text(metrics), std::move(problems), stopping_});
     }
 

@@ -4,6 +4,7 @@
 #include <new>
 #include <string>
 
+#include "node/io/batch_repair.h"
 #include "node/io/batch_run_reader.h"
 #include "schema/record_batch.h"
 
@@ -34,6 +35,7 @@ std::optional<Offset> find_in_batch(ByteView batch, Offset start, std::uint64_t 
 }  // namespace
 
 ReadResult JournalReader::read(const ReadRecords& request) try {
+    if (!request.replacement.empty()) return repair_batches(catalogue_, request);
     // Of small batches the entries' headers are up to a half, and the first run may begin long before the offset.
     const RunLimit limit{kRunsAtOnce, 2 * request.max_bytes + kMaxRunBytes};
     const auto locations = catalogue_.locate(request.partition, request.offset, request.end, limit);
