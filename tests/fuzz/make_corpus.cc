@@ -8,11 +8,13 @@
 #include "node/core/gossip_message.h"
 #include "node/core/group_records.h"
 #include "node/core/join_message.h"
+#include "node/core/log_ends.h"
 #include "node/core/node_life.h"
 #include "node/core/partition_register.h"
 #include "node/core/peer_envelope.h"
 #include "node/core/recover_messages.h"
 #include "node/core/register_codec.h"
+#include "node/core/repair_messages.h"
 #include "node/core/replica_messages.h"
 #include "node/core/voter_set.h"
 #include "node/io/manifest.h"
@@ -142,6 +144,9 @@ void add_registers(const Corpus& corpus) {
     add("log_state", LogState{PartitionId{}, LogId{10}, Epoch{4}, Offset{5}, Offset{9}, false}, encode_log_state);
     add("join", JoinAnswer{"", std::string(32, 'e'), {}}, encode_join_answer);
     add("life", NodeLife{AcceptorId{1}, 5, 77, "tcp://a:1"}, encode_node_life);
+    add("repair_request", RepairRequest{9, RepairRequest::Kind::verify, {}, Epoch{2}, Offset{3}, Offset{400}}, encode_repair_request);
+    add("repair_reply", RepairReply{9, true, Offset{400}}, encode_repair_reply);
+    add("log_ends", LogEndsMessage{5, {{{}, Offset{3}, Offset{400}}}}, encode_log_ends);
     DiskMarks marks;
     marks.hear(NodeId{1}, {AcceptorId{2}, 3});
     corpus.add("peers", "disk_marks", marks.encode().view());

@@ -3,12 +3,14 @@
 #include "node/core/catalogue.h"
 #include "node/core/gossip_message.h"
 #include "node/core/join_message.h"
+#include "node/core/log_ends.h"
 #include "node/core/member_codec.h"
 #include "node/core/node_life.h"
 #include "node/core/partition_register.h"
 #include "node/core/peer_envelope.h"
 #include "node/core/recover_messages.h"
 #include "node/core/register_codec.h"
+#include "node/core/repair_messages.h"
 #include "node/core/replica_messages.h"
 #include "node/core/topic_register.h"
 #include "node/core/voter_set.h"
@@ -53,6 +55,9 @@ void messages(ByteView bytes) {
     again(decode_progress(bytes), encode_progress, decode_progress);
     again(decode_log_question(bytes), encode_log_question, decode_log_question);
     again(decode_log_state(bytes), encode_log_state, decode_log_state);
+    again(decode_repair_request(bytes), encode_repair_request, decode_repair_request);
+    again(decode_repair_reply(bytes), encode_repair_reply, decode_repair_reply);
+    again(decode_log_ends(bytes), encode_log_ends, decode_log_ends);
 }
 
 }  // namespace
