@@ -154,7 +154,8 @@ bool read_headers(MsgpackReader& reader, std::optional<ByteView>& out, Why& why)
     for (std::uint32_t i = 0; i < size; ++i) {
         std::string_view name;
         ByteView value;
-        if (!reader.read_str(name) || !is_utf8(as_bytes(name)) || !reader.read_blob(value)) return wrong_field(why, "headers", kWanted);
+        if (!reader.read_str(name) || !is_utf8(as_bytes(name)) || (!reader.nil() && !reader.read_blob(value)))
+            return wrong_field(why, "headers", kWanted);
     }
     out = from.first(from.size() - reader.rest().size());
     return true;

@@ -80,3 +80,11 @@ def test_forwarded_requests_of_a_req_socket(context, new_node):
     assert stored[1]["offset"] == 0
     fetched = client.request("fetch", topic="t", partition=0.0, offset=0.0, plain=True, max_bytes=None)
     assert fetched[1]["records"][0][:4] == [0, 1_700_000_000_000, None, b"x"]
+
+
+def test_a_nil_header_or_config_value_is_left_out(node):
+    with Client(node) as client:
+        client.create_topic("t", retention=None)
+        client.produce("t", b"x", headers={"absent": None, "present": b"1"})
+        record = client.request("fetch", topic="t", partition=0, offset=0, plain=True).fields["records"][0]
+        assert dict(record[4]) == {"present": b"1"}
