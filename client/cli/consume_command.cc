@@ -25,8 +25,10 @@ constexpr std::uint32_t kSignalCheckMs = 100;  // between looks at the signals
 constexpr std::uint64_t kTellTroubleMs = 3'000;
 // How long the reader of the output gets to catch up after a signal, and before partitions go to another member.
 constexpr std::uint64_t kCatchUpMs = 1'500;
-// Checking progress visits every partition. With more than these it is done every kSignalCheckMs, not after every poll.
+// Checking progress visits every partition. With more than these it is not done after every poll, but after a pause that is long beside the check.
 constexpr std::size_t kFewPartitions = 64;
+constexpr std::uint64_t kPausePerCheckTime = 10;
+constexpr std::uint64_t kLongestCheckPauseMs = 2'000;
 
 class ConsumeRun {
   public:
@@ -153,10 +155,11 @@ class ConsumeRun {
     }
 
     bool is_time_to_check() {
-        return !finished() && (open_partitions_.size() <= kFewPartitions || monotonic_ms() >= checked_ms_ + kSignalCheckMs);
+        return !finished() && (open_partitions_.size() <= kFewPartitions || monotonic_ms() >= next_check_ms_);
     }
 
     void check_progress() {
+        const std::uint64_t began_ms = monotonic_ms();
         if (stops_.is_until_due()) {
             Admin admin(context_.connect_options(), context_.timeout_ms);
             if (const Status status = stops_.resolve_until(admin); !status.ok()) return give_up(status);
@@ -168,7 +171,8 @@ class ConsumeRun {
             check_trouble();
             if (!is_over_ && plan_.wait_ms && monotonic_ms() - last_record_ms_ >= *plan_.wait_ms) check_silence();
         }
-        checked_ms_ = monotonic_ms();
+        const std::uint64_t now_ms = monotonic_ms();
+        next_check_ms_ = now_ms + std::clamp<std::uint64_t>((now_ms - began_ms) * kPausePerCheckTime, kSignalCheckMs, kLongestCheckPauseMs);
     }
 
     // --wait ends the run with success only if the silence is the topics' own, not that of a node that is slow or gone.
@@ -231,7 +235,7 @@ class ConsumeRun {
     std::unique_ptr<RecordSource> source_;
     std::set<Place> open_partitions_;  // all but those that have stopped for good
     std::uint64_t last_record_ms_ = 0;
-    std::uint64_t checked_ms_ = 0;
+    std::uint64_t next_check_ms_ = 0;
     int code_ = kDone;
     bool was_idle_ = false;  // the last poll returned no records
     bool is_over_ = false;   // --wait has expired, or the run has given up

@@ -54,7 +54,7 @@ class GroupSource final : public RecordSource {
             trouble_since_ms_.reset();
         else if (!trouble_since_ms_)
             trouble_since_ms_ = monotonic_ms();
-        if (records.empty() && positions().empty()) look_for_topic();
+        if (records.empty()) look_for_topic();
         return records;
     }
 
@@ -183,10 +183,10 @@ class GroupSource final : public RecordSource {
     // Whoever has no partitions hears nothing of it when the topic is deleted.
     void look_for_topic() {
         if (monotonic_ms() < look_for_topic_ms_) return;
-        const auto topics = admin_.describe_topics(topics_);
+        const auto topics = positions().empty() ? admin_.describe_topics(topics_) : std::vector<Result<TopicInfo>>();
         look_for_topic_ms_ = monotonic_ms() + kLookForTopicEveryMs;
         const auto is_gone = [](const auto& topic) { return !topic.ok() && topic.status().code == ErrorCode::unknown_topic; };
-        if (std::all_of(topics.begin(), topics.end(), is_gone)) topic_gone_ = topics.front().status();
+        if (!topics.empty() && std::all_of(topics.begin(), topics.end(), is_gone)) topic_gone_ = topics.front().status();
     }
 
     const Context& context_;
