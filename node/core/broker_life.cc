@@ -348,6 +348,10 @@ void Broker::State::finish_claim(Now now) {
     life.next_ms = now.monotonic_ms + life_limits::kNewsMs;
     life.stage = Stage::settled;
     life.marks.on_told();
+    // The node that was asked first may have just started itself, and know no topics. A voter has taken part in this node's claim.
+    for (const Member& each : mesh.membership->members())
+        if (each.id != options.node_id && each.is_living() && options.starts == 1 && mesh.registers->voters().contains(each.facts.acceptor))
+            mesh.registers->ask_for_news(each.id);
     life.next_marks_ms = now.monotonic_ms;
     mesh.registers->keep_silent(now.monotonic_ms, false);
     mesh.next_roles_ms = now.monotonic_ms;

@@ -120,6 +120,9 @@ bool Broker::State::add_topic(Now now, const TopicDescription& description) {
     Topic& added = catalogue.add(description);
     added.is_agreed = true;
     monitor->on_topic_created(now, added);
+    // Topics arrive in pages. While they keep coming, more may follow.
+    if (mesh.life.stage == LifeState::Stage::settled && !mesh.life.knows_topics)
+        mesh.life.next_ms = std::max(mesh.life.next_ms, now.monotonic_ms + life_limits::kNewsMs);
     make_roles(added);
     if (mesh.replicated_partitions > 0) mesh.next_roles_ms = now.monotonic_ms;
     return true;
