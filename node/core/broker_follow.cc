@@ -176,6 +176,7 @@ bool Broker::State::rejoin(Now now, Partition& partition, const Chunk& chunk) {
     }
     follower.durable_end = std::min(follower.durable_end, partition.end);
     follower.accepted = follower.rejoined = true;
+    partition.role->comparison.on_rejoined(chunk.epoch, chunk.end);
     return true;
 }
 
@@ -184,7 +185,9 @@ bool Broker::State::is_kept_aside(Partition& partition, Offset from) {
     FollowerRole& follower = *partition.role->follower;
     if (from >= partition.end || (follower.kept_from && *follower.kept_from <= from)) return true;
     if (std::exchange(follower.is_keeping, true)) return false;
-    effects.reads.emplace_back(KeepAside{++last_read_id, partition.id, catalogue.find(partition.id.topic)->description.name, from, partition.end});
+    const bool may_be_committed = from < partition.high_watermark || partition.role->chosen->is_unclean;
+    effects.reads.emplace_back(
+        KeepAside{++last_read_id, partition.id, catalogue.find(partition.id.topic)->description.name, from, partition.end, may_be_committed});
     mesh.keeping.emplace(last_read_id, KeptAside{partition.id, partition.role->epoch, from});
     return false;
 }
@@ -238,6 +241,7 @@ bool Broker::State::append_copy(Now now, Topic& topic, Partition& partition, Sha
 
 void Broker::State::follow_watermark(Now now, Partition& partition) {
     const FollowerRole& follower = *partition.role->follower;
+    if (follower.rejoined) partition.role->comparison.on_follower_progress(follower.durable_end, follower.leader_watermark);
     const Offset to = std::min(follower.leader_watermark, std::min(follower.durable_end, partition.end));
     if (to <= partition.high_watermark) return;
     partition.high_watermark = to;

@@ -25,6 +25,7 @@ std::vector<HealthProblem> Broker::State::problems(Now now) const {
     add_voter_problems(now, all);
     add_life_problems(now, all);
     add_feature_level_problems(all);
+    add_election_problems(now, all);
     add_node_problems(all);
     add_noticed_problems(now, all);
     add_disk_problems(all);
@@ -85,7 +86,7 @@ void Broker::State::add_noticed_problems(Now now, std::vector<HealthProblem>& al
         const std::string difference = duration_text(static_cast<std::uint64_t>(each.ahead_ms > 0 ? each.ahead_ms : -each.ahead_ms));
         all.push_back({"clock_off", name_of(each.node),
                        "its clock is " + difference + (each.ahead_ms > 0 ? " ahead of" : " behind") + " the others': set it (does its time "
-                       "service run?). Records get wrong times there, and may be kept too long or too short"});
+                       "service run?). Records get wrong timestamps there, and age only while that node runs"});
     }
     for (const auto& [id, asker] : mesh.notes.askers(now.monotonic_ms)) {
         const Member* namesake = member(asker.name);

@@ -50,6 +50,7 @@ void Broker::State::on_follow(Now now, NodeId from, const Follow& follow) {
     if (follow.epoch > role.epoch || (role.leader && follow.epoch == role.epoch && !role.epoch_durable)) {
         // It may know sooner than this node who leads. If it had to ask again all producers would wait for that.
         role.early.insert_or_assign(from, follow);
+        if (is_comparing(*partition)) review(now, *partition);
         return;
     }
     if (!role.leader || follow.epoch < role.epoch) return;  // it has old news
@@ -66,6 +67,8 @@ void Broker::State::on_follow(Now now, NodeId from, const Follow& follow) {
         cursor.next = next;
         return;
     }
+    // A follower that has restarted may have lost what it acknowledged before.
+    if (cursor.asked_by != mesh.asked_by[from]) role.leader->replicas.on_follower_restarted({from, follow.log}, common);
     const bool reading = cursor.reading;
     const std::uint64_t resend_after_ms = std::max(cursor.resend_after_ms, mesh_limits::kResendMs);
     cursor = {};

@@ -63,6 +63,8 @@ void Broker::add_mesh_metrics(std::vector<Metric>& out) const {
     counter("sedge_isr_grows_total", "Replicas that this node took into an ISR", c.isr_grows);
     counter("sedge_truncations_total", "Times that a tail of a log was cut off here", c.truncations);
     counter("sedge_logs_made_total", "Logs that this node began anew", c.logs_made);
+    counter("sedge_leadership_yields_total", "Times this node resigned after a restart to a more complete log of the ISR", c.yields);
+    counter("sedge_unclean_elections_total", "Times this node led after a restart without reaching another log of the ISR", c.unclean_elections);
     counter("sedge_older_disks_total", "1 if this node started on an older copy of its disk", c.older_disks);
     counter("sedge_replica_gaps_total", "Times that a follower here missed something and asked again", c.gaps);
     counter("sedge_peer_messages_refused_total", "Messages of another mesh, or for another node", c.refused_messages);

@@ -116,6 +116,8 @@ LogState Broker::State::state_of_log(const Partition& partition) const {
     for (const ReplicaLog::Damage& each : partition.log->damage)
         if (partition.role->leads() ? !each.is_elsewhere : each.was_refused) state.damage.push_back({each.from, each.to});
     state.is_damaged = state.is_damaged || (partition.role->leads() && !state.damage.empty());
+    // So that `sedge topic recover` ends the wait for another log of the ISR.
+    state.is_damaged = state.is_damaged || (is_comparing(partition) && partition.role->comparison.waits_since_ms());
     return state;
 }
 
@@ -133,6 +135,7 @@ bool Broker::State::on_log_question(const PeerEnvelope& envelope) {
 bool Broker::State::on_log_state(Now now, const PeerEnvelope& envelope) {
     const auto state = decode_log_state(envelope.payload);
     if (!state) return false;
+    on_better_log(now, envelope.from, *state);
     const auto found = mesh.recoveries.find(state->partition);
     if (found == mesh.recoveries.end() || found->second.asked.erase(envelope.from) == 0) return true;
     found->second.logs[envelope.from] = *state;
@@ -158,9 +161,13 @@ void Broker::State::tick_recoveries(Now now) {
 bool Broker::State::is_superseded(const Recovery& recovery, const Replica& replica) const {
     const auto answered = recovery.logs.find(replica.node);
     if (answered != recovery.logs.end()) return answered->second.log != replica.log;
-    const Member* before = member(replica.node);
+    return is_replaced_by_namesake(replica.node);
+}
+
+bool Broker::State::is_replaced_by_namesake(NodeId node) const {
+    const Member* before = member(node);
     const Member* there = before == nullptr ? nullptr : member(before->facts.name);
-    return there != nullptr && there->id != replica.node && there->is_living();
+    return there != nullptr && there->id != node && there->is_living();
 }
 
 void Broker::State::decide_recovery(Now now, const PartitionId& id) {
@@ -202,17 +209,19 @@ void Broker::State::propose_recovery(Now now, const PartitionId& id, Replica log
     const Recovery& recovery = mesh.recoveries.at(id);
     const PartitionRegister& lost = *recovery.lost;
     ++mesh.counters.recoveries;
+    const bool marks_unclean = !recovery.only_damaged && feature_level() >= kFeatureLevel2;
     mesh.registers->change(
         now.monotonic_ms, partition_key(id),
-        [lost, log, begins_at](const RegisterValue& current) -> std::optional<RegisterValue> {
+        [lost, log, begins_at, marks_unclean](const RegisterValue& current) -> std::optional<RegisterValue> {
             const auto value = decode_partition_register(current);
-            const auto next = value ? recover(*value, lost, log, begins_at) : std::nullopt;
+            const auto next = value ? recover(*value, lost, log, begins_at, marks_unclean) : std::nullopt;
             if (!next) return std::nullopt;
             RegisterValue bytes;
             encode_partition_register(*next, bytes);
             return bytes;
         },
-        [this, id, is_over = recovery.is_over, wanted = recover(lost, lost, log, begins_at), recovered](const Registers::Outcome& outcome) {
+        [this, id, is_over = recovery.is_over, wanted = recover(lost, lost, log, begins_at, marks_unclean),
+         recovered](const Registers::Outcome& outcome) {
             mesh.finished.emplace_back([this, id, is_over, wanted, recovered, value = outcome.chosen.value](Now) {
                 if (*is_over) return;
                 const bool is_done = decode_partition_register(value) == wanted;

@@ -75,6 +75,7 @@ void Broker::State::review(Now now, Partition& partition) {
     }
     const bool is_mine = chosen.leader == options.node_id && chosen.leader_nonce == options.start_nonce && !chosen.resigned;
     if (role.epoch < chosen.epoch || (!role.leader && !role.follower)) {
+        if (is_comparing(partition)) return compare_logs(now, topic, partition);
         if (is_mine)
             lead(now, topic, partition);
         else
@@ -159,7 +160,7 @@ bool Broker::State::is_gone(NodeId node, std::uint64_t nonce, Now now) const {
 void Broker::State::try_take_over(Now now, const Topic& topic, Partition& partition) {
     const PartitionRegister& chosen = *partition.role->chosen;
     const Replica self = replica_here(partition);
-    if (shutting_down || !chosen.in_sync(self)) return;
+    if (shutting_down || !chosen.in_sync(self) || partition.role->comparison.stands_back(now.monotonic_ms)) return;
     // Who cannot store the new epoch would win it and never lead.
     if (!segment.fits(turn_entry_bytes + SegmentBudget::entry_bytes(8), RoomFor::upkeep) && !segment.can_roll(RoomFor::upkeep)) return;
     if (partition.log->is_damaged && chosen.isr.size() > 1) return;  // others may have what is missing here
@@ -180,11 +181,10 @@ void Broker::State::try_take_over(Now now, const Topic& topic, Partition& partit
     }
     partition.role->next_try_ms = now.monotonic_ms + mesh_limits::kAskAgainMs;
     ++mesh.counters.elections;
-    change_register(now, partition, [this, self, now, nonce = options.start_nonce](const auto& current) {
+    change_register(now, partition, [this, self, now, nonce = options.start_nonce, evidence = partition.role->comparison](const auto& current) {
         if (!current) return std::optional<PartitionRegister>();
-        return take_over(*current, self, nonce, [&](NodeId node) {
-            return is_gone(node, node == current->leader ? current->leader_nonce : 0, now);
-        });
+        const auto is_dead = [&](NodeId node) { return is_gone(node, node == current->leader ? current->leader_nonce : 0, now); };
+        return take_over(*current, self, nonce, is_dead, !evidence.is_complete_through(current->epoch));
     });
 }
 
@@ -238,8 +238,10 @@ void Broker::State::change_isr(Now now, Partition& partition) {
     if (!next) return;
     ++mesh.counters.isr_grows;
     replicas.on_isr_proposed(next->isr);
-    change_register(now, partition, [epoch, nonce, added = *in](const auto& current) {
-        return current ? add_to_isr(*current, epoch, nonce, added) : std::nullopt;
+    const std::size_t all = catalogue.find(partition.id.topic)->description.replicas;
+    if (next->isr.size() >= all) role.was_unclean = false;
+    change_register(now, partition, [epoch, nonce, all, added = *in](const auto& current) {
+        return current ? add_to_isr(*current, epoch, nonce, added, all) : std::nullopt;
     });
 }
 
@@ -269,6 +271,7 @@ void Broker::State::lead(Now now, const Topic& topic, Partition& partition) {
     role.since_ms = now.monotonic_ms;
     role.next_try_ms = role.asked_round = 0;
     role.follower.reset();
+    role.comparison.trust();
     partition.log->seen_epoch = role.epoch;
     add_entry(epoch_entry(partition, role.epoch));
     turn_syncs = true;
@@ -286,6 +289,7 @@ void Broker::State::follow(Now now, Partition& partition) {
     role.epoch = role.chosen->epoch;
     role.epoch_durable = false;
     role.next_try_ms = 0;
+    role.was_unclean = false;
     role.follower.emplace();
     role.follower->heard_ms = now.monotonic_ms;
     partition.log->seen_epoch = role.epoch;

@@ -253,6 +253,15 @@ struct Broker::State {
     // A clean end: leadership goes to others, then the mesh is told.
     void hand_over(Now now);
 
+    // --- broker_compare.cc: a restarted replica compares logs before it leads ---
+    // Has this incarnation won the current epoch with a log that may be incomplete?
+    bool is_comparing(const Partition& partition) const;
+    IsrWitness witness_of(Now now, const ReplicaRole& role, const Replica& replica) const;
+    void compare_logs(Now now, const Topic& topic, Partition& partition);
+    void on_better_log(Now now, NodeId from, const LogState& state);
+    void lead_unclean(Now now, Partition& partition);
+    void add_election_problems(Now now, std::vector<HealthProblem>& all) const;
+
     // --- broker_give_way.cc: nodes that cannot store for the time being ---
     void look_at_disk(Now now);
     // A label of this node that others go by; an empty value takes it away.
@@ -292,6 +301,7 @@ struct Broker::State {
     bool on_log_state(Now now, const PeerEnvelope& envelope);
     void tick_recoveries(Now now);
     bool is_superseded(const Recovery& recovery, const Replica& replica) const;
+    bool is_replaced_by_namesake(NodeId node) const;
     void decide_recovery(Now now, const PartitionId& id);
     void propose_recovery(Now now, const PartitionId& id, Replica log, Offset begins_at, std::vector<RecoveredPartition> recovered);
     void consider_recovery(Now now, const Topic& topic, Partition& partition);

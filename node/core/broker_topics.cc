@@ -152,6 +152,7 @@ void Broker::State::make_roles(Topic& topic) {
             partition->role->epoch_durable = true;
             continue;
         }
+        partition->role->comparison.trust();
         if (!segment.is_open()) {  // a start: the checkpoint that begins its first segment stores the log
             partition->begin_log(LogId{random.next()}, Offset{}, known_producers);
             continue;

@@ -65,6 +65,7 @@ struct KeepAside {
     std::string topic;
     Offset from;
     Offset end;
+    bool may_be_committed = false;  // acks=all may have acknowledged them: health reports the copy until the operator removes it
 };
 
 using ReadEffect = std::variant<ReadRecords, FindTime, KeepAside>;

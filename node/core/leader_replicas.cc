@@ -29,6 +29,11 @@ void LeaderReplicas::on_follower_durable(std::uint64_t now_ms, Replica replica, 
     update();
 }
 
+void LeaderReplicas::on_follower_restarted(const Replica& replica, Offset end) {
+    const auto known = followers_.find(replica);
+    if (known != followers_.end()) known->second.end = std::min(known->second.end, end);
+}
+
 void LeaderReplicas::on_isr_proposed(const std::vector<Replica>& isr) { proposed_ = isr; }
 
 void LeaderReplicas::on_chosen(const PartitionRegister& chosen) {

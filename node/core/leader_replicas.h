@@ -25,6 +25,8 @@ class LeaderReplicas {
     void on_own_durable(Offset end);
     // A follower says, in this epoch: my log holds everything below `end`, durably. Ends never go back.
     void on_follower_durable(std::uint64_t now_ms, Replica replica, Offset end);
+    // The one exception: a new incarnation of the follower has only what lies below `end`.
+    void on_follower_restarted(const Replica& replica, Offset end);
     // A change of the ISR was proposed: until its outcome is known, its addition counts and its removal does not.
     void on_isr_proposed(const std::vector<Replica>& isr);
     // The outcome: the register as chosen. A register of another epoch is not this leader's any more and is ignored.

@@ -123,7 +123,7 @@ struct MeshCounters {
     std::uint64_t elections = 0, handovers = 0, isr_shrinks = 0, isr_grows = 0, truncations = 0, logs_made = 0, gaps = 0;
     std::uint64_t resignations = 0, recoveries = 0;
     std::uint64_t refused_messages = 0, forwarded = 0, replica_reads = 0, replicated_bytes = 0;
-    std::uint64_t older_disks = 0;
+    std::uint64_t older_disks = 0, yields = 0, unclean_elections = 0;
 };
 
 struct MeshState {

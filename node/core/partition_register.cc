@@ -21,7 +21,7 @@ bool PartitionRegister::in_sync(const Replica& replica) const {
 
 void encode_partition_register(const PartitionRegister& value, Buffer& out) {
     MsgpackWriter writer(out);
-    writer.array(5);
+    writer.array(value.is_unclean ? 6 : 5);
     writer.uint(value.epoch.value);
     writer.uint(value.leader.value);
     writer.uint(value.leader_nonce);
@@ -35,11 +35,13 @@ void encode_partition_register(const PartitionRegister& value, Buffer& out) {
         writer.uint(replica.node.value);
         writer.uint(replica.log.value);
     }
+    if (value.is_unclean) writer.boolean(true);
 }
 
 std::optional<PartitionRegister> decode_partition_register(ByteView bytes) {
     MsgpackReader reader(bytes);
-    if (reader.array() != 5u) return std::nullopt;
+    const auto fields = reader.array();
+    if (fields != 5u && fields != 6u) return std::nullopt;
     const auto epoch = reader.uint();
     const auto leader = reader.uint();
     const auto nonce = reader.uint();
@@ -58,6 +60,8 @@ std::optional<PartitionRegister> decode_partition_register(ByteView bytes) {
             value.isr.push_back({NodeId{*node}, LogId{*log}});
     }
     if (value.isr.empty()) return std::nullopt;
+    value.is_unclean = fields == 6u;
+    if (value.is_unclean && reader.boolean() != true) return std::nullopt;
     const bool sorted_once = std::adjacent_find(value.isr.begin(), value.isr.end(), std::greater_equal<>()) == value.isr.end();
     return sorted_once && reader.at_end() ? std::optional(std::move(value)) : std::nullopt;
 }
@@ -69,23 +73,32 @@ std::optional<PartitionRegister> found_partition(const std::optional<PartitionRe
 }
 
 std::optional<PartitionRegister> take_over(const PartitionRegister& current, Replica candidate, std::uint64_t nonce,
-                                           const std::function<bool(NodeId)>& is_dead) {
+                                           const std::function<bool(NodeId)>& is_dead, bool keeps_isr) {
     if (!current.in_sync(candidate)) return std::nullopt;
     const bool own_restart = current.leader == candidate.node && current.leader_nonce != nonce;
     if (!current.resigned && !own_restart && !is_dead(current.leader)) return std::nullopt;
-    PartitionRegister next{Epoch{current.epoch.value + 1}, candidate.node, nonce, false, {}, current.begins_at};
+    PartitionRegister next{Epoch{current.epoch.value + 1}, candidate.node, nonce, false, {}, current.begins_at, current.is_unclean};
     for (const Replica& replica : current.isr)
-        if (replica.node == candidate.node ? replica == candidate : !is_dead(replica.node)) next.isr.push_back(replica);
+        if (replica.node == candidate.node ? replica == candidate : keeps_isr || !is_dead(replica.node)) next.isr.push_back(replica);
+    return next;
+}
+
+PartitionRegister go_on_alone(const PartitionRegister& waited, bool marks_unclean) {
+    PartitionRegister next = waited;
+    next.epoch = Epoch{waited.epoch.value + 1};
+    next.is_unclean = waited.is_unclean || marks_unclean;
+    std::erase_if(next.isr, [&](const Replica& each) { return each.node != waited.leader; });
     return next;
 }
 
 std::optional<PartitionRegister> add_to_isr(const PartitionRegister& current, Epoch epoch, std::uint64_t nonce,
-                                            Replica replica) {
+                                            Replica replica, std::size_t replicas) {
     if (!leads(current, epoch, nonce) || current.in_sync(replica) || current.isr.size() >= kMaxIsr) return std::nullopt;
     PartitionRegister next = current;
     // A new log of the same node replaces the one that it lost.
     std::erase_if(next.isr, [&](const Replica& other) { return other.node == replica.node && other.node != current.leader; });
     next.isr.insert(std::upper_bound(next.isr.begin(), next.isr.end(), replica), replica);
+    if (next.isr.size() >= replicas) next.is_unclean = false;
     return next;
 }
 
@@ -111,10 +124,11 @@ std::optional<PartitionRegister> begun(const PartitionRegister& current, Epoch e
     return next;
 }
 
-std::optional<PartitionRegister> recover(const PartitionRegister& current, const PartitionRegister& lost, Replica best, Offset begins_at) {
+std::optional<PartitionRegister> recover(const PartitionRegister& current, const PartitionRegister& lost, Replica best, Offset begins_at,
+                                         bool marks_unclean) {
     if (current != lost) return std::nullopt;
     constexpr std::uint64_t kNoStart = 0;
-    return PartitionRegister{Epoch{lost.epoch.value + 1}, best.node, kNoStart, true, {best}, begins_at};
+    return PartitionRegister{Epoch{lost.epoch.value + 1}, best.node, kNoStart, true, {best}, begins_at, lost.is_unclean || marks_unclean};
 }
 
 }  // namespace sedge::node

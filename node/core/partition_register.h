@@ -35,6 +35,9 @@ struct PartitionRegister {
     // Set after a recovery, until a leader has done so: the next record goes here at least. Written as a replica of node 0, which nodes that
     // do not know of it take for a dead one.
     std::optional<Offset> begins_at{};
+    // A leader began although a log that it could not see may have held committed records. Set until every replica is in sync again: a
+    // follower that truncates meanwhile may be giving up such records. Feature level 2.
+    bool is_unclean = false;
     bool operator==(const PartitionRegister&) const = default;
 
     bool in_sync(const Replica& replica) const;
@@ -49,11 +52,14 @@ std::optional<PartitionRegister> decode_partition_register(ByteView bytes);
 std::optional<PartitionRegister> found_partition(const std::optional<PartitionRegister>& current, Replica leader,
                                                  std::uint64_t nonce);
 // `candidate` takes over: its log must be in the ISR, and `is_dead` must call the leader dead, or the leader resigned, or it is
-// the candidate's own node after a restart. The ISR loses the dead.
+// the candidate's own node after a restart. The ISR loses the dead, unless the candidate may need their logs (`keeps_isr`).
 std::optional<PartitionRegister> take_over(const PartitionRegister& current, Replica candidate, std::uint64_t nonce,
-                                           const std::function<bool(NodeId)>& is_dead);
+                                           const std::function<bool(NodeId)>& is_dead, bool keeps_isr = false);
+// The leader has waited in vain for another log of the ISR to compare with, and begins a new epoch as its only member.
+PartitionRegister go_on_alone(const PartitionRegister& waited, bool marks_unclean);
 // The leader of exactly this epoch adds a log that has caught up, removes one that lags, or resigns.
-std::optional<PartitionRegister> add_to_isr(const PartitionRegister& current, Epoch epoch, std::uint64_t nonce, Replica replica);
+std::optional<PartitionRegister> add_to_isr(const PartitionRegister& current, Epoch epoch, std::uint64_t nonce, Replica replica,
+                                            std::size_t replicas = SIZE_MAX);
 std::optional<PartitionRegister> remove_from_isr(const PartitionRegister& current, Epoch epoch, std::uint64_t nonce,
                                                  Replica replica);
 std::optional<PartitionRegister> resign(const PartitionRegister& current, Epoch epoch, std::uint64_t nonce);
@@ -62,6 +68,7 @@ std::optional<PartitionRegister> begun(const PartitionRegister& current, Epoch e
 
 // Every log of the ISR is lost, and that is accepted (DESIGN 7): `best` takes its place, and its node takes over. `lost` is the register
 // as it was when that was found out: whoever of the old ISR was there after all has changed it.
-std::optional<PartitionRegister> recover(const PartitionRegister& current, const PartitionRegister& lost, Replica best, Offset begins_at);
+std::optional<PartitionRegister> recover(const PartitionRegister& current, const PartitionRegister& lost, Replica best, Offset begins_at,
+                                         bool marks_unclean = false);
 
 }  // namespace sedge::node

@@ -11,6 +11,7 @@
 
 #include "node/core/effects.h"
 #include "node/core/leader_replicas.h"
+#include "node/core/log_comparison.h"
 #include "node/core/partition_register.h"
 #include "node/core/replica_messages.h"
 #include "schema/response.h"
@@ -109,6 +110,10 @@ struct ReplicaRole {
     std::uint64_t since_ms = 0;               // of that epoch here
     bool epoch_durable = false;
     std::map<NodeId, Follow> early;           // followers that asked in an epoch that is not stored here yet
+    LogComparison comparison;                 // may this incarnation lead with its log? See broker_compare.cc
+    std::optional<NodeId> better_log;         // asked whether its more complete log can lead
+    std::uint64_t next_question_ms = 0;
+    bool was_unclean = false;                 // like PartitionRegister::is_unclean, where the feature level does not allow that mark
     std::optional<LeaderRole> leader;
     std::optional<FollowerRole> follower;
     bool is_queued = false;                   // has records to stream

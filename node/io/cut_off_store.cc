@@ -23,6 +23,7 @@ using Json = nlohmann::ordered_json;
 
 constexpr std::size_t kFlushBytes = 256u << 10;
 constexpr std::size_t kTopicInName = 150;  // a file's name has 255 bytes at most, a topic's 249
+constexpr std::string_view kCommittedEnding = "_committed.json";
 
 // `name`: the text; `name`_base64 if it is none; null if it is absent.
 void put(Json& json, const std::string& name, const std::optional<ByteView>& bytes) {
@@ -42,10 +43,12 @@ std::string file_name(const KeepAside& request) {
     ::gmtime_r(&now, &utc);
     std::strftime(time.data(), time.size(), "%Y%m%dT%H%M%SZ", &utc);
     return std::string(time.data()) + "_" + request.topic.substr(0, kTopicInName) + "_" + std::to_string(request.partition.partition.value) + "_from_" +
-           std::to_string(request.from.value) + ".json";
+           std::to_string(request.from.value) + std::string(request.may_be_committed ? kCommittedEnding : ".json");
 }
 
 }  // namespace
+
+bool CutOffStore::may_hold_committed(std::string_view file_name) { return file_name.ends_with(kCommittedEnding); }
 
 CutOffStore::Cut CutOffStore::begin(const KeepAside& request) {
     Cut cut;
@@ -63,7 +66,7 @@ bool CutOffStore::make_room(const std::string& except, std::uint64_t bytes) {
     std::vector<std::pair<std::string, std::uint64_t>> others;
     for (const std::string& name : names_in(directory_)) {
         struct stat about {};
-        if (::stat((directory_ + "/" + name).c_str(), &about) != 0 || !S_ISREG(about.st_mode)) continue;
+        if (may_hold_committed(name) || ::stat((directory_ + "/" + name).c_str(), &about) != 0 || !S_ISREG(about.st_mode)) continue;
         used += static_cast<std::uint64_t>(about.st_size);
         if (name != except) others.emplace_back(name, static_cast<std::uint64_t>(about.st_size));
     }
@@ -99,7 +102,7 @@ void CutOffStore::Cut::fail(int error) {
 void CutOffStore::Cut::flush() {
     if (error_ != 0 || text_.empty()) return;
     const std::string text = std::exchange(text_, {});
-    error_ = store_->make_room(name_, text.size()) ? file_.write_at(written_bytes_, as_bytes(text)) : EDQUOT;
+    error_ = request_->may_be_committed || store_->make_room(name_, text.size()) ? file_.write_at(written_bytes_, as_bytes(text)) : EDQUOT;
     if (error_ == 0) written_bytes_ += text.size();
 }
 
@@ -114,6 +117,7 @@ void CutOffStore::Cut::finish() {
         log_warning("records_cut_off", {{"topic", topic}, {"from", from}, {"end", end}, {"records", records_}, {"kept_in", path}});
     else
         log_warning("records_cut_off", {{"topic", topic}, {"from", from}, {"end", end}, {"partly_kept_in", path}, {"reason", std::strerror(error_)}});
+    if (request_->may_be_committed && store_->on_committed_) store_->on_committed_();
 }
 
 }  // namespace sedge::node

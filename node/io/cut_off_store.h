@@ -5,7 +5,9 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <string>
+#include <string_view>
 
 #include "node/core/effects.h"
 #include "node/io/file.h"
@@ -15,8 +17,11 @@ namespace sedge::node {
 
 class CutOffStore {
   public:
-    // `directory` is made when it is needed. Its files take `most_bytes` in all; then the oldest go. 0: nothing is kept.
-    CutOffStore(std::string directory, std::uint64_t most_bytes) : directory_(std::move(directory)), most_bytes_(most_bytes) {}
+    // `directory` is made when it is needed. Its files take `most_bytes` in all; then the oldest go. 0: nothing is kept. Files with records that
+    // may be committed are exempt: only the operator removes them, and `on_committed` is called after each.
+    CutOffStore(std::string directory, std::uint64_t most_bytes, std::function<void()> on_committed = {})
+        : directory_(std::move(directory)), most_bytes_(most_bytes), on_committed_(std::move(on_committed)) {}
+    static bool may_hold_committed(std::string_view file_name);
 
     // One cut's file, as far as the budget and the disk allow.
     class Cut {
@@ -44,7 +49,7 @@ class CutOffStore {
     };
     // `request` outlives the cut.
     Cut begin(const KeepAside& request);
-    bool keeps() const { return most_bytes_ > 0 && !directory_.empty(); }
+    bool keeps(const KeepAside& request) const { return (most_bytes_ > 0 || request.may_be_committed) && !directory_.empty(); }
 
   private:
     // True once so many more bytes fit beside those that the cut has; older files may have gone for it.
@@ -52,6 +57,7 @@ class CutOffStore {
 
     const std::string directory_;
     const std::uint64_t most_bytes_;
+    const std::function<void()> on_committed_;
 };
 
 }  // namespace sedge::node

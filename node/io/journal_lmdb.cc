@@ -16,6 +16,7 @@
 #include "node/io/read_pool.h"
 #include "node/io/segment_cleaner.h"
 #include "node/io/segment_store.h"
+#include "node/io/set_aside_watch.h"
 
 namespace sedge::node {
 namespace {
@@ -33,7 +34,8 @@ class LmdbJournal final : public Journal {
           writer_(options_, catalogue_, store_, health_),
           foreign_(options_.directory, options_.node_id, health_),
           recovery_(std::make_unique<JournalRecovery>(options_.directory, catalogue_, health_, foreign_)),
-          cut_off_(options_.cut_off_directory, options_.cut_off_bytes),
+          set_aside_(options_.cut_off_directory, health_, options_.wake),
+          cut_off_(options_.cut_off_directory, options_.cut_off_bytes, [this] { set_aside_.look(); }),
           reader_(catalogue_, health_, cut_off_),
           reads_(reader_, options_.wake),
           cleaner_(options_.directory, options_.segment_bytes, options_.node_id, catalogue_, store_, list_for_cleaner()) {}
@@ -69,6 +71,7 @@ class LmdbJournal final : public Journal {
         ahead_thread_ = std::thread([this] { run_ahead(); });
         reads_.start(options_.read_threads);
         cleaner_.start();
+        set_aside_.look();
     }
 
     void append(JournalWrite write) override {
@@ -348,6 +351,7 @@ class LmdbJournal final : public Journal {
     JournalWriter writer_;
     ForeignSegments foreign_;
     std::unique_ptr<JournalRecovery> recovery_;
+    SetAsideWatch set_aside_;
     CutOffStore cut_off_;
     JournalReader reader_;
     ReadPool reads_;

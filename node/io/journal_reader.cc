@@ -93,7 +93,7 @@ ReadResult JournalReader::damaged_from(const ReadRecords& request, Offset at) {
 }
 
 ReadResult JournalReader::keep_aside(const KeepAside& request) {
-    if (!cut_off_.keeps()) return {};
+    if (!cut_off_.keeps(request)) return {};
     constexpr std::size_t kAtOnce = 1u << 20;
     CutOffStore::Cut cut = cut_off_.begin(request);
     for (Offset next = request.from; next < request.end && !cut.is_full();) {

@@ -70,7 +70,7 @@ TEST_CASE("a partition without any in-sync replica waits until the loss is accep
     CHECK(mesh.log(mesh.lost, "t") == mesh.log(asked, "t"));
     for (std::size_t i = 0; i < 3; ++i) mesh.kill(i, false);
     for (std::size_t i = 0; i < 3; ++i) mesh.start(i);
-    REQUIRE(mesh.until([&] { return mesh.in_sync(3); }, 60'000));
+    REQUIRE(mesh.until([&] { return mesh.in_sync(3) && mesh.view(asked, "t")->high_watermark > lost_from; }, 60'000));
     CHECK(MeshShell::error(mesh.ask(asked, fetch_request("t", lost_from.value))) == ErrorCode::damaged);
     CHECK(body_of<ClusterHealthResponse>(mesh.ask(asked, ClusterHealthRequest{})).healthy);
 }

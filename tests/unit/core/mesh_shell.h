@@ -41,6 +41,7 @@ class MeshShell {
         std::vector<ReadEffect> reads;
         std::size_t reads_done = 0;
         std::vector<Buffer> kept_aside;  // batches, before they were cut off
+        bool kept_committed = false;     // some of them may have been committed
         std::set<std::pair<PartitionId, std::uint64_t>> damaged;  // batches that do not verify, by their first offset
         bool can_repair = true;                                   // them in place
         std::vector<Remark> remarks;                              // of all its starts
@@ -81,6 +82,8 @@ class MeshShell {
     std::size_t link_bytes_per_ms = 0;  // 0: any number at once. Records wait for each other, and nothing else waits for them
     std::map<std::size_t, std::uint64_t> clock_ahead_ms;  // of a node's wall clock
     std::map<std::size_t, std::string> software;          // of a node, from its next start on
+    std::map<std::size_t, std::uint32_t> feature_level;   // the same
+    std::uint64_t isr_wait_ms = BrokerOptions().isr_wait_ms;  // of nodes that start from then on
 
     void start(std::size_t i) {
         Node& node = nodes_[i];
@@ -105,6 +108,8 @@ class MeshShell {
         options.scrub_bytes_per_second = scrub_bytes_per_second;
         options.segment_bytes = 16u << 20;
         if (software.contains(i)) options.software = software[i];
+        if (feature_level.contains(i)) options.feature_level = feature_level[i];
+        options.isr_wait_ms = isr_wait_ms;
         if (i > 0 || node.starts > 1 || wiped_founder)
             for (std::size_t other = 0; other < nodes_.size(); ++other)
                 if (other != i && runs(other) && nodes_[other].id != node.id) {
@@ -173,7 +178,7 @@ class MeshShell {
         ++now.wall_ms;
         for (std::size_t i = 0; i < nodes_.size(); ++i) {
             if (!runs(i) || paused.contains(i)) continue;
-            if (broker(i).next_tick_ms() <= now.monotonic_ms) broker(i).on_tick(now);
+            if (broker(i).next_tick_ms() <= now.monotonic_ms) broker(i).on_tick(now_at(i));
             turn(i);
         }
         deliver();
@@ -199,7 +204,7 @@ class MeshShell {
         header.insert(header.end(), payload.begin(), payload.end());
         asked_[id] = body.index();
         TestMessage message({std::move(header)});
-        broker(i).on_message(now, ConnectionId{"c"}, message);
+        broker(i).on_message(now_at(i), ConnectionId{"c"}, message);
         return id;
     }
     std::optional<TestAnswer> take(std::uint64_t id) {
@@ -351,6 +356,7 @@ class MeshShell {
             } else if (auto* kept = std::get_if<KeepAside>(&read)) {
                 const auto all = log(i, kept->topic, kept->partition.partition.value);
                 for (auto at = all.lower_bound(kept->from.value); at != all.end(); ++at) node.kept_aside.push_back(at->second);
+                node.kept_committed = node.kept_committed || kept->may_be_committed;
                 node.broker->on_read(now, kept->read_id, {});
             }
     }

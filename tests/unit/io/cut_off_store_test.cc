@@ -66,3 +66,20 @@ TEST_CASE("the oldest cuts make room for the newest, within the budget", "[cut_o
     CHECK(files.size() == 2);
     CHECK(files.back().filename().string().ends_with("_from_109.json"));
 }
+
+TEST_CASE("records that may be committed are kept whatever the budget", "[cut_off_store]") {
+    const TemporaryDirectory directory;
+    int told = 0;
+    CutOffStore store(directory.path() + "/cut-off", 10'000, [&] { ++told; });
+    const std::string value(1'000, 'v');
+    const KeepAside request{1, {}, "t", Offset{0}, Offset{20}, true};
+    CutOffStore::Cut cut = store.begin(request);
+    for (std::uint64_t i = 0; i < 20; ++i) cut.add({0, std::nullopt, as_bytes(value), {}}, Offset{i});
+    cut.finish();
+    for (std::uint64_t from = 100; from < 110; ++from) keep(store, from, 5, value);
+    const auto files = files_in(directory.path() + "/cut-off");
+    const auto kept = std::find_if(files.begin(), files.end(), [](const auto& each) { return CutOffStore::may_hold_committed(each.string()); });
+    REQUIRE(kept != files.end());
+    CHECK(std::filesystem::file_size(*kept) > 20'000);
+    CHECK(told == 1);
+}
