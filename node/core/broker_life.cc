@@ -206,6 +206,8 @@ void Broker::State::review_life(Now now) {
         if (each.id != options.node_id && each.is_living()) living.push_back(each.id);
     if (!life.check_in->is_complete(now.monotonic_ms, mesh.registers->voters(), living)) return;
     announce(now);
+    const bool may_have_forgotten = options.starts > 1 && !life.is_older && !life.check_in->is_older();
+    if (may_have_forgotten && feature_level() >= kFeatureLevel2 && !has_copied_votes(now)) return;
     if (!life.is_older && (life.check_in->is_older() || life.marks.has_lost_votes())) {
         life.is_older = true;
         life.most_heard = life.check_in->most_heard();
@@ -216,6 +218,15 @@ void Broker::State::review_life(Now now) {
     // Meanwhile it may have heard that others vote, too.
     if (life.keeps_memory && !life.have_all_forgotten) life.keeps_memory = is_memory_needed();
     claim_life(now);
+}
+
+// A voter that lives and does not deliver its votes must not keep this node from starting.
+bool Broker::State::has_copied_votes(Now now) {
+    LifeState& life = mesh.life;
+    if (!life.copies_votes_since_ms) life.copies_votes_since_ms = now.monotonic_ms;
+    if (mesh.registers->copy_votes(now.monotonic_ms) || now.monotonic_ms >= *life.copies_votes_since_ms + life_limits::kCopyVotesMs) return true;
+    life.next_ms = std::min(life.next_ms, now.monotonic_ms + life_limits::kAskAgainMs);
+    return false;
 }
 
 // Can nothing be agreed on without this disk's memory? While a change lets others vote, too, it decides nothing alone, but no other can end the change.

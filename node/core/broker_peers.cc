@@ -82,7 +82,11 @@ void Broker::State::on_peer(Now now, const PeerEnvelope& envelope, InboundMessag
         case PeerKind::register_reply:
         case PeerKind::register_news:
         case PeerKind::register_digest:
+        case PeerKind::vote_request:
             if (mesh.registers->on_message(now.monotonic_ms, envelope.from, envelope.kind, envelope.payload)) return;
+            break;
+        case PeerKind::vote_page:
+            if (mesh.registers->on_message(now.monotonic_ms, envelope.from, envelope.kind, envelope.payload)) return review_life(now);
             break;
         case PeerKind::follow:
             if (const auto follows = decode_follows(envelope.payload)) {

@@ -204,6 +204,7 @@ struct Broker::State {
     void announce(Now now);
     void review_life(Now now);
     bool is_memory_needed() const;
+    bool has_copied_votes(Now now);
     void recall_registers(Now now);
     void leave_voter_change();
     void wait_for_voters(Now now);

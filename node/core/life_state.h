@@ -33,6 +33,7 @@ struct LifeState {
     std::uint64_t most_heard = 0;      // of an older disk
     std::string other_address;         // where another life of this node was: asked too, in case that it goes on
     std::uint64_t listens_until_ms = 0;  // whatever the others have said by then
+    std::optional<std::uint64_t> copies_votes_since_ms;
     std::uint64_t next_ms = UINT64_MAX;
     bool knows_topics = true;          // the others have had the time to tell of all
 

@@ -89,6 +89,7 @@ inline constexpr std::uint64_t kOtherLifeMs = 2'000;    // a process that took t
 inline constexpr std::uint64_t kRefusedMs = 20'000;     // a name that is taken for so long has another owner
 inline constexpr std::uint64_t kRecallMs = 1'000;       // a voter that has forgotten, and is needed, listens to the others for so long
 inline constexpr std::uint64_t kLookAgainMs = 1'000;
+inline constexpr std::uint64_t kCopyVotesMs = 10'000;   // a restarted voter copies the others' votes for at most so long
 inline constexpr std::uint64_t kForgottenMs = 30'000;   // all voters are there, and decide nothing for so long: most of them have forgotten
 inline constexpr std::uint64_t kNewsMs = 1'000;         // after a start; what was agreed on while it was away has come by then
 inline constexpr std::uint64_t kStoreMarksMs = 1'000;

@@ -38,6 +38,8 @@ enum class PeerKind : std::uint8_t {
     repair_request = 50,   // repair_messages.h; feature level 2
     repair_reply = 51,     // repair_messages.h; feature level 2; the batches are the frame behind
     log_ends = 52,         // log_ends.h; feature level 2
+    vote_request = 40,     // vote_copy_messages.h; feature level 2
+    vote_page = 41,        // vote_copy_messages.h; feature level 2
 };
 
 struct PeerEnvelope {

@@ -288,6 +288,16 @@ bool Registers::on_message(std::uint64_t now_ms, NodeId from, PeerKind kind, Byt
             if (digest) s.on_digest(from, *digest);
             return digest.has_value();
         }
+        case PeerKind::vote_request: {
+            const auto request = decode_vote_request(payload);
+            if (request) s.on_vote_request(from, *request);
+            return request.has_value();
+        }
+        case PeerKind::vote_page: {
+            const auto page = decode_vote_page(payload);
+            if (page) s.on_vote_page(now_ms, from, *page);
+            return page.has_value();
+        }
         default: return false;
     }
 }

@@ -5,6 +5,7 @@
 #include <set>
 
 #include "node/core/registers.h"
+#include "node/core/vote_copy_messages.h"
 
 namespace sedge::node {
 
@@ -16,6 +17,14 @@ struct VoterChange {
     std::set<AcceptorId> fenced;
     std::set<RegisterKey> to_copy;
     std::size_t copies_under_way = 0;
+    std::uint64_t resend_ms = 0;
+};
+
+// How far the votes of one other voter have been copied: see vote_copy.cc.
+struct VoteCopy {
+    RegisterKey next;
+    bool is_done = false;
+    std::uint64_t requests = 0;  // for the page that begins at `next`
     std::uint64_t resend_ms = 0;
 };
 
@@ -75,6 +84,12 @@ struct Registers::State {
     void read(std::uint64_t now_ms, const RegisterKey& key);
     void read_doubtful(std::uint64_t now_ms);
 
+    // --- vote_copy.cc ---
+    void request_votes(std::uint64_t now_ms, NodeId from, VoteCopy& copy);
+    void on_vote_request(NodeId from, const VoteRequest& request);
+    void on_vote_page(std::uint64_t now_ms, NodeId from, const VotePage& page);
+    void adopt_vote(std::uint64_t now_ms, const RegisterKey& key, const ChosenValue& accepted);
+
     // --- voter_change.cc ---
     void want_voters(std::uint64_t now_ms, std::vector<AcceptorId> wanted);
     void revert_voters(std::uint64_t now_ms);
@@ -103,6 +118,7 @@ struct Registers::State {
     std::vector<NodeId> others;  // living, without this node
     std::optional<VoterChange> voter_change;
     std::uint64_t voter_attempts = 0;
+    std::map<NodeId, VoteCopy> vote_copies;
     RegisterKey digest_from;
     std::uint64_t next_digest_ms = 0;
     std::map<RegisterKey, std::uint64_t> doubts;                 // due when
@@ -118,6 +134,8 @@ inline constexpr std::size_t kReadsUnderWay = 64;
 inline constexpr std::uint64_t kDoubtAfterMs = 2'000;  // meanwhile others may tell what was chosen
 inline constexpr std::uint64_t kDoubtSpreadMs = 1'000;  // a random part of it more: not all voters read the same at once
 inline constexpr std::uint64_t kFenceAgainMs = 300;
+inline constexpr std::uint64_t kCopyAgainMs = 100;
+inline constexpr std::size_t kCopyPageBytes = 256u << 10;
 inline constexpr std::size_t kMaxUnanswered = 256;  // newer questions take the place of the oldest
 }  // namespace register_limits
 

@@ -14,6 +14,7 @@
 #include "node/core/replica_messages.h"
 #include "node/core/topic_register.h"
 #include "node/core/voter_set.h"
+#include "node/core/vote_copy_messages.h"
 #include "tests/fuzz/fuzz_input.h"
 
 using namespace sedge;
@@ -40,6 +41,8 @@ void registers(ByteView bytes) {
     again(decode_register_digest(bytes), encode_register_digest, decode_register_digest);
     again(decode_acceptor_record(bytes), encode_acceptor_record, decode_acceptor_record);
     again(decode_fence_record(bytes), encode_fence_record, decode_fence_record);
+    again(decode_vote_request(bytes), encode_vote_request, decode_vote_request);
+    again(decode_vote_page(bytes), encode_vote_page, decode_vote_page);
     again(decode_node_life(bytes), encode_node_life, decode_node_life);
     static_cast<void>(decode_topic_register(bytes));
     static_cast<void>(decode_members(bytes));
