@@ -40,6 +40,7 @@ void Broker::start(Now now, JournalRoom room) {
     State& s = *state_;
     s.next_retention_ms = now.monotonic_ms + s.options.retention_check_interval_ms;
     s.segment.on_room(room);
+    s.start_running_clock(now);
     // On a full disk there is nothing to write to yet: then on_room() begins the first segment.
     s.start_mesh(now);
     s.monitor->start(now);
@@ -126,6 +127,7 @@ void Broker::on_tick(Now now) {
     if (now.monotonic_ms < s.next_retention_ms) return;
     s.next_retention_ms = now.monotonic_ms + s.options.retention_check_interval_ms;
     s.apply_retention(now);
+    s.mark_running_time_while_idle(now);
     const bool is_old = s.segment.has_records() && s.segment.is_older_than(s.options.segment_max_age_ms, now.monotonic_ms);
     if (!is_old || !s.segment.can_roll(RoomFor::records)) return;
     s.close_turn(now);
@@ -137,6 +139,7 @@ void Broker::begin_shutdown(Now now) {
     s.shutting_down = true;
     s.mesh.leave_by_ms = now.monotonic_ms + mesh_limits::kHandOverMs;
     s.hand_over(now);
+    s.mark_running_time_while_idle(now);
     for (PendingFetch& fetch : s.waiters.take_expired(UINT64_MAX, s.catalogue)) {
         s.accounts.end_wait(fetch.from);
         s.serve(std::move(fetch), false);

@@ -258,19 +258,22 @@ void Broker::State::forget_topic(Topic& topic) {
 }
 
 void Broker::State::apply_retention(Now now) {
-    // A clock that is not synchronised, or has just jumped, would expire everything or nothing.
-    const auto time_ms = now.wall_is_trusted ? std::optional(now.wall_ms) : std::nullopt;
+    // A clock that is wrong would expire everything or nothing.
+    const auto time_ms = clocks.is_confirmed(now) ? std::optional(now.wall_ms) : std::nullopt;
+    const std::uint64_t running_ms = running.now_ms(now.monotonic_ms);
     std::size_t moves = 0;
+    bool has_ageing_records = false;
     waits_for_clock.clear();
     for (const auto& [name, topic] : catalogue.topics()) {
         for (const auto& partition : topic->partitions) {
+            has_ageing_records = has_ageing_records || (partition->retention.bytes() > 0 && topic->retention().max_age_ms);
             // Of a log with replicas its leader decides, and the others follow.
             if (partition->role != nullptr && !partition->role->leads()) continue;
-            const Offset keep = partition->retention.keep_from(partition->start, partition->high_watermark, partition->end,
-                                                               topic->retention(), time_ms);
-            if (!time_ms && waits_for_clock.empty() &&
-                partition->retention.keep_from(partition->start, partition->high_watermark, partition->end, topic->retention(), now.wall_ms) > keep)
-                waits_for_clock = name;
+            const auto keep_at = [&, policy = topic->retention()](std::optional<std::uint64_t> wall_ms) {
+                return partition->retention.keep_from(partition->start, partition->high_watermark, partition->end, policy, wall_ms, running_ms);
+            };
+            const Offset keep = keep_at(time_ms);
+            if (!now.wall_is_trusted && waits_for_clock.empty() && keep_at(now.wall_ms) > keep) waits_for_clock = name;
             if (keep <= partition->start) continue;
             if (++moves > kMaxStartMoves) {
                 next_retention_ms = now.monotonic_ms + 1;  // a whole interval later the same partitions might come first again
@@ -281,6 +284,7 @@ void Broker::State::apply_retention(Now now) {
             move_log_start(*partition, keep);
         }
     }
+    set_ages_by_running_time(now, !time_ms && has_ageing_records);
 }
 
 void Broker::State::move_log_start(Partition& partition, Offset to) {

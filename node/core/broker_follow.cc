@@ -233,6 +233,7 @@ bool Broker::State::append_copy(Now now, Topic& topic, Partition& partition, Sha
         turn_entry_bytes += entry_bytes;
         // Not counted in turn.bytes: the leaders' windows bound it, and clients here need not wait for it.
         const bool is_small = size <= BytePool::kLargestBytes;
+        mark_running_time_for_append(now);
         append_batch(topic, partition, is_small ? pool.copy(frame.view().subspan(at, size)) : frame.part(at, size), *header);
         at += size;
     }

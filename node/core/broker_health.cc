@@ -15,8 +15,8 @@ std::vector<HealthProblem> Broker::State::problems(Now now) const {
                        "no room for the next log segment: free space, lower retention or delete topics; reads go on"});
     if (!waits_for_clock.empty())
         all.push_back({"clock_not_synchronised", options.node_name,
-                       "records of topic '" + waits_for_clock + "' and perhaps others are past their retention, and stay: nobody says that this machine's "
-                       "clock is right. Synchronise it, or trust it as it is (--trust-clock)"});
+                       "records of topic '" + waits_for_clock + "' are past their retention by this machine's clock, which is not synchronised. "
+                       "They stay until the node has run for that long. To count time without power too, synchronise the clock or set --trust-clock"});
     if (mesh.membership == nullptr) return all;
     if (mesh.registers->is_full(most_register_bytes() / 4 * 3))
         all.push_back({"topics_nearly_full", "mesh",

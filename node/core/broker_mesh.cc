@@ -65,6 +65,7 @@ void Broker::State::start_mesh(Now now) {
     if (!others.empty()) mesh.membership->meet(now.monotonic_ms, others);
     mesh.registers->on_members(mesh.membership->members());
     mesh.members_changed = true;
+    clocks.review(now, options.node_id, mesh.membership->members());
     restore_feature_level();
     if (!others.empty()) check_in(now, false);
     renew_lazy_logs();
@@ -164,6 +165,7 @@ void Broker::State::pump_membership(Now now) {
         mesh.members_changed = true;
         monitor->on_member(change);
         const bool is_down = !change.now.is_living();
+        if (!is_down && mesh.life.may_speak()) send_peer(change.now.id, PeerKind::clock, encode_number(now.wall_ms).view());
         if (!is_down) continue;
         for (auto& [ticket, each] : mesh.forwarded)
             if (each.to == change.now.id) each.deadline_ms = now.monotonic_ms;
@@ -171,6 +173,7 @@ void Broker::State::pump_membership(Now now) {
     if (std::exchange(mesh.members_changed, false)) {
         mesh.registers->on_members(mesh.membership->members());
         note_full_disks(mesh.membership->members());
+        clocks.review(now, options.node_id, mesh.membership->members());
         store_members(now);
         if (mesh.replicated_partitions > 0) mesh.next_roles_ms = now.monotonic_ms;
         if (mesh.life.check_in) ask_newcomers(now);

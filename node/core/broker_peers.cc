@@ -108,7 +108,7 @@ void Broker::State::on_peer(Now now, const PeerEnvelope& envelope, InboundMessag
         case PeerKind::forward_reply: return on_forward_reply(envelope, message);
         case PeerKind::clock:
             if (const auto clock_ms = decode_number(envelope.payload)) {
-                if (member(envelope.from) != nullptr) mesh.notes.on_clock(envelope.from, *clock_ms, now.wall_ms);
+                if (member(envelope.from) != nullptr) on_clock_report(now, envelope.from, *clock_ms);
                 return;
             }
             break;

@@ -256,6 +256,7 @@ Status Broker::State::produce_batch(Now now, const ConnectionId& from, const Req
 
     close_batch(now, partition);
     const Offset offset = partition.end;
+    mark_running_time_for_append(now);
     stamp_batch(bytes, offset, append_time_ms(now), append_epoch(partition));
     header = read_batch_header(bytes);
     turn_entry_bytes += entry_bytes;

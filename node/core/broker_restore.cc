@@ -26,6 +26,8 @@ Status Broker::restore_checkpoint(ByteView checkpoint) {
     s.mesh.stored_members.clear();
     s.mesh.life.marks = {};
     if (Status status = decode_checkpoint(checkpoint, s.catalogue); !status.ok()) return status;
+    s.running = {};
+    if (has_running_time(checkpoint)) s.running.begin_journaling();
     for (const auto& [name, topic] : s.catalogue.topics())
         for (const auto& partition : topic->partitions) s.known_producers += partition->producers.size();
     return {};
@@ -156,6 +158,12 @@ Status Broker::restore_entry(const JournalEntry& entry, ByteView payload) {
             if (!s.restore_members(payload)) ++s.restore_gaps;  // others tell it again
             return {};
         case EntryType::machine_boot: return restore_machine_boot(s.mesh.life, payload);
+        case EntryType::running_time: {
+            const auto running_ms = decode_number(payload);
+            if (!running_ms) return senseless("the running time");
+            s.restore_running_time(*running_ms);
+            return {};
+        }
         case EntryType::disk_marks: return s.mesh.life.marks.restore(payload) ? Status{} : senseless("what was heard of other disks");
     }
     return senseless("an entry of an unknown type");

@@ -17,6 +17,7 @@
 #include "node/core/byte_pool.h"
 #include "node/core/catalogue.h"
 #include "node/core/client_accounts.h"
+#include "node/core/clock_agreement.h"
 #include "node/core/coalescer.h"
 #include "node/core/fetch_waiters.h"
 #include "node/core/frames.h"
@@ -30,6 +31,7 @@
 #include "node/core/recent_cache.h"
 #include "node/core/replica_log.h"
 #include "node/core/replica_role.h"
+#include "node/core/running_clock.h"
 #include "node/core/segment_budget.h"
 #include "node/core/topic_register.h"
 #include "node/core/voter_choice.h"
@@ -86,6 +88,9 @@ struct ReadUnderWay {
     PendingRead read;
     std::size_t reserved_bytes = 0;  // of the client's account
 };
+
+// The append time of a batch when the wall clock is not confirmed. Running time, and the batches that follow, bound its age.
+inline constexpr std::uint64_t kNoAppendTime = 0;
 
 struct Counters {
     std::uint64_t produce_requests = 0, produced_records = 0, produced_batches = 0, produced_bytes = 0;
@@ -448,6 +453,17 @@ struct Broker::State {
     void move_log_start(Partition& partition, Offset to);
     TopicId new_topic_id();
 
+    // --- broker_clocks.cc: the clocks by which records age ---
+    std::uint64_t append_time_ms(Now now) const { return clocks.is_confirmed(now) ? now.wall_ms : kNoAppendTime; }
+    void on_clock_report(Now now, NodeId from, std::uint64_t wall_ms);
+    void restore_running_time(std::uint64_t running_ms);
+    void start_running_clock(Now now);
+    void date_all_records();
+    void mark_running_time(Now now);
+    void mark_running_time_for_append(Now now);
+    void mark_running_time_while_idle(Now now);
+    void set_ages_by_running_time(Now now, bool is_so);
+
     // --- broker_describe.cc: answers about topics and the node ---
     void on_describe_topic(Now now, const ConnectionId& from, const Request& request);
     // False: every log is led here, or nobody can be asked.
@@ -473,7 +489,7 @@ struct Broker::State {
     void on_append(const Topic& topic, Partition& partition, const BatchHeader& header) {
         ProducerLimits limits = producer_limits;
         limits.fair_share = limits.in_all / catalogue.partitions();
-        partition.on_append(header, topic.retention(), limits, known_producers);
+        partition.on_append(header, topic.retention(), limits, known_producers, running.mark_ms());
     }
 
     const BrokerOptions options;
@@ -518,6 +534,10 @@ struct Broker::State {
     std::unique_ptr<Monitor> monitor;
     std::uint64_t restore_gaps = 0;  // entries that the journal lost, as seen while restoring
     std::uint64_t next_retention_ms = 0;
+    ClockAgreement clocks;
+    RunningClock running;
+    bool ages_by_running_time = false;  // the wall clock is not confirmed, and some record has a retention time
+    bool has_reported_running_time = false;
     std::string waits_for_clock;  // a topic whose records would have expired if the clock were trusted
     bool shutting_down = false;
 };
@@ -531,10 +551,6 @@ bool is_about_groups(const RequestBody& body);
 Status kept_by_nodes();  // a topic that clients may read, but not change
 // Where a follower's log goes on from: the end of what it shares with the leader's, which reaches from `start` to `end`.
 Offset rejoin_point(const Lineage& mine, Offset start, Offset end, const Lineage& theirs, Offset their_end);
-
-// For retention. Who does not know the time must not guess: what follows such a batch tells how old it is at least.
-inline constexpr std::uint64_t kNoAppendTime = 0;
-inline std::uint64_t append_time_ms(Now now) { return now.wall_is_trusted ? now.wall_ms : kNoAppendTime; }
 
 // The batches that stand in every log for lost records: the same bytes, whoever makes them, so they have no time. There is one for each epoch.
 std::vector<SharedBytes> lost_batches(const Partition& partition, Offset from, Offset to);

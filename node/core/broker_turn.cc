@@ -56,7 +56,9 @@ void Broker::State::roll(Now now) {
     segment.on_roll(now.monotonic_ms);
     turn_rolls = turn_syncs = true;
     ++counters.rolls;
-    add_entry({EntryType::checkpoint, {}, {}, SharedBytes::take(encode_checkpoint(catalogue))});
+    const bool with_running_time = running.is_journaled() || feature_level() >= kFeatureLevel2;
+    add_entry({EntryType::checkpoint, {}, {}, SharedBytes::take(encode_checkpoint(catalogue, with_running_time))});
+    mark_running_time(now);
     // What the checkpoint does not hold: the registers' memory, the members, their disks, the machine. They replace what came before.
     for (JournalEntry& entry : mesh.registers->checkpoint_entries()) add_entry(std::move(entry));
     if (!mesh.stored_members.empty()) add_entry({EntryType::members, {}, {}, SharedBytes::take(encode_members(mesh.stored_members))});
@@ -89,6 +91,7 @@ void Broker::State::append_gathered(Now now, Topic& topic, Partition& partition,
     stamp_batch(batch, Offset{partition.end.value - count}, append_time_ms(now), append_epoch(partition));
     const auto header = read_batch_header(batch);
     const bool is_small = batch.size() <= BytePool::kLargestBytes;
+    mark_running_time_for_append(now);
     append_batch(topic, partition, is_small ? pool.copy(batch) : SharedBytes::take(std::move(batch)), *header);
 }
 

@@ -14,7 +14,7 @@ namespace sedge::node {
 namespace {
 
 constexpr std::string_view kMagic = "SGCK";
-constexpr std::uint16_t kVersion = 1;
+constexpr std::uint16_t kFirstVersion = 1, kVersionWithRunningTime = 2;
 constexpr std::size_t kVersionAt = 4, kCrcAt = 8, kHeaderBytes = 12;
 
 std::uint32_t size_of(const auto& list) { return static_cast<std::uint32_t>(list.size()); }
@@ -30,7 +30,7 @@ void write_producers(MsgpackWriter& writer, const ProducerTable& table) {
     }
 }
 
-void write_retention(MsgpackWriter& writer, const RetentionLog& log) {
+void write_retention(MsgpackWriter& writer, const RetentionLog& log, bool with_running_time) {
     writer.array(1 + 3 * size_of(log.pieces()));
     writer.uint(log.open_since_ms());
     RetentionLog::Piece before;
@@ -40,6 +40,10 @@ void write_retention(MsgpackWriter& writer, const RetentionLog& log) {
         writer.sint(static_cast<std::int64_t>(piece.newest_ms - before.newest_ms));
         before = piece;
     }
+    if (!with_running_time) return;
+    writer.array(1 + size_of(log.pieces()));
+    writer.uint(log.open_since_running_ms());
+    for (const RetentionLog::Piece& piece : log.pieces()) writer.uint(piece.running_ms);
 }
 
 constexpr std::uint32_t kPlainFields = 6, kReplicatedFields = 10, kFieldsWithLost = 11, kFieldsWithDamage = 12;
@@ -73,12 +77,12 @@ std::uint32_t fields_of(const ReplicaLog* log) {
     return log->is_damaged ? kFieldsWithDamage : log->lost.empty() ? kReplicatedFields : kFieldsWithLost;
 }
 
-void write_partition(MsgpackWriter& writer, const Partition& partition) {
+void write_partition(MsgpackWriter& writer, const Partition& partition, bool with_running_time) {
     constexpr std::uint64_t kNoLogId = 0;
     const ReplicaLog* log = partition.log.get();
     writer.array(fields_of(log));
     write_uints(writer, {partition.start.value, partition.end.value, partition.last_epoch.value, log == nullptr ? kNoLogId : log->id.value});
-    write_retention(writer, partition.retention);
+    write_retention(writer, partition.retention, with_running_time);
     write_producers(writer, partition.producers);
     if (log != nullptr) write_log(writer, *log, partition.high_watermark);
 }
@@ -119,7 +123,7 @@ bool read_producers(MsgpackReader& reader, ProducerTable& table) {
     return true;
 }
 
-bool read_retention(MsgpackReader& reader, RetentionLog& log) {
+bool read_retention(MsgpackReader& reader, RetentionLog& log, bool with_running_time) {
     const auto size = reader.array();
     std::uint64_t open_since_ms = 0;
     if (!size || *size % 3 != 1 || *size / 3 > RetentionLog::kMaxPieces || !read_uints(reader, open_since_ms)) return false;
@@ -134,7 +138,12 @@ bool read_retention(MsgpackReader& reader, RetentionLog& log) {
         piece.newest_ms = before.newest_ms + static_cast<std::uint64_t>(*later_ms);
         before = piece;
     }
-    return log.restore(std::move(pieces), open_since_ms);
+    if (!with_running_time) return log.restore(std::move(pieces), open_since_ms);
+    std::uint64_t open_since_running_ms = 0;
+    if (reader.array() != 1 + pieces.size() || !read_uints(reader, open_since_running_ms)) return false;
+    for (RetentionLog::Piece& piece : pieces)
+        if (!read_uints(reader, piece.running_ms)) return false;
+    return log.restore(std::move(pieces), open_since_ms, open_since_running_ms);
 }
 
 bool read_undo(MsgpackReader& reader, ReplicaLog::Undo& undo) {
@@ -187,14 +196,14 @@ bool read_lost(MsgpackReader& reader, Partition& partition) {
     return true;
 }
 
-bool read_partition(MsgpackReader& reader, Partition& partition) {
+bool read_partition(MsgpackReader& reader, Partition& partition, bool with_running_time) {
     std::uint64_t log_id = 0;
     const auto fields = reader.array();
     if (fields != kPlainFields && (!fields || *fields < kReplicatedFields || *fields > kFieldsWithDamage)) return false;
     if (!read_uints(reader, partition.start.value, partition.end.value, partition.last_epoch.value, log_id)) return false;
     if (partition.start > partition.end) return false;
     partition.high_watermark = partition.end;
-    if (!read_retention(reader, partition.retention) || !read_producers(reader, partition.producers)) return false;
+    if (!read_retention(reader, partition.retention, with_running_time) || !read_producers(reader, partition.producers)) return false;
     if (fields == kPlainFields) return true;
     partition.log = std::make_unique<ReplicaLog>();
     partition.log->id = LogId{log_id};
@@ -203,7 +212,7 @@ bool read_partition(MsgpackReader& reader, Partition& partition) {
     return fields != kFieldsWithDamage || partition.log->is_damaged;
 }
 
-bool read_topic(MsgpackReader& reader, Catalogue& catalogue) {
+bool read_topic(MsgpackReader& reader, Catalogue& catalogue, bool with_running_time) {
     if (reader.array() != 2u) return false;
     const auto bytes = reader.bin();
     const auto description = bytes ? decode_topic(*bytes) : std::nullopt;
@@ -212,14 +221,16 @@ bool read_topic(MsgpackReader& reader, Catalogue& catalogue) {
     if (reader.array() != description->partitions) return false;
     Topic& topic = catalogue.add(*description);
     return std::all_of(topic.partitions.begin(), topic.partitions.end(),
-                       [&](const auto& partition) { return read_partition(reader, *partition); });
+                       [&](const auto& partition) { return read_partition(reader, *partition, with_running_time); });
 }
 
 Status damaged(const char* what) { return {ErrorCode::storage_failed, std::string("checkpoint: ") + what}; }
 
 }  // namespace
 
-Buffer encode_checkpoint(const Catalogue& catalogue) {
+bool has_running_time(ByteView checkpoint) { return load_le<std::uint16_t>(checkpoint, kVersionAt) == kVersionWithRunningTime; }
+
+Buffer encode_checkpoint(const Catalogue& catalogue, bool with_running_time) {
     Buffer out(kHeaderBytes);
     MsgpackWriter writer(out);
     writer.array(size_of(catalogue.topics()));
@@ -229,24 +240,24 @@ Buffer encode_checkpoint(const Catalogue& catalogue) {
         writer.array(2);
         writer.bin(description);
         writer.array(size_of(topic->partitions));
-        for (const auto& partition : topic->partitions) write_partition(writer, *partition);
+        for (const auto& partition : topic->partitions) write_partition(writer, *partition, with_running_time);
     }
     std::copy_n(as_bytes(kMagic).begin(), kMagic.size(), out.begin());
-    store_le<std::uint16_t>(out, kVersionAt, kVersion);
+    store_le<std::uint16_t>(out, kVersionAt, with_running_time ? kVersionWithRunningTime : kFirstVersion);
     store_le<std::uint32_t>(out, kCrcAt, crc32c(ByteView(out).subspan(kHeaderBytes)));
     return out;
 }
 
 Status decode_checkpoint(ByteView bytes, Catalogue& catalogue) {
     if (bytes.size() < kHeaderBytes || as_text(bytes.first(kMagic.size())) != kMagic) return damaged("not one");
-    if (load_le<std::uint16_t>(bytes, kVersionAt) != kVersion) return damaged("written by another version of sedged");
+    if (load_le<std::uint16_t>(bytes, kVersionAt) != kFirstVersion && !has_running_time(bytes)) return damaged("written by another version of sedged");
     const ByteView body = bytes.subspan(kHeaderBytes);
     if (crc32c(body) != load_le<std::uint32_t>(bytes, kCrcAt)) return damaged("its checksum does not match");
     MsgpackReader reader(body);
     const auto size = reader.array();
     if (!size) return damaged("malformed");
     bool good = true;
-    for (std::uint32_t i = 0; i < *size && good; ++i) good = read_topic(reader, catalogue);
+    for (std::uint32_t i = 0; i < *size && good; ++i) good = read_topic(reader, catalogue, has_running_time(bytes));
     if (good && reader.at_end()) return {};
     catalogue.clear();
     return damaged("malformed");

@@ -18,7 +18,7 @@ namespace sedge::node {
 struct Now {
     std::uint64_t monotonic_ms = 0;
     std::uint64_t wall_ms = 0;
-    bool wall_is_trusted = true;  // false: not synchronised, or has just jumped; retention pauses
+    bool wall_is_trusted = true;  // false: not synchronised, or has just jumped; records age by running time
 };
 
 // A client's connection, by the routing id that the ROUTER socket gave it.

@@ -38,6 +38,7 @@ enum class EntryType : std::uint8_t {
     members = 14,          // payload: who is in the mesh and where, so that a restart finds somebody
     disk_marks = 16,       // payload: how far the disks of others were heard to be, see node_life.h
     machine_boot = 17,     // payload: during which start of the machine what follows is written; 0: the process has ended cleanly
+    running_time = 18,     // payload: the node's running time in ms, which dates the batches behind it; see running_clock.h. Feature level 2
 };
 
 struct JournalEntry {

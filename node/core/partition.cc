@@ -11,7 +11,7 @@ Partition::Partition(PartitionId partition_id) : id(partition_id) {}
 Partition::~Partition() = default;
 
 void Partition::on_append(const BatchHeader& batch, const RetentionPolicy& policy, const ProducerLimits& limits,
-                          std::size_t& known_producers) {
+                          std::size_t& known_producers, std::uint64_t running_ms) {
     if (log != nullptr) {
         log->lineage.on_append(batch.epoch, batch.base_offset);
         const ProducerTable::Producer* known = batch.producer_id == ProducerId{} ? nullptr : producers.find(batch.producer_id);
@@ -21,7 +21,7 @@ void Partition::on_append(const BatchHeader& batch, const RetentionPolicy& polic
     }
     end = std::max(end, batch.end_offset());
     last_epoch = batch.epoch;
-    retention.on_append(batch.base_offset, batch.size_bytes, batch.append_time_ms, policy);
+    retention.on_append(batch.base_offset, batch.size_bytes, batch.append_time_ms, policy, running_ms);
     if (batch.producer_id == ProducerId{}) return;
     // When the node remembers too many in all, each partition makes room for a newcomer from its own, or new ones would remember nobody.
     std::size_t most = limits.per_partition;

@@ -68,7 +68,8 @@ struct Partition {
 
     // A batch was appended: the state moves on by it. The same call restores it from the journal. `known_producers` counts those of all
     // partitions.
-    void on_append(const BatchHeader& batch, const RetentionPolicy& policy, const ProducerLimits& limits, std::size_t& known_producers);
+    void on_append(const BatchHeader& batch, const RetentionPolicy& policy, const ProducerLimits& limits, std::size_t& known_producers,
+                   std::uint64_t running_ms = 0);
     // The records below `to`, all of them committed, are gone.
     void move_start(Offset to);
     // Cuts off the records from `to` on and takes back all that came with them. False if they were committed: nothing happens.

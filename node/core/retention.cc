@@ -21,17 +21,24 @@ std::uint64_t piece_ms(const RetentionPolicy& policy) {
 
 }  // namespace
 
-void RetentionLog::on_append(Offset base, std::uint64_t bytes, std::uint64_t append_time_ms, const RetentionPolicy& policy) {
+void RetentionLog::on_append(Offset base, std::uint64_t bytes, std::uint64_t append_time_ms, const RetentionPolicy& policy,
+                             std::uint64_t running_ms) {
     const bool is_full = pieces_.empty() || pieces_.back().bytes >= piece_bytes(policy, total_bytes_);
     const std::uint64_t open_ms = append_time_ms > open_since_ms_ ? append_time_ms - open_since_ms_ : open_since_ms_ - append_time_ms;
-    if (is_full || open_ms > piece_ms(policy)) {
-        pieces_.push_back({base, 0, 0});
+    if (is_full || open_ms > piece_ms(policy) || running_ms > open_since_running_ms_ + piece_ms(policy)) {
+        pieces_.push_back({base, 0, 0, 0});
         open_since_ms_ = append_time_ms;
+        open_since_running_ms_ = running_ms;
     }
+    pieces_.back().running_ms = running_ms;
     pieces_.back().bytes += bytes;
     pieces_.back().newest_ms = std::max(pieces_.back().newest_ms, append_time_ms);
     total_bytes_ += bytes;
     if (pieces_.size() > kMaxPieces) merge_smallest();
+}
+
+void RetentionLog::date_all(std::uint64_t running_ms) {
+    for (Piece& piece : pieces_) piece.running_ms = running_ms;
 }
 
 void RetentionLog::undo(Offset base, std::uint64_t bytes) {
@@ -53,6 +60,7 @@ void RetentionLog::merge_smallest() {
         if (pieces_[i].bytes + pieces_[i + 1].bytes < pieces_[smallest].bytes + pieces_[smallest + 1].bytes) smallest = i;
     pieces_[smallest].bytes += pieces_[smallest + 1].bytes;
     pieces_[smallest].newest_ms = std::max(pieces_[smallest].newest_ms, pieces_[smallest + 1].newest_ms);
+    pieces_[smallest].running_ms = pieces_[smallest + 1].running_ms;
     pieces_.erase(pieces_.begin() + static_cast<std::ptrdiff_t>(smallest) + 1);
 }
 
@@ -81,14 +89,15 @@ std::uint64_t age_ms(const std::vector<RetentionLog::Piece>& pieces, std::size_t
 }  // namespace
 
 Offset RetentionLog::keep_from(Offset start, Offset stored_end, Offset end, const RetentionPolicy& policy,
-                               std::optional<std::uint64_t> now_ms) const {
+                               std::optional<std::uint64_t> now_ms, std::uint64_t running_ms) const {
     Offset keep = start;
     std::uint64_t kept_bytes = total_bytes_;
     for (std::size_t i = 0; i < pieces_.size(); ++i) {
         const bool is_last = i + 1 == pieces_.size();
         const Offset next = is_last ? end : pieces_[i + 1].base;
         if (next > stored_end) break;
-        const bool is_old = policy.max_age_ms && now_ms && age_ms(pieces_, i, *now_ms) > *policy.max_age_ms;
+        const std::uint64_t run_for_ms = running_ms - std::min(running_ms, pieces_[i].running_ms + kRunningTimeStepMs);
+        const bool is_old = policy.max_age_ms && std::max(now_ms ? age_ms(pieces_, i, *now_ms) : 0, run_for_ms) > *policy.max_age_ms;
         const bool is_too_much = policy.max_bytes && !is_last && kept_bytes - pieces_[i].bytes >= *policy.max_bytes;
         if (!is_old && !is_too_much) break;
         kept_bytes -= pieces_[i].bytes;
@@ -97,7 +106,7 @@ Offset RetentionLog::keep_from(Offset start, Offset stored_end, Offset end, cons
     return keep;
 }
 
-bool RetentionLog::restore(std::vector<Piece> pieces, std::uint64_t open_since_ms) {
+bool RetentionLog::restore(std::vector<Piece> pieces, std::uint64_t open_since_ms, std::uint64_t open_since_running_ms) {
     if (pieces.size() > kMaxPieces) return false;
     total_bytes_ = 0;
     for (std::size_t i = 0; i < pieces.size(); ++i) {
@@ -106,6 +115,7 @@ bool RetentionLog::restore(std::vector<Piece> pieces, std::uint64_t open_since_m
     }
     pieces_ = std::move(pieces);
     open_since_ms_ = open_since_ms;
+    open_since_running_ms_ = open_since_running_ms;
     return true;
 }
 

@@ -92,7 +92,8 @@ void History::on_issued(const node::JournalWrite& write) {
             default: break;
         }
         if (!is_about_topics(entry.type)) {
-            require(write.sync, "an entry about the mesh is stored without a sync");
+            // Running time that a power cut takes only keeps records longer.
+            require(write.sync || entry.type == node::EntryType::running_time, "an entry about the mesh is stored without a sync");
             continue;
         }
         issued_.push_back({entry.type, entry.partition, entry.base_offset.value});
@@ -117,7 +118,7 @@ void History::issue_batch(const node::JournalEntry& entry) {
     records_stored_ += facts.size();
     log.records.insert(log.records.end(), facts.begin(), facts.end());
     const BatchFacts batch{header->base_offset.value, header->end_offset().value, header->append_time_ms, bytes.size(),
-                           header->producer_id, header->producer_epoch, header->base_sequence, false};
+                           header->producer_id, header->producer_epoch, header->base_sequence, false, now_.monotonic_ms};
     log.batches.push_back(batch);
     note_sequence(log, batch, header->count);
 }
@@ -165,7 +166,8 @@ void History::issue_log_start(const node::JournalEntry& entry) {
         const bool expired = std::any_of(topic.versions.begin(), topic.versions.end(), [&](const TopicFacts& facts) {
             const bool old = facts.retention_ms && now_.wall_is_trusted && earliest_from[i] + *facts.retention_ms <= now_.wall_ms;
             const bool too_many = facts.retention_bytes && bytes_from[i] > *facts.retention_bytes;
-            return old || too_many;
+            const bool truly_old = facts.retention_ms && batch.issued_ms + *facts.retention_ms <= now_.monotonic_ms;
+            return old || truly_old || too_many;
         });
         require(expired, "retention removes records that have not expired");
     }

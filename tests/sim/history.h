@@ -34,6 +34,7 @@ struct BatchFacts {
     ProducerId producer;
     std::uint32_t producer_epoch = 0, sequence = 0;
     bool damaged = false;
+    std::uint64_t issued_ms = 0;  // by the monotonic clock, which runs on while the node is down
 };
 
 // One partition. Nothing leaves `records` but what was lost: retention only moves the start.

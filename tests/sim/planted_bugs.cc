@@ -4,6 +4,7 @@
 #include <memory>
 
 #include "node/core/checkpoint.h"
+#include "node/core/log_entries.h"
 
 namespace sedge::sim {
 namespace {
@@ -18,6 +19,7 @@ constexpr std::array kNames{
     PlantedBugName{PlantedBug::forget_log_start, "forget_log_start"},
     PlantedBugName{PlantedBug::forget_deletion, "forget_deletion"},
     PlantedBugName{PlantedBug::trust_any_clock, "trust_any_clock"},
+    PlantedBugName{PlantedBug::invent_running_time, "invent_running_time"},
     PlantedBugName{PlantedBug::lose_answer, "lose_answer"},
     PlantedBugName{PlantedBug::release_early, "release_early"},
     PlantedBugName{PlantedBug::acknowledge_twice, "acknowledge_twice"},
@@ -61,6 +63,8 @@ node::RecoverySink BugLayer::between(node::RecoverySink core) {
         if (bug == PlantedBug::late_checkpoint && first) return {};
         if (bug == PlantedBug::forget_log_start && entry.type == node::EntryType::log_start) return {};
         if (bug == PlantedBug::forget_deletion && entry.type == node::EntryType::topic_deleted) return {};
+        if (bug == PlantedBug::invent_running_time && entry.type == node::EntryType::running_time)
+            return core.entry(entry, node::encode_number(node::decode_number(payload).value_or(0) + 3'600'000).view());
         return core.entry(entry, payload);
     };
     return sink;

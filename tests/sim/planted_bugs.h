@@ -24,7 +24,8 @@ enum class PlantedBug : std::uint8_t {
     late_checkpoint,       // a checkpoint claims to hold the first entry behind it
     forget_log_start,      // moves of a log's start are not restored
     forget_deletion,       // deletions of topics are not restored
-    trust_any_clock,       // retention does not pause while the clock is wrong
+    trust_any_clock,       // retention goes by the wall clock while it is wrong
+    invent_running_time,   // a restart counts an hour that the node has not run
     lose_answer,           // now and then an answer is not sent
     release_early,         // the journal is told that everything is dead when something is
     acknowledge_twice,     // now and then an answer is sent twice

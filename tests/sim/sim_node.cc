@@ -48,6 +48,7 @@ const char* name_of(node::EntryType type) {
         case node::EntryType::members: return "members";
         case node::EntryType::disk_marks: return "disk_marks";
         case node::EntryType::machine_boot: return "machine_boot";
+        case node::EntryType::running_time: return "running_time";
     }
     return "?";
 }

@@ -104,7 +104,7 @@ TEST_CASE("damaged checkpoints are errors and leave nothing behind", "[checkpoin
 
 TEST_CASE("a later version is named, not guessed at", "[checkpoint]") {
     Buffer bytes = encode_checkpoint(Catalogue());
-    store_le<std::uint16_t>(bytes, 4, 2);
+    store_le<std::uint16_t>(bytes, 4, 3);
     Catalogue after;
     const Status status = decode_checkpoint(bytes, after);
     CHECK(status.code == ErrorCode::storage_failed);
@@ -131,4 +131,17 @@ TEST_CASE("more topics than can be asked for do not make a checkpoint unreadable
     }
     REQUIRE(decode_checkpoint(encode_checkpoint(before), after).ok());
     CHECK(after.topics().size() == limits::kMaxTopics + 1);
+}
+
+TEST_CASE("version 1 has no running time, and version 2 keeps it", "[checkpoint]") {
+    Catalogue before;
+    Topic& topic = before.add({{}, "t", 1, 1, {}, {}});
+    topic.partitions[0]->retention.on_append(Offset{0}, 100, 0, topic.retention(), 77'000);
+    topic.partitions[0]->end = Offset{1};
+    const bool with_running_time = GENERATE(false, true);
+    const Buffer bytes = encode_checkpoint(before, with_running_time);
+    Catalogue after;
+    REQUIRE(decode_checkpoint(bytes, after) == Status{});
+    CHECK(has_running_time(bytes) == with_running_time);
+    CHECK(after.find("t")->partitions[0]->retention.newest_running_ms() == (with_running_time ? 77'000 : 0));
 }
