@@ -14,6 +14,7 @@ using node::EntryType;
 
 void MeshWorld::on_written(const node::JournalEntry& entry) {
     known_topics_.on_written(entry);
+    if (entry.type == EntryType::running_time) check_feature_level("running time is stored");
     if (entry.type != EntryType::log_start) return;
     const std::string& name = known_topics_.name_of(entry.partition.topic);
     if (name == kGroupsTopic) return mark("snapshots of groups");
@@ -81,6 +82,11 @@ void MeshWorld::check_leaders(MeshNode& node) {
                  ": nodes " + std::to_string(at->second.first) + " and " + std::to_string(self.first));
     }
     if (!ledger_.wrong().empty()) violated(ledger_.wrong());
+}
+
+// Every node knows the first one, so the level cannot rise before that one is upgraded or replaced.
+void MeshWorld::check_feature_level(std::string_view what) const {
+    if (nodes_[0]->id() == 1 && nodes_[0]->feature_level == node::kFirstFeatureLevel) violated(std::string(what) + " while a node has feature level 1");
 }
 
 // Who leads and follows, as it changes.

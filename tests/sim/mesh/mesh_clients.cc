@@ -41,13 +41,33 @@ void MeshClient::on_time(std::uint64_t now_us) {
 // Nobody answers: ask somebody else.
 void MeshClient::on_silence(std::uint64_t) { node_ = random_.below(world_.nodes); }
 
-void MeshClient::on_answer(std::uint64_t now_us, const Buffer& header) {
+void MeshClient::on_answer(std::uint64_t now_us, const Buffer& header, ByteView body) {
+    body_ = body;
     const auto id = response_correlation_id(header);
     if (!id || id != asked_) return;
     const auto response = decode_response(header, asked_index_);
     require(response.ok(), "an answer does not parse");
     asked_.reset();
     on_response(now_us, *response);
+}
+
+std::vector<std::pair<std::uint64_t, std::string>> MeshClient::records_of(const FetchResponse& fetched, std::uint64_t position) const {
+    std::vector<std::pair<std::uint64_t, std::string>> records;
+    for (const PlainRecord& record : fetched.records) records.emplace_back(record.offset.value, as_text(*record.value));
+    for (ByteView rest = body_; !rest.empty();) {
+        const auto header = check_appended_batch(rest);
+        require(header.ok(), "a consumer is given a batch that does not verify");
+        require(!header->is_lost, "a consumer is given the note of a loss as a batch");
+        require(header->end_offset() <= fetched.high_watermark, "a consumer is given a batch beyond the high watermark");
+        const Status status = for_each_record(rest.first(header->size_bytes), [&](Offset offset, const RecordView& record) {
+            if (offset.value >= position) records.emplace_back(offset.value, as_text(*record.value));
+            return true;
+        });
+        require(status.ok(), "a consumer is given a batch that does not parse");
+        world_.mark("batches fetched");
+        rest = rest.subspan(header->size_bytes);
+    }
+    return records;
 }
 
 // --- Producer ---
@@ -135,7 +155,7 @@ void MeshConsumer::ask(std::uint64_t now_us) {
     request.topic = topic_.name;
     request.partition = PartitionIndex{partition_};
     request.offset = Offset{position_};
-    request.plain = true;
+    request.plain = random_.one_in(2);
     request.max_wait_ms = static_cast<std::uint32_t>(random_.below(150));
     request.any_replica = last_id_ % 2 == 1;  // by turns, so that it goes to and fro between followers and leaders
     send(now_us, request);
@@ -175,9 +195,8 @@ void MeshConsumer::on_response(std::uint64_t now_us, const Response& response) {
         const PartitionId partition{world_.topics->made(topic_.name).front(), PartitionIndex{partition_}};
         if (!world_.history->shown_watermark(partition, fetched.high_watermark.value)) world_.mark("read from a leader that had to catch up");
     }
-    for (const PlainRecord& record : fetched.records) {
-        require(record.offset.value == position_, "a consumer is given another offset than the next");
-        const std::string value(as_text(*record.value));
+    for (const auto& [offset, value] : records_of(fetched, position_)) {
+        require(offset == position_, "a consumer is given another offset than the next");
         const auto topic = world_.topic_of(topic_.name, partition_, position_, value);
         if (!topic && !topic_.expires() && !world_.topics->may_be_gone(topic_)) violated("a consumer is shown '" + value + "' at " + std::to_string(position_) + ", which is in no log");
         if (topic && !world_.topics->is_deleted(*topic))
@@ -212,7 +231,7 @@ void MeshReader::ask(std::uint64_t now_us) {
     request.topic = topic_;
     request.partition = partition_.partition;
     request.offset = Offset{position_};
-    request.plain = true;
+    request.plain = random_.one_in(2);
     send(now_us, request);
     next_us_ = now_us + kMustAnswerWithinUs;
 }
@@ -238,9 +257,9 @@ void MeshReader::on_response(std::uint64_t now_us, const Response& response) {
         refused_ = failure->status.message;
         return again_in(now_us, 100'000);
     }
-    for (const PlainRecord& record : std::get<FetchResponse>(response.body).records) {
-        require(record.offset.value == position_, "a reader is given another offset than the next");
-        world_.history->fixed(partition_, position_, std::string(as_text(*record.value)), "read in the end");
+    for (const auto& [offset, value] : records_of(std::get<FetchResponse>(response.body), position_)) {
+        require(offset == position_, "a reader is given another offset than the next");
+        world_.history->fixed(partition_, position_, value, "read in the end");
         ++position_;
     }
     again_in(now_us, 1'000);

@@ -33,7 +33,7 @@ class MeshClient {
   public:
     MeshClient(std::string name, Random random, ClientWorld& world) : name_(std::move(name)), random_(random), world_(world) {}
     virtual ~MeshClient() = default;
-    void on_answer(std::uint64_t now_us, const Buffer& header);
+    void on_answer(std::uint64_t now_us, const Buffer& header, ByteView body);
     void on_time(std::uint64_t now_us);
     std::uint64_t next_us() const { return next_us_; }
     const std::string& name() const { return name_; }
@@ -44,6 +44,9 @@ class MeshClient {
     bool winding_down = false;  // finish what is under way, begin nothing
 
   protected:
+    // The offsets and values in the answer to a fetch from `position` on, whether it has plain records or batches.
+    std::vector<std::pair<std::uint64_t, std::string>> records_of(const FetchResponse& fetched, std::uint64_t position) const;
+    ByteView body_;  // of the answer at hand
     virtual void ask(std::uint64_t now_us) = 0;
     virtual void on_silence(std::uint64_t now_us);
     virtual void on_response(std::uint64_t now_us, const Response& response) = 0;

@@ -25,7 +25,8 @@ void MeshWorld::schedule_fault() {
 
 void MeshWorld::inject(Fault fault) {
     // Whoever ends now may lose its place to a copy, whose logs count no more than those of any older disk.
-    if (double_ && !survives_loss_of(double_of_)) return;
+    if (in_peace() || (double_ && !survives_loss_of(double_of_))) return;
+    review_lie();
     const std::size_t victim = random_.below(nodes_.size());
     MeshNode& node = *nodes_[victim];
     switch (fault) {
@@ -41,6 +42,7 @@ void MeshWorld::inject(Fault fault) {
             if (random_.one_in(3)) return set_clock_apart(node);
             delay_us_ = random_.magnitude(500, 30'000);
             return clock_.jump_wall(random_.one_in(2) ? static_cast<std::int64_t>(random_.below(100'000)) : -static_cast<std::int64_t>(random_.below(100'000)));
+        case Fault::wrong_clock: return set_clock_years_apart(node);
         case Fault::stop_cleanly: return stop_cleanly(victim);
         case Fault::blackout: return cut_power_of_all();
         case Fault::wipe: return wipe_somebody();
@@ -75,6 +77,12 @@ void MeshWorld::start(std::size_t index) {
     const bool founds = index == 0 && node.id() == 1;
     if (known.empty() && !founds && node.starts() == 0) return restart_later(index);  // nobody is there to join
     if (known.size() > 1) known = {known[random_.below(known.size())]};
+    // A node that joins an upgraded mesh has the new release.
+    const bool is_any_upgraded = std::ranges::any_of(nodes_, [](const auto& each) { return each->feature_level == node::kNewestFeatureLevel; });
+    if (node.feature_level < node::kNewestFeatureLevel && (node.starts() == 0 ? is_any_upgraded : random_.one_in(2))) {
+        node.feature_level = node::kNewestFeatureLevel;
+        mark("nodes upgraded");
+    }
     note(node.name() + " starts as " + std::to_string(node.id()));
     mark("starts");
     node.start(clock_.now(), known, settings_);
@@ -205,6 +213,18 @@ void MeshWorld::set_clock_apart(MeshNode& node) {
     note("the clock of " + node.name() + " is off by " + std::to_string(node.clock_ahead_ms / 1000) + " s");
 }
 
+// The promise: one wrong clock expires nothing, once its node knows another one.
+void MeshWorld::set_clock_years_apart(MeshNode& node) {
+    constexpr std::int64_t kYearMs = 365ll * 24 * 3600 * 1000;
+    const auto is_wrong = [](const auto& each) { return std::abs(each->clock_ahead_ms) >= kYearMs; };
+    for (std::size_t i = 0; i < nodes_.size(); ++i)
+        if (nodes_[i].get() == &node && ledger_.voters_on(i).voters.size() < 3) return;
+    if (std::ranges::any_of(nodes_, is_wrong) && !is_wrong(&node)) return;
+    node.clock_ahead_ms = random_.one_in(2) ? kYearMs : -kYearMs;
+    mark("clocks a year apart");
+    note("the clock of " + node.name() + " is off by a year");
+}
+
 // --- Disks ---
 
 void MeshWorld::fill_disk(std::size_t victim) {
@@ -221,23 +241,28 @@ void MeshWorld::fill_disk(std::size_t victim) {
 
 // --- The end of it ---
 
-void MeshWorld::heal() {
-    note("--- faults end");
-    calm_ = true;
+void MeshWorld::end_faults() {
     cut_.clear();
     stream_loss_per_mille_.clear();
     forgets_promise_.reset();
     fails_with_successor_.reset();
     loss_per_mille_ = 0;
     delay_us_ = 2'000;
+    for (const auto& node : nodes_) {
+        node->is_slow = node->fails_next_sync = false;
+        node->pause(0);
+        if (node->is_full()) node->set_full(clock_.now(), false);
+    }
+}
+
+void MeshWorld::heal() {
+    note("--- faults end");
+    calm_ = true;
+    end_faults();
     clock_.mend();
     for (std::size_t i = 0; i < nodes_.size(); ++i) {
-        MeshNode& node = *nodes_[i];
-        node.is_slow = node.fails_next_sync = false;
-        node.clock_ahead_ms = 0;
-        node.pause(0);
-        if (node.is_full()) node.set_full(clock_.now(), false);
-        if (!node.running()) restart_later(i);
+        nodes_[i]->clock_ahead_ms = 0;
+        if (!nodes_[i]->running()) restart_later(i);
     }
     for (const auto& client : clients_) client->winding_down = true;
 }

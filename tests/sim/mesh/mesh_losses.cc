@@ -15,7 +15,7 @@ bool MeshWorld::has_intact_log(const PartitionId& partition, const node::Replica
     for (std::size_t i = 0; i < nodes_.size(); ++i) {
         const MeshDisk& disk = nodes_[i]->disk();
         if (i == except || nodes_[i]->id() != replica.node.value || disk.log_id(partition) != replica.log.value) continue;
-        if (incomplete_logs_.contains(replica.log.value) || disk.is_damaged(partition)) return false;
+        if (incomplete_logs_.contains(replica.log.value) || (lie_ && lie_->logs.contains(replica.log.value)) || disk.is_damaged(partition)) return false;
         if (!batch) return true;
         const MeshLog& log = disk.log(partition);
         const auto found = log.find(*batch);
@@ -57,7 +57,7 @@ bool MeshWorld::voters_survive_loss_of(std::size_t victim) const {
     for (std::size_t i = 0; i < nodes_.size(); ++i) {
         if (i == victim) continue;
         left.insert(i);
-        if (!forgetful_.contains(ledger_.memory_of(i))) memories.insert(ledger_.memory_of(i));
+        if (!forgetful_.contains(ledger_.memory_of(i)) && !(lie_ && lie_->node == i)) memories.insert(ledger_.memory_of(i));
     }
     const auto possible = ledger_.possible_voters(left);
     return !possible.empty() && std::all_of(possible.begin(), possible.end(), [&](const auto& voters) { return voters.is_quorum(memories); });

@@ -38,6 +38,12 @@ constexpr std::array kRare{
     MeshMark{"wiped disks", "an empty disk under a known name is another log"},
     MeshMark{"votes damaged", "a voter that has lost a promise must not be counted on for it"},
     MeshMark{"old disks put back", "a backup has forgotten what was acknowledged and promised since"},
+    MeshMark{"disks that lied at a power cut of all", "no running node remembers what the disk has lost"},
+    MeshMark{"restarted replicas that yielded", "the more complete log of the ISR leads"},
+    MeshMark{"unclean elections", "a restarted replica does not wait for ever unless it is told to"},
+    MeshMark{"nodes upgraded", "nodes of two feature levels work together"},
+    MeshMark{"clocks a year apart", "one wrong clock expires nothing"},
+    MeshMark{"batches fetched", "consumers get whole batches by another path than plain records"},
     MeshMark{"copies refused", "two processes on copies of one disk are never one node"},
     MeshMark{"power cuts of all", "nobody is left who remembers by heart"},
     MeshMark{"failed syncs", "the process ends, and nothing was acknowledged on it"},
@@ -66,6 +72,7 @@ void MeshWorld::collect_marks(MeshNode& node) {
         Counted{"sedge_truncations_total", "truncations"},     Counted{"sedge_logs_made_total", "logs made anew"},
         Counted{"sedge_replica_gaps_total", "gaps repaired"},  Counted{"sedge_forwarded_total", "forwarded"},
         Counted{"sedge_repaired_records_total", "records repaired"},
+        Counted{"sedge_leadership_yields_total", "restarted replicas that yielded"}, Counted{"sedge_unclean_elections_total", "unclean elections"},
         Counted{"sedge_replica_reads_total", "reads for followers"}, Counted{"sedge_segment_rolls_total", "segments begun"}};
     for (const auto& metric : node.broker().metrics())
         for (const Counted& each : kCounted)

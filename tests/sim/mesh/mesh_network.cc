@@ -1,8 +1,11 @@
 // The network of a simulated mesh: it loses, delays, doubles and reorders; and whoever listens on it learns what is going on.
 #include <algorithm>
 
+#include "node/core/log_entries.h"
 #include "node/core/peer_envelope.h"
+#include "node/core/recover_messages.h"
 #include "node/core/replica_messages.h"
+#include "node/core/vote_copy_messages.h"
 #include "schema/limits.h"
 #include "tests/sim/mesh/mesh_rot.h"
 #include "tests/sim/mesh/mesh_world.h"
@@ -56,6 +59,7 @@ void MeshWorld::observe(const Link& link, const node::PeerEnvelope& envelope) {
     switch (envelope.kind) {
         case PeerKind::register_request:
         case PeerKind::register_news: ledger_.on_message(envelope.kind, envelope.payload); break;
+        case PeerKind::vote_request: check_feature_level("votes are copied"); break;
         case PeerKind::register_reply: {
             const auto answer = node::decode_acceptor_answer(envelope.payload);
             if (answer && std::holds_alternative<node::Outbid>(answer->reply)) mark("ballots outbid");
@@ -83,11 +87,32 @@ void MeshWorld::note_message(const Link& link, const node::PeerEnvelope& envelop
 
 // --- Planted bugs that lie in messages ---
 
+// nullopt: the bug leaves this message alone.
+std::optional<Buffer> MeshWorld::payload_with_bug(const node::PeerEnvelope& envelope) const {
+    Buffer payload;
+    if (options_.bug == MeshBug::lead_without_comparing && envelope.kind == PeerKind::log_state) {
+        auto state = node::decode_log_state(envelope.payload);
+        state->is_damaged = true;  // so the restarted replica disregards a more complete log; it does not wait for one either
+        node::encode_log_state(*state, payload);
+    } else if (options_.bug == MeshBug::copy_no_votes && envelope.kind == PeerKind::vote_page) {
+        auto page = node::decode_vote_page(envelope.payload);
+        page->accepted.clear();
+        node::encode_vote_page(*page, payload);
+    } else if (options_.bug == MeshBug::trust_own_clock && envelope.kind == PeerKind::clock) {
+        const auto to = std::ranges::find_if(nodes_, [&](const auto& each) { return each->id() == envelope.to.value; });
+        if (to == nodes_.end()) return std::nullopt;
+        const SharedBytes time = node::encode_number(clock_.wall_ms() + static_cast<std::uint64_t>((*to)->clock_ahead_ms));
+        payload.assign(time.view().begin(), time.view().end());
+    } else {
+        return std::nullopt;
+    }
+    return payload;
+}
+
 Frames MeshWorld::with_bug(Frames frames) const {
     if (options_.bug == MeshBug::refill_unverified) return without_verification(std::move(frames));
     const bool changes_chunks = options_.bug == MeshBug::watermark_past_gap;
     const bool changes_progress = options_.bug == MeshBug::acknowledge_received || options_.bug == MeshBug::endless_lease;
-    if (!changes_chunks && !changes_progress) return frames;
     auto envelope = node::decode_peer_envelope(frames[0]);
     if (!envelope) return frames;
     Buffer payload;
@@ -102,6 +127,8 @@ Frames MeshWorld::with_bug(Frames frames) const {
             if (options_.bug == MeshBug::endless_lease && each.round != 0) each.round = UINT64_MAX;
         }
         node::encode_progress(*progress, payload);
+    } else if (auto other = payload_with_bug(*envelope)) {
+        payload = std::move(*other);
     } else {
         return frames;
     }
@@ -159,14 +186,14 @@ void MeshWorld::send_to_node(std::size_t to, const std::string& client, Buffer h
     });
 }
 
-void MeshWorld::send_to_client(std::size_t from, const std::string& client, Buffer header) {
+void MeshWorld::send_to_client(std::size_t from, const std::string& client, Buffer header, Buffer body) {
     for (const auto& each : clients_)
         if (each->name() == client) check_promise(*nodes_[from], *each, header);
     if (options_.bug == MeshBug::give_away_early) told_epochs_[client] = std::max(told_epochs_[client], told_epoch(header));
     if (random_.per_mille(loss_per_mille_)) return;
-    events_.schedule(clock_.now_us() + random_.between(50, delay_us_), [this, client, sent = std::move(header)] {
+    events_.schedule(clock_.now_us() + random_.between(50, delay_us_), [this, client, sent = std::move(header), body = std::move(body)] {
         for (const auto& each : clients_)
-            if (each->name() == client) return each->on_answer(clock_.now_us(), sent);
+            if (each->name() == client) return each->on_answer(clock_.now_us(), sent, body);
     });
 }
 

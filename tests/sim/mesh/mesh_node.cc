@@ -31,7 +31,7 @@ Buffer without_producers(ByteView checkpoint) {
     if (!node::decode_checkpoint(checkpoint, catalogue).ok()) return Buffer(checkpoint.begin(), checkpoint.end());
     for (const auto& [name, topic] : catalogue.topics())
         for (const auto& partition : topic->partitions) partition->producers = node::ProducerTable();
-    return node::encode_checkpoint(catalogue);
+    return node::encode_checkpoint(catalogue, node::has_running_time(checkpoint));
 }
 
 }  // namespace
@@ -99,6 +99,8 @@ void MeshNode::start(node::Now now, const std::vector<node::Member>& known, cons
     options.membership.ping_timeout_ms = 80;
     options.membership.tombstone_ms = settings.tombstone_ms;
     options.replica_lag_ms = 1'000;
+    options.isr_wait_ms = bug_ == MeshBug::lead_without_comparing ? 0 : settings.isr_wait_ms;
+    options.feature_level = feature_level;
     options.restore_leader_ms = 1'500;
     options.replace_voter_ms = 3'000;
     options.retention_check_interval_ms = 500;
@@ -275,7 +277,9 @@ void MeshNode::carry_out(node::Now now, std::uint64_t now_us) {
         for (node::ReadEffect& read : effects.reads) reads_.emplace_back(now_us + random_.between(100, 5'000), std::move(read));
         for (node::Send& send : effects.sends) {
             if (send.reply_bytes != 0) broker_->on_reply_taken(send.to, send.reply_bytes);
-            outbound_.to_client(send.to.value, std::move(send.header));
+            Buffer body;
+            for (const SharedBytes& each : send.body) body.insert(body.end(), each.view().begin(), each.view().end());
+            outbound_.to_client(send.to.value, std::move(send.header), std::move(body));
         }
         for (node::SendPeer& send : effects.peer_sends) {
             Frames frames{std::move(send.header)};

@@ -10,6 +10,8 @@
 #include <vector>
 
 #include "node/core/broker.h"
+#include "node/core/register_messages.h"
+#include "node/core/voter_set.h"
 #include "tests/sim/mesh/mesh_disk.h"
 #include "tests/sim/mesh/mesh_run.h"
 #include "tests/sim/random.h"
@@ -24,6 +26,8 @@ inline constexpr std::uint64_t kMostLives = 1'000'000'000'000;  // of one node
 struct MeshSettings {
     std::size_t nodes = 1;
     std::size_t voters = 5;
+    std::uint64_t isr_wait_ms = UINT64_MAX;
+    bool begins_with_old_nodes = false;  // at feature level 1; each restart may upgrade one
     std::uint64_t tombstone_ms = 24ull * 3600 * 1000;
 };
 
@@ -32,6 +36,8 @@ struct MeshBackup {
     std::string name;
     std::uint64_t id = 0, starts = 0;
     MeshDisk disk;
+    std::map<node::RegisterKey, node::Ballot> votes{};  // that it holds, and under which voters
+    node::VoterSet voters{};
 };
 
 class MeshNode {
@@ -39,7 +45,7 @@ class MeshNode {
     // What a node hands to its world.
     struct Outbound {
         std::function<void(std::size_t to, Frames)> to_peer;
-        std::function<void(const std::string& client, Buffer header)> to_client;
+        std::function<void(const std::string& client, Buffer header, Buffer body)> to_client;
         std::function<void(const node::JournalEntry&)> on_written;
         std::function<void(const node::JournalEntry&)> on_stored;  // safe on its disk from here on
     };
@@ -67,6 +73,7 @@ class MeshNode {
     bool turn(node::Now now, std::uint64_t now_us);
     std::uint64_t next_us(std::uint64_t now_us);
     std::int64_t clock_ahead_ms = 0;  // of its wall clock
+    std::uint32_t feature_level = node::kNewestFeatureLevel;  // of its next start
 
     node::Broker& broker() { return *broker_; }
     const node::Broker& broker() const { return *broker_; }

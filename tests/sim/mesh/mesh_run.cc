@@ -27,6 +27,9 @@ constexpr std::array kBugs{
     MeshBugName{MeshBug::skip_repair, "skip_repair", "rot"},
     MeshBugName{MeshBug::refill_unverified, "refill_unverified", "rot"},
     MeshBugName{MeshBug::give_away_early, "give_away_early", "rebalance"},
+    MeshBugName{MeshBug::lead_without_comparing, "lead_without_comparing", "lying_disk"},
+    MeshBugName{MeshBug::copy_no_votes, "copy_no_votes", "lying_disk"},
+    MeshBugName{MeshBug::trust_own_clock, "trust_own_clock", "wrong_clock"},
 };
 
 }  // namespace

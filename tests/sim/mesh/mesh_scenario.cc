@@ -12,7 +12,7 @@ const MeshScenario& mixed_scenario() {
          {Fault::lose_stream, 3}, {Fault::jump_clock, 4}, {Fault::stop_cleanly, 2}, {Fault::blackout, 2}, {Fault::wipe, 5}, {Fault::slow_disk, 4},
          {Fault::fail_sync, 3}, {Fault::full_disk, 3}, {Fault::flip_bits, 4}, {Fault::change_voters, 2}, {Fault::lone_leader, 1},
          {Fault::power_beside_paused, 1}, {Fault::forget_promise, 2}, {Fault::fail_twice, 2},
-         {Fault::old_disk, 4}, {Fault::copied_disk, 2}}};
+         {Fault::old_disk, 6}, {Fault::copied_disk, 2}, {Fault::wrong_clock, 2}}};
     return kMixed;
 }
 
@@ -76,6 +76,14 @@ std::span<const MeshScenario> scenarios() {
          "the mesh falls into three and heals after everybody has forgotten the dead: no deleted topic comes back, no minority deletes",
          {{Fault::split_three_ways, 6}, {Fault::crash, 1}}, 3, 7, 60'000, 5'000, false,
          {"three-way splits", "topics deleted while split"}},
+        {"lying_disk",
+         "one disk loses writes that it had synced, often at a power cut of all: the more complete log of the ISR leads",
+         {{Fault::old_disk, 12}, {Fault::crash, 3}, {Fault::cut_links, 4}, {Fault::lose_stream, 1}}, 3, 5, 20'000, 86'400'000, true,
+         {"disks that lied at a power cut of all", "restarted replicas that yielded"}},
+        {"wrong_clock",
+         "one node's clock is a year off while it leads and follows: no record expires early",
+         {{Fault::wrong_clock, 4}, {Fault::crash, 4}, {Fault::cut_links, 2}}, 3, 5, 10'000, 86'400'000, true,
+         {"clocks a year apart"}},
         {"old_disks",
          "backups are put back into nodes, and copies run beside their originals: none passes for the newest disk",
          {{Fault::old_disk, 8}, {Fault::copied_disk, 4}, {Fault::crash, 4}, {Fault::blackout, 1}, {Fault::cut_links, 1}}, 3, 5, 20'000, 86'400'000, false,

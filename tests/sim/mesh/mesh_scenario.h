@@ -17,6 +17,7 @@ enum class Fault : std::uint8_t {
     lose_messages,
     lose_stream,       // only what leaders and followers say to each other is lost, on some links
     jump_clock,        // and links take longer or less long
+    wrong_clock,       // one node's is a year ahead or behind, and its system calls it synchronised
     stop_cleanly,
     blackout,          // all lose power at once
     wipe,              // a disk is lost for good

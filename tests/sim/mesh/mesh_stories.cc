@@ -25,7 +25,7 @@ void MeshWorld::lone_leader() {
     events_.schedule(clock_.now_us() + random_.between(1'200'000, 4'000'000), [this, led = *led, links] {
         for (const Link& link : links) stream_loss_per_mille_.erase(link);
         MeshNode& leader = *nodes_[led.node];
-        if (calm_ || !leader.running()) return;
+        if (in_peace() || !leader.running()) return;
         for (const auto& view : leader.broker().partitions())
             if (view.leads && view.isr.size() == 1 && view.high_watermark.value > 0) {
                 mark("lone leaders lost power");
@@ -46,7 +46,7 @@ void MeshWorld::power_beside_paused(std::size_t victim) {
     }
     // What it had sent, or is still storing, finds the others asleep.
     events_.schedule(clock_.now_us() + random_.magnitude(100, 50'000), [this, victim, paused] {
-        if (calm_ || !nodes_[victim]->running()) return;
+        if (in_peace() || !nodes_[victim]->running()) return;
         if (paused > 0) mark("power lost while others paused");
         end(victim, true);
         restart_later(victim);

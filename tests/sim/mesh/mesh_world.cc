@@ -34,6 +34,10 @@ MeshWorld::MeshWorld(const MeshOptions& options)
     };
     client_world_.leading = [this](const std::string& topic, std::uint32_t partition) { return leading_epochs(topic, partition); };
     for (std::size_t i = 0; i < count; ++i) nodes_.push_back(make_node(i));
+    if (random_.one_in(4)) settings_.isr_wait_ms = random_.between(2'000, 4'000);
+    settings_.begins_with_old_nodes = random_.one_in(6);
+    for (const auto& each : nodes_)
+        if (settings_.begins_with_old_nodes) each->feature_level = node::kFirstFeatureLevel;
     make_topics();
     make_clients();
 }
@@ -41,7 +45,7 @@ MeshWorld::MeshWorld(const MeshOptions& options)
 std::unique_ptr<MeshNode> MeshWorld::make_node(std::size_t index) {
     MeshNode::Outbound out;
     out.to_peer = [this, index](std::size_t to, Frames frames) { send_to_peer(index, to, std::move(frames)); };
-    out.to_client = [this, index](const std::string& client, Buffer header) { send_to_client(index, client, std::move(header)); };
+    out.to_client = [this, index](const std::string& client, Buffer header, Buffer body) { send_to_client(index, client, std::move(header), std::move(body)); };
     out.on_written = [this](const node::JournalEntry& entry) { on_written(entry); };
     out.on_stored = [this, index](const node::JournalEntry& entry) { on_stored(index, entry); };
     return std::make_unique<MeshNode>(index, random_.fork(), options_.bug, std::move(out));

@@ -48,11 +48,12 @@ class MeshWorld {
     // --- The network (mesh_network.cc) ---
     void send_to_peer(std::size_t from, std::size_t to, Frames frames);
     void send_to_node(std::size_t to, const std::string& client, Buffer header);
-    void send_to_client(std::size_t from, const std::string& client, Buffer header);
+    void send_to_client(std::size_t from, const std::string& client, Buffer header, Buffer body);
     bool is_lost(const Link& link, node::PeerKind kind);
     void observe(const Link& link, const node::PeerEnvelope& envelope);
     void note_message(const Link& link, const node::PeerEnvelope& envelope);
     Frames with_bug(Frames frames) const;
+    std::optional<Buffer> payload_with_bug(const node::PeerEnvelope& envelope) const;
 
     // --- Faults (mesh_faults.cc) ---
     void schedule_fault();
@@ -69,8 +70,10 @@ class MeshWorld {
     void stop_cleanly(std::size_t victim);
     void cut_power_of_all();
     void set_clock_apart(MeshNode& node);
+    void set_clock_years_apart(MeshNode& node);
     void fill_disk(std::size_t victim);
     void change_voters();
+    void end_faults();
     void heal();
 
     // --- Losses that must not cost anything (mesh_losses.cc) ---
@@ -83,10 +86,23 @@ class MeshWorld {
     bool is_kept_elsewhere(const PartitionId& partition, std::size_t victim, std::optional<std::uint64_t> batch = std::nullopt) const;
     bool has_intact_log(const PartitionId& partition, const node::Replica& replica, std::size_t except, std::optional<std::uint64_t> batch) const;
 
-    // --- Disks that are not the newest (mesh_old_disks.cc) ---
+    // --- A disk that loses synced writes (mesh_lying_disk.cc) ---
+    struct Lie {
+        std::size_t node = 0;
+        std::uint64_t id = 0;
+        std::uint64_t commits = 0;                     // of the disk before it went back
+        std::map<std::uint64_t, std::uint64_t> logs;   // by log id: whole again once the high watermark is there
+    };
+    bool was_only_voter(std::size_t index) const;
     void take_backup(std::size_t victim);
-    void put_back(std::size_t victim, const std::shared_ptr<const MeshBackup>& backup, int looks);
-    bool all_know_the_voters() const;
+    bool votes_survive_rollback(std::size_t victim, const MeshBackup& backup) const;
+    void put_back(std::size_t victim, const std::shared_ptr<const MeshBackup>& backup, int tries);
+    void begin_lie(std::size_t victim, const MeshBackup& backup);
+    void review_lie();
+    void bring_everybody_back();
+    bool in_peace() const { return calm_ || clock_.now_us() < peace_until_us_; }
+
+    // --- A copy beside its original (mesh_old_disks.cc) ---
     void start_double(std::size_t original);
     void on_expelled(std::size_t index);
 
@@ -109,6 +125,7 @@ class MeshWorld {
     void on_written(const node::JournalEntry& entry);
     void on_stored(std::size_t index, const node::JournalEntry& entry);
     void check_leaders(MeshNode& node);
+    void check_feature_level(std::string_view what) const;
     void check_promise(const MeshNode& node, const MeshClient& client, const Buffer& answer);
     void note_change(const MeshNode& node, const node::Broker::PartitionView& view);
     bool is_healthy(std::string& why);
@@ -148,6 +165,8 @@ class MeshWorld {
     std::size_t double_of_ = 0;
     std::set<node::AcceptorId> forgetful_;          // memories and logs that an old disk brought back
     std::set<std::uint64_t> incomplete_logs_;
+    std::optional<Lie> lie_;
+    std::uint64_t peace_until_us_ = 0;  // no fault begins before
 
     std::set<Link> cut_;
     std::map<Link, std::uint64_t> stream_loss_per_mille_;

@@ -32,7 +32,10 @@ void RegisterLedger::on_message(PeerKind kind, ByteView payload) {
 void RegisterLedger::on_stored(std::size_t at, const JournalEntry& entry) {
     Disk& disk = disks_[at];
     const ByteView payload = entry.payload.view();
-    if (entry.type == EntryType::acceptor_made) disk.memory = AcceptorId{decode_number(payload).value_or(0)};
+    if (entry.type == EntryType::acceptor_made) {
+        const AcceptorId made{decode_number(payload).value_or(0)};
+        if (std::exchange(disk.memory, made) != made) disk.votes.clear();
+    }
     if (entry.type == EntryType::acceptor_fence) {
         const auto fence = decode_fence_record(payload);
         const auto voters = fence ? decode_voter_set(fence->voters.value) : std::nullopt;
@@ -45,6 +48,7 @@ void RegisterLedger::on_stored(std::size_t at, const JournalEntry& entry) {
     if (!record) return;
     begun(record->key, record->promised);
     if (record->accepted == Ballot{}) return;
+    disk.votes[record->key] = record->accepted;
     proposed(record->key, record->accepted, record->value, 0);
     auto& proposals = registers_[record->key].proposals;
     const auto is_newer = [&](const auto& later) { return later.second.stored_by.contains(disk.memory); };
@@ -59,6 +63,17 @@ void RegisterLedger::on_stored(std::size_t at, const JournalEntry& entry) {
 AcceptorId RegisterLedger::memory_of(std::size_t disk) const {
     const auto found = disks_.find(disk);
     return found == disks_.end() ? AcceptorId{} : found->second.memory;
+}
+
+VoterSet RegisterLedger::voters_on(std::size_t disk) const {
+    const auto found = disks_.find(disk);
+    return found == disks_.end() ? VoterSet{} : found->second.voters;
+}
+
+const std::map<RegisterKey, Ballot>& RegisterLedger::votes_on(std::size_t disk) const {
+    static const std::map<RegisterKey, Ballot> kNoVotes;
+    const auto found = disks_.find(disk);
+    return found == disks_.end() ? kNoVotes : found->second.votes;
 }
 
 RegisterLedger::Proposal& RegisterLedger::begun(const RegisterKey& key, const Ballot& ballot) {

@@ -37,6 +37,9 @@ class RegisterLedger {
     void on_copied(std::size_t disk) { copied_.insert(memory_of(disk)); }
     // The memory that votes from there; 0: none yet.
     node::AcceptorId memory_of(std::size_t disk) const;
+    // The voters as that disk has them, and the newest ballot that it has accepted for each key.
+    node::VoterSet voters_on(std::size_t disk) const;
+    const std::map<node::RegisterKey, node::Ballot>& votes_on(std::size_t disk) const;
 
     // What is wrong with all that was seen so far, or nothing. Cheap as long as nobody calls anything chosen that is not.
     const std::string& wrong() const { return wrong_; }
@@ -71,6 +74,7 @@ class RegisterLedger {
     struct Disk {
         node::AcceptorId memory;
         node::VoterSet voters;  // as its fence has them
+        std::map<node::RegisterKey, node::Ballot> votes;
     };
     Proposal& begun(const node::RegisterKey& key, const node::Ballot& ballot);
     void proposed(const node::RegisterKey& key, const node::Ballot& ballot, const node::RegisterValue& value, std::uint64_t voters);
