@@ -22,8 +22,9 @@ Offset rejoin_point(const Lineage& mine, Offset start, Offset end, const Lineage
 void Broker::State::ask_to_follow(Now now, Partition& partition) {
     ReplicaRole& role = *partition.role;
     if (!role.epoch_durable || !role.chosen || role.chosen->epoch != role.epoch || role.chosen->resigned) return;
-    if (partition.log->is_damaged && !monitor->repair().may_refill(partition)) return;  // it would only drop what it is sent
     FollowerRole& follower = *role.follower;
+    // It would only drop what it is sent. But a restarted leader serves only once it has heard this report.
+    if (partition.log->is_damaged && !monitor->repair().may_refill(partition) && follower.was_answered) return;
     follower.asked_ms = now.monotonic_ms;
     ++follower.unanswered;
     // What is under way meanwhile is still good once this log is a part of the leader's, and may be long under way.
@@ -52,6 +53,7 @@ void note_heard(FollowerRole& follower, std::uint64_t now_ms) {
     follower.longest_gap_ms = std::max(before - before / 16, is_of_the_link ? gap_ms : 0);
     follower.heard_ms = now_ms;
     follower.unanswered = 0;
+    follower.was_answered = true;
 }
 
 }  // namespace

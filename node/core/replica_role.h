@@ -83,6 +83,7 @@ struct LeaderRole {
 
 struct FollowerRole {
     bool accepted = false;        // the leader has answered: its records may be appended
+    bool was_answered = false;    // a message of the leader came in this epoch
     bool rejoined = false;        // in this epoch the leader's lineage was compared, and what it does not share was cut off
     bool is_keeping = false;      // what is to be cut off is being copied
     std::optional<Offset> kept_from;  // that has been done, from there on

@@ -114,3 +114,15 @@ TEST_CASE("records that were never committed raise no alarm when they are trunca
     CHECK(mesh.node(leader).kept_aside.size() == 1);
     CHECK_FALSE(mesh.node(leader).kept_committed);
 }
+
+TEST_CASE("a restarted replica does not wait for a log that is damaged", "[broker_compare]") {
+    RestartedMesh mesh(2);
+    const std::size_t leader = *mesh.leader("t");
+    const std::size_t follower = mesh.follower();
+    mesh.store(3);
+    mesh.cut_power();
+    mesh.node(follower).has_lost_a_write = true;
+    for (std::size_t i = 0; i < 3; ++i) mesh.start(i);
+    REQUIRE(mesh.until([&] { return mesh.leader("t") == leader; }));
+    CHECK_FALSE(mesh.reports(leader, "unclean_election"));
+}
