@@ -126,7 +126,7 @@ void StorageHealth::add_problems(std::vector<HealthProblem>& all) const {
             all.back().message += " (topic '" + catalogue_.find(id->topic)->description.name + "')";
     }
     all.insert(all.end(), startup_problems_.begin(), startup_problems_.end());
-    if (has_file_problems_ || !damaged_to_.empty()) add_replica_problems(all);
+    add_replica_problems(all);
 }
 
 void StorageHealth::add_replica_problems(std::vector<HealthProblem>& all) const {
