@@ -132,3 +132,11 @@ def test_a_mesh_of_three_with_one_copy(new_node):
     text = sedge.run("cluster", "health", ok=False).stdout.decode()
     assert len(text.splitlines()) < 20 and " in all)" in text, text
     assert "single\t60\t1\t?" in sedge.lines("topic", "list")
+
+
+def test_topic_list_with_more_metadata_than_fits_a_frame(new_node):
+    sedge = Sedge(new_node(options=["--name", "n" * 64, "--segment-bytes", "128MB"]).start())
+    names = [f"t{number}" for number in range(4)]
+    for name in names:
+        sedge.run("topic", "create", name, "-p", 10_000)
+    assert sedge.lines("topic", "list")[1:] == [f"{name}\t10000\t1\t0" for name in names]
