@@ -171,6 +171,7 @@ void Broker::State::on_join_answer(Now now, const PeerEnvelope& envelope) {
     std::vector<Member> others;
     for (const Member& each : answer->members) {
         if (each.id == envelope.from) heard.memory = each.facts.acceptor;
+        if (each.id == envelope.from) heard.feature_level = feature_level_of(each);
         if (each.id != options.node_id) {
             if (life.stage != Stage::asking || mesh.membership->find(each.id) == nullptr) others.push_back(each);
             continue;
@@ -207,7 +208,7 @@ void Broker::State::review_life(Now now) {
     if (!life.check_in->is_complete(now.monotonic_ms, mesh.registers->voters(), living)) return;
     announce(now);
     const bool may_have_forgotten = options.starts > 1 && !life.is_older && !life.check_in->is_older();
-    if (may_have_forgotten && feature_level() >= kFeatureLevel2 && !has_copied_votes(now)) return;
+    if (may_have_forgotten && options.feature_level >= kFeatureLevel2 && !has_copied_votes(now)) return;
     if (!life.is_older && (life.check_in->is_older() || life.marks.has_lost_votes())) {
         life.is_older = true;
         life.most_heard = life.check_in->most_heard();
@@ -224,7 +225,12 @@ void Broker::State::review_life(Now now) {
 bool Broker::State::has_copied_votes(Now now) {
     LifeState& life = mesh.life;
     if (!life.copies_votes_since_ms) life.copies_votes_since_ms = now.monotonic_ms;
-    if (mesh.registers->copy_votes(now.monotonic_ms) || now.monotonic_ms >= *life.copies_votes_since_ms + life_limits::kCopyVotesMs) return true;
+    // The disk may have forgotten the mesh's feature level too, so each node is asked that is known to understand the request.
+    const auto understands = [&](NodeId node) {
+        const Member* known = member(node);
+        return std::max({feature_level(), life.check_in->feature_level_of(node), known == nullptr ? 0 : feature_level_of(*known)}) >= kFeatureLevel2;
+    };
+    if (mesh.registers->copy_votes(now.monotonic_ms, understands) || now.monotonic_ms >= *life.copies_votes_since_ms + life_limits::kCopyVotesMs) return true;
     life.next_ms = std::min(life.next_ms, now.monotonic_ms + life_limits::kAskAgainMs);
     return false;
 }

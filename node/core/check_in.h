@@ -22,6 +22,7 @@ class CheckIn {
         AcceptorId memory;         // of who answers: it may be a voter
         std::uint64_t synced = 0;  // the most that it heard of this disk
         std::string elsewhere;     // where it thinks that this node is alive, if that is not here
+        std::uint32_t feature_level = 0;  // of who answers
     };
 
     CheckIn(DiskMark disk, std::uint64_t now_ms) : disk_(disk), began_ms_(now_ms) {}
@@ -35,6 +36,8 @@ class CheckIn {
     std::uint64_t began_ms() const { return began_ms_; }
     bool was_answered() const { return !answers_.empty(); }
     bool has_answer_of(NodeId node) const { return answers_.contains(node); }
+    // 0: it has not answered.
+    std::uint32_t feature_level_of(NodeId node) const { return answers_.contains(node) ? answers_.at(node).feature_level : 0; }
     // The node asks something itself: so it is there. True once, and if it has not answered yet.
     bool is_first_sign_of(NodeId node) { return !answers_.contains(node) && seen_.size() < limits::kMaxNodes && seen_.insert(node).second; }
     // Whoever answered first, by its id.

@@ -72,7 +72,7 @@ class Registers {
     // The acceptor answers nobody for now: nobody knows yet whether this is its newest memory. What it is asked meanwhile waits.
     void keep_silent(std::uint64_t now_ms, bool is_silent);
     // Copies the votes of the other living voters while the acceptor is silent; see vote_copy.cc. Call it until it returns true.
-    bool copy_votes(std::uint64_t now_ms);
+    bool copy_votes(std::uint64_t now_ms, const std::function<bool(NodeId)>& may_ask);
     // It has forgotten, and is needed all the same: until it speaks again it takes over whatever it hears to be chosen.
     void recall(const std::vector<NodeId>& others);
     // What was promised before may be lost: a new memory takes its place, and votes only when a change of voters lets it in. The next

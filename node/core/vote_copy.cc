@@ -9,12 +9,12 @@
 
 namespace sedge::node {
 
-bool Registers::copy_votes(std::uint64_t now_ms) {
+bool Registers::copy_votes(std::uint64_t now_ms, const std::function<bool(NodeId)>& may_ask) {
     State& s = *state_;
     bool is_done = true;
     for (const AcceptorId voter : s.voters.everyone()) {
         const auto home = s.homes.find(voter);
-        if (voter == s.id || home == s.homes.end()) continue;
+        if (voter == s.id || home == s.homes.end() || !may_ask(home->second)) continue;
         VoteCopy& copy = s.vote_copies[home->second];
         is_done = is_done && copy.is_done;
         if (!copy.is_done && now_ms >= copy.resend_ms) s.request_votes(now_ms, home->second, copy);

@@ -66,7 +66,8 @@ void MeshWorld::put_back(std::size_t victim, const std::shared_ptr<const MeshBac
     review_lie();
     const bool votes_survive = votes_survive_rollback(victim, *backup);
     // Voters copy each other's votes from feature level 2 on.
-    const bool is_covered = votes_survive || !settings_.begins_with_old_nodes;
+    const auto is_upgraded = [](const auto& each) { return each->feature_level >= node::kFeatureLevel2; };
+    const bool is_covered = votes_survive || std::ranges::all_of(nodes_, is_upgraded);
     // While a copy runs it may be the one that has gone on, and its disk goes with it.
     if (lie_ || double_ || in_peace() || !is_covered || !survives_loss_of(victim) || !voters_survive_loss_of(victim)) {
         events_.schedule(clock_.now_us() + kRetryPutBackUs,

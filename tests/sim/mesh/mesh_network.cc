@@ -59,7 +59,12 @@ void MeshWorld::observe(const Link& link, const node::PeerEnvelope& envelope) {
     switch (envelope.kind) {
         case PeerKind::register_request:
         case PeerKind::register_news: ledger_.on_message(envelope.kind, envelope.payload); break;
-        case PeerKind::vote_request: check_feature_level("votes are copied"); break;
+        case PeerKind::repair_request:
+        case PeerKind::log_ends: check_feature_level("a message of feature level 2 is sent"); break;
+        case PeerKind::vote_request:
+            require(link.second >= nodes_.size() || nodes_[link.second]->id() != envelope.to.value || nodes_[link.second]->feature_level >= node::kFeatureLevel2,
+                    "a node of feature level 1 is asked for its votes");
+            break;
         case PeerKind::register_reply: {
             const auto answer = node::decode_acceptor_answer(envelope.payload);
             if (answer && std::holds_alternative<node::Outbid>(answer->reply)) mark("ballots outbid");

@@ -27,7 +27,6 @@ struct MeshSettings {
     std::size_t nodes = 1;
     std::size_t voters = 5;
     std::uint64_t isr_wait_ms = UINT64_MAX;
-    bool begins_with_old_nodes = false;  // at feature level 1; each restart may upgrade one
     std::uint64_t tombstone_ms = 24ull * 3600 * 1000;
 };
 

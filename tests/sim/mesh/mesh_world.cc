@@ -35,9 +35,9 @@ MeshWorld::MeshWorld(const MeshOptions& options)
     client_world_.leading = [this](const std::string& topic, std::uint32_t partition) { return leading_epochs(topic, partition); };
     for (std::size_t i = 0; i < count; ++i) nodes_.push_back(make_node(i));
     if (random_.one_in(4)) settings_.isr_wait_ms = random_.between(2'000, 4'000);
-    settings_.begins_with_old_nodes = random_.one_in(6);
+    const bool begins_with_old_nodes = random_.one_in(6);  // each restart may upgrade one
     for (const auto& each : nodes_)
-        if (settings_.begins_with_old_nodes) each->feature_level = node::kFirstFeatureLevel;
+        if (begins_with_old_nodes) each->feature_level = node::kFirstFeatureLevel;
     make_topics();
     make_clients();
 }
