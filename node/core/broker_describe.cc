@@ -169,6 +169,9 @@ void Broker::State::on_metadata(const ConnectionId& from, const Request& request
             response.unknown.emplace_back(name);
     }
     if (!response.unknown.empty() && !mesh.life.knows_all_topics()) return refuse(from, request.correlation_id, no_topic(response.unknown.front()));
+    // A node that has just joined has heard nothing yet: an empty list would say that the mesh has no topics.
+    if (catalogue.size() == 0 && mesh.registers->voters().number == 0 && !mesh.life.may_replicate())
+        return refuse(from, request.correlation_id, no_topic(""));
     answer(from, request.correlation_id, response);
 }
 
