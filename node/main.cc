@@ -81,7 +81,7 @@ BrokerOptions broker_options(const NodeConfig& config, const NodeIdentity& ident
 }
 
 [[noreturn]] void storage_failed(const std::string& what) {
-    // Nothing of this process can be believed after a failed sync: no destructor may write another byte (DESIGN 2).
+    // Nothing of this process can be believed after a failed sync: no destructor may write another byte (docs/storage.md).
     log_error("storage_failed", {{"what", what}, {"hint", "check the disk; the node starts again from what is safely stored"}});
     std::_Exit(kStorageFailure);
 }

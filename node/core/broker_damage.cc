@@ -1,4 +1,4 @@
-// Records that do not verify on the disk of their own leader (DESIGN 7).
+// Records that do not verify on the disk of their own leader (docs/replication.md).
 //
 // As long as another log may have them nothing is lost: the leader repairs them from there (log_repair.h). If its disk cannot do that, a log
 // in sync leads on, and this one is filled again. A replica that is away is waited for. Where no living replica has them, followers stop at that

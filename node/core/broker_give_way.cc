@@ -1,5 +1,5 @@
 // How a living leader hands over: to the preferred leader, once that is back; and when it cannot store for the time being, since its disk is
-// full or does not answer (DESIGN 7). Such a node says so to everybody. It leaves the ISR of what it follows, and gives what it leads to a log
+// full or does not answer (docs/replication.md). Such a node says so to everybody. It leaves the ISR of what it follows, and gives what it leads to a log
 // of the ISR whose node can store. Once it can again it comes back like any replica that was behind.
 #include <algorithm>
 

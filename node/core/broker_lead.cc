@@ -1,4 +1,4 @@
-// A leader and its followers: what they are sent, what they have, and what is committed by it (DESIGN 7).
+// A leader and its followers: what they are sent, what they have, and what is committed by it (docs/replication.md).
 #include <algorithm>
 
 #include "node/core/broker_monitor.h"

@@ -1,4 +1,4 @@
-// What only the true leader may say (DESIGN 7). A leader that was paused or cut off does not know that another one has taken over. So some
+// What only the true leader may say (docs/replication.md). A leader that was paused or cut off does not know that another one has taken over. So some
 // things it says only when it is sure that it still led after it was asked:
 //  - acks=leader: a node that had been replaced before it was asked must not say that it has stored anything;
 //  - refusals that blame the client: a sequence was skipped, an offset is out of range.

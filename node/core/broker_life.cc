@@ -1,4 +1,4 @@
-// This start of the process in its node's life (DESIGN 7): it asks what others know of its disk, takes the node's register, and only then does
+// This start of the process in its node's life (docs/replication.md): it asks what others know of its disk, takes the node's register, and only then does
 // it act for its node. What an older disk says of itself is worth nothing: its logs and its voter's memory get new ids.
 #include <algorithm>
 #include <map>

@@ -1,4 +1,4 @@
-// Going on without any log that was in sync (DESIGN 7). When every disk that had all acknowledged records is lost, the partition has no
+// Going on without any log that was in sync (docs/replication.md). When every disk that had all acknowledged records is lost, the partition has no
 // leader, and waits: one of them may come back. A user who knows better accepts the loss, and then the log that has most goes on; topics with
 // durability=os accept it by themselves, once every log of the ISR is known to have been replaced.
 //

@@ -190,7 +190,7 @@ void Broker::restore_lost(const PartitionId& id, Offset end) {
     if (partition == nullptr || end <= partition->end) return;
     ++state_->restore_gaps;
     partition->end = partition->high_watermark = end;
-    // Committed records may be among them: the log is not the one that is in sync any more (DESIGN 7).
+    // Committed records may be among them: the log is not the one that is in sync any more (docs/replication.md).
     if (partition->log != nullptr) partition->log->is_damaged = true;
 }
 

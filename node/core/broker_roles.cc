@@ -1,4 +1,4 @@
-// Who leads a partition and who follows (DESIGN 7). The register decides; this node only proposes changes of it, and acts on what it
+// Who leads a partition and who follows (docs/replication.md). The register decides; this node only proposes changes of it, and acts on what it
 // knows to be chosen.
 #include <algorithm>
 
@@ -249,7 +249,7 @@ void Broker::State::change_isr(Now now, Partition& partition) {
 
 namespace {
 
-// The epoch is stored before anything is done in it (DESIGN 7).
+// The epoch is stored before anything is done in it (docs/replication.md).
 JournalEntry epoch_entry(const Partition& partition, Epoch epoch) {
     return {EntryType::epoch_seen, partition.id, {}, encode_number(epoch.value)};
 }

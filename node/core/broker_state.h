@@ -191,7 +191,7 @@ struct Broker::State {
     std::string advice_without_majority() const;
     void add_voter_problems(Now now, std::vector<HealthProblem>& all) const;
 
-    // --- broker_life.cc: this start of the process in its node's life (DESIGN 7) ---
+    // --- broker_life.cc: this start of the process in its node's life (docs/replication.md) ---
     DiskMark own_disk() const;
     void store_marks(Now now);
     void add_marks(SharedBytes encoded);
@@ -236,7 +236,7 @@ struct Broker::State {
     void make_roles(Topic& topic);
     bool keeps_here(const Topic& topic, PartitionIndex partition) const;
 
-    // --- broker_roles.cc: who leads, who follows (DESIGN 7) ---
+    // --- broker_roles.cc: who leads, who follows (docs/replication.md) ---
     void tick_roles(Now now);
     void review(Now now, Partition& partition);
     void change_register(Now now, Partition& partition,

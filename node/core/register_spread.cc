@@ -1,5 +1,5 @@
 // What is known to be chosen, and telling it: news at once, then digests with one random node at a time, so that whatever was lost on
-// the way comes all the same (DESIGN 7).
+// the way comes all the same (docs/replication.md).
 #include <algorithm>
 
 #include "node/core/registers_state.h"

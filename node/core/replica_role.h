@@ -1,6 +1,6 @@
 // What one start of the process does for a partition that has replicas: it leads it, follows its leader, or neither yet.
 //
-// Invariants (DESIGN 7): nothing is appended, sent or acknowledged in an epoch before `epoch_durable`; an answer in `held` leaves only when
+// Invariants (docs/replication.md): nothing is appended, sent or acknowledged in an epoch before `epoch_durable`; an answer in `held` leaves only when
 // the high watermark has passed it; a follower takes records only behind its own end, from the leader of the register that it knows.
 #pragma once
 

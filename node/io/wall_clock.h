@@ -1,4 +1,4 @@
-// The two clocks of Now, and whether the wall clock can be believed (DESIGN 5: retention pauses while it cannot).
+// The two clocks of Now, and whether the wall clock can be believed (docs/storage.md).
 #pragma once
 
 #include <cstdint>

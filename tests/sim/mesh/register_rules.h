@@ -1,4 +1,4 @@
-// What one change may make of a register in a mesh of brokers: topics, partitions and voters (DESIGN 7).
+// What one change may make of a register in a mesh of brokers: topics, partitions and voters (docs/replication.md).
 #pragma once
 
 #include "node/core/registers.h"
