@@ -52,12 +52,6 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
     # g++ 12 sees overflows and broken bounds in std::vector's own copies at -O2 that are not there (GCC bugs 105329, 105651).
     target_compile_options(sedge_options INTERFACE -Wno-stringop-overflow -Wno-array-bounds -Wno-restrict)
 endif()
-if(CMAKE_SYSTEM_PROCESSOR MATCHES "x86_64|AMD64")
-    target_compile_options(sedge_options INTERFACE -msse4.2)
-elseif(CMAKE_SYSTEM_PROCESSOR MATCHES "aarch64|arm64")
-    # Checksums in hardware, as every Raspberry Pi with 64 bits has them.
-    target_compile_options(sedge_options INTERFACE -march=armv8-a+crc)
-endif()
 
 add_subdirectory(schema)
 if(SEDGE_PROGRAMS)
