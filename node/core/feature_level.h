@@ -16,7 +16,8 @@ namespace sedge::node {
 
 // The numbers are on the wire and on disk.
 inline constexpr std::uint32_t kFirstFeatureLevel = 1;  // Sedge 0.1
-// Sedge 0.2: running time in the journal, the mark of an unclean election, and the copy of votes at startup.
+// Sedge 0.2: running time in the journal, the mark of an unclean election, the copy of votes at startup, and the peer
+// messages for repair and for consumer lag.
 // Also the messages of repair_messages.h and log_ends.h.
 inline constexpr std::uint32_t kFeatureLevel2 = 2;
 inline constexpr std::uint32_t kNewestFeatureLevel = kFeatureLevel2;
