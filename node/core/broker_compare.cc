@@ -16,14 +16,14 @@ bool Broker::State::is_comparing(const Partition& partition) const {
 }
 
 IsrWitness Broker::State::witness_of(Now now, const ReplicaRole& role, const Replica& replica) const {
-    using State = IsrWitness::State;
+    using Seen = IsrWitness::State;
     if (const auto report = role.early.find(replica.node); report != role.early.end()) {
         const Follow& follow = report->second;
-        const State state = follow.log == replica.log ? State::reported : State::lost;
+        const Seen state = follow.log == replica.log ? Seen::reported : Seen::lost;
         if (follow.epoch == role.chosen->epoch) return {replica.node, state, {follow.lineage.last_epoch(), follow.end}};
     }
-    if (is_replaced_by_namesake(replica.node)) return {replica.node, State::lost, {}};
-    return {replica.node, is_gone(replica.node, 0, now) ? State::away : State::expected, {}};
+    if (is_replaced_by_namesake(replica.node)) return {replica.node, Seen::lost, {}};
+    return {replica.node, is_gone(replica.node, 0, now) ? Seen::away : Seen::expected, {}};
 }
 
 void Broker::State::compare_logs(Now now, const Topic& topic, Partition& partition) {
