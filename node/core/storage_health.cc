@@ -115,7 +115,10 @@ bool StorageHealth::still_holds(const HealthProblem& problem) const {
     const auto id = quarantined_partition(problem);
     if (!id) return true;
     const Partition* partition = catalogue_.find(*id);
-    return partition != nullptr && may_be_damaged(*partition);
+    if (partition == nullptr) return false;
+    // replica_damaged and records_damaged report the same records, with the advice that fits a replicated log.
+    const bool is_reported_otherwise = partition->log != nullptr && !partition->log->damage.empty();
+    return may_be_damaged(*partition) && !is_reported_otherwise;
 }
 
 void StorageHealth::add_problems(std::vector<HealthProblem>& all) const {

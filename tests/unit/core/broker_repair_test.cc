@@ -11,7 +11,9 @@ constexpr std::uint64_t kRepairRecords = 8;
 
 // Three nodes. Two of them keep "t", with one record in each batch and none in memory.
 struct TwoCopies : MeshShell {
-    explicit TwoCopies(std::uint64_t scrub_rate = 0, const std::string& padding = {}) : MeshShell(3, 0) {
+    explicit TwoCopies(std::uint64_t scrub_rate = 0, const std::string& padding = {}, bool is_upgraded = true)
+        : MeshShell(3, 0) {
+        if (!is_upgraded) feature_level[0] = kFirstFeatureLevel;
         recent_bytes = 0;
         scrub_bytes_per_second = scrub_rate;
         for (std::size_t i = 0; i < 3; ++i) start(i);
@@ -134,6 +136,21 @@ TEST_CASE("only the batch that is damaged on every replica is given up", "[broke
     CHECK(values_of(mesh.ask(mesh.witness, fetch_request("t", 4))).size() == kRepairRecords - 4);
 }
 
+TEST_CASE("during an upgrade damage is reported and kept, and repaired once the upgrade ends", "[broker_repair]") {
+    TwoCopies mesh(1u << 20, {}, false);
+    const std::uint64_t log = mesh.view_of(mesh.following).log;
+    mesh.damage(mesh.following, 3);
+    REQUIRE(mesh.until([&] { return mesh.problem("replica_damaged").ends_with("once all nodes are upgraded"); }));
+    mesh.pass(3'000);
+    CHECK(!mesh.is_repaired());
+
+    mesh.feature_level.clear();
+    mesh.kill(0);
+    mesh.start(0);
+    CHECK(mesh.until([&] { return mesh.is_repaired() && mesh.is_healthy(); }, 60'000));
+    CHECK(mesh.view_of(mesh.following).log == log);
+}
+
 TEST_CASE("the scrub keeps to its rate and pauses between passes", "[broker_repair]") {
     constexpr std::uint64_t kRate = 100'000;
     constexpr std::size_t kRecordBytes = 50'000;
@@ -171,8 +188,10 @@ TEST_CASE("the journal's reports go away once the damage is repaired or its topi
     SECTION("deleted") {
         mesh.damage(mesh.leading, 3);
         mesh.broker(mesh.following).on_storage_problems({reports.front()});
+        CHECK(mesh.broker(mesh.following).health(mesh.now).at(0).message.ends_with("(topic 't')"));
         mesh.pass(3'000);
-        CHECK(mesh.problem("quarantine").ends_with("(topic 't')"));
+        CHECK(mesh.problem("quarantine").empty());
+        CHECK(!mesh.problem("replica_damaged").empty());
         REQUIRE(MeshShell::error(mesh.ask(mesh.witness, DeleteTopicRequest{"t"})) == ErrorCode::ok);
         CHECK(mesh.until([&] { return mesh.is_healthy(); }, 1'000));
     }
