@@ -64,7 +64,7 @@ void Scrubber::on_tick(Now now) {
 // The position is not stored. A pass starts at a random place and wraps around, so that a node that restarts more
 // often than a pass takes still reads everything in time.
 void Scrubber::begin_pass(std::uint64_t now_ms) {
-    pass_began_ms_ = now_ms;
+    pass_work_ms_ = 0;
     std::deque<Range>& ranges = pass_.ranges;
     for (const auto& [name, topic] : catalogue_.topics())
         for (const auto& partition : topic->partitions)
@@ -112,8 +112,7 @@ void Scrubber::finish_range(std::uint64_t now_ms, Queue& queue) {
     queue.ranges.pop_front();
     if (&queue != &pass_ || !queue.ranges.empty()) return;
     ++counts_.passes;
-    const std::uint64_t pause_ms =
-        std::min((now_ms - pass_began_ms_) * scrub_limits::kPauseFactor, scrub_limits::kMaxPauseMs);
+    const std::uint64_t pause_ms = std::min(pass_work_ms_ * scrub_limits::kPauseFactor, scrub_limits::kMaxPauseMs);
     next_pass_ms_ = now_ms + std::max(pause_ms, options_.min_pause_ms);
 }
 
@@ -125,9 +124,11 @@ bool Scrubber::on_read(Now now, std::uint64_t read_id, const ReadResult& result)
     std::uint64_t bytes = 0;
     for (const SharedBytes& frame : result.batches) bytes += frame.size();
     counts_.bytes += bytes;
-    if (queue.bytes_per_second != 0)
-        queue.due_ms =
-            now.monotonic_ms + std::max(bytes, scrub_limits::kMinChargeBytes) * 1000 / queue.bytes_per_second;
+    if (queue.bytes_per_second != 0) {
+        const std::uint64_t work_ms = std::max(bytes, scrub_limits::kMinChargeBytes) * 1000 / queue.bytes_per_second;
+        queue.due_ms = now.monotonic_ms + work_ms;
+        if (&queue == &pass_) pass_work_ms_ += work_ms;
+    }
 
     Range& range = queue.ranges.front();
     const Offset from = range.from;

@@ -17,7 +17,7 @@ namespace sedge::node {
 
 namespace scrub_limits {
 inline constexpr std::uint64_t kFirstPassAfterMs = 10'000;
-// The pause after a pass is this many times as long as the pass took, within the minimum and the maximum.
+// The pause after a pass is this many times as long as its reads took, within the minimum and the maximum.
 inline constexpr std::uint64_t kPauseFactor = 20;
 inline constexpr std::uint64_t kMaxPauseMs = 7ull * 24 * 3600 * 1000;
 inline constexpr std::uint64_t kReadBytes = 256u << 10;
@@ -83,7 +83,7 @@ class Scrubber {
     Queue searches_, verifications_, pass_;  // in order of priority
     std::set<PartitionId> verifying_;
     std::optional<Read> read_;
-    std::uint64_t pass_began_ms_ = 0;
+    std::uint64_t pass_work_ms_ = 0;  // what its reads take at the rate; a suspended process adds nothing
     std::uint64_t next_pass_ms_ = UINT64_MAX;
     Counts counts_;
 };
