@@ -65,7 +65,8 @@ class MeshDisk {
     bool damage(const PartitionId& partition, std::uint64_t offset);
     bool is_damaged(const PartitionId& partition) const;
     bool is_damaged(const PartitionId& partition, std::uint64_t offset) const { return damaged_.contains({partition, offset}); }
-    // The same, in a sector that cannot be written: only a new copy of the log helps.
+    bool is_damaged() const { return !damaged_.empty(); }
+    // As damage(), in a sector that cannot be written: only a new copy of the log helps.
     bool damage_for_good(const PartitionId& partition, std::uint64_t offset);
     bool has_bad_sector(const PartitionId& partition) const;
     // Is this very batch synced here, and intact?

@@ -260,8 +260,12 @@ void MeshWorld::heal() {
     calm_ = true;
     end_faults();
     clock_.mend();
+    // Repair is promised once all nodes are upgraded, so an operator who is told of damage finishes the upgrade.
+    const bool is_damaged = std::ranges::any_of(nodes_, [](const auto& each) { return each->disk().is_damaged(); });
     for (std::size_t i = 0; i < nodes_.size(); ++i) {
         nodes_[i]->clock_ahead_ms = 0;
+        if (is_damaged && std::exchange(nodes_[i]->feature_level, node::kNewestFeatureLevel) < node::kNewestFeatureLevel && nodes_[i]->running())
+            end(i, false);
         if (!nodes_[i]->running()) restart_later(i);
     }
     for (const auto& client : clients_) client->winding_down = true;
