@@ -20,10 +20,12 @@ OutputStream::OutputStream(int fd) : fd_(fd) {
     if (fstat(fd, &status) != 0) return;
     if (S_ISSOCK(status.st_mode)) kind_ = Kind::socket;
     if (isatty(fd) != 0) kind_ = Kind::terminal;
-    if (!S_ISFIFO(status.st_mode)) return;
-    kind_ = Kind::pipe;
-    // This fails for another user's pipe and without /proc. Writes are then small enough never to block.
-    const int own = open(("/proc/self/fd/" + std::to_string(fd)).c_str(), O_WRONLY | O_NONBLOCK | O_CLOEXEC);
+    if (S_ISFIFO(status.st_mode)) kind_ = Kind::pipe;
+    int number = 0;
+    const bool is_pty_master = kind_ == Kind::terminal && ioctl(fd, TIOCGPTN, &number) == 0;  // would open a new pty
+    if ((kind_ != Kind::pipe && kind_ != Kind::terminal) || is_pty_master) return;
+    // This fails for another user's pipe or terminal, and without /proc. Writes are then small and follow a poll().
+    const int own = open(("/proc/self/fd/" + std::to_string(fd)).c_str(), O_WRONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
     owns_fd_ = own >= 0;
     if (owns_fd_) fd_ = own;
 }
@@ -33,7 +35,7 @@ OutputStream::~OutputStream() {
 }
 
 std::size_t OutputStream::write_some(std::string_view text) {
-    const bool may_block = kind_ == Kind::terminal || (kind_ == Kind::pipe && !owns_fd_);
+    const bool may_block = (kind_ == Kind::terminal || kind_ == Kind::pipe) && !owns_fd_;
     std::size_t done = 0;
     while (done < text.size() && !is_closed_) {
         if (may_block && poll_for(POLLOUT, 0) == 0) break;
@@ -42,6 +44,7 @@ std::size_t OutputStream::write_some(std::string_view text) {
                                                    : write(fd_, part.data(), part.size());
         if (written >= 0) {
             done += static_cast<std::size_t>(written);
+            if (may_block && static_cast<std::size_t>(written) < part.size()) break;  // a signal has come
             continue;
         }
         if (errno == EAGAIN || errno == EINTR) break;

@@ -37,7 +37,7 @@ class OutputStream {
 
     int fd_;
     Kind kind_ = Kind::file;
-    bool owns_fd_ = false;  // fd_ is a second, non-blocking opening of the pipe
+    bool owns_fd_ = false;  // fd_ is a second, non-blocking opening of the pipe or terminal
     bool is_closed_ = false;
     bool is_reset_ = false;  // a socket's reader may have left bytes unread, which the kernel no longer counts
     int error_ = 0;

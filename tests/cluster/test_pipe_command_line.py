@@ -101,6 +101,17 @@ def test_one_signal_ends_a_blocked_consumer_between_two_records(sedge, group, nu
     assert len(sedge.lines("consume", "large", "-e", *group)) == 5
 
 
+def test_one_signal_ends_a_consumer_on_a_terminal_that_nobody_reads(sedge):
+    sedge.run("produce", "t", stdin=b"x" * 500_000)
+    screen, terminal = os.openpty()
+    run = sedge.spawn("consume", "t", "-e", "-o", -1, stdout=terminal, stderr=terminal)
+    assert os.read(screen, 1) == b"x"
+    run.terminate()
+    assert run.wait(PATIENCE_S) == 5
+    os.close(screen)
+    os.close(terminal)
+
+
 def test_the_pipe_stays_blocking_for_other_writers(sedge):
     reader, writer = os.pipe()
     run = sedge.spawn("consume", "t", stdout=writer)
