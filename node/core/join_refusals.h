@@ -5,7 +5,6 @@
 #pragma once
 
 #include <cstdint>
-#include <optional>
 
 namespace sedge::node {
 
@@ -15,9 +14,9 @@ class JoinRefusals {
 
     // Call for each rejection. True once rejections have continued for the patience.
     bool is_final(std::uint64_t now_ms) {
-        if (!first_ms_ || now_ms >= last_ms_ + kPauseMs) first_ms_ = now_ms;
-        last_ms_ = now_ms;
-        return now_ms >= *first_ms_ + patience_ms_;
+        if (now_ms >= counts_until_ms_) first_ms_ = now_ms;
+        counts_until_ms_ = now_ms + kPauseMs;
+        return now_ms >= first_ms_ + patience_ms_;
     }
 
   private:
@@ -25,8 +24,8 @@ class JoinRefusals {
     static constexpr std::uint64_t kPauseMs = 60'000;
 
     std::uint64_t patience_ms_;
-    std::optional<std::uint64_t> first_ms_;
-    std::uint64_t last_ms_ = 0;
+    std::uint64_t first_ms_ = 0;
+    std::uint64_t counts_until_ms_ = 0;
 };
 
 }  // namespace sedge::node
