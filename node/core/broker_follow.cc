@@ -198,6 +198,11 @@ void Broker::State::on_kept_aside(Now now, const KeptAside& kept) {
     Partition* partition = catalogue.find(kept.partition);
     if (partition == nullptr || partition->role == nullptr || !partition->role->follower || partition->role->epoch != kept.epoch) return;
     partition->role->follower->is_keeping = false;
+    if (kept.has_failed) {  // the records stay in the log; the leader's next response leads to another try
+        constexpr std::uint64_t kKeepAgainMs = 2'000;
+        partition->role->follower->asked_ms = now.monotonic_ms + kKeepAgainMs;
+        return;
+    }
     partition->role->follower->kept_from = kept.from;
     ask_to_follow(now, *partition);
 }

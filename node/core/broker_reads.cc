@@ -76,7 +76,8 @@ void Broker::on_read(Now now, std::uint64_t read_id, ReadResult result) {
     State& s = *state_;
     if (read_id == s.groups.read_id) return s.on_groups_read(now, result);
     if (const auto kept = s.mesh.keeping.find(read_id); kept != s.mesh.keeping.end()) {
-        const KeptAside done = kept->second;
+        KeptAside done = kept->second;
+        done.has_failed = result.outcome == ReadResult::Outcome::failed;
         s.mesh.keeping.erase(kept);
         return s.on_kept_aside(now, done);
     }

@@ -101,6 +101,7 @@ struct KeptAside {
     PartitionId partition;
     Epoch epoch;
     Offset from;
+    bool has_failed = false;  // they may be committed, and there is no copy
 };
 
 // What leaves for one node at the end of the turn.

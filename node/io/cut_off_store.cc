@@ -106,18 +106,23 @@ void CutOffStore::Cut::flush() {
     if (error_ == 0) written_bytes_ += text.size();
 }
 
-void CutOffStore::Cut::finish() {
+int CutOffStore::Cut::finish() {
     flush();
     if (error_ == 0) error_ = file_.sync();
     if (error_ == 0) error_ = sync_directory(store_->directory_);
     const std::string path = store_->directory_ + "/" + name_;
     const std::string topic = request_->topic + "/" + std::to_string(request_->partition.partition.value);
     const std::uint64_t from = request_->from.value, end = request_->end.value;
+    if (error_ != 0 && request_->may_be_committed) {
+        ::unlink(path.c_str());
+        return error_;
+    }
     if (error_ == 0)
         log_warning("records_cut_off", {{"topic", topic}, {"from", from}, {"end", end}, {"records", records_}, {"kept_in", path}});
     else
         log_warning("records_cut_off", {{"topic", topic}, {"from", from}, {"end", end}, {"partly_kept_in", path}, {"reason", std::strerror(error_)}});
     if (request_->may_be_committed && store_->on_committed_) store_->on_committed_();
+    return error_;
 }
 
 }  // namespace sedge::node

@@ -31,8 +31,8 @@ class CutOffStore {
         void fail(int error);
         // Nothing more can be kept.
         bool is_full() const { return error_ != 0; }
-        // Makes it durable, and tells of it in the log.
-        void finish();
+        // Makes it durable, and tells of it in the log. The error, or 0. An incomplete file of possibly committed records is removed.
+        int finish();
 
       private:
         friend class CutOffStore;

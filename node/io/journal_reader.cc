@@ -116,8 +116,17 @@ ReadResult JournalReader::keep_aside(const KeepAside& request) {
             }
         }
     }
-    cut.finish();
-    return {};
+    const int error = cut.finish();
+    if (!request.may_be_committed) return {};
+    const std::string subject = request.topic + "/" + std::to_string(request.partition.partition.value);
+    if (error == 0) {
+        health_.withdraw("cannot_set_aside", subject);
+        return {};
+    }
+    health_.report("cannot_set_aside", subject,
+                   "this replica has records that the leader lacks and that may have been acknowledged. It cannot copy them to cut-off/ in its data "
+                   "directory (" + std::string(std::strerror(error)) + "), and stays out of the ISR until it can: free space or check the disk");
+    return failed();
 }
 
 ReadResult JournalReader::find(const FindTime& request) try {

@@ -69,7 +69,10 @@ def test_late_replica_sets_its_records_aside(new_node):
         node.start()
 
     wait_until(lambda: "unclean_election" in kinds(leader), "the leader goes on alone")
+    (follower.data / "cut-off").touch()  # a file in the folder's place: the copy fails
     follower.start()
+    wait_until(lambda: "cannot_set_aside" in kinds(follower), "the follower keeps what it cannot copy")
+    (follower.data / "cut-off").unlink()
     wait_until(lambda: "records_set_aside" in kinds(follower), "the follower reports what it gave up")
     (kept,) = (follower.data / "cut-off").glob("*_committed.json")
     assert [json.loads(line)["value"] for line in kept.read_text().splitlines()] == ["late"] * 5

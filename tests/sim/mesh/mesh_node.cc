@@ -232,6 +232,7 @@ bool MeshNode::complete(node::Now now, std::uint64_t now_us) {
         reads_.pop_front();
         const auto* records = std::get_if<node::ReadRecords>(&read);
         node::ReadResult result{node::ReadResult::Outcome::failed, {}, {}, {}};  // nobody asks for times
+        if (const auto* keep = std::get_if<node::KeepAside>(&read); keep != nullptr && !(keep->may_be_committed && is_full_)) result = {};
         if (records != nullptr)
             result = records->replacement.empty() ? disk_.read(*records, bug_ != MeshBug::skip_checksum)
                                                   : disk_.repair(*records, bug_ != MeshBug::skip_repair);
