@@ -18,7 +18,7 @@ class HealthBoard {
     void report(const std::string& kind, const std::string& subject, const std::string& message) {
         const std::lock_guard lock(mutex_);
         const auto key = std::make_pair(kind, subject);
-        if (problems_.size() >= kMaxProblems && !problems_.contains(key)) return;
+        if (!problems_.contains(key)) make_room(key);
         std::string& known = problems_[key];
         changed_ = changed_ || known != message;
         known = message;
@@ -26,6 +26,7 @@ class HealthBoard {
     void withdraw(const std::string& kind, const std::string& subject) {
         const std::lock_guard lock(mutex_);
         changed_ = problems_.erase({kind, subject}) != 0 || changed_;
+        std::erase(subjects_[kind], subject);
     }
     std::vector<HealthProblem> problems() const {
         const std::lock_guard lock(mutex_);
@@ -40,7 +41,17 @@ class HealthBoard {
 
   private:
     // A report must stay readable and small, however damaged a disk is.
-    static constexpr std::size_t kMaxProblems = 200;
+    static constexpr std::size_t kMaxProblems = 200;  // of one kind
+    // The oldest report of the kind goes: it is the likeliest to be about damage that has been repaired.
+    void make_room(const std::pair<std::string, std::string>& key) {
+        std::vector<std::string>& subjects = subjects_[key.first];
+        subjects.push_back(key.second);
+        if (subjects.size() <= kMaxProblems) return;
+        problems_.erase({key.first, subjects.front()});
+        subjects.erase(subjects.begin());
+    }
+
+    std::map<std::string, std::vector<std::string>> subjects_;  // by kind, oldest first
     mutable std::mutex mutex_;
     std::map<std::pair<std::string, std::string>, std::string> problems_;
     bool changed_ = false;
