@@ -69,6 +69,8 @@ void StorageHealth::on_missing_entries(HealthProblem problem) {
 
 void StorageHealth::on_damage(const Partition& partition, Offset to) {
     verify_once(partition);
+    if (partition.log != nullptr && partition.log->damage.size() >= ReplicaLog::kMaxDamage)
+        overflowed_.insert(partition.id);
     Offset& damaged_to = damaged_to_[partition.id];
     damaged_to = std::max(damaged_to, to);
 }
@@ -90,6 +92,13 @@ void StorageHealth::verify_replicated_logs() {
 
 // A log without replicas may have lost its newest records unnoticed, so a node that keeps one keeps the reports.
 void StorageHealth::check_files() {
+    std::erase_if(overflowed_, [this](const PartitionId& id) {
+        const Partition* partition = catalogue_.find(id);
+        if (partition == nullptr) return true;
+        if (!partition->log->damage.empty() || scrubber_.is_verifying(id)) return false;
+        scrubber_.verify(*partition);
+        return true;
+    });
     if (!has_file_problems_ || scrubber_.is_verifying()) return;
     bool has_replicas = false;
     for (const auto& [name, topic] : catalogue_.topics()) {

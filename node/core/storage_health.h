@@ -30,8 +30,8 @@ class StorageHealth {
     void on_damage(const Partition& partition, Offset to);
     void forget(TopicId topic);
 
-    // True while reports about whole files wait for check_files().
-    bool has_file_problems() const { return has_file_problems_; }
+    // True while reports about whole files, or logs with more damage than can be listed, wait for check_files().
+    bool has_file_problems() const { return has_file_problems_ || !overflowed_.empty(); }
     // Drops those reports if all that they may concern has been verified or copied again.
     void check_files();
     void add_problems(std::vector<HealthProblem>& all) const;
@@ -50,6 +50,7 @@ class StorageHealth {
     std::vector<HealthProblem> startup_problems_;
     // The partitions that have been verified because of damage, with the end of the last damage found.
     std::map<PartitionId, Offset> damaged_to_;
+    std::set<PartitionId> overflowed_;  // to be verified again once their listed damage is repaired
     std::set<std::pair<std::string, std::string>> file_problems_;  // kind and subject of all that were reported
     bool has_file_problems_ = false;
 };

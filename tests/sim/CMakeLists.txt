@@ -46,7 +46,9 @@ endforeach()
 # One disk that loses synced writes, and one clock that is a year off.
 add_test(NAME sim.fault_01_lying_disk COMMAND sedge-mesh-sim --scenario lying_disk --seeds 60)
 add_test(NAME sim.wrong_clock COMMAND sedge-mesh-sim --scenario wrong_clock --seeds 30)
-set_tests_properties(sim.fault_01_lying_disk sim.wrong_clock PROPERTIES TIMEOUT 600 LABELS "sim")
+# Replicas that are damaged in different places.
+add_test(NAME sim.rot COMMAND sedge-mesh-sim --scenario rot --seeds 40)
+set_tests_properties(sim.fault_01_lying_disk sim.wrong_clock sim.rot PROPERTIES TIMEOUT 600 LABELS "sim")
 
 # Backups put back, and copies beside their originals.
 add_test(NAME sim.old_disks COMMAND sedge-mesh-sim --scenario old_disks --seeds 40)
