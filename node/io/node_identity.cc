@@ -4,6 +4,7 @@
 #include <sys/stat.h>
 
 #include <algorithm>
+#include <algorithm>
 #include <cerrno>
 #include <cinttypes>
 #include <cstdio>
@@ -77,8 +78,8 @@ Result<NodeIdentity> read_identity(const std::string& path, const std::string& n
     if (found) return *found;
     if (!damaged.empty()) return invalid_config(damaged + " is damaged or of another version; restore it from a backup");
     // A journal without its identity is somebody's data with a file missing, not an empty directory.
-    struct stat about{};
-    if (::stat((path + "/journal/manifest").c_str(), &about) == 0)
+    const auto names = names_in(path + "/journal");
+    if (std::any_of(names.begin(), names.end(), [](const std::string& name) { return name == "manifest" || name.ends_with(".seg"); }))
         return invalid_config(path + "/" + kIdentityName + " is missing, but a log is there; put the file back or move the directory away");
     return NodeIdentity{kNoMesh, false, 0, node_name, 0};
 }
