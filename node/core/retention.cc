@@ -59,7 +59,9 @@ void RetentionLog::merge_smallest() {
     for (std::size_t i = 1; i + 2 < pieces_.size(); ++i)
         if (pieces_[i].bytes + pieces_[i + 1].bytes < pieces_[smallest].bytes + pieces_[smallest + 1].bytes) smallest = i;
     pieces_[smallest].bytes += pieces_[smallest + 1].bytes;
-    pieces_[smallest].newest_ms = std::max(pieces_[smallest].newest_ms, pieces_[smallest + 1].newest_ms);
+    // Records without a time must not get the earlier piece's.
+    const std::uint64_t later_ms = pieces_[smallest + 1].newest_ms;
+    pieces_[smallest].newest_ms = later_ms == 0 ? 0 : std::max(pieces_[smallest].newest_ms, later_ms);
     pieces_[smallest].running_ms = pieces_[smallest + 1].running_ms;
     pieces_.erase(pieces_.begin() + static_cast<std::ptrdiff_t>(smallest) + 1);
 }

@@ -130,3 +130,15 @@ TEST_CASE("records of a machine that thought it was 1970 do not expire when it l
     CHECK(f.keep(kNowMs + 6 * kDayMs) == Offset{0});
     CHECK(f.keep(kNowMs + 8 * kDayMs) == f.end);
 }
+
+TEST_CASE("records without a time do not get the time of an earlier piece", "[retention]") {
+    constexpr std::uint64_t kDayMs = 24ull * 3600 * 1000, kFirstMs = 1'700'000'000'000;
+    const RetentionPolicy policy{7 * kDayMs, std::nullopt};
+    RetentionLog log;
+    log.on_append(Offset{0}, 1, kFirstMs, policy);
+    log.on_append(Offset{1}, 1, 0, policy);
+    const std::uint64_t end = RetentionLog::kMaxPieces + 1;
+    for (std::uint64_t i = 2; i < end; ++i) log.on_append(Offset{i}, 100, kFirstMs + (6 + i % 2) * kDayMs, policy);
+    REQUIRE(log.pieces()[1].base == Offset{2});
+    CHECK(log.keep_from(Offset{0}, Offset{end}, Offset{end}, policy, kFirstMs + 8 * kDayMs) == Offset{0});
+}
