@@ -52,7 +52,8 @@ LogComparison::Decision LogComparison::decide(std::uint64_t now_ms, Epoch won, c
         if (is_more_complete(best->position, own)) return {Action::yield, best->node};
         return {expects_one && now_ms < won_ms_ + kAllReportsMs ? Action::wait : Action::lead, {}};
     }
-    if (!expects_one && !misses_one) return {Action::lead, {}};
+    // A disregarded log was more complete, and may have held committed records.
+    if (!expects_one && !misses_one) return {disregarded_.empty() ? Action::lead : Action::lead_unclean, {}};
     if (!waits_since_ms_) waits_since_ms_ = now_ms;
     // However short the configured wait is, a living member gets the time to report.
     const bool is_early = expects_one && now_ms < won_ms_ + kAllReportsMs;

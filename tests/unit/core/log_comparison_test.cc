@@ -45,6 +45,7 @@ TEST_CASE("a damaged log is no witness", "[log_comparison]") {
     comparison.disregard(NodeId{2});
     CHECK(decide_at(comparison, 200, others) == ComparisonAction::wait);
     CHECK(decide_at(comparison, 200 + kIsrWaitMs, others) == ComparisonAction::lead_unclean);
+    CHECK(decide_at(comparison, 300, {others.front()}) == ComparisonAction::lead_unclean);
 }
 
 TEST_CASE("catching up with a leader that commits nothing proves only that epoch", "[log_comparison]") {
