@@ -372,6 +372,7 @@ void Registers::keep_silent(std::uint64_t now_ms, bool is_silent) {
     state_->is_silent = is_silent;
     if (is_silent) return;
     state_->recalls = false;
+    state_->adopt_promises(now_ms);
     for (const auto& [from, call] : std::exchange(state_->unanswered, {})) state_->on_call(now_ms, from, call);
 }
 

@@ -89,6 +89,7 @@ struct Registers::State {
     void on_vote_request(NodeId from, const VoteRequest& request);
     void on_vote_page(std::uint64_t now_ms, NodeId from, const VotePage& page);
     void adopt_vote(std::uint64_t now_ms, const RegisterKey& key, const ChosenValue& accepted);
+    void adopt_promises(std::uint64_t now_ms);
 
     // --- voter_change.cc ---
     void want_voters(std::uint64_t now_ms, std::vector<AcceptorId> wanted);
@@ -119,6 +120,7 @@ struct Registers::State {
     std::optional<VoterChange> voter_change;
     std::uint64_t voter_attempts = 0;
     std::map<NodeId, VoteCopy> vote_copies;
+    std::map<RegisterKey, Ballot> copied_promises;  // until the acceptor speaks again
     RegisterKey digest_from;
     std::uint64_t next_digest_ms = 0;
     std::map<RegisterKey, std::uint64_t> doubts;                 // due when

@@ -31,19 +31,19 @@ void Registers::State::request_votes(std::uint64_t now_ms, NodeId from, VoteCopy
 }
 
 void Registers::State::on_vote_request(NodeId from, const VoteRequest& request) {
-    VotePage page{request.nonce, request.from, {}, {acceptor.fence(), chosen_voters}, {}};
+    VotePage page{request.nonce, request.from, {}, {acceptor.fence(), chosen_voters}, {}, {}};
     const auto& records = acceptor.records();
     const bool both_vote = voters.contains(request.acceptor) && voters.contains(id);
     std::size_t bytes = 0;
     for (auto at = records.lower_bound(request.from); both_vote && at != records.end(); ++at) {
         const auto& [key, record] = *at;
-        if (record.value.empty()) continue;
-        if (bytes >= register_limits::kCopyPageBytes) {
+        if (bytes >= register_limits::kCopyPageBytes || page.promised.size() == register_limits::kDigestKeys) {
             page.next = key;
             break;
         }
         bytes += key.size() + record.value.size() + 2 * sizeof(Ballot);
-        page.accepted.emplace_back(key, ChosenValue{record.accepted, record.value});
+        if (!record.value.empty()) page.accepted.emplace_back(key, ChosenValue{record.accepted, record.value});
+        if (record.promised > record.accepted) page.promised.emplace_back(key, record.promised);
     }
     Buffer payload;
     encode_vote_page(page, payload);
@@ -59,6 +59,11 @@ void Registers::State::on_vote_page(std::uint64_t now_ms, NodeId from, const Vot
     // Votes under an older set of voters would be rejected as accept requests, too.
     if (page.fence.number >= acceptor.fence()) {
         for (const auto& [key, accepted] : page.accepted) adopt_vote(now_ms, key, accepted);
+    }
+    for (const auto& [key, ballot] : page.promised) {
+        if (copied_promises.size() >= options.max_keys) break;
+        Ballot& highest = copied_promises[key];
+        highest = std::max(highest, ballot);
     }
     if (page.fence.number > acceptor.fence() && page.fence.number <= voters.number) {
         acceptor.restore_fence(page.fence.number);
@@ -78,6 +83,20 @@ void Registers::State::adopt_vote(std::uint64_t now_ms, const RegisterKey& key, 
     AcceptorRecord record{key, accepted.ballot, accepted.ballot, accepted.value};
     acceptor.restore(record);
     store(now_ms, {{}, false, std::move(record)});
+}
+
+// The disk may have lost these promises too, and the proposer's accept request may still be on its way. They come last,
+// because a higher promise would keep an accepted value out.
+void Registers::State::adopt_promises(std::uint64_t now_ms) {
+    for (const auto& [key, ballot] : std::exchange(copied_promises, {})) {
+        const auto own = acceptor.records().find(key);
+        const bool is_new = own == acceptor.records().end();
+        if (is_new ? acceptor.records().size() >= options.max_keys : own->second.promised >= ballot) continue;
+        AcceptorRecord record = is_new ? AcceptorRecord{key, {}, {}, {}} : own->second;
+        record.promised = ballot;
+        acceptor.restore(record);
+        store(now_ms, {{}, false, std::move(record)});
+    }
 }
 
 }  // namespace sedge::node

@@ -8,7 +8,7 @@ namespace sedge::node {
 namespace {
 
 constexpr std::uint32_t kVoteRequestFields = 3;
-constexpr std::uint32_t kVotePageFields = 5;
+constexpr std::uint32_t kVotePageFields = 6;
 
 bool read_page_key(MsgpackReader& reader, RegisterKey& key) {
     const auto text = reader.str();
@@ -32,6 +32,8 @@ void encode_vote_page(const VotePage& page, Buffer& out) {
     encode_fence_record(page.fence, fence);
     Buffer accepted;
     encode_register_news(page.accepted, accepted);
+    Buffer promised;
+    encode_register_digest({{}, {}, false, page.promised}, promised);
     MsgpackWriter writer(out);
     writer.array(kVotePageFields);
     writer.uint(page.nonce);
@@ -39,6 +41,7 @@ void encode_vote_page(const VotePage& page, Buffer& out) {
     writer.str(page.next);
     writer.bin(fence);
     writer.bin(accepted);
+    writer.bin(promised);
 }
 
 std::optional<VoteRequest> decode_vote_request(ByteView bytes) {
@@ -56,10 +59,13 @@ std::optional<VotePage> decode_vote_page(ByteView bytes) {
     if (!read_page_key(reader, page.from) || !read_page_key(reader, page.next)) return std::nullopt;
     const auto fence_bytes = reader.bin();
     const auto accepted_bytes = reader.bin();
-    if (!fence_bytes || !accepted_bytes || !reader.at_end()) return std::nullopt;
+    const auto promised_bytes = reader.bin();
+    if (!fence_bytes || !accepted_bytes || !promised_bytes || !reader.at_end()) return std::nullopt;
     auto fence = decode_fence_record(*fence_bytes);
     auto accepted = decode_register_news(*accepted_bytes);
-    if (!fence || !accepted) return std::nullopt;
+    auto promised = decode_register_digest(*promised_bytes);
+    if (!fence || !accepted || !promised) return std::nullopt;
+    page.promised = std::move(promised->known);
     page.fence = std::move(*fence);
     page.accepted = std::move(*accepted);
     return page;

@@ -22,6 +22,8 @@ struct VotePage {
     RegisterKey next;         // the first key of the next page; empty: this page is the last
     FenceRecord fence;
     RegisterNews accepted;  // accepted by the sender, and not necessarily chosen
+    // Promises beyond the accepted ballots, sorted by key; at most register_limits::kDigestKeys.
+    std::vector<std::pair<RegisterKey, Ballot>> promised;
 };
 
 void encode_vote_request(const VoteRequest& request, Buffer& out);

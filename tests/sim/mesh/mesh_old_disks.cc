@@ -13,6 +13,7 @@ void MeshWorld::start_double(std::size_t original) {
     double_of_ = original;
     double_ = make_node(nodes_.size());
     double_->put_back(node.backup());
+    double_->feature_level = node.feature_level;
     std::vector<node::Member> known;
     for (const auto& other : nodes_)
         if (other->running() && other->id() != node.id()) known.push_back(other->member());

@@ -47,6 +47,7 @@ void RegisterLedger::on_stored(std::size_t at, const JournalEntry& entry) {
     const auto record = decode_acceptor_record(payload);
     if (!record) return;
     begun(record->key, record->promised);
+    disk.votes[record->key + " (promise)"] = record->promised;
     if (record->accepted == Ballot{}) return;
     disk.votes[record->key] = record->accepted;
     proposed(record->key, record->accepted, record->value, 0);

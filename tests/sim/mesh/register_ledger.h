@@ -37,7 +37,7 @@ class RegisterLedger {
     void on_copied(std::size_t disk) { copied_.insert(memory_of(disk)); }
     // The memory that votes from there; 0: none yet.
     node::AcceptorId memory_of(std::size_t disk) const;
-    // The voters as that disk has them, and the newest ballot that it has accepted for each key.
+    // The voters as that disk has them, and the newest ballot that it has accepted, and promised, for each key.
     node::VoterSet voters_on(std::size_t disk) const;
     const std::map<node::RegisterKey, node::Ballot>& votes_on(std::size_t disk) const;
 
