@@ -73,6 +73,7 @@ def test_a_member_whose_peer_port_was_never_mapped_keeps_its_address(new_node, m
     assert node.stop() == 0
     del node.options[-2:]
     assert "peer_address_kept" in node.start().log()
+    mesh.wait_together()
     mesh.create_topic("later", replicas=2)
 
 
