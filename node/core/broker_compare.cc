@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "node/core/broker_state.h"
+#include "node/core/placement.h"
 
 namespace sedge::node {
 
@@ -32,7 +33,14 @@ void Broker::State::compare_logs(Now now, const Topic& topic, Partition& partiti
     if (role.is_asking) return;
     std::vector<IsrWitness> others;
     for (const Replica& each : role.chosen->isr) {
-        if (each.node != options.node_id) others.push_back(witness_of(now, role, each));
+        if (each.node == options.node_id) continue;
+        others.push_back(witness_of(now, role, each));
+        // This node may never have known a replaced node's name. It is replaced if living nodes hold all the names.
+        if (others.back().state != IsrWitness::State::away || member(each.node) != nullptr) continue;
+        const auto is_held = [&](const std::string& name) { return member(name) != nullptr && member(name)->is_living(); };
+        if (std::ranges::all_of(replicas_of(topic.description, partition.id.partition), is_held)) {
+            others.back().state = IsrWitness::State::lost;
+        }
     }
     const LogPosition own{partition.log->lineage.last_epoch(), partition.end};
     const auto decision =
