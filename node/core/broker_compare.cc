@@ -37,7 +37,9 @@ void Broker::State::compare_logs(Now now, const Topic& topic, Partition& partiti
         others.push_back(witness_of(now, role, each));
         // This node may never have known a replaced node's name. It is replaced if living nodes hold all the names.
         if (others.back().state != IsrWitness::State::away || member(each.node) != nullptr) continue;
-        const auto is_held = [&](const std::string& name) { return member(name) != nullptr && member(name)->is_living(); };
+        const auto is_held = [&](const std::string& name) {
+            return member(name) != nullptr && member(name)->is_living();
+        };
         if (std::ranges::all_of(replicas_of(topic.description, partition.id.partition), is_held)) {
             others.back().state = IsrWitness::State::lost;
         }
