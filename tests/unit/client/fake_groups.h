@@ -44,7 +44,10 @@ class FakeGroups {
     void forget_all() { coordinator_.emplace(catalogue_, kLimits); }
 
     // The sessions of those who say nothing meanwhile end so much sooner.
-    void pass_time(std::uint64_t ms) { passed_ms_ += ms; }
+    void pass_time(std::uint64_t ms) {
+        passed_ms_ += ms;
+        keep(coordinator_->on_tick(now_ms(), {}));  // at once: a heartbeat that came before the next tick would renew its session
+    }
 
   private:
     void keep(node::GroupCoordinator::Output output) {
