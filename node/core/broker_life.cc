@@ -230,7 +230,14 @@ bool Broker::State::has_copied_votes(Now now) {
         const Member* known = member(node);
         return std::max({feature_level(), life.check_in->feature_level_of(node), known == nullptr ? 0 : feature_level_of(*known)}) >= kFeatureLevel2;
     };
-    if (mesh.registers->copy_votes(now.monotonic_ms, understands) || now.monotonic_ms >= *life.copies_votes_since_ms + life_limits::kCopyVotesMs) return true;
+    // A node that was partitioned may report a living voter as dead. That voter gets the time to respond, and then to refute.
+    const bool is_early = now.monotonic_ms < life.check_in->began_ms() + life_limits::kEveryoneMs;
+    const bool awaits_refutation = std::ranges::any_of(mesh.membership->members(), [&](const Member& each) {
+        const bool is_dead_voter = each.state == MemberState::dead && mesh.registers->voters().contains(each.facts.acceptor);
+        return is_dead_voter && (is_early || life.check_in->has_answer_of(each.id));
+    });
+    const bool has_all = mesh.registers->copy_votes(now.monotonic_ms, understands) && !awaits_refutation;
+    if (has_all || now.monotonic_ms >= *life.copies_votes_since_ms + life_limits::kCopyVotesMs) return true;
     life.next_ms = std::min(life.next_ms, now.monotonic_ms + life_limits::kAskAgainMs);
     return false;
 }
