@@ -31,10 +31,18 @@ void Broker::State::compare_logs(Now now, const Topic& topic, Partition& partiti
     using Action = LogComparison::Decision::Action;
     ReplicaRole& role = *partition.role;
     if (role.is_asking) return;
+    const LogPosition own{partition.log->lineage.last_epoch(), partition.end};
     std::vector<IsrWitness> others;
     for (const Replica& each : role.chosen->isr) {
         if (each.node == options.node_id) continue;
         others.push_back(witness_of(now, role, each));
+        // A more complete log cannot take over once its node is gone.
+        const bool is_better =
+            others.back().state == IsrWitness::State::reported && is_more_complete(others.back().position, own);
+        if (is_better && is_gone(each.node, 0, now)) {
+            others.back().state =
+                is_replaced_by_namesake(each.node) ? IsrWitness::State::lost : IsrWitness::State::away;
+        }
         // This node may never have known a replaced node's name. It is replaced if living nodes hold all the names.
         if (others.back().state != IsrWitness::State::away || member(each.node) != nullptr) continue;
         const auto is_held = [&](const std::string& name) {
@@ -44,7 +52,6 @@ void Broker::State::compare_logs(Now now, const Topic& topic, Partition& partiti
             others.back().state = IsrWitness::State::lost;
         }
     }
-    const LogPosition own{partition.log->lineage.last_epoch(), partition.end};
     const auto decision =
         role.comparison.decide(now.monotonic_ms, role.chosen->epoch, own, others, options.isr_wait_ms);
     if (decision.action == Action::wait) return;

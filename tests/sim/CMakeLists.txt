@@ -50,6 +50,12 @@ add_test(NAME sim.wrong_clock COMMAND sedge-mesh-sim --scenario wrong_clock --se
 add_test(NAME sim.rot COMMAND sedge-mesh-sim --scenario rot --seeds 40)
 set_tests_properties(sim.fault_01_lying_disk sim.wrong_clock sim.rot PROPERTIES TIMEOUT 600 LABELS "sim")
 
+# Seeds that found bugs in the rules for restarted replicas and voters.
+foreach(seed 163 3029 31346 31916)
+    add_test(NAME sim.mesh_seed_${seed} COMMAND sedge-mesh-sim --seed ${seed})
+    set_tests_properties(sim.mesh_seed_${seed} PROPERTIES TIMEOUT 600 LABELS "sim")
+endforeach()
+
 # Backups put back, and copies beside their originals.
 add_test(NAME sim.old_disks COMMAND sedge-mesh-sim --scenario old_disks --seeds 40)
 set_tests_properties(sim.old_disks PROPERTIES TIMEOUT 600 LABELS "sim")
