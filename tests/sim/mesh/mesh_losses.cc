@@ -77,6 +77,8 @@ void MeshWorld::damage_memory(std::size_t victim) {
 
 void MeshWorld::wipe_somebody() {
     const std::size_t victim = random_.below(nodes_.size());
+    // A copy whose original is replaced becomes a second node of that name, which only an operator can end.
+    if (double_ && victim == double_of_) return;
     if (nodes_[victim]->starts() == 0 || !survives_loss_of(victim) || !voters_survive_loss_of(victim)) return;
     if (nodes_[victim]->running()) end(victim, true);
     if (random_.one_in(3)) return damage_memory(victim);
