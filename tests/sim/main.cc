@@ -26,6 +26,7 @@ constexpr std::string_view kHelp =
     "  sedge-sim --seeds N [--from S] [--jobs J] [--steps N]      many runs\n"
     "  sedge-sim --prove [--seeds N]                              plants each bug; demands that it is found, and nothing without\n"
     "  sedge-sim --repeat [--seeds N]                             runs each seed twice; demands the same run\n"
+    "  sedge-sim --fingerprints [--seeds N]                       prints a hash of all effects of each seed\n"
     "  sedge-sim --list                                           the bugs that can be planted\n"
     "\n"
     "example: sedge-sim --seeds 10000 --jobs 2\n";
@@ -35,7 +36,7 @@ struct Arguments {
     sedge::sim::SeedRange seeds;
     std::uint64_t steps = RunOptions{}.steps;
     PlantedBug bug = PlantedBug::none;
-    bool verbose = false, prove = false, repeat = false, list = false, help = false;
+    bool verbose = false, prove = false, repeat = false, fingerprints = false, list = false, help = false;
 };
 
 // What a crash inside the core is blamed on: written by the thread that crashes, in a signal handler.
@@ -71,6 +72,7 @@ bool read_arguments(int argc, char** argv, Arguments& out) {
             out.bug = *bug;
         } else {
             bool* flag = option == "--verbose" ? &out.verbose : option == "--prove" ? &out.prove : option == "--repeat" ? &out.repeat
+                       : option == "--fingerprints" ? &out.fingerprints
                        : option == "--list" ? &out.list : option == "--help" ? &out.help : nullptr;
             if (flag == nullptr) return false;
             *flag = true;
@@ -166,6 +168,7 @@ int main(int argc, char** argv) {
     const auto run = [&](std::uint64_t seed, PlantedBug bug = PlantedBug::none) { return run_one(arguments, seed, bug); };
     const auto print = [&](std::uint64_t seed, const RunResult& result) { print_failure(arguments, seed, result); };
     if (arguments.prove) return sedge::sim::prove(arguments.seeds, sedge::sim::planted_bugs(), run, print);
+    if (arguments.fingerprints) return sedge::sim::print_fingerprints(arguments.seeds, run);
     if (arguments.repeat) return sedge::sim::repeat(arguments.seeds, run);
     return run_seeds(arguments);
 }

@@ -65,6 +65,14 @@ int prove(const SeedRange& seeds, const Bugs& bugs, Run run, PrintFailure print_
     return missed == 0 ? 0 : 1;
 }
 
+// Prints a line for each seed. A change that only restructures the core prints the same lines. An exit code.
+template <class Run>
+int print_fingerprints(const SeedRange& seeds, Run run) {
+    for (std::uint64_t seed = seeds.from; seed < seeds.end(); ++seed)
+        std::printf("%llu %016llx\n", static_cast<unsigned long long>(seed), static_cast<unsigned long long>(run(seed).fingerprint));
+    return 0;
+}
+
 // The same seed must be the same run. An exit code.
 template <class Run>
 int repeat(const SeedRange& seeds, Run run) {

@@ -1,5 +1,7 @@
 #include "tests/sim/sim_node.h"
 
+#include "tests/sim/effects_fingerprint.h"
+
 #include <algorithm>
 
 #include "schema/request.h"
@@ -207,6 +209,7 @@ void SimNode::turn() {
     for (node::Effects effects;; effects.clear()) {
         broker_->take_effects(now(), effects);
         if (effects.empty()) break;
+        EffectsFingerprint(world_.fingerprint).add(effects);
         bugs_.change(effects);
         if (!carry_out(effects)) return;
     }

@@ -19,6 +19,7 @@ constexpr const char* kHelp =
     "  sedge-mesh-sim --seeds N [--from S] [--jobs J] [--nodes N] [--ms DURATION]      many runs\n"
     "  sedge-mesh-sim --prove [--seeds N]     plants each bug; demands that it is found, and nothing without\n"
     "  sedge-mesh-sim --repeat [--seeds N]    runs each seed twice; demands the same run\n"
+    "  sedge-mesh-sim --fingerprints [--seeds N]   prints a hash of all effects of each seed\n"
     "  --marks            fails unless everything rare has happened, see mesh_marks.cc\n"
     "  --scenario NAME    runs that lean towards one fault, and fail unless it has happened:\n";
 
@@ -26,7 +27,7 @@ struct Arguments {
     std::uint64_t seed = 0;
     SeedRange seeds;
     MeshOptions run;
-    bool prove = false, repeat = false, marks = false;
+    bool prove = false, repeat = false, fingerprints = false, marks = false;
 };
 
 bool read_arguments(int argc, char** argv, Arguments& out) {
@@ -48,6 +49,8 @@ bool read_arguments(int argc, char** argv, Arguments& out) {
         } else if (option == "--scenario") {
             out.run.scenario = ++i == argc ? nullptr : find_scenario(argv[i]);
             if (out.run.scenario == nullptr) return false;
+        } else if (option == "--fingerprints") {
+            out.fingerprints = true;
         } else if (option == "--verbose") {
             out.run.verbose = true;
         } else if (option == "--prove" || option == "--repeat" || option == "--marks") {
@@ -125,6 +128,7 @@ int main(int argc, char** argv) {
     const auto run = [&](std::uint64_t seed, MeshBug bug = MeshBug::none) { return run_one(arguments, seed, bug); };
     const auto print = [&](std::uint64_t seed, const MeshResult& result) { print_failure(arguments, seed, result); };
     if (arguments.prove) return prove(arguments.seeds, mesh_bugs(), run, print);
+    if (arguments.fingerprints) return print_fingerprints(arguments.seeds, run);
     if (arguments.repeat) return repeat(arguments.seeds, run);
     return run_seeds(arguments);
 }

@@ -271,6 +271,7 @@ void MeshNode::carry_out(node::Now now, std::uint64_t now_us) {
     for (;;) {
         broker_->take_effects(now, effects);
         if (effects.empty()) return;
+        outbound_.on_effects(effects);
         for (const node::Remark& remark : effects.remarks)
             if (remark.is_last) last_words_ = remark.reason;
         if (!last_words_.empty()) return;

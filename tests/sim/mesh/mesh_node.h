@@ -47,6 +47,7 @@ class MeshNode {
         std::function<void(const std::string& client, Buffer header, Buffer body)> to_client;
         std::function<void(const node::JournalEntry&)> on_written;
         std::function<void(const node::JournalEntry&)> on_stored;  // safe on its disk from here on
+        std::function<void(const node::Effects&)> on_effects;
     };
 
     MeshNode(std::size_t index, Random random, MeshBug bug, Outbound outbound);

@@ -4,6 +4,7 @@
 #include <cstdio>
 
 #include "node/core/group_records.h"
+#include "tests/sim/effects_fingerprint.h"
 #include "tests/sim/mesh/mesh_group_member.h"
 #include "tests/sim/mesh/register_rules.h"
 #include "tests/sim/violation.h"
@@ -48,6 +49,7 @@ std::unique_ptr<MeshNode> MeshWorld::make_node(std::size_t index) {
     out.to_client = [this, index](const std::string& client, Buffer header, Buffer body) { send_to_client(index, client, std::move(header), std::move(body)); };
     out.on_written = [this](const node::JournalEntry& entry) { on_written(entry); };
     out.on_stored = [this, index](const node::JournalEntry& entry) { on_stored(index, entry); };
+    out.on_effects = [this](const node::Effects& effects) { EffectsFingerprint(fingerprint_).add(effects); };
     return std::make_unique<MeshNode>(index, random_.fork(), options_.bug, std::move(out));
 }
 
