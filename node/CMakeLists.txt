@@ -1,11 +1,11 @@
 # core: the pure state machine. It links schema and nothing else, so a call of zmq, lmdb or a thread does not link.
-file(GLOB core_sources CONFIGURE_DEPENDS core/*.cc)
+file(GLOB_RECURSE core_sources CONFIGURE_DEPENDS core/*.cc)
 add_library(sedge_core STATIC ${core_sources})
 target_compile_options(sedge_core PRIVATE ${SEDGE_SIMULATED_OPTIONS})
 target_link_libraries(sedge_core PUBLIC sedge_options sedge_schema)
 
 # io: everything that touches the world.
-file(GLOB io_sources CONFIGURE_DEPENDS io/*.cc)
+file(GLOB_RECURSE io_sources CONFIGURE_DEPENDS io/*.cc)
 add_library(sedge_io STATIC ${io_sources})
 target_link_libraries(sedge_io PUBLIC sedge_core PkgConfig::zmq ${LMDB_LIBRARY} Threads::Threads
     PRIVATE spdlog::spdlog fmt::fmt)

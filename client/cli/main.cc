@@ -7,7 +7,7 @@
 #include <algorithm>
 #include <cstdlib>
 
-#include "client/cli/bench.h"
+#include "client/bench/bench.h"
 #include "client/cli/commands.h"
 #include "client/cli/complaint.h"
 #include "client/cli/context.h"

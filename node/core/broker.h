@@ -13,8 +13,9 @@
 #include <string>
 #include <vector>
 
-#include "node/core/effects.h"
-#include "node/core/options.h"
+#include "node/core/base/metric.h"
+#include "node/core/base/effects.h"
+#include "node/core/base/options.h"
 #include "schema/bytes.h"
 #include "schema/response.h"
 #include "schema/status.h"
@@ -29,15 +30,6 @@ class InboundMessage {
     virtual std::size_t frames() const = 0;
     virtual MutableBytes bytes(std::size_t frame) = 0;
     virtual SharedBytes share(std::size_t frame) = 0;
-};
-
-// One line of /metrics: a counter (only grows since the start) or a gauge.
-struct Metric {
-    std::string name;    // "sedge_produce_records_total"
-    std::string help;
-    bool counter = false;
-    std::vector<std::pair<std::string, std::string>> labels;
-    double value = 0;
 };
 
 class Broker {

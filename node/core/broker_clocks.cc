@@ -1,7 +1,7 @@
 // The two clocks by which records age: the wall clock while the mesh confirms it (clock_agreement.h), and the node's
 // running time (running_clock.h).
+#include "node/core/base/log_entries.h"
 #include "node/core/broker_state.h"
-#include "node/core/log_entries.h"
 
 namespace sedge::node {
 

@@ -10,8 +10,8 @@
 #include <algorithm>
 
 #include "node/core/broker_monitor.h"
-#include "node/core/gossip_message.h"
-#include "node/core/placement.h"
+#include "node/core/membership/gossip_message.h"
+#include "node/core/topics/placement.h"
 
 namespace sedge::node {
 namespace {

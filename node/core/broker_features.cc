@@ -1,8 +1,8 @@
 // How the broker learns and raises the feature level of its mesh; see feature_level.h.
 #include <algorithm>
 
+#include "node/core/base/log_entries.h"
 #include "node/core/broker_state.h"
-#include "node/core/log_entries.h"
 
 namespace sedge::node {
 

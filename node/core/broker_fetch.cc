@@ -2,8 +2,8 @@
 #include <algorithm>
 
 #include "node/core/broker_state.h"
-#include "node/core/frames.h"
-#include "node/core/plain_records.h"
+#include "node/core/base/frames.h"
+#include "node/core/log/plain_records.h"
 
 namespace sedge::node {
 

@@ -2,7 +2,7 @@
 #include <algorithm>
 
 #include "node/core/broker_monitor.h"
-#include "node/core/log_entries.h"
+#include "node/core/base/log_entries.h"
 
 namespace sedge::node {
 namespace {

@@ -3,9 +3,9 @@
 #include <cstring>
 
 #include "node/core/broker_state.h"
-#include "node/core/frames.h"
-#include "node/core/log_entries.h"
-#include "node/core/placement.h"
+#include "node/core/base/frames.h"
+#include "node/core/base/log_entries.h"
+#include "node/core/topics/placement.h"
 
 namespace sedge::node {
 namespace {

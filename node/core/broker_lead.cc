@@ -2,9 +2,9 @@
 #include <algorithm>
 
 #include "node/core/broker_monitor.h"
-#include "node/core/frames.h"
-#include "node/core/log_entries.h"
-#include "node/core/placement.h"
+#include "node/core/base/frames.h"
+#include "node/core/base/log_entries.h"
+#include "node/core/topics/placement.h"
 
 namespace sedge::node {
 namespace {

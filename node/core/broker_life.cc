@@ -4,8 +4,8 @@
 #include <map>
 
 #include "node/core/broker_state.h"
-#include "node/core/join_message.h"
-#include "node/core/log_entries.h"
+#include "node/core/membership/join_message.h"
+#include "node/core/base/log_entries.h"
 
 namespace sedge::node {
 

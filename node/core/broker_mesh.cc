@@ -3,9 +3,9 @@
 #include <charconv>
 
 #include "node/core/broker_monitor.h"
-#include "node/core/join_message.h"
-#include "node/core/log_entries.h"
-#include "node/core/member_codec.h"
+#include "node/core/membership/join_message.h"
+#include "node/core/base/log_entries.h"
+#include "node/core/membership/member_codec.h"
 
 namespace sedge::node {
 namespace {

@@ -2,9 +2,9 @@
 
 #include <algorithm>
 
-#include "node/core/feature_level.h"
-#include "node/core/placement.h"
-#include "node/core/topic_metrics.h"
+#include "node/core/base/feature_level.h"
+#include "node/core/health/topic_metrics.h"
+#include "node/core/topics/placement.h"
 
 namespace sedge::node {
 namespace {

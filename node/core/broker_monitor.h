@@ -3,13 +3,13 @@
 #pragma once
 
 #include "node/core/broker_state.h"
-#include "node/core/event_log.h"
-#include "node/core/health_survey.h"
-#include "node/core/log_ends.h"
-#include "node/core/log_repair.h"
-#include "node/core/repair_source.h"
-#include "node/core/scrubber.h"
-#include "node/core/storage_health.h"
+#include "node/core/health/event_log.h"
+#include "node/core/health/health_survey.h"
+#include "node/core/health/log_ends.h"
+#include "node/core/health/storage_health.h"
+#include "node/core/replication/log_repair.h"
+#include "node/core/replication/repair_source.h"
+#include "node/core/replication/scrubber.h"
 
 namespace sedge::node {
 

@@ -2,8 +2,8 @@
 #include <algorithm>
 
 #include "node/core/broker_monitor.h"
-#include "node/core/join_message.h"
-#include "node/core/log_entries.h"
+#include "node/core/membership/join_message.h"
+#include "node/core/base/log_entries.h"
 
 namespace sedge::node {
 

@@ -2,7 +2,7 @@
 #include <algorithm>
 
 #include "node/core/broker_state.h"
-#include "node/core/frames.h"
+#include "node/core/base/frames.h"
 #include "schema/msgpack.h"
 #include "schema/partitioner.h"
 

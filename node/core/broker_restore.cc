@@ -5,9 +5,9 @@
 #include <algorithm>
 
 #include "node/core/broker_state.h"
-#include "node/core/checkpoint.h"
-#include "node/core/log_entries.h"
-#include "node/core/replica_log.h"
+#include "node/core/log/checkpoint.h"
+#include "node/core/base/log_entries.h"
+#include "node/core/log/replica_log.h"
 
 namespace sedge::node {
 namespace {

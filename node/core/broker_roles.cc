@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "node/core/broker_state.h"
-#include "node/core/log_entries.h"
-#include "node/core/placement.h"
+#include "node/core/base/log_entries.h"
+#include "node/core/topics/placement.h"
 
 namespace sedge::node {
 namespace {

@@ -11,15 +11,15 @@
 #include <utility>
 #include <vector>
 
-#include "node/core/catch_up.h"
-#include "node/core/effects.h"
-#include "node/core/feature_level.h"
-#include "node/core/life_state.h"
-#include "node/core/membership.h"
-#include "node/core/peer_notes.h"
-#include "node/core/recover_messages.h"
-#include "node/core/registers.h"
-#include "node/core/replica_messages.h"
+#include "node/core/replication/catch_up.h"
+#include "node/core/base/effects.h"
+#include "node/core/base/feature_level.h"
+#include "node/core/startup/life_state.h"
+#include "node/core/membership/membership.h"
+#include "node/core/membership/peer_notes.h"
+#include "node/core/replication/recover_messages.h"
+#include "node/core/consensus/registers.h"
+#include "node/core/log/replica_messages.h"
 #include "schema/response.h"
 
 namespace sedge::node {

@@ -4,9 +4,9 @@
 
 #include <vector>
 
-#include "node/core/member_codec.h"
-#include "node/io/manifest.h"
-#include "node/io/segment_scan.h"
+#include "node/core/membership/member_codec.h"
+#include "node/io/storage/manifest.h"
+#include "node/io/storage/segment_scan.h"
 
 namespace sedge::node {
 namespace {

@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <string>
 
-#include "node/io/config.h"
+#include "node/io/config/config.h"
 
 namespace sedge::node {
 

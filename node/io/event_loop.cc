@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "node/io/busy_poll.h"
+#include "node/io/os/busy_poll.h"
 
 namespace sedge::node {
 namespace {

@@ -12,12 +12,12 @@
 #include <vector>
 
 #include "node/core/broker.h"
-#include "node/io/front_door.h"
-#include "node/io/journal.h"
-#include "node/io/peer_door.h"
-#include "node/io/signals.h"
-#include "node/io/waker.h"
-#include "node/io/wall_clock.h"
+#include "node/io/zmq/front_door.h"
+#include "node/io/storage/journal.h"
+#include "node/io/zmq/peer_door.h"
+#include "node/io/os/signals.h"
+#include "node/io/os/waker.h"
+#include "node/io/os/wall_clock.h"
 
 namespace sedge::node {
 

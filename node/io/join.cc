@@ -5,10 +5,10 @@
 #include <algorithm>
 #include <array>
 
-#include "node/core/join_refusals.h"
-#include "node/core/peer_envelope.h"
-#include "node/io/log.h"
-#include "node/io/node_identity.h"
+#include "node/core/startup/join_refusals.h"
+#include "node/core/peer/peer_envelope.h"
+#include "node/io/os/log.h"
+#include "node/io/storage/node_identity.h"
 
 namespace sedge::node {
 namespace {

@@ -4,10 +4,10 @@
 #include <string>
 #include <vector>
 
-#include "node/core/join_message.h"
-#include "node/io/peer_door.h"
-#include "node/io/signals.h"
-#include "node/io/wall_clock.h"
+#include "node/core/membership/join_message.h"
+#include "node/io/zmq/peer_door.h"
+#include "node/io/os/signals.h"
+#include "node/io/os/wall_clock.h"
 #include "schema/status.h"
 
 namespace sedge::node {

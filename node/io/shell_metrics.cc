@@ -5,9 +5,9 @@
 #include <algorithm>
 #include <map>
 
-#include "node/core/health_text.h"
-#include "node/io/file.h"
-#include "node/io/process.h"
+#include "node/core/base/health_text.h"
+#include "node/io/os/file.h"
+#include "node/io/os/process.h"
 
 namespace sedge::node {
 

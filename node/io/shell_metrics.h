@@ -5,9 +5,9 @@
 
 #include "node/core/broker.h"
 #include "node/io/event_loop.h"
-#include "node/io/front_door.h"
-#include "node/io/journal.h"
-#include "node/io/peer_door.h"
+#include "node/io/zmq/front_door.h"
+#include "node/io/storage/journal.h"
+#include "node/io/zmq/peer_door.h"
 
 namespace sedge::node {
 

@@ -3,9 +3,9 @@
 
 #include <cstdint>
 
-#include "node/io/front_door.h"
-#include "node/io/limit_log.h"
-#include "node/io/peer_door.h"
+#include "node/io/os/limit_log.h"
+#include "node/io/zmq/front_door.h"
+#include "node/io/zmq/peer_door.h"
 
 namespace sedge::node {
 

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "node/io/journal.h"
+#include "node/io/storage/journal.h"
 
 namespace sedge::contract {
 

@@ -9,7 +9,7 @@
 #include <mutex>
 #include <string>
 
-#include "node/io/segment_writer.h"
+#include "node/io/storage/segment_writer.h"
 #include "tests/contract/journal_contract.h"
 #include "tests/temporary_directory.h"
 

@@ -1,6 +1,6 @@
 // Checkpoints from a disk; the checksum is set right, so that the fuzzer gets past it.
-#include "node/core/catalogue.h"
-#include "node/core/checkpoint.h"
+#include "node/core/log/catalogue.h"
+#include "node/core/log/checkpoint.h"
 #include "schema/crc32c.h"
 #include "schema/little_endian.h"
 #include "tests/fuzz/fuzz_input.h"

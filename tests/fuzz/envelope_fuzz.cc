@@ -3,7 +3,7 @@
 #include <string>
 #include <vector>
 
-#include "node/io/reply_envelope.h"
+#include "node/io/zmq/reply_envelope.h"
 #include "tests/fuzz/fuzz_input.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {

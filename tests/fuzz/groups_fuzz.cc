@@ -1,5 +1,5 @@
 // Records of the consumer groups' topic, as a new coordinator reads them.
-#include "node/core/group_records.h"
+#include "node/core/groups/group_records.h"
 #include "tests/fuzz/fuzz_input.h"
 
 using namespace sedge;

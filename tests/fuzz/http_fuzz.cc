@@ -1,5 +1,5 @@
 // Any bytes as the head of an HTTP request: always one whole answer, and nothing of the request among its headers.
-#include "node/io/http_server.h"
+#include "node/io/http/http_server.h"
 #include "tests/fuzz/fuzz_input.h"
 
 using namespace sedge;

@@ -4,11 +4,11 @@
 
 #include <span>
 
-#include "node/io/batch_run_reader.h"
-#include "node/io/manifest.h"
-#include "node/io/segment_index.h"
-#include "node/io/segment_rebuild.h"
-#include "node/io/segment_scan.h"
+#include "node/io/storage/batch_run_reader.h"
+#include "node/io/storage/manifest.h"
+#include "node/io/storage/segment_index.h"
+#include "node/io/storage/segment_rebuild.h"
+#include "node/io/storage/segment_scan.h"
 #include "schema/crc32c.h"
 #include "schema/little_endian.h"
 #include "tests/fuzz/fuzz_input.h"

@@ -1,11 +1,11 @@
 // Any bytes as the small files that a start reads: the configuration, the node's identity, the durable mark. Each is understood or refused.
 #include <fcntl.h>
 
-#include "node/io/config_file.h"
-#include "node/io/config_options.h"
-#include "node/io/durable_mark.h"
-#include "node/io/file.h"
-#include "node/io/node_identity.h"
+#include "node/io/config/config_file.h"
+#include "node/io/config/config_options.h"
+#include "node/io/storage/durable_mark.h"
+#include "node/io/os/file.h"
+#include "node/io/storage/node_identity.h"
 #include "tests/fuzz/fuzz_input.h"
 #include "tests/temporary_directory.h"
 

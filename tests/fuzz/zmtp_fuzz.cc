@@ -1,5 +1,5 @@
 // Any bytes as what a connection sends: where reads end changes neither where messages do, nor what is refused or hidden.
-#include "node/io/zmtp_meter.h"
+#include "node/io/zmq/zmtp_meter.h"
 #include "tests/fuzz/fuzz_input.h"
 
 using namespace sedge;

@@ -1,4 +1,7 @@
-"""Which part may include which: schema nothing of ours; core schema; io core and schema; client schema, never node."""
+"""Which part may include which: schema nothing of ours; core schema; io core and schema; client schema, never node.
+
+Within node/core and node/io, a folder includes only itself and the folders before it in LAYERS.
+"""
 
 import re
 
@@ -12,6 +15,14 @@ ALLOWED = {
     "node": ("schema/", "node/"),
     "client": ("schema/", "client/"),
 }
+LAYERS = {
+    "node/core": "base peer membership consensus log startup replication topics requests groups health".split(),
+    "node/io": "os config storage net zmq http".split(),
+}
+for part, layers in LAYERS.items():
+    outside = tuple(prefix for prefix in ALLOWED[part] if prefix != part + "/")
+    for count, layer in enumerate(layers, 1):
+        ALLOWED[f"{part}/{layer}"] = outside + tuple(f"{part}/{below}/" for below in layers[:count])
 OWN = ("schema/", "node/", "client/", "tests/")
 INCLUDE = re.compile(r'^\s*#\s*include\s+([<"])([^>"]+)[>"]')
 

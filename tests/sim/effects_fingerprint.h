@@ -7,7 +7,7 @@
 #include <variant>
 #include <vector>
 
-#include "node/core/effects.h"
+#include "node/core/base/effects.h"
 #include "tests/sim/random.h"
 
 namespace sedge::sim {
@@ -32,10 +32,8 @@ class EffectsFingerprint {
         for (const Value& value : values) fold(value);
     }
     template <class Strong>
-        requires requires(Strong id) { id.value; }
-    void fold(const Strong& id) {
-        fold(id.value);
-    }
+    requires requires(Strong id) { id.value; }
+    void fold(const Strong& id) { fold(id.value); }
     void fold(std::uint64_t number) { into_.add(number); }
     void fold(const Buffer& bytes) { into_.add(ByteView(bytes)); }
     void fold(const SharedBytes& bytes) { into_.add(bytes.view()); }

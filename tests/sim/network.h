@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "node/core/effects.h"
+#include "node/core/base/effects.h"
 #include "tests/sim/world.h"
 
 namespace sedge::sim {

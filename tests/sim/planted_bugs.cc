@@ -3,8 +3,8 @@
 #include <array>
 #include <memory>
 
-#include "node/core/checkpoint.h"
-#include "node/core/log_entries.h"
+#include "node/core/log/checkpoint.h"
+#include "node/core/base/log_entries.h"
 
 namespace sedge::sim {
 namespace {

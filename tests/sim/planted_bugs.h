@@ -7,8 +7,8 @@
 #include <span>
 #include <string_view>
 
-#include "node/core/effects.h"
-#include "node/io/journal.h"
+#include "node/core/base/effects.h"
+#include "node/io/storage/journal.h"
 #include "tests/sim/random.h"
 #include "tests/sim/sim_journal.h"
 

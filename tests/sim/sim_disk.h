@@ -8,8 +8,8 @@
 #include <optional>
 #include <vector>
 
-#include "node/core/effects.h"
-#include "node/core/journal_write.h"
+#include "node/core/base/effects.h"
+#include "node/core/base/journal_write.h"
 #include "tests/sim/random.h"
 
 namespace sedge::sim {

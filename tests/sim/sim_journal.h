@@ -1,4 +1,4 @@
-// The journal of one process's life on a SimDisk. Keeps the contract of node/io/journal.h; all that takes time on a real disk
+// The journal of one process's life on a SimDisk. Keeps the contract of node/io/storage/journal.h; all that takes time on a real disk
 // takes virtual time here, which the simulation moves with run_until().
 #pragma once
 
@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "node/io/journal.h"
+#include "node/io/storage/journal.h"
 #include "tests/sim/random.h"
 #include "tests/sim/settings.h"
 #include "tests/sim/sim_disk.h"

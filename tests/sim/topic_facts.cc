@@ -1,6 +1,6 @@
 #include "tests/sim/topic_facts.h"
 
-#include "node/core/catalogue.h"
+#include "node/core/log/catalogue.h"
 #include "tests/sim/violation.h"
 
 namespace sedge::sim {

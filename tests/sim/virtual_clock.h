@@ -3,7 +3,7 @@
 
 #include <cstdint>
 
-#include "node/core/effects.h"
+#include "node/core/base/effects.h"
 
 namespace sedge::sim {
 

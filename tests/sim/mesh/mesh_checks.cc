@@ -1,7 +1,7 @@
 // What must hold of a simulated mesh: at every step, and once it has been left in peace.
 #include <algorithm>
 
-#include "node/core/group_records.h"
+#include "node/core/groups/group_records.h"
 #include "schema/record_batch.h"
 #include "tests/sim/mesh/mesh_world.h"
 #include "tests/sim/violation.h"

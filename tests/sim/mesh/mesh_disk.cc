@@ -2,9 +2,9 @@
 
 #include <algorithm>
 
-#include "node/core/checkpoint.h"
-#include "node/core/log_entries.h"
-#include "node/core/replica_log.h"
+#include "node/core/log/checkpoint.h"
+#include "node/core/base/log_entries.h"
+#include "node/core/log/replica_log.h"
 #include "schema/record_batch.h"
 
 namespace sedge::sim {

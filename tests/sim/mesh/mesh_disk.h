@@ -9,9 +9,9 @@
 #include <utility>
 #include <vector>
 
-#include "node/core/effects.h"
-#include "node/core/journal_write.h"
-#include "node/core/node_life.h"
+#include "node/core/base/effects.h"
+#include "node/core/base/journal_write.h"
+#include "node/core/startup/node_life.h"
 #include "tests/sim/random.h"
 
 namespace sedge::sim {
@@ -30,7 +30,7 @@ class MeshDisk {
     std::uint64_t sync(std::uint64_t now_us, const OnStored& on_stored);
     std::uint64_t next_sync_us() const { return synced_ == writes_.size() ? UINT64_MAX : writes_[synced_].due_us; }
     node::ReadResult read(const node::ReadRecords& wanted, bool checks_sums) const;
-    // Writes `wanted.replacement` over the batches that are damaged, as node/io/batch_repair.h does.
+    // Writes `wanted.replacement` over the batches that are damaged, as node/io/storage/batch_repair.h does.
     node::ReadResult repair(const node::ReadRecords& wanted, bool really_writes);
 
     // --- When it ends ---

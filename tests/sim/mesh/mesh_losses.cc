@@ -2,8 +2,8 @@
 // has to know what may be chosen by now: the ledger of registers does.
 #include <algorithm>
 
-#include "node/core/partition_register.h"
-#include "node/core/topic_register.h"
+#include "node/core/log/partition_register.h"
+#include "node/core/topics/topic_register.h"
 #include "schema/record_batch.h"
 #include "tests/sim/mesh/mesh_world.h"
 

@@ -8,7 +8,7 @@
 //  - the disk does not go back to a time when its node was the only voter.
 #include <algorithm>
 
-#include "node/core/node_life.h"
+#include "node/core/startup/node_life.h"
 #include "tests/sim/mesh/mesh_world.h"
 
 namespace sedge::sim {

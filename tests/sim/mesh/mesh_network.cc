@@ -1,11 +1,11 @@
 // The network of a simulated mesh: it loses, delays, doubles and reorders; and whoever listens on it learns what is going on.
 #include <algorithm>
 
-#include "node/core/log_entries.h"
-#include "node/core/peer_envelope.h"
-#include "node/core/recover_messages.h"
-#include "node/core/replica_messages.h"
-#include "node/core/vote_copy_messages.h"
+#include "node/core/base/log_entries.h"
+#include "node/core/peer/peer_envelope.h"
+#include "node/core/replication/recover_messages.h"
+#include "node/core/log/replica_messages.h"
+#include "node/core/consensus/vote_copy_messages.h"
 #include "schema/limits.h"
 #include "tests/sim/mesh/mesh_rot.h"
 #include "tests/sim/mesh/mesh_world.h"

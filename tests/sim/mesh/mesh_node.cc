@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "node/core/checkpoint.h"
+#include "node/core/log/checkpoint.h"
 #include "schema/record_batch.h"
 #include "tests/sim/violation.h"
 #include "tests/sim/virtual_clock.h"

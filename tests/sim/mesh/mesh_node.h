@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "node/core/broker.h"
-#include "node/core/register_messages.h"
-#include "node/core/voter_set.h"
+#include "node/core/consensus/register_messages.h"
+#include "node/core/consensus/voter_set.h"
 #include "tests/sim/mesh/mesh_disk.h"
 #include "tests/sim/mesh/mesh_run.h"
 #include "tests/sim/random.h"

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "node/core/peer_envelope.h"
-#include "node/core/repair_messages.h"
+#include "node/core/peer/peer_envelope.h"
+#include "node/core/replication/repair_messages.h"
 
 namespace sedge::sim {
 namespace {

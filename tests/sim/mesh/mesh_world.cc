@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <cstdio>
 
-#include "node/core/group_records.h"
+#include "node/core/groups/group_records.h"
 #include "tests/sim/effects_fingerprint.h"
 #include "tests/sim/mesh/mesh_group_member.h"
 #include "tests/sim/mesh/register_rules.h"

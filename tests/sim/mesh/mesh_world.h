@@ -10,9 +10,9 @@
 #include <utility>
 #include <vector>
 
-#include "node/core/partition_register.h"
-#include "node/core/peer_envelope.h"
-#include "node/core/registers.h"
+#include "node/core/log/partition_register.h"
+#include "node/core/peer/peer_envelope.h"
+#include "node/core/consensus/registers.h"
 #include "tests/sim/event_queue.h"
 #include "tests/sim/mesh/group_ledger.h"
 #include "tests/sim/mesh/mesh_clients.h"

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "node/core/log_entries.h"
-#include "node/core/registers.h"
+#include "node/core/base/log_entries.h"
+#include "node/core/consensus/registers.h"
 
 namespace sedge::sim {
 

@@ -15,10 +15,10 @@
 #include <string>
 #include <vector>
 
-#include "node/core/journal_write.h"
-#include "node/core/peer_envelope.h"
-#include "node/core/register_codec.h"
-#include "node/core/voter_set.h"
+#include "node/core/base/journal_write.h"
+#include "node/core/peer/peer_envelope.h"
+#include "node/core/consensus/register_codec.h"
+#include "node/core/consensus/voter_set.h"
 
 namespace sedge::sim {
 

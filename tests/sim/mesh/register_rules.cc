@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "node/core/partition_register.h"
-#include "node/core/topic_register.h"
+#include "node/core/log/partition_register.h"
+#include "node/core/topics/topic_register.h"
 
 namespace sedge::sim {
 

@@ -1,7 +1,7 @@
 // What one change may make of a register in a mesh of brokers: topics, partitions and voters (docs/replication.md).
 #pragma once
 
-#include "node/core/registers.h"
+#include "node/core/consensus/registers.h"
 
 namespace sedge::sim {
 

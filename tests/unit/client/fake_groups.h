@@ -8,8 +8,8 @@
 #include <utility>
 #include <vector>
 
-#include "node/core/catalogue.h"
-#include "node/core/group_coordinator.h"
+#include "node/core/log/catalogue.h"
+#include "node/core/groups/group_coordinator.h"
 #include "schema/request.h"
 
 namespace sedge::test {

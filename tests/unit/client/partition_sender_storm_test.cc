@@ -6,7 +6,7 @@
 #include <random>
 
 #include "client/partition_sender.h"
-#include "node/core/producer_table.h"
+#include "node/core/log/producer_table.h"
 
 namespace sedge {
 namespace {

@@ -1,4 +1,4 @@
-#include "node/core/acceptor.h"
+#include "node/core/consensus/acceptor.h"
 
 #include <catch2/catch.hpp>
 

@@ -1,5 +1,5 @@
 // Retention by time where a wall clock is missing or wrong.
-#include "node/core/checkpoint.h"
+#include "node/core/log/checkpoint.h"
 #include "tests/unit/core/restarted_mesh.h"
 
 using namespace sedge;

@@ -1,4 +1,4 @@
-#include "node/core/checkpoint.h"
+#include "node/core/log/checkpoint.h"
 #include "tests/unit/core/mesh_shell.h"
 
 using namespace sedge;

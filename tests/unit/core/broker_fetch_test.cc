@@ -1,4 +1,4 @@
-#include "node/core/plain_records.h"
+#include "node/core/log/plain_records.h"
 #include "tests/unit/core/broker_shell.h"
 
 using namespace sedge;

@@ -1,6 +1,6 @@
 // Older disks and copied ones in a mesh: noticed, and never at the cost of an acknowledged record.
 #include "node/core/mesh_state.h"
-#include "node/core/peer_envelope.h"
+#include "node/core/peer/peer_envelope.h"
 #include "schema/msgpack.h"
 #include "tests/unit/core/mesh_shell.h"
 

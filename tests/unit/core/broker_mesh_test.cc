@@ -1,9 +1,9 @@
 // Several brokers as one mesh: agreed topics, replicas, failover.
 #include "node/core/mesh_state.h"
-#include "node/core/peer_envelope.h"
-#include "node/core/register_codec.h"
-#include "node/core/replica_messages.h"
-#include "node/core/topic_register.h"
+#include "node/core/peer/peer_envelope.h"
+#include "node/core/consensus/register_codec.h"
+#include "node/core/log/replica_messages.h"
+#include "node/core/topics/topic_register.h"
 #include "tests/unit/core/mesh_shell.h"
 
 using namespace sedge;

@@ -1,9 +1,9 @@
 // What an operator sees: the problems of every node, log lines, metrics, and the list of topics in pages.
-#include "node/core/event_log.h"
-#include "node/core/health_survey.h"
-#include "node/core/log_ends.h"
-#include "node/core/repair_messages.h"
-#include "node/core/topic_metrics.h"
+#include "node/core/health/event_log.h"
+#include "node/core/health/health_survey.h"
+#include "node/core/health/log_ends.h"
+#include "node/core/health/topic_metrics.h"
+#include "node/core/replication/repair_messages.h"
 #include "tests/unit/core/three_nodes.h"
 
 using namespace sedge;

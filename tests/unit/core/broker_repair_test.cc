@@ -1,5 +1,5 @@
 // Damaged replicas are found by readers and by the scrub, and repaired without discarding a last good copy.
-#include "node/core/scrubber.h"
+#include "node/core/replication/scrubber.h"
 #include "tests/unit/core/mesh_shell.h"
 
 using namespace sedge;

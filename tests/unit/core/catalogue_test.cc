@@ -1,9 +1,9 @@
-#include "node/core/catalogue.h"
+#include "node/core/log/catalogue.h"
 
 #include <catch2/catch.hpp>
 
-#include "node/core/fetch_waiters.h"
-#include "node/core/recent_cache.h"
+#include "node/core/requests/fetch_waiters.h"
+#include "node/core/log/recent_cache.h"
 
 using namespace sedge;
 using namespace sedge::node;

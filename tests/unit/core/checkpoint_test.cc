@@ -1,8 +1,8 @@
-#include "node/core/checkpoint.h"
+#include "node/core/log/checkpoint.h"
 
 #include <catch2/catch.hpp>
 
-#include "node/core/random.h"
+#include "node/core/base/random.h"
 #include "schema/crc32c.h"
 #include "schema/little_endian.h"
 

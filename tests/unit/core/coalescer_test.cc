@@ -1,11 +1,11 @@
-#include "node/core/coalescer.h"
+#include "node/core/log/coalescer.h"
 
 #include <catch2/catch.hpp>
 
 #include <map>
 
-#include "node/core/byte_pool.h"
-#include "node/core/catalogue.h"
+#include "node/core/base/byte_pool.h"
+#include "node/core/log/catalogue.h"
 
 using namespace sedge;
 using namespace sedge::node;

@@ -1,10 +1,10 @@
-#include "node/core/consumer_group.h"
+#include "node/core/groups/consumer_group.h"
 
 #include <algorithm>
 #include <catch2/catch.hpp>
 #include <set>
 
-#include "node/core/random.h"
+#include "node/core/base/random.h"
 
 namespace sedge::node {
 namespace {

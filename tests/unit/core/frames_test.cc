@@ -1,4 +1,4 @@
-#include "node/core/frames.h"
+#include "node/core/base/frames.h"
 
 #include <catch2/catch.hpp>
 #include <random>

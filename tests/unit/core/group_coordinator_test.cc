@@ -1,4 +1,4 @@
-#include "node/core/group_coordinator.h"
+#include "node/core/groups/group_coordinator.h"
 
 #include <algorithm>
 #include <catch2/catch.hpp>

@@ -1,4 +1,4 @@
-#include "node/core/leader_replicas.h"
+#include "node/core/log/leader_replicas.h"
 
 #include <catch2/catch.hpp>
 

@@ -1,4 +1,4 @@
-#include "node/core/lineage.h"
+#include "node/core/log/lineage.h"
 
 #include <catch2/catch.hpp>
 

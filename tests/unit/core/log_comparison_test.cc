@@ -1,4 +1,4 @@
-#include "node/core/log_comparison.h"
+#include "node/core/log/log_comparison.h"
 
 #include <catch2/catch.hpp>
 #include <vector>

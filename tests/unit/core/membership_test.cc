@@ -1,4 +1,4 @@
-#include "node/core/membership.h"
+#include "node/core/membership/membership.h"
 
 #include <catch2/catch.hpp>
 #include <memory>

@@ -14,7 +14,7 @@
 #include <utility>
 #include <vector>
 
-#include "node/core/peer_envelope.h"
+#include "node/core/peer/peer_envelope.h"
 #include "tests/unit/core/broker_shell.h"
 
 namespace sedge::node {

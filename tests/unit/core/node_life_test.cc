@@ -1,7 +1,7 @@
 #include <catch2/catch.hpp>
 
-#include "node/core/check_in.h"
-#include "node/core/node_life.h"
+#include "node/core/startup/check_in.h"
+#include "node/core/startup/node_life.h"
 
 using namespace sedge;
 using namespace sedge::node;

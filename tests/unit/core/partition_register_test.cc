@@ -1,4 +1,4 @@
-#include "node/core/partition_register.h"
+#include "node/core/log/partition_register.h"
 
 #include <algorithm>
 #include <catch2/catch.hpp>

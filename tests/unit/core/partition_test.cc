@@ -1,9 +1,9 @@
-#include "node/core/partition.h"
+#include "node/core/log/partition.h"
 
 #include <catch2/catch.hpp>
 
-#include "node/core/replica_log.h"
-#include "node/core/replica_role.h"
+#include "node/core/log/replica_log.h"
+#include "node/core/log/replica_role.h"
 
 using namespace sedge;
 using namespace sedge::node;

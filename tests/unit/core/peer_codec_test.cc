@@ -1,12 +1,12 @@
 // What nodes say to each other, through its bytes and back; and cut short anywhere.
 #include <catch2/catch.hpp>
 
-#include "node/core/join_message.h"
-#include "node/core/peer_envelope.h"
-#include "node/core/placement.h"
-#include "node/core/recover_messages.h"
-#include "node/core/replica_messages.h"
-#include "node/core/topic_register.h"
+#include "node/core/membership/join_message.h"
+#include "node/core/peer/peer_envelope.h"
+#include "node/core/topics/placement.h"
+#include "node/core/replication/recover_messages.h"
+#include "node/core/log/replica_messages.h"
+#include "node/core/topics/topic_register.h"
 #include "schema/msgpack.h"
 
 using namespace sedge;

@@ -1,4 +1,4 @@
-#include "node/core/peer_notes.h"
+#include "node/core/membership/peer_notes.h"
 
 #include <catch2/catch.hpp>
 

@@ -1,4 +1,4 @@
-#include "node/core/placement.h"
+#include "node/core/topics/placement.h"
 
 #include <catch2/catch.hpp>
 

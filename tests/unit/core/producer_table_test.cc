@@ -1,4 +1,4 @@
-#include "node/core/producer_table.h"
+#include "node/core/log/producer_table.h"
 
 #include <catch2/catch.hpp>
 

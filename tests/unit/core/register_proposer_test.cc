@@ -1,11 +1,11 @@
-#include "node/core/register_proposer.h"
+#include "node/core/consensus/register_proposer.h"
 
 #include <algorithm>
 #include <catch2/catch.hpp>
 #include <map>
 #include <memory>
 
-#include "node/core/acceptor.h"
+#include "node/core/consensus/acceptor.h"
 
 using namespace sedge;
 using namespace sedge::node;

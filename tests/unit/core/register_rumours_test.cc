@@ -1,7 +1,7 @@
 // What a node believes of chosen values that others tell it, after a start.
 #include <catch2/catch.hpp>
 
-#include "node/core/registers.h"
+#include "node/core/consensus/registers.h"
 
 using namespace sedge;
 using namespace sedge::node;

@@ -1,4 +1,4 @@
-#include "node/core/registers.h"
+#include "node/core/consensus/registers.h"
 
 #include <catch2/catch.hpp>
 #include <cstdlib>

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "node/core/log_entries.h"
+#include "node/core/base/log_entries.h"
 #include "tests/sim/mesh/register_rules.h"
 
 namespace sedge::node {

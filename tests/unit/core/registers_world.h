@@ -14,7 +14,7 @@
 #include <string>
 #include <vector>
 
-#include "node/core/registers.h"
+#include "node/core/consensus/registers.h"
 #include "tests/sim/mesh/register_ledger.h"
 
 namespace sedge::node {

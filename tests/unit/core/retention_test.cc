@@ -1,8 +1,8 @@
-#include "node/core/retention.h"
+#include "node/core/log/retention.h"
 
 #include <catch2/catch.hpp>
 
-#include "node/core/random.h"
+#include "node/core/base/random.h"
 
 using namespace sedge;
 using namespace sedge::node;

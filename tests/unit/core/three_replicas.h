@@ -1,7 +1,7 @@
 // Replicas of one partition on nodes 1, 2 and 3.
 #pragma once
 
-#include "node/core/partition_register.h"
+#include "node/core/log/partition_register.h"
 
 namespace sedge::node {
 

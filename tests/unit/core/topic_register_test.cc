@@ -1,4 +1,4 @@
-#include "node/core/topic_register.h"
+#include "node/core/topics/topic_register.h"
 
 #include <catch2/catch.hpp>
 

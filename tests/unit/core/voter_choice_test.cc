@@ -1,4 +1,4 @@
-#include "node/core/voter_choice.h"
+#include "node/core/consensus/voter_choice.h"
 
 #include <catch2/catch.hpp>
 

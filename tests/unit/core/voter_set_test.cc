@@ -1,4 +1,4 @@
-#include "node/core/voter_set.h"
+#include "node/core/consensus/voter_set.h"
 
 #include <catch2/catch.hpp>
 

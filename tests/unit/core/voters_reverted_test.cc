@@ -1,5 +1,5 @@
 // A change of the voters whose new majority is lost for good is taken back by whoever is left.
-#include "node/core/registers.h"
+#include "node/core/consensus/registers.h"
 #include "tests/unit/core/mesh_shell.h"
 
 using namespace sedge;

@@ -1,4 +1,4 @@
-#include "node/io/busy_poll.h"
+#include "node/io/os/busy_poll.h"
 
 #include <catch2/catch.hpp>
 #include <vector>

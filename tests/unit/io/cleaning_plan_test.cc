@@ -1,4 +1,4 @@
-#include "node/io/cleaning_plan.h"
+#include "node/io/storage/cleaning_plan.h"
 
 #include <catch2/catch.hpp>
 #include <random>

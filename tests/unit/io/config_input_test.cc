@@ -3,10 +3,10 @@
 #include <set>
 #include <sstream>
 
-#include "node/io/config_environment.h"
-#include "node/io/config_file.h"
-#include "node/io/config_options.h"
-#include "node/io/limit_log.h"
+#include "node/io/config/config_environment.h"
+#include "node/io/config/config_file.h"
+#include "node/io/config/config_options.h"
+#include "node/io/os/limit_log.h"
 #include "schema/environment_variables.h"
 
 namespace sedge::node {

@@ -1,4 +1,4 @@
-#include "node/io/config.h"
+#include "node/io/config/config.h"
 
 #include <catch2/catch.hpp>
 #include <cstdio>
@@ -6,8 +6,8 @@
 #include <fstream>
 #include <map>
 
-#include "node/io/config_file.h"
-#include "node/io/config_options.h"
+#include "node/io/config/config_file.h"
+#include "node/io/config/config_options.h"
 #include "tests/unit/source_file.h"
 
 using namespace sedge;

@@ -1,4 +1,4 @@
-#include "node/io/cut_off_store.h"
+#include "node/io/storage/cut_off_store.h"
 
 #include <algorithm>
 #include <catch2/catch.hpp>

@@ -4,7 +4,7 @@
 #include <fstream>
 #include <string>
 
-#include "node/io/data_directory.h"
+#include "node/io/storage/data_directory.h"
 #include "schema/crc32c.h"
 #include "tests/temporary_directory.h"
 

@@ -6,7 +6,7 @@
 #include <cstdlib>
 #include <filesystem>
 
-#include "node/io/direct_file.h"
+#include "node/io/os/direct_file.h"
 
 namespace sedge::node {
 namespace {

@@ -1,4 +1,4 @@
-#include "node/io/front_door.h"
+#include "node/io/zmq/front_door.h"
 
 #include <poll.h>
 

@@ -1,4 +1,4 @@
-#include "node/io/health_board.h"
+#include "node/io/os/health_board.h"
 
 #include <algorithm>
 #include <catch2/catch.hpp>

@@ -6,9 +6,9 @@
 #include <catch2/catch.hpp>
 #include <vector>
 
-#include "node/io/http_server.h"
-#include "node/io/metrics_text.h"
-#include "node/io/snapshot_board.h"
+#include "node/io/http/http_server.h"
+#include "node/io/http/metrics_text.h"
+#include "node/io/http/snapshot_board.h"
 
 using namespace sedge;
 using namespace sedge::node;

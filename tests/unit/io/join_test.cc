@@ -6,8 +6,8 @@
 #include <poll.h>
 #include <unistd.h>
 
-#include "node/core/peer_envelope.h"
-#include "node/io/node_identity.h"
+#include "node/core/peer/peer_envelope.h"
+#include "node/io/storage/node_identity.h"
 
 using namespace sedge;
 using namespace sedge::node;

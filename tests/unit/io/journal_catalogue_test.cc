@@ -1,5 +1,5 @@
 // What counts as alive, by segment.
-#include "node/io/journal_catalogue.h"
+#include "node/io/storage/journal_catalogue.h"
 
 #include <catch2/catch.hpp>
 

@@ -5,10 +5,10 @@
 #include <filesystem>
 #include <random>
 
-#include "node/io/durable_mark.h"
-#include "node/io/manifest.h"
-#include "node/io/segment_scan.h"
-#include "node/io/segment_writer.h"
+#include "node/io/storage/durable_mark.h"
+#include "node/io/storage/manifest.h"
+#include "node/io/storage/segment_scan.h"
+#include "node/io/storage/segment_writer.h"
 #include "tests/contract/journal_directory.h"
 #include "tests/contract/journal_process.h"
 

@@ -1,4 +1,4 @@
-#include "node/io/journal.h"
+#include "node/io/storage/journal.h"
 
 #include <fcntl.h>
 #include <sys/resource.h>
@@ -8,8 +8,8 @@
 #include <filesystem>
 #include <mutex>
 
-#include "node/io/segment_scan.h"
-#include "node/io/segment_writer.h"
+#include "node/io/storage/segment_scan.h"
+#include "node/io/storage/segment_writer.h"
 #include "schema/record_batch.h"
 #include "tests/contract/journal_directory.h"
 #include "tests/contract/journal_process.h"

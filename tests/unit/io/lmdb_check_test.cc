@@ -1,8 +1,8 @@
-#include "node/io/lmdb_check.h"
+#include "node/io/storage/lmdb_check.h"
 
 #include <catch2/catch.hpp>
 
-#include "node/io/segment_writer.h"
+#include "node/io/storage/segment_writer.h"
 
 namespace sedge::node {
 namespace {

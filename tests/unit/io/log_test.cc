@@ -1,4 +1,4 @@
-#include "node/io/log.h"
+#include "node/io/os/log.h"
 
 #include <catch2/catch.hpp>
 

@@ -1,4 +1,4 @@
-#include "node/io/manifest.h"
+#include "node/io/storage/manifest.h"
 
 #include <catch2/catch.hpp>
 

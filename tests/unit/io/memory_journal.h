@@ -7,8 +7,8 @@
 #include <mutex>
 #include <vector>
 
-#include "node/io/journal.h"
-#include "node/io/waker.h"
+#include "node/io/storage/journal.h"
+#include "node/io/os/waker.h"
 #include "schema/record_batch.h"
 
 namespace sedge::node {

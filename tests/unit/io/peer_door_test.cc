@@ -1,4 +1,4 @@
-#include "node/io/peer_door.h"
+#include "node/io/zmq/peer_door.h"
 
 #include <netinet/in.h>
 #include <poll.h>

@@ -1,4 +1,4 @@
-#include "node/io/peer_names.h"
+#include "node/io/zmq/peer_names.h"
 
 #include <atomic>
 #include <catch2/catch.hpp>

@@ -1,4 +1,4 @@
-#include "node/io/process.h"
+#include "node/io/os/process.h"
 
 #include <sys/syscall.h>
 #include <sys/wait.h>

@@ -1,4 +1,4 @@
-#include "node/io/reply_ledger.h"
+#include "node/io/zmq/reply_ledger.h"
 
 #include <catch2/catch.hpp>
 #include <map>

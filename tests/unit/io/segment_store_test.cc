@@ -1,10 +1,10 @@
-#include "node/io/segment_store.h"
+#include "node/io/storage/segment_store.h"
 
 #include <fcntl.h>
 
 #include <catch2/catch.hpp>
 
-#include "node/io/file.h"
+#include "node/io/os/file.h"
 #include "tests/temporary_directory.h"
 
 using namespace sedge;

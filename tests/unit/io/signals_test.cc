@@ -1,10 +1,10 @@
-#include "node/io/signals.h"
+#include "node/io/os/signals.h"
 
 #include <catch2/catch.hpp>
 #include <csignal>
 #include <poll.h>
 
-#include "node/io/waker.h"
+#include "node/io/os/waker.h"
 
 using namespace sedge::node;
 

@@ -1,4 +1,4 @@
-#include "node/io/wall_clock.h"
+#include "node/io/os/wall_clock.h"
 
 #include <catch2/catch.hpp>
 

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "node/io/config_values.h"
+#include "node/io/config/config_values.h"
 
 namespace sedge::node {
 

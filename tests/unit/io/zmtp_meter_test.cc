@@ -1,4 +1,4 @@
-#include "node/io/zmtp_meter.h"
+#include "node/io/zmq/zmtp_meter.h"
 
 #include <catch2/catch.hpp>
 

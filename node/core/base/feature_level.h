@@ -1,0 +1,41 @@
+// Feature levels let a mesh be upgraded node by node.
+//
+// Each node advertises the highest level that it understands. The mesh agrees, in a register, on the lowest level of
+// its members. A node writes or sends the formats of a level only after the mesh has agreed on that level. The agreed
+// level never falls, so the mesh rejects a node that is too old for it.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "node/core/base/member.h"
+
+namespace sedge::node {
+
+// The numbers are on the wire and on disk.
+inline constexpr std::uint32_t kFirstFeatureLevel = 1;  // Sedge 0.1
+// Sedge 0.2: running time in the journal, the mark of an unclean election, the copy of votes at startup, and the peer
+// messages for repair and for consumer lag.
+// Also the messages of repair_messages.h and log_ends.h.
+inline constexpr std::uint32_t kFeatureLevel2 = 2;
+inline constexpr std::uint32_t kNewestFeatureLevel = kFeatureLevel2;
+
+// The register that holds the agreed level, as a number of log_entries.h.
+inline constexpr std::string_view kFeatureLevelKey = "feature_level";
+// A node advertises its level as a label, because nodes of every level pass labels on. Level 1 has no label.
+inline constexpr std::string_view kFeatureLevelLabel = "sedge.feature_level";
+
+// Adds the label for `level` to a node's own facts.
+void advertise_feature_level(NodeFacts& facts, std::uint32_t level);
+std::uint32_t feature_level_of(const Member& member);
+
+// The lowest level among `members`. A stopped or dead member counts, because it may return. A member whose name
+// belongs to another node by now does not count.
+std::uint32_t lowest_feature_level(const std::vector<Member>& members);
+
+// Tells the operator of `member` why it cannot take part in a mesh of level `agreed`.
+std::string too_old_for_mesh(const Member& member, std::uint32_t agreed);
+
+}  // namespace sedge::node

@@ -1,0 +1,63 @@
+#include "node/core/base/segment_budget.h"
+
+#include <algorithm>
+
+#include "schema/limits.h"
+
+namespace sedge::node {
+namespace {
+
+constexpr std::uint64_t kLeastBytesPerBatch = 1024;  // of a segment, on average
+constexpr std::uint64_t kLargestRequestBytes = limits::kMaxBatchBytes + 4 * kJournalPageBytes;
+
+}  // namespace
+
+SegmentBudget::SegmentBudget(std::uint64_t segment_bytes, std::uint64_t admin_reserve_bytes, std::uint64_t page_bytes)
+    : segment_bytes_(segment_bytes),
+      reserve_bytes_(std::min(admin_reserve_bytes * std::max<std::uint64_t>(page_bytes / kJournalPageBytes, 1), segment_bytes / 4)),
+      page_bytes_(page_bytes) {}
+
+std::uint64_t SegmentBudget::entry_bytes(std::uint64_t payload_bytes) { return journal_entry_bytes(payload_bytes); }
+
+bool SegmentBudget::fits(std::uint64_t entry_bytes, RoomFor purpose) const {
+    const bool has_too_many = batches_ >= segment_bytes_ / kLeastBytesPerBatch && !room_.disk_full;
+    if (purpose == RoomFor::records && (is_last_ || has_too_many)) return false;
+    return is_open_ && used_bytes_ + journal_cost_of(entry_bytes, page_bytes_) <= segment_bytes_ - left_free_by(purpose);
+}
+
+std::uint64_t SegmentBudget::left_free_by(RoomFor purpose) const {
+    switch (purpose) {
+        case RoomFor::records: break;
+        case RoomFor::sharing: return is_last_ ? segment_bytes_ / 2 : reserve_bytes_ / 2;
+        case RoomFor::upkeep: return reserve_bytes_ / 4;
+        case RoomFor::deletion: return 0;
+    }
+    return reserve_bytes_;
+}
+
+// Half a segment is left to the checkpoint before it.
+bool SegmentBudget::is_storable(std::uint64_t payload_bytes) const {
+    return journal_cost_of(entry_bytes(payload_bytes), page_bytes_) <= segment_bytes_ / 2;
+}
+
+bool SegmentBudget::is_low(std::uint64_t open_entry_bytes) const {
+    const std::uint64_t large = std::min<std::uint64_t>(kLargestRequestBytes, segment_bytes_ / 4);
+    return !fits(open_entry_bytes + large, RoomFor::records);
+}
+
+void SegmentBudget::on_roll(std::uint64_t now_ms) {
+    room_.next_segment_ready = false;
+    is_last_ = room_.is_last;
+    used_bytes_ = batches_ = 0;
+    opened_ms_ = now_ms;
+    has_records_ = false;
+    is_open_ = true;
+}
+
+void SegmentBudget::on_write(const JournalWrite& write) {
+    used_bytes_ += journal_cost(write, page_bytes_);
+    batches_ += static_cast<std::uint64_t>(
+        std::count_if(write.entries.begin(), write.entries.end(), [](const JournalEntry& entry) { return entry.type == EntryType::batch; }));
+}
+
+}  // namespace sedge::node

@@ -1,0 +1,102 @@
+// A restarted voter copies what the other living voters have accepted, before it votes again.
+//
+// Its disk may have lost its last votes without anybody noticing. Together with a voter that missed those proposals it
+// would form a majority that has forgotten a chosen value, such as a smaller ISR. Copying is safe: the acceptor takes a
+// value only under the rule for an accept request, so the copy has the effect of that request arriving late.
+#include <algorithm>
+
+#include "node/core/consensus/registers_state.h"
+
+namespace sedge::node {
+
+bool Registers::copy_votes(std::uint64_t now_ms, const std::function<bool(NodeId)>& may_ask) {
+    State& s = *state_;
+    bool is_done = true;
+    for (const AcceptorId voter : s.voters.everyone()) {
+        const auto home = s.homes.find(voter);
+        if (voter == s.id || home == s.homes.end() || !may_ask(home->second)) continue;
+        VoteCopy& copy = s.vote_copies[home->second];
+        is_done = is_done && copy.is_done;
+        if (!copy.is_done && now_ms >= copy.resend_ms) s.request_votes(now_ms, home->second, copy);
+    }
+    return is_done;
+}
+
+void Registers::State::request_votes(std::uint64_t now_ms, NodeId from, VoteCopy& copy) {
+    // The wait grows, because a page takes seconds on a slow link.
+    copy.resend_ms = now_ms + register_limits::kCopyAgainMs * ++copy.requests;
+    Buffer payload;
+    encode_vote_request({options.start_nonce, id, copy.next}, payload);
+    send(from, PeerKind::vote_request, std::move(payload));
+}
+
+void Registers::State::on_vote_request(NodeId from, const VoteRequest& request) {
+    VotePage page{request.nonce, request.from, {}, {acceptor.fence(), chosen_voters}, {}, {}};
+    const auto& records = acceptor.records();
+    const bool both_vote = voters.contains(request.acceptor) && voters.contains(id);
+    std::size_t bytes = 0;
+    for (auto at = records.lower_bound(request.from); both_vote && at != records.end(); ++at) {
+        const auto& [key, record] = *at;
+        if (bytes >= register_limits::kCopyPageBytes || page.promised.size() == register_limits::kDigestKeys) {
+            page.next = key;
+            break;
+        }
+        bytes += key.size() + record.value.size() + 2 * sizeof(Ballot);
+        if (!record.value.empty()) page.accepted.emplace_back(key, ChosenValue{record.accepted, record.value});
+        if (record.promised > record.accepted) page.promised.emplace_back(key, record.promised);
+    }
+    Buffer payload;
+    encode_vote_page(page, payload);
+    send(from, PeerKind::vote_page, std::move(payload));
+}
+
+void Registers::State::on_vote_page(std::uint64_t now_ms, NodeId from, const VotePage& page) {
+    const auto found = vote_copies.find(from);
+    if (!is_silent || found == vote_copies.end() || page.nonce != options.start_nonce) return;
+    VoteCopy& copy = found->second;
+    if (copy.is_done || page.from != copy.next) return;
+    if (!page.fence.voters.value.empty()) learn(now_ms, RegisterKey(kVotersKey), page.fence.voters, false);
+    // Votes under an older set of voters would be rejected as accept requests, too.
+    if (page.fence.number >= acceptor.fence()) {
+        for (const auto& [key, accepted] : page.accepted) adopt_vote(now_ms, key, accepted);
+    }
+    for (const auto& [key, ballot] : page.promised) {
+        if (copied_promises.size() >= options.max_keys) break;
+        Ballot& highest = copied_promises[key];
+        highest = std::max(highest, ballot);
+    }
+    if (page.fence.number > acceptor.fence() && page.fence.number <= voters.number) {
+        acceptor.restore_fence(page.fence.number);
+        store_fence();
+    }
+    copy = {page.next, page.next.empty(), 0, 0};
+    if (!copy.is_done) request_votes(now_ms, from, copy);
+}
+
+void Registers::State::adopt_vote(std::uint64_t now_ms, const RegisterKey& key, const ChosenValue& accepted) {
+    const auto own = acceptor.records().find(key);
+    if (own == acceptor.records().end()) {
+        if (acceptor.records().size() >= options.max_keys) return;
+    } else if (accepted.ballot <= own->second.accepted || accepted.ballot < own->second.promised) {
+        return;
+    }
+    AcceptorRecord record{key, accepted.ballot, accepted.ballot, accepted.value};
+    acceptor.restore(record);
+    store(now_ms, {{}, false, std::move(record)});
+}
+
+// The disk may have lost these promises too, and the proposer's accept request may still be on its way. They come last,
+// because a higher promise would keep an accepted value out.
+void Registers::State::adopt_promises(std::uint64_t now_ms) {
+    for (const auto& [key, ballot] : std::exchange(copied_promises, {})) {
+        const auto own = acceptor.records().find(key);
+        const bool is_new = own == acceptor.records().end();
+        if (is_new ? acceptor.records().size() >= options.max_keys : own->second.promised >= ballot) continue;
+        AcceptorRecord record = is_new ? AcceptorRecord{key, {}, {}, {}} : own->second;
+        record.promised = ballot;
+        acceptor.restore(record);
+        store(now_ms, {{}, false, std::move(record)});
+    }
+}
+
+}  // namespace sedge::node

@@ -1,0 +1,130 @@
+#include "node/core/groups/consumer_group.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <iterator>
+#include <set>
+#include <span>
+
+namespace sedge::node {
+namespace {
+
+struct Share {
+    GroupMember* member;
+    std::size_t count = 0;              // of `wanted`, as long as the shares change
+    std::vector<struct Piece*> held{};  // those of the topic that is being evened out
+    std::set<PartitionId> wanted{};
+    bool is_news = false;               // the member has to be told
+};
+
+// A partition, who may read it, and who is to.
+struct Piece {
+    PartitionId id;
+    const std::vector<Share*>* readers;
+    Share* reader;
+};
+
+bool has_less(const Share* a, const Share* b) { return a->count < b->count; }
+
+Share* poorest_of(const std::vector<Share*>& readers) { return *std::min_element(readers.begin(), readers.end(), has_less); }
+
+void give(Piece& piece, Share* to) {
+    if (piece.reader != nullptr) --piece.reader->count;
+    piece.reader = to;
+    ++to->count;
+}
+
+// Of one topic: moves pieces from whoever has the most to whoever has the least, until no reader has two more than another. False: none had to move.
+bool even_out(std::span<Piece> pieces) {
+    const std::vector<Share*>& readers = *pieces.front().readers;
+    for (Share* const each : readers) each->held.clear();
+    for (Piece& piece : pieces) piece.reader->held.push_back(&piece);
+    for (bool moved = false;; moved = true) {
+        Share* const poorest = poorest_of(readers);
+        Share* richest = nullptr;  // of those who have something to give
+        for (Share* const each : readers)
+            if (!each->held.empty() && (richest == nullptr || has_less(richest, each))) richest = each;
+        if (poorest->count + 1 >= richest->count) return moved;
+        Piece* const piece = richest->held.back();
+        richest->held.pop_back();
+        poorest->held.push_back(piece);
+        give(*piece, poorest);
+    }
+}
+
+// What is nobody's goes to whoever has the least. Then topics are evened out, again and again, since their readers may read others, too.
+void balance(std::vector<Piece>& pieces) {
+    for (Piece& piece : pieces)
+        if (piece.reader == nullptr) give(piece, poorest_of(*piece.readers));
+    for (bool moved = true; moved;) {
+        moved = false;
+        for (auto first = pieces.begin(); first != pieces.end();) {
+            const auto last = std::find_if(first, pieces.end(), [&](const Piece& each) { return each.readers != first->readers; });
+            moved = even_out({first, last}) || moved;
+            first = last;
+        }
+    }
+}
+
+void take_back_what_it_loses(Share& share) {
+    GroupMember& member = *share.member;
+    const std::size_t before = member.assigned.size();
+    std::erase_if(member.assigned, [&](const auto& each) {
+        if (share.wanted.contains(each.first)) return false;
+        member.letting_go.insert(each);
+        return true;
+    });
+    share.is_news = member.assigned.size() != before;
+}
+
+}  // namespace
+
+void share_out(GroupMembers& members, const FindPartitions& find) {
+    std::vector<Share> shares;
+    shares.reserve(members.by_id.size());
+    std::map<std::string_view, std::vector<Share*>> readers;  // by topic
+    std::map<PartitionId, Share*> owners;
+    for (auto& [id, member] : members.by_id) {
+        Share& share = shares.emplace_back(Share{&member});
+        for (const std::string& topic : member.topics) readers[topic].push_back(&share);
+        for (const auto& [partition, since] : member.assigned) owners.emplace(partition, &share);
+    }
+
+    std::vector<Piece> pieces;
+    for (const auto& [topic, its_readers] : readers) {
+        const auto found = find(topic);
+        for (std::uint32_t i = 0; found && i < found->partitions; ++i) {
+            Piece& piece = pieces.emplace_back(Piece{{found->topic, PartitionIndex{i}}, &its_readers, nullptr});
+            const auto owner = owners.find(piece.id);
+            const bool keeps = owner != owners.end() && std::find(its_readers.begin(), its_readers.end(), owner->second) != its_readers.end();
+            if (keeps) give(piece, owner->second);
+        }
+    }
+    balance(pieces);
+    for (const Piece& piece : pieces) piece.reader->wanted.insert(piece.id);
+
+    for (Share& share : shares) take_back_what_it_loses(share);
+    std::set<PartitionId> taken;
+    for (const Share& share : shares)
+        for (const GroupMember::Partitions* held : {&share.member->assigned, &share.member->letting_go})
+            for (const auto& [id, since] : *held) taken.insert(id);
+    for (Share& share : shares) {
+        GroupMember& member = *share.member;
+        std::vector<PartitionId> gains;
+        for (const PartitionId& id : share.wanted) {
+            const auto own = member.letting_go.find(id);
+            if (own == member.letting_go.end()) continue;
+            share.is_news = true;  // it keeps what it was to lose
+            member.assigned.insert(*own);
+            member.letting_go.erase(own);
+        }
+        // It lets go before it gets more: a topic that was deleted and made anew has other partitions under the same names.
+        const auto is_free = [&](const PartitionId& id) { return !taken.contains(id); };
+        if (member.letting_go.empty()) std::copy_if(share.wanted.begin(), share.wanted.end(), std::back_inserter(gains), is_free);
+        if (!share.is_news && gains.empty() && member.epoch != 0) continue;
+        member.epoch = ++members.epoch;
+        for (const PartitionId& id : gains) member.assigned.emplace(id, member.epoch);
+    }
+}
+
+}  // namespace sedge::node

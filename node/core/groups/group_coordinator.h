@@ -1,0 +1,157 @@
+// Runs the consumer groups of a mesh: whoever leads the groups' topic does, and knows by its records what there is.
+//
+// A member says with each heartbeat which answer it has acted on, and is told what is its own. What it was told holds for the time of its session,
+// counted from when it sent the heartbeat; a new coordinator gives everybody that time anew before it takes anything away. So no partition ever
+// has two owners, whatever is late or lost. Every answer rests on the records before it: the caller lets none go before those are committed, and
+// before this node is sure that it still led after it was asked.
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "node/core/log/catalogue.h"
+#include "node/core/base/effects.h"
+#include "node/core/groups/group_records.h"
+#include "schema/request.h"
+#include "schema/response.h"
+
+namespace sedge::node {
+
+// Of a heartbeat: its member has to ask again well before its session ends.
+constexpr std::uint32_t longest_wait_ms(std::uint32_t session_ms) { return session_ms / 3; }
+
+struct GroupLimits {
+    std::size_t record_bytes = 0;   // that the members of one group may take
+    // Over all groups:
+    std::size_t groups = 0;
+    std::size_t members = 0;
+    std::size_t partitions = 0;     // shared out; each topic that a member names counts as one more
+    std::size_t offsets = 0;        // committed
+};
+
+// What there is for records at the moment. What is larger is refused with `refusal`, and nothing changes.
+struct GroupRoom {
+    std::size_t record_bytes = SIZE_MAX;
+    Status refusal{};
+    bool has_all() const { return record_bytes == SIZE_MAX; }
+};
+
+class GroupCoordinator {
+  public:
+    struct Asker {
+        ConnectionId from;
+        std::uint64_t correlation_id = 0;
+    };
+    struct Reply {
+        Asker to;
+        ResponseBody body;
+    };
+    struct Record {
+        std::string group;
+        Buffer value;
+    };
+    // To be stored in this order, and then answered.
+    struct Output {
+        std::vector<Record> records;
+        std::vector<Reply> replies;
+    };
+
+    // `topics` outlives this. Members lose the partitions of a topic that is not in it. What is committed there is kept for a minute: this node may
+    // hear of a new topic late.
+    GroupCoordinator(const Catalogue& topics, GroupLimits limits) : topics_(topics), limits_(limits) {}
+
+    // A record of the groups' topic, from its start on. False: it makes no sense, and is passed over.
+    bool restore(std::string_view group, ByteView value) { return apply_group_record(groups_, group, value); }
+    // All records have been restored.
+    void begin(std::uint64_t now_ms);
+
+    Output on_request(std::uint64_t now_ms, Asker from, const RequestBody& request, GroupRoom room);
+    // Puts out who has been silent for too long, answers who has waited for long enough, and follows the topics.
+    Output on_tick(std::uint64_t now_ms, GroupRoom room);
+    std::uint64_t next_tick_ms() const {
+        return has_followed_topics() ? next_tick_ms_ : std::min(next_tick_ms_, last_tick_ms_ + kTickMs);
+    }
+    // Whose heartbeats wait: they have to ask the next coordinator.
+    std::vector<Asker> take_waiting();
+
+    // A snapshot says everything that is known once more, a record at a time. Groups may change between them: together with the records of those
+    // changes they can take the place of all earlier ones.
+    struct SnapshotCursor {
+        std::string group;                     // this one, or the next that there is
+        std::optional<PartitionId> committed;  // from here on; absent: its members come first
+    };
+    // Moves the cursor behind it. nullopt: that was all.
+    std::optional<Record> next_of_snapshot(SnapshotCursor& cursor) const;
+    const ConsumerGroups& groups() const { return groups_; }
+    std::size_t members() const { return sessions_.size(); }
+
+  private:
+    static constexpr std::uint64_t kTickMs = 50;  // many members are looked at together
+
+    // A heartbeat that is answered when there is something new.
+    struct Waiting {
+        Asker from;
+        std::uint64_t until_ms = 0;
+        std::uint64_t epoch = 0;  // what it knows
+    };
+    struct Session {
+        std::uint64_t ends_ms = 0;
+        std::optional<Waiting> waiting;
+    };
+    using SessionKey = std::pair<std::string, std::string>;  // group, member
+
+    Status heartbeat(std::uint64_t now_ms, const Asker& from, const GroupHeartbeatRequest& request);
+    Status join(const std::string& group, const GroupHeartbeatRequest& request);
+    Status leave(std::uint64_t now_ms, const Asker& from, const GroupHeartbeatRequest& request);
+    Status commit(const Asker& from, const CommitOffsetsRequest& request);
+    Status describe(const Asker& from, const DescribeGroupRequest& request);
+    Status remove(const Asker& from, const DeleteGroupRequest& request);
+    void list(const Asker& from);
+
+    // Shares out anew, stores what has changed, and tells the members who wait. An error: nothing has changed. Who only gives something back
+    // (`members` takes no more room than before) succeeds wherever it can be stored.
+    Status change_members(const std::string& group, GroupMembers members);
+    // The record of what `find` leaves them, shared out anew. nullopt: it would be too large.
+    std::optional<Buffer> share(GroupMembers members, const FindPartitions& find, bool wants_more) const;
+    std::optional<Buffer> share_all(const std::string& group, const GroupMembers& members) const;
+    std::optional<Buffer> share_what_it_has(const std::string& group, const GroupMembers& members);
+    void store_members(const std::string& group, Buffer value);
+    void answer_waiting(const std::string& group);
+    void look_at_sessions(std::uint64_t now_ms);
+    bool has_followed_topics() const { return topics_seen_ == topics_.changes() && !is_to_share_again_ && follow_from_.empty(); }
+    void follow_topics(std::uint64_t now_ms);
+    void forget_deleted_topics();
+    bool has_room_for(const GroupMembers& members, const std::string& group) const;
+    std::size_t room_wanted(const GroupMembers& members) const;
+    GroupHeartbeatResponse told(const ConsumerGroup& group, const GroupMember& member) const;
+    std::optional<TopicPartitions> find_topic(std::string_view name) const;
+    std::string name_of(const PartitionId& partition) const;  // its topic's; empty: it is gone
+    void wake_at(std::uint64_t ms) { next_tick_ms_ = std::min(next_tick_ms_, std::max(ms, last_tick_ms_ + kTickMs)); }
+
+    const Catalogue& topics_;
+    const GroupLimits limits_;
+    ConsumerGroups groups_;
+    std::map<SessionKey, Session> sessions_;
+    std::size_t committed_ = 0;              // offsets, over all groups
+    std::map<std::string, std::size_t, std::less<>> room_taken_;  // by each group, see GroupLimits::partitions
+    std::size_t room_taken_in_all_ = 0;
+    std::uint64_t topics_seen_ = 0;          // Catalogue::changes() that every group has followed
+    bool is_short_of_room_ = false;          // some group could not have all partitions of its topics
+    bool is_to_share_again_ = false;         // and there is more room now
+    std::uint64_t topics_followed_ = 0;      // that groups are following, some at a time
+    std::string follow_from_;                // the group to go on with
+    std::size_t shared_since_tick_ = 0;      // partitions, for members that came and went
+    std::uint64_t forget_ms_ = UINT64_MAX;   // when the offsets of deleted topics go
+    std::uint64_t last_tick_ms_ = 0, next_tick_ms_ = UINT64_MAX;
+
+    // Of the call under way.
+    GroupRoom room_;
+    Output out_;
+};
+
+}  // namespace sedge::node

@@ -1,0 +1,179 @@
+#include "node/core/groups/group_records.h"
+
+#include <algorithm>
+#include <optional>
+#include <vector>
+
+#include "node/core/base/peer_codec_parts.h"
+#include "schema/limits.h"
+#include "schema/msgpack.h"
+
+namespace sedge::node {
+namespace {
+
+enum class Kind : std::uint8_t { members = 1, offsets = 2, deleted = 3 };
+
+constexpr std::uint32_t kMemberFields = 6;
+
+void write_partitions(MsgpackWriter& writer, const GroupMember::Partitions& partitions) {
+    writer.array(static_cast<std::uint32_t>(partitions.size()));
+    for (const auto& [id, since] : partitions) {
+        writer.array(3);
+        write(writer, id);
+        writer.uint(since);
+    }
+}
+
+bool read_partitions(MsgpackReader& reader, GroupMember::Partitions& out) {
+    const auto size = reader.array();
+    if (!size) return false;
+    for (std::uint32_t i = 0; i < *size; ++i) {
+        PartitionId id;
+        std::uint64_t since = 0;
+        std::uint32_t fields = 0;
+        if (!reader.read_array(fields) || fields < 3 || !read(reader, id) || !reader.read_uint(since) || !reader.skip(fields - 3)) return false;
+        out.emplace(id, since);
+    }
+    return true;
+}
+
+bool read_topics(MsgpackReader& reader, std::vector<std::string>& topics) {
+    const auto size = reader.array();
+    if (!size || *size > limits::kMaxGroupTopics) return false;
+    for (std::uint32_t i = 0; i < *size; ++i) {
+        const auto topic = reader.str();
+        if (!topic) return false;
+        topics.emplace_back(*topic);
+    }
+    return true;
+}
+
+std::optional<GroupMembers> read_members(MsgpackReader& reader) {
+    GroupMembers members;
+    const auto epoch = reader.uint();
+    const auto size = epoch ? reader.array() : std::nullopt;
+    if (!size || *size > limits::kMaxGroupMembers) return std::nullopt;
+    members.epoch = *epoch;
+    for (std::uint32_t i = 0; i < *size; ++i) {
+        const auto fields = reader.array();
+        if (!fields || *fields < kMemberFields) return std::nullopt;
+        const auto id = reader.str();
+        const auto member_epoch = reader.uint();
+        const auto session_ms = reader.uint();
+        GroupMember member;
+        if (!id || !member_epoch || !session_ms || *session_ms > limits::kMaxSessionMs || !read_topics(reader, member.topics) ||
+            !read_partitions(reader, member.assigned) || !read_partitions(reader, member.letting_go) || !reader.skip(*fields - kMemberFields))
+            return std::nullopt;
+        member.epoch = *member_epoch;
+        member.session_ms = static_cast<std::uint32_t>(*session_ms);
+        members.by_id.insert_or_assign(std::string(*id), std::move(member));
+    }
+    return members;
+}
+
+std::optional<std::vector<std::pair<PartitionId, ReadPosition>>> read_offsets(MsgpackReader& reader) {
+    std::vector<std::pair<PartitionId, ReadPosition>> offsets;
+    const auto size = reader.array();
+    if (!size) return std::nullopt;
+    for (std::uint32_t i = 0; i < *size; ++i) {
+        auto& [id, position] = offsets.emplace_back();
+        std::uint32_t fields = 0;
+        std::uint64_t last_epoch = 0;
+        const bool is_whole = reader.read_array(fields) && fields >= 3 && read(reader, id) && reader.read_uint(position.next.value) &&
+                              (fields == 3 || reader.read_uint(last_epoch)) && reader.skip(fields - std::min(fields, 4u));
+        if (!is_whole || last_epoch > UINT32_MAX) return std::nullopt;
+        position.last_epoch.value = static_cast<std::uint32_t>(last_epoch);
+    }
+    return offsets;
+}
+
+}  // namespace
+
+Buffer encode_members_record(const GroupMembers& members) {
+    Buffer out;
+    MsgpackWriter writer(out);
+    writer.array(3);
+    writer.uint(static_cast<std::uint64_t>(Kind::members));
+    writer.uint(members.epoch);
+    writer.array(static_cast<std::uint32_t>(members.by_id.size()));
+    for (const auto& [id, member] : members.by_id) {
+        writer.array(kMemberFields);
+        writer.str(id);
+        writer.uint(member.epoch);
+        writer.uint(member.session_ms);
+        writer.array(static_cast<std::uint32_t>(member.topics.size()));
+        for (const std::string& topic : member.topics) writer.str(topic);
+        write_partitions(writer, member.assigned);
+        write_partitions(writer, member.letting_go);
+    }
+    return out;
+}
+
+std::size_t largest_members_record(GroupMembers members) {
+    constexpr std::uint64_t kLongAway = UINT32_MAX;
+    members.epoch = kLongAway;
+    for (auto& [id, member] : members.by_id) {
+        member.epoch = kLongAway;
+        for (GroupMember::Partitions* const held : {&member.assigned, &member.letting_go})
+            for (auto& [partition, since] : *held) since = kLongAway;
+    }
+    return encode_members_record(members).size();
+}
+
+Buffer encode_offsets_record(std::span<const std::pair<PartitionId, ReadPosition>> offsets) {
+    Buffer out;
+    MsgpackWriter writer(out);
+    writer.array(2);
+    writer.uint(static_cast<std::uint64_t>(Kind::offsets));
+    writer.array(static_cast<std::uint32_t>(offsets.size()));
+    for (const auto& [id, position] : offsets) {
+        writer.array(4);
+        write(writer, id);
+        writer.uint(position.next.value);
+        writer.uint(position.last_epoch.value);
+    }
+    return out;
+}
+
+Buffer encode_group_deleted() {
+    Buffer out;
+    MsgpackWriter writer(out);
+    writer.array(1);
+    writer.uint(static_cast<std::uint64_t>(Kind::deleted));
+    return out;
+}
+
+bool apply_group_record(ConsumerGroups& groups, std::string_view name, ByteView value) {
+    MsgpackReader reader(value);
+    const auto fields = reader.array();
+    const auto kind = fields ? reader.uint() : std::nullopt;
+    if (!kind) return false;
+    const auto group_of = [&]() -> ConsumerGroup& {
+        const auto found = groups.find(name);
+        return found != groups.end() ? found->second : groups.emplace(std::string(name), ConsumerGroup{}).first->second;
+    };
+    switch (static_cast<Kind>(*kind)) {
+        case Kind::members: {
+            auto members = *fields >= 3 ? read_members(reader) : std::nullopt;
+            if (!members) return false;
+            group_of().members = std::move(*members);
+            break;
+        }
+        case Kind::offsets: {
+            const auto offsets = *fields >= 2 ? read_offsets(reader) : std::nullopt;
+            if (!offsets) return false;
+            ConsumerGroup& group = group_of();
+            for (const auto& [id, position] : *offsets) group.committed.insert_or_assign(id, position);
+            break;
+        }
+        case Kind::deleted:
+            if (const auto found = groups.find(name); found != groups.end()) groups.erase(found);
+            return true;
+        default: return false;
+    }
+    const auto changed = groups.find(name);
+    if (changed->second.members.by_id.empty() && changed->second.committed.empty()) groups.erase(changed);
+    return true;
+}
+
+}  // namespace sedge::node

@@ -1,0 +1,30 @@
+// What the groups' topic holds: a record for each change of a group, with the group's name as its key. The newest of a kind counts. Newer versions may
+// add elements to the end of each array: nodes are upgraded one after the other.
+#pragma once
+
+#include <cstddef>
+#include <map>
+#include <span>
+#include <string>
+#include <utility>
+
+#include "node/core/groups/consumer_group.h"
+#include "schema/bytes.h"
+
+namespace sedge::node {
+
+using ConsumerGroups = std::map<std::string, ConsumerGroup, std::less<>>;
+
+// Replaces all that was known of the members.
+Buffer encode_members_record(const GroupMembers& members);
+// The record's size once its epochs have grown.
+std::size_t largest_members_record(GroupMembers members);
+// Each replaces what was committed of its partition.
+Buffer encode_offsets_record(std::span<const std::pair<PartitionId, ReadPosition>> offsets);
+Buffer encode_group_deleted();
+
+// Does to `groups` what the record says. A group that has neither members nor offsets is not there. False: the value is no such record, and
+// nothing has changed.
+bool apply_group_record(ConsumerGroups& groups, std::string_view group, ByteView value);
+
+}  // namespace sedge::node

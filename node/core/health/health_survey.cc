@@ -1,0 +1,100 @@
+#include "node/core/health/health_survey.h"
+
+#include <algorithm>
+
+#include "node/core/base/health_text.h"
+#include "schema/request.h"
+
+namespace sedge::node {
+namespace {
+
+// Several nodes report these in the same words, and which of them did is of no interest.
+bool is_shared_kind(std::string_view kind) { return kind == kRecordsLost || kind == "name_taken"; }
+
+void name_its_node(HealthProblem& problem, const std::string& node) {
+    if (problem.subject == node || is_shared_kind(problem.kind)) return;
+    problem.message = "on node " + node + ": " + problem.message;
+}
+
+// Cuts between UTF-8 sequences.
+void limit_text(std::string& text) {
+    if (text.size() <= HealthSurvey::kMaxTextBytes) return;
+    std::size_t size = HealthSurvey::kMaxTextBytes;
+    while (size > 0 && (static_cast<unsigned char>(text[size]) & 0xC0u) == 0x80u) --size;
+    text.resize(size);
+}
+
+// A node knows more about itself than its peers do, so its own report replaces theirs.
+void add_peer_problem(std::vector<HealthProblem>& all, const HealthProblem& problem, const std::string& peer) {
+    const auto same = std::ranges::find_if(all, [&](const HealthProblem& each) {
+        return each.kind == problem.kind && each.subject == problem.subject &&
+               (each.message == problem.message || (problem.kind == kDiskFull && problem.subject == peer));
+    });
+    if (same == all.end())
+        all.push_back(problem);
+    else
+        *same = problem;
+}
+
+}  // namespace
+
+void HealthSurvey::begin(std::uint64_t ticket, std::map<NodeId, std::string> peers) {
+    ticket_ = ticket;
+    waiting_ = std::move(peers);
+}
+
+bool HealthSurvey::on_response(std::uint64_t ticket, NodeId peer, ByteView response) {
+    const auto waiting = waiting_.find(peer);
+    if (ticket != ticket_ || waiting == waiting_.end()) return false;
+    const std::string name = std::move(waiting->second);
+    waiting_.erase(waiting);
+    PeerProblems& report = by_peer_[name];
+    auto decoded = decode_response(response, RequestBody(ClusterHealthRequest{}).index());
+    auto* health = decoded.ok() ? std::get_if<ClusterHealthResponse>(&decoded->body) : nullptr;
+    if (health == nullptr) {
+        report.problems = {{std::string(kNodeNotAnswering), name,
+                            "the node did not report its own problems in time; ask again, or ask that node"}};
+        return true;
+    }
+    std::vector<HealthProblem>& problems = health->problems;
+    std::erase_if(problems, [&](const HealthProblem& each) { return !is_node_local(each, name); });
+    std::stable_partition(problems.begin(), problems.end(), needs_action);
+    report.omitted = problems.size() - std::min(problems.size(), kMaxProblemsPerPeer);
+    problems.resize(problems.size() - report.omitted);
+    for (HealthProblem& each : problems) {
+        name_its_node(each, name);
+        for (std::string* text : {&each.kind, &each.subject, &each.message}) limit_text(*text);
+    }
+    report.problems = std::move(problems);
+    return true;
+}
+
+ClusterHealthResponse HealthSurvey::merged(const std::string& own_name, std::vector<HealthProblem> own) const {
+    std::vector<HealthProblem> all = std::move(own);
+    for (HealthProblem& each : all)
+        if (is_node_local(each, own_name)) name_its_node(each, own_name);
+    // Every peer gets an equal share, and its first problem is one that needs action if it has any.
+    const auto reporting =
+        std::ranges::count_if(by_peer_, [](const auto& each) { return !each.second.problems.empty(); });
+    const std::size_t share =
+        std::max<std::size_t>(kMaxPeerProblems / std::max<std::size_t>(static_cast<std::size_t>(reporting), 1), 1);
+    for (const auto& [name, report] : by_peer_) {
+        const std::size_t shown = std::min(report.problems.size(), share);
+        for (std::size_t i = 0; i < shown; ++i) {
+            const HealthProblem& problem = report.problems[i];
+            const auto is_its_death = [&](const HealthProblem& each) {
+                return each.kind == "node_dead" && each.subject == problem.subject;
+            };
+            if (problem.kind != kNodeNotAnswering || std::ranges::none_of(all, is_its_death))
+                add_peer_problem(all, problem, name);
+        }
+        if (const std::size_t omitted = report.omitted + report.problems.size() - shown; omitted > 0)
+            all.push_back(
+                {std::string(kMoreProblems), name,
+                 "the node has " + std::to_string(omitted) + " more problems; ask that node for all of them"});
+    }
+    const bool is_healthy = std::ranges::none_of(all, needs_action);
+    return {is_healthy, std::move(all)};
+}
+
+}  // namespace sedge::node

@@ -1,0 +1,65 @@
+// Tells the group coordinator how far the partitions reach that other nodes lead, for the metric of group lag.
+//
+// Each leader sends the partitions whose offsets changed since the coordinator last acknowledged them, so an idle mesh
+// sends nothing. A new coordinator is sent everything once. Feature level 2.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <vector>
+
+#include "node/core/replication/node_context.h"
+
+namespace sedge::node {
+
+struct LogEnd {
+    PartitionId partition;
+    Offset start, high_watermark;
+    bool operator==(const LogEnd&) const = default;
+};
+
+// Without any `ends` it is the acknowledgement of the report with that sequence.
+struct LogEndsMessage {
+    static constexpr std::size_t kMaxEnds = 4096;
+    std::uint64_t sequence = 0;
+    std::vector<LogEnd> ends;
+    bool operator==(const LogEndsMessage&) const = default;
+};
+
+void encode_log_ends(const LogEndsMessage& message, Buffer& out);
+// nullopt if the bytes are not such a message.
+std::optional<LogEndsMessage> decode_log_ends(ByteView bytes);
+
+class LogEnds {
+  public:
+    static constexpr std::uint64_t kIntervalMs = 1'000;
+    static constexpr std::uint64_t kResendMs = 5'000;
+
+    LogEnds(Catalogue& catalogue, NodeContext& node, std::uint64_t first_sequence)
+        : catalogue_(catalogue), node_(node), sent_{first_sequence, {}} {}
+
+    // Call every kIntervalMs while another node coordinates the groups.
+    void report(std::uint64_t now_ms, const Member& coordinator);
+    void on_message(std::uint64_t now_ms, NodeId from, const LogEndsMessage& message);
+    void forget(TopicId topic);
+    // The best that this node knows; nullopt if it neither keeps the partition nor has heard of it.
+    std::optional<LogEnd> find(const Topic& topic, const Partition& partition) const;
+
+  private:
+    void send_changes(std::uint64_t now_ms);
+    void send(NodeId to, const LogEndsMessage& message);
+
+    Catalogue& catalogue_;
+    NodeContext& node_;
+    // As a leader:
+    std::pair<NodeId, std::uint64_t> coordinator_;  // with the nonce of its incarnation
+    std::map<PartitionId, LogEnd> acknowledged_;
+    LogEndsMessage sent_;  // not acknowledged yet
+    std::uint64_t resend_ms_ = 0;
+    std::size_t full_reports_ = 0;  // sent in a row without waiting for the interval
+    // As the coordinator:
+    std::map<PartitionId, LogEnd> received_;
+};
+
+}  // namespace sedge::node

@@ -1,0 +1,27 @@
+// The core's whole durable state at one point of the journal's stream, as bytes: the first entry of every segment.
+//
+//   "SGCK" u16 version u16 0 u32 crc32c(body) body; body = msgpack [topic...], topic = [description, [partition...]],
+//   partition = [start, end, last_epoch, log_id, retention, producers]; log_id is 0 until logs are replicated. Of a replicated one also
+//               high_watermark, seen_epoch, lineage, undo, and, if there are any, the records that are lost: [from, to, ...]; and true if others may be missing
+//   retention = [open_since_ms, base, bytes, newest_ms, ...]: a piece is three integers, base and newest_ms counted from the piece before
+//               version 2 (feature level 2) adds a second array behind it: [open_since_running_ms, running_ms of each piece, ...]
+//   producers = [passed_ms, last_append_ms, producer...], the one idle for the longest first
+//   producer  = [id, epoch, last_used_ms, base_sequence, count, base_offset, ...]
+#pragma once
+
+#include "node/core/log/catalogue.h"
+#include "schema/bytes.h"
+#include "schema/status.h"
+
+namespace sedge::node {
+
+// Writes version 2, or version 1 without running time.
+Buffer encode_checkpoint(const Catalogue& catalogue, bool with_running_time = true);
+// Of a checkpoint that decodes.
+bool has_running_time(ByteView checkpoint);
+
+// Fills an empty catalogue. storage_failed if the bytes are no checkpoint; then the catalogue is empty.
+// Without replicas the high watermarks are set to the ends: what a checkpoint covers is stored.
+Status decode_checkpoint(ByteView bytes, Catalogue& catalogue);
+
+}  // namespace sedge::node

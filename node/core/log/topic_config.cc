@@ -1,0 +1,89 @@
+#include "node/core/log/topic_config.h"
+
+#include "node/core/log/topic_config_names.h"
+#include "schema/quantity.h"
+
+namespace sedge::node {
+namespace {
+
+Status wrong(std::string_view key, std::string_view value, std::string_view wanted, const std::string& cause = {}) {
+    return {ErrorCode::invalid_config,
+            std::string(key) + "=" + std::string(excerpt(value)) + ": wanted " + std::string(wanted) + (cause.empty() ? "" : " (" + cause + ")")};
+}
+
+Status set_min_insync(TopicConfig& config, std::string_view value) {
+    const auto count = parse_whole_number(value);
+    if (!count || *count < 1 || *count > limits::kMaxReplicas) return wrong("min_insync", value, "1 to 7");
+    config.min_insync = static_cast<std::uint32_t>(*count);
+    return {};
+}
+
+Status set_retention(TopicConfig& config, std::string_view value) {
+    if (means_unlimited(value)) {
+        config.retention_ms.reset();
+        return {};
+    }
+    const auto retention_ms = parse_duration_ms(value);
+    if (!retention_ms || *retention_ms == 0)
+        return wrong("retention", value, "a time such as 90s, 12h or 7d, or -1 for ever", duration_problem(value));
+    config.retention_ms = *retention_ms;
+    return {};
+}
+
+Status set_retention_bytes(TopicConfig& config, std::string_view value) {
+    if (means_unlimited(value)) {
+        config.retention_bytes.reset();
+        return {};
+    }
+    const auto bytes = parse_size_bytes(value);
+    if (!bytes || *bytes == 0) return wrong("retention_bytes", value, "a size such as 100MB, or -1 for no bound", size_problem(value));
+    config.retention_bytes = *bytes;
+    return {};
+}
+
+Status set_max_batch_bytes(TopicConfig& config, std::string_view value) {
+    const auto bytes = parse_size_bytes(value);
+    if (!bytes || *bytes < limits::kMinBatchBytes || *bytes > limits::kMaxBatchBytes)
+        return wrong("max_batch_bytes", value, "1KB to 4MB", size_problem(value));
+    config.max_batch_bytes = *bytes;
+    return {};
+}
+
+}  // namespace
+
+Status set_config(TopicConfig& config, std::string_view key, std::string_view value) {
+    if (value.size() > limits::kMaxConfigValueBytes)
+        return wrong(excerpt(key), value, "at most " + std::to_string(limits::kMaxConfigValueBytes) + " characters");
+    if (key == "min_insync") return set_min_insync(config, value);
+    if (key == "retention") return set_retention(config, value);
+    if (key == "retention_bytes") return set_retention_bytes(config, value);
+    if (key == "max_batch_bytes") return set_max_batch_bytes(config, value);
+    if (key == "durability") {
+        if (value != "fsync" && value != "os") return wrong(key, value, "fsync or os");
+        config.sync = value == "fsync";
+        return {};
+    }
+    if (key == "cleanup") {
+        if (value.find("compact") != std::string_view::npos) return {ErrorCode::invalid_config, "cleanup=compact is not there yet; use cleanup=delete"};
+        return value == "delete" ? Status{} : wrong(key, value, "delete");
+    }
+    const auto native = native_topic_setting(key, value);
+    if (!native.ok()) return native.status();
+    if (native->key.empty()) return {};
+    Status status = set_config(config, native->key, native->value);
+    if (!status.ok()) status.message = std::string(excerpt(key)) + " sets " + status.message;
+    return status;
+}
+
+std::vector<std::pair<std::string, std::string>> config_pairs(const TopicConfig& config) {
+    return {
+        {"cleanup", "delete"},
+        {"durability", config.sync ? "fsync" : "os"},
+        {"max_batch_bytes", format_size_bytes(config.max_batch_bytes)},
+        {"min_insync", std::to_string(config.min_insync)},
+        {"retention", config.retention_ms ? format_duration_ms(*config.retention_ms) : "-1"},
+        {"retention_bytes", config.retention_bytes ? format_size_bytes(*config.retention_bytes) : "-1"},
+    };
+}
+
+}  // namespace sedge::node

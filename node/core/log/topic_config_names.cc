@@ -1,0 +1,117 @@
+#include "node/core/log/topic_config_names.h"
+
+#include <array>
+#include <vector>
+
+#include "schema/closest_name.h"
+#include "schema/quantity.h"
+
+namespace sedge::node {
+namespace {
+
+struct TopicKeySpelling {
+    std::string_view name;
+    std::string_view native_key;
+    std::string_view implied_unit;  // of a value that is a bare number
+};
+
+constexpr std::array<TopicKeySpelling, 20> kTopicKeySpellings{{
+    {"min_insync", "min_insync", ""},
+    {"retention", "retention", ""},
+    {"retention_bytes", "retention_bytes", ""},  // also Kafka's retention.bytes
+    {"cleanup", "cleanup", ""},
+    {"durability", "durability", ""},
+    {"max_batch_bytes", "max_batch_bytes", ""},
+    {"min.insync.replicas", "min_insync", ""},
+    {"retention.ms", "retention", "ms"},
+    {"retention.minutes", "retention", "m"},
+    {"retention.hours", "retention", "h"},
+    {"cleanup.policy", "cleanup", ""},
+    {"max.message.bytes", "max_batch_bytes", ""},
+    // Kafka's names for the broker-wide defaults of the same settings.
+    {"log.retention.ms", "retention", "ms"},
+    {"log.retention.minutes", "retention", "m"},
+    {"log.retention.hours", "retention", "h"},
+    {"log.retention.bytes", "retention_bytes", ""},
+    {"log.cleanup.policy", "cleanup", ""},
+    {"message.max.bytes", "max_batch_bytes", ""},
+    {"flush.messages", "durability", ""},
+    {"flush.ms", "durability", ""},
+}};
+
+// A Kafka key that has no counterpart.
+struct FixedKafkaKey {
+    std::string_view name;
+    std::string_view matching_value;  // the value that describes Sedge's behaviour, if any
+    std::string_view reason;
+};
+
+constexpr std::string_view kSegmentsAreShared =
+    "all topics of a node share its segments; see sedged --segment-bytes and --segment-max-age";
+constexpr std::string_view kNoCompaction = "topics are not compacted";
+constexpr std::array<FixedKafkaKey, 16> kFixedKafkaKeys{{
+    {"compression.type", "producer", "batches are stored as the producer compressed them"},
+    {"message.timestamp.type", "createtime", "records keep the producer's timestamp"},
+    {"unclean.leader.election.enable", "false", "an unclean election needs sedge topic recover --accept-loss"},
+    {"replication.factor", "", "give the number of replicas when you create the topic (-r)"},
+    {"num.partitions", "", "give the number of partitions when you create the topic (-p)"},
+    {"segment.bytes", "", kSegmentsAreShared},
+    {"segment.ms", "", kSegmentsAreShared},
+    {"segment.jitter.ms", "", kSegmentsAreShared},
+    {"segment.index.bytes", "", kSegmentsAreShared},
+    {"index.interval.bytes", "", kSegmentsAreShared},
+    {"file.delete.delay.ms", "", kSegmentsAreShared},
+    {"preallocate", "true", kSegmentsAreShared},
+    {"delete.retention.ms", "", kNoCompaction},
+    {"min.compaction.lag.ms", "", kNoCompaction},
+    {"max.compaction.lag.ms", "", kNoCompaction},
+    {"min.cleanable.dirty.ratio", "", kNoCompaction},
+}};
+
+Result<NativeTopicSetting> translate_topic_value(const TopicKeySpelling& spelling, std::string_view value) {
+    if (spelling.name.starts_with("flush.")) {
+        const bool syncs_every_write = value == (spelling.name == "flush.ms" ? "0" : "1");
+        if (syncs_every_write) return NativeTopicSetting{spelling.native_key, "fsync"};
+        return Status{ErrorCode::invalid_config,
+                      "Kafka's " + std::string(spelling.name) +
+                          " has no counterpart: use durability=fsync to sync before every acknowledgement, or "
+                          "durability=os to sync about once a second"};
+    }
+    NativeTopicSetting setting{spelling.native_key, std::string(value)};
+    if (parse_whole_number(value)) setting.value += spelling.implied_unit;
+    return setting;
+}
+
+Status unknown_topic_key(std::string_view key) {
+    std::vector<std::string_view> names;
+    names.reserve(kTopicKeySpellings.size());
+    for (const TopicKeySpelling& spelling : kTopicKeySpellings) names.push_back(spelling.name);
+    const std::string_view meant = closest_name(key, names);
+    return {ErrorCode::invalid_config,
+            "there is no key '" + std::string(excerpt(key)) + "'" +
+                (meant.empty() ? "" : " (did you mean " + std::string(meant) + "?)") +
+                "; known: min_insync, retention, retention_bytes, cleanup, durability, max_batch_bytes"};
+}
+
+}  // namespace
+
+Result<NativeTopicSetting> native_topic_setting(std::string_view key, std::string_view value) {
+    const std::string folded = folded_name(excerpt(key));
+    for (const TopicKeySpelling& spelling : kTopicKeySpellings) {
+        if (folded_name(spelling.name) == folded) return translate_topic_value(spelling, value);
+    }
+    for (const FixedKafkaKey& fixed : kFixedKafkaKeys) {
+        if (folded_name(fixed.name) != folded) continue;
+        if (!value.empty() && folded_name(value) == fixed.matching_value) return NativeTopicSetting{};
+        return Status{ErrorCode::invalid_config, "Kafka's " + std::string(fixed.name) + "=" + std::string(value) +
+                                                     " has no counterpart: " + std::string(fixed.reason)};
+    }
+    return unknown_topic_key(key);
+}
+
+bool means_unlimited(std::string_view value) {
+    const std::string word = folded_name(value);
+    return value == "-1" || word == "forever" || word == "unlimited" || word == "infinite";
+}
+
+}  // namespace sedge::node

@@ -1,0 +1,37 @@
+// What the background parts of the core (scrub, repair, lag reports) need from the broker that owns them.
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+#include <vector>
+
+#include "node/core/base/effects.h"
+#include "node/core/base/member.h"
+#include "node/core/log/catalogue.h"
+#include "node/core/peer/peer_envelope.h"
+
+namespace sedge::node {
+
+class NodeContext {
+  public:
+    virtual ~NodeContext() = default;
+
+    // Starts a disk read and returns its id. `read.read_id` is ignored.
+    virtual std::uint64_t start_read(ReadRecords read) = 0;
+    virtual void send(NodeId to, PeerKind kind, ByteView payload, std::vector<SharedBytes> body) = 0;
+    // The other nodes that keep the partition and are alive.
+    virtual std::vector<NodeId> living_replicas(const PartitionId& partition) const = 0;
+    // True if this node stores the partition's records.
+    virtual bool keeps(const Topic& topic, PartitionIndex partition) const = 0;
+    // True if this node is the partition's leader.
+    virtual bool leads(const Topic& topic, PartitionIndex partition) const = 0;
+    // True once every member understands the messages of repair_messages.h and log_ends.h.
+    virtual bool peers_are_upgraded() const = 0;
+
+    // The whole batches in [from, to) failed verification on this disk.
+    virtual void on_damage(Now now, Partition& partition, Offset from, Offset to) = 0;
+    // A read at `offset`, which need not be the start of a batch, failed verification.
+    virtual void suspect_damage(const Partition& partition, Offset offset) = 0;
+};
+
+}  // namespace sedge::node

@@ -1,0 +1,57 @@
+#include "node/io/http/snapshot_board.h"
+
+#include <algorithm>
+#include <nlohmann/json.hpp>
+
+#include "node/core/base/health_text.h"
+
+namespace sedge::node {
+namespace {
+
+HttpResponse health_answer(const Snapshot* snapshot, std::uint64_t now_ms) {
+    nlohmann::json body;
+    int status = 503;
+    if (snapshot == nullptr) {
+        body["status"] = "starting";
+    } else if (now_ms - snapshot->made_at_ms > SnapshotBoard::kStuckAfterMs && now_ms > snapshot->made_at_ms) {
+        body["status"] = "stuck";
+        body["silent_ms"] = now_ms - snapshot->made_at_ms;
+    } else if (snapshot->stopping) {
+        body["status"] = "stopping";
+    } else {
+        status = 200;
+        const bool is_healthy = std::none_of(snapshot->problems.begin(), snapshot->problems.end(), needs_action);
+        body["status"] = is_healthy ? "ok" : "degraded";
+        auto problems = nlohmann::json::array();
+        for (const auto& problem : snapshot->problems)
+            problems.push_back({{"kind", problem.kind}, {"subject", problem.subject}, {"message", problem.message}});
+        body["problems"] = std::move(problems);
+    }
+    // Whatever bytes a topic's name has: never an exception.
+    return {status, "application/json", body.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace) + "\n"};
+}
+
+}  // namespace
+
+void SnapshotBoard::publish(Snapshot snapshot) {
+    auto next = std::make_shared<const Snapshot>(std::move(snapshot));
+    const std::lock_guard lock(mutex_);
+    snapshot_ = std::move(next);
+}
+
+std::shared_ptr<const Snapshot> SnapshotBoard::current() const {
+    const std::lock_guard lock(mutex_);
+    return snapshot_;
+}
+
+HttpResponse SnapshotBoard::answer(std::string_view path, std::uint64_t now_ms) const {
+    const auto snapshot = current();
+    if (path == "/healthz") return health_answer(snapshot.get(), now_ms);
+    if (path == "/metrics") {
+        if (snapshot == nullptr) return {503, "text/plain", "starting\n"};
+        return {200, "text/plain; version=0.0.4; charset=utf-8", snapshot->metrics};
+    }
+    return {404, "text/plain", "there are /healthz and /metrics\n"};
+}
+
+}  // namespace sedge::node

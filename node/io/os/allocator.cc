@@ -1,0 +1,48 @@
+#include "node/io/os/allocator.h"
+
+#include <malloc.h>
+
+#include <mutex>
+
+namespace sedge::node {
+namespace {
+
+// A megabyte that is mapped and unmapped for every message costs more in page faults than in copying.
+constexpr int kMmapThresholdBytes = 16 << 20, kMmapThresholdAtStartBytes = 512 << 10, kMmapThresholdOnWishBytes = 128 << 10;
+constexpr int kTrimThresholdBytes = 16 << 20;
+constexpr int kArenas = 2;
+
+std::mutex wishes_mutex;
+int wishes_for_mapping = 0;  // how many LargeBlocksMapped there are
+
+// Requires the mutex.
+void set_mmap_threshold() { ::mallopt(M_MMAP_THRESHOLD, wishes_for_mapping > 0 ? kMmapThresholdOnWishBytes : kMmapThresholdBytes); }
+
+}  // namespace
+
+void tune_allocator() {
+    ::mallopt(M_MMAP_THRESHOLD, kMmapThresholdAtStartBytes);
+    ::mallopt(M_TRIM_THRESHOLD, kTrimThresholdBytes);
+    ::mallopt(M_ARENA_MAX, kArenas);
+}
+
+void keep_large_blocks() {
+    const std::lock_guard lock(wishes_mutex);
+    set_mmap_threshold();
+}
+
+LargeBlocksMapped::LargeBlocksMapped() {
+    const std::lock_guard lock(wishes_mutex);
+    ++wishes_for_mapping;
+    set_mmap_threshold();
+}
+
+LargeBlocksMapped::~LargeBlocksMapped() {
+    const std::lock_guard lock(wishes_mutex);
+    --wishes_for_mapping;
+    set_mmap_threshold();
+}
+
+void trim_memory() { ::malloc_trim(0); }
+
+}  // namespace sedge::node

@@ -1,0 +1,73 @@
+#include "node/io/os/process.h"
+
+#include <pthread.h>
+#include <sched.h>
+#include <sys/random.h>
+#include <sys/resource.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <atomic>
+#include <cstdio>
+#include <cstdlib>
+#include <memory>
+
+namespace sedge::node {
+
+std::size_t reserve_descriptors(std::size_t needed) {
+    rlimit limit{};
+    if (::getrlimit(RLIMIT_NOFILE, &limit) != 0) return needed;
+    const auto wanted = std::min<rlim_t>(std::max<rlim_t>(needed, limit.rlim_cur), limit.rlim_max);
+    if (wanted > limit.rlim_cur) {
+        rlimit raised{wanted, limit.rlim_max};
+        if (::setrlimit(RLIMIT_NOFILE, &raised) == 0) limit.rlim_cur = wanted;
+    }
+    return static_cast<std::size_t>(limit.rlim_cur);
+}
+
+int usable_processors() {
+    cpu_set_t allowed;
+    return ::sched_getaffinity(0, sizeof allowed, &allowed) == 0 ? CPU_COUNT(&allowed) : 1;
+}
+
+ProcessMemory process_memory() {
+    const std::unique_ptr<std::FILE, int (*)(std::FILE*)> file(std::fopen("/proc/self/statm", "re"), &std::fclose);
+    unsigned long total = 0, resident = 0, shared = 0;
+    if (!file || std::fscanf(file.get(), "%lu %lu %lu", &total, &resident, &shared) != 3) return {};
+    const auto page = static_cast<std::uint64_t>(::sysconf(_SC_PAGESIZE));
+    return {resident * page, (resident - std::min(resident, shared)) * page};
+}
+
+std::uint64_t random_bits() {
+    std::uint64_t bits = 0;
+    if (::getrandom(&bits, sizeof bits, 0) != static_cast<ssize_t>(sizeof bits)) std::abort();  // no entropy: no identity
+    return bits;
+}
+
+std::uint64_t machine_boot() {
+    const std::unique_ptr<std::FILE, int (*)(std::FILE*)> file(std::fopen("/proc/sys/kernel/random/boot_id", "re"), &std::fclose);
+    // A random UUID: 62 bits of its last two groups are random.
+    unsigned a = 0, b = 0, c = 0, d = 0;
+    unsigned long long e = 0;
+    if (!file || std::fscanf(file.get(), "%8x-%4x-%4x-%4x-%12llx", &a, &b, &c, &d, &e) != 5) return 0;
+    return (std::uint64_t{d} << 48) | e;
+}
+
+}  // namespace sedge::node
+
+namespace {
+
+std::atomic<pid_t> known_process_id{0};
+
+}  // namespace
+
+// libzmq asks for it at every look into a queue, to notice that it was forked: ten times for one record. The C library does not remember it, and
+// a system call takes a microsecond where the kernel guards against Meltdown. The dynamic linker gives this one to libzmq, too.
+extern "C" pid_t getpid() noexcept {
+    if (const pid_t known = known_process_id.load(std::memory_order_relaxed); known != 0) return known;
+    [[maybe_unused]] static const int forgets = ::pthread_atfork(nullptr, nullptr, [] { known_process_id.store(0, std::memory_order_relaxed); });
+    const auto asked = static_cast<pid_t>(::syscall(SYS_getpid));
+    known_process_id.store(asked, std::memory_order_relaxed);
+    return asked;
+}

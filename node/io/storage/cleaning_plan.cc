@@ -1,0 +1,43 @@
+#include "node/io/storage/cleaning_plan.h"
+
+#include <algorithm>
+
+namespace sedge::node {
+namespace {
+
+// What a copy has to gain, and what of it does not matter. A file less is worth an eighth: eight small ones become one.
+constexpr std::uint64_t kSmallBytes = 4u << 20;
+constexpr std::uint64_t kFileWorthBytes = kSmallBytes / 8;
+
+// A log that begins within a segment is on its way out of it: its records would be copied to be dropped soon after. Each log begins in one
+// segment only, so waiting for them holds up few.
+bool is_mostly_dead(const SegmentUse& segment, bool disk_full) {
+    const bool is_settled = segment.passing_bytes <= kSmallBytes || disk_full;
+    return segment.may_be_cleaned && is_settled && 2 * segment.living_bytes <= segment.file_bytes + kSmallBytes;
+}
+
+}  // namespace
+
+std::vector<CleaningRow> rows_to_clean(std::span<const SegmentUse> segments, std::uint64_t segment_bytes, bool disk_full) {
+    std::vector<CleaningRow> rows;
+    CleaningRow row;
+    std::uint64_t worth_bytes = 0;  // of the row's files
+    const auto end_row = [&] {
+        if (worth_bytes >= 2 * row.living_bytes + kSmallBytes + kFileWorthBytes) rows.push_back(row);
+        row = {};
+        worth_bytes = 0;
+    };
+    for (std::size_t i = 0; i < segments.size(); ++i) {
+        const bool joins = is_mostly_dead(segments[i], disk_full);
+        if (!joins || row.living_bytes + segments[i].living_bytes > segment_bytes) end_row();
+        if (!joins) continue;
+        if (row.count++ == 0) row.first = i;
+        row.living_bytes += segments[i].living_bytes;
+        worth_bytes += segments[i].file_bytes + kFileWorthBytes;
+    }
+    end_row();
+    std::stable_sort(rows.begin(), rows.end(), [](const CleaningRow& a, const CleaningRow& b) { return a.living_bytes < b.living_bytes; });
+    return rows;
+}
+
+}  // namespace sedge::node

@@ -1,0 +1,128 @@
+#include "node/io/storage/cut_off_store.h"
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <array>
+#include <cerrno>
+#include <cstring>
+#include <ctime>
+#include <nlohmann/json.hpp>
+#include <utility>
+#include <vector>
+
+#include "node/io/os/log.h"
+#include "schema/base64.h"
+#include "schema/utf8.h"
+
+namespace sedge::node {
+namespace {
+
+using Json = nlohmann::ordered_json;
+
+constexpr std::size_t kFlushBytes = 256u << 10;
+constexpr std::size_t kTopicInName = 150;  // a file's name has 255 bytes at most, a topic's 249
+constexpr std::string_view kCommittedEnding = "_committed.json";
+
+// `name`: the text; `name`_base64 if it is none; null if it is absent.
+void put(Json& json, const std::string& name, const std::optional<ByteView>& bytes) {
+    if (!bytes)
+        json[name] = nullptr;
+    else if (is_utf8(*bytes))
+        json[name] = as_text(*bytes);
+    else
+        json[name + "_base64"] = to_base64(*bytes);
+}
+
+// Names in the order of time, as long as the clock is right.
+std::string file_name(const KeepAside& request) {
+    std::array<char, 32> time{};
+    const std::time_t now = std::time(nullptr);
+    std::tm utc{};
+    ::gmtime_r(&now, &utc);
+    std::strftime(time.data(), time.size(), "%Y%m%dT%H%M%SZ", &utc);
+    return std::string(time.data()) + "_" + request.topic.substr(0, kTopicInName) + "_" + std::to_string(request.partition.partition.value) + "_from_" +
+           std::to_string(request.from.value) + std::string(request.may_be_committed ? kCommittedEnding : ".json");
+}
+
+}  // namespace
+
+bool CutOffStore::may_hold_committed(std::string_view file_name) { return file_name.ends_with(kCommittedEnding); }
+
+CutOffStore::Cut CutOffStore::begin(const KeepAside& request) {
+    Cut cut;
+    cut.store_ = this;
+    cut.request_ = &request;
+    cut.name_ = file_name(request);
+    if (::mkdir(directory_.c_str(), 0750) != 0 && errno != EEXIST) cut.error_ = errno;
+    cut.file_ = File::open(directory_ + "/" + cut.name_, O_WRONLY | O_CREAT | O_TRUNC);
+    if (!cut.file_.is_open()) cut.error_ = errno;
+    return cut;
+}
+
+bool CutOffStore::make_room(const std::string& except, std::uint64_t bytes) {
+    std::uint64_t used = bytes;
+    std::vector<std::pair<std::string, std::uint64_t>> others;
+    for (const std::string& name : names_in(directory_)) {
+        struct stat about {};
+        if (may_hold_committed(name) || ::stat((directory_ + "/" + name).c_str(), &about) != 0 || !S_ISREG(about.st_mode)) continue;
+        used += static_cast<std::uint64_t>(about.st_size);
+        if (name != except) others.emplace_back(name, static_cast<std::uint64_t>(about.st_size));
+    }
+    for (const auto& [name, size] : others) {
+        if (used <= most_bytes_) break;
+        if (::unlink((directory_ + "/" + name).c_str()) == 0) used -= size;
+    }
+    return used <= most_bytes_;
+}
+
+void CutOffStore::Cut::add(const RecordView& record, Offset offset) {
+    if (is_full()) return;
+    Json json;
+    json["topic"] = request_->topic;
+    json["partition"] = request_->partition.partition.value;
+    json["offset"] = offset.value;
+    json["timestamp_ms"] = record.timestamp_ms;
+    put(json, "key", record.key);
+    put(json, "value", record.value);
+    auto headers = Json::object();
+    for (const RecordHeader& header : record.headers) put(headers, std::string(header.name), header.value);
+    json["headers"] = std::move(headers);
+    text_ += json.dump(-1, ' ', false, Json::error_handler_t::replace) + "\n";
+    ++records_;
+    if (text_.size() >= kFlushBytes) flush();
+}
+
+void CutOffStore::Cut::fail(int error) {
+    flush();
+    if (error_ == 0) error_ = error;
+}
+
+void CutOffStore::Cut::flush() {
+    if (error_ != 0 || text_.empty()) return;
+    const std::string text = std::exchange(text_, {});
+    error_ = request_->may_be_committed || store_->make_room(name_, text.size()) ? file_.write_at(written_bytes_, as_bytes(text)) : EDQUOT;
+    if (error_ == 0) written_bytes_ += text.size();
+}
+
+int CutOffStore::Cut::finish() {
+    flush();
+    if (error_ == 0) error_ = file_.sync();
+    if (error_ == 0) error_ = sync_directory(store_->directory_);
+    const std::string path = store_->directory_ + "/" + name_;
+    const std::string topic = request_->topic + "/" + std::to_string(request_->partition.partition.value);
+    const std::uint64_t from = request_->from.value, end = request_->end.value;
+    if (error_ != 0 && request_->may_be_committed) {
+        ::unlink(path.c_str());
+        return error_;
+    }
+    if (error_ == 0)
+        log_warning("records_cut_off", {{"topic", topic}, {"from", from}, {"end", end}, {"records", records_}, {"kept_in", path}});
+    else
+        log_warning("records_cut_off", {{"topic", topic}, {"from", from}, {"end", end}, {"partly_kept_in", path}, {"reason", std::strerror(error_)}});
+    if (request_->may_be_committed && store_->on_committed_) store_->on_committed_();
+    return error_;
+}
+
+}  // namespace sedge::node

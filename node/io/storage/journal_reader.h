@@ -1,0 +1,27 @@
+// Reads records from segment files: finds them in the catalogue, reads them with pread, verifies every batch before it is served.
+// Thread-safe. A disk or resource that fails for now is `failed`, never damage: damage is what was read and does not verify.
+#pragma once
+
+#include "node/core/base/effects.h"
+#include "node/io/storage/cut_off_store.h"
+#include "node/io/os/health_board.h"
+#include "node/io/storage/journal_catalogue.h"
+
+namespace sedge::node {
+
+class JournalReader {
+  public:
+    JournalReader(JournalCatalogue& catalogue, HealthBoard& health, CutOffStore& cut_off)
+        : catalogue_(catalogue), health_(health), cut_off_(cut_off) {}
+    ReadResult read(const ReadRecords& request);
+    ReadResult find(const FindTime& request);
+    ReadResult keep_aside(const KeepAside& request);
+
+  private:
+    ReadResult damaged_from(const ReadRecords& request, Offset at);
+    JournalCatalogue& catalogue_;
+    HealthBoard& health_;
+    CutOffStore& cut_off_;
+};
+
+}  // namespace sedge::node

@@ -1,0 +1,197 @@
+#include "node/io/storage/journal_writer.h"
+
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <cstring>
+#include <iterator>
+
+namespace sedge::node {
+namespace {
+
+using Clock = std::chrono::steady_clock;
+
+// A value is closed at this many bytes.
+constexpr std::uint64_t kValueBytes = 768u << 10;
+constexpr auto kLazySyncAfter = std::chrono::seconds(1);
+
+constexpr std::uint64_t kFileMarginBytes = 1u << 20;
+constexpr std::uint64_t kFileMarginPart = 16;
+
+}  // namespace
+
+std::uint64_t segment_file_bytes(std::uint64_t segment_bytes) { return segment_bytes + segment_bytes / kFileMarginPart + kFileMarginBytes; }
+
+JournalWriter::JournalWriter(const JournalOptions& options, JournalCatalogue& catalogue, SegmentStore& store, HealthBoard& health)
+    : options_(options), catalogue_(catalogue), store_(store), health_(health), file_bytes_(segment_file_bytes(options.segment_bytes)) {}
+
+void JournalWriter::die(const Status& status) {
+    options_.fatal(status.message);
+    std::abort();  // fatal() does not return; nothing may be acknowledged after a failed commit
+}
+
+void JournalWriter::resume(Manifest manifest, std::uint64_t next_id) {
+    manifest_ = std::move(manifest);
+    next_id_ = next_id;
+    // The cleaner's copies count their own commits, which may be more than there ever were; the newest segment is none.
+    if (!manifest_.segments.empty()) {
+        const SegmentRecord& newest = manifest_.segments.back();
+        next_sequence_ = std::max({next_sequence_, newest.first_sequence, newest.last_sequence + 1});
+    }
+    counts_.synced_to = durable_to_ = next_sequence_ - 1;  // whatever was not is not part of the journal
+}
+
+// Large groups become several values of LMDB before their one sync: what is copied next stays in the processor's cache, and the disk
+// works meanwhile.
+bool JournalWriter::write(std::span<const JournalWrite> group) {
+    const bool syncs = std::any_of(group.begin(), group.end(), [](const JournalWrite& write) { return write.sync || write.roll; });
+    if (!has_unsynced()) unsynced_since_ = Clock::now();
+    SegmentWriter::Commit done;
+    while (!group.empty()) {
+        std::uint64_t bytes = 0;
+        std::size_t count = 0;
+        while (count < group.size() && bytes < kValueBytes) bytes += stored_bytes(group[count++]);
+        if (Status status = segment_->commit(next_sequence_, durable_to_, syncs, group.first(count), done); !status.ok()) die(status);
+        ++next_sequence_;
+        group = group.subspan(count);
+    }
+    catalogue_.add_batches(segment_->id(), done.batches);
+    for (const PartitionId& partition : done.logs_begun) logs_begun_.push_back({written_to(), partition});
+    ++counts_.commits;
+    counts_.bytes_stored += done.value_bytes;
+    counts_.bytes_written += done.written_bytes;
+    return syncs;
+}
+
+Clock::duration JournalWriter::until_lazy_sync() const {
+    return std::max<Clock::duration>(unsynced_since_ + kLazySyncAfter - Clock::now(), Clock::duration::zero());
+}
+
+void JournalWriter::sync() {
+    if (!has_unsynced()) return;
+    begin_sync();
+    flush();
+    synced();
+}
+
+void JournalWriter::begin_sync() { syncing_ = {written_to(), segment_->take_unsynced()}; }
+
+void JournalWriter::flush() {
+    const auto begun = Clock::now();
+    if (Status status = segment_->sync(syncing_.written); !status.ok()) die(status);
+    counts_.synced_to = syncing_.to;
+    ++counts_.syncs;
+    counts_.sync_time_us += static_cast<std::uint64_t>(std::chrono::duration_cast<std::chrono::microseconds>(Clock::now() - begun).count());
+}
+
+void JournalWriter::synced() {
+    const std::uint64_t to = durable_to_ = syncing_.to;
+    if (has_unsynced()) unsynced_since_ = Clock::now();
+    const auto first_unsynced = std::find_if(logs_begun_.begin(), logs_begun_.end(), [to](const BegunLog& each) { return each.sequence > to; });
+    std::vector<PartitionId> partitions;
+    std::transform(logs_begun_.begin(), first_unsynced, std::back_inserter(partitions), [](const BegunLog& each) { return each.partition; });
+    logs_begun_.erase(logs_begun_.begin(), first_unsynced);
+    catalogue_.begin_logs(segment_->id(), partitions);
+    SegmentRecord& record = manifest_.segments.back();
+    if (record.state == SegmentState::fresh) record.state = SegmentState::open;  // told to the disk with retire_dead_segments()
+}
+
+// --- Rolling ---
+
+void JournalWriter::roll() {
+    seal();
+    std::uint64_t id = next_id_ | 1;  // even ones are left for the cleaner's copies, which must fit in between
+    // A file that was copied here while the node runs is not overwritten; the next start sets it aside.
+    while (::access((options_.directory + "/" + segment_file_name(id)).c_str(), F_OK) == 0) id += 2;
+    next_id_ = id + 1;
+    const std::uint64_t nonce = new_segment_nonce();
+    const auto blocks = store_.take(segment_file_name(id));
+    if (!blocks) die({ErrorCode::storage_failed, std::string("cannot name a new log segment: ") + std::strerror(errno)});
+    manifest_.segments.push_back({id, nonce, SegmentState::fresh, next_sequence_, 0, 0});
+    store_manifest();
+    open_segment(id, nonce, *blocks);
+}
+
+void JournalWriter::open_segment(std::uint64_t id, std::uint64_t nonce, Blocks blocks) {
+    const std::string path = options_.directory + "/" + segment_file_name(id);
+    auto writer = SegmentWriter::open(path, id, nonce, file_bytes_, blocks, options_.node_id);
+    if (!writer.ok()) die(writer.status());
+    segment_ = std::move(*writer);
+    catalogue_.add_segment(
+        std::make_shared<Segment>(Segment{id, nonce, path, 0, nullptr, std::make_unique<SegmentIndexBuilder>(), false, file_bytes_}));
+}
+
+void JournalWriter::seal() {
+    if (segment_ == nullptr) return;
+    sync();
+    SegmentRecord& record = manifest_.segments.back();
+    record.state = SegmentState::sealed;
+    record.last_sequence = next_sequence_ - 1;
+    record.used_bytes = segment_->end_of_pages();
+    const SegmentIndexBuilder& built = catalogue_.open_index(record.id);
+    segment_.reset();
+    const std::string path = options_.directory + "/" + segment_file_name(record.id);
+    const File file = File::open(path, O_RDWR);
+    int error = file.is_open() ? built.write(file, record.used_bytes, record.nonce) : errno;
+    // Every start seals a segment, so one that holds little must not keep a whole segment's blocks.
+    if (error == 0) error = file.cut_unused(record.used_bytes + built.block_bytes());
+    if (error == 0) error = file.sync();
+    if (error != 0 && !means_full(error))
+        die({ErrorCode::storage_failed, std::string("cannot seal a log segment: ") + std::strerror(error)});
+    auto index = error == 0 ? SegmentIndex::open(file, record.used_bytes, record.nonce) : nullptr;
+    // No room for the index, or the disk gave back something else: it stays in memory, and the next start makes it again.
+    if (!index) index = SegmentIndex::in_memory(built.encode(record.nonce), record.nonce);
+    catalogue_.seal(record.id, record.used_bytes, file.size_bytes(), std::move(index));
+    store_manifest();
+}
+
+void JournalWriter::store_manifest() {
+    if (manifest_ == stored_) return;
+    const std::string text = encode_manifest(manifest_);
+    int error = replace_file(options_.directory, kManifestName, as_bytes(text));
+    if (means_full(error)) error = store_.replace_in_reserve(kManifestName, as_bytes(text));
+    if (error != 0) die({ErrorCode::storage_failed, std::string("cannot write the list of log segments: ") + std::strerror(error)});
+    stored_ = manifest_;
+}
+
+void JournalWriter::retire_dead_segments() {
+    if (!is_open()) return;  // until a newer checkpoint is on the disk, an old segment may hold the only one
+    std::uint64_t expired_to = 0;
+    auto dead = catalogue_.take_dead(expired_to);
+    for (const auto& segment : dead)
+        std::erase_if(manifest_.segments, [&](const SegmentRecord& record) { return record.id == segment->id; });
+    if (!dead.empty()) forget_missing_segments(expired_to);
+    store_manifest();
+    for (auto& segment : dead) {
+        store_.retire(segment_file_name(segment->id), segment.use_count() > 1);
+        catalogue_.forget_file(segment->path);  // afterwards: a lookup under way may have opened it again
+    }
+}
+
+std::vector<std::shared_ptr<Segment>> JournalWriter::replace_segments(const std::vector<std::uint64_t>& ids, const SegmentRecord& record,
+                                                                      std::shared_ptr<Segment> copy) {
+    if (!std::all_of(ids.begin(), ids.end(), [this](std::uint64_t id) { return catalogue_.contains(id); })) return {};
+    auto& segments = manifest_.segments;
+    const auto first = std::find_if(segments.begin(), segments.end(), [&](const SegmentRecord& each) { return each.id == ids.front(); });
+    segments.insert(segments.erase(first, first + static_cast<std::ptrdiff_t>(ids.size())), record);
+    store_manifest();
+    return catalogue_.replace(ids, std::move(copy));
+}
+
+// A missing segment is of no interest once everything that was stored before it is gone, and something that was stored later has expired. Until
+// then somebody may put it back.
+void JournalWriter::forget_missing_segments(std::uint64_t expired_to) {
+    auto& segments = manifest_.segments;
+    while (!segments.empty() && segments.front().id < expired_to && !catalogue_.contains(segments.front().id)) {
+        health_.withdraw("missing_segment", segment_file_name(segments.front().id));
+        segments.erase(segments.begin());
+    }
+    if (!segments.empty() && segments.front().id > manifest_.keep_to) {
+        manifest_.keep_to = 0;
+        health_.withdraw(kKeptProblem, "journal");
+    }
+}
+
+}  // namespace sedge::node

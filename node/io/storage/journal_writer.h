@@ -1,0 +1,104 @@
+// Writes the journal's stream: group commits into the open segment, rolls, seals, and the list of segments. One thread at a time, but for flush().
+//
+// Order that a crash at any point may rely on: a file is listed before anything in it is promised; a value is promised after its sync;
+// a segment is sealed after its index is synced; a dead segment is unlisted before its file goes.
+#pragma once
+
+#include <atomic>
+#include <chrono>
+#include <cstdint>
+#include <memory>
+#include <span>
+#include <vector>
+
+#include "node/io/storage/durable_mark.h"
+#include "node/io/os/health_board.h"
+#include "node/io/storage/journal.h"
+#include "node/io/storage/journal_catalogue.h"
+#include "node/io/storage/manifest.h"
+#include "node/io/storage/segment_store.h"
+#include "node/io/storage/segment_writer.h"
+
+namespace sedge::node {
+
+class JournalWriter {
+  public:
+    JournalWriter(const JournalOptions& options, JournalCatalogue& catalogue, SegmentStore& store, HealthBoard& health);
+
+    // Where an earlier process ended. `next_id`: of the first segment to come.
+    void resume(Manifest manifest, std::uint64_t next_id);
+    Manifest& manifest() { return manifest_; }
+
+    // True once a segment is open: before that the first write must roll.
+    bool is_open() const { return segment_ != nullptr; }
+    // Begins a new segment. Its first commit, the checkpoint, is synced in any case.
+    void roll();
+    // Hands the writes to the system; they are in the catalogue then. Does one of them ask for a sync?
+    bool write(std::span<const JournalWrite> group);
+    bool has_unsynced() const { return durable_to_ < written_to(); }
+    // Commits that nobody waits for are on the disk some time later at the latest. Time from now on until that has to be done.
+    std::chrono::steady_clock::duration until_lazy_sync() const;
+    // Makes durable what is written.
+    void sync();
+    // The same in its parts, so that another thread may write() during the longest, which is flush().
+    void begin_sync();
+    void flush();
+    void synced();
+    // What a start may rely on, if it learns of it.
+    DurableMark durable_mark() const { return {segment_->nonce(), durable_to_}; }
+    // Gives up the segments in which nothing is alive.
+    void retire_dead_segments();
+    // Lists `copy` in the place of these neighbours, durably, and answers them. Empty: one of them has gone meanwhile, and nothing happened.
+    std::vector<std::shared_ptr<Segment>> replace_segments(const std::vector<std::uint64_t>& ids, const SegmentRecord& record,
+                                                           std::shared_ptr<Segment> copy);
+    // Syncs and seals the open segment, if there is one.
+    void seal();
+
+    // Any thread.
+    struct Counts {
+        std::atomic<std::uint64_t> commits = 0, syncs = 0, bytes_stored = 0, bytes_written = 0, sync_time_us = 0;
+        std::atomic<std::uint64_t> synced_to = 0;  // the newest commit that is on the disk
+    };
+    const Counts& counts() const { return counts_; }
+
+  private:
+    std::uint64_t written_to() const { return next_sequence_ - 1; }
+    void open_segment(std::uint64_t id, std::uint64_t nonce, Blocks blocks);
+    void forget_missing_segments(std::uint64_t expired_to);
+    void store_manifest();
+    [[noreturn]] void die(const Status& status);
+
+    const JournalOptions& options_;
+    JournalCatalogue& catalogue_;
+    SegmentStore& store_;
+    HealthBoard& health_;
+    const std::uint64_t file_bytes_;
+
+    Manifest manifest_;
+    Manifest stored_;  // as the disk has it
+    std::uint64_t next_id_ = 1;
+    std::uint64_t next_sequence_ = 1;
+    std::uint64_t durable_to_ = 0;
+    std::unique_ptr<SegmentWriter> segment_;
+    struct Sync {
+        std::uint64_t to = 0;  // the newest commit that it covers
+        SegmentWriter::Extent written;
+    };
+    Sync syncing_;  // the one under way, or the last
+    std::chrono::steady_clock::time_point unsynced_since_;
+    struct BegunLog {
+        std::uint64_t sequence;
+        PartitionId partition;
+    };
+    std::vector<BegunLog> logs_begun_;  // not yet on the disk
+    Counts counts_;
+};
+
+// The problem of a journal that keeps segments because a start could not read all of it.
+inline constexpr const char* kKeptProblem = "kept_segments";
+
+// The size of a segment's file: what the core counts, and a margin for LMDB's own pages, for the arena that the last group may open (up to 1.25 MB,
+// see kArenaGroups in segment_writer.cc), and for the index of a usual segment.
+std::uint64_t segment_file_bytes(std::uint64_t segment_bytes);
+
+}  // namespace sedge::node

@@ -1,0 +1,76 @@
+#include "node/io/storage/lmdb_check.h"
+
+#include <lmdb.h>
+#include <sys/mman.h>
+
+#include <cerrno>
+#include <cstring>
+#include <string>
+
+#include "node/io/storage/segment_scan.h"
+#include "node/io/storage/segment_writer.h"
+
+namespace sedge::node {
+namespace {
+
+constexpr std::uint64_t kSampleId = 1;
+constexpr std::uint64_t kSampleNonce = 0x5ed6e;
+constexpr std::uint64_t kSampleFileBytes = 512u << 10;
+constexpr std::size_t kSamplePayloadBytes = 100'000;  // spans several pages, and is too large for an arena
+
+Status unsuitable_lmdb(const std::string& finding) {
+    return {ErrorCode::storage_failed,
+            std::string("the installed LMDB library (") + mdb_version(nullptr, nullptr, nullptr) +
+                ") cannot be used: " + finding +
+                ". Records would be unreadable after a restart. Use a release of LMDB 0.9, such as Debian's liblmdb0. "
+                "The data directory was not touched"};
+}
+
+}  // namespace
+
+Result<LmdbSample> write_lmdb_sample() {
+    LmdbSample sample{File(::memfd_create("sedge-lmdb-check", MFD_CLOEXEC)), 0, Buffer(kSamplePayloadBytes)};
+    if (const int error = sample.file.is_open() ? sample.file.reserve(kSampleFileBytes) : errno) {
+        return Status{ErrorCode::storage_failed, std::string("cannot make a file in memory: ") + std::strerror(error)};
+    }
+    const auto empty_pages = empty_lmdb_pages(kSampleFileBytes);
+    if (!empty_pages.ok()) return empty_pages.status();
+    if (const int error = sample.file.write_at(0, *empty_pages)) {
+        return Status{ErrorCode::storage_failed, std::strerror(error)};
+    }
+    for (std::size_t i = 0; i < sample.payload.size(); ++i) sample.payload[i] = static_cast<std::byte>(i % 251);
+
+    const std::string path = "/proc/self/fd/" + std::to_string(sample.file.descriptor());
+    auto writer = SegmentWriter::open(path, kSampleId, kSampleNonce, kSampleFileBytes, Blocks::reserved);
+    if (!writer.ok()) return writer.status();
+    JournalWrite write;
+    write.entries.push_back({EntryType::batch, {}, {}, SharedBytes::copy_of(sample.payload)});
+    SegmentWriter::Commit done;
+    if (Status status = (*writer)->commit(1, 0, false, std::span(&write, 1), done); !status.ok()) return status;
+    sample.entry_at = done.batches.front().entry_at;
+    return sample;
+}
+
+Status verify_lmdb_sample(const LmdbSample& sample) {
+    const std::uint64_t payload_at = sample.entry_at + kEntryHeaderBytes;
+    Buffer stored(sample.payload.size());
+    if (sample.file.read_at(payload_at, stored) < 0 || stored != sample.payload) {
+        return unsuitable_lmdb("a committed value is not at the expected position of the file");
+    }
+    const ScanResult scan = scan_segment(sample.file, kSampleId, kSampleNonce);
+    if (scan.values.size() != 1 || scan.values.front().position + kValueHeaderBytes != sample.entry_at) {
+        return unsuitable_lmdb("recovery does not find a committed value");
+    }
+    if (lmdb_used_bytes(sample.file) < payload_at + stored.size()) {
+        return unsuitable_lmdb("its meta pages have an unknown layout");
+    }
+    return {};
+}
+
+Status check_lmdb_layout() {
+    const auto sample = write_lmdb_sample();
+    if (sample.ok()) return verify_lmdb_sample(*sample);
+    return {ErrorCode::storage_failed, "cannot test the LMDB library (it needs /proc): " + sample.status().message};
+}
+
+}  // namespace sedge::node

@@ -1,0 +1,108 @@
+#include "node/io/storage/node_identity.h"
+
+#include <fcntl.h>
+#include <sys/stat.h>
+
+#include <algorithm>
+#include <algorithm>
+#include <cerrno>
+#include <cinttypes>
+#include <cstdio>
+#include <cstring>
+#include <iomanip>
+#include <optional>
+#include <random>
+#include <sstream>
+#include <utility>
+
+#include "node/io/config/config_values.h"
+#include "node/io/os/file.h"
+#include "schema/crc32c.h"
+
+namespace sedge::node {
+namespace {
+
+constexpr const char* kIdentityName = "identity";
+constexpr const char* kIdentityCopyName = "identity.copy";
+constexpr int kStartsDigits = 20;
+constexpr std::uint64_t kMaxIdentityBytes = 64u << 10;
+constexpr std::string_view kIdentityFirstLine = "sedge-node 2";
+constexpr std::string_view kFirstLineWithoutId = "sedge-node 1";  // as written by 0.1
+
+// An identity without an id is written as it was before there were ids.
+std::string encode(const NodeIdentity& identity) {
+    std::ostringstream out;
+    // Always as long, so that it can be written over where it is.
+    out << (identity.node_id == 0 ? kFirstLineWithoutId : kIdentityFirstLine) << "\nmesh " << identity.mesh_id << "\nname " << identity.node_name;
+    if (identity.node_id != 0) out << "\nfounded " << (identity.founded ? 1 : 0) << "\nnode " << std::hex << std::setw(16) << std::setfill('0') << identity.node_id << std::dec;
+    out << "\nstarts " << std::setw(kStartsDigits)
+        << std::setfill('0') << identity.starts << "\n";
+    const std::string text = out.str();
+    char crc[32];
+    std::snprintf(crc, sizeof crc, "crc %08" PRIx32 "\n", crc32c(as_bytes(text)));
+    return text + crc;
+}
+
+bool decode(std::string_view text, NodeIdentity& identity) {
+    std::istringstream lines{std::string(text)};
+    std::string first, mesh, name, starts;
+    if (!std::getline(lines, first) || (first != kIdentityFirstLine && first != kFirstLineWithoutId)) return false;
+    if (!(lines >> mesh >> identity.mesh_id) || mesh != "mesh" || identity.mesh_id.size() != 32) return false;
+    if (!(lines >> name >> std::ws) || name != "name" || !std::getline(lines, identity.node_name)) return false;
+    // Before there were ids every node was a mesh of its own.
+    identity.founded = true;
+    std::string founded;
+    if (first == kIdentityFirstLine && (!(lines >> founded >> identity.founded) || founded != "founded")) return false;
+    if (first == kIdentityFirstLine && (!(lines >> name >> std::hex >> identity.node_id >> std::dec) || name != "node")) return false;
+    if (!(lines >> starts >> identity.starts) || starts != "starts") return false;
+    return encode(identity) == text;
+}
+
+}  // namespace
+
+Result<NodeIdentity> read_identity(const std::string& path, const std::string& node_name) {
+    std::optional<NodeIdentity> found;
+    std::string damaged;
+    for (const char* name : {kIdentityCopyName, kIdentityName}) {
+        const std::string file_path = path + "/" + name;
+        const File file = File::open(file_path, O_RDONLY);
+        if (!file.is_open() && errno == ENOENT) continue;
+        if (!file.is_open()) return invalid_config("cannot read " + file_path + ": " + std::strerror(errno));
+        Buffer bytes(static_cast<std::size_t>(std::min<std::uint64_t>(file.size_bytes(), kMaxIdentityBytes)));
+        NodeIdentity identity;
+        if (file.read_at(0, bytes) != static_cast<std::int64_t>(bytes.size()) || !decode(as_text(bytes), identity))
+            damaged = file_path;
+        else if (!found || identity.starts >= found->starts)
+            found = std::move(identity);
+    }
+    if (found) return *found;
+    if (!damaged.empty()) return invalid_config(damaged + " is damaged or of another version; restore it from a backup");
+    // A journal without its identity is somebody's data with a file missing, not an empty directory.
+    const auto names = names_in(path + "/journal");
+    if (std::any_of(names.begin(), names.end(), [](const std::string& name) { return name == "manifest" || name.ends_with(".seg"); }))
+        return invalid_config(path + "/" + kIdentityName + " is missing, but a log is there; put the file back or move the directory away");
+    return NodeIdentity{kNoMesh, false, 0, node_name, 0};
+}
+
+int store_identity(const std::string& path, const NodeIdentity& identity) {
+    const std::string text = encode(identity);
+    for (const char* name : {kIdentityCopyName, kIdentityName}) {
+        int error = replace_file(path, name, as_bytes(text));
+        if (means_full(error)) {
+            const File file = File::open(path + "/" + name, O_WRONLY);
+            if (file.is_open() && file.size_bytes() == text.size()) error = file.write_at(0, as_bytes(text));
+            if (error == 0) error = file.sync();
+        }
+        if (error != 0) return error;
+    }
+    return 0;
+}
+
+std::string new_mesh_id() {
+    std::random_device device;
+    char text[33];
+    std::snprintf(text, sizeof text, "%08x%08x%08x%08x", device(), device(), device(), device());
+    return text;
+}
+
+}  // namespace sedge::node

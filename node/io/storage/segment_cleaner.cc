@@ -1,0 +1,182 @@
+#include "node/io/storage/segment_cleaner.h"
+
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cstdio>
+#include <utility>
+
+#include "node/io/os/file.h"
+
+namespace sedge::node {
+namespace {
+
+// A start replays from the newest whole checkpoint on. The one before it is left too, with all that follows: the newest may be damaged.
+constexpr int kCheckpointsLeft = 2;
+
+// It rests so many times longer than it worked, so that it takes a quarter of the disk's time at most, whatever disk that is.
+constexpr int kRestsPerWork = 3;
+
+// How soon to see whether a file that was replaced is still being read.
+constexpr auto kLookAgainAfter = std::chrono::milliseconds(100);
+
+constexpr const char* kCleanedCopyName = "copy.tmp";
+
+// How many segments, the oldest, no start has to replay.
+std::size_t replayed_from(const std::vector<SegmentRecord>& segments) {
+    int checkpoints = 0;
+    std::size_t from = segments.size();
+    while (from > 0 && checkpoints < kCheckpointsLeft) {
+        const SegmentRecord& record = segments[--from];
+        const bool has_begun = record.state == SegmentState::open || record.last_sequence != 0;
+        if (has_begun && record.state != SegmentState::damaged) ++checkpoints;
+    }
+    return from;
+}
+
+}  // namespace
+
+SegmentCleaner::SegmentCleaner(std::string directory, std::uint64_t segment_bytes, std::uint64_t node_id, JournalCatalogue& catalogue,
+                               SegmentStore& store,
+                               List list)
+    : directory_(std::move(directory)), segment_bytes_(segment_bytes), node_id_(node_id), catalogue_(catalogue), store_(store), list_(std::move(list)) {}
+
+void SegmentCleaner::start() { thread_ = std::thread([this] { run(); }); }
+
+void SegmentCleaner::stop() {
+    {
+        const std::lock_guard lock(mutex_);
+        stopping_ = true;
+    }
+    wake_.notify_all();
+    if (!thread_.joinable()) return;
+    thread_.join();
+    remove_replaced();
+}
+
+void SegmentCleaner::look() {
+    {
+        const std::lock_guard lock(mutex_);
+        has_news_ = true;
+    }
+    wake_.notify_all();
+}
+
+void SegmentCleaner::run() {
+    const auto called = [this] { return has_news_ || stopping_; };
+    std::unique_lock lock(mutex_);
+    while (!stopping_) {
+        const bool has_news = std::exchange(has_news_, false);
+        lock.unlock();
+        while (has_news && clean_next()) remove_replaced();
+        remove_replaced();
+        lock.lock();
+        if (replaced_.empty())
+            wake_.wait(lock, called);
+        else
+            wake_.wait_for(lock, kLookAgainAfter, called);
+    }
+}
+
+// --- What to clean ---
+
+bool SegmentCleaner::clean_next() {
+    const Manifest manifest = list_.read();
+    for (const CleaningRow& row : rows_to_clean(uses(manifest), segment_bytes_, store_.room().disk_full)) {
+        if (!has_room_for(row.living_bytes)) return false;  // the others need more
+        if (const auto id = free_id(manifest, row)) return clean(manifest, row, *id);
+    }
+    return false;
+}
+
+std::vector<SegmentUse> SegmentCleaner::uses(const Manifest& manifest) const {
+    std::vector<SegmentUse> uses(replayed_from(manifest.segments));
+    for (std::size_t i = 0; i < uses.size(); ++i) {
+        const SegmentRecord& record = manifest.segments[i];
+        if (record.state != SegmentState::sealed || record.id <= manifest.keep_to || damaged_ids_.contains(record.id)) continue;
+        const auto living = catalogue_.living_in(record.id);
+        if (living.segment) uses[i] = {living.segment->file_bytes, living.bytes, living.passing_bytes, true};
+    }
+    return uses;
+}
+
+// On a full disk nobody else can use what little is left. Otherwise the journal's next segment comes first.
+bool SegmentCleaner::has_room_for(std::uint64_t bytes) const {
+    return free_bytes(File::open(directory_, O_RDONLY | O_DIRECTORY)).value_or(0) > bytes + (store_.room().disk_full ? 0 : store_.file_bytes());
+}
+
+// The copy's place is among its neighbours: where two segments hold the same offset the newer one counts. A name is not used again while
+// there is a file that has it: somebody may be reading it.
+std::optional<std::uint64_t> SegmentCleaner::free_id(const Manifest& manifest, const CleaningRow& row) const {
+    const auto& segments = manifest.segments;
+    const std::uint64_t before = std::max(manifest.keep_to, row.first == 0 ? 0 : segments[row.first - 1].id);
+    const std::uint64_t behind = segments[row.first + row.count].id;  // the newest segment is in no row
+    for (std::uint64_t id = before + 1; id < behind; ++id)
+        if (::access(path_of(segment_file_name(id)).c_str(), F_OK) != 0) return id;
+    return std::nullopt;
+}
+
+// --- Cleaning ---
+
+bool SegmentCleaner::clean(const Manifest& manifest, const CleaningRow& row, std::uint64_t copy_id) {
+    std::vector<std::uint64_t> ids;
+    for (std::size_t i = 0; i < row.count; ++i) ids.push_back(manifest.segments[row.first + i].id);
+    working_since_ = Clock::now();
+    SegmentCopy copy(copy_id, manifest.segments[row.first].first_sequence, node_id_, [this] { return rest(); });
+    const auto outcome = copy_living(ids, row.living_bytes, copy);
+    if (outcome == SegmentCopy::Outcome::good && take_place(ids, copy)) return true;
+    ::unlink(path_of(kCleanedCopyName).c_str());
+    return outcome == SegmentCopy::Outcome::damaged;  // known now: others may be worth it
+}
+
+SegmentCopy::Outcome SegmentCleaner::copy_living(const std::vector<std::uint64_t>& ids, std::uint64_t living_bytes, SegmentCopy& copy) {
+    auto outcome = copy.begin(path_of(kCleanedCopyName), living_bytes);
+    for (auto id = ids.begin(); id != ids.end() && outcome == SegmentCopy::Outcome::good; ++id) {
+        const auto living = catalogue_.living_in(*id);
+        if (!living.segment) return SegmentCopy::Outcome::failed;  // the rest of it has died
+        outcome = copy.add(living);
+        if (outcome == SegmentCopy::Outcome::damaged) damaged_ids_.insert(*id);
+    }
+    return outcome == SegmentCopy::Outcome::good ? copy.finish() : outcome;
+}
+
+bool SegmentCleaner::take_place(const std::vector<std::uint64_t>& ids, const SegmentCopy& copy) {
+    const SegmentRecord& record = copy.record();
+    const std::string path = path_of(segment_file_name(record.id));
+    if (std::rename(path_of(kCleanedCopyName).c_str(), path.c_str()) != 0) return false;
+    auto segment = std::make_shared<Segment>(
+        Segment{record.id, record.nonce, path, record.used_bytes, copy.index(), nullptr, false, copy.file_bytes(), true});
+    const auto replaced = sync_directory(directory_) == 0 ? list_.replace(ids, record, std::move(segment)) : decltype(replaced_){};
+    if (replaced.empty()) {
+        ::unlink(path.c_str());
+        return false;
+    }
+    std::uint64_t replaced_bytes = 0;
+    for (const auto& each : replaced) replaced_bytes += each->file_bytes;
+    counts_.written_bytes += copy.file_bytes();
+    counts_.freed_bytes += replaced_bytes - std::min(replaced_bytes, copy.file_bytes());
+    counts_.cleaned_segments += replaced.size();
+    replaced_.insert(replaced_.end(), replaced.begin(), replaced.end());
+    return true;
+}
+
+bool SegmentCleaner::rest() {
+    const auto worked = Clock::now() - working_since_;
+    std::unique_lock lock(mutex_);
+    // On a full disk nobody writes, and room is what everybody waits for.
+    if (!store_.room().disk_full) wake_.wait_for(lock, kRestsPerWork * worked, [this] { return stopping_; });
+    working_since_ = Clock::now();
+    return !stopping_;
+}
+
+void SegmentCleaner::remove_replaced() {
+    std::erase_if(replaced_, [this](const std::shared_ptr<Segment>& segment) {
+        if (segment.use_count() > 1) return false;
+        catalogue_.forget_file(segment->path);
+        store_.retire(segment_file_name(segment->id), false);
+        return true;
+    });
+}
+
+}  // namespace sedge::node

@@ -1,0 +1,96 @@
+// Gives room back that dead records hold beside living ones: a thread that copies what lives in mostly dead segments into a new file,
+// which then takes their place. One small topic that lives long so does not keep every file of a busy one.
+//
+// Order that a crash at any point may rely on: the copy and its name are on the disk; then the list of segments names it instead of the
+// old ones; then their files go, once nobody reads them any more. A start removes whatever the list does not name.
+//
+// It never touches the newest segments, which a start may have to replay (see kCheckpointsLeft), nor what is damaged or in doubt; and it
+// stays out of the way: small synced pieces with rests between them.
+#pragma once
+
+#include <atomic>
+#include <chrono>
+#include <condition_variable>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <set>
+#include <string>
+#include <thread>
+#include <vector>
+
+#include "node/io/storage/cleaning_plan.h"
+#include "node/io/storage/journal_catalogue.h"
+#include "node/io/storage/manifest.h"
+#include "node/io/storage/segment_copy.h"
+#include "node/io/storage/segment_store.h"
+
+namespace sedge::node {
+
+class SegmentCleaner {
+  public:
+    // The list of segments belongs to the journal's writer. Called on the cleaner's thread; wait for a commit under way.
+    struct List {
+        std::function<Manifest()> read;
+        // As JournalWriter::replace_segments.
+        std::function<std::vector<std::shared_ptr<Segment>>(const std::vector<std::uint64_t>& ids, const SegmentRecord& record,
+                                                            std::shared_ptr<Segment> copy)>
+            replace;
+    };
+
+    SegmentCleaner(std::string directory, std::uint64_t segment_bytes, std::uint64_t node_id, JournalCatalogue& catalogue, SegmentStore& store,
+                   List list);
+    ~SegmentCleaner() { stop(); }
+
+    void start();
+    // A copy under way is given up. What somebody is still reading is left to the next start.
+    void stop();
+    // Any thread: records have died, a segment was sealed, or the disk became full.
+    void look();
+
+    // Any thread.
+    struct Counts {
+        std::atomic<std::uint64_t> cleaned_segments = 0, written_bytes = 0, freed_bytes = 0;
+    };
+    const Counts& counts() const { return counts_; }
+
+  private:
+    using Clock = std::chrono::steady_clock;
+
+    void run();
+    // False: nothing is worth it, or possible, for now.
+    bool clean_next();
+    std::vector<SegmentUse> uses(const Manifest& manifest) const;
+    bool has_room_for(std::uint64_t bytes) const;
+    std::optional<std::uint64_t> free_id(const Manifest& manifest, const CleaningRow& row) const;
+    bool clean(const Manifest& manifest, const CleaningRow& row, std::uint64_t copy_id);
+    SegmentCopy::Outcome copy_living(const std::vector<std::uint64_t>& ids, std::uint64_t living_bytes, SegmentCopy& copy);
+    bool take_place(const std::vector<std::uint64_t>& ids, const SegmentCopy& copy);
+    // Lets others have the disk. False: the journal is being closed.
+    bool rest();
+    void remove_replaced();
+    std::string path_of(const std::string& name) const { return directory_ + "/" + name; }
+
+    const std::string directory_;
+    const std::uint64_t segment_bytes_;
+    const std::uint64_t node_id_;
+    JournalCatalogue& catalogue_;
+    SegmentStore& store_;
+    const List list_;
+    Counts counts_;
+
+    std::mutex mutex_;
+    std::condition_variable wake_;
+    bool has_news_ = false;
+    bool stopping_ = false;
+    std::thread thread_;
+
+    // The thread's own.
+    std::set<std::uint64_t> damaged_ids_;              // found so while copying
+    std::vector<std::shared_ptr<Segment>> replaced_;   // somebody may still read them
+    Clock::time_point working_since_;
+};
+
+}  // namespace sedge::node

@@ -1,0 +1,62 @@
+// Writes the segment that takes the place of others: a file with what lives in them, and its index. One thread.
+//
+// It has the values and entries of any segment (segment_format.h), but no LMDB tree and no checkpoint: nobody reads the one, and a start
+// finds the other in newer segments. Only what verifies is copied; if anything that should live does not, there is no copy.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+
+#include "node/io/os/file.h"
+#include "node/io/storage/journal_catalogue.h"
+#include "node/io/storage/manifest.h"
+#include "node/io/storage/segment_index.h"
+
+namespace sedge::node {
+
+class SegmentCopy {
+  public:
+    enum class Outcome : std::uint8_t {
+        good,
+        damaged,  // records are not what was stored: their segment has to stay as it is
+        failed,   // the disk refused, or is full
+        stopped,  // by `pause`
+    };
+    // Called whenever a piece has been written and synced, to let others have the disk. False: stop.
+    using Pause = std::function<bool()>;
+
+    // Of a segment `id` whose values count from `first_sequence` on.
+    SegmentCopy(std::uint64_t id, std::uint64_t first_sequence, std::uint64_t owner, Pause pause);
+
+    // Makes the file at `path`, with room for so many bytes of records.
+    Outcome begin(const std::string& path, std::uint64_t expected_bytes);
+    // Adds what lives in a segment; the oldest one comes first.
+    Outcome add(const JournalCatalogue::Living& source);
+    // Then all of the file is on the disk, and record() and index() tell of it. Its name is not: that is the caller's to give.
+    Outcome finish();
+
+    const SegmentRecord& record() const { return record_; }
+    const std::shared_ptr<const SegmentIndex>& index() const { return index_; }
+    std::uint64_t file_bytes() const { return file_.size_bytes(); }
+
+  private:
+    Outcome add_partition(const JournalCatalogue::Living& source, const std::shared_ptr<const File>& file, const ReleaseRecords& living);
+    Outcome add_batch(const PartitionId& partition, ByteView batch);
+    void begin_value();
+    Outcome write_value();
+
+    const Pause pause_;
+    const std::uint64_t owner_;  // see ValueHeader
+    const std::size_t page_bytes_;
+    SegmentRecord record_;
+    File file_;
+    std::uint64_t value_page_ = 0;  // where the value begins that is being gathered
+    Buffer value_;                  // from that page on
+    std::uint32_t entries_ = 0;     // in it
+    SegmentIndexBuilder built_;
+    std::shared_ptr<const SegmentIndex> index_;
+};
+
+}  // namespace sedge::node

@@ -1,0 +1,214 @@
+#include "node/io/storage/segment_store.h"
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <chrono>
+#include <cstdio>
+#include <cstring>
+
+#include "node/io/os/file.h"
+#include "node/io/os/log.h"
+#include "node/io/storage/segment_writer.h"
+
+namespace sedge::node {
+namespace {
+
+constexpr const char* kPreparedName = "next.tmp";
+constexpr const char* kEmergencyName = "emergency.tmp";
+constexpr const char* kReserveName = "reserve.tmp";
+constexpr std::string_view kSpareSuffix = ".spare";  // its blocks were written once
+constexpr std::string_view kBlankSuffix = ".blank";  // its blocks are only reserved
+constexpr std::uint64_t kReserveBytes = 1u << 20;
+// More than a segment: a start on a full disk uses a little of it, and the next one needs a whole one again.
+std::uint64_t emergency_bytes(std::uint64_t file_bytes) { return file_bytes + file_bytes / 16 + (2u << 20); }
+constexpr auto kRetryAfter = std::chrono::seconds(1);
+
+}  // namespace
+
+SegmentStore::SegmentStore(std::string directory, std::uint64_t file_bytes, std::size_t max_spares, std::function<void()> changed)
+    : directory_(std::move(directory)), file_bytes_(file_bytes), max_spares_(std::max<std::size_t>(max_spares, 1)), changed_(std::move(changed)) {}
+
+SegmentStore::~SegmentStore() { stop(); }
+
+std::string SegmentStore::spare_name(std::string_view suffix) {
+    // No file has such a name already: the number of the process would not be enough in a container.
+    std::string name;
+    do {
+        name = std::to_string(next_spare_++) + std::string(suffix);
+    } while (::access(path_of(name).c_str(), F_OK) == 0);
+    return name;
+}
+
+void SegmentStore::adopt(const std::vector<std::string>& dead) {
+    for (const std::string& name : names_in(directory_)) {
+        const bool spare = name.ends_with(kSpareSuffix) || name.ends_with(kBlankSuffix);
+        if (spare && spares_.size() < max_spares_)
+            spares_.push_back(name);
+        else if (spare || name.ends_with(".new") || (name.ends_with(".tmp") && name != kPreparedName && name != kEmergencyName && name != kReserveName))
+            ::unlink(path_of(name).c_str());
+    }
+    // A prepared file may be half prepared; but its blocks are ours.
+    if (const std::string name = spare_name(kBlankSuffix); std::rename(path_of(kPreparedName).c_str(), path_of(name).c_str()) == 0)
+        spares_.insert(spares_.begin(), name);  // the last to be used: one whose blocks were written syncs faster
+    for (const std::string& name : dead) retire(name, false);
+}
+
+void SegmentStore::start() { thread_ = std::thread([this] { run(); }); }
+
+void SegmentStore::stop() {
+    {
+        const std::lock_guard lock(mutex_);
+        stopping_ = true;
+    }
+    wake_.notify_all();
+    if (thread_.joinable()) thread_.join();
+}
+
+void SegmentStore::run() {
+    std::unique_lock lock(mutex_);
+    while (!stopping_) {
+        if (prepared_ && has_emergency_files_) {
+            wake_.wait(lock, [this] { return !prepared_ || !has_emergency_files_ || stopping_; });
+            continue;
+        }
+        const bool wanted = !prepared_;
+        lock.unlock();
+        const bool made = wanted ? prepare() == 0 : make_emergency_files();
+        changed_();
+        lock.lock();
+        if (!made && !stopping_) wake_.wait_for(lock, kRetryAfter);
+    }
+}
+
+std::string SegmentStore::take_spare() {
+    const std::lock_guard lock(mutex_);
+    if (spares_.empty()) return {};
+    std::string spare = std::move(spares_.back());
+    spares_.pop_back();
+    return spare;
+}
+
+int SegmentStore::prepare() {
+    int error = prepare_from(take_spare());
+    const std::string kept = spare_name(kBlankSuffix);
+    const bool takes_kept = means_full(error) && std::rename(path_of(kEmergencyName).c_str(), path_of(kept).c_str()) == 0;
+    if (takes_kept) error = prepare_from(kept);
+    if (error != 0 && !means_full(error) && error != last_error_)
+        log_warning("segment_refused", {{"directory", directory_}, {"reason", std::strerror(error)}, {"hint", "no records are taken until that is mended"}});
+    last_error_ = error;
+    const std::lock_guard lock(mutex_);
+    const bool is_last_one = error == 0 && (takes_kept || (!has_emergency_segment() && !has_room_for_it()));
+    has_emergency_files_ = false;  // looked at anew
+    is_last_ = is_last_one;
+    disk_full_ = error != 0 || is_last_one;  // a disk that refuses for another reason takes no more either
+    prepared_ = ready_ = error == 0;         // behind the others: whoever sees it sees them
+    return error;
+}
+
+int SegmentStore::prepare_from(const std::string& spare) {
+    const std::string path = path_of(kPreparedName);
+    const bool recycled = !spare.empty() && std::rename(path_of(spare).c_str(), path.c_str()) == 0;
+    prepared_blocks_ = recycled && spare.ends_with(kSpareSuffix) ? Blocks::written : Blocks::reserved;
+    const int error = fill(path, recycled);
+    if (error == 0) return 0;
+    // The blocks of a recycled file are worth having when the disk is full; but of two that lack some, one gives the other its room.
+    const std::lock_guard lock(mutex_);
+    if (recycled && means_full(error) && spares_.empty() && std::rename(path.c_str(), path_of(spare).c_str()) == 0)
+        spares_.insert(spares_.begin(), spare);
+    else
+        ::unlink(path.c_str());
+    return error;
+}
+
+bool SegmentStore::has_emergency_segment() const {
+    struct stat kept {};
+    return ::stat(path_of(kEmergencyName).c_str(), &kept) == 0 && static_cast<std::uint64_t>(kept.st_size) >= file_bytes_;
+}
+
+bool SegmentStore::has_room_for_it() const {
+    return free_bytes(File::open(directory_, O_RDONLY | O_DIRECTORY)).value_or(0) >= emergency_bytes(file_bytes_);
+}
+
+int SegmentStore::fill(const std::string& path, bool recycled) {
+    errno = 0;
+    const auto pages = empty_lmdb_pages(file_bytes_);
+    if (!pages.ok()) return errno != 0 ? errno : EIO;
+    const File file = File::open(path, O_RDWR | O_CREAT | (recycled ? 0 : O_TRUNC));
+    if (!file.is_open()) return errno;
+    if (file.size_bytes() > file_bytes_ && ::ftruncate(file.descriptor(), static_cast<off_t>(file_bytes_)) != 0) return errno;
+    if (const int error = file.reserve(file_bytes_)) return error;
+    if (const int error = file.write_at(0, *pages)) return error;
+    if (::fsync(file.descriptor()) != 0) return errno;
+    return sync_directory(directory_);
+}
+
+bool SegmentStore::make_emergency_files() {
+    // What is there already stays: it may be all that there is.
+    const auto make = [this](const char* name, std::uint64_t least_bytes, std::uint64_t bytes) {
+        const File file = File::open(path_of(name), O_RDWR | O_CREAT);
+        if (!file.is_open()) return false;
+        const std::uint64_t before = file.size_bytes();
+        if (before >= bytes || file.reserve(bytes) == 0) return ::fsync(file.descriptor()) == 0;
+        if (before == 0 || ::ftruncate(file.descriptor(), static_cast<off_t>(before)) != 0) ::unlink(path_of(name).c_str());
+        return before >= least_bytes;
+    };
+    std::unique_lock lock(mutex_);
+    const bool has_reserve = make(kReserveName, kReserveBytes, kReserveBytes);  // which may change places with another file otherwise
+    lock.unlock();
+    // On a full disk the next dead segment is all the room that there will be.
+    if (const std::string spare = is_last_ ? take_spare() : ""; !spare.empty()) std::rename(path_of(spare).c_str(), path_of(kEmergencyName).c_str());
+    const bool made = has_reserve && make(kEmergencyName, file_bytes_, emergency_bytes(file_bytes_)) && sync_directory(directory_) == 0;
+    lock.lock();
+    has_emergency_files_ = made;
+    disk_full_ = is_last_ = !has_emergency_segment();
+    return made;
+}
+
+std::optional<Blocks> SegmentStore::take(const std::string& name) {
+    const std::lock_guard lock(mutex_);
+    // Renamed before anybody may prepare the next one under the old name.
+    const std::string from = path_of(kPreparedName);
+    if (!prepared_ || std::rename(from.c_str(), path_of(name).c_str()) != 0) return std::nullopt;
+    if (const int error = sync_directory(directory_)) {
+        errno = error;
+        return std::nullopt;
+    }
+    const Blocks blocks = prepared_blocks_;  // from here on those of the next one
+    ready_ = prepared_ = false;
+    wake_.notify_all();
+    return blocks;
+}
+
+void SegmentStore::retire(const std::string& name, bool in_use) {
+    const std::lock_guard lock(mutex_);
+    const std::string spare = spare_name(kSpareSuffix);
+    // Most of a small one's blocks would have to be made anew: then it only takes the place of a better one.
+    const bool is_worth_it = File::open(path_of(name), O_RDONLY).size_bytes() >= file_bytes_ / 2;
+    const bool is_wanted = !in_use && is_worth_it && spares_.size() + (prepared_ ? 1 : 0) < max_spares_;
+    const bool kept = is_wanted && std::rename(path_of(name).c_str(), path_of(spare).c_str()) == 0;
+    if (kept)
+        spares_.push_back(spare);
+    else
+        ::unlink(path_of(name).c_str());
+    wake_.notify_all();
+}
+
+int SegmentStore::replace_in_reserve(const std::string& name, ByteView bytes) {
+    const std::lock_guard lock(mutex_);
+    has_emergency_files_ = false;  // it is made larger again as soon as there is room
+    const std::string reserve = path_of(kReserveName), path = path_of(name);
+    const File file = File::open(reserve, O_RDWR);
+    if (!file.is_open()) return errno == ENOENT ? ENOSPC : errno;
+    if (const int error = file.write_at(0, bytes)) return error;
+    if (::ftruncate(file.descriptor(), static_cast<off_t>(bytes.size())) != 0 || ::fsync(file.descriptor()) != 0) return errno;
+    // Where files cannot change places, the old one's room is lost to whoever else writes.
+    if (::renameat2(AT_FDCWD, reserve.c_str(), AT_FDCWD, path.c_str(), RENAME_EXCHANGE) != 0 && std::rename(reserve.c_str(), path.c_str()) != 0)
+        return errno;
+    return sync_directory(directory_);
+}
+
+}  // namespace sedge::node

@@ -1,0 +1,115 @@
+// The sockets between nodes: one ROUTER that receives, and for each peer that this node has something to say to a DEALER for records and one for
+// all else. Event loop only.
+//
+// Nothing is promised of a message: it may be lost, late or doubled. The core asks again for whatever it needs.
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "node/core/base/effects.h"
+#include "node/io/config/config_values.h"
+#include "node/io/zmq/incoming_connections.h"
+#include "node/io/zmq/peer_names.h"
+#include "node/io/zmq/zmq_message.h"
+#include "schema/limits.h"
+#include "schema/status.h"
+
+namespace sedge::node {
+
+constexpr std::size_t kMaxIncomingPeers = 2 * limits::kMaxNodes;  // connections from other nodes; more have to wait
+
+struct PeerDoorOptions {
+    HostPort listen;
+    std::size_t max_links = 512;                      // the one idle for the longest goes first
+    std::size_t max_waiting_bytes = 32u << 20;        // for one link that is connected; above it messages are dropped
+    std::size_t max_unconnected_bytes = 256u << 10;   // for one that is not
+    std::uint64_t idle_ms = 120'000;                  // a link that nothing was sent over for so long is closed
+    std::uint64_t renew_ms = 10'000;                  // one that did not connect for so long is made anew, without what waited for it
+    std::size_t max_incoming = kMaxIncomingPeers;
+    int handshake_timeout_ms = 5'000;
+    int linger_ms = 500;                              // at the end, so that a farewell gets out
+};
+
+class PeerDoor {
+  public:
+    // invalid_config with one clear line when it cannot listen there.
+    static Result<std::unique_ptr<PeerDoor>> open(const PeerDoorOptions& options);
+    explicit PeerDoor(const PeerDoorOptions& options);  // for open(): does nothing yet
+    ~PeerDoor();
+    PeerDoor(const PeerDoor&) = delete;
+    PeerDoor& operator=(const PeerDoor&) = delete;
+
+    const HostPort& address() const { return address_; }
+
+    // The next message; false if there is none now.
+    bool receive(ZmqInbound& message);
+    // Waits 20 ms at most, when it first meets a host's name; else never. At a limit, or while the name's address is not known, the message is
+    // dropped and counted.
+    void send(SendPeer&& message, std::uint64_t now_ms);
+
+    // Calls lost(node) once for each peer whose connection broke since the last call. Closes links that idle, and those that do not connect, with
+    // what waits for them. Holds new connections off at the limit.
+    void watch_links(std::uint64_t now_ms, const std::function<void(NodeId)>& lost);
+
+    int fd() const { return fd_; }
+    bool has_input();
+    // What to poll beside fd(): readable when a connection came or went. Changes with every new link.
+    const std::vector<int>& monitor_fds() const { return monitor_fds_; }
+
+    struct Statistics {
+        std::uint64_t messages_received = 0, bytes_received = 0, messages_sent = 0, bytes_sent = 0;
+        std::uint64_t dropped = 0;  // at a limit, or since the peer's address makes no sense or is not known yet
+        std::uint64_t dropped_at_full_queue = 0;  // of those: to a connected peer
+        std::uint64_t connections_lost = 0;
+        std::size_t links = 0, connected = 0;
+        IncomingConnections::Statistics incoming = {};
+    };
+    Statistics statistics() const;
+
+  private:
+    struct Link {
+        NodeId node;
+        std::string endpoint;         // with a number, not a name
+        void* socket = nullptr;
+        void* monitor = nullptr;
+        int monitor_fd = -1;
+        bool connected = false;
+        std::uint64_t unconnected_since_ms = 0;
+        std::uint64_t used_ms = 0;
+        std::shared_ptr<std::atomic<std::size_t>> waiting;  // bytes that zmq has not handed to the kernel
+    };
+    using Links = std::map<std::pair<std::string, bool>, Link>;  // by address, and whether it is for records
+
+    Status start();
+    Links::iterator add_link(const Links::key_type& key, std::string endpoint, std::uint64_t now_ms);
+    Link* link_to(const SendPeer& message, std::uint64_t now_ms);
+    bool connect(Link& link);
+    Links::iterator drop(Links::iterator link);
+    bool is_reached(const Link& link, const SendPeer& message) const;
+    void close(Link& link);
+    bool is_stale(const Link& link, std::uint64_t now_ms) const { return !link.connected && now_ms >= link.unconnected_since_ms + options_.renew_ms; }
+    void list_monitors();
+    void close_idlest();
+
+    const PeerDoorOptions options_;
+    HostPort address_;
+    void* context_ = nullptr;
+    void* socket_ = nullptr;
+    void* monitor_ = nullptr;  // of socket_
+    int fd_ = -1;
+    PeerNames names_;
+    std::uint64_t links_made_ = 0;
+    Links links_;
+    zmq_msg_t sender_;  // of the message at hand, as zmq knows it
+    IncomingConnections incoming_;
+    std::vector<int> monitor_fds_;
+    Statistics counts_;
+};
+
+}  // namespace sedge::node
