@@ -1,6 +1,5 @@
 // Requests that another node can answer: sent on to it, and its answer back, so that a client may talk to any one node.
 #include <algorithm>
-#include <cstring>
 
 #include "node/core/broker_state.h"
 #include "node/core/base/frames.h"
@@ -8,30 +7,12 @@
 #include "node/core/topics/placement.h"
 
 namespace sedge::node {
-namespace {
 
-// The connection of a forwarded request: zmq gives clients no id that begins with a zero and is this long.
-constexpr std::size_t kForwardedIdBytes = 1 + 2 * sizeof(std::uint64_t);
+ConnectionId nobody() { return ConnectionId::internal(); }
 
-ConnectionId forwarded_id(NodeId node, std::uint64_t ticket) {
-    std::string id(kForwardedIdBytes, '\0');
-    std::memcpy(id.data() + 1, &node.value, sizeof node.value);
-    std::memcpy(id.data() + 1 + sizeof node.value, &ticket, sizeof ticket);
-    return {std::move(id)};
-}
+bool is_forwarded(const ConnectionId& id) { return !id.is_client(); }
 
-}  // namespace
-
-ConnectionId nobody() { return forwarded_id({}, 0); }
-
-bool is_forwarded(const ConnectionId& id) { return id.value.size() == kForwardedIdBytes && id.value[0] == '\0'; }
-
-std::pair<NodeId, std::uint64_t> forwarded_from(const ConnectionId& id) {
-    std::pair<NodeId, std::uint64_t> out;
-    std::memcpy(&out.first.value, id.value.data() + 1, sizeof out.first.value);
-    std::memcpy(&out.second, id.value.data() + 1 + sizeof out.first.value, sizeof out.second);
-    return out;
-}
+std::pair<NodeId, std::uint64_t> forwarded_from(const ConnectionId& id) { return {id.origin.node, id.is_forwarded() ? id.ticket() : 0}; }
 
 // --- Where a partition is served ---
 
@@ -162,7 +143,7 @@ void Broker::State::on_forward_request(Now now, const PeerEnvelope& envelope, In
         return;
     }
     ForwardedMessage inner(message);
-    on_client(now, forwarded_id(envelope.from, *ticket), inner);
+    on_client(now, ConnectionId::forwarded(envelope.from, *ticket), inner);
 }
 
 // --- Back at the node that the client talks to ---

@@ -25,8 +25,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     node::ConnectionId from;
     node::open_envelope(frames.front(), message, from);
 
-    const auto address =
-        node::has_envelope(from) ? node::address_frames(from) : std::vector{std::string_view(from.value)};
+    const auto address = node::has_envelope(from) ? node::address_frames(from) : std::vector{std::string_view(from.id)};
     fuzz_require(address.size() + message.frames() == frames.size(), "each frame is in the envelope or in the request");
     fuzz_require(std::equal(address.begin(), address.end(), frames.begin()), "a response repeats the envelope");
     for (std::size_t i = 1; i < message.frames(); ++i) {

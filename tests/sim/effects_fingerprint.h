@@ -42,6 +42,8 @@ class EffectsFingerprint {
     void fold(const PartitionId& id) { fold_all(id.topic, id.partition); }
     void fold(const TopicId& id) { into_.add(std::as_bytes(std::span(id.bytes))); }
 
+    // A simulated node has one client port and no principals.
+    void fold(const node::ConnectionId& connection) { fold(connection.id); }
     void fold(const node::JournalEntry& entry) {
         const auto& [type, partition, base_offset, payload] = entry;
         fold_all(static_cast<std::uint64_t>(type), partition, base_offset, payload);

@@ -32,7 +32,7 @@ void Network::to_client(std::uint64_t life, node::Send send) {
     const bool twice = !lost && random_.per_mille(world_.settings.duplicate);
     if (lost) ++world_.totals.messages_lost;
     if (twice) ++world_.totals.messages_duplicated;
-    const std::uint64_t at = arrival(clients_[send.to.value].last_arrival_us);
+    const std::uint64_t at = arrival(clients_[send.to.id].last_arrival_us);
     world_.events.schedule(at, [this, delivery = std::make_shared<Delivery>(Delivery{life, std::move(send), lost, twice})] {
         arrive(delivery);
     });
@@ -40,12 +40,12 @@ void Network::to_client(std::uint64_t life, node::Send send) {
 
 void Network::arrive(const std::shared_ptr<Delivery>& delivery) {
     const node::Send& send = delivery->send;
-    Peer& peer = clients_[send.to.value];
+    Peer& peer = clients_[send.to.id];
     if (peer.stalled_until_us > world_.clock.now_us() && !world_.calm) {
         world_.events.schedule(peer.stalled_until_us, [this, delivery] { arrive(delivery); });
         return;
     }
-    if (send.reply_bytes > 0) server_->on_reply_taken(delivery->life, send.to.value, send.reply_bytes);
+    if (send.reply_bytes > 0) server_->on_reply_taken(delivery->life, send.to.id, send.reply_bytes);
     if (delivery->lost || peer.endpoint == nullptr) return;
     peer.endpoint->on_answer(send.header, send.body);
     if (delivery->twice) peer.endpoint->on_answer(send.header, send.body);

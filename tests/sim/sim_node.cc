@@ -310,9 +310,9 @@ bool SimNode::write(node::JournalWrite& write) {
 
 void SimNode::send(node::Send& send) {
     world_.fingerprint.add(send.header);
-    if (world_.verbose) world_.note("answer to " + send.to.value + " #" + std::to_string(response_correlation_id(send.header).value_or(0)));
-    world_.answers.on_answer(send.to.value, send.header, send.body);
-    untaken_[send.to.value] += send.reply_bytes;
+    if (world_.verbose) world_.note("answer to " + send.to.id + " #" + std::to_string(response_correlation_id(send.header).value_or(0)));
+    world_.answers.on_answer(send.to.id, send.header, send.body);
+    untaken_[send.to.id] += send.reply_bytes;
     untaken_total_ += send.reply_bytes;
     network_.to_client(life_, std::move(send));
 }

@@ -7,7 +7,7 @@ namespace sedge::node {
 
 std::size_t ClientAccounts::outstanding_of(const ConnectionId& client) const {
     if (accounts_.empty()) return 0;
-    const auto found = accounts_.find(client.value);
+    const auto found = accounts_.find(client);
     return found == accounts_.end() ? 0 : found->second.outstanding_bytes;
 }
 
@@ -27,12 +27,12 @@ bool ClientAccounts::may_take(const ConnectionId& client, std::size_t bytes) con
 
 void ClientAccounts::on_sent(const ConnectionId& client, std::size_t bytes) {
     if (bytes == 0) return;
-    accounts_[client.value].outstanding_bytes += bytes;
+    accounts_[client].outstanding_bytes += bytes;
     outstanding_bytes_ += bytes;
 }
 
 void ClientAccounts::on_taken(const ConnectionId& client, std::size_t bytes) {
-    const auto found = accounts_.find(client.value);
+    const auto found = accounts_.find(client);
     if (found == accounts_.end()) return;
     const std::size_t taken = std::min(found->second.outstanding_bytes, bytes);
     found->second.outstanding_bytes -= taken;
@@ -44,7 +44,7 @@ bool ClientAccounts::begin_wait(const ConnectionId& client) {
     if (waiting_ >= limits_.waiting) return false;
     const std::size_t shared = limits_.waiting - limits_.waiting / kFirstWaitsPart;
     const std::size_t share = (shared - std::min(shared, waiting_)) / kWaitingShares;
-    Account& account = accounts_[client.value];
+    Account& account = accounts_[client];
     if (account.waiting > 0 && account.waiting >= std::min(limits_.waiting_per_connection, share)) return false;
     ++account.waiting;
     ++waiting_;
@@ -52,7 +52,7 @@ bool ClientAccounts::begin_wait(const ConnectionId& client) {
 }
 
 void ClientAccounts::end_wait(const ConnectionId& client) {
-    const auto found = accounts_.find(client.value);
+    const auto found = accounts_.find(client);
     assert(found != accounts_.end() && found->second.waiting > 0);
     --found->second.waiting;
     --waiting_;

@@ -51,7 +51,7 @@ class ClientAccounts {
         std::size_t outstanding_bytes = 0;
         std::size_t waiting = 0;
     };
-    using Accounts = std::unordered_map<std::string, Account>;
+    using Accounts = std::unordered_map<ConnectionId, Account, ConnectionIdHash>;
     std::size_t outstanding_of(const ConnectionId& client) const;
     void forget_if_settled(Accounts::iterator account);
 

@@ -6,6 +6,7 @@
 #include <variant>
 #include <vector>
 
+#include "node/core/base/connection_id.h"
 #include "node/core/base/journal_write.h"
 #include "node/core/base/member.h"
 #include "schema/bytes.h"
@@ -19,12 +20,6 @@ struct Now {
     std::uint64_t monotonic_ms = 0;
     std::uint64_t wall_ms = 0;
     bool wall_is_trusted = true;  // false: not synchronised, or has just jumped; records age by running time
-};
-
-// A client's connection, by the routing id that the ROUTER socket gave it.
-struct ConnectionId {
-    std::string value;
-    auto operator<=>(const ConnectionId&) const = default;
 };
 
 // One message to one client: a header frame, then body frames by reference. When the client has taken it (or is gone), the shell

@@ -122,7 +122,7 @@ bool FrontDoor::send_frames(std::span<const std::string_view> address, Send& ans
 bool FrontDoor::send(Send&& answer, std::uint64_t now_ms) {
     last_send_ms_ = now_ms;
     if (!has_envelope(answer.to)) {
-        const std::string_view routing_id = answer.to.value;
+        const std::string_view routing_id = answer.to.id;
         return book_and_send(answer.to, answer.reply_bytes, std::span(&routing_id, 1), answer, now_ms);
     }
     constexpr std::size_t kRoutingIdAndDelimiter = 2;

@@ -5,8 +5,8 @@
 namespace sedge::node {
 namespace {
 
-// An id with an envelope is this marker, then each frame behind a length byte. The ids that libzmq generates and those
-// of forwarded requests begin with a zero byte.
+// An id with an envelope is this marker, then each frame behind a length byte. The ids that libzmq generates
+// begin with a zero byte.
 constexpr char kEnvelopeMarker = '\xff';
 
 void append_address_frame(std::string& id, std::string_view frame) {
@@ -45,13 +45,13 @@ void require_response(Request request, ZmqInbound& message) {
 bool open_envelope(std::string_view routing_id, ZmqInbound& message, ConnectionId& from) {
     const std::size_t frames = count_envelope_frames(message);
     if (frames == 0 && !routing_id.starts_with(kEnvelopeMarker)) {
-        from.value.assign(routing_id);
+        from.id.assign(routing_id);
         return true;
     }
-    from.value.assign(1, kEnvelopeMarker);
-    append_address_frame(from.value, routing_id);
+    from.id.assign(1, kEnvelopeMarker);
+    append_address_frame(from.id, routing_id);
     if (frames == 0) return true;
-    for (std::size_t i = 0; i < frames; ++i) append_address_frame(from.value, as_text(message.bytes(i)));
+    for (std::size_t i = 0; i < frames; ++i) append_address_frame(from.id, as_text(message.bytes(i)));
     const bool is_req_socket = message.is_from_req_socket();
     const bool waits_for_response = is_req_socket || frames > 1;  // a proxy hides the type of the original socket
     message.drop_front(frames);
@@ -62,11 +62,11 @@ bool open_envelope(std::string_view routing_id, ZmqInbound& message, ConnectionI
     return !is_req_socket || has_correlation_id(decoded);
 }
 
-bool has_envelope(const ConnectionId& connection) { return connection.value.starts_with(kEnvelopeMarker); }
+bool has_envelope(const ConnectionId& connection) { return connection.id.starts_with(kEnvelopeMarker); }
 
 std::vector<std::string_view> address_frames(const ConnectionId& connection) {
     std::vector<std::string_view> frames;
-    for (std::string_view rest = std::string_view(connection.value).substr(1); !rest.empty();) {
+    for (std::string_view rest = std::string_view(connection.id).substr(1); !rest.empty();) {
         frames.push_back(rest.substr(1, static_cast<unsigned char>(rest.front())));
         rest.remove_prefix(1 + frames.back().size());
     }

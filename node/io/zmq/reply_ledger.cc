@@ -49,7 +49,7 @@ bool ReplyLedger::has_news() const { return news_->any.load(std::memory_order_re
 
 ReplyLedger::Booking ReplyLedger::book(const ConnectionId& to, std::size_t wire_bytes, std::size_t reply_bytes, bool wants_receipt,
                                        std::uint64_t now_ms) {
-    auto& account = accounts_[to.value];
+    auto& account = accounts_[to.id];
     if (!account) account = std::make_shared<Account>(to);
     account->last_use_ms = now_ms;
     const std::size_t cost = wire_bytes + kAnswerOverheadBytes;

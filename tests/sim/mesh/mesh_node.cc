@@ -281,7 +281,7 @@ void MeshNode::carry_out(node::Now now, std::uint64_t now_us) {
             if (send.reply_bytes != 0) broker_->on_reply_taken(send.to, send.reply_bytes);
             Buffer body;
             for (const SharedBytes& each : send.body) body.insert(body.end(), each.view().begin(), each.view().end());
-            outbound_.to_client(send.to.value, std::move(send.header), std::move(body));
+            outbound_.to_client(send.to.id, std::move(send.header), std::move(body));
         }
         for (node::SendPeer& send : effects.peer_sends) {
             Frames frames{std::move(send.header)};

@@ -24,7 +24,7 @@ class FakeGroups {
     void answer_at(const std::string& node, Answer&& answer) {
         keep(coordinator_->on_tick(now_ms(), {}));
         std::erase_if(replies_, [&](const node::GroupCoordinator::Reply& reply) {
-            const std::string& to = reply.to.from.value;
+            const std::string& to = reply.to.from.id;
             if (!to.starts_with(node + '/')) return false;
             answer(to.substr(node.size() + 1), reply.to.correlation_id, reply.body);
             return true;

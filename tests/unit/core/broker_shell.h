@@ -239,7 +239,7 @@ class BrokerShell {
         auto response = decode_response(each.header, asked_.at(*id));
         REQUIRE(response.ok());
         if (takes_answers && each.reply_bytes != 0) broker_->on_reply_taken(each.to, each.reply_bytes);
-        answers.push_back({each.to.value, std::move(*response), std::move(each.body), each.reply_bytes});
+        answers.push_back({each.to.id, std::move(*response), std::move(each.body), each.reply_bytes});
     }
 
   public:

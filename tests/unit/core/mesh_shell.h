@@ -389,7 +389,7 @@ class MeshShell {
         REQUIRE(id);
         auto response = decode_response(send.header, asked_.at(*id));
         REQUIRE(response.ok());
-        const bool is_new = answers_.emplace(*id, TestAnswer{send.to.value, std::move(*response), std::move(send.body), 0}).second;
+        const bool is_new = answers_.emplace(*id, TestAnswer{send.to.id, std::move(*response), std::move(send.body), 0}).second;
         REQUIRE(is_new);
     }
 

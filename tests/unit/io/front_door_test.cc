@@ -112,7 +112,7 @@ TEST_CASE("answers to nobody are counted and come back", "[front_door]") {
     CHECK(door->statistics().dropped_unroutable == 1);
     std::size_t taken = 0;
     door->collect_taken([&](const ConnectionId& from, std::size_t bytes) {
-        CHECK(from.value == "nobody");
+        CHECK(from.id == "nobody");
         taken += bytes;
     });
     CHECK(taken == 5'000);

@@ -13,7 +13,7 @@ constexpr ReplyLedger::Limits kLimits{100'000, 200'000, 10'000};
 struct TakenSoFar {
     std::map<std::string, std::size_t> bytes;
     std::function<void(const ConnectionId&, std::size_t)> sink() {
-        return [this](const ConnectionId& from, std::size_t count) { bytes[from.value] += count; };
+        return [this](const ConnectionId& from, std::size_t count) { bytes[from.id] += count; };
     }
 };
 

@@ -1,0 +1,78 @@
+// Identifies the sender of a request, and with it the destination of the response.
+#pragma once
+
+#include <cassert>
+#include <compare>
+#include <cstddef>
+#include <cstdint>
+#include <cstring>
+#include <functional>
+#include <string>
+
+#include "node/core/base/member.h"
+
+namespace sedge::node {
+
+// The position of a client port in the event loop's list of ports.
+struct ClientPortId {
+    std::uint16_t value = 0;
+    auto operator<=>(const ClientPortId&) const = default;
+};
+
+// How a request reached the core.
+struct Origin {
+    enum class Kind : std::uint8_t {
+        client,     // through a client port of this node
+        forwarded,  // from another node, on behalf of one of its clients
+        internal,   // the core made the request itself; the response is dropped
+    };
+    Kind kind = Kind::client;
+    ClientPortId port = {};  // only for Kind::client
+    NodeId node = {};        // only for Kind::forwarded
+    auto operator<=>(const Origin&) const = default;
+};
+
+// The identity that a client port has authenticated. No port authenticates yet, so every principal is anonymous.
+struct Principal {
+    std::string name;  // empty: anonymous
+    auto operator<=>(const Principal&) const = default;
+};
+
+// Two ids are equal only if all their fields are: a port must report a response as taken with the id that the
+// response was sent to. Copying allocates only for an `id` that is longer than those that libzmq generates.
+struct ConnectionId {
+    // Unique within the origin. A client port chooses these bytes, and the core never interprets them.
+    std::string id;
+    Origin origin = {};
+    Principal principal = {};
+
+    // A request that `node` forwarded. The response carries `ticket` back; 0 means that the node wants no response.
+    static ConnectionId forwarded(NodeId node, std::uint64_t ticket) {
+        std::string id(sizeof ticket, '\0');
+        std::memcpy(id.data(), &ticket, sizeof ticket);
+        return {std::move(id), {.kind = Origin::Kind::forwarded, .node = node}};
+    }
+    static ConnectionId internal() { return {{}, {.kind = Origin::Kind::internal}}; }
+
+    bool is_client() const { return origin.kind == Origin::Kind::client; }
+    bool is_forwarded() const { return origin.kind == Origin::Kind::forwarded; }
+    bool is_internal() const { return origin.kind == Origin::Kind::internal; }
+
+    // Requires is_forwarded().
+    std::uint64_t ticket() const {
+        std::uint64_t ticket = 0;
+        assert(is_forwarded() && id.size() == sizeof ticket);
+        std::memcpy(&ticket, id.data(), sizeof ticket);
+        return ticket;
+    }
+
+    auto operator<=>(const ConnectionId&) const = default;
+};
+
+struct ConnectionIdHash {
+    std::size_t operator()(const ConnectionId& connection) const {
+        return std::hash<std::string>{}(connection.id) ^ connection.origin.port.value ^ connection.origin.node.value;
+    }
+};
+
+}  // namespace sedge::node
