@@ -386,6 +386,10 @@ void Broker::State::apply_life(Now now, NodeId node, ByteView value) {
     const auto newest = decode_node_life(value);
     if (!newest) return;
     const bool is_news = std::exchange(mesh.life.nonces[node], newest->nonce) != newest->nonce;
+    // A new node soon takes its list of topics for complete, and a restarted node reports only topics that it has confirmed.
+    if (is_news && node != options.node_id && newest->starts == 1)
+        for (const auto& [name, topic] : catalogue.topics())
+            if (!topic->is_agreed) mesh.registers->confirm_now(now.monotonic_ms, topic_key(name));
     if (node != options.node_id || newest->nonce == options.start_nonce) return;
     // While this start waits to be let in, another one was. Whoever speaks as a node that lives elsewhere takes the messages meant for it.
     // One message is believed here: a disk that is wrongly taken for an older one is filled again, but the other mistake would cost records.

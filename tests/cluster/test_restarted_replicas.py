@@ -111,3 +111,15 @@ def test_node_that_has_just_joined_calls_no_topic_unknown(new_node):
         before = node.start()
         assert b"t" in Sedge(node).run("topic", "list").stdout.split()
         Sedge(node).run("produce", "t", stdin=b"x\n")
+
+
+def test_node_that_joins_restarted_nodes_calls_no_topic_unknown(new_node):
+    mesh = Mesh(new_node, 3).start()
+    mesh.create_topic("t")
+    first, second, _ = mesh.nodes
+    for node in mesh.nodes:
+        node.kill()
+    first.start()
+    second.start()
+    newcomer = new_node(name="n4", options=["--name", "n4", "--segment-bytes", "16MB", "--join", first.address]).start()
+    assert mesh.describe("t", newcomer)["name"] == "t"

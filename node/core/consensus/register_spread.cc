@@ -155,6 +155,10 @@ void Registers::State::doubt(const RegisterKey& key, std::uint64_t due_ms) {
     doubts_due.emplace(due_ms, key);
 }
 
+void Registers::confirm_now(std::uint64_t now_ms, const RegisterKey& key) {
+    if (state_->doubts.contains(key) && !state_->known.contains(key)) state_->doubt(key, now_ms);
+}
+
 void Registers::State::trust(const RegisterKey& key) {
     const auto found = doubts.find(key);
     if (found == doubts.end()) return;

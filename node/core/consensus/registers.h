@@ -113,6 +113,9 @@ class Registers {
     void on_members(const std::vector<Member>& members);
     // Ask this node for every value that it knows and this one does not.
     void ask_for_news(NodeId whom);
+    // If this voter has accepted a value for the key and does not know whether it was chosen, reads the register now
+    // instead of waiting for register updates. The result is reported to all members.
+    void confirm_now(std::uint64_t now_ms, const RegisterKey& key);
     // Payload of a register_* message; what does not parse is dropped (false).
     bool on_message(std::uint64_t now_ms, NodeId from, PeerKind kind, ByteView payload);
     void on_tick(std::uint64_t now_ms);
