@@ -24,6 +24,18 @@ DiskMark Broker::State::own_disk() const {
     return {memory, std::max(marks.own(mesh.life.synced), marks.most(memory))};  // the second: see renew_disk()
 }
 
+void Broker::State::hear_disk_mark(const PeerEnvelope& envelope) {
+    const auto admitted = mesh.life.nonces.find(envelope.from);
+    const Member* sender = member(envelope.from);
+    // Gossip may know of a newer incarnation before its register update arrives.
+    const bool is_admitted = admitted != mesh.life.nonces.end() && admitted->second == envelope.from_nonce && sender != nullptr &&
+                             sender->facts.start_nonce == envelope.from_nonce;
+    if (is_admitted)
+        mesh.life.marks.hear_admitted(envelope.from, envelope.from_nonce, envelope.disk);
+    else
+        mesh.life.marks.hear(envelope.from, envelope.disk);
+}
+
 // Beside what is written anyway, now and then: a mesh that is idle stays so.
 void Broker::State::store_marks(Now now) {
     LifeState& life = mesh.life;

@@ -13,7 +13,9 @@ void Broker::State::send_peer(NodeId to, const std::string& address, PeerKind ki
                          kind == PeerKind::repair_reply;
     SendPeer send{to, address, {}, std::move(body), is_bulk};
     PeerEnvelope envelope{kPeerVersion, options.mesh_id, options.node_id, options.start_nonce, to, kind, payload};
-    if (!mesh.life.check_in) envelope.disk = own_disk();  // until then nobody is to remember it
+    // Peers must neither remember a disk that is still being checked, nor lower their mark to an older disk's.
+    const bool is_vetted = !mesh.life.check_in && (!mesh.life.is_older || mesh.life.may_replicate());
+    if (is_vetted) envelope.disk = own_disk();
     if (kind == PeerKind::chunks) envelope.asked_by = mesh.asked_by[to];
     encode_peer_envelope(envelope, send.header);
     effects.peer_sends.push_back(std::move(send));
@@ -60,7 +62,7 @@ void Broker::on_peer_message(Now now, InboundMessage& message) {
             s.mesh.notes.on_other_mesh(now.monotonic_ms, envelope->mesh_id, envelope->kind == PeerKind::join_answer);
         return;
     }
-    s.mesh.life.marks.hear(envelope->from, envelope->disk);
+    s.hear_disk_mark(*envelope);
     if (s.mesh.life.stage == LifeState::Stage::alone) s.check_in(now, true);  // before its memory votes for anybody
     s.on_peer(now, *envelope, message);
 }

@@ -193,6 +193,7 @@ struct Broker::State {
 
     // --- broker_life.cc: this start of the process in its node's life (docs/replication.md) ---
     DiskMark own_disk() const;
+    void hear_disk_mark(const PeerEnvelope& envelope);
     void store_marks(Now now);
     void add_marks(SharedBytes encoded);
     void renew_lazy_logs();

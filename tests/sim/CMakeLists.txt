@@ -51,7 +51,7 @@ add_test(NAME sim.rot COMMAND sedge-mesh-sim --scenario rot --seeds 40)
 set_tests_properties(sim.fault_01_lying_disk sim.wrong_clock sim.rot PROPERTIES TIMEOUT 600 LABELS "sim")
 
 # Seeds that found bugs in the rules for restarted replicas and voters.
-foreach(seed 163 3029 31346 31916)
+foreach(seed 163 3029 10390 31346 31916)
     add_test(NAME sim.mesh_seed_${seed} COMMAND sedge-mesh-sim --seed ${seed})
     set_tests_properties(sim.mesh_seed_${seed} PROPERTIES TIMEOUT 600 LABELS "sim")
 endforeach()

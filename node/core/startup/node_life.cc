@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <utility>
 
 #include "schema/msgpack.h"
 
@@ -54,8 +55,17 @@ void DiskMarks::hear(NodeId node, const DiskMark& mark) {
     if (known == marks_.end() && marks_.size() >= life_limits::kMaxMarks) return;
     if (known == marks_.end()) known = marks_.emplace(mark.memory, Heard{node, 0}).first;
     if (mark.synced <= known->second.synced) return;
-    known->second = {node, mark.synced};
+    known->second.node = node;
+    known->second.synced = mark.synced;
     has_changed_ = true;
+}
+
+void DiskMarks::hear_admitted(NodeId node, std::uint64_t nonce, const DiskMark& mark) {
+    hear(node, mark);
+    const auto known = marks_.find(mark.memory);
+    if (known == marks_.end() || std::exchange(known->second.admitted_nonce, nonce) == nonce) return;
+    has_changed_ = has_changed_ || known->second.synced != mark.synced;
+    known->second.synced = mark.synced;
 }
 
 std::uint64_t DiskMarks::most(AcceptorId memory) const {
@@ -123,6 +133,7 @@ bool DiskMarks::restore(ByteView bytes) {
         if (!memory || !node || !synced) return false;
         if (*memory == 0 && *synced != kNotAsked) asked_at_ = *synced;
         has_lost_votes_ = has_lost_votes_ || (*memory == 0 && *node != 0);
+        marks_.erase(AcceptorId{*memory});  // a later entry may have lowered the mark
         hear(NodeId{*node}, {AcceptorId{*memory}, *synced});
     }
     has_changed_ = false;

@@ -41,6 +41,9 @@ bool goes_on(const NodeLife& last, const NodeLife& next);
 class DiskMarks {
   public:
     void hear(NodeId node, const DiskMark& mark);
+    // The same, from the incarnation that the mesh has admitted for that node. Its first report replaces the mark, even
+    // by a lower one: after a rollback that fencing missed, a mark from before it would reject the caught-up disk.
+    void hear_admitted(NodeId node, std::uint64_t nonce, const DiskMark& mark);
     std::uint64_t most(AcceptorId memory) const;            // 0: never heard of
     std::optional<NodeId> node_of(AcceptorId memory) const;  // whose disk it is, or was
     // The own disk. What a start writes before it has found out what its disk is does not count: an older one that starts again and again
@@ -65,6 +68,7 @@ class DiskMarks {
     struct Heard {
         NodeId node;
         std::uint64_t synced = 0;
+        std::uint64_t admitted_nonce = 0;  // of the incarnation that last replaced the mark; not stored
     };
     std::map<AcceptorId, Heard> marks_;
     std::optional<std::uint64_t> asked_at_;

@@ -56,6 +56,17 @@ TEST_CASE("of each disk the most is remembered, also by the next start", "[node_
     for (std::size_t size = 0; size < bytes.size(); ++size) CHECK(!DiskMarks().restore(bytes.view().first(size)));
 }
 
+TEST_CASE("the first report of an admitted incarnation replaces a disk mark, also after a restart", "[node_life]") {
+    DiskMarks marks, restored;
+    marks.hear(NodeId{1}, {AcceptorId{7}, 100});
+    REQUIRE(restored.restore(marks.encode().view()));
+    marks.hear_admitted(NodeId{1}, 42, {AcceptorId{7}, 60});
+    marks.hear_admitted(NodeId{1}, 42, {AcceptorId{7}, 50});  // overtaken
+    CHECK(marks.most(AcceptorId{7}) == 60);
+    REQUIRE(restored.restore(marks.encode().view()));
+    CHECK(restored.most(AcceptorId{7}) == 60);
+}
+
 TEST_CASE("what is written before a disk is known does not count, over all starts up to the one that is told", "[node_life]") {
     DiskMarks marks;
     marks.ask(20);
