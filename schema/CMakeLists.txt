@@ -3,3 +3,14 @@ file(GLOB sources CONFIGURE_DEPENDS *.cc)
 add_library(sedge_schema STATIC ${sources})
 target_compile_options(sedge_schema PRIVATE ${SEDGE_SIMULATED_OPTIONS})
 target_link_libraries(sedge_schema PRIVATE $<BUILD_INTERFACE:sedge_options> PkgConfig::zstd PkgConfig::lz4)
+
+# msgpack-c's C++ headers. Only msgpack.cc includes them, so users of an installed libsedge do not need them.
+find_path(SEDGE_MSGPACK_DIR msgpack.hpp)
+if(NOT SEDGE_MSGPACK_DIR)
+    message(FATAL_ERROR "Sedge needs msgpack.hpp: install msgpack-cxx (on Debian, libmsgpack-cxx-dev)")
+endif()
+target_include_directories(sedge_schema SYSTEM PRIVATE ${SEDGE_MSGPACK_DIR})
+# With an initial stack size of 0, the parser allocates only when it enters an array or a map.
+target_compile_definitions(sedge_schema PRIVATE MSGPACK_NO_BOOST MSGPACK_EMBED_STACK_SIZE=0)
+# A unity build would leak the library's macros into unrelated files.
+set_source_files_properties(msgpack.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)

@@ -2,298 +2,291 @@
 
 #include <bit>
 #include <cmath>
-#include <cstring>
+#include <msgpack/null_visitor.hpp>
+#include <msgpack/pack.hpp>
+#include <msgpack/unpack.hpp>
 
 #include "schema/limits.h"
 
 namespace sedge {
 namespace {
 
-// The format's tags that are not ranges (fix types are: 00-7f, 80-8f, 90-9f, a0-bf, e0-ff).
-enum Tag : std::uint8_t {
-    kNil = 0xC0, kNeverUsed = 0xC1, kFalse = 0xC2, kTrue = 0xC3, kBin8 = 0xC4, kBin16 = 0xC5, kBin32 = 0xC6,
-    kExt8 = 0xC7, kExt16 = 0xC8, kExt32 = 0xC9, kFloat32 = 0xCA, kFloat64 = 0xCB, kUint8 = 0xCC, kUint16 = 0xCD,
-    kUint32 = 0xCE, kUint64 = 0xCF, kInt8 = 0xD0, kInt16 = 0xD1, kInt32 = 0xD2, kInt64 = 0xD3, kFixExt1 = 0xD4,
-    kFixExt16 = 0xD8, kStr8 = 0xD9, kStr16 = 0xDA, kStr32 = 0xDB, kArray16 = 0xDC, kArray32 = 0xDD, kMap16 = 0xDE,
-    kMap32 = 0xDF,
+// msgpack-c's packer on a Buffer.
+class Packer {
+  public:
+    explicit Packer(Buffer& out) : out_(out), packer_(*this) {}
+
+    msgpack::packer<Packer>* operator->() { return &packer_; }
+
+    void write(const char* data, std::size_t size) {
+        const auto* const bytes = reinterpret_cast<const std::byte*>(data);
+        if (size == 1) {
+            out_.push_back(*bytes);
+        } else {
+            out_.insert(out_.end(), bytes, bytes + size);
+        }
+    }
+
+  private:
+    Buffer& out_;
+    msgpack::packer<Packer> packer_;
 };
 
-void append_tagged(Buffer& out, std::uint8_t tag, std::uint64_t value, unsigned width) {
-    std::byte bytes[9];
-    bytes[0] = static_cast<std::byte>(tag);
-    for (unsigned i = 0; i < width; ++i) bytes[width - i] = static_cast<std::byte>(value >> (8 * i) & 0xFF);
-    out.insert(out.end(), bytes, bytes + width + 1);
+// Base of the visitors that read one value: it rejects every type, and each visitor accepts the types that it reads.
+// The parser never enters an array or a map, so it does not allocate.
+struct Rejecting : msgpack::null_visitor {
+    static bool visit_nil() { return false; }
+    static bool visit_boolean(bool) { return false; }
+    static bool visit_positive_integer(std::uint64_t) { return false; }
+    static bool visit_negative_integer(std::int64_t) { return false; }
+    static bool visit_float32(float) { return false; }
+    static bool visit_float64(double) { return false; }
+    static bool visit_str(const char*, std::uint32_t) { return false; }
+    static bool visit_bin(const char*, std::uint32_t) { return false; }
+    static bool visit_ext(const char*, std::uint32_t) { return false; }
+    static bool start_array(std::uint32_t) { return false; }
+    static bool start_map(std::uint32_t) { return false; }
+};
+
+template <class Value>
+struct Reading : Rejecting {
+    explicit Reading(Value& out) : out_(out) {}
+
+  protected:
+    bool accept(Value value) {
+        out_ = value;
+        return true;
+    }
+
+  private:
+    Value& out_;
+};
+
+struct BooleanVisitor : Reading<bool> {
+    using Reading::Reading;
+    bool visit_boolean(bool value) { return accept(value); }
+};
+
+// The parser calls visit_negative_integer for every signed type, in which some encoders also write positive numbers.
+struct UnsignedVisitor : Reading<std::uint64_t> {
+    using Reading::Reading;
+    bool visit_positive_integer(std::uint64_t value) { return accept(value); }
+    bool visit_negative_integer(std::int64_t value) { return value >= 0 && accept(static_cast<std::uint64_t>(value)); }
+};
+
+struct WholeNumberVisitor : UnsignedVisitor {
+    using UnsignedVisitor::UnsignedVisitor;
+    bool visit_float32(float value) { return visit_float64(value); }
+    bool visit_float64(double value) {
+        constexpr double kMostExact = 9'007'199'254'740'992.0;  // 2^53: larger integers may have been rounded
+        const bool is_whole = value >= 0 && value <= kMostExact && std::trunc(value) == value;
+        return is_whole && accept(static_cast<std::uint64_t>(value));
+    }
+};
+
+struct SignedVisitor : Reading<std::int64_t> {
+    using Reading::Reading;
+    bool visit_positive_integer(std::uint64_t value) {
+        return value <= INT64_MAX && accept(static_cast<std::int64_t>(value));
+    }
+    bool visit_negative_integer(std::int64_t value) { return accept(value); }
+};
+
+struct RealVisitor : Reading<double> {
+    using Reading::Reading;
+    bool visit_float32(float value) { return accept(value); }
+    bool visit_float64(double value) { return accept(value); }
+};
+
+struct TextVisitor : Reading<std::string_view> {
+    using Reading::Reading;
+    bool visit_str(const char* data, std::uint32_t size) { return accept({data, size}); }
+};
+
+struct BinVisitor : Reading<ByteView> {
+    using Reading::Reading;
+    bool visit_bin(const char* data, std::uint32_t size) { return accept(as_bytes(std::string_view(data, size))); }
+};
+
+struct BlobVisitor : BinVisitor {
+    using BinVisitor::BinVisitor;
+    bool visit_str(const char* data, std::uint32_t size) { return visit_bin(data, size); }
+};
+
+// Notes the type of the first value, and the size of an array or a map, and stops the parser there.
+struct TypeVisitor : msgpack::null_visitor {
+    using Type = MsgpackReader::Type;
+
+    bool visit_nil() { return found(Type::nil); }
+    bool visit_boolean(bool) { return found(Type::boolean); }
+    bool visit_positive_integer(std::uint64_t) { return found(Type::uint); }
+    bool visit_negative_integer(std::int64_t) { return found(Type::negative); }
+    bool visit_float32(float) { return found(Type::real); }
+    bool visit_float64(double) { return found(Type::real); }
+    bool visit_str(const char*, std::uint32_t) { return found(Type::str); }
+    bool visit_bin(const char*, std::uint32_t) { return found(Type::bin); }
+    bool visit_ext(const char*, std::uint32_t) { return found(Type::ext); }
+    bool start_array(std::uint32_t elements) { return found(Type::array, elements); }
+    bool start_map(std::uint32_t pairs) { return found(Type::map, pairs); }
+
+    bool found(Type found_type, std::uint32_t found_count = 0) {
+        type = found_type;
+        count = found_count;
+        return false;
+    }
+
+    Type type = Type::none;
+    std::uint32_t count = 0;
+};
+
+// Accepts any value that is nested at most limits::kMaxMsgpackDepth deep, which also bounds the parser's stack.
+class SkippingVisitor : public msgpack::null_visitor {
+  public:
+    bool start_array(std::uint32_t) { return ++depth_ <= limits::kMaxMsgpackDepth; }
+    bool start_map(std::uint32_t) { return ++depth_ <= limits::kMaxMsgpackDepth; }
+    bool end_array() { return --depth_ >= 0; }
+    bool end_map() { return --depth_ >= 0; }
+
+  private:
+    int depth_ = 0;
+};
+
+// Each visitor gets its own copy of the parser, which the compiler reduces to the types that the visitor accepts.
+template <class Visitor>
+[[gnu::flatten]] bool parse_value(ByteView bytes, std::size_t& parsed_bytes, Visitor& visitor) {
+    return msgpack::parse(as_text(bytes).data(), bytes.size(), parsed_bytes, visitor);
 }
 
-// `tag8`, `tag16`, `tag32`: for sizes of that width; 0 where the format has none.
-void append_size(Buffer& out, std::size_t size, std::uint8_t tag8, std::uint8_t tag16, std::uint8_t tag32) {
-    if (tag8 != 0 && size <= UINT8_MAX)
-        append_tagged(out, tag8, size, 1);
-    else if (size <= UINT16_MAX)
-        append_tagged(out, tag16, size, 2);
-    else
-        append_tagged(out, tag32, size, 4);
-}
-
-void append_bytes(Buffer& out, ByteView bytes) { out.insert(out.end(), bytes.begin(), bytes.end()); }
-
-std::uint64_t big_endian(const std::byte* at, std::size_t width) {
-    std::uint64_t value = 0;
-    for (std::size_t i = 0; i < width; ++i) value = value << 8 | std::to_integer<std::uint64_t>(at[i]);
-    return value;
+template <class Value>
+std::optional<Value> value_if(bool is_read, const Value& value) {
+    return is_read ? std::optional(value) : std::nullopt;
 }
 
 }  // namespace
 
-void MsgpackWriter::nil() { out_.push_back(std::byte{kNil}); }
-void MsgpackWriter::boolean(bool value) { out_.push_back(std::byte{value ? kTrue : kFalse}); }
+void MsgpackWriter::nil() { Packer(out_)->pack_nil(); }
+void MsgpackWriter::boolean(bool value) { value ? Packer(out_)->pack_true() : Packer(out_)->pack_false(); }
+void MsgpackWriter::uint(std::uint64_t value) { Packer(out_)->pack_uint64(value); }
+void MsgpackWriter::sint(std::int64_t value) { Packer(out_)->pack_int64(value); }
+void MsgpackWriter::array(std::uint32_t size) { Packer(out_)->pack_array(size); }
+void MsgpackWriter::map(std::uint32_t size) { Packer(out_)->pack_map(size); }
 
-void MsgpackWriter::uint(std::uint64_t value) {
-    if (value < 0x80)
-        out_.push_back(static_cast<std::byte>(value));
-    else if (value <= UINT8_MAX)
-        append_tagged(out_, kUint8, value, 1);
-    else if (value <= UINT16_MAX)
-        append_tagged(out_, kUint16, value, 2);
-    else if (value <= UINT32_MAX)
-        append_tagged(out_, kUint32, value, 4);
-    else
-        append_tagged(out_, kUint64, value, 8);
+// Not pack_double(): it writes a whole number as an integer, which real() does not read. No message has a float.
+void MsgpackWriter::real(double value) {
+    constexpr std::byte kFloat64{0xCB};
+    out_.push_back(kFloat64);
+    const auto bits = std::bit_cast<std::uint64_t>(value);
+    for (int shift = 56; shift >= 0; shift -= 8) out_.push_back(static_cast<std::byte>(bits >> shift));
 }
-
-void MsgpackWriter::sint(std::int64_t value) {
-    const auto bits = static_cast<std::uint64_t>(value);
-    if (value >= 0)
-        uint(bits);
-    else if (value >= -32)
-        out_.push_back(static_cast<std::byte>(bits & 0xFF));
-    else if (value >= INT8_MIN)
-        append_tagged(out_, kInt8, bits, 1);
-    else if (value >= INT16_MIN)
-        append_tagged(out_, kInt16, bits, 2);
-    else if (value >= INT32_MIN)
-        append_tagged(out_, kInt32, bits, 4);
-    else
-        append_tagged(out_, kInt64, bits, 8);
-}
-
-void MsgpackWriter::real(double value) { append_tagged(out_, kFloat64, std::bit_cast<std::uint64_t>(value), 8); }
 
 void MsgpackWriter::str(std::string_view text) {
-    if (text.size() < 32)
-        out_.push_back(static_cast<std::byte>(0xA0 | text.size()));
-    else
-        append_size(out_, text.size(), kStr8, kStr16, kStr32);
-    append_bytes(out_, as_bytes(text));
+    const auto size = static_cast<std::uint32_t>(text.size());
+    Packer(out_)->pack_str(size).pack_str_body(text.data(), size);
 }
 
 void MsgpackWriter::bin(ByteView bytes) {
-    append_size(out_, bytes.size(), kBin8, kBin16, kBin32);
-    append_bytes(out_, bytes);
-}
-
-void MsgpackWriter::array(std::uint32_t size) {
-    if (size < 16)
-        out_.push_back(static_cast<std::byte>(0x90 | size));
-    else
-        append_size(out_, size, 0, kArray16, kArray32);
-}
-
-void MsgpackWriter::map(std::uint32_t size) {
-    if (size < 16)
-        out_.push_back(static_cast<std::byte>(0x80 | size));
-    else
-        append_size(out_, size, 0, kMap16, kMap32);
+    const auto size = static_cast<std::uint32_t>(bytes.size());
+    Packer(out_)->pack_bin(size).pack_bin_body(as_text(bytes).data(), size);
 }
 
 // --- Reading ---
 
-MsgpackReader::Type MsgpackReader::peek() const {
-    if (failed_ || at_ == end_) return Type::none;
-    const auto tag = std::to_integer<std::uint8_t>(*at_);
-    if (tag < 0x80 || (tag >= kUint8 && tag <= kUint64)) return Type::uint;
-    if (tag >= 0xE0 || (tag >= kInt8 && tag <= kInt64)) return Type::negative;
-    if (tag < 0x90 || tag == kMap16 || tag == kMap32) return Type::map;
-    if (tag < 0xA0 || tag == kArray16 || tag == kArray32) return Type::array;
-    if (tag < 0xC0 || (tag >= kStr8 && tag <= kStr32)) return Type::str;
-    if (tag == kNil) return Type::nil;
-    if (tag == kFalse || tag == kTrue) return Type::boolean;
-    if (tag >= kBin8 && tag <= kBin32) return Type::bin;
-    if (tag == kFloat32 || tag == kFloat64) return Type::real;
-    if (tag == kNeverUsed) return Type::none;
-    return Type::ext;
+template <class Visitor>
+bool MsgpackReader::read(Visitor visitor) {
+    std::size_t parsed_bytes = 0;
+    if (failed_ || !parse_value(rest(), parsed_bytes, visitor)) return fail();
+    at_ += parsed_bytes;
+    return true;
 }
 
-std::optional<std::uint64_t> MsgpackReader::tagged(std::size_t width) {
-    if (static_cast<std::size_t>(end_ - at_) < width + 1) return fail();
-    const std::uint64_t value = big_endian(at_ + 1, width);
-    at_ += width + 1;
-    return value;
+bool MsgpackReader::read_count(bool is_map, std::uint32_t& out) {
+    TypeVisitor visitor;
+    std::size_t stopped_at = 0;
+    if (!failed_) parse_value(rest(), stopped_at, visitor);
+    if (visitor.type != (is_map ? Type::map : Type::array)) return fail();
+    // The header has 1, 3 or 5 bytes. Depending on its version, the parser stops at the last of them or after it.
+    at_ += stopped_at | 1;
+    // An element takes at least one byte. Rejecting larger counts here means that no caller reserves memory for them.
+    if (std::uint64_t{visitor.count} * (is_map ? 2 : 1) > rest().size()) return fail();
+    out = visitor.count;
+    return true;
+}
+
+bool MsgpackReader::fail() {
+    failed_ = true;
+    return false;
+}
+
+MsgpackReader::Type MsgpackReader::peek() const {
+    TypeVisitor visitor;
+    std::size_t stopped_at = 0;
+    if (!failed_) parse_value(rest(), stopped_at, visitor);
+    return visitor.type;
+}
+
+bool MsgpackReader::read_uint(std::uint64_t& out) { return read(UnsignedVisitor(out)); }
+bool MsgpackReader::read_sint(std::int64_t& out) { return read(SignedVisitor(out)); }
+bool MsgpackReader::read_whole(std::uint64_t& out) { return read(WholeNumberVisitor(out)); }
+bool MsgpackReader::read_array(std::uint32_t& out) { return read_count(false, out); }
+bool MsgpackReader::read_map(std::uint32_t& out) { return read_count(true, out); }
+bool MsgpackReader::skip() { return read(SkippingVisitor()); }
+
+// For an empty string the parser passes a null pointer, which memcpy() and the like must not be given.
+bool MsgpackReader::read_str(std::string_view& out) {
+    if (!read(TextVisitor(out))) return false;
+    if (out.empty()) out = as_text(rest().first(0));
+    return true;
+}
+
+bool MsgpackReader::read_blob(ByteView& out) {
+    if (!read(BlobVisitor(out))) return false;
+    if (out.empty()) out = rest().first(0);
+    return true;
 }
 
 std::optional<bool> MsgpackReader::boolean() {
-    if (peek() != Type::boolean) return fail();
-    return *at_++ == std::byte{kTrue};
+    bool value = false;
+    return value_if(read(BooleanVisitor(value)), value);
 }
 
 std::optional<std::uint64_t> MsgpackReader::uint() {
-    if (failed_ || at_ == end_) return fail();
-    const auto tag = std::to_integer<std::uint8_t>(*at_);
-    if (tag < 0x80) {
-        ++at_;
-        return tag;
-    }
-    if (tag >= kUint8 && tag <= kUint64) return tagged(std::size_t{1} << (tag - kUint8));
-    // Some encoders write positive numbers as signed ones.
-    if (tag < kInt8 || tag > kInt64) return fail();
-    const auto value = sint();
-    if (!value || *value < 0) return fail();
-    return static_cast<std::uint64_t>(*value);
+    std::uint64_t value = 0;
+    return value_if(read_uint(value), value);
 }
 
 std::optional<std::int64_t> MsgpackReader::sint() {
-    if (failed_ || at_ == end_) return fail();
-    const auto tag = std::to_integer<std::uint8_t>(*at_);
-    if (tag >= 0xE0) {
-        ++at_;
-        return static_cast<std::int8_t>(tag);
-    }
-    if (tag >= kInt8 && tag <= kInt64) {
-        const auto value = tagged(std::size_t{1} << (tag - kInt8));
-        if (!value) return std::nullopt;
-        switch (tag) {
-            case kInt8: return static_cast<std::int8_t>(*value);
-            case kInt16: return static_cast<std::int16_t>(*value);
-            case kInt32: return static_cast<std::int32_t>(*value);
-            default: return static_cast<std::int64_t>(*value);
-        }
-    }
-    const auto value = uint();
-    if (!value || *value > INT64_MAX) return fail();
-    return static_cast<std::int64_t>(*value);
+    std::int64_t value = 0;
+    return value_if(read_sint(value), value);
 }
 
 std::optional<double> MsgpackReader::real() {
-    if (peek() != Type::real) return fail();
-    const bool wide = *at_ == std::byte{kFloat64};
-    const auto bits = tagged(wide ? 8 : 4);
-    if (!bits) return std::nullopt;
-    if (wide) return std::bit_cast<double>(*bits);
-    return std::bit_cast<float>(static_cast<std::uint32_t>(*bits));
-}
-
-bool MsgpackReader::read_whole_float(std::uint64_t& out) {
-    constexpr double kMostExact = 9'007'199'254'740'992.0;  // 2^53: larger integers may have been rounded
-    const auto value = real();
-    if (!value || !(*value >= 0 && *value <= kMostExact) || std::trunc(*value) != *value) {
-        fail();
-        return false;
-    }
-    out = static_cast<std::uint64_t>(*value);
-    return true;
-}
-
-std::optional<ByteView> MsgpackReader::sized(std::uint64_t size) {
-    if (static_cast<std::uint64_t>(end_ - at_) < size) return fail();
-    const ByteView view(at_, static_cast<std::size_t>(size));
-    at_ += size;
-    return view;
+    double value = 0;
+    return value_if(read(RealVisitor(value)), value);
 }
 
 std::optional<std::string_view> MsgpackReader::str() {
-    if (failed_ || at_ == end_) return fail();
-    const auto tag = std::to_integer<std::uint8_t>(*at_);
-    std::optional<std::uint64_t> size;
-    if ((tag & 0xE0) == 0xA0) {
-        ++at_;
-        size = tag & 0x1F;
-    } else if (tag >= kStr8 && tag <= kStr32) {
-        size = tagged(std::size_t{1} << (tag - kStr8));
-    }
-    if (!size) return fail();
-    const auto bytes = sized(*size);
-    if (!bytes) return std::nullopt;
-    return as_text(*bytes);
+    std::string_view value;
+    return value_if(read_str(value), value);
 }
 
 std::optional<ByteView> MsgpackReader::bin() {
-    if (failed_ || at_ == end_) return fail();
-    const auto tag = std::to_integer<std::uint8_t>(*at_);
-    if (tag < kBin8 || tag > kBin32) return fail();
-    const auto size = tagged(std::size_t{1} << (tag - kBin8));
-    return size ? sized(*size) : std::nullopt;
+    ByteView value;
+    return value_if(read(BinVisitor(value)), value);
 }
 
 std::optional<ByteView> MsgpackReader::blob() {
-    if (peek() == Type::bin) return bin();
-    const auto text = str();
-    if (!text) return std::nullopt;
-    return as_bytes(*text);
+    ByteView value;
+    return value_if(read_blob(value), value);
 }
 
-// An element takes a byte at least, so a larger count than that is a lie and nobody reserves memory for it.
-std::optional<std::uint32_t> MsgpackReader::count(std::uint8_t fix, std::uint8_t tag16, std::size_t bytes_each) {
-    if (failed_ || at_ == end_) return fail();
-    const auto tag = std::to_integer<std::uint8_t>(*at_);
-    std::optional<std::uint64_t> size;
-    if ((tag & 0xF0) == fix) {
-        ++at_;
-        size = tag & 0x0F;
-    } else if (tag == tag16) {
-        size = tagged(2);
-    } else if (tag == tag16 + 1) {
-        size = tagged(4);
-    }
-    if (!size || *size * bytes_each > static_cast<std::size_t>(end_ - at_)) return fail();
-    return static_cast<std::uint32_t>(*size);
+std::optional<std::uint32_t> MsgpackReader::array() {
+    std::uint32_t size = 0;
+    return value_if(read_array(size), size);
 }
 
-std::optional<std::uint32_t> MsgpackReader::array() { return count(0x90, kArray16, 1); }
-std::optional<std::uint32_t> MsgpackReader::map() { return count(0x80, kMap16, 2); }
-
-bool MsgpackReader::skip() { return skip_nested(limits::kMaxMsgpackDepth); }
-
-bool MsgpackReader::skip_nested(int depth) {
-    switch (peek()) {
-        case Type::nil: return nil();
-        case Type::boolean: return boolean().has_value();
-        case Type::uint: return uint().has_value();
-        case Type::negative: return sint().has_value();
-        case Type::real: return real().has_value();
-        case Type::str: return str().has_value();
-        case Type::bin: return bin().has_value();
-        case Type::ext: return skip_ext();
-        case Type::array:
-        case Type::map: break;
-        case Type::none: fail(); return false;
-    }
-    if (depth == 0) {
-        fail();
-        return false;
-    }
-    const bool is_map = peek() == Type::map;
-    const auto size = is_map ? map() : array();
-    if (!size) return false;
-    for (std::uint64_t i = 0; i < std::uint64_t{*size} * (is_map ? 2 : 1); ++i)
-        if (!skip_nested(depth - 1)) return false;
-    return true;
-}
-
-bool MsgpackReader::skip_ext() {
-    const auto tag = std::to_integer<std::uint8_t>(*at_);
-    std::optional<std::uint64_t> size;
-    if (tag >= kFixExt1 && tag <= kFixExt16) {
-        ++at_;
-        size = std::uint64_t{1} << (tag - kFixExt1);
-    } else {
-        size = tagged(std::size_t{1} << (tag - kExt8));
-    }
-    return size && sized(*size + 1).has_value();  // one byte of type
-}
-
-std::nullopt_t MsgpackReader::fail() {
-    failed_ = true;
-    return std::nullopt;
+std::optional<std::uint32_t> MsgpackReader::map() {
+    std::uint32_t size = 0;
+    return value_if(read_map(size), size);
 }
 
 }  // namespace sedge

@@ -8,7 +8,6 @@
 #include "schema/limits.h"
 #include "schema/little_endian.h"
 #include "schema/msgpack.h"
-#include "schema/utf8.h"
 
 namespace sedge {
 namespace {
@@ -116,43 +115,6 @@ Result<ByteView> batch_body(const BatchHeader& header, ByteView batch, Buffer& s
     if (header.codec == Codec::none) return body;
     if (Status status = decompress(header.codec, body, limits::kMaxDecompressedBytes, scratch); !status.ok()) return status;
     return ByteView(scratch);
-}
-
-namespace {
-
-bool read_record_headers(MsgpackReader& reader, std::vector<RecordHeader>& headers) {
-    std::uint32_t size = 0;
-    if (!reader.read_array(size) || size > limits::kMaxRecordHeaders) return false;
-    for (std::uint32_t i = 0; i < size; ++i) {
-        std::uint32_t pair = 0;
-        RecordHeader header;
-        if (!reader.read_array(pair) || pair != 2 || !reader.read_str(header.name) || !reader.read_blob(header.value)) return false;
-        if (!is_utf8(as_bytes(header.name))) return false;
-        headers.push_back(header);
-    }
-    return true;
-}
-
-bool read_optional_blob(MsgpackReader& reader, std::optional<ByteView>& out) {
-    out.reset();
-    if (reader.nil()) return true;
-    ByteView bytes;
-    if (!reader.read_blob(bytes)) return false;
-    out = bytes;
-    return true;
-}
-
-}  // namespace
-
-bool read_record(MsgpackReader& reader, std::uint64_t base_timestamp_ms, RecordView& record) {
-    record.headers.clear();
-    std::uint32_t size = 0;
-    std::int64_t delta_ms = 0;
-    if (!reader.read_array(size) || (size != 3 && size != 4) || !reader.read_sint(delta_ms)) return false;
-    // Unsigned arithmetic wraps; a hostile delta gives a strange time, not undefined behaviour.
-    record.timestamp_ms = base_timestamp_ms + static_cast<std::uint64_t>(delta_ms);
-    if (!read_optional_blob(reader, record.key) || !read_optional_blob(reader, record.value)) return false;
-    return size == 3 || read_record_headers(reader, record.headers);
 }
 
 // --- Building ---

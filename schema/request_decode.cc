@@ -4,6 +4,7 @@
 
 #include "schema/msgpack.h"
 #include "schema/request.h"
+#include "schema/usual_produce.h"
 #include "schema/utf8.h"
 
 namespace sedge {
@@ -362,10 +363,11 @@ bool read_front(MsgpackReader& reader, std::uint64_t& version, std::string_view&
 
 std::variant<Request, RequestError> decode_request(ByteView frame) {
     std::variant<Request, RequestError> result;  // the only object that is returned, so that it is made in the caller's place
+    Request& request = std::get<Request>(result);
+    if (decode_usual_produce(frame, request)) return result;
     MsgpackReader reader(frame);
     std::uint64_t version = 0;
     std::string_view name;
-    Request& request = std::get<Request>(result);
     if (!read_front(reader, version, name, request.correlation_id)) {
         result = RequestError{std::nullopt, bad(kShape)};
         return result;

@@ -7,3 +7,8 @@ if(TARGET sedged AND TARGET sedge_cli)
                      --dir ${CMAKE_CURRENT_BINARY_DIR} --rounds 1 --size 2MB)
     set_tests_properties(bench.table PROPERTIES TIMEOUT 600 RUN_SERIAL TRUE LABELS bench)
 endif()
+
+add_executable(msgpack_cost msgpack_cost.cc)
+target_link_libraries(msgpack_cost PRIVATE sedge_options sedge_schema)
+add_test(NAME bench.msgpack_cost COMMAND msgpack_cost)
+set_tests_properties(bench.msgpack_cost PROPERTIES TIMEOUT 120 LABELS bench)
