@@ -12,6 +12,7 @@ import time
 from contextlib import ExitStack
 from pathlib import Path
 
+import bench_kafka
 from bench_mesh import BenchMesh
 from bench_node import Node
 from end_cleanly import end_cleanly
@@ -93,14 +94,21 @@ def nats_cluster(options, sync):
             for port in ports]
 
 
-def drive(options, kind, commands, requests, singles):
-    """Starts a server for each command, and talks to the first."""
+def kafka(options, durability, requests, replicas=1):
+    jars = Path(options.peers) / "kafka"
+    return drive(options, "kafka", bench_kafka.broker_commands(jars, free_base_port((0,)), replicas), requests, 1_000,
+                 lambda address: bench_kafka.java(jars, bench_kafka.DRIVER, address, replicas, durability, options.records, requests, 1_000))
+
+
+def drive(options, kind, commands, requests, singles, client_for=None):
+    """Starts a server for each command, and talks to the first. `client_for(address)` is the client's command; by default the Go driver."""
     with ExitStack() as stack:
         peers = [stack.enter_context(Peer(options, each)) for each in commands]
         figures = {"idle": peers[0].idle_mb()}
-        done = subprocess.run([Path(options.peers) / "driver", kind, "--address", f"127.0.0.1:{peers[0].port}", "--records", str(options.records),
-                               "--requests", str(requests), "--singles", str(singles), "--replicas", str(len(peers))],
-                              stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False)
+        address = f"127.0.0.1:{peers[0].port}"
+        driver = [Path(options.peers) / "driver", kind, "--address", address, "--records", str(options.records),
+                  "--requests", str(requests), "--singles", str(singles), "--replicas", str(len(peers))]
+        done = subprocess.run(client_for(address) if client_for else driver, stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False)
         if done.returncode != 0:
             raise SystemExit(f"bench_peers: {kind}: {done.stderr}")
         for line in done.stdout.splitlines():
@@ -187,12 +195,16 @@ def main():
             "Redis": lambda: drive(options, "redis", [redis_command], options.records, 1_000),
             "NATS": lambda: drive(options, "nats", [nats_command(options, always)], few, 1_000),
             "NATS lazy": lambda: drive(options, "nats", [nats_command(options, lazily)], options.records, 1_000),
+            "Kafka": lambda: kafka(options, "fsync", few),
+            "Kafka lazy": lambda: kafka(options, "lazy", few),
             "Sedge": lambda: sedge(options, "fsync"),
             "Sedge lazy": lambda: sedge(options, "os"),
         },
         "Three replicas, each answer after all of them": {
             "NATS": lambda: drive(options, "nats", nats_cluster(options, always), few, 1_000),
             "NATS lazy": lambda: drive(options, "nats", nats_cluster(options, lazily), options.records, 1_000),
+            "Kafka": lambda: kafka(options, "fsync", few, REPLICAS),
+            "Kafka lazy": lambda: kafka(options, "lazy", few, REPLICAS),
             "Sedge": lambda: sedge(options, "fsync", REPLICAS),
             "Sedge lazy": lambda: sedge(options, "os", REPLICAS),
         },
@@ -206,7 +218,7 @@ def main():
                 print(f"round {number + 1}: {name} done", flush=True)
         if rounds_of:
             print_table(rounds_of, what)
-    print("\nEvery column but those called lazy answers only what was fsynced. lazy: NATS syncs every two minutes; Sedge's topics have durability=os.")
+    print("\nEvery column but those called lazy answers only what was fsynced. lazy: Kafka leaves syncing to the system; NATS syncs every two minutes; Sedge's topics have durability=os.")
 
 
 main()
