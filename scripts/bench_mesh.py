@@ -21,15 +21,15 @@ ASK_NEXT_AFTER_MS = 60  # a client that hears nothing for so long asks another n
 class BenchMesh:
     """with BenchMesh(...) as mesh: three nodes, until the block ends."""
 
-    def __init__(self, programs, parent):
-        self.programs, self.parent = Path(programs), parent
+    def __init__(self, programs, parent, *options):
+        self.programs, self.parent, self.options = Path(programs), parent, options
 
     def __enter__(self):
         self.nodes = []
         with ExitStack() as stack:  # ends them if something fails
             for i in range(3):
                 join = [word for other in self.nodes[:1] for word in ("--join", other.address)]
-                self.nodes.append(stack.enter_context(Node(self.programs, self.parent, "--name", f"n{i + 1}", *join)))
+                self.nodes.append(stack.enter_context(Node(self.programs, self.parent, "--name", f"n{i + 1}", *join, *self.options)))
             self.wait("three nodes vote", lambda: sum(node["voter"] for node in self.ask("cluster", "info")["nodes"]) == 3)
             self.stack = stack.pop_all()
         return self
@@ -49,8 +49,8 @@ class BenchMesh:
         done = subprocess.run([self.programs / "sedge", "-n", nodes, "--json", *words], capture_output=True, text=True, check=False)
         return json.loads(done.stdout) if done.returncode == 0 and done.stdout else {"nodes": [], "partitions": []}
 
-    def create_topic(self, topic):
-        self.ask("topic", "create", topic, "-r", "3", "-c", "min_insync=2")
+    def create_topic(self, topic, partitions=1):
+        self.ask("topic", "create", topic, "-p", str(partitions), "-r", "3", "-c", "min_insync=2")
         self.wait_in_sync(topic)
 
     def partition(self, topic):
@@ -58,7 +58,11 @@ class BenchMesh:
         return partitions[0] if partitions else {"isr": [], "leader": None}
 
     def wait_in_sync(self, topic):
-        self.wait(f"{topic} is in sync", lambda: len(self.partition(topic)["isr"]) == 3)
+        self.wait(f"{topic} is in sync", lambda: {len(each["isr"]) for each in self.ask("topic", "describe", topic)["partitions"]} == {3})
+
+    def peer_bytes_sent(self):
+        """By all nodes to each other, without TCP/IP headers."""
+        return sum(node.metric("sedge_peer_bytes_sent_total") for node in self.nodes)
 
     def leader(self, topic):
         self.wait(f"{topic} has a leader", lambda: self.partition(topic)["leader"])

@@ -8,6 +8,7 @@ import subprocess
 import tempfile
 import threading
 import time
+import urllib.request
 from pathlib import Path
 
 from free_ports import free_base_port
@@ -15,6 +16,7 @@ from free_ports import free_base_port
 READY_WITHIN_S = 120
 SAMPLE_S = 0.01
 SECTOR_BYTES = 512
+HTTP_PORT_OFFSET = 79
 
 
 class Node:
@@ -57,6 +59,11 @@ class Node:
             self.process.wait()
         self.process.stdout.close()
         shutil.rmtree(self.directory, ignore_errors=True)
+
+    def metric(self, name):
+        host, port = self.address.split(":")
+        with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(f"http://{host}:{int(port) + HTTP_PORT_OFFSET}/metrics") as page:
+            return sum(float(line.split()[-1]) for line in page.read().decode().splitlines() if line.startswith(name))
 
     def memory_bytes(self, field):
         """VmRSS: resident in all; RssAnon: without what the kernel can drop, such as pages of mapped files."""

@@ -11,6 +11,8 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
+from bench_disk import new_file_mb_per_s
+from bench_goals import GOALS
 from bench_mesh import BenchMesh
 from bench_node import Node, Peak
 from end_cleanly import end_cleanly
@@ -20,6 +22,9 @@ UNITS = {"KB": 10**3, "MB": 10**6, "GB": 10**9}
 BYTES_PER_REQUEST = 1_000       # P1: 256,000 requests at the default size
 BYTES_PER_SINGLE = 128_000      # P3: 2,000 records at the default size
 LOG_PER_SIZE = 40               # P8: 10 GB at the default size
+FIRST_FILES_PER_SIZE = 4        # P2 new, P11: 1 GB at the default size
+BYTES_PER_IDLE_S = 25 * 10**6   # P12: 10 s at the default size
+MANY_PARTITIONS = 1000
 SHORT_ROUNDS = 5                # P3, P4: so many for each of --rounds; they are short, and scatter with where threads happen to run
 IDLE_AFTER_S = 1.0
 MUCH_STOLEN = 0.03              # of the processors' time: other load, which no load average shows
@@ -57,9 +62,13 @@ class Bench:
     def measure(self, *words, node, times=1):
         return self.sedge(*words, "--rounds", times * self.rounds, "--dir", self.directory, node=node)[0]
 
-    def add(self, name, work, figure, limit, ratio, target, reached):
-        self.rows.append((name, work, figure, limit, ratio, target, "yes" if reached else "NO"))
+    def add(self, name, work, figure, limit, ratio, value):
+        """`value` is what the row's floor and aim apply to."""
+        self.rows.append((name, work, figure, limit, ratio, *GOALS[name].cells(value)))
         print(f"  {name}: {figure}, ratio {ratio}", file=sys.stderr, flush=True)
+
+    def add_ratio(self, name, work, figure, limit, unit):
+        self.add(name, work, f"{figure:,.0f}{unit}", f"{limit:,.0f}{unit}", f"{figure / limit:.2f}", figure / limit)
 
     def warm_up(self, node):
         """Makes the node reuse files whose blocks were written before, as it does once retention has begun."""
@@ -85,29 +94,37 @@ class Bench:
             self.warm_up(node)
             got = self.measure("produce", "--per-request", "--records", max(2_000, self.size // BYTES_PER_REQUEST), node=node)
         self.add("P1", "publish, 100 B records, a request each, 1,000 in flight, fsynced", f"{got['records_per_s']:,.0f}/s",
-                 f"{got['limit']['records_per_s']:,.0f}/s", f"{got['ratio']:.2f}", ">= 0.50", got["ratio"] >= 0.5)
+                 f"{got['limit']['records_per_s']:,.0f}/s", f"{got['ratio']:.2f}", got["ratio"])
 
     def p2(self):
         for name, words in (("P2", ()), ("P2 lib", ("--library",))):
             with Node(self.programs, self.directory) as node:
                 got = self.measure("produce", "--size", self.size, "--warm-up", WARM_UP_ROUNDS, *words, node=node)
             self.add(name, "publish, 1 KB records, client batches, fsynced" + (", through libsedge" if words else ""),
-                     f"{got['mb_per_s']:,.0f} MB/s", f"{got['limit']['mb_per_s']:,.0f} MB/s", f"{got['ratio']:.2f}", ">= 0.75",
-                     got["ratio"] >= 0.75)
+                     f"{got['mb_per_s']:,.0f} MB/s", f"{got['limit']['mb_per_s']:,.0f} MB/s", f"{got['ratio']:.2f}", got["ratio"])
+        size, rates, limits = self.size * FIRST_FILES_PER_SIZE, [], []
+        for _ in range(self.rounds):
+            limits.append(new_file_mb_per_s(self.directory, size))
+            with Node(self.programs, self.directory) as node:
+                rates.append(self.sedge("produce", "--library", "--no-limit", "--rounds", 1, "--size", size, node=node)[0]["mb_per_s"])
+        self.add_ratio("P2 new", "the same through libsedge, into a new node's first files", statistics.median(rates),
+                       statistics.median(limits), " MB/s")
 
     def p3(self):
         with Node(self.programs, self.directory) as node:
             self.warm_up(node)
-            got = self.measure("latency", "--records", max(50, self.size // BYTES_PER_SINGLE), node=node, times=SHORT_ROUNDS)
-        self.add("P3", "publish, one 100 B record at a time, fsynced, p50", f"{got['p50_us']:,.0f} us", f"{got['limit']['p50_us']:,.0f} us",
-                 f"{got['ratio']:.2f}", "<= 1.3", got["ratio"] <= 1.3)
+            words, times, limits = ("--rounds", 1, "--records", max(50, self.size // BYTES_PER_SINGLE), "--dir", self.directory), [], []
+            for _ in range(SHORT_ROUNDS * self.rounds):
+                limits.append(self.sedge("limits", "synced-round-trip", *words)[0]["p50_us"])
+                times.append(self.sedge("latency", "--no-limit", *words, node=node)[0]["p50_us"])
+        self.add_ratio("P3", "publish, one 100 B record at a time, fsynced, p50", statistics.median(times), statistics.median(limits), " us")
 
     def p4(self):
         for name, words in (("P4", ()), ("P4 lib", ("--library",))):
             with Node(self.programs, self.directory) as node:
                 got = self.measure("consume", "--size", self.size, *words, node=node, times=SHORT_ROUNDS)
             self.add(name, "consume, 1 KB records in batches" + (", through libsedge" if words else ""), f"{got['mb_per_s']:,.0f} MB/s",
-                     f"{got['limit']['mb_per_s']:,.0f} MB/s", f"{got['ratio']:.2f}", ">= 0.70", got["ratio"] >= 0.7)
+                     f"{got['limit']['mb_per_s']:,.0f} MB/s", f"{got['ratio']:.2f}", got["ratio"])
 
     def p5(self):
         words = ("produce", "--no-limit", "--record-bytes", 100, "--size", self.size, "--rounds", self.rounds, "--warm-up", WARM_UP_ROUNDS)
@@ -121,15 +138,14 @@ class Bench:
         third = alone["records_per_s"] / 3
         ratio = together["records_per_s"] / third
         self.add("P5", "publish, 100 B records, client batches, three replicas, fsynced on all", f"{together['records_per_s']:,.0f}/s",
-                 f"{third:,.0f}/s", f"{ratio:.2f}", ">= 0.80", ratio >= 0.8)
+                 f"{third:,.0f}/s", f"{ratio:.2f}", ratio)
 
     def p6(self):
         with BenchMesh(self.programs, self.directory) as mesh:
             mesh.create_topic("p6")
-            for kill, what, most_s in ((True, "killed", 0.5), (False, "stopped silently", 1.5)):
+            for name, kill, what in (("P6 killed", True, "killed"), ("P6 silent", False, "stopped silently")):
                 gaps = sorted(mesh.failover("p6", kill) for _ in range(FAILOVERS))
-                self.add("P6", f"longest gap when the leader is {what}, of {FAILOVERS}", f"{gaps[-1]:.2f} s", "", f"(p50 {gaps[len(gaps) // 2]:.2f})",
-                         f"<= {most_s} s", gaps[-1] <= most_s)
+                self.add(name, f"longest gap when the leader is {what}, of {FAILOVERS}", f"{gaps[-1]:.2f} s", "", f"(p50 {gaps[len(gaps) // 2]:.2f})", gaps[-1])
 
     def p7(self):
         with Node(self.programs, self.directory) as node:
@@ -145,15 +161,15 @@ class Bench:
                     with ThreadPoolExecutor(at_once) as clients:
                         list(clients.map(lambda words: self.sedge(*words, "--no-limit", node=node), loads))
         full = peak.value / 2**20
-        self.add("P7", "resident memory, idle", f"{idle:.1f} MB", "", "", "<= 10 MB", idle <= 10)
-        self.add("P7", "anonymous memory at most, under four full loads, in turn and at once", f"{full:.1f} MB", "", "", "<= 64 MB", full <= 64)
+        self.add("P7 idle", "resident memory, idle", f"{idle:.1f} MB", "", "", idle)
+        self.add("P7 load", "anonymous memory at most, under four full loads, in turn and at once", f"{full:.1f} MB", "", "", full)
 
     def p8(self):
         log = self.size * LOG_PER_SIZE
         with tempfile.TemporaryDirectory(prefix="sedge-bench-", dir=self.directory, ignore_cleanup_errors=True) as folder:
             got = self.sedge("restart", "--sedged", self.programs / "sedged", "--size", log, "--rounds", self.rounds, "--dir", folder)[0]
         seconds = got["p50_us"] / 1e6
-        self.add("P8", f"ready after kill -9 with a log of {log / 1e9:.1f} GB", f"{seconds:.2f} s", "", "", "<= 1 s", seconds <= 1)
+        self.add("P8", f"ready after kill -9 with a log of {log / 1e9:.1f} GB", f"{seconds:.2f} s", "", "", seconds)
 
     def p9(self):
         with Node(self.programs, self.directory) as node:
@@ -175,7 +191,7 @@ class Bench:
                              "--in-flight", in_flight, node=node)[0]
             ratios.append((written_bytes() - before) / got["bytes"])
         ratio = statistics.median(ratios)
-        self.add(name, f"bytes written per byte stored, {work}", f"{ratio:.2f}", "1", f"{ratio:.2f}", "<= 1.1", ratio <= 1.1)
+        self.add(name, f"bytes written per byte stored, {work}", f"{ratio:.2f}", "1", f"{ratio:.2f}", ratio)
 
     def p10(self):
         for name, words in (("P10", ("--size", self.size)), ("P10 req", ("--per-request", "--records", max(2_000, self.size // BYTES_PER_REQUEST)))):
@@ -183,10 +199,42 @@ class Bench:
                 got = self.measure("partitions", "--partitions", 1000, *words, node=node)
             what = "100 B records, a request each" if "--per-request" in words else "client batches of 16 KB"
             self.add(name, f"publish to 1,000 partitions beside 1, {what}", f"{got['mb_per_s']:,.0f} MB/s", f"{got['limit']['mb_per_s']:,.0f} MB/s",
-                     f"{got['ratio']:.2f}", ">= 0.80", got["ratio"] >= 0.8)
+                     f"{got['ratio']:.2f}", got["ratio"])
+
+    def p11(self):
+        """The client talks to one node, which forwards the requests for the partitions that it does not lead."""
+        size = self.size * FIRST_FILES_PER_SIZE
+        with BenchMesh(self.programs, self.directory, "--retention-check-interval", "1s") as mesh:
+            mesh.create_topic("one")
+            leader = mesh.leader("one")
+            mesh.create_topic("many", MANY_PARTITIONS)
+            for topic in ("one", "many"):  # so that the disk does not fill, and files are reused
+                mesh.ask("topic", "alter", topic, "retention=1s", "max_batch_bytes=4MB")
+            for name, batch_bytes, in_flight, each in (("P11", 1 << 20, 8, size), ("P11 small", 16 << 10, 256, self.size)):
+                words = ("--no-limit", "--rounds", 1, "--record-bytes", 100, "--size", each, "--batch-bytes", batch_bytes, "--in-flight", in_flight)
+                one, many = [], []
+                for _ in range(1 + self.rounds):  # the first round warms up
+                    one.append(self.sedge("produce", "--topic", "one", *words, node=leader)[0]["records_per_s"])
+                    many.append(self.sedge("partitions", "--topic", "many", "--partitions", MANY_PARTITIONS, *words, node=leader)[0]["records_per_s"])
+                self.add_ratio(name, f"P5 with 1,000 partitions beside 1, client batches of {batch_bytes >> 10} KB", statistics.median(many[1:]),
+                               statistics.median(one[1:]), "/s")
+
+    def p12(self):
+        seconds = max(1.0, self.size / BYTES_PER_IDLE_S)
+
+        def idle_bytes_per_s(mesh):
+            time.sleep(seconds)  # until the mesh has settled
+            before = mesh.peer_bytes_sent()
+            time.sleep(seconds)
+            return (mesh.peer_bytes_sent() - before) / seconds / len(mesh.nodes)
+
+        with BenchMesh(self.programs, self.directory) as mesh:
+            without = idle_bytes_per_s(mesh)
+            mesh.create_topic("p12", MANY_PARTITIONS)
+            self.add_ratio("P12", "sent by an idle node of three, 1,000 replicated partitions beside none", idle_bytes_per_s(mesh), without, " B/s")
 
     def print_table(self):
-        heads = ("id", "work", "figure", "limit", "ratio", "target", "reached")
+        heads = ("id", "work", "figure", "limit", "ratio", "floor", "aim", "reached")
         widths = [max(len(str(row[i])) for row in (heads, *self.rows)) for i in range(len(heads))]
         right = (2, 3, 4)
         for row in (heads, tuple("-" * width for width in widths), *self.rows):
@@ -203,7 +251,8 @@ def main():
     parser.add_argument("--size", type=parse_size, default=parse_size(os.environ.get("SIZE", "256MB")), help="of a round, for example 256MB")
     options = parser.parse_args()
     bench = Bench(options)
-    rows = {"P1": bench.p1, "P2": bench.p2, "P3": bench.p3, "P4": bench.p4, "P5": bench.p5, "P6": bench.p6, "P7": bench.p7, "P8": bench.p8, "P9": bench.p9, "P10": bench.p10}
+    rows = {"P1": bench.p1, "P2": bench.p2, "P3": bench.p3, "P4": bench.p4, "P5": bench.p5, "P6": bench.p6, "P7": bench.p7, "P8": bench.p8, "P9": bench.p9, "P10": bench.p10,
+            "P11": bench.p11, "P12": bench.p12}
     wanted = [name.strip().upper() for name in options.only.split(",") if name.strip()] or list(rows)
     unknown = [name for name in wanted if name not in rows]
     if unknown:

@@ -1,0 +1,51 @@
+"""The floor and the aim of each row of scripts/bench. A release must reach the floors; tuning goes toward the aims."""
+
+from typing import NamedTuple
+
+
+class Goal(NamedTuple):
+    floor: float | None  # None: the row is only reported
+    aim: float
+    less_is_better: bool = False
+    unit: str = ""
+
+    def cells(self, value: float) -> tuple[str, str, str]:
+        """The table's columns "floor", "aim" and "reached" for a measured value."""
+        sign = "<=" if self.less_is_better else ">="
+        floor = "" if self.floor is None else f"{sign} {self.floor:g}{self.unit}"
+        return floor, f"{sign} {self.aim:g}{self.unit}", self._reached(value)
+
+    def _reached(self, value: float) -> str:
+        if self._holds(value, self.aim):
+            return "aim"
+        if self.floor is None:
+            return ""
+        return "floor" if self._holds(value, self.floor) else "NO"
+
+    def _holds(self, value: float, bound: float) -> bool:
+        return value <= bound if self.less_is_better else value >= bound
+
+
+GOALS = {
+    "P1": Goal(0.5, 0.85),
+    "P2": Goal(0.55, 0.85),
+    "P2 lib": Goal(0.45, 0.8),
+    "P2 new": Goal(None, 0.8),
+    "P3": Goal(1.6, 1.1, True),
+    "P4": Goal(0.55, 0.9),
+    "P4 lib": Goal(0.55, 0.9),
+    "P5": Goal(0.8, 1.5),
+    "P6 killed": Goal(0.5, 0.15, True, " s"),
+    "P6 silent": Goal(1.5, 0.75, True, " s"),
+    "P7 idle": Goal(14, 10, True, " MB"),
+    "P7 load": Goal(64, 48, True, " MB"),
+    "P8": Goal(1, 0.1, True, " s"),
+    "P9": Goal(1.2, 1.05, True),
+    "P9 new": Goal(1.2, 1.05, True),
+    "P9 lone": Goal(1.2, 1.05, True),
+    "P10": Goal(0.8, 1),
+    "P10 req": Goal(0.4, 0.8),
+    "P11": Goal(0.5, 0.9),
+    "P11 small": Goal(None, 0.9),
+    "P12": Goal(2, 1, True),
+}
