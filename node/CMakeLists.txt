@@ -4,16 +4,16 @@ add_library(sedge_core STATIC ${core_sources})
 target_compile_options(sedge_core PRIVATE ${SEDGE_SIMULATED_OPTIONS})
 target_link_libraries(sedge_core PUBLIC sedge_options sedge_schema)
 
-# io: everything that touches the world.
+# io: everything that touches the world, and the node that is made of it.
 file(GLOB_RECURSE io_sources CONFIGURE_DEPENDS io/*.cc)
-add_library(sedge_io STATIC ${io_sources})
+add_library(sedge_io STATIC ${io_sources} node.cc)
+find_path(ASIO_INCLUDE_DIR asio/io_context.hpp REQUIRED)
+target_include_directories(sedge_io SYSTEM PUBLIC ${ASIO_INCLUDE_DIR})
 target_link_libraries(sedge_io PUBLIC sedge_core PkgConfig::zmq ${LMDB_LIBRARY} Threads::Threads
     PRIVATE spdlog::spdlog fmt::fmt)
 
-if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/main.cc)
-    add_executable(sedged main.cc)
-    target_link_libraries(sedged PRIVATE sedge_io spdlog::spdlog fmt::fmt)
-endif()
+add_executable(sedged main.cc)
+target_link_libraries(sedged PRIVATE sedge_io spdlog::spdlog fmt::fmt)
 
 if(SEDGE_INSTALL)
     install(TARGETS sedged)

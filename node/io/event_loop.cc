@@ -3,12 +3,10 @@
 #include <algorithm>
 #include <utility>
 
-#include "node/io/os/busy_poll.h"
-
 namespace sedge::node {
 namespace {
 
-// How often a loop that never sleeps looks at what only a system call can tell: signals, connections.
+// How often a loop that never sleeps looks at what only a system call can tell: connections that came or went.
 constexpr std::uint64_t kAsideIntervalMs = 50;
 // Clients that take answers do not wake the loop; while it waits for that it looks by itself.
 constexpr int kRepliesTakenPollMs = 5;
@@ -22,19 +20,24 @@ constexpr std::uint64_t kMaxInlineMs = 10;
 
 }  // namespace
 
-EventLoop::EventLoop(EventLoopOptions options, EventLoopHooks hooks, Broker& broker, Journal& journal, FrontDoor& door, Waker& waker,
-                     WallClock& clock, Signals* signals, PeerDoor* peers)
+EventLoop::EventLoop(EventLoopOptions options, EventLoopHooks hooks, Broker& broker, Journal& journal, std::vector<ClientPort*> ports,
+                     Waker& waker, WallClock& clock, PeerTransport* peers)
     : options_(options),
       hooks_(std::move(hooks)),
       broker_(broker),
       journal_(journal),
-      door_(door),
+      ports_(std::move(ports)),
       waker_(waker),
       clock_(clock),
-      signals_(signals),
       peers_(peers),
       taken_([this](const ConnectionId& from, std::size_t bytes) { broker_.on_reply_taken(from, bytes); }),
-      now_(clock.now()) {}
+      now_(clock.now()) {
+    polled_ = {{waker_.fd(), POLLIN, 0}, {peers_ == nullptr ? -1 : peers_->fd(), POLLIN, 0}};
+    for (const ClientPort* port : ports_) polled_.push_back({port->fd(), POLLIN, 0});
+    for (const ClientPort* port : ports_)
+        for (const int fd : port->event_fds()) polled_.push_back({fd, POLLIN, 0});
+    fixed_polled_ = polled_.size();
+}
 
 void EventLoop::request_stop() {
     stop_requested_.store(true);
@@ -59,13 +62,14 @@ bool EventLoop::turn() {
     ++counts_.turns;
     now_ = clock_.now();
     bool more_waits = receive();
+    for (ClientPort* port : ports_) port->release_request();
     now_ = clock_.now();  // the process may have been stopped meanwhile, and what a leader may say depends on the time
     more_waits = receive_peers() || more_waits;
     now_ = clock_.now();
     collect();
     tick();
     carry_out();
-    if (now_.monotonic_ms >= next_aside_ms_) look_aside(true);
+    if (now_.monotonic_ms >= next_aside_ms_) look_aside();
     return more_waits;
 }
 
@@ -74,15 +78,29 @@ bool EventLoop::receive() {
     const std::uint64_t until_ms = coarse_monotonic_ms() + kMaxReceiveMs;
     for (turn_messages_ = 0; turn_messages_ < options_.max_turn_messages && bytes < options_.max_turn_bytes; ++turn_messages_) {
         // Unless it is asked so, libzmq notices other clients only after a hundred frames of those that it knows to have some.
-        if (turn_messages_ != 0 && coarse_monotonic_ms() >= until_ms) return door_.has_input();
+        if (turn_messages_ != 0 && coarse_monotonic_ms() >= until_ms) return clients_have_input();
         const bool journal_waits = durable_ >= appended_ || waker_.is_pending();
         if (journal_waits && turn_messages_ >= options_.max_turn_messages_if_journal_waits) break;
-        if (!broker_.wants_input() || !door_.receive(from_, message_)) return false;
-        bytes += message_.total_bytes();
-        broker_.on_message(now_, from_, message_);
+        if (!broker_.wants_input() || !receive_request()) return false;
+        bytes += request_.bytes;
+        broker_.on_message(now_, request_.from, *request_.message);
     }
     return true;
 }
+
+// The ports take turns.
+bool EventLoop::receive_request() {
+    for (std::size_t tried = 0; tried < ports_.size(); ++tried) {
+        const std::size_t port = next_port_;
+        if (++next_port_ == ports_.size()) next_port_ = 0;
+        request_.from.origin.port.value = static_cast<std::uint16_t>(port);
+        if (ports_[port]->receive(request_)) return true;
+    }
+    return false;
+}
+
+// Asks every port, since asking also resets its descriptor.
+bool EventLoop::clients_have_input() { return std::ranges::count_if(ports_, &ClientPort::has_input) != 0; }
 
 // Always, whatever waits for the disk: what peers acknowledge is what lets it go.
 bool EventLoop::receive_peers() {
@@ -110,7 +128,7 @@ void EventLoop::report_durable(WriteToken token) {
 
 // What others have finished for us.
 void EventLoop::collect() {
-    door_.collect_taken(taken_);
+    for (ClientPort* port : ports_) port->collect_taken(taken_);
     if (!waker_.take()) return;
     now_ = clock_.now();
     if (stop_requested_.load() && !stopping_) begin_stop();
@@ -124,25 +142,19 @@ void EventLoop::collect() {
 void EventLoop::tick() {
     if (now_.monotonic_ms >= next_housekeeping_ms_) {
         next_housekeeping_ms_ = now_.monotonic_ms + options_.housekeeping_interval_ms;
-        door_.forget_idle(now_.monotonic_ms, taken_);
+        for (ClientPort* port : ports_) port->forget_idle(now_.monotonic_ms, taken_);
         hooks_.housekeeping(now_);
     }
     if (now_.monotonic_ms >= broker_.next_tick_ms()) broker_.on_tick(now_);
 }
 
-void EventLoop::look_aside(bool poll_says_signal) {
+void EventLoop::look_aside() {
     next_aside_ms_ = now_.monotonic_ms + kAsideIntervalMs;
-    door_.watch_connections();
-    peers_are_silent_ = false;  // asking settles their budget, of which a connection that broke may have left some
-    if (peers_ != nullptr) peers_->watch_links(now_.monotonic_ms, [this](NodeId node) { broker_.on_peer_lost(now_, node); });
-    if (signals_ == nullptr || !poll_says_signal) return;
-    switch (signals_->next()) {
-        case Signals::Event::stop:
-            if (!stopping_) begin_stop();
-            break;
-        case Signals::Event::reload: hooks_.reload(); break;
-        case Signals::Event::none: break;
-    }
+    for (ClientPort* port : ports_) port->maintain();
+    if (peers_ == nullptr) return;
+    peers_are_silent_ = false;
+    must_ask_peers_ = true;
+    peers_->watch_links(now_.monotonic_ms, [this](NodeId node) { broker_.on_peer_lost(now_, node); });
 }
 
 void EventLoop::begin_stop() {
@@ -158,7 +170,8 @@ void EventLoop::send(Send&& answer) {
     // A refused answer is gone: nobody else will report it.
     const std::size_t reply_bytes = answer.reply_bytes;
     const ConnectionId* to = &answer.to;  // send() takes the frames, not the address
-    if (!door_.send(std::move(answer), now_.monotonic_ms) && reply_bytes != 0) broker_.on_reply_taken(*to, reply_bytes);
+    ClientPort& port = *ports_.at(to->origin.port.value);
+    if (!port.send(std::move(answer), now_.monotonic_ms) && reply_bytes != 0) broker_.on_reply_taken(*to, reply_bytes);
 }
 
 // A small write with nothing before it. The answers that it lets go are the caller's next effects.
@@ -169,7 +182,7 @@ bool EventLoop::commit_inline(JournalWrite& write) {
     if (bytes > options_.inline_commit_bytes || now_.monotonic_ms < no_inline_before_ms_ || !journal_.commit_inline(write)) return false;
     ++counts_.inline_commits;
     const bool is_one_at_a_time = std::exchange(has_answered_, false) && turn_messages_ == 1;
-    if (options_.busy_poll && shared_busy_poll().on_commit(BusyPoll::Clock::now(), is_one_at_a_time)) ++counts_.busy_polls;
+    if (options_.busy_poll != nullptr && options_.busy_poll->on_commit(BusyPoll::Clock::now(), is_one_at_a_time)) ++counts_.busy_polls;
     appended_ = write.token;
     const std::uint64_t begun_ms = now_.monotonic_ms;
     now_ = clock_.now();
@@ -215,22 +228,20 @@ void EventLoop::sleep() {
     const int timeout_ms = sleep_ms();
     // The order matters: first announce the sleep, then look once more, then sleep.
     if (!waker_.prepare_sleep()) return;
-    if (door_.has_input() && broker_.wants_input()) return waker_.woken(false);
+    if (clients_have_input() && broker_.wants_input()) return waker_.woken(false);
+    if (std::exchange(must_ask_peers_, false) && peers_->has_input()) return waker_.woken(false);
     ++counts_.sleeps;
-    polled_.assign({{waker_.fd(), POLLIN, 0},
-                    {door_.fd(), POLLIN, 0},
-                    {peers_ == nullptr ? -1 : peers_->fd(), POLLIN, 0},
-                    {signals_ == nullptr ? -1 : signals_->fd(), POLLIN, 0},
-                    {door_.monitor_fd(), POLLIN, 0}});
-    constexpr std::ptrdiff_t kPeers = 2, kSignals = 3, kFirstAside = 3;
+    polled_.resize(fixed_polled_);
     if (peers_ != nullptr)
         for (const int fd : peers_->monitor_fds()) polled_.push_back({fd, POLLIN, 0});
-    const int ready = shared_busy_poll().wait(timeout_ms, [this](int wait_ms) { return ::poll(polled_.data(), polled_.size(), wait_ms); });
+    const auto poll = [this](int wait_ms) { return ::poll(polled_.data(), polled_.size(), wait_ms); };
+    const int ready = options_.busy_poll != nullptr ? options_.busy_poll->wait(timeout_ms, poll) : poll(timeout_ms);
+    constexpr std::ptrdiff_t kPeers = 1, kFirstPort = 2;
     waker_.woken(ready > 0 && polled_[0].revents != 0);
     peers_are_silent_ = ready > 0 && polled_[kPeers].revents == 0;
     now_ = clock_.now();
-    const bool is_aside = std::any_of(polled_.begin() + kFirstAside, polled_.end(), [](const pollfd& each) { return each.revents != 0; });
-    if (ready > 0 && is_aside) look_aside(polled_[kSignals].revents != 0);
+    const auto first_aside = polled_.begin() + kFirstPort + std::ssize(ports_);
+    if (ready > 0 && std::any_of(first_aside, polled_.end(), [](const pollfd& each) { return each.revents != 0; })) look_aside();
 }
 
 }  // namespace sedge::node

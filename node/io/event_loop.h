@@ -12,10 +12,10 @@
 #include <vector>
 
 #include "node/core/broker.h"
-#include "node/io/zmq/front_door.h"
+#include "node/io/net/client_port.h"
+#include "node/io/os/busy_poll.h"
 #include "node/io/storage/journal.h"
-#include "node/io/zmq/peer_door.h"
-#include "node/io/os/signals.h"
+#include "node/io/zmq/peer_transport.h"
 #include "node/io/os/waker.h"
 #include "node/io/os/wall_clock.h"
 
@@ -31,8 +31,8 @@ struct EventLoopOptions {
     // A turn of so little is committed on the loop's own thread if nothing else is under way: it saves two thread switches.
     std::size_t inline_commit_messages = 4;
     std::size_t inline_commit_bytes = 64u << 10;
-    // Between such commits, see busy_poll.h. For one loop of a process at most.
-    bool busy_poll = false;
+    // Between such commits, see busy_poll.h. Null: the loop always sleeps.
+    BusyPoll* busy_poll = nullptr;
     std::uint64_t housekeeping_interval_ms = 1'000;
     std::uint64_t shutdown_limit_ms = 30'000;
 };
@@ -40,7 +40,6 @@ struct EventLoopOptions {
 // All called on the loop's thread.
 struct EventLoopHooks {
     std::function<void()> ready = [] {};                // once: the broker answers and its first write is stored
-    std::function<void()> reload = [] {};               // SIGHUP
     std::function<void()> stopping = [] {};             // once: a clean end has begun
     std::function<void(Now)> housekeeping = [](Now) {};  // each housekeeping_interval_ms
     std::function<void(const Remark&)> remark = [](const Remark&) {};  // does not return from the last one
@@ -48,9 +47,10 @@ struct EventLoopHooks {
 
 class EventLoop {
   public:
-    // What is referred to outlives the loop. `waker` is the one that the journal wakes. `signals` and `peers` may be null.
-    EventLoop(EventLoopOptions options, EventLoopHooks hooks, Broker& broker, Journal& journal, FrontDoor& door, Waker& waker,
-              WallClock& clock, Signals* signals, PeerDoor* peers = nullptr);
+    // What is referred to outlives the loop. `waker` is the one that the journal wakes. `peers` may be null.
+    // The position of a port in `ports` is its ClientPortId.
+    EventLoop(EventLoopOptions options, EventLoopHooks hooks, Broker& broker, Journal& journal, std::vector<ClientPort*> ports,
+              Waker& waker, WallClock& clock, PeerTransport* peers = nullptr);
 
     // Until it was asked to stop and everything accepted is stored. False if that took longer than shutdown_limit_ms.
     bool run();
@@ -65,10 +65,12 @@ class EventLoop {
   private:
     bool turn();
     bool receive();
+    bool receive_request();
+    bool clients_have_input();
     bool receive_peers();
     void collect();
     void tick();
-    void look_aside(bool poll_says_signal);
+    void look_aside();
     void carry_out();
     bool commit_inline(JournalWrite& write);
     void report_durable(WriteToken token);
@@ -81,24 +83,26 @@ class EventLoop {
     const EventLoopHooks hooks_;
     Broker& broker_;
     Journal& journal_;
-    FrontDoor& door_;
+    const std::vector<ClientPort*> ports_;
     Waker& waker_;
     WallClock& clock_;
-    Signals* const signals_;
-    PeerDoor* const peers_;
-    const FrontDoor::Taken taken_;
+    PeerTransport* const peers_;
+    const ClientPort::Taken taken_;
 
     Now now_;
-    ConnectionId from_;
+    ClientPort::Request request_;
+    std::size_t next_port_ = 0;
     ZmqInbound message_;
     Effects effects_;
-    std::vector<pollfd> polled_;
+    std::vector<pollfd> polled_;  // the waker, the peers, the client ports, then the descriptors for look_aside()
+    std::size_t fixed_polled_ = 0;  // the rest changes with the links to peers
     std::size_t turn_messages_ = 0;
     WriteToken appended_;
     WriteToken durable_;
     bool ready_ = false;
     bool has_answered_ = false;      // a client, since the last inline commit
     bool peers_are_silent_ = false;  // as the last poll said
+    bool must_ask_peers_ = false;    // their descriptor may not report input
     std::uint64_t no_inline_before_ms_ = 0;
     bool stopping_ = false;
     std::uint64_t stop_began_ms_ = 0;

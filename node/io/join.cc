@@ -3,7 +3,6 @@
 #include <poll.h>
 
 #include <algorithm>
-#include <array>
 
 #include "node/core/startup/join_refusals.h"
 #include "node/core/peer/peer_envelope.h"
@@ -48,7 +47,7 @@ std::string listed(const std::vector<HostPort>& members) {
 
 }  // namespace
 
-Result<JoinAnswer> join_mesh(const JoinOptions& options, PeerDoor& door, WallClock& clock, Signals& signals) {
+Result<JoinAnswer> join_mesh(const JoinOptions& options, PeerTransport& peers, WallClock& clock, const std::atomic<bool>& stop) {
     log_info("joining", {{"members", listed(options.members)}, {"answers_to", options.self.facts.peer_address}});
     ZmqInbound message;
     std::size_t next = 0;
@@ -58,7 +57,7 @@ Result<JoinAnswer> join_mesh(const JoinOptions& options, PeerDoor& door, WallClo
     while (true) {
         const std::uint64_t now_ms = clock.now().monotonic_ms;
         if (now_ms >= ask_ms) {
-            door.send(request_to(options, options.members[next++ % options.members.size()]), now_ms);
+            peers.send(request_to(options, options.members[next++ % options.members.size()]), now_ms);
             ask_ms = now_ms + options.ask_again_ms;
         }
         if (now_ms >= tell_ms) {
@@ -68,17 +67,18 @@ Result<JoinAnswer> join_mesh(const JoinOptions& options, PeerDoor& door, WallClo
                                                                  "is one of them running, is that the port of its --listen, and does it reach " +
                                                                      options.self.facts.peer_address + "?"}});
         }
-        door.watch_links(now_ms, [](NodeId) {});
-        while (door.receive(message)) {
+        peers.watch_links(now_ms, [](NodeId) {});
+        while (peers.receive(message)) {
             others_wait = others_wait || is_join_request(message);
             auto answer = answer_in(message, options.self.id);
             if (!answer || (!answer->refused.empty() && !refusals.is_final(now_ms))) continue;
             if (!answer->refused.empty()) return Status{ErrorCode::invalid_config, "the mesh refuses this node: " + answer->refused};
             return std::move(*answer);
         }
-        std::array<pollfd, 2> polled{{{door.fd(), POLLIN, 0}, {signals.fd(), POLLIN, 0}}};
-        if (!door.has_input()) ::poll(polled.data(), polled.size(), static_cast<int>(std::min<std::uint64_t>(ask_ms - now_ms, 100)));
-        if (signals.next() == Signals::Event::stop) return Status{ErrorCode::shutting_down, "stopped while joining"};
+        std::vector<pollfd> polled{{peers.fd(), POLLIN, 0}};
+        for (const int fd : peers.monitor_fds()) polled.push_back({fd, POLLIN, 0});
+        if (!peers.has_input()) ::poll(polled.data(), polled.size(), static_cast<int>(std::min<std::uint64_t>(ask_ms - now_ms, 100)));
+        if (stop.load()) return Status{ErrorCode::shutting_down, "stopped while joining"};
     }
 }
 

@@ -1,12 +1,12 @@
 // How a node without a mesh gets into one: it asks the addresses that it was told, in turn, until a member lets it in (docs/replication.md).
 #pragma once
 
+#include <atomic>
 #include <string>
 #include <vector>
 
 #include "node/core/membership/join_message.h"
-#include "node/io/zmq/peer_door.h"
-#include "node/io/os/signals.h"
+#include "node/io/zmq/peer_transport.h"
 #include "node/io/os/wall_clock.h"
 #include "schema/status.h"
 
@@ -22,7 +22,7 @@ struct JoinOptions {
     std::uint64_t accept_refusal_after_ms = 3'000;
 };
 
-// Returns once a member has answered. invalid_config: it refused, with its reason. shutting_down: a signal asked to stop.
-Result<JoinAnswer> join_mesh(const JoinOptions& options, PeerDoor& door, WallClock& clock, Signals& signals);
+// Returns once a member has answered. invalid_config: it refused, with its reason. shutting_down: `stop` became true.
+Result<JoinAnswer> join_mesh(const JoinOptions& options, PeerTransport& peers, WallClock& clock, const std::atomic<bool>& stop);
 
 }  // namespace sedge::node

@@ -11,7 +11,7 @@
 
 namespace sedge::node {
 
-std::vector<Metric> shell_metrics(const FrontDoor::Statistics& door, const PeerDoor::Statistics& peers,
+std::vector<Metric> shell_metrics(const ClientListener::Statistics& clients, const PeerTransport::Statistics& peers,
                                   const EventLoop::Statistics& loop, const Journal::Statistics& journal) {
     std::vector<Metric> out;
     const auto add = [&](const char* name, const char* help, bool counter, double value) {
@@ -19,20 +19,20 @@ std::vector<Metric> shell_metrics(const FrontDoor::Statistics& door, const PeerD
     };
     const auto counter = [&](const char* name, const char* help, std::uint64_t value) { add(name, help, true, static_cast<double>(value)); };
     const auto gauge = [&](const char* name, const char* help, std::uint64_t value) { add(name, help, false, static_cast<double>(value)); };
-    counter("sedge_messages_received_total", "Messages received from clients.", door.messages_received);
-    counter("sedge_bytes_received_total", "Bytes of messages received from clients.", door.bytes_received);
-    counter("sedge_answers_sent_total", "Answers handed to the network.", door.answers_sent);
-    counter("sedge_bytes_sent_total", "Bytes of answers handed to the network.", door.bytes_sent);
-    counter("sedge_dropped_too_many_frames_total", "Messages dropped for having too many frames.", door.dropped_too_many_frames);
+    counter("sedge_messages_received_total", "Messages received from clients.", clients.messages_received);
+    counter("sedge_bytes_received_total", "Bytes of messages received from clients.", clients.bytes_received);
+    counter("sedge_answers_sent_total", "Answers handed to the network.", clients.answers_sent);
+    counter("sedge_bytes_sent_total", "Bytes of answers handed to the network.", clients.bytes_sent);
+    counter("sedge_dropped_too_many_frames_total", "Messages dropped for having too many frames.", clients.dropped_too_many_frames);
     counter("sedge_connections_cut_off_total", "Connections cut off for breaking the protocol, or at a limit for frames or unfinished messages.",
-            door.incoming.cut_off);
-    counter("sedge_dropped_unroutable_total", "Answers dropped because the client was gone.", door.dropped_unroutable);
-    counter("sedge_dropped_unread_total", "Answers dropped because the client does not read.", door.dropped_unread);
-    counter("sedge_connections_accepted_total", "Connections accepted.", door.incoming.accepted);
-    counter("sedge_handshakes_failed_total", "Connections that never became a zmq peer.", door.incoming.handshakes_failed);
-    gauge("sedge_connections", "Connections open now.", door.incoming.open);
-    gauge("sedge_connections_held_off", "1 while new connections have to wait (max_connections).", door.incoming.is_holding ? 1 : 0);
-    gauge("sedge_unread_bytes", "Answers that clients have not taken yet.", door.unread_bytes);
+            clients.incoming.cut_off);
+    counter("sedge_dropped_unroutable_total", "Answers dropped because the client was gone.", clients.dropped_unroutable);
+    counter("sedge_dropped_unread_total", "Answers dropped because the client does not read.", clients.dropped_unread);
+    counter("sedge_connections_accepted_total", "Connections accepted.", clients.incoming.accepted);
+    counter("sedge_handshakes_failed_total", "Connections that never became a zmq peer.", clients.incoming.handshakes_failed);
+    gauge("sedge_connections", "Connections open now.", clients.incoming.open);
+    gauge("sedge_connections_held_off", "1 while new connections have to wait (max_connections).", clients.incoming.is_holding ? 1 : 0);
+    gauge("sedge_unread_bytes", "Answers that clients have not taken yet.", clients.unread_bytes);
     counter("sedge_peer_messages_received_total", "Messages received from other nodes.", peers.messages_received);
     counter("sedge_peer_bytes_received_total", "Bytes of messages received from other nodes.", peers.bytes_received);
     counter("sedge_peer_messages_sent_total", "Messages handed to the network for other nodes.", peers.messages_sent);

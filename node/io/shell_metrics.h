@@ -5,14 +5,14 @@
 
 #include "node/core/broker.h"
 #include "node/io/event_loop.h"
-#include "node/io/zmq/front_door.h"
+#include "node/io/zmq/client_listener.h"
 #include "node/io/storage/journal.h"
-#include "node/io/zmq/peer_door.h"
+#include "node/io/zmq/peer_transport.h"
 
 namespace sedge::node {
 
 // To stand beside Broker::metrics(). Event loop only.
-std::vector<Metric> shell_metrics(const FrontDoor::Statistics& door, const PeerDoor::Statistics& peers,
+std::vector<Metric> shell_metrics(const ClientListener::Statistics& clients, const PeerTransport::Statistics& peers,
                                   const EventLoop::Statistics& loop, const Journal::Statistics& journal);
 
 // Adds sedge_healthy and sedge_health_problems, which agree with /healthz, and sedge_disk_free_bytes.

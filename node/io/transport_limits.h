@@ -4,14 +4,15 @@
 #include <cstdint>
 
 #include "node/io/os/limit_log.h"
-#include "node/io/zmq/front_door.h"
-#include "node/io/zmq/peer_door.h"
+#include "node/io/zmq/client_listener.h"
+#include "node/io/zmq/peer_transport.h"
 
 namespace sedge::node {
 
 class TransportLimits {
   public:
-    void update(const FrontDoor::Statistics& clients, const PeerDoor::Statistics& peers, std::uint64_t now_ms) {
+    void update(const ClientListener::Statistics& clients, const PeerTransport::Statistics& peers,
+                std::uint64_t now_ms) {
         if (clients.incoming.is_holding) connections_.reached(now_ms);
         if (peers.incoming.is_holding) peer_connections_.reached(now_ms);
         unread_.update(clients.dropped_unread, now_ms);

@@ -6,7 +6,9 @@ pkg_check_modules(fuse3 IMPORTED_TARGET fuse3)
 set(environment "SEDGE_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY}" "PYTHONDONTWRITEBYTECODE=1")
 # scripts/test builds this target first, and compiles the other tests while the integration tests run.
 add_custom_target(cluster_programs)
-add_dependencies(cluster_programs sedged sedge_cli)
+add_executable(curve_node curve_node.cc)
+target_link_libraries(curve_node PRIVATE sedge_options sedge_io)
+add_dependencies(cluster_programs sedged sedge_cli curve_node)
 if(fuse3_FOUND)
     add_executable(powerfs powerfs.cc power_disk.cc)
     target_link_libraries(powerfs PRIVATE sedge_options PkgConfig::fuse3 Threads::Threads)
@@ -19,7 +21,7 @@ set(sanitized start_and_stop fault_20_hostile_frames)
 
 # scripts/test runs two integration tests at a time. These run alone: they need idle cores, saturate the cores or the
 # kernel's socket buffers, or use ports that free_base_port() has not reserved.
-set(alone busy_poll fault_19_slow_node fault_19_slow_replica fault_20_raw_connections fault_20_storming_clients join)
+set(alone busy_poll fault_19_slow_node fault_19_slow_replica fault_20_encrypted fault_20_raw_connections fault_20_storming_clients join)
 
 file(GLOB stories CONFIGURE_DEPENDS test_*.py)
 foreach(story ${stories})

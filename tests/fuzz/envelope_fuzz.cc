@@ -19,7 +19,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     // The first frame is the routing id.
     node::ZmqInbound message;
     for (std::size_t i = 1; i < frames.size(); ++i) {
-        fuzz_require(node::init_copied_message(*message.next_slot(), as_bytes(frames[i])));
+        message.next_slot().rebuild(frames[i].data(), frames[i].size());
         message.accept();
     }
     node::ConnectionId from;

@@ -14,13 +14,18 @@ constexpr int kArenas = 2;
 
 std::mutex wishes_mutex;
 int wishes_for_mapping = 0;  // how many LargeBlocksMapped there are
+bool is_tuned = false;
 
 // Requires the mutex.
-void set_mmap_threshold() { ::mallopt(M_MMAP_THRESHOLD, wishes_for_mapping > 0 ? kMmapThresholdOnWishBytes : kMmapThresholdBytes); }
+void set_mmap_threshold() {
+    if (is_tuned) ::mallopt(M_MMAP_THRESHOLD, wishes_for_mapping > 0 ? kMmapThresholdOnWishBytes : kMmapThresholdBytes);
+}
 
 }  // namespace
 
 void tune_allocator() {
+    const std::lock_guard lock(wishes_mutex);
+    is_tuned = true;
     ::mallopt(M_MMAP_THRESHOLD, kMmapThresholdAtStartBytes);
     ::mallopt(M_TRIM_THRESHOLD, kTrimThresholdBytes);
     ::mallopt(M_ARENA_MAX, kArenas);
@@ -43,6 +48,9 @@ LargeBlocksMapped::~LargeBlocksMapped() {
     set_mmap_threshold();
 }
 
-void trim_memory() { ::malloc_trim(0); }
+void trim_memory() {
+    if (const std::lock_guard lock(wishes_mutex); !is_tuned) return;
+    ::malloc_trim(0);
+}
 
 }  // namespace sedge::node

@@ -1,4 +1,5 @@
 // Where the C library's allocator takes large blocks from, and when it gives memory back.
+// These are settings of the whole process (mallopt), so nothing here has an effect unless the program has called tune_allocator().
 #pragma once
 
 namespace sedge::node {

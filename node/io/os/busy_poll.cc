@@ -21,9 +21,4 @@ void BusyPoll::pause(Clock::time_point now) {
     next_pause_ = std::min(2 * next_pause_, kLongestPause);
 }
 
-BusyPoll& shared_busy_poll() {
-    static constinit BusyPoll shared;
-    return shared;
-}
-
 }  // namespace sedge::node

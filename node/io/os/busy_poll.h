@@ -62,7 +62,4 @@ class BusyPoll {
     std::int64_t polled_since_pause_ = 0;  // commits
 };
 
-// The one that the event loop shares with libzmq's threads, which can be handed nothing: they come to it through zmq_hooks.
-BusyPoll& shared_busy_poll();
-
 }  // namespace sedge::node

@@ -1,14 +1,11 @@
 #include "node/io/os/process.h"
 
-#include <pthread.h>
 #include <sched.h>
 #include <sys/random.h>
 #include <sys/resource.h>
-#include <sys/syscall.h>
 #include <unistd.h>
 
 #include <algorithm>
-#include <atomic>
 #include <cstdio>
 #include <cstdlib>
 #include <memory>
@@ -55,19 +52,3 @@ std::uint64_t machine_boot() {
 }
 
 }  // namespace sedge::node
-
-namespace {
-
-std::atomic<pid_t> known_process_id{0};
-
-}  // namespace
-
-// libzmq asks for it at every look into a queue, to notice that it was forked: ten times for one record. The C library does not remember it, and
-// a system call takes a microsecond where the kernel guards against Meltdown. The dynamic linker gives this one to libzmq, too.
-extern "C" pid_t getpid() noexcept {
-    if (const pid_t known = known_process_id.load(std::memory_order_relaxed); known != 0) return known;
-    [[maybe_unused]] static const int forgets = ::pthread_atfork(nullptr, nullptr, [] { known_process_id.store(0, std::memory_order_relaxed); });
-    const auto asked = static_cast<pid_t>(::syscall(SYS_getpid));
-    known_process_id.store(asked, std::memory_order_relaxed);
-    return asked;
-}

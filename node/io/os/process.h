@@ -1,4 +1,4 @@
-// What the system tells of this process and gives to it. process.cc also replaces getpid() for the whole program by one that remembers.
+// What the system tells of this process and gives to it.
 #pragma once
 
 #include <cstddef>

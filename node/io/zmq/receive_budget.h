@@ -1,72 +1,90 @@
-// Bounds what libzmq holds of all that comes to one ROUTER. By itself it counts whole messages only, of whatever size, and the frames of one that
-// never ends not at all. So it asks here before each read, and tells what it got (zmq_hooks). All sizes are costs, as ZmtpMeter counts them.
+// Bounds the memory that libzmq holds for the connections of one port. libzmq itself counts only complete messages,
+// whatever their size, and does not count the frames of a message that never ends. Pure.
 //
-// Invariant: once `queued_bytes` of whole messages wait for the event loop, a connection is read only while it has less than its share, so TCP
-// holds its sender back and others are served meanwhile. Messages that are not whole take `unfinished_bytes`; beyond it connections are cut off.
-// Beside both, each connection may have kSmallBytes and one read.
-//
-// Any thread: libzmq's reads, the event loop takes.
+// Each connection has `queued` cost (complete messages that the event loop has not taken) and `unfinished` cost.
+// Invariants, in the unit of message_cost():
+//  - Once the port's queued cost reaches its limit, a connection is read only while it is below its share. TCP then
+//    holds its sender back, and other connections are still served.
+//  - A connection whose unfinished cost exceeds the message limit is rejected. When the port's unfinished cost exceeds
+//    its limit, connections are rejected until the rest fits.
+//  - Beyond these limits a connection can hold kSmallCost and one read.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <map>
-#include <mutex>
+#include <string_view>
 #include <vector>
 
-#include "node/io/zmq/zmtp_meter.h"
+#include "node/io/zmq/frame_scanner.h"
 
 namespace sedge::node {
 
+// Identifies a connection within its port. The numbers of accepted connections are never reused.
+using ConnectionNumber = std::uint64_t;
+// A port that dials has one connection at a time, always with this number.
+inline constexpr ConnectionNumber kDialedConnection = 0;
+
 class ReceiveBudget {
   public:
-    struct Limits {
-        std::uint64_t message_bytes;  // no message that anybody needs is larger
-        std::uint64_t queued_bytes = 6u << 20;
-        std::uint64_t unfinished_bytes = 128u << 20;
+    struct Limits : FrameRules {
+        std::uint64_t message_cost = 0;
+        std::uint64_t queued_cost = 6u << 20;
+        std::uint64_t unfinished_cost = 128u << 20;
     };
-    static constexpr std::uint64_t kSmallBytes = 64u << 10;
-    static constexpr std::uint64_t kHaltedAfterMs = 2'000;  // a message that has not grown by kSmallBytes for so long
+    static constexpr std::uint64_t kSmallCost = 64u << 10;
+    // A message that has not grown by kSmallCost for this long has stalled.
+    static constexpr std::uint64_t kStalledAfterMs = 2'000;
+
+    // A connection that must be closed. It keeps its cost until on_closed().
+    struct Rejection {
+        ConnectionNumber connection;
+        std::string_view reason;
+    };
 
     explicit ReceiveBudget(Limits limits) : limits_(limits) {}
 
-    // Nobody reads a link that this node has made: it is cut off if a message comes over it.
-    enum class Origin : std::uint8_t { accepted, dialled };
-    void on_opened(int fd, Origin origin);
-    void on_closed(int fd);
+    void on_opened(ConnectionNumber number);
+    // libzmq has dropped everything that it held for the connection.
+    void on_closed(ConnectionNumber number);
 
-    // Descriptors that were not opened here are always read. `read_little`: kSmallBytes at most.
-    enum class Verdict : std::uint8_t { read, read_little, wait, cut_off };
-    Verdict before_read(int fd, std::uint64_t now_ms);
-    // Returns whom to hang up on. If that is `fd`, libzmq must not see these bytes.
-    [[nodiscard]] std::vector<int> on_read(int fd, MutableBytes bytes, std::uint64_t now_ms);
+    // How many bytes to read from an open connection now. After 0, ask again when any cost has been released.
+    std::size_t allowance(ConnectionNumber number, std::uint64_t now_ms);
+    // If the connection itself is rejected, libzmq must not get these bytes.
+    [[nodiscard]] std::vector<Rejection> on_read(ConnectionNumber number, ByteView bytes, std::uint64_t now_ms);
 
-    // Messages that had come over `fd` wait no more; -1: it is not known over which.
-    void on_taken(int fd, std::uint64_t bytes);
-    // None waits. That also settles what libzmq has dropped without a word.
-    void on_drained();
+    // The event loop has taken messages. The connection may be closed by now.
+    void on_taken(ConnectionNumber number, std::uint64_t cost);
+    // Under CURVE: libzmq has read `cost` of the queued frames, yet has no message for the event loop. Those frames
+    // are parts of an unfinished message, or heartbeats; they count as unfinished until the next message is taken.
+    [[nodiscard]] std::vector<Rejection> on_undelivered(ConnectionNumber number, std::uint64_t cost,
+                                                        std::uint64_t now_ms);
 
-    std::uint64_t announced_bytes() const;  // see ZmtpMeter; of all connections
-    std::uint64_t connections_cut_off() const;
+    std::uint64_t queued_cost(ConnectionNumber number) const { return connections_.at(number).queued_cost; }
+    // The sum of FrameScanner::announced_bytes().
+    std::uint64_t announced_bytes() const { return announced_bytes_; }
 
   private:
     struct Connection {
-        Origin origin;
-        ZmtpMeter meter = {};
+        FrameScanner scanner;
+        std::uint64_t queued_cost = 0;
+        std::uint64_t undelivered_cost = 0;
         std::uint64_t progress_ms = 0;
-        bool is_cut_off = false;
+        bool is_rejected = false;
+
+        std::uint64_t unfinished_cost() const { return scanner.unfinished_cost() + undelivered_cost; }
     };
-    Verdict verdict_on(int fd, const Connection& connection) const;
-    void add_those_in_excess(std::vector<int>& cut_off, std::uint64_t now_ms);
+
+    void set_queued_cost(Connection& connection, std::uint64_t cost);
+    std::vector<Rejection> enforce_limits(ConnectionNumber number, std::uint64_t cost, std::uint64_t now_ms);
+    void reject_excess(std::vector<Rejection>& rejections, std::uint64_t now_ms);
 
     const Limits limits_;
-    mutable std::mutex mutex_;
-    std::map<int, Connection> connections_;   // by descriptor
-    std::map<int, std::uint64_t> queued_by_;  // those of them that have messages waiting
-    std::uint64_t queued_bytes_ = 0;
-    std::uint64_t left_behind_bytes_ = 0;     // of these, by connections that are closed
-    std::uint64_t unfinished_bytes_ = 0;      // also of those that are cut off, until libzmq has closed them
+    std::map<ConnectionNumber, Connection> connections_;
+    std::size_t connections_with_queue_ = 0;
+    std::uint64_t queued_cost_ = 0;
+    std::uint64_t unfinished_cost_ = 0;
     std::uint64_t announced_bytes_ = 0;
-    std::uint64_t connections_cut_off_ = 0;
 };
 
 }  // namespace sedge::node

@@ -5,8 +5,8 @@
 namespace sedge::node {
 namespace {
 
-// An id with an envelope is this marker, then each frame behind a length byte. The ids that libzmq generates
-// begin with a zero byte.
+// An id with an envelope is this marker, then each frame behind a length byte. No routing id of
+// ListeningSocket begins with it.
 constexpr char kEnvelopeMarker = '\xff';
 
 void append_address_frame(std::string& id, std::string_view frame) {

@@ -1,22 +1,11 @@
 #include "node/io/zmq/zmq_message.h"
 
+#include <cerrno>
 #include <cstring>
 #include <utility>
 
 namespace sedge::node {
 namespace {
-
-// A zmq message that has left its slot.
-struct OwnedMessage {
-    explicit OwnedMessage(zmq_msg_t& from) {
-        zmq_msg_init(&message);
-        zmq_msg_move(&message, &from);
-    }
-    ~OwnedMessage() { zmq_msg_close(&message); }
-    OwnedMessage(const OwnedMessage&) = delete;
-    OwnedMessage& operator=(const OwnedMessage&) = delete;
-    zmq_msg_t message;
-};
 
 struct Lent {
     SharedBytes bytes;
@@ -25,24 +14,21 @@ struct Lent {
 
 extern "C" void give_back(void*, void* hint) { const std::unique_ptr<Lent> owner(static_cast<Lent*>(hint)); }
 
-MutableBytes view_of(zmq_msg_t& message) {
-    return {static_cast<std::byte*>(zmq_msg_data(&message)), zmq_msg_size(&message)};
+MutableBytes view_of(zmq::message_t& message) { return {message.data<std::byte>(), message.size()}; }
+
+zmq::message_t lend(SharedBytes bytes, std::shared_ptr<void> keepalive) {
+    const ByteView view = bytes.view();
+    auto lent = std::make_unique<Lent>(Lent{std::move(bytes), std::move(keepalive)});
+    // zmq does not write to a message that it sends.
+    zmq::message_t message(const_cast<std::byte*>(view.data()), view.size(), give_back, lent.get());
+    static_cast<void>(lent.release());  // give_back owns it now
+    return message;
 }
 
 }  // namespace
 
-ZmqInbound::ZmqInbound() {
-    for (auto& frame : frames_) zmq_msg_init(&frame);
-}
-
-ZmqInbound::~ZmqInbound() {
-    for (auto& frame : frames_) zmq_msg_close(&frame);
-}
-
-int ZmqInbound::source_fd() const { return count_ == 0 ? -1 : zmq_msg_get(&frames_[0], ZMQ_SRCFD); }
-
 bool ZmqInbound::is_from_req_socket() const {
-    const char* type = count_ == 0 ? nullptr : zmq_msg_gets(&frames_[0], "Socket-Type");
+    const char* type = count_ == 0 ? nullptr : zmq_msg_gets(frames_[0].handle(), "Socket-Type");
     return type != nullptr && std::strcmp(type, "REQ") == 0;
 }
 
@@ -50,15 +36,13 @@ void ZmqInbound::drop_front(std::size_t frames) {
     const std::size_t kept = std::exchange(count_, 0) - frames;
     total_bytes_ = 0;
     while (count_ < kept) {
-        zmq_msg_move(next_slot(), &frames_[count_ + frames]);
+        next_slot().move(frames_[count_ + frames]);
         accept();
     }
 }
 
 void ZmqInbound::replace(std::size_t frame, ByteView bytes) {
-    zmq_msg_t copy;
-    if (!init_copied_message(copy, bytes)) return;
-    zmq_msg_move(&frames_[frame], &copy);
+    frames_[frame].rebuild(bytes.data(), bytes.size());
     total_bytes_ = total_bytes_ - views_[frame].size() + bytes.size();
     views_[frame] = view_of(frames_[frame]);
 }
@@ -73,9 +57,7 @@ void ZmqInbound::clear() {
     for (std::size_t i = 0; i < count_; ++i) {
         if (shared_[i].owner()) shared_[i] = {};
         // Receiving into a slot closes what it held, but no message may ever reach this one again.
-        if (views_[i].size() <= kCopyBytes) continue;
-        zmq_msg_close(&frames_[i]);
-        zmq_msg_init(&frames_[i]);
+        if (views_[i].size() > kCopyBytes) frames_[i].rebuild();
     }
     count_ = 0;
     total_bytes_ = 0;
@@ -89,26 +71,49 @@ SharedBytes ZmqInbound::share(std::size_t frame) {
         views_[frame] = *copy;
         shared = SharedBytes(copy, *copy);
     } else {
-        const auto owner = std::make_shared<OwnedMessage>(frames_[frame]);
-        views_[frame] = view_of(owner->message);
+        const auto owner = std::make_shared<zmq::message_t>(std::move(frames_[frame]));
+        views_[frame] = view_of(*owner);
         shared = SharedBytes(owner, views_[frame]);
     }
     return shared;
 }
 
-bool init_shared_message(zmq_msg_t& message, SharedBytes bytes, std::shared_ptr<void> keepalive) {
-    const ByteView view = bytes.view();
-    auto lent = std::make_unique<Lent>(Lent{std::move(bytes), std::move(keepalive)});
-    // zmq does not write to a message that it sends.
-    if (zmq_msg_init_data(&message, const_cast<std::byte*>(view.data()), view.size(), give_back, lent.get()) != 0) return false;
-    static_cast<void>(lent.release());  // give_back owns it now
-    return true;
+bool receive_frame(zmq::socket_t& socket, zmq::message_t& frame) {
+    while (true) {
+        try {
+            return socket.recv(frame, zmq::recv_flags::dontwait).has_value();
+        } catch (const zmq::error_t& error) {
+            if (error.num() != EINTR) throw;
+        }
+    }
 }
 
-bool init_copied_message(zmq_msg_t& message, ByteView bytes) {
-    if (zmq_msg_init_size(&message, bytes.size()) != 0) return false;
-    if (!bytes.empty()) std::memcpy(zmq_msg_data(&message), bytes.data(), bytes.size());
-    return true;
+MessageSize receive_message(zmq::socket_t& socket, ZmqInbound& message) {
+    message.clear();
+    MessageSize size;
+    zmq::message_t excess;
+    for (bool more = true; more;) {
+        const bool has_room = message.frames() < limits::kMaxFramesPerMessage;
+        zmq::message_t& frame = has_room ? message.next_slot() : excess;
+        if (!receive_frame(socket, frame)) break;  // only before the first frame: libzmq delivers whole messages
+        more = frame.more();
+        size.bytes += frame.size();
+        ++size.frames;
+        if (has_room) message.accept();
+    }
+    return size;
+}
+
+bool send_message(zmq::socket_t& socket, Buffer header, bool share_header, std::vector<SharedBytes> body,
+                  const std::shared_ptr<void>& receipt) {
+    const auto send = [&](zmq::message_t frame, bool is_last) {
+        const auto more = is_last ? zmq::send_flags::none : zmq::send_flags::sndmore;
+        return socket.send(frame, zmq::send_flags::dontwait | more).has_value();
+    };
+    bool is_sent = send(share_header ? lend(SharedBytes::take(std::move(header)), receipt) : zmq::message_t(header.data(), header.size()),
+                        body.empty());
+    for (std::size_t i = 0; is_sent && i < body.size(); ++i) is_sent = send(lend(std::move(body[i]), receipt), i + 1 == body.size());
+    return is_sent;
 }
 
 }  // namespace sedge::node

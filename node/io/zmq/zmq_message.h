@@ -1,11 +1,12 @@
 // Frames of zmq messages that the core may read, patch and keep; and frames of ours that zmq may send without a copy.
 #pragma once
 
-#include <zmq.h>
-
 #include <array>
 #include <cstddef>
+#include <cstdint>
 #include <memory>
+#include <vector>
+#include <zmq.hpp>
 
 #include "node/core/broker.h"
 #include "schema/limits.h"
@@ -15,8 +16,7 @@ namespace sedge::node {
 // One received message. Reused for every message: clear() makes it empty again. Event loop only.
 class ZmqInbound : public InboundMessage {
   public:
-    ZmqInbound();
-    ~ZmqInbound() override;
+    ZmqInbound() = default;
     ZmqInbound(const ZmqInbound&) = delete;
     ZmqInbound& operator=(const ZmqInbound&) = delete;
 
@@ -30,11 +30,9 @@ class ZmqInbound : public InboundMessage {
 
     void clear();
     // Where the next frame is to be received; committed by accept(). Requires frames() < limits::kMaxFramesPerMessage.
-    zmq_msg_t* next_slot() { return &frames_[count_]; }
+    zmq::message_t& next_slot() { return frames_[count_]; }
     void accept();
     std::size_t total_bytes() const { return total_bytes_; }
-    // Of the connection that it came over; -1: not known, as with peers that speak ZMTP 2.
-    int source_fd() const;
     bool is_from_req_socket() const;
 
     // Before any frame is shared: removes the first frames, or gives one frame a copy of other bytes.
@@ -42,17 +40,29 @@ class ZmqInbound : public InboundMessage {
     void replace(std::size_t frame, ByteView bytes);
 
   private:
-    std::array<zmq_msg_t, limits::kMaxFramesPerMessage> frames_;
+    std::array<zmq::message_t, limits::kMaxFramesPerMessage> frames_;
     std::array<MutableBytes, limits::kMaxFramesPerMessage> views_;
     std::array<SharedBytes, limits::kMaxFramesPerMessage> shared_;
     std::size_t count_ = 0;
     std::size_t total_bytes_ = 0;
 };
 
-// Makes `message` hold `bytes` without a copy; `keepalive` and `bytes` are let go, on any thread, once zmq is done with the frame.
-// False if zmq has no memory for it; then both are let go at once.
-bool init_shared_message(zmq_msg_t& message, SharedBytes bytes, std::shared_ptr<void> keepalive);
-// A copy, for small frames.
-bool init_copied_message(zmq_msg_t& message, ByteView bytes);
+// The functions below never block.
+
+// False if no frame is waiting.
+bool receive_frame(zmq::socket_t& socket, zmq::message_t& frame);
+
+enum class Received : std::uint8_t { nothing, message, too_many_frames };
+struct MessageSize {
+    std::size_t bytes = 0, frames = 0;
+};
+// Receives the next message, or the rest of the current one, and returns its full size: no frames if none is waiting.
+// `message` keeps the first limits::kMaxFramesPerMessage frames.
+MessageSize receive_message(zmq::socket_t& socket, ZmqInbound& message);
+
+// Sends a header and a body as one message; false if the socket's queue is full. The body, and with `share_header` the
+// header, are sent without a copy. `receipt` is released, on any thread, once libzmq is done with those frames.
+bool send_message(zmq::socket_t& socket, Buffer header, bool share_header, std::vector<SharedBytes> body,
+                  const std::shared_ptr<void>& receipt);
 
 }  // namespace sedge::node

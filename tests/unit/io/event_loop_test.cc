@@ -4,10 +4,12 @@
 #include <future>
 #include <thread>
 
+#include "node/io/zmq/client_listener.h"
 #include "schema/record_batch.h"
 #include "schema/request.h"
 #include "schema/response.h"
 #include "tests/unit/io/memory_journal.h"
+#include "tests/unit/io/own_network.h"
 #include "tests/unit/io/zmq_peer.h"
 
 using namespace sedge;
@@ -19,19 +21,17 @@ namespace {
 class RunningNode {
   public:
     explicit RunningNode(BrokerOptions options = {}, bool held = false) : broker_(std::move(options)) {
-        FrontDoorOptions front;
+        ClientListenerOptions front;
         front.listen = {"127.0.0.1", 0};
         front.linger_ms = 0;
-        auto opened = FrontDoor::open(front);
-        REQUIRE(opened.ok());
-        door_ = std::move(opened).value();
-        REQUIRE(door_->serve().ok());
+        for (auto& port : ports_) port = open_with_own_network<ClientListener>(front);
         journal_.hold(held);
         broker_.start(clock_.now(), {true, false});
         EventLoopHooks hooks;
         hooks.ready = [this] { ready_.set_value(); };
         hooks.stopping = [this] { stopping_.set_value(); };
-        loop_ = std::make_unique<EventLoop>(EventLoopOptions{}, hooks, broker_, journal_, *door_, waker_, clock_, nullptr);
+        loop_ = std::make_unique<EventLoop>(EventLoopOptions{}, hooks, broker_, journal_, std::vector<ClientPort*>{ports_[0].get(), ports_[1].get()},
+                                            waker_, clock_);
         ended_ = std::async(std::launch::async, [this] { return loop_->run(); });
     }
     ~RunningNode() {
@@ -48,14 +48,14 @@ class RunningNode {
     bool has_ended() { return ended_.wait_for(std::chrono::seconds(0)) == std::future_status::ready; }
     bool wait_for_end() { return ended_.get(); }
     MemoryJournal& journal() { return journal_; }
-    const HostPort& address() const { return door_->address(); }
+    const HostPort& address(std::size_t port = 0) const { return ports_[port]->address(); }
 
   private:
     Broker broker_;
     Waker waker_;
     WallClock clock_{true};
     MemoryJournal journal_{waker_};
-    std::unique_ptr<FrontDoor> door_;
+    std::array<std::shared_ptr<ClientListener>, 2> ports_;
     std::unique_ptr<EventLoop> loop_;
     std::promise<void> ready_, stopping_;
     std::future<bool> ended_;
@@ -232,7 +232,7 @@ TEST_CASE("what is sent while the disk stalls is stored afterwards, all of it an
     auto request = plain("");
     request.value.reset();
     const std::string batch = batch_of(100'000);
-    constexpr std::uint64_t kRequests = 200;  // several times what the door takes in
+    constexpr std::uint64_t kRequests = 200;  // several times what the gate takes in
     for (std::uint64_t id = 0; id < kRequests; ++id) client.send({encoded(id, request), batch});
     node.journal().hold(false);
     for (std::uint64_t id = 0; id < kRequests; ++id) CHECK(std::get<ProduceResponse>(client.answer_to(request).body).offset == Offset{id});
@@ -255,4 +255,14 @@ TEST_CASE("a stop refuses new records, stores what was accepted, and answers it"
     node.journal().hold(false);
     CHECK(client.answer_to(plain("")).correlation_id == 5);
     CHECK(node.wait_for_end());
+}
+
+TEST_CASE("each response leaves through the port of its request", "[event_loop]") {
+    RunningNode node;
+    Client first(node.address(0)), second(node.address(1));  // both have the first routing id of their port
+    first.create_topic();
+    first.ask(10, plain("from the first"));
+    second.ask(20, plain("from the second"));
+    CHECK(first.answer_to(plain("")).correlation_id == 10);
+    CHECK(second.answer_to(plain("")).correlation_id == 20);
 }

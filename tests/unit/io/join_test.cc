@@ -8,6 +8,7 @@
 
 #include "node/core/peer/peer_envelope.h"
 #include "node/io/storage/node_identity.h"
+#include "tests/unit/io/own_network.h"
 
 using namespace sedge;
 using namespace sedge::node;
@@ -18,27 +19,19 @@ constexpr int kPatienceMs = 20'000;
 constexpr NodeId kJoiner{11}, kMember{22};
 const std::string kMesh = "0123456789abcdef0123456789abcdef";
 
-std::unique_ptr<PeerDoor> open_peer_door(HostPort listen = {"127.0.0.1", 0}) {
-    PeerDoorOptions options;
+std::shared_ptr<PeerTransport> open_peer_transport(HostPort listen = {"127.0.0.1", 0}) {
+    PeerTransportOptions options;
     options.listen = std::move(listen);
-    auto opened = PeerDoor::open(options);
-    REQUIRE(opened.ok());
-    return std::move(opened).value();
-}
-
-Signals open_signals() {
-    auto opened = Signals::open();
-    REQUIRE(opened.ok());
-    return std::move(opened).value();
+    return open_with_own_network<PeerTransport>(options);
 }
 
 // Where its clients would connect.
-HostPort member_address(const PeerDoor& door) { return {door.address().host, static_cast<std::uint16_t>(door.address().port - 1)}; }
+HostPort member_address(const PeerTransport& peers) { return {peers.address().host, static_cast<std::uint16_t>(peers.address().port - 1)}; }
 
 // A node that joins, on a thread of its own; and a member as far as joining goes.
 struct World {
-    std::unique_ptr<PeerDoor> member = open_peer_door(), joiner = open_peer_door();
-    Signals signals = open_signals();
+    std::shared_ptr<PeerTransport> member = open_peer_transport(), joiner = open_peer_transport();
+    std::atomic<bool> stop{false};
     WallClock clock{true};
     std::future<Result<JoinAnswer>> joining;
 
@@ -51,7 +44,7 @@ struct World {
         options.start_nonce = 33;
         options.ask_again_ms = 20;
         options.accept_refusal_after_ms = 0;
-        joining = std::async(std::launch::async, [this, options] { return join_mesh(options, *joiner, clock, signals); });
+        joining = std::async(std::launch::async, [this, options] { return join_mesh(options, *joiner, clock, stop); });
     }
 
     // The next request to join that reaches the member.
@@ -95,7 +88,7 @@ struct World {
 
 TEST_CASE("a node asks until it is let in", "[join]") {
     World world;
-    auto nobody = open_peer_door();
+    auto nobody = open_peer_transport();
     const HostPort gone = member_address(*nobody);
     nobody.reset();
     world.join({gone, member_address(*world.member)});
@@ -117,7 +110,7 @@ TEST_CASE("a member that comes later is found", "[join]") {
     const HostPort peers = world.member->address(), clients = member_address(*world.member);
     world.member.reset();
     world.join({clients});
-    world.member = open_peer_door(peers);
+    world.member = open_peer_transport(peers);
     world.asked();
     world.answer({"", kMesh, {}});
     CHECK(world.outcome().ok());
@@ -151,11 +144,11 @@ TEST_CASE("what is no answer for this node lets nobody in", "[join]") {
     CHECK(joined->mesh_id == kMesh);
 }
 
-TEST_CASE("a signal ends it", "[join]") {
+TEST_CASE("a request to stop ends it", "[join]") {
     World world;
     world.join({member_address(*world.member)});
     world.asked();
-    REQUIRE(::kill(::getpid(), SIGTERM) == 0);
+    world.stop = true;
     const auto joined = world.outcome();
     REQUIRE(!joined.ok());
     CHECK(joined.status().code == ErrorCode::shutting_down);

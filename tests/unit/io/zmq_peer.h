@@ -4,20 +4,27 @@
 #include <zmq.h>
 
 #include <catch2/catch.hpp>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "node/io/config/config_values.h"
+#include "node/io/zmq/curve_keys.h"
 
 namespace sedge::node {
 
 class ZmqPeer {
   public:
-    explicit ZmqPeer(const HostPort& address, const std::string& identity = "") {
+    explicit ZmqPeer(const HostPort& address, const std::string& identity = "", const std::optional<CurveKeys>& keys = {}) {
         set(ZMQ_LINGER, 0);
         set(ZMQ_RCVTIMEO, kTimeoutMs);
         set(ZMQ_SNDTIMEO, kTimeoutMs);
         if (!identity.empty()) zmq_setsockopt(socket_, ZMQ_ROUTING_ID, identity.data(), identity.size());
+        if (keys) {
+            zmq_setsockopt(socket_, ZMQ_CURVE_SERVERKEY, keys->public_key.data(), keys->public_key.size());
+            zmq_setsockopt(socket_, ZMQ_CURVE_PUBLICKEY, keys->public_key.data(), keys->public_key.size());
+            zmq_setsockopt(socket_, ZMQ_CURVE_SECRETKEY, keys->secret_key.data(), keys->secret_key.size());
+        }
         connect(address);
     }
     ~ZmqPeer() {

@@ -9,12 +9,14 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "node/core/base/effects.h"
 #include "node/io/config/config_values.h"
-#include "node/io/zmq/incoming_connections.h"
+#include "node/io/zmq/dialing_socket.h"
+#include "node/io/zmq/listening_socket.h"
 #include "node/io/zmq/peer_names.h"
 #include "node/io/zmq/zmq_message.h"
 #include "schema/limits.h"
@@ -22,11 +24,14 @@
 
 namespace sedge::node {
 
-constexpr std::size_t kMaxIncomingPeers = 2 * limits::kMaxNodes;  // connections from other nodes; more have to wait
+// Each kind of traffic to a peer has a connection of its own, so that votes never wait behind records.
+enum class PeerLane : std::uint8_t { control, bulk };
+constexpr std::size_t kPeerLanes = 2;
+constexpr std::size_t kMaxIncomingPeers = kPeerLanes * limits::kMaxNodes;  // connections from other nodes; more have to wait
 
-struct PeerDoorOptions {
+struct PeerTransportOptions {
     HostPort listen;
-    std::size_t max_links = 512;                      // the one idle for the longest goes first
+    std::size_t max_links = kMaxIncomingPeers;        // the one idle for the longest goes first
     std::size_t max_waiting_bytes = 32u << 20;        // for one link that is connected; above it messages are dropped
     std::size_t max_unconnected_bytes = 256u << 10;   // for one that is not
     std::uint64_t idle_ms = 120'000;                  // a link that nothing was sent over for so long is closed
@@ -34,16 +39,17 @@ struct PeerDoorOptions {
     std::size_t max_incoming = kMaxIncomingPeers;
     int handshake_timeout_ms = 5'000;
     int linger_ms = 500;                              // at the end, so that a farewell gets out
+    std::optional<CurveKeys> curve;
 };
 
-class PeerDoor {
+class PeerTransport {
   public:
     // invalid_config with one clear line when it cannot listen there.
-    static Result<std::unique_ptr<PeerDoor>> open(const PeerDoorOptions& options);
-    explicit PeerDoor(const PeerDoorOptions& options);  // for open(): does nothing yet
-    ~PeerDoor();
-    PeerDoor(const PeerDoor&) = delete;
-    PeerDoor& operator=(const PeerDoor&) = delete;
+    static Result<std::unique_ptr<PeerTransport>> open(NetworkThread& network, const PeerTransportOptions& options);
+    PeerTransport(NetworkThread& network, const PeerTransportOptions& options, Listener listener);  // for open(); may throw
+    ~PeerTransport();
+    PeerTransport(const PeerTransport&) = delete;
+    PeerTransport& operator=(const PeerTransport&) = delete;
 
     const HostPort& address() const { return address_; }
 
@@ -57,9 +63,10 @@ class PeerDoor {
     // what waits for them. Holds new connections off at the limit.
     void watch_links(std::uint64_t now_ms, const std::function<void(NodeId)>& lost);
 
-    int fd() const { return fd_; }
-    bool has_input();
+    int fd() const { return incoming_.fd(); }
+    bool has_input() { return incoming_.has_input(); }
     // What to poll beside fd(): readable when a connection came or went. Changes with every new link.
+    // After watch_links(), ask has_input() before sleeping.
     const std::vector<int>& monitor_fds() const { return monitor_fds_; }
 
     struct Statistics {
@@ -68,46 +75,41 @@ class PeerDoor {
         std::uint64_t dropped_at_full_queue = 0;  // of those: to a connected peer
         std::uint64_t connections_lost = 0;
         std::size_t links = 0, connected = 0;
-        IncomingConnections::Statistics incoming = {};
+        GateStatistics incoming = {};
     };
     Statistics statistics() const;
+
+    // For further sockets between nodes.
+    NetworkThread& network() { return network_; }
+    zmq::context_t& context() { return context_; }
+    GatedSocketOptions socket_options() const;
 
   private:
     struct Link {
         NodeId node;
         std::string endpoint;         // with a number, not a name
-        void* socket = nullptr;
-        void* monitor = nullptr;
-        int monitor_fd = -1;
-        bool connected = false;
+        std::unique_ptr<DialingSocket> dealer;
         std::uint64_t unconnected_since_ms = 0;
         std::uint64_t used_ms = 0;
         std::shared_ptr<std::atomic<std::size_t>> waiting;  // bytes that zmq has not handed to the kernel
     };
-    using Links = std::map<std::pair<std::string, bool>, Link>;  // by address, and whether it is for records
+    using Links = std::map<std::pair<std::string, PeerLane>, Link>;  // by address and lane
 
-    Status start();
     Links::iterator add_link(const Links::key_type& key, std::string endpoint, std::uint64_t now_ms);
     Link* link_to(const SendPeer& message, std::uint64_t now_ms);
-    bool connect(Link& link);
     Links::iterator drop(Links::iterator link);
-    bool is_reached(const Link& link, const SendPeer& message) const;
-    void close(Link& link);
-    bool is_stale(const Link& link, std::uint64_t now_ms) const { return !link.connected && now_ms >= link.unconnected_since_ms + options_.renew_ms; }
+    bool is_reached(const std::string& address) const;
+    bool is_stale(const Link& link, std::uint64_t now_ms) const { return !link.dealer->is_connected() && now_ms >= link.unconnected_since_ms + options_.renew_ms; }
     void list_monitors();
     void close_idlest();
 
-    const PeerDoorOptions options_;
-    HostPort address_;
-    void* context_ = nullptr;
-    void* socket_ = nullptr;
-    void* monitor_ = nullptr;  // of socket_
-    int fd_ = -1;
+    NetworkThread& network_;
+    const PeerTransportOptions options_;
+    const HostPort address_;
+    zmq::context_t context_;
+    ListeningSocket incoming_;
     PeerNames names_;
-    std::uint64_t links_made_ = 0;
     Links links_;
-    zmq_msg_t sender_;  // of the message at hand, as zmq knows it
-    IncomingConnections incoming_;
     std::vector<int> monitor_fds_;
     Statistics counts_;
 };

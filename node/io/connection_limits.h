@@ -1,0 +1,16 @@
+// Divides the process's file descriptors among a node's ports, so that connections cannot starve the journal.
+#pragma once
+
+#include <cstddef>
+
+namespace sedge::node {
+
+struct ConnectionLimits {
+    std::size_t clients = 0;
+    std::size_t peers = 0;  // incoming connections
+};
+
+// Raises the limit of open files if it can. Logs a warning if fewer than `wanted_clients` fit.
+ConnectionLimits reserve_connections(std::size_t wanted_clients);
+
+}  // namespace sedge::node

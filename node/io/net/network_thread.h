@@ -1,0 +1,41 @@
+// The thread that does all TCP I/O of one node, with Asio. Listeners and connections of any protocol run on it.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <thread>
+
+#include "node/io/os/busy_poll.h"
+
+namespace asio {
+class io_context;
+}
+
+namespace sedge::node {
+
+// Must outlive everything that uses it. Handlers that are still queued at the end are destroyed without running.
+class NetworkThread {
+  public:
+    NetworkThread();
+    ~NetworkThread();
+    NetworkThread(const NetworkThread&) = delete;
+    NetworkThread& operator=(const NetworkThread&) = delete;
+
+    asio::io_context& context() { return *context_; }
+    // Any thread. Tasks run on the network thread in the order in which they were posted.
+    void post(std::function<void()> task);
+    // Like post(), but waits for the task. Not on the network thread.
+    void call(const std::function<void()>& task);
+
+    // Shared with the event loop, which decides when both threads poll instead of sleeping.
+    BusyPoll& busy_poll() { return busy_poll_; }
+
+  private:
+    void run();
+
+    BusyPoll busy_poll_;
+    std::unique_ptr<asio::io_context> context_;
+    std::thread thread_;
+};
+
+}  // namespace sedge::node

@@ -1,0 +1,89 @@
+#include "node/io/zmq/frame_scanner.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace sedge::node {
+namespace {
+
+constexpr std::string_view kNotZmtp = "the peer does not speak ZMTP 2 or 3";
+
+}  // namespace
+
+std::uint64_t FrameScanner::scan(ByteView bytes) {
+    std::uint64_t finished_cost = 0;
+    while (!bytes.empty() && violation_.empty()) {
+        const auto byte = std::to_integer<std::uint8_t>(bytes.front());
+        std::size_t taken = 1;
+        switch (state_) {
+            case State::greeting: on_greeting(byte); break;
+            case State::flags: on_flags(byte); break;
+            case State::size: on_size(byte); break;
+            case State::body: taken = on_body(bytes); break;
+        }
+        bytes = bytes.subspan(taken);
+        if (state_ == State::body && body_bytes_seen_ == body_bytes_) finished_cost += end_frame();
+    }
+    return finished_cost;
+}
+
+// Without the signature, or with revision 0, libzmq would assume ZMTP 1, which has other frame headers.
+void FrameScanner::on_greeting(std::uint8_t byte) {
+    constexpr std::size_t kSignatureEndAt = 9, kRevisionAt = 10, kVersion2Bytes = 12, kVersion3Bytes = 64;
+    const std::size_t at = greeting_bytes_seen_++;
+    if (at == kRevisionAt) is_version_2_ = byte == 1;
+    if ((at == 0 && byte != 0xFF) || (at == kSignatureEndAt && (byte & 1) == 0) || (at == kRevisionAt && byte == 0)) {
+        violation_ = kNotZmtp;
+    } else if (greeting_bytes_seen_ == (is_version_2_ ? kVersion2Bytes : kVersion3Bytes)) {
+        state_ = State::flags;
+    }
+}
+
+void FrameScanner::on_flags(std::uint8_t byte) {
+    constexpr std::uint8_t kMore = 1, kLong = 2, kCommand = 4;
+    state_ = State::size;
+    size_bytes_left_ = (byte & kLong) != 0 ? 8 : 1;
+    body_bytes_ = body_bytes_seen_ = 0;
+    if (handshake_frames_left_ > 0) {
+        --handshake_frames_left_;
+        // A flag on ZMTP 2's identity frame would make libzmq treat the next frame as a part of it.
+        if (is_version_2_ && byte != 0) violation_ = kNotZmtp;
+    } else if ((byte & kCommand) != 0 && !rules_.is_send_only) {
+        kind_ = Kind::command;
+        if (is_version_2_) violation_ = kNotZmtp;
+    } else {
+        kind_ = (byte & kMore) != 0 || rules_.is_send_only ? Kind::part : Kind::last_part;
+        unfinished_cost_ += kFrameCostBytes;
+    }
+}
+
+void FrameScanner::on_size(std::uint8_t byte) {
+    body_bytes_ = body_bytes_ << 8 | byte;
+    if (--size_bytes_left_ != 0) return;
+    if (body_bytes_ <= (is_message_frame() ? rules_.frame_bytes + overhead_bytes() : kMaxCommandBytes)) {
+        state_ = State::body;
+    } else {
+        violation_ = "a frame is too large";
+    }
+}
+
+std::size_t FrameScanner::on_body(ByteView bytes) {
+    // A command starts with the length of its name. libzmq discards PING, PONG and ERROR, but queues SUBSCRIBE and
+    // CANCEL like messages.
+    constexpr std::byte kLongestDiscardedName{5};
+    if (kind_ == Kind::command && body_bytes_seen_ == 0 && bytes.front() > kLongestDiscardedName) {
+        violation_ = "the port takes no subscriptions";
+    }
+    const auto size = static_cast<std::size_t>(std::min<std::uint64_t>(missing_bytes(), bytes.size()));
+    if (is_message_frame()) unfinished_cost_ += size;
+    body_bytes_seen_ += size;
+    return size;
+}
+
+std::uint64_t FrameScanner::end_frame() {
+    state_ = State::flags;
+    if (body_bytes_ >= kLargeFrameBytes + overhead_bytes()) ++large_frames_;
+    return kind_ == Kind::last_part ? std::exchange(unfinished_cost_, 0) : 0;
+}
+
+}  // namespace sedge::node

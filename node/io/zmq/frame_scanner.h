@@ -1,0 +1,82 @@
+// Reads the frame headers of one direction of a ZMTP 2 or 3 connection (ZeroMQ RFC 15 and 23), to estimate how much
+// memory libzmq needs for it. Stores and changes no bytes. Pure.
+//
+// CURVE (RFC 26) leaves each frame's size in the clear, but encrypts its flags. Every encrypted frame therefore looks
+// like a complete message here; ReceiveBudget corrects that.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string_view>
+
+#include "schema/bytes.h"
+#include "schema/limits.h"
+
+namespace sedge::node {
+
+// libzmq reads 8 KB at a time, and a small frame keeps the whole buffer alive in which it arrived.
+inline constexpr std::uint64_t kFrameCostBytes = 8'704;
+// The command name, nonce, authenticator and flags that CURVE adds to each frame.
+inline constexpr std::uint64_t kCurveOverheadBytes = 33;
+
+// The memory that libzmq may need for a message: the unit of all receive limits.
+constexpr std::uint64_t message_cost(std::uint64_t bytes, std::uint64_t frames) {
+    return bytes + frames * kFrameCostBytes;
+}
+
+struct FrameRules {
+    std::uint64_t frame_bytes = limits::kMaxFrameBytes;  // before encryption
+    bool is_encrypted = false;
+    // The socket does not consume what it receives: an XPUB keeps subscriptions, and nobody reads a DEALER that only
+    // sends. All frames and commands then count as one message that never ends.
+    bool is_send_only = false;
+};
+
+class FrameScanner {
+  public:
+    // Also limits the handshake, whose metadata libzmq keeps as long as the connection.
+    static constexpr std::uint64_t kMaxCommandBytes = 2'048;
+    static constexpr std::uint64_t kLargeFrameBytes = 64u << 10;
+
+    explicit FrameScanner(FrameRules rules) : rules_(rules) {}
+
+    // Takes the next bytes, and returns the cost of the messages that end in them.
+    std::uint64_t scan(ByteView bytes);
+
+    // The cost of the message that has not ended yet.
+    std::uint64_t unfinished_cost() const { return unfinished_cost_; }
+    // The size of the current frame. libzmq allocates all of it as soon as the header has arrived.
+    std::uint64_t announced_bytes() const { return state_ == State::body ? body_bytes_ : 0; }
+    std::uint64_t missing_bytes() const { return state_ == State::body ? body_bytes_ - body_bytes_seen_ : 0; }
+    // The number of complete frames of kLargeFrameBytes or more, before encryption.
+    std::uint64_t large_frames() const { return large_frames_; }
+    // Why the connection must be closed; empty if it has kept the rules. Nothing is scanned after a violation.
+    std::string_view violation() const { return violation_; }
+
+  private:
+    enum class State : std::uint8_t { greeting, flags, size, body };
+    enum class Kind : std::uint8_t { handshake, command, part, last_part };
+
+    void on_greeting(std::uint8_t byte);
+    void on_flags(std::uint8_t byte);
+    void on_size(std::uint8_t byte);
+    std::size_t on_body(ByteView bytes);  // returns how many of the bytes belong to the frame
+    std::uint64_t end_frame();
+    bool is_message_frame() const { return kind_ == Kind::part || kind_ == Kind::last_part; }
+    std::uint64_t overhead_bytes() const { return rules_.is_encrypted ? kCurveOverheadBytes : 0; }
+
+    FrameRules rules_;
+    State state_ = State::greeting;
+    Kind kind_ = Kind::handshake;
+    bool is_version_2_ = false;
+    int handshake_frames_left_ = rules_.is_encrypted ? 2 : 1;
+    int size_bytes_left_ = 0;
+    std::size_t greeting_bytes_seen_ = 0;
+    std::uint64_t body_bytes_ = 0;
+    std::uint64_t body_bytes_seen_ = 0;
+    std::uint64_t unfinished_cost_ = 0;
+    std::uint64_t large_frames_ = 0;
+    std::string_view violation_;
+};
+
+}  // namespace sedge::node

@@ -1,0 +1,82 @@
+#include "node/io/zmq/gate.h"
+
+#include <utility>
+
+#include "node/io/zmq/gate_port.h"
+
+namespace sedge::node {
+namespace {
+
+// Consecutive messages of one connection are credited together, which saves locks and wake-ups.
+constexpr std::uint64_t kCreditBatchCost = 1u << 20;
+// libzmq serves its connections in turn, but notices one that has become active only after 100 frames.
+constexpr std::size_t kActivationLagMessages = 128;
+
+}  // namespace
+
+Gate::Gate(NetworkThread& network, const GateOptions& options)
+    : network_(network),
+      frame_overhead_bytes_(options.limits.is_encrypted ? kCurveOverheadBytes : 0),
+      messages_per_round_(2 * options.max_connections + kActivationLagMessages),
+      mailbox_(std::make_shared<GateMailbox>()),
+      port_(std::make_shared<GatePort>(network.context(), options, mailbox_)) {}
+
+Gate::~Gate() {
+    network_.post([port = std::move(port_)] { port->close(); });
+}
+
+void Gate::listen(Listener listener) {
+    network_.post([port = port_, acceptor = std::make_shared<SocketAcceptor>(network_.context(), listener.release())] {
+        port->listen(acceptor);
+    });
+}
+
+std::optional<std::string> Gate::dial(std::string_view endpoint) {
+    const auto address = GateDialer::parse(endpoint);
+    auto listener = address ? InnerListener::open(network_.context()) : nullptr;
+    if (!address || !listener) return std::nullopt;
+    std::string inner_endpoint = listener->endpoint();
+    auto dialer = std::make_shared<GateDialer>(network_.context(), std::move(listener), *address);
+    network_.post([port = port_, dialer = std::move(dialer)] { port->dial(dialer); });
+    return inner_endpoint;
+}
+
+void Gate::stop_listening() {
+    network_.call([this] { port_->stop_listening(); });
+}
+
+void Gate::on_taken(ConnectionNumber connection, std::uint64_t bytes, std::uint64_t frames) {
+    if (connection != unreported_.connection) report_credit();
+    unreported_.connection = connection;
+    unreported_.cost += message_cost(bytes + frames * frame_overhead_bytes_, frames);
+    if (unreported_.cost >= kCreditBatchCost) report_credit();
+    if (++messages_in_round_ >= messages_per_round_) end_round();
+}
+
+void Gate::report_credit() {
+    if (unreported_.cost == 0) return;
+    if (mailbox_->add_credit(unreported_)) network_.post([port = port_] { port->settle(); });
+    unreported_.cost = 0;
+}
+
+void Gate::end_round() {
+    report_credit();
+    messages_in_round_ = 0;
+    mailbox_->end_round();
+}
+
+void Gate::cut_off(ConnectionNumber connection, std::string_view reason) {
+    network_.post([port = port_, connection, reason] { port->cut_off(connection, reason); });
+}
+
+void Gate::on_dropped(ConnectionNumber connection) {
+    network_.post([port = port_, connection] { port->on_dropped(connection); });
+}
+
+void Gate::hold(ConnectionNumber connection, std::uint64_t large_frames, std::shared_ptr<void> receipt) {
+    network_.post([port = port_, connection, large_frames, receipt = std::move(receipt)] {
+        port->hold(connection, large_frames, receipt);
+    });
+}
+
+}  // namespace sedge::node

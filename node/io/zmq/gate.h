@@ -1,0 +1,78 @@
+// A gate stands between the network and one stock zmq socket, and enforces the limits for which libzmq has no option.
+//
+//     peer <--- TCP or ipc ---> gate (network thread) <--- unix socket ---> libzmq <---> event loop
+//
+// The gate passes bytes on unchanged and reads only frame headers, so CURVE and ZAP stay libzmq's business. It stops
+// reading from a peer that is too far ahead of the event loop, and disconnects a peer that breaks a limit
+// (receive_budget.h). This class is the event loop's handle; ListeningSocket and DialingSocket pair it with a socket.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "node/io/net/listener.h"
+#include "node/io/net/network_thread.h"
+#include "node/io/zmq/gate_mailbox.h"
+#include "node/io/zmq/gate_options.h"
+
+namespace sedge::node {
+
+class GatePort;
+
+// One thread at a time.
+class Gate {
+  public:
+    Gate(NetworkThread& network, const GateOptions& options);
+    // Closes all connections without waiting.
+    ~Gate();
+    Gate(const Gate&) = delete;
+    Gate& operator=(const Gate&) = delete;
+
+    // Each connection that the listener accepts becomes an arrival.
+    void listen(Listener listener);
+    // Returns an endpoint for zmq_connect() that leads to `endpoint`, a TCP endpoint with a numeric host; nullopt if
+    // it is not one. A gate dials one endpoint at most, and then does not listen.
+    std::optional<std::string> dial(std::string_view endpoint);
+    // The listeners' addresses are free when this returns.
+    void stop_listening();
+    // Waits until libzmq has closed all connections and their last bytes are sent.
+    void flush(std::chrono::steady_clock::time_point deadline) { mailbox_->wait_until_all_closed(deadline); }
+
+    // Readable while has_news(). The event loop must then call take_arrivals() and try to receive.
+    int fd() const { return mailbox_->fd(); }
+    bool has_news() const { return mailbox_->has_news(); }
+    std::vector<GateMailbox::Arrival> take_arrivals() { return mailbox_->take_arrivals(); }
+
+    // The event loop has received a message, or has found the socket empty.
+    void on_taken(ConnectionNumber connection, std::uint64_t bytes, std::uint64_t frames);
+    void on_drained() { end_round(); }
+
+    // `reason` must be a literal.
+    void cut_off(ConnectionNumber connection, std::string_view reason);
+    // The connection was removed from the zmq socket.
+    void on_dropped(ConnectionNumber connection);
+    // Keeps `receipt` until libzmq has written `large_frames` frames of FrameScanner::kLargeFrameBytes or more to an
+    // encrypted connection in total.
+    void hold(ConnectionNumber connection, std::uint64_t large_frames, std::shared_ptr<void> receipt);
+
+    GateStatistics statistics() const { return mailbox_->statistics(); }
+
+  private:
+    void report_credit();
+    void end_round();
+
+    NetworkThread& network_;
+    const std::uint64_t frame_overhead_bytes_;
+    const std::size_t messages_per_round_;
+    const std::shared_ptr<GateMailbox> mailbox_;
+    std::shared_ptr<GatePort> port_;
+    GateMailbox::Credit unreported_{0, 0};
+    std::size_t messages_in_round_ = 0;
+};
+
+}  // namespace sedge::node

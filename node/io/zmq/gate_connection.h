@@ -1,0 +1,79 @@
+// One connection through a gate: the outer socket to the peer, the inner socket to libzmq, and a pump in each
+// direction. Network thread only.
+//
+// libzmq always closes the inner socket first. The connection only shuts down its sending side and keeps reading,
+// because libzmq 4.3 can abort when a socket hangs up while it has unprocessed input.
+#pragma once
+
+#include <asio/steady_timer.hpp>
+#include <cstdint>
+#include <deque>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "node/io/net/byte_pump.h"
+#include "node/io/zmq/gate_options.h"
+
+namespace sedge::node {
+
+class GateConnection : public std::enable_shared_from_this<GateConnection> {
+  public:
+    // The port. It is not called after close().
+    class Owner {
+      public:
+        virtual std::size_t allowance(ConnectionNumber number) = 0;
+        // False drops the bytes.
+        virtual bool on_input(ConnectionNumber number, ByteView bytes) = 0;
+        virtual void on_output() = 0;
+        // libzmq has been sent all input that it will get.
+        virtual void on_input_ended(ConnectionNumber number) = 0;
+        // libzmq has closed the inner socket. The owner must close() the connection.
+        virtual void on_inner_closed(ConnectionNumber number) = 0;
+
+      protected:
+        ~Owner() = default;
+    };
+
+    GateConnection(Owner& owner, ConnectionNumber number, StreamSocket outer, PumpMemory& memory,
+                   const GateOptions& options);
+
+    // Starts relaying.
+    void attach(StreamSocket inner);
+    void resume() { input_.resume(); }
+    // Resets the outer socket.
+    void cut_off();
+    // Tells libzmq that the peer is gone.
+    void shut_down_inner();
+    // libzmq has dropped the connection. The peer gets a moment to read the last bytes, such as an ERROR command.
+    void on_dropped();
+    void close();
+
+    // Keeps `receipt` until libzmq has written `large_frames` large frames to this connection in total.
+    void hold(std::uint64_t large_frames, std::shared_ptr<void> receipt);
+
+    const std::string& address() const { return address_; }
+    std::size_t unsent_bytes() const { return output_.backlog_bytes(); }
+    // Whether libzmq has read everything that the peer has sent so far.
+    bool is_input_consumed();
+
+  private:
+    BytePump::Hooks input_hooks();
+    BytePump::Hooks output_hooks();
+    void close_outer();
+    void release_receipts();
+
+    Owner& owner_;
+    const ConnectionNumber number_;
+    const bool is_encrypted_;
+    StreamSocket outer_;
+    StreamSocket inner_;
+    const std::string address_;
+    BytePump input_;
+    BytePump output_;
+    asio::steady_timer close_timer_;
+    FrameScanner output_frames_;
+    std::deque<std::pair<std::uint64_t, std::shared_ptr<void>>> receipts_;
+};
+
+}  // namespace sedge::node

@@ -1,0 +1,78 @@
+// The state that the two sides of a gate share: the event loop and the network thread. Thread-safe.
+#pragma once
+
+#include <atomic>
+#include <chrono>
+#include <condition_variable>
+#include <cstdint>
+#include <mutex>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "node/io/zmq/receive_budget.h"
+
+namespace sedge::node {
+
+struct GateStatistics {
+    std::size_t open = 0;
+    std::uint64_t accepted = 0;
+    std::uint64_t handshakes_failed = 0;
+    std::uint64_t cut_off = 0;  // disconnected at a limit, or for breaking the protocol
+    bool is_holding = false;    // new connections have to wait
+    std::string last_cut_off_address;
+    std::string_view last_cut_off_reason;
+};
+
+class GateMailbox {
+  public:
+    // A new connection, which waits until the zmq socket connects to `endpoint`.
+    struct Arrival {
+        ConnectionNumber connection;
+        std::string endpoint;
+    };
+    // The cost of messages that the event loop has taken from a connection.
+    struct Credit {
+        ConnectionNumber connection;
+        std::uint64_t cost;
+    };
+
+    GateMailbox();
+    ~GateMailbox();
+    GateMailbox(const GateMailbox&) = delete;
+    GateMailbox& operator=(const GateMailbox&) = delete;
+
+    // --- For the event loop ---
+    // Readable while has_news().
+    int fd() const { return fd_; }
+    bool has_news() const { return has_news_.load(std::memory_order_relaxed); }
+    // Clears has_news().
+    std::vector<Arrival> take_arrivals();
+    // True if the network thread waits for credit: the caller must wake it.
+    [[nodiscard]] bool add_credit(Credit credit);
+    // In a round, the event loop has credited at least one message of every connection that had one.
+    void end_round() { rounds_.fetch_add(1); }
+    GateStatistics statistics() const;
+    void wait_until_all_closed(std::chrono::steady_clock::time_point deadline);
+
+    // --- For the network thread ---
+    void add_arrival(Arrival arrival);
+    void wake_event_loop();
+    // Replaces the contents of `credits`. With `wants_wake`, the next add_credit() returns true.
+    void take_credits(std::vector<Credit>& credits, bool wants_wake);
+    std::uint64_t rounds() const { return rounds_.load(); }
+    void publish(const GateStatistics& statistics);
+
+  private:
+    const int fd_;
+    std::atomic<bool> has_news_{false};  // written under the mutex
+    std::atomic<std::uint64_t> rounds_{0};
+    mutable std::mutex mutex_;
+    std::condition_variable all_closed_;
+    std::vector<Arrival> arrivals_;
+    std::vector<Credit> credits_;
+    bool wants_wake_ = false;
+    GateStatistics statistics_;
+};
+
+}  // namespace sedge::node

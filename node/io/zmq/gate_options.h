@@ -1,0 +1,20 @@
+// The limits of one port.
+#pragma once
+
+#include <cstddef>
+
+#include "node/io/net/tcp_options.h"
+#include "node/io/zmq/receive_budget.h"
+
+namespace sedge::node {
+
+struct GateOptions {
+    std::size_t max_connections = 1024;  // further clients wait
+    ReceiveBudget::Limits limits;
+    TcpOptions tcp;
+    // 0: a peer that does not read blocks its queue in libzmq, and the sender must bound that queue. Otherwise the
+    // gate buffers this much for all peers together, and then disconnects the peer with the largest backlog.
+    std::size_t max_unsent_bytes = 0;
+};
+
+}  // namespace sedge::node

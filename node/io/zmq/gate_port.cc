@@ -1,0 +1,219 @@
+#include "node/io/zmq/gate_port.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "node/io/os/wall_clock.h"
+
+namespace sedge::node {
+namespace {
+
+constexpr std::chrono::milliseconds kGateProbeInterval{10};
+// A frame from the heap may reuse resident memory for its whole size; a mapped frame costs only the bytes received.
+constexpr std::uint64_t kMaxAnnouncedInHeapBytes = 24u << 20;
+
+}  // namespace
+
+GatePort::GatePort(asio::io_context& context, const GateOptions& options, std::shared_ptr<GateMailbox> mailbox)
+    : context_(context),
+      options_(options),
+      mailbox_(std::move(mailbox)),
+      budget_(options.limits),
+      probe_timer_(context) {}
+
+// --- Opening and closing ---
+
+void GatePort::listen(std::shared_ptr<SocketAcceptor> acceptor) {
+    acceptor->start([this](StreamSocket outer) { on_accepted(std::move(outer)); });
+    acceptors_.push_back(std::move(acceptor));
+    on_connections_changed();
+}
+
+void GatePort::dial(std::shared_ptr<GateDialer> dialer) {
+    dialer_ = std::move(dialer);
+    dialer_->start([this](StreamSocket outer, StreamSocket inner) {
+        on_inner_closed(kDialedConnection);  // libzmq reconnects only after it has closed the previous connection
+        add(kDialedConnection, std::move(outer)).connection->attach(std::move(inner));
+    });
+}
+
+void GatePort::on_accepted(StreamSocket outer) {
+    auto listener = InnerListener::open(context_);
+    if (!listener) return;
+    const ConnectionNumber number = ++statistics_.accepted;
+    listener->start([this, number](StreamSocket inner) {
+        Entry& entry = entries_.at(number);
+        entry.listener.reset();
+        entry.connection->attach(std::move(inner));
+    });
+    Entry& entry = add(number, std::move(outer));
+    entry.listener = std::move(listener);
+    mailbox_->add_arrival({number, entry.listener->endpoint()});
+}
+
+GatePort::Entry& GatePort::add(ConnectionNumber number, StreamSocket outer) {
+    auto connection = std::make_shared<GateConnection>(*this, number, std::move(outer), memory_, options_);
+    Entry& entry = entries_.emplace(number, Entry{std::move(connection)}).first->second;
+    budget_.on_opened(number);
+    on_connections_changed();
+    return entry;
+}
+
+void GatePort::cut_off(ConnectionNumber number, std::string_view reason) {
+    const auto found = entries_.find(number);
+    if (found == entries_.end() || std::exchange(found->second.is_cut_off, true)) return;
+    ++statistics_.cut_off;
+    statistics_.last_cut_off_address = found->second.connection->address();
+    statistics_.last_cut_off_reason = reason;
+    mailbox_->publish(statistics_);
+    found->second.connection->cut_off();
+}
+
+// The unread messages of a connection are lost when it is removed from the zmq socket, so libzmq learns of its end
+// only after the event loop has taken them.
+void GatePort::on_input_ended(ConnectionNumber number) {
+    ending_.insert(number);
+    settle();
+}
+
+void GatePort::on_dropped(ConnectionNumber number) {
+    const auto found = entries_.find(number);
+    if (found == entries_.end()) return;
+    const std::shared_ptr<GateConnection> connection = found->second.connection;  // the call may erase the entry
+    connection->on_dropped();
+}
+
+void GatePort::on_inner_closed(ConnectionNumber number) {
+    const auto removed = entries_.extract(number);
+    if (removed.empty()) return;
+    removed.mapped().connection->close();
+    paused_.erase(number);
+    ending_.erase(number);
+    budget_.on_closed(number);
+    choose_frame_allocation();
+    on_connections_changed();
+    settle();
+}
+
+void GatePort::stop_listening() {
+    for (const auto& acceptor : std::exchange(acceptors_, {})) acceptor->close();
+    std::vector<ConnectionNumber> unattached;
+    for (const auto& [number, entry] : entries_) {
+        if (entry.listener) unattached.push_back(number);
+    }
+    for (const ConnectionNumber number : unattached) on_inner_closed(number);
+}
+
+void GatePort::close() {
+    stop_listening();
+    if (dialer_) std::exchange(dialer_, nullptr)->close();
+    while (!entries_.empty()) on_inner_closed(entries_.begin()->first);
+    probe_timer_.cancel();
+}
+
+void GatePort::on_connections_changed() {
+    statistics_.open = entries_.size();
+    statistics_.is_holding = entries_.size() >= options_.max_connections;
+    for (const auto& acceptor : acceptors_) acceptor->set_paused(statistics_.is_holding);
+    mailbox_->publish(statistics_);
+}
+
+// --- Input ---
+
+std::size_t GatePort::allowance(ConnectionNumber number) {
+    const std::uint64_t now_ms = coarse_monotonic_ms();
+    paused_.erase(number);
+    settle();
+    const std::size_t bytes = budget_.allowance(number, now_ms);
+    if (bytes != 0) return bytes;
+    paused_.insert(number);
+    settle();  // asks to be woken by the next credit
+    return 0;
+}
+
+bool GatePort::on_input(ConnectionNumber number, ByteView bytes) {
+    for (const auto& rejection : budget_.on_read(number, bytes, coarse_monotonic_ms())) {
+        cut_off(rejection.connection, rejection.reason);
+    }
+    choose_frame_allocation();
+    if (options_.limits.is_encrypted) schedule_probes();
+    return !entries_.at(number).is_cut_off;
+}
+
+void GatePort::apply_credits() {
+    mailbox_->take_credits(credits_, !paused_.empty() || !ending_.empty());
+    for (const auto& [number, cost] : credits_) {
+        budget_.on_taken(number, cost);
+        if (const auto found = entries_.find(number); found != entries_.end()) found->second.probe.reset();
+    }
+}
+
+void GatePort::settle() {
+    apply_credits();
+    std::erase_if(paused_, [this](ConnectionNumber number) {
+        if (budget_.allowance(number, coarse_monotonic_ms()) == 0) return false;
+        entries_.at(number).connection->resume();
+        return true;
+    });
+    std::erase_if(ending_, [this](ConnectionNumber number) {
+        if (budget_.queued_cost(number) != 0) return false;
+        entries_.at(number).connection->shut_down_inner();
+        return true;
+    });
+}
+
+void GatePort::choose_frame_allocation() {
+    if (budget_.announced_bytes() <= kMaxAnnouncedInHeapBytes) {
+        large_blocks_mapped_.reset();
+    } else if (!large_blocks_mapped_) {
+        large_blocks_mapped_.emplace();
+    }
+}
+
+// --- Finding the unfinished messages of encrypted connections ---
+
+void GatePort::schedule_probes() {
+    if (std::exchange(are_probes_scheduled_, true)) return;
+    probe_timer_.expires_after(kGateProbeInterval);
+    probe_timer_.async_wait([self = shared_from_this()](asio::error_code) { self->run_probes(); });
+}
+
+// If libzmq has read a connection's frames and a whole round of the event loop then finds no message from it, those
+// frames were not a complete message. The round that is under way when the probe starts does not count.
+void GatePort::run_probes() {
+    are_probes_scheduled_ = false;
+    const std::uint64_t round = mailbox_->rounds();  // before the credits, which the event loop reports first
+    apply_credits();
+    std::vector<ReceiveBudget::Rejection> rejections;
+    for (auto& [number, entry] : entries_) {
+        if (entry.probe && round >= entry.probe->round + 2) {
+            const auto more = budget_.on_undelivered(number, entry.probe->cost, coarse_monotonic_ms());
+            rejections.insert(rejections.end(), more.begin(), more.end());
+            entry.probe.reset();
+        }
+        const std::uint64_t cost = budget_.queued_cost(number);
+        if (cost == 0) continue;
+        if (!entry.probe && entry.connection->is_input_consumed()) entry.probe = Probe{cost, mailbox_->rounds()};
+        if (entry.probe) mailbox_->wake_event_loop();
+        schedule_probes();
+    }
+    for (const auto& rejection : rejections) cut_off(rejection.connection, rejection.reason);
+    settle();
+}
+
+// --- Output ---
+
+void GatePort::on_output() {
+    if (options_.max_unsent_bytes == 0 || memory_.backlog_bytes <= options_.max_unsent_bytes) return;
+    const auto slowest = std::ranges::max_element(
+        entries_, {}, [](const auto& numbered) { return numbered.second.connection->unsent_bytes(); });
+    cut_off(slowest->first, "the peer does not read fast enough");
+}
+
+void GatePort::hold(ConnectionNumber number, std::uint64_t large_frames, std::shared_ptr<void> receipt) {
+    const auto found = entries_.find(number);
+    if (found != entries_.end()) found->second.connection->hold(large_frames, std::move(receipt));
+}
+
+}  // namespace sedge::node

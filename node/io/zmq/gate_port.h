@@ -1,0 +1,80 @@
+// The network thread's side of a gate: the connections of one port, and the limits that they share.
+#pragma once
+
+#include <asio/steady_timer.hpp>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <vector>
+
+#include "node/io/os/allocator.h"
+#include "node/io/zmq/gate_connection.h"
+#include "node/io/zmq/gate_dialer.h"
+#include "node/io/zmq/gate_mailbox.h"
+
+namespace sedge::node {
+
+// Must be owned by a shared_ptr. Network thread only, except for the constructor.
+class GatePort final : public GateConnection::Owner, public std::enable_shared_from_this<GatePort> {
+  public:
+    GatePort(asio::io_context& context, const GateOptions& options, std::shared_ptr<GateMailbox> mailbox);
+
+    void listen(std::shared_ptr<SocketAcceptor> acceptor);
+    void dial(std::shared_ptr<GateDialer> dialer);
+    // Closes the listeners, and the connections that libzmq has not attached to.
+    void stop_listening();
+    void close();
+
+    // Applies the event loop's credits, and continues the connections that waited for them.
+    void settle();
+    // These ignore a connection that has closed.
+    void cut_off(ConnectionNumber number, std::string_view reason);
+    void on_dropped(ConnectionNumber number);
+    void hold(ConnectionNumber number, std::uint64_t large_frames, std::shared_ptr<void> receipt);
+
+  private:
+    // Queued cost that libzmq had read when the event loop was in round `round`.
+    struct Probe {
+        std::uint64_t cost;
+        std::uint64_t round;
+    };
+    struct Entry {
+        std::shared_ptr<GateConnection> connection;
+        std::unique_ptr<InnerListener> listener = nullptr;  // until libzmq has connected
+        std::optional<Probe> probe = std::nullopt;          // until the event loop takes a message
+        bool is_cut_off = false;
+    };
+
+    std::size_t allowance(ConnectionNumber number) override;
+    bool on_input(ConnectionNumber number, ByteView bytes) override;
+    void on_output() override;
+    void on_input_ended(ConnectionNumber number) override;
+    void on_inner_closed(ConnectionNumber number) override;
+
+    void on_accepted(StreamSocket outer);
+    Entry& add(ConnectionNumber number, StreamSocket outer);
+    void apply_credits();
+    void schedule_probes();
+    void run_probes();
+    void on_connections_changed();
+    void choose_frame_allocation();
+
+    asio::io_context& context_;
+    const GateOptions options_;
+    const std::shared_ptr<GateMailbox> mailbox_;
+    ReceiveBudget budget_;
+    PumpMemory memory_;
+    std::vector<std::shared_ptr<SocketAcceptor>> acceptors_;
+    std::shared_ptr<GateDialer> dialer_;
+    std::map<ConnectionNumber, Entry> entries_;
+    std::set<ConnectionNumber> paused_;  // by the budget
+    std::set<ConnectionNumber> ending_;  // the peer is gone, but the event loop has not taken its last messages
+    std::vector<GateMailbox::Credit> credits_;
+    asio::steady_timer probe_timer_;
+    bool are_probes_scheduled_ = false;
+    std::optional<LargeBlocksMapped> large_blocks_mapped_;
+    GateStatistics statistics_;
+};
+
+}  // namespace sedge::node

@@ -1,0 +1,274 @@
+#include "node/node.h"
+
+#include <utility>
+
+#include "node/io/advertised_peer.h"
+#include "node/io/connection_limits.h"
+#include "node/io/http/metrics_text.h"
+#include "node/io/join.h"
+#include "node/io/os/allocator.h"
+#include "node/io/os/log.h"
+#include "node/io/os/process.h"
+#include "node/io/shell_metrics.h"
+#include "node/io/storage/lmdb_check.h"
+#include "node/io/storage/segment_size.h"
+#include "node/io/storage/segment_writer.h"
+
+namespace sedge::node {
+namespace {
+
+constexpr std::uint64_t kTrimIntervalMs = 2'000;
+constexpr std::uint64_t kQuietBytes = 64u << 10;  // received and sent within that interval
+constexpr int kHttpBacklog = 16;
+
+BrokerOptions broker_options(const NodeConfig& config, const NodeIdentity& identity, const HostPort& listening,
+                             std::string peer_address) {
+    BrokerOptions options = config.broker;
+    options.node_name = identity.node_name;
+    options.mesh_id = identity.mesh_id;
+    options.node_id = NodeId{identity.node_id};
+    options.starts = identity.starts;
+    options.start_nonce = random_bits();
+    options.machine_boot = machine_boot();
+    options.founds = identity.founded;
+    options.labels = config.labels;
+    for (const HostPort& each : config.join) {
+        options.join_addresses.push_back("tcp://" + to_string(port_above(each, kPeerPortDistance)));
+    }
+    options.peer_address = std::move(peer_address);
+    options.advertised_address = "tcp://" + to_string(config.advertised(listening));
+    options.random_seed = random_bits();
+    // The epoch differs after each start and on each disk, so readers notice a log that has started over.
+    constexpr std::uint64_t kReadable = 0xffff;
+    options.epoch = Epoch{static_cast<std::uint32_t>((identity.node_id & kReadable) + identity.starts)};
+    options.segment_bytes = config.segment_bytes.value_or(segment_bytes_in(config.data_directory));
+    options.journal_page_bytes = lmdb_page_bytes();
+    return options;
+}
+
+// The broker rejects requests before these limits are reached. They catch what it cannot reject: endless small
+// responses.
+ReplyLedger::Limits reply_limits(const BrokerOptions& broker) {
+    return {broker.max_reply_bytes_per_connection + broker.max_reply_bytes_per_connection / 2,
+            broker.max_reply_bytes + broker.max_reply_bytes / 3, 64u << 10};
+}
+
+// What the journal must keep: everything else in it belongs to deleted topics or has expired.
+std::vector<ReleaseRecords> live_partitions(const Broker& broker) {
+    std::vector<ReleaseRecords> live;
+    for (const auto& partition : broker.partitions()) live.push_back({partition.id, partition.start});
+    return live;
+}
+
+}  // namespace
+
+Node::Node(NodeOptions options)
+    : config_(std::move(options.config)),
+      curve_(std::move(options.curve)),
+      hooks_(std::move(options.hooks)),
+      clock_(config_.trust_clock) {}
+
+Node::~Node() = default;
+
+// --- Starting ---
+
+// In this order, a second daemon fails before it touches anything, and a taken port before the journal is read.
+Status Node::open() {
+    if (auto status = open_directory(); !status.ok()) return status;
+    if (auto status = open_ports(); !status.ok()) return status;
+    if (auto status = open_http(); !status.ok()) return status;
+    const NodeIdentity& identity = directory_->identity();
+    BrokerOptions broker = broker_options(
+        config_, identity, client_address(),
+        choose_peer_address(config_, client_address(), peer_address(), directory_->journal_path(), identity.node_id));
+    if (auto status = find_mesh(broker); !status.ok()) return status;
+    if (auto status = open_journal(broker); !status.ok()) return status;
+    create_loop();
+    return {};
+}
+
+Status Node::open_directory() {
+    if (auto status = check_lmdb_layout(); !status.ok()) return status;
+    auto directory = DataDirectory::open(config_.data_directory, config_.name);
+    if (!directory.ok()) return directory.status();
+    directory_ = std::make_unique<DataDirectory>(std::move(directory).value());
+    if (const std::string& name = directory_->identity().node_name; name != config_.name) {
+        log_info("name_kept", {{"name", name}, {"ignored", config_.name}});
+    }
+    if (is_in_memory(directory_->journal_path())) {
+        log_warning("data_in_memory",
+                    {{"data", config_.data_directory},
+                     {"hint", "the directory is on tmpfs or ramfs: all records are lost at a reboot or power cut"}});
+    }
+    return {};
+}
+
+Status Node::open_ports() {
+    const ConnectionLimits limits = reserve_connections(config_.max_connections);
+    ClientListenerOptions client_options;
+    client_options.listen = config_.listen;
+    client_options.max_connections = limits.clients;
+    client_options.replies = reply_limits(config_.broker);
+    client_options.curve = curve_;
+    auto clients = ClientListener::open(network_, client_options);
+    if (!clients.ok()) return clients.status();
+    clients_ = std::move(clients).value();
+
+    PeerTransportOptions peer_options;
+    peer_options.listen = config_.peer_address();
+    peer_options.max_incoming = limits.peers;
+    peer_options.curve = curve_;
+    auto peers = PeerTransport::open(network_, peer_options);
+    if (!peers.ok()) return peers.status();
+    peers_ = std::move(peers).value();
+    return {};
+}
+
+Status Node::open_http() {
+    if (!config_.http) return {};
+    auto listener = Listener::open(config_.http_address(), kHttpBacklog);
+    if (!listener.ok()) return {listener.status().code, listener.status().message + " (for HTTP; see --http-listen)"};
+    http_ = std::make_unique<HttpServer>(std::move(listener).value(), [this](std::string_view path) {
+        WallClock clock(true);
+        return board_.answer(path, clock.now().monotonic_ms);
+    });
+    return {};
+}
+
+// A node without a mesh joins one, or creates one if it was given no address to join.
+Status Node::find_mesh(BrokerOptions& broker) {
+    if (directory_->identity().mesh_id != kNoMesh) return {};
+    broker.founds = config_.join.empty();
+    broker.mesh_id = new_mesh_id();
+    if (!broker.founds) {
+        JoinOptions join;
+        join.members = config_.join;
+        join.start_nonce = broker.start_nonce;
+        NodeFacts facts{broker.node_name,    broker.advertised_address,
+                        broker.peer_address, {},
+                        broker.software,     broker.labels,
+                        broker.start_nonce,  {}};
+        advertise_feature_level(facts, broker.feature_level);
+        join.self = {broker.node_id, broker.starts << 32, MemberState::alive, std::move(facts)};
+        auto answer = join_mesh(join, *peers_, clock_, is_stop_requested_);
+        if (!answer.ok()) return answer.status();
+        broker.mesh_id = answer->mesh_id;
+        broker.known_members = std::move(answer->members);
+    }
+    log_info(broker.founds ? "founded" : "joined", {{"mesh", broker.mesh_id}});
+    return directory_->adopt_mesh(broker.mesh_id, broker.founds);
+}
+
+Status Node::open_journal(const BrokerOptions& broker) {
+    broker_ = std::make_unique<Broker>(broker);
+    JournalOptions journal;
+    journal.directory = directory_->journal_path();
+    journal.node_id = broker.node_id.value;
+    journal.segment_bytes = broker.segment_bytes;
+    journal.read_threads = config_.read_threads;
+    journal.cut_off_directory = config_.data_directory + "/cut-off";
+    journal.cut_off_bytes = broker.cut_off_bytes;
+    journal.wake = [this] { waker_.wake(); };
+    journal.fatal = [this](const std::string& what) {
+        log_error("storage_failed",
+                  {{"what", what}, {"hint", "check the disk; the node starts again from what is safely stored"}});
+        hooks_.fatal(NodeHooks::Fatal::storage_failed);
+    };
+    hooks_.recovering();
+    auto opened = Journal::open(std::move(journal));
+    if (!opened.ok()) return opened.status();
+    journal_ = std::move(opened).value();
+    const RecoverySink sink{
+        [this](ByteView checkpoint) { return broker_->restore_checkpoint(checkpoint); },
+        [this](const JournalEntry& entry, ByteView payload) { return broker_->restore_entry(entry, payload); },
+        [this](const PartitionId& partition, Offset end) { broker_->restore_lost(partition, end); },
+        [this] { broker_->restore_unknown_loss(); }};
+    if (auto status = journal_->recover(sink); !status.ok()) return status;
+    journal_->retain(live_partitions(*broker_));
+    journal_->start();
+    broker_->on_storage_problems(journal_->problems());
+    broker_->on_synced(journal_->synced_to());
+    broker_->start(clock_.now(), journal_->collect().room);
+    return {};
+}
+
+void Node::create_loop() {
+    EventLoopOptions options;
+    // On one processor, a polling thread would only delay the thread that it waits for.
+    if (config_.busy_poll && usable_processors() > 1) options.busy_poll = &network_.busy_poll();
+    EventLoopHooks hooks;
+    hooks.ready = [this] { on_ready(); };
+    hooks.stopping = [this] {
+        is_stopping_ = true;
+        log_info("stopping");
+        hooks_.stopping();
+    };
+    hooks.housekeeping = [this](Now now) { housekeeping(now); };
+    hooks.remark = [this](const Remark& remark) {
+        log_remark(remark);
+        if (remark.is_last) hooks_.fatal(NodeHooks::Fatal::broker_failed);
+    };
+    const std::lock_guard lock(loop_mutex_);
+    loop_ = std::make_unique<EventLoop>(options, std::move(hooks), *broker_, *journal_,
+                                        std::vector<ClientPort*>{clients_.get()}, waker_, clock_, peers_.get());
+    if (is_stop_requested_.load()) loop_->request_stop();
+}
+
+// --- Running ---
+
+bool Node::run() {
+    const bool is_clean = loop_->run();
+    http_.reset();
+    clients_.reset();
+    peers_.reset();
+    if (!is_clean) {
+        log_error("stopped", {{"clean", "false"}, {"reason", "writes did not end in time"}});
+        return false;
+    }
+    journal_->close();
+    log_info("stopped", {{"clean", "true"}});
+    return true;
+}
+
+void Node::request_stop() {
+    const std::lock_guard lock(loop_mutex_);
+    is_stop_requested_.store(true);
+    if (loop_) loop_->request_stop();
+}
+
+void Node::on_ready() {
+    const std::string& name = directory_->identity().node_name;
+    const std::string endpoint = "tcp://" + to_string(client_address());
+    log_info("ready", {{"node", name},
+                       {"clients", endpoint},
+                       {"http", http_ ? to_string(http_->address()) : "off"},
+                       {"data", config_.data_directory}});
+    hooks_.ready(name, endpoint);
+}
+
+void Node::housekeeping(Now now) {
+    const auto clients = clients_->statistics();
+    const auto peers = peers_->statistics();
+    transport_limits_.update(clients, peers, now.monotonic_ms);
+    journal_->recheck_problems();
+    auto problems = broker_->health(now);
+    problem_log_.update(problems);
+    if (http_) {
+        auto metrics = broker_->metrics();
+        const auto more = shell_metrics(clients, peers, loop_->statistics(), journal_->statistics());
+        metrics.insert(metrics.end(), more.begin(), more.end());
+        add_operator_metrics(problems, config_.data_directory, metrics);
+        board_.publish({now.monotonic_ms, metrics_text(metrics), std::move(problems), is_stopping_});
+    }
+    trim_if_quiet(clients.bytes_received + clients.bytes_sent + peers.bytes_received + peers.bytes_sent,
+                  now.monotonic_ms);
+}
+
+// Returns the memory of a burst to the system when the burst is over, even if a trickle continues.
+void Node::trim_if_quiet(std::uint64_t traffic_bytes, std::uint64_t now_ms) {
+    if (now_ms < next_trim_ms_) return;
+    next_trim_ms_ = now_ms + kTrimIntervalMs;
+    if (traffic_bytes - std::exchange(traffic_at_last_trim_bytes_, traffic_bytes) <= kQuietBytes) trim_memory();
+}
+
+}  // namespace sedge::node

@@ -1,0 +1,102 @@
+// One node: a broker with its journal, its ports and its event loop. Several nodes can run in one process. They share
+// only the process's log; signals, the allocator's settings and the exit status are left to the program.
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <cstdlib>
+#include <functional>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "node/io/config/config.h"
+#include "node/io/event_loop.h"
+#include "node/io/http/http_server.h"
+#include "node/io/http/snapshot_board.h"
+#include "node/io/os/problem_log.h"
+#include "node/io/storage/data_directory.h"
+#include "node/io/transport_limits.h"
+#include "node/io/zmq/client_listener.h"
+
+namespace sedge::node {
+
+// Called on the thread that runs the node, except for `fatal`.
+struct NodeHooks {
+    enum class Fatal : std::uint8_t {
+        storage_failed,  // the journal cannot be trusted any more
+        broker_failed,   // the core has logged why it must not continue
+    };
+
+    // The node is about to read its journal, which can take long after damage.
+    std::function<void()> recovering = [] {};
+    // The node serves clients at this endpoint.
+    std::function<void(const std::string& name, const std::string& endpoint)> ready = [](const auto&, const auto&) {};
+    std::function<void()> stopping = [] {};
+    // Any thread. Must end the process without running destructors, which could write to the journal.
+    std::function<void(Fatal)> fatal = [](Fatal) { std::abort(); };
+};
+
+struct NodeOptions {
+    NodeConfig config;
+    std::optional<CurveKeys> curve;  // encrypts the connections of clients and peers
+    NodeHooks hooks;
+};
+
+class Node {
+  public:
+    explicit Node(NodeOptions options);
+    ~Node();
+    Node(const Node&) = delete;
+    Node& operator=(const Node&) = delete;
+
+    // Locks the data directory, binds the ports, creates or joins a mesh, and recovers the journal. Joining lasts
+    // until a member responds; request_stop() ends it with `shutting_down`.
+    Status open();
+    // After open(): serves until request_stop(), then closes the ports and the journal. Returns false if the accepted
+    // writes did not finish in time; the destructor may then block on the disk.
+    bool run();
+    // Any thread, at any time.
+    void request_stop();
+
+    // Between open() and run(): the bound addresses, with the real port if 0 was configured.
+    const HostPort& client_address() const { return clients_->address(); }
+    const HostPort& peer_address() const { return peers_->address(); }
+
+  private:
+    Status open_directory();
+    Status open_ports();
+    Status open_http();
+    Status find_mesh(BrokerOptions& broker);
+    Status open_journal(const BrokerOptions& broker);
+    void create_loop();
+    void on_ready();
+    void housekeeping(Now now);
+    void trim_if_quiet(std::uint64_t traffic_bytes, std::uint64_t now_ms);
+
+    const NodeConfig config_;
+    const std::optional<CurveKeys> curve_;
+    const NodeHooks hooks_;
+    WallClock clock_;
+    Waker waker_;
+    SnapshotBoard board_;
+    ProblemLog problem_log_;
+    TransportLimits transport_limits_;
+    std::unique_ptr<DataDirectory> directory_;  // its lock covers everything below
+    std::unique_ptr<Broker> broker_;
+    std::unique_ptr<Journal> journal_;
+    NetworkThread network_;
+    std::unique_ptr<ClientListener> clients_;
+    std::unique_ptr<PeerTransport> peers_;
+    std::unique_ptr<HttpServer> http_;
+    std::mutex loop_mutex_;  // orders request_stop() with the creation of the loop
+    std::unique_ptr<EventLoop> loop_;
+    std::atomic<bool> is_stop_requested_{false};
+    bool is_stopping_ = false;
+    std::uint64_t next_trim_ms_ = 0;
+    std::uint64_t traffic_at_last_trim_bytes_ = 0;
+};
+
+}  // namespace sedge::node

@@ -1,0 +1,25 @@
+"""No two headers of node/ define a class with the same name.
+
+They share one namespace, and the linker would silently use one class's inline functions for both.
+"""
+
+import re
+
+from common import Complaints, files, name_of, without_comments
+
+DEFINITION = re.compile(r"^(?:class|struct) (\w+)(?: final)?(?: : [^;]*| \{.*)$")
+
+
+def main():
+    complaints, defined_in = Complaints(), {}
+    for path in files(".h"):
+        if not name_of(path).startswith("node/"):
+            continue
+        for number, line in enumerate(without_comments(path.read_text()).splitlines(), 1):
+            match = DEFINITION.match(line)
+            if match and defined_in.setdefault(match[1], path) != path:
+                complaints.add(path, number, f"{name_of(defined_in[match[1]])} defines {match[1]}, too")
+    complaints.exit(f"{len(defined_in)} classes")
+
+
+main()
