@@ -11,8 +11,8 @@
 namespace sedge {
 
 struct ConnectOptions {
-    // Any nodes of the mesh, as "host:port" or "tcp://host:port". One that answers is enough: the others are learned from it, and when it
-    // stops answering, the next one is tried, round and round.
+    // Any nodes of the mesh, as "host:port", "tcp://host:port" or "ipc://path". One that answers is enough: the others are learned from it,
+    // and when it stops answering, the next one is tried, round and round.
     std::vector<std::string> nodes = {"127.0.0.1:7701"};
     // Producers and consumers connect to the leaders of their partitions too, which saves a hop. Where that is not possible everything goes
     // through one node, as it does with `false`.
@@ -27,7 +27,7 @@ struct ConnectOptions {
     std::uint32_t reconnect_max_ms = 1'000;
 };
 
-// "host:port,tcp://host:port" as its parts, without schemes; empty parts are left out.
+// "host:port,tcp://host:port" as its parts, without "tcp://"; empty parts are left out.
 std::vector<std::string> split_nodes(std::string_view list);
 
 }  // namespace sedge

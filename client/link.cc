@@ -1,10 +1,14 @@
 #include "client/link.h"
 
+#include <unistd.h>
+
 #include <atomic>
+#include <cerrno>
 #include <cstring>
 #include <memory>
 #include <utility>
 
+#include "schema/ipc_address.h"
 #include "schema/limits.h"
 
 namespace sedge {
@@ -46,6 +50,13 @@ void set_options(zmq::socket_t& socket) {
     socket.set(zmq::sockopt::tcp_keepalive_cnt, kKeepaliveProbes);
 }
 
+// libzmq does not report why it could not connect.
+std::string why_refused(const std::string& address) {
+    if (!is_ipc_address(address) || ::access(address.c_str() + kIpcScheme.size(), W_OK) == 0) return "nobody listens there";
+    if (errno == EACCES) return "permission denied; connecting needs write access to the socket file";
+    return "there is no such socket file; sedged creates it with --ipc-listen";
+}
+
 void release_payload(void*, void* hint) { std::unique_ptr<SharedBytes>(static_cast<SharedBytes*>(hint)).reset(); }
 
 // A message that shares the payload's memory. libzmq only reads from it.
@@ -68,7 +79,7 @@ Link::Link(zmq::context_t& context, const std::string& address, bool ipv6)
         const auto endpoint = monitor_endpoint();
         if (zmq_socket_monitor(socket_.handle(), endpoint.c_str(), kMonitoredEvents) != 0) throw zmq::error_t();
         monitor_.connect(endpoint);
-        socket_.connect("tcp://" + address_);
+        socket_.connect(is_ipc_address(address_) ? address_ : "tcp://" + address_);
     } catch (const zmq::error_t& error) {
         lose(std::string("not an address to connect to: ") + error.what());
     }
@@ -90,7 +101,7 @@ Link::State Link::update() {
             case ZMQ_EVENT_HANDSHAKE_SUCCEEDED: state_ = State::connected; break;
             case ZMQ_EVENT_DISCONNECTED: lose("the connection was lost"); break;
             case ZMQ_EVENT_CLOSED:
-            case ZMQ_EVENT_CONNECT_RETRIED: lose("nobody listens there"); break;
+            case ZMQ_EVENT_CONNECT_RETRIED: lose(why_refused(address_)); break;
             default: lose("what listens there does not speak ZeroMQ"); break;
         }
     }

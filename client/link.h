@@ -26,7 +26,7 @@ class Link {
     State update();
     State state() const { return state_; }
     const std::string& why_lost() const { return why_lost_; }
-    const std::string& address() const { return address_; }  // "host:port"
+    const std::string& address() const { return address_; }  // "host:port" or "ipc://path"
 
     // Its owner wants no more of it.
     void lose(std::string why);

@@ -107,6 +107,7 @@ Status Node::open_ports() {
     const ConnectionLimits limits = reserve_connections(config_.max_connections);
     ClientListenerOptions client_options;
     client_options.listen = config_.listen;
+    client_options.ipc_path = config_.ipc_listen;
     client_options.max_connections = limits.clients;
     client_options.replies = reply_limits(config_.broker);
     client_options.curve = curve_;
@@ -241,6 +242,7 @@ void Node::on_ready() {
     const std::string endpoint = "tcp://" + to_string(client_address());
     log_info("ready", {{"node", name},
                        {"clients", endpoint},
+                       {"ipc", config_.ipc_listen.empty() ? "off" : "ipc://" + config_.ipc_listen},
                        {"http", http_ ? to_string(http_->address()) : "off"},
                        {"data", config_.data_directory}});
     hooks_.ready(name, endpoint);

@@ -14,6 +14,7 @@ inline constexpr auto kDaemonVariables = std::to_array<std::string_view>({
     "SEDGE_CONFIG",
     "SEDGE_DATA",
     "SEDGE_LISTEN",
+    "SEDGE_IPC_LISTEN",
     "SEDGE_ADVERTISE",
     "SEDGE_ADVERTISE_PEER",
     "SEDGE_PEER_LISTEN",

@@ -11,6 +11,7 @@
 #include <thread>
 
 #include "client/cli/complaint.h"
+#include "schema/ipc_address.h"
 #include "schema/printable.h"
 
 namespace sedge::cli {
@@ -21,7 +22,7 @@ namespace {
 constexpr std::uint32_t kLookForNodesMs = 2'000;
 
 bool has_host_name(const std::string& node) {
-    return node.front() != '[' && std::any_of(node.begin(), node.end(), [](unsigned char c) { return std::isalpha(c) != 0; });
+    return !is_ipc_address(node) && node.front() != '[' && std::any_of(node.begin(), node.end(), [](unsigned char c) { return std::isalpha(c) != 0; });
 }
 
 // libzmq does not tell that it could not look a name up. Empty: it can be, or the name service takes too long to say that it cannot.

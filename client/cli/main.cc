@@ -14,6 +14,7 @@
 #include "client/cli/help_text.h"
 #include "client/cli/parse.h"
 #include "client/cli/usage_errors.h"
+#include "schema/ipc_address.h"
 #include "schema/quantity.h"
 #include "schema/version.h"
 
@@ -25,8 +26,13 @@ constexpr int kKeepBelowBytes = 16 << 20;
 // What is wrong with the global options; empty if all is well.
 std::string check(const Context& context, const std::string& timeout) {
     if (context.nodes.empty()) return "no node given; name one with -n HOST:PORT or in SEDGE_NODES";
-    for (const auto& node : context.nodes)
-        if (!is_host_and_port(node)) return "'" + node + "' is not a node address; expected HOST:PORT, for example 127.0.0.1:7701";
+    for (const auto& node : context.nodes) {
+        if (is_ipc_address(node)) {
+            if (const auto problem = ipc_path_problem(node.substr(kIpcScheme.size())); !problem.empty()) return "'" + node + "' " + problem;
+        } else if (!is_host_and_port(node)) {
+            return "'" + node + "' is not a node address; expected HOST:PORT, for example 127.0.0.1:7701, or ipc://PATH";
+        }
+    }
     if (context.timeout_ms == 0) return wrong_duration("--timeout", timeout);
     return {};
 }
@@ -64,7 +70,7 @@ int run(int argc, char** argv) {
     app.fallthrough();
     app.failure_message(usage_failure);
     std::string nodes = "127.0.0.1:7701";
-    app.add_option("-n,--nodes", nodes, "Any nodes of the mesh, separated by commas")->type_name("HOST:PORT")
+    app.add_option("-n,--nodes", nodes, "Any nodes of the mesh, separated by commas; ipc://PATH for one on this machine")->type_name("HOST:PORT")
         ->envname("SEDGE_NODES")->capture_default_str();
     app.add_flag("--json", context.json, "Print JSON: one document, or one line for each record");
     std::string timeout = "10s";

@@ -21,6 +21,7 @@ struct NodeConfig {
     std::optional<HostPort> peer_listen;    // default: listen's host, port + 1
     std::optional<HostPort> stream_listen;  // port + 2
     std::optional<HostPort> http_listen;    // port + 79
+    std::string ipc_listen;                 // the path of a unix socket for clients; empty: none
     bool http = true;
     std::optional<HostPort> advertise;      // what others are told; default: where the node listens
     std::optional<HostPort> advertise_peer; // what other nodes are told; default: see advertised_peer()

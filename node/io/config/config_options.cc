@@ -10,6 +10,7 @@
 #include "node/core/membership/gossip_message.h"
 #include "node/core/log/topic_config_names.h"
 #include "schema/closest_name.h"
+#include "schema/ipc_address.h"
 #include "schema/limits.h"
 #include "schema/printable.h"
 #include "schema/quantity.h"
@@ -160,6 +161,14 @@ Status set_data(NodeConfig& config, std::string_view value) {
     return {};
 }
 
+Status set_ipc_listen(NodeConfig& config, std::string_view value) {
+    if (is_ipc_address(value)) value.remove_prefix(kIpcScheme.size());
+    if (const std::string problem = value.empty() ? "" : ipc_path_problem(value); !problem.empty())
+        return invalid_config(in_quotes(value) + " " + problem);
+    config.ipc_listen = value;
+    return {};
+}
+
 Status set_name(NodeConfig& config, std::string_view value) {
     config.name = value;
     return check_name(value, "node name");
@@ -239,6 +248,8 @@ const std::array kOptions{
                  [](const N& c) { return in_quotes(c.data_directory); }},
     ConfigOption{"listen", "--listen", Kind::one, "HOST:PORT", "where clients connect (default: 127.0.0.1:7701)", set_address<&N::listen>,
                  [](const N& c) { return in_quotes(to_string(c.listen)); }},
+    ConfigOption{"ipc_listen", "--ipc-listen", Kind::one, "PATH", "a unix socket for clients on this machine, who use ipc://PATH (default: none)",
+                 set_ipc_listen, [](const N& c) { return in_quotes(c.ipc_listen); }},
     ConfigOption{"advertise", "--advertise", Kind::one, "HOST:PORT", "the address at which others reach this node, as behind NAT (default: --listen)",
                  set_address<&N::advertise>,
                  [](const N& c) { return in_quotes(to_string(c.advertised(c.listen))); }},

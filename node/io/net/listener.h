@@ -22,6 +22,7 @@ class Listener {
     int release();
 
   private:
+    friend class SocketFile;
     Listener(int fd, HostPort address) : fd_(fd), address_(std::move(address)) {}
     int fd_ = -1;
     HostPort address_;

@@ -40,7 +40,9 @@ Result<std::unique_ptr<ClientListener>> ClientListener::open(NetworkThread& netw
     auto listener = Listener::open(options.listen, kClientBacklog);
     if (!listener.ok()) return listener.status();
     try {
-        return std::make_unique<ClientListener>(network, options, std::move(listener).value());
+        auto opened = std::make_unique<ClientListener>(network, options, std::move(listener).value());
+        if (auto status = opened->listen_on_ipc(options.ipc_path); !status.ok()) return status;
+        return opened;
     } catch (const std::exception& error) {
         return Status{ErrorCode::invalid_config, std::string("cannot open the socket for clients: ") + error.what()};
     }
@@ -53,6 +55,14 @@ ClientListener::ClientListener(NetworkThread& network, const ClientListenerOptio
       router_(network, context_, zmq::socket_type::router, router_options(options)) {
     router_.socket().set(zmq::sockopt::router_mandatory, true);
     router_.listen(std::move(listener));
+}
+
+Status ClientListener::listen_on_ipc(const std::string& path) {
+    if (path.empty()) return {};
+    auto listener = socket_file_.listen(path, kClientBacklog);
+    if (!listener.ok()) return listener.status();
+    router_.listen(std::move(listener).value());
+    return {};
 }
 
 bool ClientListener::receive(Request& request) {

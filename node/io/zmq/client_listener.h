@@ -11,6 +11,7 @@
 
 #include "node/io/config/config_values.h"
 #include "node/io/net/client_port.h"
+#include "node/io/net/socket_file.h"
 #include "node/io/zmq/listening_socket.h"
 #include "node/io/zmq/reply_ledger.h"
 #include "schema/status.h"
@@ -19,6 +20,7 @@ namespace sedge::node {
 
 struct ClientListenerOptions {
     HostPort listen;
+    std::string ipc_path;  // a unix socket beside the TCP port; empty: none
     std::size_t max_connections = 1024;
     ReplyLedger::Limits replies;
     int handshake_timeout_ms = 5'000;
@@ -60,6 +62,7 @@ class ClientListener final : public ClientPort {
     Statistics statistics() const;
 
   private:
+    Status listen_on_ipc(const std::string& path);
     bool send_routing_id(std::string_view routing_id);
     bool send_frames(std::span<const std::string_view> address, Send& answer, const std::shared_ptr<void>& receipt);
     bool book_and_send(const ConnectionId& account, std::size_t reply_bytes, std::span<const std::string_view> address,
@@ -71,6 +74,7 @@ class ClientListener final : public ClientPort {
     ReplyLedger ledger_;
     zmq::context_t context_;
     ListeningSocket router_;
+    SocketFile socket_file_;  // removed before the listener closes, when a successor could take the path
     ZmqInbound message_;
     bool was_empty_ = false;  // when the socket was last used: then the descriptor tells of what has come since
     std::uint64_t last_send_ms_ = 0;
