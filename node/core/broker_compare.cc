@@ -5,7 +5,7 @@
 #include <algorithm>
 
 #include "node/core/broker_state.h"
-#include "node/core/topics/placement.h"
+#include "node/core/log/placement.h"
 
 namespace sedge::node {
 

@@ -11,7 +11,7 @@
 
 #include "node/core/broker_monitor.h"
 #include "node/core/membership/gossip_message.h"
-#include "node/core/topics/placement.h"
+#include "node/core/log/placement.h"
 
 namespace sedge::node {
 namespace {

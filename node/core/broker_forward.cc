@@ -4,7 +4,7 @@
 #include "node/core/broker_state.h"
 #include "node/core/base/frames.h"
 #include "node/core/base/log_entries.h"
-#include "node/core/topics/placement.h"
+#include "node/core/log/placement.h"
 
 namespace sedge::node {
 

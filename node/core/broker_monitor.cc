@@ -4,7 +4,7 @@
 
 #include "node/core/base/feature_level.h"
 #include "node/core/health/topic_metrics.h"
-#include "node/core/topics/placement.h"
+#include "node/core/log/placement.h"
 
 namespace sedge::node {
 namespace {

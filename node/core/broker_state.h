@@ -33,7 +33,7 @@
 #include "node/core/log/replica_role.h"
 #include "node/core/log/running_clock.h"
 #include "node/core/base/segment_budget.h"
-#include "node/core/topics/topic_register.h"
+#include "node/core/log/topic_register.h"
 #include "node/core/consensus/voter_choice.h"
 #include "schema/request.h"
 #include "schema/response.h"

@@ -12,7 +12,7 @@
 #include "node/core/consensus/register_codec.h"
 #include "node/core/replication/repair_messages.h"
 #include "node/core/log/replica_messages.h"
-#include "node/core/topics/topic_register.h"
+#include "node/core/log/topic_register.h"
 #include "node/core/consensus/voter_set.h"
 #include "node/core/consensus/vote_copy_messages.h"
 #include "tests/fuzz/fuzz_input.h"
