@@ -15,22 +15,13 @@
 
 #include "node/core/base/metric.h"
 #include "node/core/base/effects.h"
+#include "node/core/base/inbound_message.h"
 #include "node/core/base/options.h"
 #include "schema/bytes.h"
 #include "schema/response.h"
 #include "schema/status.h"
 
 namespace sedge::node {
-
-// A received message whose frames the core may keep: bytes(i) is valid during the call; share(i) gives shared ownership of the
-// frame's memory without a copy. The core patches batches in place, so the bytes are mutable and this message is the only owner.
-class InboundMessage {
-  public:
-    virtual ~InboundMessage() = default;
-    virtual std::size_t frames() const = 0;
-    virtual MutableBytes bytes(std::size_t frame) = 0;
-    virtual SharedBytes share(std::size_t frame) = 0;
-};
 
 class Broker {
   public:

@@ -68,31 +68,29 @@ TopicId Broker::State::new_topic_id() {
     return id;
 }
 
-std::uint64_t Broker::State::most_register_bytes() const { return smallest_segment_bytes() / kRegistersShare; }
+std::uint64_t Broker::State::most_register_bytes() const { return cluster.smallest_segment_bytes() / kRegistersShare; }
 
 // --- Topics: agreed in the register of the name, then applied by every node (broker_topics.cc) ---
 
 void Broker::State::change_topic(Now now, const ConnectionId& from, const Request& request, std::string_view name,
                                  std::function<std::optional<TopicRegister>(const std::optional<TopicRegister>&)> change,
                                  std::function<void(Now, const std::optional<TopicRegister>&)> done, std::uint32_t new_partitions) {
-    if (!has_majority(now))
-        return refuse(from, request.correlation_id, {ErrorCode::unconfirmed, "nothing was changed: " + advice_without_majority()});
-    if (!accounts.begin_wait(from))
-        return refuse(from, request.correlation_id, {ErrorCode::busy, "too many requests wait; wait for their answers first"});
+    if (!cluster.has_majority(now))
+        return responder.reject(from, request.correlation_id, {ErrorCode::unconfirmed, "nothing was changed: " + voter_manager.advice_without_majority()});
+    if (!responder.accounts().begin_wait(from))
+        return responder.reject(from, request.correlation_id, {ErrorCode::busy, "too many requests wait; wait for their answers first"});
     const auto is_over = std::make_shared<bool>(false);
     mesh.topic_changes.push_back({from, request.correlation_id, now.monotonic_ms + mesh_limits::kConfirmWithinMs, is_over, new_partitions});
-    mesh.registers->change(
-        now.monotonic_ms, topic_key(name),
+    cluster.change_register(
+        now, topic_key(name),
         [change = std::move(change)](const RegisterValue& current) -> std::optional<RegisterValue> {
             const auto next = change(current.empty() ? std::nullopt : decode_topic_register(current));
             return next ? std::optional(encode_topic_register(*next)) : std::nullopt;
         },
-        [this, from, is_over, done = std::move(done)](const Registers::Outcome& outcome) {
-            mesh.finished.emplace_back([this, from, is_over, done, value = outcome.chosen.value](Now later) {
-                if (std::exchange(*is_over, true)) return;
-                accounts.end_wait(from);
-                done(later, value.empty() ? std::nullopt : decode_topic_register(value));
-            });
+        [this, from, is_over, done = std::move(done)](Now later, const RegisterValue& value) {
+            if (std::exchange(*is_over, true)) return;
+            responder.accounts().end_wait(from);
+            done(later, value.empty() ? std::nullopt : decode_topic_register(value));
         },
         is_over);
 }
@@ -103,20 +101,20 @@ void Broker::State::expire_topic_changes(Now now) {
         const TopicChange& change = mesh.topic_changes.front();
         if (!*change.is_over && change.deadline_ms > now.monotonic_ms) return;
         if (std::exchange(*change.is_over, true)) continue;
-        accounts.end_wait(change.from);
-        refuse(change.from, change.correlation_id,
+        responder.accounts().end_wait(change.from);
+        responder.reject(change.from, change.correlation_id,
                {ErrorCode::unconfirmed, "a majority of the voters does not answer (see: sedge cluster health); the topic may still be changed"});
     }
 }
 
 void Broker::State::on_create_topic(Now now, const ConnectionId& from, const Request& request) {
     const auto& create = std::get<CreateTopicRequest>(request.body);
-    if (create.topic == kGroupsTopic && from != nobody()) return refuse(from, request.correlation_id, kept_by_nodes());
-    if (catalogue.find(create.topic) != nullptr) return refuse(from, request.correlation_id, topic_exists(create.topic));
+    if (create.topic == kGroupsTopic && from != nobody()) return responder.reject(from, request.correlation_id, kept_by_nodes());
+    if (catalogue.find(create.topic) != nullptr) return responder.reject(from, request.correlation_id, topic_exists(create.topic));
     TopicRegister wanted;
     TopicDescription& description = wanted.topic;
     description = {{}, std::string(create.topic), create.partitions, create.replicas, {},
-                   choose_ring(mesh.membership->members(), create.replicas, loads_of(catalogue))};
+                   choose_ring(cluster.members(), create.replicas, loads_of(catalogue))};
     const std::set<std::string_view> holders(description.nodes.begin(), description.nodes.end());
     description.config.retention_ms = options.default_retention_ms;
     std::size_t topics = catalogue.size(), partitions = catalogue.partitions();
@@ -126,21 +124,21 @@ void Broker::State::on_create_topic(Now now, const ConnectionId& from, const Req
         partitions += each.partitions;
     }
     if (create.topic == kGroupsTopic) topics = partitions = 0;  // there is always room for this one
-    const std::size_t most_partitions = max_partitions(smallest_segment_bytes());
+    const std::size_t most_partitions = max_partitions(cluster.smallest_segment_bytes());
     Status status = check_shape(create, topics, partitions, most_partitions, holders.size());
     if (topics >= limits::kMaxTopics)
         monitor->events().on_limit("topics", status.message);
     else if (partitions + create.partitions > most_partitions)
         monitor->events().on_limit("partitions", status.message);
     if (status.ok()) status = apply_config(create.config, create.replicas, description.config);
-    if (status.ok() && mesh.registers->is_full(most_register_bytes())) {
+    if (status.ok() && cluster.registers().is_full(most_register_bytes())) {
         status = {ErrorCode::invalid_config, "so many topics and partitions were made and deleted that the memory of them is full: use topics that "
                                              "exist, or start the nodes with larger segments (--segment-bytes)"};
         monitor->events().on_limit("registers", status.message);
     }
     const RoomFor purpose = create.topic == kGroupsTopic ? RoomFor::sharing : RoomFor::records;
-    if (status.ok()) status = make_room(now, SegmentBudget::entry_bytes(kMaxDescriptionBytes), purpose);
-    if (!status.ok()) return refuse(from, request.correlation_id, std::move(status));
+    if (status.ok()) status = writes.ensure_capacity(now, SegmentBudget::entry_bytes(kMaxDescriptionBytes), purpose);
+    if (!status.ok()) return responder.reject(from, request.correlation_id, std::move(status));
     description.id = new_topic_id();
     change_topic(
         now, from, request, create.topic,
@@ -151,12 +149,12 @@ void Broker::State::on_create_topic(Now now, const ConnectionId& from, const Req
         [this, from, id = request.correlation_id, wanted](Now later, const std::optional<TopicRegister>& chosen) {
             const bool is_other = !chosen || chosen->topic.id != wanted.topic.id;
             if (is_other && chosen && chosen->deleted)
-                return refuse(from, id, {ErrorCode::unconfirmed, "others made and deleted a topic of this name meanwhile; try again"});
-            if (is_other) return refuse(from, id, topic_exists(wanted.topic.name));
-            if (chosen->deleted) return refuse(from, id, topic_deleted());
+                return responder.reject(from, id, {ErrorCode::unconfirmed, "others made and deleted a topic of this name meanwhile; try again"});
+            if (is_other) return responder.reject(from, id, topic_exists(wanted.topic.name));
+            if (chosen->deleted) return responder.reject(from, id, topic_deleted());
             const Topic* topic = catalogue.find(wanted.topic.id);
             if (topic == nullptr)
-                return refuse(from, id, {ErrorCode::disk_full, "the topic was made, but the disk of " + node_name() + " is full"});
+                return responder.reject(from, id, {ErrorCode::disk_full, "the topic was made, but the disk of " + node_name(options) + " is full"});
             mesh.made.push_back({from, id, topic->description.id, later.monotonic_ms + mesh_limits::kLeadersPatienceMs});
             answer_made(later);
         },
@@ -165,13 +163,13 @@ void Broker::State::on_create_topic(Now now, const ConnectionId& from, const Req
 
 // Can the partition be relied on? Led, and by then in sync wherever it can be: what is acknowledged at once must not be on one disk alone.
 bool Broker::State::is_ready(const Topic& topic, const Partition& partition) const {
-    if (!leader_of(topic, partition.id.partition)) return false;
+    if (!directory.leader_of(topic, partition.id.partition)) return false;
     if (topic.description.replicas < 2) return true;
-    const auto chosen = chosen_register(partition.id);
+    const auto chosen = directory.chosen_register(partition.id);
     const auto names = replicas_of(topic.description, partition.id.partition);
     const auto living = std::count_if(names.begin(), names.end(), [this](const std::string& name) {
-        const Member* there = member(name);
-        return there != nullptr && there->state == MemberState::alive && can_store(there->id);
+        const Member* there = cluster.member(name);
+        return there != nullptr && there->state == MemberState::alive && cluster.can_store(there->id);
     });
     return chosen && static_cast<std::ptrdiff_t>(chosen->isr.size()) >= living;
 }
@@ -181,27 +179,27 @@ void Broker::State::answer_made(Now now) {
     std::erase_if(mesh.made, [&](MadeTopic& made) {
         const Topic* topic = catalogue.find(made.topic);
         if (topic == nullptr) {
-            refuse(made.from, made.correlation_id, topic_deleted());
+            responder.reject(made.from, made.correlation_id, topic_deleted());
             return true;
         }
         while (made.ready < topic->partitions.size() && is_ready(*topic, *topic->partitions[made.ready])) ++made.ready;
         if (made.ready < topic->partitions.size() && now.monotonic_ms < made.deadline_ms) return false;
-        answer_when_durable(made.from, made.correlation_id, TopicResponse{describe(*topic, true)});
+        writes.respond_when_durable(made.from, made.correlation_id, TopicResponse{describe(*topic, true)});
         return true;
     });
 }
 
 void Broker::State::on_alter_topic(Now now, const ConnectionId& from, const Request& request) {
     const auto& alter = std::get<AlterTopicRequest>(request.body);
-    if (alter.topic == kGroupsTopic) return refuse(from, request.correlation_id, kept_by_nodes());
+    if (alter.topic == kGroupsTopic) return responder.reject(from, request.correlation_id, kept_by_nodes());
     Topic* topic = catalogue.find(alter.topic);
-    if (topic == nullptr) return refuse(from, request.correlation_id, no_topic(alter.topic));
+    if (topic == nullptr) return responder.reject(from, request.correlation_id, no_topic(alter.topic));
     std::vector<std::pair<std::string, std::string>> pairs;
     for (const auto& [key, value] : alter.config) pairs.emplace_back(key, value);
     TopicConfig tried = topic->description.config;
     Status status = apply_config(pairs, topic->description.replicas, tried);
-    if (status.ok()) status = make_room(now, SegmentBudget::entry_bytes(kMaxDescriptionBytes), RoomFor::deletion);
-    if (!status.ok()) return refuse(from, request.correlation_id, std::move(status));
+    if (status.ok()) status = writes.ensure_capacity(now, SegmentBudget::entry_bytes(kMaxDescriptionBytes), RoomFor::deletion);
+    if (!status.ok()) return responder.reject(from, request.correlation_id, std::move(status));
     change_topic(
         now, from, request, alter.topic,
         [pairs](const std::optional<TopicRegister>& current) -> std::optional<TopicRegister> {
@@ -212,17 +210,17 @@ void Broker::State::on_alter_topic(Now now, const ConnectionId& from, const Requ
         },
         [this, from, id = request.correlation_id, name = std::string(alter.topic)](Now, const std::optional<TopicRegister>&) {
             const Topic* changed = catalogue.find(name);
-            if (changed == nullptr) return refuse(from, id, no_topic(name));
-            answer_when_durable(from, id, TopicResponse{describe(*changed, true)});
+            if (changed == nullptr) return responder.reject(from, id, no_topic(name));
+            writes.respond_when_durable(from, id, TopicResponse{describe(*changed, true)});
         });
 }
 
 void Broker::State::on_delete_topic(Now now, const ConnectionId& from, const Request& request) {
     const auto& remove = std::get<DeleteTopicRequest>(request.body);
     Topic* topic = catalogue.find(remove.topic);
-    if (topic == nullptr) return refuse(from, request.correlation_id, no_topic(remove.topic));
-    if (Status status = make_room(now, SegmentBudget::entry_bytes(0), RoomFor::deletion); !status.ok())
-        return refuse(from, request.correlation_id, std::move(status));
+    if (topic == nullptr) return responder.reject(from, request.correlation_id, no_topic(remove.topic));
+    if (Status status = writes.ensure_capacity(now, SegmentBudget::entry_bytes(0), RoomFor::deletion); !status.ok())
+        return responder.reject(from, request.correlation_id, std::move(status));
     change_topic(
         now, from, request, remove.topic,
         [id = topic->description.id](const std::optional<TopicRegister>& current) -> std::optional<TopicRegister> {
@@ -233,8 +231,8 @@ void Broker::State::on_delete_topic(Now now, const ConnectionId& from, const Req
         },
         [this, from, id = request.correlation_id, topic_id = topic->description.id](Now, const std::optional<TopicRegister>&) {
             if (catalogue.find(topic_id) != nullptr)
-                return refuse(from, id, {ErrorCode::disk_full, "the topic is deleted, but the disk of " + node_name() + " has no room to say so yet"});
-            answer_when_durable(from, id, DeleteTopicResponse{});
+                return responder.reject(from, id, {ErrorCode::disk_full, "the topic is deleted, but the disk of " + node_name(options) + " has no room to say so yet"});
+            writes.respond_when_durable(from, id, DeleteTopicResponse{});
         });
 }
 
@@ -242,25 +240,20 @@ void Broker::State::on_delete_topic(Now now, const ConnectionId& from, const Req
 void Broker::State::forget_topic(Topic& topic) {
     std::vector<PendingFetch> orphans;
     for (const auto& partition : topic.partitions) {
-        turn.releases.push_back({partition->id, Offset{UINT64_MAX}});
         for (PendingFetch& fetch : waiters.take(*partition)) orphans.push_back(std::move(fetch));
-        if (partition->role != nullptr) {
-            if (partition->role->leader) refuse_held(*partition);
-            --mesh.replicated_partitions;
-        }
-        known_producers -= partition->producers.size();
+        replicas.remove_partition(*partition);
     }
-    catalogue.remove(topic.description.id);
+    appender.delete_topic(topic);
     for (const PendingFetch& fetch : orphans) {
-        accounts.end_wait(fetch.from);
-        refuse(fetch.from, fetch.correlation_id, topic_deleted());
+        responder.accounts().end_wait(fetch.from);
+        responder.reject(fetch.from, fetch.correlation_id, topic_deleted());
     }
 }
 
 void Broker::State::apply_retention(Now now) {
     // A clock that is wrong would expire everything or nothing.
-    const auto time_ms = clocks.is_confirmed(now) ? std::optional(now.wall_ms) : std::nullopt;
-    const std::uint64_t running_ms = running.now_ms(now.monotonic_ms);
+    const auto time_ms = clock.is_wall_confirmed(now) ? std::optional(now.wall_ms) : std::nullopt;
+    const std::uint64_t running_ms = clock.running_ms(now);
     std::size_t moves = 0;
     bool has_ageing_records = false;
     waits_for_clock.clear();
@@ -279,19 +272,12 @@ void Broker::State::apply_retention(Now now) {
                 next_retention_ms = now.monotonic_ms + 1;  // a whole interval later the same partitions might come first again
                 return;
             }
-            if (!make_room(now, SegmentBudget::entry_bytes(0), RoomFor::deletion).ok()) return;
+            if (!writes.ensure_capacity(now, SegmentBudget::entry_bytes(0), RoomFor::deletion).ok()) return;
             counters.records_expired += keep - partition->start;
-            move_log_start(*partition, keep);
+            appender.move_log_start(*partition, keep);
         }
     }
-    set_ages_by_running_time(now, !time_ms && has_ageing_records);
-}
-
-void Broker::State::move_log_start(Partition& partition, Offset to) {
-    partition.move_start(to);
-    add_entry({EntryType::log_start, partition.id, to, {}});
-    turn_syncs = true;
-    turn.releases.push_back({partition.id, to});
+    clock.set_ages_by_running_time(now, !time_ms && has_ageing_records);
 }
 
 }  // namespace sedge::node

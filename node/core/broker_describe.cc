@@ -43,17 +43,17 @@ bool list_topics(const Catalogue& catalogue, std::optional<std::string_view> aft
 
 std::vector<NodeInfo> Broker::State::nodes() const {
     std::vector<NodeInfo> out;
-    const auto members = mesh.membership->members();
+    const auto members = cluster.members();
     for (const Member& each : members) {
         const NodeFacts& facts = each.facts;
         // Whom a change under way lets in does not count before it is done: until then the mesh needs a majority of the old ones.
-        const std::vector<AcceptorId>& voters = mesh.registers->voters().voters;
+        const std::vector<AcceptorId>& voters = cluster.registers().voters().voters;
         const bool votes = facts.acceptor != AcceptorId{} && std::binary_search(voters.begin(), voters.end(), facts.acceptor);
         // Of a node that came back with an empty disk only the living one is shown.
-        const Member* newest = member(facts.name);
+        const Member* newest = cluster.member(facts.name);
         if (newest != nullptr && newest->id != each.id && !each.is_living()) continue;
         // What a start remembers of the others may be long over.
-        const bool is_unheard = each.id != options.node_id && each.is_living() && mesh.life.check_in && !mesh.life.check_in->has_answer_of(each.id);
+        const bool is_unheard = each.id != options.node_id && each.is_living() && fencing.awaits_response_of(each.id);
         const MemberState state = is_unheard ? MemberState::suspect : each.state;
         out.push_back({facts.name, facts.client_address, name_of_state(state), facts.version, votes, facts.labels});
         std::erase_if(out.back().labels, [](const auto& label) { return label.first == kFeatureLevelLabel; });
@@ -67,19 +67,19 @@ PartitionInfo Broker::State::describe(const Topic& topic, const Partition& parti
     PartitionInfo info{index, std::nullopt, options.epoch, replicas_of(topic.description, index), {}, {}, {}, {}, 0};
     if (info.replicas.empty()) info.replicas = {options.node_name};
     if (topic.description.replicas < 2) {
-        const Member* host = member(info.replicas.front());
+        const Member* host = cluster.member(info.replicas.front());
         if (host != nullptr && host->is_living()) info.leader = info.replicas.front();
         info.isr = info.replicas;
         return info;
     }
-    const auto chosen = chosen_register(partition.id);
+    const auto chosen = directory.chosen_register(partition.id);
     info.epoch = chosen ? chosen->epoch : Epoch{};
     if (!chosen) return info;
-    for (const Replica& each : chosen->isr) info.isr.push_back(name_of(each.node));
+    for (const Replica& each : chosen->isr) info.isr.push_back(cluster.name_of(each.node));
     // In the order of the replicas, so that both lists can be compared at a glance.
     const auto place = [&](const std::string& name) { return std::find(info.replicas.begin(), info.replicas.end(), name); };
     std::sort(info.isr.begin(), info.isr.end(), [&](const std::string& a, const std::string& b) { return place(a) < place(b); });
-    if (!chosen->resigned && is_alive(chosen->leader)) info.leader = name_of(chosen->leader);
+    if (!chosen->resigned && cluster.is_alive(chosen->leader)) info.leader = cluster.name_of(chosen->leader);
     return info;
 }
 
@@ -102,9 +102,9 @@ TopicInfo Broker::State::describe(const Topic& topic, bool with_offsets) const {
 void Broker::State::on_describe_topic(Now now, const ConnectionId& from, const Request& request) {
     const auto& ask = std::get<DescribeTopicRequest>(request.body);
     const Topic* topic = catalogue.find(ask.topic);
-    if (topic == nullptr) return refuse(from, request.correlation_id, no_topic(ask.topic));
+    if (topic == nullptr) return responder.reject(from, request.correlation_id, no_topic(ask.topic));
     if (!is_forwarded(from) && ask_leaders(now, from, request.correlation_id, *topic)) return;
-    answer(from, request.correlation_id, TopicResponse{describe(*topic, true)});
+    responder.respond(from, request.correlation_id, TopicResponse{describe(*topic, true)});
 }
 
 // How far a log reaches is known where it is led: each leader is asked the same question, and what it says of its own logs counts.
@@ -112,12 +112,12 @@ bool Broker::State::ask_leaders(Now now, const ConnectionId& from, std::uint64_t
     if (topic.is_local) return false;
     std::set<NodeId> leaders;
     for (const auto& partition : topic.partitions) {
-        if (leads_here(topic, partition->id.partition)) continue;
-        const auto leader = leader_of(topic, partition->id.partition);
-        if (leader && *leader != options.node_id && is_alive(*leader)) leaders.insert(*leader);
+        if (directory.leads_here(topic, partition->id.partition)) continue;
+        const auto leader = directory.leader_of(topic, partition->id.partition);
+        if (leader && *leader != options.node_id && cluster.is_alive(*leader)) leaders.insert(*leader);
     }
     if (leaders.empty() || mesh.forwarded.size() + leaders.size() > mesh_limits::kMaxForwarded) return false;
-    const std::uint64_t number = ++mesh.last_ticket;
+    const std::uint64_t number = tickets.next();
     mesh.descriptions.emplace(number, TopicDescriptionWanted{from, correlation_id, topic.description.id, leaders.size(), {}});
     Buffer question;
     encode_request(correlation_id, DescribeTopicRequest{topic.description.name}, question);
@@ -137,14 +137,14 @@ void Broker::State::on_leader_described(std::uint64_t description, NodeId leader
     const auto* told = response.ok() ? std::get_if<TopicResponse>(&response->body) : nullptr;
     if (told != nullptr && topic != nullptr)
         for (const PartitionInfo& each : told->topic.partitions)
-            if (each.leader == name_of(leader) && wanted.logs.size() < topic->partitions.size())
+            if (each.leader == cluster.name_of(leader) && wanted.logs.size() < topic->partitions.size())
                 wanted.logs.push_back({each.partition, each.start, each.end, each.high_watermark, each.bytes});
     if (--wanted.missing > 0) return;
 
     const TopicDescriptionWanted done = std::move(wanted);
     mesh.descriptions.erase(found);
-    if (topic == nullptr) return refuse(done.from, done.correlation_id, topic_deleted());
-    if (!accounts.may_ask(done.from)) return refuse(done.from, done.correlation_id, unread_answers());
+    if (topic == nullptr) return responder.reject(done.from, done.correlation_id, topic_deleted());
+    if (!responder.accounts().may_ask(done.from)) return responder.reject(done.from, done.correlation_id, unread_answers());
     TopicInfo info = describe(*topic, true);
     for (const LedLog& log : done.logs) {
         if (log.partition.value >= info.partitions.size()) continue;
@@ -154,7 +154,7 @@ void Broker::State::on_leader_described(std::uint64_t description, NodeId leader
         partition.high_watermark = log.high_watermark;
         partition.bytes = log.bytes;
     }
-    answer(done.from, done.correlation_id, TopicResponse{std::move(info)});
+    responder.respond(done.from, done.correlation_id, TopicResponse{std::move(info)});
 }
 
 void Broker::State::on_metadata(const ConnectionId& from, const Request& request) {
@@ -168,28 +168,28 @@ void Broker::State::on_metadata(const ConnectionId& from, const Request& request
         else
             response.unknown.emplace_back(name);
     }
-    if (!response.unknown.empty() && !mesh.life.knows_all_topics()) return refuse(from, request.correlation_id, no_topic(response.unknown.front()));
+    if (!response.unknown.empty() && !lifecycle.knows_all_topics()) return responder.reject(from, request.correlation_id, no_topic(response.unknown.front()));
     // A node that has just joined has heard nothing yet: an empty list would say that the mesh has no topics.
-    if (catalogue.size() == 0 && mesh.registers->voters().number == 0 && !mesh.life.may_replicate())
-        return refuse(from, request.correlation_id, no_topic(""));
-    answer(from, request.correlation_id, response);
+    if (catalogue.size() == 0 && cluster.registers().voters().number == 0 && !lifecycle.may_replicate())
+        return responder.reject(from, request.correlation_id, no_topic(""));
+    responder.respond(from, request.correlation_id, response);
 }
 
 void Broker::State::on_hello(const ConnectionId& from, const Request& request) {
-    answer(from, request.correlation_id,
+    responder.respond(from, request.correlation_id,
            HelloResponse{limits::kProtocolVersion, limits::kProtocolVersion, options.node_name, options.mesh_id, options.software,
                          limits::kMaxFrameBytes, limits::kMaxBatchBytes});
 }
 
 void Broker::State::on_cluster_info(const ConnectionId& from, const Request& request) {
-    const VoterSet& voters = mesh.registers->voters();
+    const VoterSet& voters = cluster.registers().voters();
     ClusterInfoResponse info{options.mesh_id, nodes(), voters.number, static_cast<std::uint32_t>(voters.voters.size()), {}};
-    const auto members = mesh.membership->members();
+    const auto members = cluster.members();
     for (const AcceptorId id : voters.next) {
         const auto home = std::find_if(members.begin(), members.end(), [&](const Member& each) { return each.facts.acceptor == id; });
         info.next_voters.push_back(home == members.end() ? "unknown" : home->facts.name);
     }
-    answer(from, request.correlation_id, info);
+    responder.respond(from, request.correlation_id, info);
 }
 
 }  // namespace sedge::node

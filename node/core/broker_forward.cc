@@ -12,42 +12,6 @@ ConnectionId nobody() { return ConnectionId::internal(); }
 
 bool is_forwarded(const ConnectionId& id) { return !id.is_client(); }
 
-std::pair<NodeId, std::uint64_t> forwarded_from(const ConnectionId& id) { return {id.origin.node, id.is_forwarded() ? id.ticket() : 0}; }
-
-// --- Where a partition is served ---
-
-bool Broker::State::leads_here(const Topic& topic, PartitionIndex index) const {
-    if (topic.description.replicas < 2) return keeps_here(topic, index);
-    const Partition& partition = *topic.partitions[index.value];
-    return partition.role != nullptr && partition.role->leads();
-}
-
-// May consumers read from this follower? Whatever it shows them is committed; but one that is cut off from its leader would keep them waiting.
-bool Broker::State::follows_closely(Now now, const Partition& partition) const {
-    const ReplicaRole* role = partition.role.get();
-    return role != nullptr && role->follower && role->follower->accepted && role->chosen->in_sync(replica_here(partition)) &&
-           now.monotonic_ms < role->follower->heard_ms + mesh_limits::kSilenceMs;
-}
-
-std::optional<NodeId> Broker::State::leader_of(const Topic& topic, PartitionIndex index) const {
-    if (topic.description.replicas < 2) {
-        if (keeps_here(topic, index)) return options.node_id;
-        const auto names = replicas_of(topic.description, index);
-        const Member* host = names.empty() ? nullptr : member(names.front());
-        return host == nullptr ? std::nullopt : std::optional(host->id);
-    }
-    const auto known = chosen_register(topic.partitions[index.value]->id);
-    if (!known || known->resigned) return std::nullopt;
-    return known->leader;
-}
-
-std::optional<PartitionRegister> Broker::State::chosen_register(const PartitionId& id) const {
-    const Topic* topic = catalogue.find(id.topic);
-    if (topic != nullptr && topic->partitions[id.partition.value]->role != nullptr) return topic->partitions[id.partition.value]->role->chosen;
-    const ChosenValue* known = mesh.registers->known(partition_key(id));
-    return known == nullptr || known->value.empty() ? std::nullopt : decode_partition_register(known->value);
-}
-
 bool Broker::State::route(Now now, const ConnectionId& from, const Request& request, InboundMessage& message) {
     std::string_view name;
     std::optional<PartitionIndex> index;
@@ -77,28 +41,28 @@ bool Broker::State::route(Now now, const ConnectionId& from, const Request& requ
     const Topic* topic = catalogue.find(name);
     if (topic == nullptr || topic->is_local) return false;
     if (produce != nullptr) index = choose_partition(from, *produce, *topic);
-    if (index->value >= topic->partitions.size() || leads_here(*topic, *index)) return false;
+    if (index->value >= topic->partitions.size() || directory.leads_here(*topic, *index)) return false;
     if (any_replica_from) {
         // What lies outside this log is for the leader to judge: here it may only not have arrived yet.
         const Partition& here = *topic->partitions[index->value];
-        if (*any_replica_from >= here.start && *any_replica_from <= here.end && follows_closely(now, here)) return false;
+        if (*any_replica_from >= here.start && *any_replica_from <= here.end && directory.follows_closely(now, here)) return false;
     }
 
     const auto refused = [&](Status status) {
-        if (wants_answer) refuse(from, request.correlation_id, std::move(status));
+        if (wants_answer) responder.reject(from, request.correlation_id, std::move(status));
         return true;
     };
-    const auto leader = leader_of(*topic, *index);
+    const auto leader = directory.leader_of(*topic, *index);
     const std::string what = "partition " + std::to_string(index->value) + " of topic '" + std::string(name) + "'";
-    if (!leader || *leader == options.node_id || !is_alive(*leader))
+    if (!leader || *leader == options.node_id || !cluster.is_alive(*leader))
         return refused({ErrorCode::not_leader, what + " has no leader at the moment; try again, or see `sedge cluster health`"});
-    if (is_forwarded(from)) return refused({ErrorCode::not_leader, node_name() + " does not lead " + what + "; ask again"});
+    if (is_forwarded(from)) return refused({ErrorCode::not_leader, node_name(options) + " does not lead " + what + "; ask again"});
     const bool waits = wait_ms > 0;
     // Whoever waits for records leaves room for those who bring them.
     if (mesh.forwarded.size() >= mesh_limits::kMaxForwarded || (waits && mesh.forwarded_waits >= mesh_limits::kMaxForwarded / 2))
         return refused({ErrorCode::busy, "too many requests wait for other nodes; try again"});
-    if (produce == nullptr && !accounts.may_ask(from)) return refused(unread_answers());
-    if (waits && !accounts.begin_wait(from)) return refused({ErrorCode::busy, "too many requests wait; wait for their answers first"});
+    if (produce == nullptr && !responder.accounts().may_ask(from)) return refused(unread_answers());
+    if (waits && !responder.accounts().begin_wait(from)) return refused({ErrorCode::busy, "too many requests wait; wait for their answers first"});
 
     // More than a request has: it is refused there, and the envelope fits into the same message.
     const std::size_t count = std::min(message.frames(), kMaxRequestFrames + 1);
@@ -111,10 +75,10 @@ bool Broker::State::route(Now now, const ConnectionId& from, const Request& requ
 
 void Broker::State::forward(ForwardedRequest request, std::vector<SharedBytes> frames, bool wants_answer) {
     const NodeId to = request.to;
-    const std::uint64_t ticket = wants_answer ? ++mesh.last_ticket : 0;
+    const std::uint64_t ticket = wants_answer ? tickets.next() : 0;
     if (wants_answer && request.waits) ++mesh.forwarded_waits;
     if (wants_answer) mesh.forwarded.emplace(ticket, std::move(request));
-    send_peer(to, PeerKind::forward_request, encode_number(ticket).view(), std::move(frames));
+    peers.send(to, PeerKind::forward_request, encode_number(ticket).view(), std::move(frames));
     ++mesh.counters.forwarded;
 }
 
@@ -164,12 +128,12 @@ void Broker::State::on_forward_reply(const PeerEnvelope& envelope, InboundMessag
         bytes += send.body.back().size();
     }
     // When this was sent on, nobody knew how large the answers would be.
-    if (!accounts.may_take(answered.from, bytes)) return refuse(answered.from, answered.correlation_id, unread_answers());
-    deliver(std::move(send));
+    if (!responder.accounts().may_take(answered.from, bytes)) return responder.reject(answered.from, answered.correlation_id, unread_answers());
+    responder.deliver(std::move(send));
 }
 
 void Broker::State::end_forwarded_wait(const ConnectionId& client) {
-    accounts.end_wait(client);
+    responder.accounts().end_wait(client);
     --mesh.forwarded_waits;
 }
 
@@ -184,10 +148,10 @@ void Broker::State::expire_forwarded(Now now) {
         if (lost.waits) end_forwarded_wait(lost.from);
         if (lost.description != 0)
             on_leader_described(lost.description, lost.to, {});
-        else if (is_alive(lost.to))
-            refuse(lost.from, lost.correlation_id, {ErrorCode::timed_out, "node '" + name_of(lost.to) + "' did not answer in time"});
+        else if (cluster.is_alive(lost.to))
+            responder.reject(lost.from, lost.correlation_id, {ErrorCode::timed_out, "node '" + cluster.name_of(lost.to) + "' did not answer in time"});
         else
-            refuse(lost.from, lost.correlation_id, {ErrorCode::timed_out, "node '" + name_of(lost.to) + "' died before it answered; try again"});
+            responder.reject(lost.from, lost.correlation_id, {ErrorCode::timed_out, "node '" + cluster.name_of(lost.to) + "' died before it answered; try again"});
     }
 }
 

@@ -31,20 +31,20 @@ Status kept_by_nodes() {
 }
 
 void Broker::State::on_group_request(Now now, const ConnectionId& from, const Request& request) {
-    if (Status status = admit(from); !status.ok()) return refuse(from, request.correlation_id, std::move(status));
+    if (Status status = admit(from); !status.ok()) return responder.reject(from, request.correlation_id, std::move(status));
     if (groups.held_bytes >= group_limits::kHeldBytes)
-        return refuse(from, request.correlation_id, {ErrorCode::busy, "too many answers about groups wait for the replicas; try again"});
+        return responder.reject(from, request.correlation_id, {ErrorCode::busy, "too many answers about groups wait for the replicas; try again"});
     Topic* topic = catalogue.find(kGroupsTopic);
     if (topic == nullptr) {
         if (makes_groups(request.body))
             make_groups_topic(now);
-        else if (mesh.life.knows_topics)
+        else if (lifecycle.knows_topics())
             return answer_without_groups(from, request);
-        return refuse(from, request.correlation_id, {ErrorCode::not_leader, "the topic of the consumer groups is being made; try again"});
+        return responder.reject(from, request.correlation_id, {ErrorCode::not_leader, "the topic of the consumer groups is being made; try again"});
     }
     if (!prepare_coordinator(now, *topic->partitions.front()))
-        return refuse(from, request.correlation_id,
-                      {ErrorCode::not_leader, node_name() + " does not know yet what the consumer groups have stored; try again"});
+        return responder.reject(from, request.correlation_id,
+                      {ErrorCode::not_leader, node_name(options) + " does not know yet what the consumer groups have stored; try again"});
     const RoomFor purpose = std::holds_alternative<CommitOffsetsRequest>(request.body) ? RoomFor::records : RoomFor::sharing;
     store_groups(now, *topic, groups.coordinator->on_request(now.monotonic_ms, {from, request.correlation_id}, request.body,
                                                              room_for_groups(now, *topic, purpose)));
@@ -54,13 +54,13 @@ void Broker::State::answer_without_groups(const ConnectionId& from, const Reques
     GroupCoordinator nothing(catalogue, {});
     const GroupCoordinator::Output out = nothing.on_request(0, {from, request.correlation_id}, request.body, {});
     const ResponseBody& body = out.replies.front().body;
-    if (const auto* error = std::get_if<ErrorResponse>(&body)) return refuse(from, request.correlation_id, error->status);
-    answer(from, request.correlation_id, body);
+    if (const auto* error = std::get_if<ErrorResponse>(&body)) return responder.reject(from, request.correlation_id, error->status);
+    responder.respond(from, request.correlation_id, body);
 }
 
 // As many as the mesh has nodes for: the groups must not depend on one of them.
 std::uint32_t Broker::State::group_replicas() const {
-    const auto ring = choose_ring(mesh.membership->members(), group_limits::kReplicas, loads_of(catalogue));
+    const auto ring = choose_ring(cluster.members(), group_limits::kReplicas, loads_of(catalogue));
     const std::set<std::string_view> holders(ring.begin(), ring.end());
     return std::clamp<std::uint32_t>(static_cast<std::uint32_t>(holders.size()), 1, group_limits::kReplicas);
 }
@@ -84,15 +84,15 @@ void Broker::State::add_groups_problem(std::vector<HealthProblem>& all) const {
 
 // Requires that this node leads the log. False: what it holds is still being read.
 bool Broker::State::prepare_coordinator(Now now, Partition& log) {
-    if (!mesh.life.knows_all_topics()) return false;  // it would take what it does not know yet for deleted
-    const bool is_same = groups.coordinator && groups.log == log.id && groups.epoch == append_epoch(log);
+    if (!lifecycle.knows_all_topics()) return false;  // it would take what it does not know yet for deleted
+    const bool is_same = groups.coordinator && groups.log == log.id && groups.epoch == appender.append_epoch(log);
     if (!is_same) {
         stop_coordinating();
         const GroupLimits most{group_record_bytes(), options.max_groups, options.max_group_members, options.max_group_partitions,
                                options.max_group_offsets};
         groups.coordinator = std::make_unique<GroupCoordinator>(catalogue, most);
         groups.log = log.id;
-        groups.epoch = append_epoch(log);
+        groups.epoch = appender.append_epoch(log);
         groups.read_to = log.start;
     }
     if (!groups.is_ready) read_groups(now, log);
@@ -101,7 +101,7 @@ bool Broker::State::prepare_coordinator(Now now, Partition& log) {
 
 bool Broker::State::still_coordinates() {
     const Partition* log = catalogue.find(groups.log);
-    return log != nullptr && groups.epoch == append_epoch(*log) && (log->role == nullptr || log->role->leads());
+    return log != nullptr && groups.epoch == appender.append_epoch(*log) && (log->role == nullptr || log->role->leads());
 }
 
 std::size_t Broker::State::group_record_bytes() const {
@@ -111,8 +111,8 @@ std::size_t Broker::State::group_record_bytes() const {
 void Broker::State::stop_coordinating() {
     const GroupsState ended = std::exchange(groups, {});
     const auto tell = [this](const GroupCoordinator::Asker& asker) {
-        refuse(asker.from, asker.correlation_id,
-               {ErrorCode::unconfirmed, node_name() + " does not coordinate the consumer groups any more; what was asked for may have been done"});
+        responder.reject(asker.from, asker.correlation_id,
+               {ErrorCode::unconfirmed, node_name(options) + " does not coordinate the consumer groups any more; what was asked for may have been done"});
     };
     for (const HeldGroupReply& each : ended.held) tell(each.to);
     if (ended.coordinator != nullptr)
@@ -133,8 +133,7 @@ void Broker::State::read_groups(Now now, Partition& log) {
     groups.read_again_ms = now.monotonic_ms + group_limits::kReadAgainMs;  // unless it brings something
     const Offset end = std::min(stored_end(log), log.next_lost(groups.read_to));
     if (end <= groups.read_to) return;
-    groups.read_id = ++last_read_id;
-    effects.reads.emplace_back(ReadRecords{groups.read_id, log.id, groups.read_to, end, group_limits::kReadBytes});
+    groups.read_id = disk.start(ReadRecords{0, log.id, groups.read_to, end, group_limits::kReadBytes}, *this);
 }
 
 void Broker::State::on_groups_read(Now now, const ReadResult& result) {
@@ -143,7 +142,7 @@ void Broker::State::on_groups_read(Now now, const ReadResult& result) {
     Partition& log = *catalogue.find(groups.log);
     if (result.outcome == ReadResult::Outcome::damaged && log.role != nullptr) {
         monitor->on_damage(now, log, groups.read_to, result.next_offset);
-        return leave_damaged(now, log);
+        return replicas.resign_if_damaged(now, log);
     }
     if (result.outcome == ReadResult::Outcome::damaged) groups.read_to = std::max(result.next_offset, groups.read_to + 1);
     if (result.outcome == ReadResult::Outcome::failed || (result.outcome == ReadResult::Outcome::found && result.batches.empty())) return;
@@ -169,12 +168,12 @@ void Broker::State::on_groups_read(Now now, const ReadResult& result) {
 // --- What is decided ---
 
 GroupRoom Broker::State::room_for_groups(Now now, const Topic& topic, RoomFor purpose) {
-    if (shutting_down) return {0, stopping()};
-    if (Status status = admit_replicated(now, topic, *topic.partitions.front(), Acks::all); !status.ok()) return {0, std::move(status)};
-    Status status = make_room(now, SegmentBudget::entry_bytes(group_record_bytes()), RoomFor::records);
+    if (lifecycle.is_shutting_down()) return {0, stopping(options)};
+    if (Status status = replicas.admit(now, topic, *topic.partitions.front(), Acks::all); !status.ok()) return {0, std::move(status)};
+    Status status = writes.ensure_capacity(now, SegmentBudget::entry_bytes(group_record_bytes()), RoomFor::records);
     if (status.ok()) return {};
     const bool has_some = status.code == ErrorCode::disk_full &&
-                          make_room(now, SegmentBudget::entry_bytes(group_limits::kRecordBytesIfFull + group_limits::kEnvelopeBytes), purpose).ok();
+                          writes.ensure_capacity(now, SegmentBudget::entry_bytes(group_limits::kRecordBytesIfFull + group_limits::kEnvelopeBytes), purpose).ok();
     return {has_some ? group_limits::kRecordBytesIfFull : 0, std::move(status)};
 }
 
@@ -185,7 +184,7 @@ void Broker::State::store_groups(Now now, Topic& topic, GroupCoordinator::Output
         if (stored.ok()) stored = store_group_record(now, topic, each, RoomFor::sharing);
     for (GroupCoordinator::Reply& each : out.replies) hold_group_reply(now, log, std::move(each));
     if (!stored.ok()) return stop_coordinating();  // it knows more than the log does: it has to begin anew
-    if (log.role != nullptr && !out.replies.empty()) renew_lease(now, log);
+    if (log.role != nullptr && !out.replies.empty()) replicas.renew_lease(now, log);
 }
 
 void Broker::State::hold_group_reply(Now now, const Partition& log, GroupCoordinator::Reply reply) {
@@ -204,14 +203,14 @@ void Broker::State::hold_group_reply(Now now, const Partition& log, GroupCoordin
 
 Status Broker::State::store_group_record(Now now, Topic& topic, const GroupCoordinator::Record& record, RoomFor purpose) {
     groups.bytes_since += logged_bytes(record.group.size(), record.value.size());
-    return gather(now, topic, *topic.partitions.front(), {now.wall_ms, as_bytes(record.group), ByteView(record.value), nullptr}, purpose);
+    return appender.append_record(now, topic, *topic.partitions.front(), {now.wall_ms, as_bytes(record.group), ByteView(record.value), nullptr}, purpose);
 }
 
 void Broker::State::release_group_replies(Now now) {
     if (groups.held.empty()) return;
     if (!still_coordinates()) return stop_coordinating();
     const Partition& log = *catalogue.find(groups.log);
-    const std::uint64_t confirmed = log.role == nullptr ? UINT64_MAX : confirmed_round(now, *log.role->leader);
+    const std::uint64_t confirmed = log.role == nullptr ? UINT64_MAX : replicas.confirmed_round(now, log);
     for (; !groups.held.empty(); groups.held.pop_front()) {
         HeldGroupReply& each = groups.held.front();
         const bool is_sure = each.end <= log.high_watermark && each.round <= confirmed;
@@ -219,9 +218,9 @@ void Broker::State::release_group_replies(Now now) {
         groups.held_bytes -= each.bytes();
         if (!is_sure) each.refusal = {ErrorCode::unconfirmed, "the replicas did not confirm it in time; a change may have been made all the same"};
         if (each.refusal.ok())
-            deliver({each.to.from, std::move(each.answer), {}, 0});
+            responder.deliver({each.to.from, std::move(each.answer), {}, 0});
         else
-            refuse(each.to.from, each.to.correlation_id, std::move(each.refusal));
+            responder.reject(each.to.from, each.to.correlation_id, std::move(each.refusal));
     }
 }
 
@@ -240,7 +239,7 @@ void Broker::State::tick_groups(Now now) {
 std::uint64_t Broker::State::next_groups_tick_ms() const {
     if (!groups.coordinator) return UINT64_MAX;
     const std::uint64_t held_ms = groups.held.empty() ? UINT64_MAX : groups.held.front().since_ms + mesh_limits::kConfirmWithinMs;
-    if (!mesh.life.knows_all_topics()) return held_ms;
+    if (!lifecycle.knows_all_topics()) return held_ms;
     if (groups.is_ready) return std::min(held_ms, groups.coordinator->next_tick_ms());
     return groups.read_id != 0 ? held_ms : std::min(held_ms, groups.read_again_ms);
 }
@@ -248,14 +247,14 @@ std::uint64_t Broker::State::next_groups_tick_ms() const {
 void Broker::State::shorten_groups_log(Now now, Topic& topic) {
     Partition& log = *topic.partitions.front();
     if (groups.snapshot && groups.snapshot->end) {
-        if (log.high_watermark < *groups.snapshot->end || !make_room(now, SegmentBudget::entry_bytes(0), RoomFor::deletion).ok()) return;
-        move_log_start(log, groups.snapshot->begin);
+        if (log.high_watermark < *groups.snapshot->end || !writes.ensure_capacity(now, SegmentBudget::entry_bytes(0), RoomFor::deletion).ok()) return;
+        appender.move_log_start(log, groups.snapshot->begin);
         return groups.snapshot.reset();
     }
     if (!groups.snapshot && groups.bytes_since < std::max(options.group_log_bytes, 4 * groups.snapshot_bytes)) return;
     if (!room_for_groups(now, topic, RoomFor::records).has_all()) return;
     if (!groups.snapshot) {
-        close_batch(now, log);  // a log begins with a whole batch
+        appender.flush(now, log);  // a log begins with a whole batch
         groups.snapshot = {log.end};
         groups.snapshot_bytes = 0;
     }

@@ -10,26 +10,26 @@ namespace sedge::node {
 std::vector<HealthProblem> Broker::State::problems(Now now) const {
     std::vector<HealthProblem> all;
     monitor->storage().add_problems(all);
-    if (segment.disk_full())
+    if (writes.segment().disk_full())
         all.push_back({"disk_full", options.node_name,
                        "no room for the next log segment: free space, lower retention or delete topics; reads go on"});
     if (!waits_for_clock.empty())
         all.push_back({"clock_not_synchronised", options.node_name,
                        "records of topic '" + waits_for_clock + "' are past their retention by this machine's clock, which is not synchronised. "
                        "They stay until the node has run for that long. To count time without power too, synchronise the clock or set --trust-clock"});
-    if (mesh.membership == nullptr) return all;
-    if (mesh.registers->is_full(most_register_bytes() / 4 * 3))
+    if (!cluster.has_started()) return all;
+    if (cluster.registers().is_full(most_register_bytes() / 4 * 3))
         all.push_back({"topics_nearly_full", "mesh",
                        "so many topics and partitions were made and deleted that soon no more can be made: use topics that exist, or start the nodes with "
                        "larger segments (--segment-bytes)"});
-    add_voter_problems(now, all);
-    add_life_problems(now, all);
-    add_feature_level_problems(all);
-    add_election_problems(now, all);
+    voter_manager.add_problems(now, all);
+    fencing.add_problems(now, all);
+    incarnations.add_problems(all);
+    replicas.add_election_problems(now, all);
     add_node_problems(all);
     add_noticed_problems(now, all);
-    add_disk_problems(all);
-    add_damage_problems(all);
+    replicas.add_disk_problems(all);
+    replicas.add_damage_problems(all);
     add_partition_problems(now, all);
     add_groups_problem(all);
     return all;
@@ -47,11 +47,11 @@ bool is_told_as_dead(const Member& member, std::string_view address) {
 }  // namespace
 
 void Broker::State::add_node_problems(std::vector<HealthProblem>& all) const {
-    const std::vector<Member> members = mesh.membership->members();
+    const std::vector<Member> members = cluster.members();
     std::map<std::string, std::vector<std::string>> versions;
     for (const Member& each : members) {
         const NodeFacts& facts = each.facts;
-        const Member& known = *member(facts.name);
+        const Member& known = *cluster.member(facts.name);
         if (each.state == MemberState::dead && known.id == each.id)
             all.push_back({"node_dead", facts.name,
                            "it does not answer at " + facts.peer_address + ": start it again, or join a new node of the same name. "
@@ -68,8 +68,8 @@ void Broker::State::add_node_problems(std::vector<HealthProblem>& all) const {
         for (const auto& [version, names] : versions) text += (text.empty() ? "" : "; ") + version + ": " + listed(names);
         all.push_back({std::string(kVersionsDiffer), "mesh", text + ". They work together while you upgrade one after the other"});
     }
-    const std::vector<AcceptorId>& voters = mesh.registers->voters().voters;
-    if (mesh.membership->living() != 2 || voters.size() != 1) return;
+    const std::vector<AcceptorId>& voters = cluster.registers().voters().voters;
+    if (cluster.membership().living() != 2 || voters.size() != 1) return;
     const auto voter = std::find_if(members.begin(), members.end(),
                                     [&](const Member& each) { return each.facts.acceptor == voters.front(); });
     all.push_back({std::string(kTwoNodes), "mesh",
@@ -80,21 +80,21 @@ void Broker::State::add_node_problems(std::vector<HealthProblem>& all) const {
 
 void Broker::State::add_noticed_problems(Now now, std::vector<HealthProblem>& all) const {
     std::vector<NodeId> living;
-    for (const Member& each : mesh.membership->members())
+    for (const Member& each : cluster.members())
         if (each.is_living()) living.push_back(each.id);
     for (const PeerNotes::ClockOff& each : mesh.notes.clocks_off(options.node_id, living)) {
         const std::string difference = duration_text(static_cast<std::uint64_t>(each.ahead_ms > 0 ? each.ahead_ms : -each.ahead_ms));
-        all.push_back({"clock_off", name_of(each.node),
+        all.push_back({"clock_off", cluster.name_of(each.node),
                        "its clock is " + difference + (each.ahead_ms > 0 ? " ahead of" : " behind") + " the others': set it (does its time "
                        "service run?). Records get wrong timestamps there, and age only while that node runs"});
     }
     for (const auto& [id, asker] : mesh.notes.askers(now.monotonic_ms)) {
-        const Member* namesake = member(asker.name);
+        const Member* namesake = cluster.member(asker.name);
         if (namesake != nullptr && namesake->is_living() && namesake->facts.peer_address == asker.address) continue;  // it got in, with another disk
         if (asker.was_refused && namesake != nullptr && namesake->id != id && namesake->is_living())
             all.push_back({"name_taken", asker.name,
                            "another node of this name, at " + asker.address + ", asked to join and was refused: give it another --name"});
-        else if (asker.asks_in_vain() && !is_alive(id) && !(namesake != nullptr && namesake->id == id && is_told_as_dead(*namesake, asker.address)))
+        else if (asker.asks_in_vain() && !cluster.is_alive(id) && !(namesake != nullptr && namesake->id == id && is_told_as_dead(*namesake, asker.address)))
             all.push_back({"cannot_join", asker.name,
                            "it asks to join and does not get in: this node has to reach it at " + asker.address + ", and it this one at " +
                                options.peer_address + " (--advertise, firewalls)"});
@@ -111,13 +111,25 @@ void Broker::State::add_noticed_problems(Now now, std::vector<HealthProblem>& al
 
 // --- Partitions ---
 
+namespace {
+
+void add_lost_records(const std::string& subject, const Partition& partition, std::vector<HealthProblem>& all) {
+    if (partition.log == nullptr) return;
+    for (const ReplicaLog::Lost& lost : partition.log->lost)
+        all.push_back({std::string(kRecordsLost), subject,
+                       "offsets " + std::to_string(lost.from.value) + " to " + std::to_string(lost.to.value - 1) +
+                           " were lost with every replica that had them; this note goes when retention has passed them"});
+}
+
+}  // namespace
+
 void Broker::State::add_partition_problems(Now now, std::vector<HealthProblem>& all) const {
     constexpr std::size_t kMostNamed = 100;
     const std::size_t most = all.size() + kMostNamed;
-    const bool can_decide = has_majority(now);
+    const bool can_decide = cluster.has_majority(now);
     std::vector<HealthProblem> not_in_sync;  // listed last: these partitions work
     std::set<std::string> living;
-    for (const Member& each : mesh.membership->members())
+    for (const Member& each : cluster.members())
         if (each.is_living()) living.insert(each.facts.name);
     for (const auto& [name, topic] : catalogue.topics()) {
         if (topic->is_local) continue;
@@ -134,7 +146,7 @@ void Broker::State::add_partition_problems(Now now, std::vector<HealthProblem>& 
             const std::string count = std::to_string(in_sync) + " of " + std::to_string(info.replicas.size()) + " replicas are in sync";
             if (!info.leader)
                 all.push_back({"partition_without_leader", subject,
-                               can_decide ? advice_without_leader(*topic, *partition)
+                               can_decide ? directory.advice_without_leader(*topic, *partition)
                                           : "none can be chosen before a majority of the voting nodes is back"});
             else if (in_sync < min_insync)
                 all.push_back({"too_few_in_sync", subject,

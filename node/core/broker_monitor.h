@@ -30,7 +30,6 @@ class Broker::State::Monitor final : public NodeContext {
     void on_topic_deleted(const Topic& topic);
     // Call before the partition's role takes the new value.
     void on_register(Now now, const Partition& partition, const PartitionRegister& chosen);
-    void on_refusal(const Status& status);
     void on_cluster_health(Now now, const ConnectionId& from, std::uint64_t correlation_id);
     void add_metrics(std::vector<Metric>& out) const;
 

@@ -23,9 +23,9 @@ Status disk_failed() { return {ErrorCode::storage_failed, "the disk did not answ
 }  // namespace
 
 void Broker::State::start_read(PendingRead read) {
-    const auto refused = [&](Status status) { refuse(client_of(read), correlation_of(read), std::move(status)); };
-    if (shutting_down) return refused(stopping());
-    if (!accounts.begin_wait(client_of(read))) return refused({ErrorCode::busy, "too many reads wait for the disk; try again"});
+    const auto refused = [&](Status status) { responder.reject(client_of(read), correlation_of(read), std::move(status)); };
+    if (lifecycle.is_shutting_down()) return refused(stopping(options));
+    if (!responder.accounts().begin_wait(client_of(read))) return refused({ErrorCode::busy, "too many reads wait for the disk; try again"});
     queued_reads.push_back(std::move(read));
     start_queued_reads();
 }
@@ -37,7 +37,7 @@ void Broker::State::start_queued_reads() {
         const ConnectionId client = client_of(read);
         const bool started = std::holds_alternative<PendingFetch>(read) ? start_fetch(std::get<PendingFetch>(read))
                                                                         : start_lookup(std::get<TimeLookup>(read));
-        if (!started) accounts.end_wait(client);
+        if (!started) responder.accounts().end_wait(client);
     }
 }
 
@@ -45,16 +45,16 @@ void Broker::State::start_queued_reads() {
 bool Broker::State::start_fetch(PendingFetch& fetch) {
     const Partition* partition = check_range(fetch);
     if (partition == nullptr) return false;
-    const std::size_t allowance = accounts.allowance(fetch.from);
+    const std::size_t allowance = responder.accounts().allowance(fetch.from);
     if (allowance == 0) {
-        refuse(fetch.from, fetch.correlation_id, unread_answers());
+        responder.reject(fetch.from, fetch.correlation_id, unread_answers());
         return false;
     }
     const std::size_t max_bytes = std::min({fetch.max_bytes, allowance, kColdReadBytes});
     const Offset end = std::min(partition->high_watermark, partition->next_lost(fetch.offset));
-    effects.reads.emplace_back(ReadRecords{++last_read_id, fetch.partition, fetch.offset, end, max_bytes});
-    accounts.on_sent(fetch.from, max_bytes);
-    reads.emplace(last_read_id, ReadUnderWay{std::move(fetch), max_bytes});
+    const std::uint64_t id = disk.start(ReadRecords{0, fetch.partition, fetch.offset, end, max_bytes}, *this);
+    responder.accounts().on_sent(fetch.from, max_bytes);
+    reads.emplace(id, ReadUnderWay{std::move(fetch), max_bytes});
     ++counters.cold_reads;
     return true;
 }
@@ -62,39 +62,27 @@ bool Broker::State::start_fetch(PendingFetch& fetch) {
 bool Broker::State::start_lookup(TimeLookup& lookup) {
     const Partition* partition = catalogue.find(lookup.partition);
     if (partition == nullptr) {
-        refuse(lookup.from, lookup.correlation_id, topic_deleted());
+        responder.reject(lookup.from, lookup.correlation_id, topic_deleted());
         return false;
     }
-    effects.reads.emplace_back(
-        FindTime{++last_read_id, lookup.partition, partition->start, partition->high_watermark, lookup.timestamp_ms});
-    reads.emplace(last_read_id, ReadUnderWay{std::move(lookup), 0});
+    const std::uint64_t id = disk.start(FindTime{0, lookup.partition, partition->start, partition->high_watermark, lookup.timestamp_ms}, *this);
+    reads.emplace(id, ReadUnderWay{std::move(lookup), 0});
     ++counters.cold_reads;
     return true;
 }
 
-void Broker::on_read(Now now, std::uint64_t read_id, ReadResult result) {
-    State& s = *state_;
+void Broker::on_read(Now now, std::uint64_t read_id, ReadResult result) { state_->disk.on_read(now, read_id, result); }
+
+void Broker::State::on_read(Now now, std::uint64_t read_id, ReadResult& result) {
+    State& s = *this;
     if (read_id == s.groups.read_id) return s.on_groups_read(now, result);
-    if (const auto kept = s.mesh.keeping.find(read_id); kept != s.mesh.keeping.end()) {
-        KeptAside done = kept->second;
-        done.has_failed = result.outcome == ReadResult::Outcome::failed;
-        s.mesh.keeping.erase(kept);
-        return s.on_kept_aside(now, done);
-    }
     if (s.monitor->on_read(now, read_id, result)) return;
-    if (const auto replica = s.mesh.reads.find(read_id); replica != s.mesh.reads.end()) {
-        const ReplicaRead read = replica->second;
-        s.mesh.reads.erase(replica);
-        const CatchUp::Follower follower{read.to, read.partition};
-        if (s.finish_replica_read(now, read, result)) return s.mesh.catch_up.on_sent(now.monotonic_ms, follower);
-        return s.mesh.catch_up.end(now.monotonic_ms, follower);
-    }
     const auto found = s.reads.find(read_id);
     if (found == s.reads.end()) return;
     const ReadUnderWay done = std::move(found->second);
     s.reads.erase(found);
-    s.accounts.on_taken(client_of(done.read), done.reserved_bytes);
-    s.accounts.end_wait(client_of(done.read));
+    s.responder.accounts().on_taken(client_of(done.read), done.reserved_bytes);
+    s.responder.accounts().end_wait(client_of(done.read));
     if (const auto* fetch = std::get_if<PendingFetch>(&done.read))
         s.finish(now, *fetch, result);
     else
@@ -105,29 +93,30 @@ void Broker::on_read(Now now, std::uint64_t read_id, ReadResult result) {
 void Broker::State::finish(Now now, const PendingFetch& fetch, ReadResult& result) {
     Partition* partition = check_range(fetch);
     if (partition == nullptr) return;
-    if (result.outcome == ReadResult::Outcome::damaged && partition->role != nullptr) return refuse_damaged(now, fetch, *partition);
+    if (result.outcome == ReadResult::Outcome::damaged && partition->role != nullptr)
+        return responder.reject(fetch.from, fetch.correlation_id, replicas.on_damaged_fetch(now, *partition, fetch.offset));
     if (result.outcome == ReadResult::Outcome::damaged) {
         const Offset next = std::max(result.next_offset, fetch.offset + 1);
         monitor->on_damage(now, *partition, fetch.offset, next);
-        return refuse(fetch.from, fetch.correlation_id,
+        return responder.reject(fetch.from, fetch.correlation_id,
                       {ErrorCode::damaged, "the records from offset " + std::to_string(fetch.offset.value) + " to " +
                                                std::to_string(next.value - 1) + " are damaged on the disk and quarantined"},
                       next);
     }
     if (result.outcome == ReadResult::Outcome::failed || result.batches.empty())
-        return refuse(fetch.from, fetch.correlation_id, disk_failed());
+        return responder.reject(fetch.from, fetch.correlation_id, disk_failed());
     serve_batches(fetch, *partition, std::move(result.batches));
 }
 
 void Broker::State::finish(const TimeLookup& lookup, const ReadResult& result) {
     const Partition* partition = catalogue.find(lookup.partition);
     if (partition == nullptr)
-        return refuse(lookup.from, lookup.correlation_id, topic_deleted());
-    if (result.outcome == ReadResult::Outcome::failed) return refuse(lookup.from, lookup.correlation_id, disk_failed());
+        return responder.reject(lookup.from, lookup.correlation_id, topic_deleted());
+    if (result.outcome == ReadResult::Outcome::failed) return responder.reject(lookup.from, lookup.correlation_id, disk_failed());
     const Offset found = result.outcome == ReadResult::Outcome::damaged ? result.next_offset : result.offset;
     // What was found has expired meanwhile: the next one of that time need not be the new start.
     if (found < partition->start) return start_read(lookup);
-    answer(lookup.from, lookup.correlation_id,
+    responder.respond(lookup.from, lookup.correlation_id,
            ListOffsetsResponse{std::min(found, partition->high_watermark)});
 }
 

@@ -35,7 +35,7 @@ struct ReplicaLog {
     };
 
     static constexpr std::size_t kMaxDamage = 64;  // known at once
-    // Whole batches that do not verify on this disk, as this start found out; see log_repair.h and broker_damage.cc.
+    // Whole batches that do not verify on this disk, as this start found out; see log_repair.h and damage_tracker.h.
     struct Damage {
         Offset from, to;
         std::uint64_t since_ms = 0;

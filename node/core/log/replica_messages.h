@@ -36,7 +36,7 @@ struct Chunk {
     Offset high_watermark;
     std::optional<Lineage> lineage;  // in the answer to Follow
     std::uint32_t frames = 0;
-    std::uint64_t round = 0;         // comes back in Progress: then the follower was still in this epoch, see broker_lease.cc
+    std::uint64_t round = 0;         // comes back in Progress: then the follower was still in this epoch, see leader_lease.h
 };
 
 // "My log `log` holds everything below `end`, durably, in this epoch." `received`: the same, durable or not.

@@ -72,11 +72,11 @@ struct LeaderRole {
     std::deque<HeldAnswer> held;           // acks=all: until the high watermark has passed them
     std::deque<HeldAnswer> held_by_lease;  // acks=leader: until they are durable here, and this node surely led after it was asked
     std::deque<HeldRefusal> refusals;
-    // Rounds through the followers, see broker_lease.cc: when the newest one began, and the newest that the voters confirmed.
+    // Rounds through the followers, see leader_lease.h: when the newest one began, and the newest that the voters confirmed.
     std::uint64_t round = 0;
     std::uint64_t voted_round = 0;
     std::uint64_t round_before_pause = 0;  // the newest one when this node was paused last
-    std::uint64_t gives_way_since_ms = 0;  // another is to take over, see broker_give_way.cc; 0: not
+    std::uint64_t gives_way_since_ms = 0;  // another is to take over, see leadership_transfer.h; 0: not
     bool hands_back = false;               // and that is the preferred leader, who can wait
     bool has_resigned = false;             // it asked for that: from then on others may lead at any time
 };
@@ -111,7 +111,7 @@ struct ReplicaRole {
     std::uint64_t since_ms = 0;               // of that epoch here
     bool epoch_durable = false;
     std::map<NodeId, Follow> early;           // followers that asked in an epoch that is not stored here yet
-    LogComparison comparison;                 // may this incarnation lead with its log? See broker_compare.cc
+    LogComparison comparison;                 // may this incarnation lead with its log? See log_comparer.h
     std::optional<NodeId> better_log;         // asked whether its more complete log can lead
     std::uint64_t next_question_ms = 0;
     bool was_unclean = false;                 // like PartitionRegister::is_unclean, where the feature level does not allow that mark

@@ -1,5 +1,5 @@
 // Damaged records on the only log that is in sync: everybody is told, another replica mends it if there is one, and a user may give them up.
-#include "node/core/mesh_state.h"
+#include "node/core/base/mesh_limits.h"
 #include "tests/unit/core/mesh_shell.h"
 
 using namespace sedge;

@@ -1,5 +1,5 @@
 // Retention of logs that have replicas: their beginning moves while followers are slow, away, or start again.
-#include "node/core/mesh_state.h"
+#include "node/core/base/mesh_limits.h"
 #include "node/core/peer/peer_envelope.h"
 #include "node/core/log/replica_messages.h"
 #include "tests/unit/core/mesh_shell.h"

@@ -1,5 +1,5 @@
 // What users are told when something is wrong with a mesh, and what they are told though nothing is.
-#include "node/core/mesh_state.h"
+#include "node/core/base/mesh_limits.h"
 #include "tests/unit/core/mesh_shell.h"
 
 using namespace sedge;

@@ -1,5 +1,5 @@
 // What a leader acknowledges, and refuses, when it cannot tell whether it still leads; and that every produce is answered in time.
-#include "node/core/mesh_state.h"
+#include "node/core/base/mesh_limits.h"
 #include "tests/unit/core/three_nodes.h"
 
 using namespace sedge;

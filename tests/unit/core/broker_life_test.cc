@@ -1,5 +1,7 @@
 // Older disks and copied ones in a mesh: noticed, and never at the cost of an acknowledged record.
-#include "node/core/mesh_state.h"
+#include "node/core/base/mesh_limits.h"
+#include "node/core/consensus/register_codec.h"
+#include "node/core/startup/node_life.h"
 #include "node/core/peer/peer_envelope.h"
 #include "schema/msgpack.h"
 #include "tests/unit/core/mesh_shell.h"

@@ -1,5 +1,5 @@
 // Several brokers as one mesh: agreed topics, replicas, failover.
-#include "node/core/mesh_state.h"
+#include "node/core/base/mesh_limits.h"
 #include "node/core/peer/peer_envelope.h"
 #include "node/core/consensus/register_codec.h"
 #include "node/core/log/replica_messages.h"

@@ -1,5 +1,5 @@
 // Partitions that lost every replica which was in sync go on when that is accepted, and nowhere does an offset name two records.
-#include "node/core/mesh_state.h"
+#include "node/core/base/mesh_limits.h"
 #include "tests/unit/core/mesh_shell.h"
 
 using namespace sedge;

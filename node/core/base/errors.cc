@@ -1,0 +1,27 @@
+#include "node/core/base/errors.h"
+
+#include "schema/limits.h"
+
+namespace sedge::node {
+
+std::string node_name(const BrokerOptions& options) { return "node '" + options.node_name + "'"; }
+
+Status stopping(const BrokerOptions& options) {
+    return {ErrorCode::shutting_down, node_name(options) + " is stopping; try again soon"};
+}
+
+Status no_topic(std::string_view name) {
+    return {ErrorCode::unknown_topic,
+            "there is no topic '" + std::string(name.substr(0, limits::kMaxTopicNameBytes)) + "'"};
+}
+
+Status no_partition(const std::string& topic, std::size_t partitions) {
+    return {ErrorCode::unknown_partition,
+            "topic '" + topic + "' has partitions 0 to " + std::to_string(partitions - 1)};
+}
+
+Status topic_deleted() { return {ErrorCode::unknown_topic, "the topic was deleted"}; }
+
+Status unread_answers() { return {ErrorCode::busy, "too many answers wait to be read; read them first"}; }
+
+}  // namespace sedge::node

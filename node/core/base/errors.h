@@ -1,0 +1,23 @@
+// The errors that several parts of the core respond with.
+#pragma once
+
+#include <cstddef>
+#include <string>
+#include <string_view>
+
+#include "node/core/base/options.h"
+#include "schema/status.h"
+
+namespace sedge::node {
+
+// "node 'NAME'", as messages name this node.
+std::string node_name(const BrokerOptions& options);
+
+Status stopping(const BrokerOptions& options);
+Status no_topic(std::string_view name);
+Status no_partition(const std::string& topic, std::size_t partitions);
+// The topic was deleted while the request waited.
+Status topic_deleted();
+Status unread_answers();
+
+}  // namespace sedge::node

@@ -1,0 +1,14 @@
+// Lets the lower parts of the core report to the event log that a limit was reached.
+#pragma once
+
+#include <string_view>
+
+namespace sedge::node {
+
+class LimitListener {
+  public:
+    virtual ~LimitListener() = default;
+    virtual void on_limit(std::string_view limit, std::string_view message) = 0;
+};
+
+}  // namespace sedge::node

@@ -1,0 +1,198 @@
+#include "node/core/cluster/cluster.h"
+
+#include <algorithm>
+#include <cassert>
+#include <charconv>
+#include <utility>
+
+#include "node/core/base/log_entries.h"
+#include "node/core/base/mesh_limits.h"
+
+namespace sedge::node {
+namespace {
+
+constexpr std::uint64_t kSmallestSegmentBytes = 8u << 20;  // a label with less is not believed
+constexpr std::uint64_t kMembershipSeed = 0x6d656d62, kRegistersSeed = 0x72656769;
+
+Member own_member(const BrokerOptions& options, AcceptorId acceptor) {
+    NodeFacts facts{options.node_name,    options.advertised_address,
+                    options.peer_address, {},
+                    options.software,     options.labels,
+                    options.start_nonce,  acceptor};
+    advertise_feature_level(facts, options.feature_level);
+    if (options.segment_bytes < BrokerOptions().segment_bytes && facts.labels.size() < gossip_limits::kMaxLabels) {
+        facts.labels.emplace_back(kSegmentLabel, std::to_string(options.segment_bytes));
+    }
+    return {options.node_id, options.starts << 32, MemberState::alive, std::move(facts)};
+}
+
+std::unique_ptr<Registers> make_registers(const BrokerOptions& options) {
+    Registers::Options wanted;
+    wanted.self = options.node_id;
+    wanted.start_nonce = options.start_nonce;
+    wanted.max_keys = mesh_limits::kMaxRegisterKeys;
+    return std::make_unique<Registers>(wanted, options.random_seed ^ kRegistersSeed);
+}
+
+}  // namespace
+
+Cluster::Cluster(const BrokerOptions& options, const Lifecycle& lifecycle)
+    : options_(options), lifecycle_(lifecycle), registers_(make_registers(options)) {}
+
+void Cluster::reset_registers() {
+    assert(!has_started());
+    registers_ = make_registers(options_);
+}
+
+void Cluster::start(Now now, std::vector<Member> remembered, bool has_acceptor) {
+    assert(!has_started());
+    std::erase_if(remembered, [this](const Member& each) { return each.id == options_.node_id; });
+    registers_->start(now.monotonic_ms, options_.founds && remembered.empty() && !has_acceptor);
+    const AcceptorId advertised = has_acceptor ? registers_->acceptor_id() : AcceptorId{};
+    membership_ = std::make_unique<Membership>(own_member(options_, advertised), options_.membership,
+                                               options_.random_seed ^ kMembershipSeed);
+    if (!remembered.empty()) membership_->meet(now.monotonic_ms, remembered);
+    registers_->on_members(members());
+    have_members_changed_ = true;
+    if (const RegisterValue* level = registers_->remembered(RegisterKey(kFeatureLevelKey))) raise_feature_level(*level);
+    // A mesh of one has no peer to agree with. The register is written when a second node joins.
+    if (decides_alone()) feature_level_ = std::max(feature_level_, options_.feature_level);
+}
+
+// --- Members ---
+
+std::vector<NodeId> Cluster::living_peers() const {
+    std::vector<NodeId> living;
+    for (const Member& each : members()) {
+        if (each.id != options_.node_id && each.is_living()) living.push_back(each.id);
+    }
+    return living;
+}
+
+std::string Cluster::name_of(NodeId id) const {
+    const Member* known = member(id);
+    return known == nullptr ? "" : known->facts.name;
+}
+
+std::string_view Cluster::peer_address(NodeId node) const {
+    const Member* known = member(node);
+    return known == nullptr ? std::string_view() : std::string_view(known->facts.peer_address);
+}
+
+bool Cluster::is_alive(NodeId id) const {
+    const Member* known = member(id);
+    return known != nullptr && known->is_living();
+}
+
+bool Cluster::is_gone(Now now, NodeId node, std::uint64_t nonce) const {
+    const Member* known = member(node);
+    if (known == nullptr) return now.monotonic_ms >= lifecycle_.started_ms() + mesh_limits::kUnknownIsDeadMs;
+    return !known->is_living() || (nonce != 0 && known->facts.start_nonce != nonce);
+}
+
+bool Cluster::is_replaced_by_namesake(NodeId node) const {
+    const Member* known = member(node);
+    const Member* namesake = known == nullptr ? nullptr : member(known->facts.name);
+    return namesake != nullptr && namesake->id != node && namesake->is_living();
+}
+
+std::uint64_t Cluster::smallest_segment_bytes() const {
+    std::uint64_t smallest = options_.segment_bytes;
+    for (const Member& each : members()) {
+        const std::string_view text = label_of(each, kSegmentLabel);
+        std::uint64_t bytes = 0;
+        const bool is_number = std::from_chars(text.data(), text.data() + text.size(), bytes).ec == std::errc();
+        if (is_number && bytes >= kSmallestSegmentBytes) smallest = std::min(smallest, bytes);
+    }
+    return smallest;
+}
+
+std::vector<Membership::Change> Cluster::take_member_changes() {
+    std::vector<Membership::Change> changes = membership_->take_changes();
+    have_members_changed_ = have_members_changed_ || !changes.empty();
+    return changes;
+}
+
+bool Cluster::refresh_members() {
+    if (!std::exchange(have_members_changed_, false)) return false;
+    const std::vector<Member> all = members();
+    registers_->on_members(all);
+    cannot_store_.clear();
+    for (const Member& each : all) {
+        if (each.id != options_.node_id && !label_of(each, kDiskLabel).empty()) cannot_store_.insert(each.id);
+    }
+    return true;
+}
+
+// --- What this node advertises ---
+
+void Cluster::set_own_label(std::string_view key, std::string value) {
+    if (label_of(membership_->self(), key) == value) return;
+    NodeFacts facts = membership_->self().facts;
+    std::erase_if(facts.labels, [key](const auto& label) { return label.first == key; });
+    if (!value.empty() && facts.labels.size() < gossip_limits::kMaxLabels) {
+        facts.labels.emplace_back(key, std::move(value));
+    }
+    membership_->update_facts(std::move(facts));
+}
+
+void Cluster::set_own_disk_problem(std::string_view problem) {
+    if (std::exchange(can_store_, problem.empty()) != problem.empty()) set_own_label(kDiskLabel, std::string(problem));
+}
+
+void Cluster::advertise_acceptor(AcceptorId id) {
+    NodeFacts facts = membership_->self().facts;
+    if (facts.acceptor == id) return;
+    facts.acceptor = id;
+    membership_->update_facts(std::move(facts));
+    have_members_changed_ = true;
+}
+
+// --- Registers ---
+
+void Cluster::change_register(Now now, RegisterKey key, Registers::Change change, Continuation then,
+                              std::shared_ptr<const bool> is_cancelled) {
+    auto done = [this, then = std::move(then)](const Registers::Outcome& outcome) {
+        finished_.push_back({then, outcome.chosen.value});
+    };
+    registers_->change(now.monotonic_ms, std::move(key), std::move(change), std::move(done), std::move(is_cancelled));
+}
+
+void Cluster::read_register(Now now, RegisterKey key, Continuation then, std::shared_ptr<const bool> is_cancelled) {
+    const auto decline = [](const RegisterValue&) { return std::nullopt; };
+    change_register(now, std::move(key), decline, std::move(then), std::move(is_cancelled));
+}
+
+std::vector<RegisterKey> Cluster::take_updates() {
+    for (auto& [key, chosen] : registers_->take_news()) updates_.push_back(std::move(key));
+    return std::exchange(updates_, {});
+}
+
+void Cluster::run_continuations(Now now) {
+    for (const Finished& each : std::exchange(finished_, {})) each.then(now, each.value);
+}
+
+bool Cluster::has_majority(Now now) const {
+    const VoterSet& voters = registers_->voters();
+    if (voters.number == 0 || now.monotonic_ms < lifecycle_.started_ms() + mesh_limits::kSilenceMs) return true;
+    std::set<AcceptorId> living{registers_->acceptor_id()};
+    for (const Member& each : members()) {
+        if (each.is_living()) living.insert(each.facts.acceptor);
+    }
+    return voters.is_quorum(living);
+}
+
+// --- The feature level ---
+
+void Cluster::on_feature_level(ByteView value) {
+    raise_feature_level(value);
+    registers_->remember(RegisterKey(kFeatureLevelKey));
+}
+
+void Cluster::raise_feature_level(ByteView value) {
+    const std::uint64_t level = decode_number(value).value_or(kFirstFeatureLevel);
+    if (level <= feature_level_) return;
+    feature_level_ = static_cast<std::uint32_t>(std::min<std::uint64_t>(level, options_.feature_level));
+}
+
+}  // namespace sedge::node

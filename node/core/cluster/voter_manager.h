@@ -1,0 +1,56 @@
+// Keeps the set of voters at its configured size, and explains to the operator what is wrong with it. Of all nodes
+// only the living one with the lowest id proposes changes.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "node/core/cluster/cluster.h"
+#include "node/core/consensus/voter_choice.h"
+#include "schema/response.h"
+
+namespace sedge::node {
+
+class AcceptorHistory {
+  public:
+    virtual ~AcceptorHistory() = default;
+    // The node whose disk has or had this acceptor id.
+    virtual std::optional<NodeId> node_of(AcceptorId id) const = 0;
+};
+
+class VoterManager {
+  public:
+    VoterManager(const BrokerOptions& options, const Lifecycle& lifecycle, Cluster& cluster,
+                 const AcceptorHistory& history)
+        : options_(options), lifecycle_(lifecycle), cluster_(cluster), history_(history) {}
+
+    bool is_due(Now now) const { return now.monotonic_ms >= next_review_ms_; }
+    // Proposes a change of the voters if one is needed.
+    void review(Now now);
+    std::uint64_t next_tick_ms() const { return cluster_.is_alone() ? UINT64_MAX : next_review_ms_; }
+
+    std::string advice_without_majority() const;
+    void add_problems(Now now, std::vector<HealthProblem>& all) const;
+
+  private:
+    struct MissingVotes {
+        std::vector<std::string> away;  // the names of dead nodes
+        std::size_t unknown = 0;        // their nodes stopped before this one joined, or their disks were replaced
+        std::size_t lost = 0;           // their disks were replaced
+    };
+
+    VoterFate fate_of(Now now, AcceptorId id);
+    MissingVotes missing_votes() const;
+
+    const BrokerOptions& options_;
+    const Lifecycle& lifecycle_;
+    Cluster& cluster_;
+    const AcceptorHistory& history_;
+    std::map<AcceptorId, std::uint64_t> missing_since_ms_;
+    std::uint64_t next_review_ms_ = 0;
+};
+
+}  // namespace sedge::node

@@ -1,0 +1,275 @@
+#include "node/core/log/log_appender.h"
+
+#include <algorithm>
+#include <cassert>
+#include <utility>
+
+#include "node/core/base/log_entries.h"
+#include "node/core/base/mesh_limits.h"
+#include "node/core/log/replica_log.h"
+#include "node/core/log/replica_role.h"
+#include "schema/request.h"
+
+namespace sedge::node {
+namespace {
+
+// The memory that a request takes beside its records while it waits for the disk.
+constexpr std::size_t kWaitingRequestBytes = 64;
+// The most that one producer takes of a checkpoint, which must stay small beside its segment.
+constexpr std::uint64_t kProducerCheckpointBytes = 128;
+
+ProducerLimits producer_limits_of(const BrokerOptions& options) {
+    const auto in_segment = static_cast<std::size_t>(options.segment_bytes / 8 / kProducerCheckpointBytes);
+    return {std::max<std::size_t>(options.max_producers_per_partition, 1), std::min(options.max_producers, in_segment),
+            options.producer_expiry_ms};
+}
+
+[[maybe_unused]] bool has_ordered_offsets(const Partition& partition) {
+    return partition.start <= partition.high_watermark && partition.high_watermark <= partition.end;
+}
+
+// Until the journal has the high watermark, each batch below it keeps the state that a truncation would need.
+bool is_watermark_overdue(const Partition& partition) {
+    return partition.log->undo.size() >= mesh_limits::kWatermarkEveryBatches &&
+           partition.high_watermark > partition.log->stored_watermark;
+}
+
+// Budgets count only the batch, so the batch shares its frame only if it is nearly all of the frame.
+SharedBytes retain_batch(BytePool& pool, InboundMessage& message, std::size_t frame, std::size_t at) {
+    constexpr std::size_t kBatchBytesPerOtherByte = 16;
+    const ByteView batch = message.bytes(frame).subspan(at);
+    if (batch.size() <= BytePool::kLargestBytes) return pool.copy(batch);
+    if (at * kBatchBytesPerOtherByte > batch.size()) return SharedBytes::copy_of(batch);
+    return message.share(frame).part(at, batch.size());
+}
+
+}  // namespace
+
+LogAppender::LogAppender(const BrokerOptions& options, Catalogue& catalogue, Random& random, WriteQueue& writes,
+                         RecordClock& clock)
+    : options_(options),
+      catalogue_(catalogue),
+      random_(random),
+      writes_(writes),
+      clock_(clock),
+      producer_limits_(producer_limits_of(options)),
+      recent_(catalogue, options.recent_bytes) {}
+
+// --- Records ---
+
+Epoch LogAppender::append_epoch(const Partition& partition) const {
+    return partition.role == nullptr ? options_.epoch : partition.role->epoch;
+}
+
+Status LogAppender::append_record(Now now, Topic& topic, Partition& partition, const Coalescer::Record& record,
+                                  RoomFor purpose) {
+    assert(partition.role == nullptr || partition.role->leads());
+    const std::size_t record_bytes = Coalescer::size_bytes(record);
+    const std::size_t in_open_batch = record_bytes + Coalescer::kMaxDeltaBytes;
+    const std::uint64_t in_new_batch = SegmentBudget::entry_bytes(kBatchHeaderBytes + in_open_batch);
+    if (Status status = writes_.ensure_capacity(now, in_new_batch, purpose); !status.ok()) return status;
+    const auto max_batch_bytes = static_cast<std::size_t>(topic.description.config.max_batch_bytes);
+    const bool joins = coalescer_.has_room(partition, record_bytes, max_batch_bytes);
+    if (!joins) flush(now, partition);
+    writes_.reserve_records(joins ? in_open_batch : in_new_batch, record_bytes + kWaitingRequestBytes);
+    coalescer_.add(topic, partition, record);
+    partition.end = partition.end + 1;
+    return {};
+}
+
+Result<BatchHeader> LogAppender::append_client_batch(Now now, Topic& topic, Partition& partition,
+                                                     InboundMessage& message, std::size_t frame, std::size_t at) {
+    assert(partition.role == nullptr || partition.role->leads());
+    const MutableBytes bytes = message.bytes(frame).subspan(at);
+    const std::uint64_t entry_bytes = SegmentBudget::entry_bytes(bytes.size());
+    if (Status status = writes_.ensure_capacity(now, entry_bytes, RoomFor::records); !status.ok()) return status;
+    flush(now, partition);
+    clock_.mark_before_append(now);
+    stamp_batch(bytes, partition.end, clock_.append_time_ms(now), append_epoch(partition));
+    auto header = read_batch_header(bytes);
+    writes_.reserve_records(entry_bytes, bytes.size() + kWaitingRequestBytes);
+    append_batch(topic, partition, retain_batch(pool_, message, frame, at), *header);
+    return header;
+}
+
+Status LogAppender::append_replica_batch(Now now, Topic& topic, Partition& partition, const SharedBytes& frame,
+                                         std::size_t at, const BatchHeader& header) {
+    assert(partition.role->follower && header.base_offset == partition.end);
+    assert(partition.last_epoch <= header.epoch && header.epoch <= partition.role->epoch);
+    // The follower may use the same reserve as the leader did.
+    const RoomFor purpose = topic.description.name == kGroupsTopic ? RoomFor::sharing : RoomFor::records;
+    const std::size_t size = header.size_bytes;
+    const std::uint64_t entry_bytes = SegmentBudget::entry_bytes(size);
+    if (Status status = writes_.ensure_capacity(now, entry_bytes, purpose); !status.ok()) return status;
+    // Nothing is charged: the leaders' windows bound these bytes, and this node's clients need not wait for them.
+    writes_.reserve_records(entry_bytes, 0);
+    clock_.mark_before_append(now);
+    const bool is_small = size <= BytePool::kLargestBytes;
+    append_batch(topic, partition, is_small ? pool_.copy(frame.view().subspan(at, size)) : frame.part(at, size),
+                 header);
+    return {};
+}
+
+void LogAppender::flush(Now now) {
+    coalescer_.close_all([&](Topic& topic, Partition& partition, Buffer batch) {
+        append_coalesced(now, topic, partition, std::move(batch));
+    });
+}
+
+void LogAppender::flush(Now now, Partition& partition) {
+    coalescer_.close(partition, [&](Topic& topic, Partition&, Buffer batch) {
+        append_coalesced(now, topic, partition, std::move(batch));
+    });
+}
+
+// The records have their offsets already: they are the last ones below the partition's end.
+void LogAppender::append_coalesced(Now now, Topic& topic, Partition& partition, Buffer batch) {
+    const std::uint32_t count = read_batch_header(batch)->count;
+    stamp_batch(batch, Offset{partition.end.value - count}, clock_.append_time_ms(now), append_epoch(partition));
+    const auto header = read_batch_header(batch);
+    clock_.mark_before_append(now);
+    const bool is_small = batch.size() <= BytePool::kLargestBytes;
+    append_batch(topic, partition, is_small ? pool_.copy(batch) : SharedBytes::take(std::move(batch)), *header);
+}
+
+// The caller has reserved the batch's capacity.
+void LogAppender::append_batch(Topic& topic, Partition& partition, SharedBytes bytes, const BatchHeader& header) {
+    replay_batch(topic, partition, header);
+    assert(has_ordered_offsets(partition) && partition.end == header.end_offset());
+    assert(partition.high_watermark <= header.base_offset);
+    recent_.add(partition, header.base_offset, header.end_offset(), bytes);
+    ++counters_.batches;
+    counters_.records += header.count;
+    counters_.bytes += header.size_bytes;
+    report_when_durable(partition);
+    writes_.append_records({EntryType::batch, partition.id, header.base_offset, std::move(bytes)},
+                           topic.description.config.sync);
+    if (partition.role == nullptr) return;
+    listener_->on_replicated_append(partition);
+    if (is_watermark_overdue(partition) && writes_.fits(kEmptyEntryBytes, RoomFor::upkeep)) store_watermark(partition);
+}
+
+void LogAppender::report_when_durable(Partition& partition) {
+    const Epoch epoch = partition.role == nullptr ? Epoch{} : partition.role->epoch;
+    if (partition.last_turn == writes_.batch_number()) {
+        WrittenEnd& written = writes_.end_at(partition.turn_slot);
+        assert(written.partition == partition.id && written.epoch <= epoch);
+        if (written.epoch == epoch) {
+            written.end = partition.end;
+            return;
+        }
+    }
+    partition.last_turn = writes_.batch_number();
+    partition.turn_slot = writes_.add_end({partition.id, partition.end, epoch});
+}
+
+// --- Other changes of a log ---
+
+void LogAppender::move_log_start(Partition& partition, Offset to) {
+    assert(partition.start <= to && to <= partition.high_watermark);
+    partition.move_start(to);
+    writes_.append({EntryType::log_start, partition.id, to, {}});
+    writes_.release_when_durable({partition.id, to});
+}
+
+void LogAppender::delete_topic(Topic& topic) {
+    writes_.append({EntryType::topic_deleted, {topic.description.id, {}}, {}, {}});
+    for (const auto& partition : topic.partitions) {
+        assert(!coalescer_.is_open(*partition));
+        writes_.release_when_durable({partition->id, Offset{UINT64_MAX}});
+    }
+    replay_topic_deletion(topic);
+}
+
+void LogAppender::begin_log(Partition& partition, Offset at) {
+    assert(!coalescer_.is_open(partition));
+    const LogId id{random_.next()};
+    replay_log_made(partition, id, at);
+    if (!writes_.segment().is_open()) return;
+    writes_.append({EntryType::log_made, partition.id, at, encode_number(id.value)});
+    report_when_durable(partition);
+}
+
+bool LogAppender::truncate(Partition& partition, Offset to) {
+    assert(!partition.role->leader && partition.high_watermark <= to && to < partition.end);
+    writes_.append({EntryType::truncated, partition.id, to, {}});
+    if (!replay_truncation(partition, to)) return false;
+    assert(has_ordered_offsets(partition));
+    report_when_durable(partition);
+    return true;
+}
+
+void LogAppender::store_epoch(Partition& partition) {
+    const Epoch epoch = partition.role->epoch;
+    assert(epoch >= partition.log->seen_epoch && !partition.role->epoch_durable);
+    partition.log->seen_epoch = epoch;
+    writes_.append({EntryType::epoch_seen, partition.id, {}, encode_number(epoch.value)});
+    report_when_durable(partition);
+}
+
+void LogAppender::append_lost(Partition& partition, Offset to) {
+    if (partition.end >= to) return;
+    Buffer batch = make_lost_batch(static_cast<std::uint32_t>(std::min<std::uint64_t>(to - partition.end, UINT32_MAX)));
+    stamp_batch(batch, partition.end, kNoAppendTime, partition.role->epoch);
+    const auto header = read_batch_header(batch);
+    writes_.reserve_records(SegmentBudget::entry_bytes(batch.size()), 0);
+    append_batch(*catalogue_.find(partition.id.topic), partition, SharedBytes::take(std::move(batch)), *header);
+}
+
+void LogAppender::declare_lost(Partition& partition, SharedBytes lost_batch) {
+    const auto lost = read_batch_header(lost_batch.view());
+    assert(lost.ok() && lost->is_lost);
+    partition.give_up(lost->base_offset, lost->end_offset());
+    writes_.append({EntryType::records_lost, partition.id, lost->base_offset, std::move(lost_batch)});
+    report_when_durable(partition);
+}
+
+// After a restart, consumers see only the records below the stored high watermark until enough replicas are back.
+void LogAppender::tick_watermark(Now now, Partition& partition) {
+    assert(has_ordered_offsets(partition));
+    ReplicaLog& log = *partition.log;
+    const bool is_due = partition.high_watermark > log.stored_watermark &&
+                        now.monotonic_ms >= log.told_ms + mesh_limits::kWatermarkEveryMs;
+    const bool is_overdue = is_watermark_overdue(partition);
+    if (!is_due && !is_overdue) return;
+    // On a full disk, votes need the reserve more than a routine update does.
+    if (!writes_.ensure_capacity(now, kEmptyEntryBytes, is_overdue ? RoomFor::upkeep : RoomFor::records).ok()) return;
+    store_watermark(partition);
+    log.told_ms = now.monotonic_ms;
+}
+
+void LogAppender::store_watermark(Partition& partition) {
+    writes_.append({EntryType::watermark, partition.id, partition.high_watermark, {}});
+    partition.on_watermark_stored(partition.high_watermark);
+}
+
+// --- Replay ---
+
+void LogAppender::on_checkpoint_restored() {
+    known_producers_ = 0;
+    for (const auto& [name, topic] : catalogue_.topics()) {
+        for (const auto& partition : topic->partitions) known_producers_ += partition->producers.size();
+    }
+}
+
+void LogAppender::replay_batch(const Topic& topic, Partition& partition, const BatchHeader& header) {
+    ProducerLimits limits = producer_limits_;
+    limits.fair_share = limits.in_all / catalogue_.partitions();
+    partition.on_append(header, topic.retention(), limits, known_producers_, clock_.mark_ms());
+}
+
+void LogAppender::replay_log_made(Partition& partition, LogId id, Offset at) {
+    partition.begin_log(id, at, known_producers_);
+}
+
+bool LogAppender::replay_truncation(Partition& partition, Offset to) { return partition.cut_off(to, known_producers_); }
+
+void LogAppender::replay_topic_deletion(const Topic& topic) {
+    for (const auto& partition : topic.partitions) {
+        assert(known_producers_ >= partition->producers.size());
+        known_producers_ -= partition->producers.size();
+    }
+    catalogue_.remove(TopicId(topic.description.id));
+}
+
+}  // namespace sedge::node

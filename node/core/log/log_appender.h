@@ -1,0 +1,109 @@
+// Changes the logs of partitions. Each operation changes the Partition and appends the journal entry that repeats the
+// change at a restart. Owns the coalescer, the cache of recent batches and the count of idempotent producers.
+//
+// An operation that returns a Status ensures its own capacity, and changes nothing if it fails. For the others the
+// caller has ensured the capacity.
+#pragma once
+
+#include <cstdint>
+
+#include "node/core/base/byte_pool.h"
+#include "node/core/base/inbound_message.h"
+#include "node/core/base/random.h"
+#include "node/core/journal/write_queue.h"
+#include "node/core/log/coalescer.h"
+#include "node/core/log/recent_cache.h"
+#include "node/core/log/record_clock.h"
+
+namespace sedge::node {
+
+class AppendListener {
+  public:
+    virtual ~AppendListener() = default;
+    // A batch was appended to a log that has replicas.
+    virtual void on_replicated_append(Partition& partition) = 0;
+};
+
+class LogAppender final : public RecordBuffer {
+  public:
+    struct Counters {
+        std::uint64_t records = 0, batches = 0, bytes = 0;
+    };
+
+    LogAppender(const BrokerOptions& options, Catalogue& catalogue, Random& random, WriteQueue& writes,
+                RecordClock& clock);
+    // Required before the first append.
+    void connect(AppendListener& listener) { listener_ = &listener; }
+
+    // --- Records ---
+    // The record gets the offset `partition.end`, in a batch with other records of this loop iteration.
+    Status append_record(Now now, Topic& topic, Partition& partition, const Coalescer::Record& record,
+                         RoomFor purpose = RoomFor::records);
+    // Stamps and appends the verified batch that fills `frame` from byte `at` on. Returns the stamped header.
+    Result<BatchHeader> append_client_batch(Now now, Topic& topic, Partition& partition, InboundMessage& message,
+                                            std::size_t frame, std::size_t at);
+    // Appends the leader's verified batch that begins at byte `at` of `frame`.
+    Status append_replica_batch(Now now, Topic& topic, Partition& partition, const SharedBytes& frame, std::size_t at,
+                                const BatchHeader& header);
+    // Closes the batch that append_record() has open for the partition, or all such batches.
+    void flush(Now now, Partition& partition);
+    void flush(Now now) override;
+    bool has_buffered_records() const override { return !coalescer_.empty(); }
+    // The epoch that appended batches get.
+    Epoch append_epoch(const Partition& partition) const;
+
+    // --- Other changes of a log ---
+    // The records below `to` are released once the write is durable.
+    void move_log_start(Partition& partition, Offset to);
+    // Deletes the topic, which must have no buffered records, and releases its records once the write is durable.
+    void delete_topic(Topic& topic);
+    // Replaces the partition's log by an empty one with a new id. Before the first segment is open, the first
+    // checkpoint stores the log.
+    void begin_log(Partition& partition, Offset at);
+    // False if the records from `to` on are committed.
+    bool truncate(Partition& partition, Offset to);
+    // Stores the epoch of the partition's role.
+    void store_epoch(Partition& partition);
+    // Fills the log up to `to` with a batch that stands for lost records.
+    void append_lost(Partition& partition, Offset to);
+    // Declares records lost that are in the log already.
+    void declare_lost(Partition& partition, SharedBytes lost_batch);
+    // Stores the high watermark of a replicated log if that is due and the disk has capacity.
+    void tick_watermark(Now now, Partition& partition);
+    // Has the open write batch report the log's present end, and its role's epoch, as durable.
+    void report_when_durable(Partition& partition);
+
+    // --- Replay: the same changes without journal entries ---
+    void on_checkpoint_restored();
+    void replay_batch(const Topic& topic, Partition& partition, const BatchHeader& header);
+    void replay_log_made(Partition& partition, LogId id, Offset at);
+    bool replay_truncation(Partition& partition, Offset to);
+    void replay_topic_deletion(const Topic& topic);
+
+    // --- State ---
+    // Idempotent producers over all partitions.
+    std::size_t known_producers() const { return known_producers_; }
+    bool is_at_producer_limit() const { return known_producers_ >= producer_limits_.in_all; }
+    std::size_t recent_bytes() const { return recent_.bytes(); }
+    const Counters& counters() const { return counters_; }
+
+  private:
+    void append_coalesced(Now now, Topic& topic, Partition& partition, Buffer batch);
+    void append_batch(Topic& topic, Partition& partition, SharedBytes bytes, const BatchHeader& header);
+    void store_watermark(Partition& partition);
+
+    const BrokerOptions& options_;
+    Catalogue& catalogue_;
+    Random& random_;
+    WriteQueue& writes_;
+    RecordClock& clock_;
+    AppendListener* listener_ = nullptr;
+    const ProducerLimits producer_limits_;
+    std::size_t known_producers_ = 0;
+    Coalescer coalescer_;
+    RecentCache recent_;
+    BytePool pool_;
+    Counters counters_;
+};
+
+}  // namespace sedge::node

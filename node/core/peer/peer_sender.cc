@@ -1,0 +1,33 @@
+#include "node/core/peer/peer_sender.h"
+
+#include <utility>
+
+namespace sedge::node {
+namespace {
+
+bool carries_records(PeerKind kind) {
+    return kind == PeerKind::chunks || kind == PeerKind::forward_request || kind == PeerKind::forward_reply ||
+           kind == PeerKind::repair_reply;
+}
+
+}  // namespace
+
+void PeerSender::send(NodeId to, PeerKind kind, ByteView payload, std::vector<SharedBytes> body,
+                      std::uint64_t asked_by) {
+    const std::string_view address = addresses_.peer_address(to);
+    if (address.empty()) return;
+    PeerEnvelope envelope{kPeerVersion, options_.mesh_id, options_.node_id, options_.start_nonce, to, kind, payload};
+    envelope.disk = disk_->reported_disk_mark();
+    envelope.asked_by = asked_by;
+    SendPeer message{to, std::string(address), {}, std::move(body), carries_records(kind)};
+    encode_peer_envelope(envelope, message.header);
+    effects_.push_back(std::move(message));
+}
+
+void PeerSender::send_to_address(NodeId to, const std::string& address, const PeerEnvelope& envelope) {
+    SendPeer message{to, address, {}, {}};
+    encode_peer_envelope(envelope, message.header);
+    effects_.push_back(std::move(message));
+}
+
+}  // namespace sedge::node

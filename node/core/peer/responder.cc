@@ -1,0 +1,68 @@
+#include "node/core/peer/responder.h"
+
+#include <cassert>
+#include <utility>
+
+#include "node/core/base/errors.h"
+#include "node/core/base/log_entries.h"
+#include "schema/limits.h"
+
+namespace sedge::node {
+namespace {
+
+bool reports_a_limit(ErrorCode code) {
+    return code == ErrorCode::busy || code == ErrorCode::disk_full || code == ErrorCode::record_too_large;
+}
+
+}  // namespace
+
+Responder::Responder(const BrokerOptions& options, const Lifecycle& lifecycle, PeerSender& peers,
+                     std::vector<Send>& effects)
+    : options_(options),
+      lifecycle_(lifecycle),
+      peers_(peers),
+      effects_(effects),
+      accounts_({options.max_reply_bytes_per_connection, options.max_reply_bytes,
+                 options.max_waiting_fetches_per_connection, options.max_waiting_fetches}) {}
+
+Send Responder::encode(const ConnectionId& to, std::uint64_t correlation_id, const ResponseBody& body) {
+    Send send{to, {}, {}, 0};
+    encode_response(correlation_id, body, send.header);
+    return send;
+}
+
+void Responder::respond(const ConnectionId& to, std::uint64_t correlation_id, const ResponseBody& body) {
+    Send send = encode(to, correlation_id, body);
+    if (send.header.size() > limits::kMaxFrameBytes) {
+        return reject(to, correlation_id,
+                      {ErrorCode::record_too_large, "the answer does not fit a frame; ask for less at once"});
+    }
+    deliver(std::move(send));
+}
+
+void Responder::reject(const ConnectionId& to, std::uint64_t correlation_id, Status status,
+                       std::optional<Offset> next_offset) {
+    assert(!status.ok());
+    // A client takes unknown_topic as final, but the topic's register update may still be on its way to this node.
+    if (status.code == ErrorCode::unknown_topic && (!to.is_client() || !lifecycle_.knows_all_topics())) {
+        status = {ErrorCode::not_leader, node_name(options_) + " may not know all topics yet; try again"};
+    }
+    count_error(status.code);
+    if (reports_a_limit(status.code)) limits_->on_limit(to_string(status.code), status.message);
+    respond(to, correlation_id, ErrorResponse{std::move(status), next_offset, {}, {}});
+}
+
+void Responder::deliver(Send send) {
+    if (send.to.is_client()) {
+        send.reply_bytes = send.header.size();
+        for (const SharedBytes& each : send.body) send.reply_bytes += each.size();
+        accounts_.on_sent(send.to, send.reply_bytes);
+        effects_.push_back(std::move(send));
+    } else if (send.to.is_forwarded() && send.to.ticket() != 0) {
+        send.body.insert(send.body.begin(), SharedBytes::take(std::move(send.header)));
+        const SharedBytes ticket = encode_number(send.to.ticket());
+        peers_.send(send.to.origin.node, PeerKind::forward_reply, ticket.view(), std::move(send.body));
+    }
+}
+
+}  // namespace sedge::node

@@ -1,0 +1,54 @@
+// Encodes responses and sends them to a client, or back to the node that forwarded the request. Owns the clients'
+// accounts and charges every response to one.
+//
+// A response leaves at once. WriteQueue holds those that wait for the disk, DelayedResponses those that wait for
+// replicas.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <vector>
+
+#include "node/core/base/client_accounts.h"
+#include "node/core/base/lifecycle.h"
+#include "node/core/base/limit_listener.h"
+#include "node/core/peer/peer_sender.h"
+#include "schema/response.h"
+
+namespace sedge::node {
+
+class Responder {
+  public:
+    Responder(const BrokerOptions& options, const Lifecycle& lifecycle, PeerSender& peers, std::vector<Send>& effects);
+    // Required before the first reject().
+    void connect(LimitListener& limits) { limits_ = &limits; }
+
+    // A response that does not fit a frame becomes the error record_too_large.
+    void respond(const ConnectionId& to, std::uint64_t correlation_id, const ResponseBody& body);
+    // Counts the error. unknown_topic becomes not_leader, which clients retry, if this node may not know all topics.
+    void reject(const ConnectionId& to, std::uint64_t correlation_id, Status status,
+                std::optional<Offset> next_offset = std::nullopt);
+
+    // For a response that leaves later, or that gets body frames: encode() now and deliver() then.
+    static Send encode(const ConnectionId& to, std::uint64_t correlation_id, const ResponseBody& body);
+    void deliver(Send send);
+
+    // Counts an error that does not pass through reject().
+    void count_error(ErrorCode code) { ++errors_[code]; }
+    const std::map<ErrorCode, std::uint64_t>& errors() const { return errors_; }
+
+    ClientAccounts& accounts() { return accounts_; }
+    const ClientAccounts& accounts() const { return accounts_; }
+
+  private:
+    const BrokerOptions& options_;
+    const Lifecycle& lifecycle_;
+    PeerSender& peers_;
+    std::vector<Send>& effects_;
+    LimitListener* limits_ = nullptr;
+    ClientAccounts accounts_;
+    std::map<ErrorCode, std::uint64_t> errors_;
+};
+
+}  // namespace sedge::node

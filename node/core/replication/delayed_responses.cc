@@ -1,0 +1,171 @@
+#include "node/core/replication/delayed_responses.h"
+
+#include <algorithm>
+#include <cassert>
+#include <utility>
+
+#include "node/core/base/errors.h"
+
+namespace sedge::node {
+
+DelayedResponses::DelayedResponses(const BrokerOptions& options, const Catalogue& catalogue, Responder& responder,
+                                   PartitionProposer& proposer, LeaderLease& lease, const ReplicaListeners& listeners,
+                                   ReplicaCounters& counters)
+    : options_(options),
+      catalogue_(catalogue),
+      responder_(responder),
+      proposer_(proposer),
+      lease_(lease),
+      listeners_(listeners),
+      counters_(counters) {}
+
+bool DelayedResponses::is_full(const LeaderRole& leader) {
+    return leader.held.size() + leader.held_by_lease.size() >= mesh_limits::kMaxHeldAnswers;
+}
+
+// --- Delaying ---
+
+void DelayedResponses::acknowledge(Now now, Partition& partition, const ConnectionId& to, std::uint64_t correlation_id,
+                                   Acks acks, Offset end, const ProduceResponse& response, bool may_merge) {
+    assert(partition.role->leads() && acks != Acks::none);
+    LeaderRole& leader = *partition.role->leader;
+    enqueue(acks == Acks::all ? leader.held : leader.held_by_lease,
+            {to, may_merge, correlation_id, end, response, now.monotonic_ms, leader.round + 1});
+    // The records of a duplicate may be safe already.
+    if (acks == Acks::all) return release_committed(partition);
+    lease_.renew(now, partition);
+    release_confirmed(now, partition);
+}
+
+void DelayedResponses::enqueue(std::deque<HeldAnswer>& queue, HeldAnswer delayed) {
+    if (!queue.empty()) {
+        HeldAnswer& last = queue.back();
+        const bool is_next = last.correlation_id + last.response.count == delayed.correlation_id &&
+                             last.response.offset + last.response.count == delayed.response.offset;
+        // Merged responses time out together, so they must be of about the same age.
+        const bool is_near = delayed.since_ms < last.since_ms + mesh_limits::kRoleTickMs;
+        if (delayed.may_merge && last.may_merge && is_next && is_near && last.to == delayed.to) {
+            ++last.response.count;
+            last.end = delayed.end;
+            last.round = delayed.round;
+            ++counters_.merged_responses;
+            return;
+        }
+        // A duplicate waits for the requests before it.
+        delayed.end = std::max(delayed.end, last.end);
+    }
+    queue.push_back(std::move(delayed));
+}
+
+void DelayedResponses::reject(Partition& partition, const ConnectionId& to, std::uint64_t correlation_id, Status status,
+                              std::optional<Offset> next_offset) {
+    assert(partition.role->leads());
+    LeaderRole& leader = *partition.role->leader;
+    if (leader.refusals.size() >= mesh_limits::kMaxHeldRefusals) {
+        return responder_.reject(to, correlation_id,
+                                 {ErrorCode::busy, "too many requests wait for the replicas; try again"});
+    }
+    const std::uint64_t round = lease_.begin_round(partition);
+    leader.refusals.push_back({to, correlation_id, std::move(status), next_offset, round});
+    release_errors(leader);
+}
+
+// --- Releasing ---
+
+void DelayedResponses::release_committed(Partition& partition) {
+    LeaderRole& leader = *partition.role->leader;
+    const bool syncs = catalogue_.find(partition.id.topic)->description.config.sync;
+    const auto copies = syncs ? static_cast<std::uint32_t>(leader.replicas.chosen().isr.size()) : 0;
+    for (; !leader.held.empty() && leader.held.front().end <= partition.high_watermark; leader.held.pop_front()) {
+        HeldAnswer& each = leader.held.front();
+        each.response.durable_copies = copies;
+        responder_.respond(each.to, each.correlation_id, each.response);
+    }
+}
+
+void DelayedResponses::release_confirmed(Now now, Partition& partition) {
+    LeaderRole& leader = *partition.role->leader;
+    release_errors(leader);
+    if (leader.held_by_lease.empty()) return;
+    const std::uint64_t confirmed = lease_.confirmed_round(now, leader);
+    const Offset durable_end = leader.replicas.own_end();
+    for (; !leader.held_by_lease.empty(); leader.held_by_lease.pop_front()) {
+        const HeldAnswer& each = leader.held_by_lease.front();
+        if (each.end > durable_end || each.round > confirmed) return;
+        responder_.respond(each.to, each.correlation_id, each.response);
+    }
+}
+
+void DelayedResponses::release_errors(LeaderRole& leader) {
+    if (leader.refusals.empty()) return;
+    const std::uint64_t proven = lease_.proven_round(leader);
+    for (; !leader.refusals.empty() && leader.refusals.front().round <= proven; leader.refusals.pop_front()) {
+        HeldRefusal& each = leader.refusals.front();
+        responder_.reject(each.to, each.correlation_id, std::move(each.status), each.next_offset);
+    }
+}
+
+// --- Giving up ---
+
+void DelayedResponses::review(Now now, Partition& partition) {
+    expire(now, *partition.role->leader);
+    if (!needs_proof(now, partition)) return;
+    lease_.renew(now, partition);
+    if (!partition.role->is_asking) proposer_.read(now, partition);
+}
+
+void DelayedResponses::expire(Now now, LeaderRole& leader) {
+    const auto is_overdue = [now](std::uint64_t since_ms) {
+        return now.monotonic_ms >= since_ms + mesh_limits::kConfirmWithinMs;
+    };
+    const auto expire_queue = [&](std::deque<HeldAnswer>& queue, const char* message) {
+        for (; !queue.empty() && is_overdue(queue.front().since_ms); queue.pop_front()) {
+            reject_unconfirmed(queue.front(), message);
+        }
+    };
+    expire_queue(leader.held,
+                 "the leader has the records, but not every in-sync replica stored them in time; they may still do so");
+    expire_queue(leader.held_by_lease,
+                 "the records are stored, but this node cannot tell whether it still leads; they may be lost");
+    for (HeldRefusal& each : leader.refusals) {
+        if (each.seen_ms == 0) each.seen_ms = now.monotonic_ms;
+    }
+    for (; !leader.refusals.empty() && is_overdue(leader.refusals.front().seen_ms); leader.refusals.pop_front()) {
+        const HeldRefusal& each = leader.refusals.front();
+        responder_.reject(each.to, each.correlation_id,
+                          {ErrorCode::not_leader,
+                           node_name(options_) + " cannot tell whether it still leads the partition; try again"});
+    }
+}
+
+bool DelayedResponses::needs_proof(Now now, const Partition& partition) const {
+    const LeaderRole& leader = *partition.role->leader;
+    const auto waits_long = [now](std::uint64_t since_ms) {
+        return now.monotonic_ms >= since_ms + mesh_limits::kLeaseMs / 2;
+    };
+    if (!leader.held_by_lease.empty() && waits_long(leader.held_by_lease.front().since_ms)) return true;
+    if (!leader.refusals.empty() && waits_long(leader.refusals.front().seen_ms)) return true;
+    const auto since_ms = listeners_.lease_waiter->oldest_delayed_response_ms(partition.id);
+    return since_ms && waits_long(*since_ms);
+}
+
+void DelayedResponses::reject_all(Partition& partition) {
+    LeaderRole& leader = *partition.role->leader;
+    for (const HeldRefusal& each : std::exchange(leader.refusals, {})) {
+        responder_.reject(
+            each.to, each.correlation_id,
+            {ErrorCode::not_leader, node_name(options_) + " does not lead the partition any more; try again"});
+    }
+    const char* message = "the leader changed before the records were confirmed; they may be stored";
+    for (const HeldAnswer& each : std::exchange(leader.held, {})) reject_unconfirmed(each, message);
+    for (const HeldAnswer& each : std::exchange(leader.held_by_lease, {})) reject_unconfirmed(each, message);
+}
+
+// Errors do not merge, so each request gets its own.
+void DelayedResponses::reject_unconfirmed(const HeldAnswer& delayed, const char* message) {
+    for (std::uint32_t i = 0; i < delayed.response.count; ++i) {
+        responder_.reject(delayed.to, delayed.correlation_id + i, {ErrorCode::unconfirmed, message});
+    }
+}
+
+}  // namespace sedge::node

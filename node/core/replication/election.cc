@@ -1,0 +1,162 @@
+#include "node/core/replication/election.h"
+
+#include <algorithm>
+#include <cassert>
+#include <string>
+
+#include "node/core/log/placement.h"
+#include "node/core/replication/own_replica.h"
+
+namespace sedge::node {
+namespace {
+
+// The preferred replica proposes first and each next one this much later, so that proposals do not abort each other.
+constexpr std::uint64_t kCandidateStaggerMs = 50;
+
+std::uint64_t rank_among_replicas(const Topic& topic, const Partition& partition, const std::string& node) {
+    const auto names = replicas_of(topic.description, partition.id.partition);
+    return static_cast<std::uint64_t>(std::ranges::find(names, node) - names.begin());
+}
+
+bool may_propose(Now now, const ReplicaRole& role) { return !role.is_asking && now.monotonic_ms >= role.next_try_ms; }
+
+}  // namespace
+
+Election::Election(const BrokerOptions& options, const Lifecycle& lifecycle, const Cluster& cluster, RoleTimer& timer,
+                   PartitionProposer& proposer, const LeadershipTransfer& transfer, Leader& leader,
+                   LogComparer& comparer, RoleSwitch& roles, ReplicaCounters& counters)
+    : options_(options),
+      lifecycle_(lifecycle),
+      cluster_(cluster),
+      timer_(timer),
+      proposer_(proposer),
+      transfer_(transfer),
+      leader_(leader),
+      comparer_(comparer),
+      roles_(roles),
+      counters_(counters) {}
+
+void Election::review(Now now, const Topic& topic, Partition& partition) {
+    ReplicaRole& role = *partition.role;
+    assert(!(role.leader && role.follower) && role.epoch <= partition.log->seen_epoch);
+    if (!roles_.has_journal() || cluster_.registers().voters().number == 0 || !lifecycle_.may_replicate()) return;
+    if (!role.chosen) {
+        if (may_propose(now, role)) find_first_leader(now, topic, partition);
+        return;
+    }
+    const PartitionRegister& chosen = *role.chosen;
+    // The known value is outdated: this node has acted in a newer epoch.
+    if (chosen.epoch < partition.log->seen_epoch) {
+        if (may_propose(now, role)) proposer_.read(now, partition);
+        return;
+    }
+    if (role.epoch < chosen.epoch || (!role.leader && !role.follower)) {
+        if (is_comparing_logs(options_, partition)) {
+            if (comparer_.compare(now, topic, partition)) roles_.become_leader(now, topic, partition);
+            return;
+        }
+        if (is_chosen_leader(options_, chosen)) {
+            roles_.become_leader(now, topic, partition);
+        } else {
+            roles_.become_follower(now, partition);
+        }
+    } else if (role.leader && chosen.resigned) {
+        roles_.step_down(now, partition);
+    } else if (role.leader && !role.is_asking) {
+        // During a proposal the known value may be older than its outcome, and a proposed addition to the ISR must
+        // count until that outcome is known.
+        leader_.on_chosen(now, partition, chosen);
+    }
+    if (role.follower && may_propose(now, role)) try_take_over(now, topic, partition);
+}
+
+// --- The first leader ---
+
+// No value of the register is known. If it has none, the partition has never been led and is empty everywhere.
+void Election::find_first_leader(Now now, const Topic& topic, Partition& partition) {
+    ReplicaRole& role = *partition.role;
+    const bool is_first = is_first_living_replica(topic, partition);
+    // A read raises the ballot and would abort the first replica's proposal, so the others wait for the register
+    // update.
+    if (partition.log->seen_epoch == Epoch{} && !is_first) {
+        role.next_try_ms = now.monotonic_ms + mesh_limits::kAskAgainMs;
+        if (role.ask_from_ms == 0) role.ask_from_ms = now.monotonic_ms + mesh_limits::kSilenceMs;
+        if (now.monotonic_ms < role.ask_from_ms) return;
+        role.ask_from_ms = 0;
+        return proposer_.read(now, partition);
+    }
+    if (!role.was_read) return proposer_.read(now, partition);
+    // The register will name this log, so a power cut must not erase it.
+    if (!role.epoch_durable) return;
+    role.next_try_ms = now.monotonic_ms + mesh_limits::kAskAgainMs;
+    if (!is_first) {
+        role.was_read = false;
+        return;
+    }
+    proposer_.propose(now, partition,
+                      [self = own_replica(options_, partition), nonce = options_.start_nonce](const auto& current) {
+                          return found_partition(current, self, nonce);
+                      });
+}
+
+bool Election::is_first_living_replica(const Topic& topic, const Partition& partition) const {
+    for (const std::string& name : replicas_of(topic.description, partition.id.partition)) {
+        if (name == options_.node_name) return true;
+        const Member* other = cluster_.member(name);
+        if (other != nullptr && other->state == MemberState::alive) return false;
+    }
+    return false;
+}
+
+// --- Failover ---
+
+// True if this follower could lead, should the partition need a leader.
+bool Election::is_candidate(Now now, const Partition& partition) const {
+    const ReplicaRole& role = *partition.role;
+    const PartitionRegister& chosen = *role.chosen;
+    if (lifecycle_.is_shutting_down() || !chosen.in_sync(own_replica(options_, partition))) return false;
+    if (role.comparison.stands_back(now.monotonic_ms)) return false;
+    // A node that cannot store the new epoch would win it and never lead.
+    if (!roles_.can_store_epoch()) return false;
+    // Another replica may have the records that are missing here.
+    if (partition.log->is_damaged && chosen.isr.size() > 1) return false;
+    // A healthy replica goes first, but a leader that only serves consumers is better than none.
+    const bool is_impaired = !cluster_.can_store(options_.node_id) || !partition.log->damage.empty();
+    const bool is_urgent = now.monotonic_ms >= role.follower->heard_ms + mesh_limits::kSilenceMs;
+    return !is_impaired || is_urgent || !transfer_.has_successor(now, chosen);
+}
+
+void Election::try_take_over(Now now, const Topic& topic, Partition& partition) {
+    if (!is_candidate(now, partition)) return;
+    ReplicaRole& role = *partition.role;
+    const PartitionRegister& chosen = *role.chosen;
+    const bool was_leader = chosen.leader == options_.node_id;
+    const bool has_restarted = was_leader && chosen.leader_nonce != options_.start_nonce;
+    if (!chosen.resigned) {
+        if (!has_restarted && !cluster_.is_gone(now, chosen.leader, chosen.leader_nonce)) return;
+        // The leader's lease relies on this node's promise, which an earlier incarnation may have given too.
+        const std::uint64_t promised_ms =
+            std::max(role.promised_until_ms, lifecycle_.started_ms() + mesh_limits::kPromiseMs);
+        if (now.monotonic_ms < promised_ms) return timer_.run_no_later_than(promised_ms);
+    }
+    // A leader that has just resigned did so in favour of another replica, and comes last.
+    const std::uint64_t rank =
+        was_leader ? topic.description.replicas : rank_among_replicas(topic, partition, options_.node_name);
+    const bool is_first_attempt = role.next_try_ms == 0;
+    if (is_first_attempt && rank > 0 && !has_restarted) {
+        role.next_try_ms = now.monotonic_ms + rank * kCandidateStaggerMs;
+        return timer_.run_no_later_than(role.next_try_ms);
+    }
+    role.next_try_ms = now.monotonic_ms + mesh_limits::kAskAgainMs;
+    ++counters_.elections;
+    const Replica self = own_replica(options_, partition);
+    proposer_.propose(now, partition, [this, self, now, evidence = role.comparison](const auto& current) {
+        if (!current) return std::optional<PartitionRegister>();
+        const auto is_dead = [&](NodeId node) {
+            return cluster_.is_gone(now, node, node == current->leader ? current->leader_nonce : 0);
+        };
+        return take_over(*current, self, options_.start_nonce, is_dead, !evidence.is_complete_through(current->epoch));
+    });
+}
+
+}  // namespace sedge::node

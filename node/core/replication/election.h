@@ -1,0 +1,38 @@
+// Decides what this node does for a partition, given the chosen register and the living members (docs/replication.md):
+// lead, follow, propose itself as the first leader, or take over from a leader that is gone.
+#pragma once
+
+#include "node/core/replication/leader.h"
+#include "node/core/replication/log_comparer.h"
+#include "node/core/replication/role_switch.h"
+
+namespace sedge::node {
+
+class Election {
+  public:
+    Election(const BrokerOptions& options, const Lifecycle& lifecycle, const Cluster& cluster, RoleTimer& timer,
+             PartitionProposer& proposer, const LeadershipTransfer& transfer, Leader& leader, LogComparer& comparer,
+             RoleSwitch& roles, ReplicaCounters& counters);
+
+    // May be called at any time. Does nothing before startup fencing has admitted this node.
+    void review(Now now, const Topic& topic, Partition& partition);
+
+  private:
+    void find_first_leader(Now now, const Topic& topic, Partition& partition);
+    bool is_first_living_replica(const Topic& topic, const Partition& partition) const;
+    bool is_candidate(Now now, const Partition& partition) const;
+    void try_take_over(Now now, const Topic& topic, Partition& partition);
+
+    const BrokerOptions& options_;
+    const Lifecycle& lifecycle_;
+    const Cluster& cluster_;
+    RoleTimer& timer_;
+    PartitionProposer& proposer_;
+    const LeadershipTransfer& transfer_;
+    Leader& leader_;
+    LogComparer& comparer_;
+    RoleSwitch& roles_;
+    ReplicaCounters& counters_;
+};
+
+}  // namespace sedge::node

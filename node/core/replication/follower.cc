@@ -1,0 +1,290 @@
+#include "node/core/replication/follower.h"
+
+#include <algorithm>
+#include <cassert>
+#include <utility>
+
+#include "node/core/base/mesh_limits.h"
+#include "node/core/log/lost_batches.h"
+#include "node/core/replication/own_replica.h"
+
+namespace sedge::node {
+namespace {
+
+constexpr std::uint64_t kRetrySetAsideMs = 2'000;
+
+// Each response brings records too, so a follower that repeats its request too soon fills a slow link with copies.
+bool is_follow_due(const FollowerRole& follower, std::uint64_t now_ms) {
+    constexpr std::uint32_t kMaxDoublings = 3;
+    if (!follower.accepted) {
+        const std::uint32_t doublings = std::min(std::max(follower.unanswered, 1u) - 1, kMaxDoublings);
+        return now_ms >= follower.asked_ms + (mesh_limits::kAskAgainMs << doublings);
+    }
+    const std::uint64_t silence_ms = std::max(mesh_limits::kAskSilentMs, 2 * follower.longest_gap_ms);
+    return now_ms >= std::max(follower.heard_ms, follower.asked_ms) + (follower.unanswered == 0 ? 1 : 2) * silence_ms;
+}
+
+void note_leader_heard(FollowerRole& follower, std::uint64_t now_ms) {
+    const std::uint64_t gap_ms = now_ms - follower.heard_ms;
+    // A longer gap says nothing about the link's speed: the link was down, or the leader was paused.
+    const bool measures_link = follower.accepted && gap_ms <= mesh_limits::kMaxPatienceMs / 2;
+    const std::uint64_t decayed_ms = follower.longest_gap_ms - follower.longest_gap_ms / 16;
+    follower.longest_gap_ms = std::max(decayed_ms, measures_link ? gap_ms : 0);
+    follower.heard_ms = now_ms;
+    follower.unanswered = 0;
+    follower.was_answered = true;
+}
+
+}  // namespace
+
+Follower::Follower(const BrokerOptions& options, Catalogue& catalogue, Cluster& cluster, DiskReads& reads,
+                   WriteQueue& writes, LogAppender& appender, CatchUp& catch_up, ReplicaOutbox& outbox,
+                   const ReplicaListeners& listeners, ReplicaCounters& counters)
+    : options_(options),
+      catalogue_(catalogue),
+      cluster_(cluster),
+      disk_(reads),
+      writes_(writes),
+      appender_(appender),
+      catch_up_(catch_up),
+      outbox_(outbox),
+      listeners_(listeners),
+      counters_(counters) {}
+
+// --- Messages to the leader ---
+
+bool Follower::must_wait_for_refill(const Partition& partition) const {
+    return partition.log->is_damaged && !listeners_.damage->may_refill(partition);
+}
+
+void Follower::request_records(Now now, Partition& partition) {
+    ReplicaRole& role = *partition.role;
+    if (!role.epoch_durable || !role.chosen || role.chosen->epoch != role.epoch || role.chosen->resigned) return;
+    FollowerRole& follower = *role.follower;
+    // This follower would drop all records. It still sends the first request, which a restarted leader waits for.
+    if (must_wait_for_refill(partition) && follower.was_answered) return;
+    follower.asked_ms = now.monotonic_ms;
+    ++follower.unanswered;
+    // Once this log is a prefix of the leader's, the chunks in flight stay valid, and they may be long on their way.
+    if (!follower.rejoined) follower.accepted = false;
+    outbox_.add_follow(role.chosen->leader,
+                       {partition.id, role.epoch, partition.log->id, partition.end, partition.log->lineage});
+}
+
+void Follower::report_progress(Now now, Partition& partition) {
+    ReplicaRole& role = *partition.role;
+    assert(role.epoch_durable && role.follower->accepted);
+    // Returning the round is a promise not to take over, which this node may be doing already.
+    const std::uint64_t round = role.is_asking ? 0 : role.follower->round;
+    if (round != 0) role.promised_until_ms = now.monotonic_ms + mesh_limits::kPromiseMs;
+    outbox_.add_progress(role.chosen->leader, {partition.id, role.epoch, partition.log->id, role.follower->durable_end,
+                                               partition.end, round});
+}
+
+void Follower::on_log_durable(Now now, Partition& partition, Offset end) {
+    FollowerRole& follower = *partition.role->follower;
+    follower.durable_end = std::max(follower.durable_end, std::min(end, partition.end));
+    advance_high_watermark(now, partition);
+    if (follower.accepted) {
+        report_progress(now, partition);
+    } else {
+        request_records(now, partition);
+    }
+}
+
+void Follower::review(Now now, Partition& partition) {
+    FollowerRole& follower = *partition.role->follower;
+    // A leader that stops amid its records may be dead, and every producer waits until that is known.
+    if (follower.is_fed && now.monotonic_ms >= follower.heard_ms + mesh_limits::kPauseMs) {
+        follower.is_fed = false;
+        cluster_.membership().on_silence(now.monotonic_ms, partition.role->chosen->leader);
+    }
+    if (is_follow_due(follower, now.monotonic_ms)) request_records(now, partition);
+    appender_.tick_watermark(now, partition);
+}
+
+// --- Chunks from the leader ---
+
+void Follower::on_chunk(Now now, NodeId leader, std::uint64_t nonce, const Chunk& chunk,
+                        const std::vector<SharedBytes>& frames) {
+    Partition* partition = catalogue_.find(chunk.partition);
+    if (partition == nullptr || partition->role == nullptr || !partition->role->follower) return;
+    ReplicaRole& role = *partition->role;
+    if (chunk.epoch != role.epoch || !role.epoch_durable) return;
+    if (role.chosen->leader != leader || role.chosen->leader_nonce != nonce) return;
+    FollowerRole& follower = *role.follower;
+    note_leader_heard(follower, now.monotonic_ms);
+    follower.is_fed = follower.is_fed || !frames.empty();
+    follower.leader_end = std::max(follower.leader_end, chunk.end);
+    if (chunk.lineage && !on_history(now, *partition, chunk, frames)) return;
+    if (follower.accepted) store_chunk(now, *partition, chunk, frames);
+}
+
+// Handles the response to a Follow. False if the rest of the chunk must be dropped.
+bool Follower::on_history(Now now, Partition& partition, const Chunk& chunk, const std::vector<SharedBytes>& frames) {
+    FollowerRole& follower = *partition.role->follower;
+    // The leader's retention passed this log's end while the two were partitioned.
+    if (follower.rejoined && chunk.start > partition.end) {
+        follower.accepted = follower.rejoined = false;
+        begin_log(now, partition, chunk.start);
+        return false;
+    }
+    // After rejoining, this log is a prefix of the leader's for the whole epoch. A late response to an earlier request
+    // must not truncate it.
+    if (follower.rejoined) follower.accepted = true;
+    // The truncation and the declarations of lost records must be in one write. With the truncation alone, this log
+    // would count as in sync too early.
+    if (!frames.empty()) {
+        std::size_t bytes = 0;
+        for (const SharedBytes& frame : frames) bytes += frame.size();
+        const std::uint64_t max_lost_batches = bytes / kBatchHeaderBytes + 1;
+        if (!writes_.ensure_capacity(now, max_lost_batches * kLostBatchEntryBytes, RoomFor::upkeep).ok()) return false;
+    }
+    return follower.accepted || rejoin(now, partition, chunk);
+}
+
+// Makes this log a prefix of the leader's. False if that takes another request.
+bool Follower::rejoin(Now now, Partition& partition, const Chunk& chunk) {
+    if (must_wait_for_refill(partition)) return false;
+    const ReplicaLog& log = *partition.log;
+    const bool is_empty = log.lineage.steps().empty();
+    const Offset shared = is_empty ? chunk.end : common_end(log.lineage, partition.end, *chunk.lineage, chunk.end);
+    // The chunk begins earlier if this log has a part of a range that the leader has declared lost.
+    const Offset common = std::min({shared, partition.end, chunk.base});
+    // Records that the leader's retention has passed are not worth a copy.
+    if (!is_set_aside(partition, std::max({common, partition.start, chunk.start}))) return false;
+    // Retention has passed the common end, or the leader's history lacks records that were committed here.
+    const bool cannot_continue = common < std::max({chunk.start, partition.start, partition.high_watermark});
+    if (log.is_damaged || cannot_continue || (is_empty && chunk.base != partition.end)) {
+        begin_log(now, partition, chunk.start);
+        return false;
+    }
+    if (common < partition.end) {
+        if (partition.role->is_asking) return false;  // see begin_log()
+        if (!writes_.ensure_capacity(now, kEmptyEntryBytes, RoomFor::upkeep).ok()) return false;
+        if (!appender_.truncate(partition, common)) return false;
+        ++counters_.truncations;
+    }
+    FollowerRole& follower = *partition.role->follower;
+    follower.durable_end = std::min(follower.durable_end, partition.end);
+    follower.accepted = follower.rejoined = true;
+    partition.role->comparison.on_rejoined(chunk.epoch, chunk.end);
+    return true;
+}
+
+// True if the records from `from` on have been copied aside. Otherwise begins the copy. This node may be the last to
+// have them, and acks=leader may have acknowledged them.
+bool Follower::is_set_aside(Partition& partition, Offset from) {
+    FollowerRole& follower = *partition.role->follower;
+    if (from >= partition.end || (follower.kept_from && *follower.kept_from <= from)) return true;
+    if (std::exchange(follower.is_keeping, true)) return false;
+    const bool may_be_committed = from < partition.high_watermark || partition.role->chosen->is_unclean;
+    const std::string& topic = catalogue_.find(partition.id.topic)->description.name;
+    const std::uint64_t id =
+        disk_.start(KeepAside{0, partition.id, topic, from, partition.end, may_be_committed}, *this);
+    copies_.emplace(id, SetAside{partition.id, partition.role->epoch, from});
+    return false;
+}
+
+void Follower::on_read(Now now, std::uint64_t read_id, ReadResult& result) {
+    const auto entry = copies_.extract(read_id);
+    assert(!entry.empty());
+    const SetAside& copy = entry.mapped();
+    Partition* partition = catalogue_.find(copy.partition);
+    if (partition == nullptr || partition->role == nullptr) return;
+    if (!partition->role->follower || partition->role->epoch != copy.epoch) return;
+    FollowerRole& follower = *partition->role->follower;
+    follower.is_keeping = false;
+    if (result.outcome == ReadResult::Outcome::failed) {
+        // The records stay in the log. The response to the next request leads to another attempt.
+        follower.asked_ms = now.monotonic_ms + kRetrySetAsideMs;
+        return;
+    }
+    follower.kept_from = copy.from;
+    request_records(now, *partition);
+}
+
+// Once the new log is durable, the follower requests records under its new id. A log is neither replaced nor truncated
+// while this node proposes to lead with it, because the register would then count the shortened log as in sync.
+void Follower::begin_log(Now now, Partition& partition, Offset at) {
+    if (partition.role->is_asking || !writes_.ensure_capacity(now, kNumberEntryBytes, RoomFor::upkeep).ok()) return;
+    appender_.begin_log(partition, at);
+    writes_.release_when_durable({partition.id, at});
+    partition.role->follower->durable_end = at;
+    ++counters_.logs_made;
+}
+
+// --- Records ---
+
+void Follower::store_chunk(Now now, Partition& partition, const Chunk& chunk, const std::vector<SharedBytes>& frames) {
+    ReplicaRole& role = *partition.role;
+    FollowerRole& follower = *role.follower;
+    const bool is_new_round = chunk.round > follower.round;
+    follower.round = std::max(follower.round, chunk.round);
+    Topic& topic = *catalogue_.find(partition.id.topic);
+    const Offset end_before = partition.end;
+    bool is_stored = chunk.base <= partition.end;
+    for (const SharedBytes& frame : frames) is_stored = is_stored && store_frame(now, topic, partition, frame);
+    if (!is_stored) {
+        ++counters_.gaps;
+        const std::uint64_t response_ms =
+            std::clamp(2 * follower.longest_gap_ms, mesh_limits::kAskAgainMs, mesh_limits::kAskSilentMs);
+        if (now.monotonic_ms >= follower.asked_ms + response_ms) request_records(now, partition);
+        return;
+    }
+    const bool has_appended = partition.end != end_before;
+    if (has_appended && role.chosen->in_sync(own_replica(options_, partition)))
+        catch_up_.on_live_record(now.monotonic_ms);
+    follower.leader_watermark = std::max(follower.leader_watermark, chunk.high_watermark);
+    advance_high_watermark(now, partition);
+    if (chunk.start > partition.start && chunk.start <= partition.high_watermark &&
+        writes_.ensure_capacity(now, kEmptyEntryBytes, RoomFor::deletion).ok()) {
+        appender_.move_log_start(partition, chunk.start);
+    }
+    // A heartbeat gets a response, so that the leader knows that its follower is alive and up to date.
+    if ((!has_appended || is_new_round) && follower.accepted) report_progress(now, partition);
+}
+
+// Appends the batches that this log lacks. False if they do not continue the log, or if the disk has no capacity.
+bool Follower::store_frame(Now now, Topic& topic, Partition& partition, const SharedBytes& frame) {
+    for (std::size_t at = 0; at < frame.size();) {
+        const auto header = check_appended_batch(frame.view().subspan(at));
+        if (!header.ok() || header->base_offset > partition.end || header->epoch > partition.role->epoch) return false;
+        if (header->end_offset() > partition.end) {
+            if (header->base_offset < partition.end || header->epoch < partition.last_epoch) return false;
+            if (!appender_.append_replica_batch(now, topic, partition, frame, at, *header).ok()) return false;
+        } else if (header->is_lost) {
+            if (!declare_lost(now, partition, *header, frame.view().subspan(at, header->size_bytes))) return false;
+        }
+        at += header->size_bytes;
+    }
+    return true;
+}
+
+// The leader has declared records lost that this log has. False if the disk has no capacity; then the follower must
+// repeat its request.
+bool Follower::declare_lost(Now now, Partition& partition, const BatchHeader& lost, ByteView bytes) {
+    if (lost.end_offset() <= partition.start) return true;
+    if (partition.lost_until(std::max(lost.base_offset, partition.start))) return true;
+    FollowerRole& follower = *partition.role->follower;
+    if (!writes_.ensure_capacity(now, SegmentBudget::entry_bytes(bytes.size()), RoomFor::upkeep).ok()) {
+        follower.accepted = false;
+        return false;
+    }
+    appender_.declare_lost(partition, SharedBytes::copy_of(bytes));
+    follower.durable_end = std::min(follower.durable_end, lost.base_offset);  // until the declaration is durable
+    return true;
+}
+
+void Follower::advance_high_watermark(Now now, Partition& partition) {
+    const FollowerRole& follower = *partition.role->follower;
+    if (follower.rejoined) {
+        partition.role->comparison.on_follower_progress(follower.durable_end, follower.leader_watermark);
+    }
+    const Offset to = std::min({follower.leader_watermark, follower.durable_end, partition.end});
+    if (to <= partition.high_watermark) return;
+    partition.high_watermark = to;
+    listeners_.high_watermark->on_high_watermark(now, partition);
+}
+
+}  // namespace sedge::node

@@ -1,0 +1,82 @@
+#include "node/core/replication/isr_manager.h"
+
+#include <cassert>
+
+namespace sedge::node {
+namespace {
+
+// True if the replica's node now follows with another log, because this one was lost with an older disk.
+bool follows_with_other_log(const LeaderRole& leader, const Replica& replica) {
+    const auto cursor = leader.cursors.find(replica.node);
+    return cursor != leader.cursors.end() && cursor->second.log != replica.log;
+}
+
+}  // namespace
+
+void IsrManager::review(Now now, Partition& partition) {
+    ReplicaRole& role = *partition.role;
+    if (!role.leads() || role.is_asking || role.leader->replicas.change_in_flight()) return;
+    const LeaderReplicas& replicas = role.leader->replicas;
+    const PartitionRegister& chosen = replicas.chosen();
+    assert(chosen.epoch == role.epoch);
+    // After a recovery, the register first records that the leader has stored the lost offsets.
+    if (chosen.begins_at && replicas.own_end() >= *chosen.begins_at) {
+        return proposer_.propose(now, partition,
+                                 [epoch = chosen.epoch, nonce = chosen.leader_nonce](const auto& current) {
+                                     return current ? begun(*current, epoch, nonce) : std::nullopt;
+                                 });
+    }
+    if (const auto leaving = replica_to_remove(now, *role.leader)) return shrink(now, partition, *leaving);
+    if (const auto joining = replicas.ready_to_join(now.monotonic_ms, options_.replica_lag_ms)) {
+        expand(now, partition, *joining);
+    }
+}
+
+std::optional<Replica> IsrManager::replica_to_remove(Now now, const LeaderRole& leader) const {
+    std::optional<Replica> leaving;
+    for (const Replica& each : leader.replicas.chosen().isr) {
+        if (each.node == options_.node_id) continue;
+        // A replica that cannot store blocks the others. If the leader cannot store either, all wait for capacity.
+        const bool blocks = cluster_.can_store(options_.node_id) && !cluster_.can_store(each.node);
+        if (blocks || cluster_.is_gone(now, each.node) || follows_with_other_log(leader, each)) leaving = each;
+    }
+    return leaving ? leaving : leader.replicas.lagging(now.monotonic_ms, options_.replica_lag_ms);
+}
+
+void IsrManager::shrink(Now now, Partition& partition, Replica replica) {
+    LeaderReplicas& replicas = partition.role->leader->replicas;
+    const auto change = [epoch = replicas.chosen().epoch, nonce = replicas.chosen().leader_nonce,
+                         replica](const std::optional<PartitionRegister>& current) {
+        return current ? remove_from_isr(*current, epoch, nonce, replica) : std::nullopt;
+    };
+    const auto next = change(replicas.chosen());
+    if (!next) return;
+    ++counters_.isr_shrinks;
+    replicas.on_isr_proposed(next->isr);
+    proposer_.propose(now, partition, change);
+}
+
+void IsrManager::expand(Now now, Partition& partition, Replica replica) {
+    LeaderRole& leader = *partition.role->leader;
+    LeaderReplicas& replicas = leader.replicas;
+    // A forgotten replica becomes a candidate again with its next report.
+    if (follows_with_other_log(leader, replica)) return replicas.forget(replica);
+    if (cluster_.is_gone(now, replica.node)) {
+        leader.cursors.erase(replica.node);
+        return replicas.forget(replica);
+    }
+    if (!cluster_.can_store(replica.node)) return replicas.forget(replica);
+    const Epoch epoch = replicas.chosen().epoch;
+    const std::uint64_t nonce = replicas.chosen().leader_nonce;
+    const auto next = add_to_isr(replicas.chosen(), epoch, nonce, replica);
+    if (!next) return;
+    ++counters_.isr_grows;
+    replicas.on_isr_proposed(next->isr);
+    const std::size_t all = catalogue_.find(partition.id.topic)->description.replicas;
+    if (next->isr.size() >= all) partition.role->was_unclean = false;
+    proposer_.propose(now, partition, [epoch, nonce, all, replica](const auto& current) {
+        return current ? add_to_isr(*current, epoch, nonce, replica, all) : std::nullopt;
+    });
+}
+
+}  // namespace sedge::node

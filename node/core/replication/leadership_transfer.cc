@@ -1,0 +1,142 @@
+#include "node/core/replication/leadership_transfer.h"
+
+#include <algorithm>
+#include <cassert>
+#include <string>
+
+#include "node/core/base/mesh_limits.h"
+#include "node/core/log/placement.h"
+
+namespace sedge::node {
+
+LeadershipTransfer::LeadershipTransfer(const BrokerOptions& options, const Lifecycle& lifecycle,
+                                       const Catalogue& catalogue, Cluster& cluster, const WriteQueue& writes,
+                                       PartitionProposer& proposer, ReplicaCounters& counters)
+    : options_(options),
+      lifecycle_(lifecycle),
+      catalogue_(catalogue),
+      cluster_(cluster),
+      writes_(writes),
+      proposer_(proposer),
+      counters_(counters) {}
+
+// --- Disks ---
+
+// The disk counts as full while the open segment still has capacity for the votes and epochs of the transfer.
+void LeadershipTransfer::check_disk(Now now) {
+    if (writes_.is_nearly_full()) return cluster_.set_own_disk_problem("full");
+    cluster_.set_own_disk_problem(writes_.is_stalled(now, options_.replica_lag_ms) ? "stalled" : "");
+}
+
+void LeadershipTransfer::add_disk_problems(std::vector<HealthProblem>& all) const {
+    for (const Member& each : cluster_.members()) {
+        const std::string_view problem = label_of(each, kDiskLabel);
+        // This node reports its own full disk elsewhere, in more detail.
+        const bool is_reported = each.id == options_.node_id && writes_.segment().disk_full();
+        if (!each.is_living() || problem.empty() || is_reported) continue;
+        all.push_back(
+            {"disk_" + std::string(problem), each.facts.name,
+             "it leads nothing that another node can, and is not waited for, until its disk takes records again"});
+    }
+}
+
+// --- Successors ---
+
+bool LeadershipTransfer::is_successor(Now now, const Replica& replica) const {
+    return replica.node != options_.node_id && cluster_.can_store(replica.node) && !cluster_.is_gone(now, replica.node);
+}
+
+bool LeadershipTransfer::has_successor(Now now, const PartitionRegister& chosen) const {
+    return std::ranges::any_of(chosen.isr, [&](const Replica& each) { return is_successor(now, each); });
+}
+
+bool LeadershipTransfer::successors_have_all(Now now, const Partition& partition) const {
+    const LeaderReplicas& replicas = partition.role->leader->replicas;
+    return std::ranges::all_of(replicas.chosen().isr, [&](const Replica& each) {
+        if (!is_successor(now, each)) return true;
+        const auto known = replicas.followers().find(each);
+        return known != replicas.followers().end() && known->second.end >= partition.end;
+    });
+}
+
+// --- Transfers ---
+
+// Records that arrive during a transfer would have to be sent again. If the transfer takes long, no majority of the
+// voters responds, and the leader serves again.
+bool LeadershipTransfer::takes_records(Now now, const LeaderRole& leader) const {
+    if (leader.gives_way_since_ms == 0) return true;
+    return cluster_.can_store(options_.node_id) &&
+           now.monotonic_ms >= leader.gives_way_since_ms + mesh_limits::kDrainMs;
+}
+
+// A leader that cannot store stays if no other replica can either, and rejects the records that do not fit.
+void LeadershipTransfer::review(Now now, Partition& partition) {
+    if (partition.role->is_asking) return;
+    LeaderRole& leader = *partition.role->leader;
+    const auto cancel = [&leader] {
+        leader.gives_way_since_ms = 0;
+        leader.hands_back = false;
+    };
+    const bool is_forced = !cluster_.can_store(options_.node_id) && has_successor(now, leader.replicas.chosen());
+    if (!is_forced && !leader.hands_back) return cancel();
+    if (leader.gives_way_since_ms == 0) leader.gives_way_since_ms = now.monotonic_ms;
+    if (!successors_have_all(now, partition)) {
+        const std::uint64_t patience_ms = is_forced ? mesh_limits::kDrainMs : mesh_limits::kHandBackMs;
+        if (now.monotonic_ms < leader.gives_way_since_ms + patience_ms) return;
+        if (!is_forced) return cancel();  // restore_preferred() tries again later
+    }
+    ++(is_forced ? counters_.resignations : counters_.handovers);
+    resign(now, partition);
+}
+
+void LeadershipTransfer::restore_preferred(Now now, const Topic& topic, Partition& partition) {
+    ReplicaRole& role = *partition.role;
+    if (role.is_asking || role.leader->gives_way_since_ms != 0 || lifecycle_.is_shutting_down()) return;
+    if (now.monotonic_ms < role.since_ms + options_.restore_leader_ms) return;
+    const auto names = replicas_of(topic.description, partition.id.partition);
+    if (names.empty() || names.front() == options_.node_name) return;
+    const Member* preferred = cluster_.member(names.front());
+    if (preferred == nullptr || preferred->state != MemberState::alive || !cluster_.can_store(preferred->id)) return;
+    if (std::ranges::count(role.leader->replicas.chosen().isr, preferred->id, &Replica::node) == 0) return;
+    role.since_ms = now.monotonic_ms;  // a failed transfer is not repeated at once
+    role.leader->hands_back = true;
+    review(now, partition);
+}
+
+void LeadershipTransfer::on_progress(Now now, Partition& partition) {
+    if (partition.role->leader->hands_back) review(now, partition);
+    if (lifecycle_.is_shutting_down() && partition.role->chosen->isr.size() > 1) resign_when_drained(now, partition);
+}
+
+void LeadershipTransfer::resign(Now now, Partition& partition) {
+    assert(partition.role->leader && !partition.role->is_asking);
+    LeaderRole& leader = *partition.role->leader;
+    leader.has_resigned = true;
+    if (leader.gives_way_since_ms == 0) leader.gives_way_since_ms = now.monotonic_ms;
+    proposer_.resign(now, partition, partition.role->epoch);
+}
+
+// --- Shutdown ---
+
+// A successor would truncate the acks=leader records that it lacks. The node takes no more records, so the successors
+// soon have all; but clients wait meanwhile, so the wait is short.
+void LeadershipTransfer::resign_when_drained(Now now, Partition& partition) {
+    const bool is_late = now.monotonic_ms >= shutdown_began_ms_ + mesh_limits::kHandBackMs;
+    if (!partition.role->is_asking && (is_late || successors_have_all(now, partition))) resign(now, partition);
+}
+
+bool LeadershipTransfer::resign_all(Now now) {
+    assert(lifecycle_.is_shutting_down());
+    bool is_done = true;
+    for (const auto& [name, topic] : catalogue_.topics()) {
+        for (const auto& partition : topic->partitions) {
+            const ReplicaRole* role = partition->role.get();
+            if (role == nullptr || !role->leader || role->chosen->isr.size() < 2) continue;
+            is_done = false;
+            resign_when_drained(now, *partition);
+        }
+    }
+    return is_done || now.monotonic_ms >= shutdown_began_ms_ + mesh_limits::kHandOverMs;
+}
+
+}  // namespace sedge::node

@@ -1,0 +1,49 @@
+#include "node/core/replication/partition_proposer.h"
+
+#include <utility>
+
+#include "node/core/base/mesh_limits.h"
+#include "node/core/log/replica_role.h"
+#include "node/core/log/topic_register.h"
+
+namespace sedge::node {
+
+std::optional<PartitionRegister> partition_register_in(const RegisterValue& value) {
+    return value.empty() ? std::nullopt : decode_partition_register(value);
+}
+
+void PartitionProposer::propose(Now now, Partition& partition, Change change) {
+    ReplicaRole& role = *partition.role;
+    role.is_asking = true;
+    // A proposal that succeeds also proves the leadership for a round; see leader_lease.h.
+    if (role.leader) role.asked_round = ++role.leader->round;
+    cluster_.change_register(
+        now, partition_key(partition.id),
+        [change = std::move(change)](const RegisterValue& current) -> std::optional<RegisterValue> {
+            const auto next = change(partition_register_in(current));
+            if (!next) return std::nullopt;
+            RegisterValue value;
+            encode_partition_register(*next, value);
+            return value;
+        },
+        [this, id = partition.id](Now later, const RegisterValue& value) {
+            Partition* changed = catalogue_.find(id);
+            if (changed == nullptr || changed->role == nullptr) return;
+            changed->role->is_asking = false;
+            changed->role->was_read = true;
+            listener_.on_proposal_finished(later, *changed, value);
+        });
+}
+
+void PartitionProposer::read(Now now, Partition& partition) {
+    partition.role->next_try_ms = now.monotonic_ms + mesh_limits::kAskAgainMs;
+    propose(now, partition, [](const auto&) { return std::nullopt; });
+}
+
+void PartitionProposer::resign(Now now, Partition& partition, Epoch epoch) {
+    propose(now, partition, [epoch, nonce = options_.start_nonce](const auto& current) {
+        return current ? node::resign(*current, epoch, nonce) : std::nullopt;
+    });
+}
+
+}  // namespace sedge::node

@@ -1,0 +1,286 @@
+#include "node/core/replication/replica_manager.h"
+
+#include <algorithm>
+#include <cassert>
+#include <memory>
+#include <utility>
+
+#include "node/core/log/placement.h"
+#include "node/core/log/topic_register.h"
+#include "node/core/replication/own_replica.h"
+
+namespace sedge::node {
+
+ReplicaManager::ReplicaManager(const BrokerOptions& options, const Lifecycle& lifecycle, Catalogue& catalogue,
+                               Cluster& cluster, PeerSender& peers, Responder& responder, DiskReads& reads,
+                               WriteQueue& writes, LogAppender& appender, DiskHistory& disks, UncleanRecovery& recovery)
+    : options_(options),
+      lifecycle_(lifecycle),
+      catalogue_(catalogue),
+      cluster_(cluster),
+      appender_(appender),
+      disks_(disks),
+      recovery_(recovery),
+      outbox_(peers),
+      proposer_(options, catalogue, cluster, *this),
+      transfer_(options, lifecycle, catalogue, cluster, writes, proposer_, counters_),
+      damage_(options, catalogue, cluster, transfer_, listeners_),
+      stream_(catalogue, cluster, reads, catch_up_, outbox_, damage_, listeners_, counters_),
+      lease_(options, timer_, stream_),
+      delayed_(options, catalogue, responder, proposer_, lease_, listeners_, counters_),
+      isr_(options, catalogue, cluster, proposer_, counters_),
+      leader_(options, cluster, appender, transfer_, stream_, delayed_, isr_, listeners_),
+      follower_(options, catalogue, cluster, reads, writes, appender, catch_up_, outbox_, listeners_, counters_),
+      comparer_(options, catalogue, cluster, peers, proposer_, counters_),
+      roles_(options, writes, appender, delayed_),
+      election_(options, lifecycle, cluster, timer_, proposer_, transfer_, leader_, comparer_, roles_, counters_) {}
+
+// --- Topics ---
+
+void ReplicaManager::add_topic(Topic& topic) {
+    const auto is_kept = [&](const auto& partition) {
+        return keeps(topic.description, partition->id.partition, options_.node_name);
+    };
+    const bool is_replicated = topic.description.replicas > 1;
+    topic.is_local = !is_replicated && std::ranges::all_of(topic.partitions, is_kept);
+    if (!is_replicated) return;
+    for (const auto& partition : topic.partitions) {
+        if (is_kept(partition)) add_role(*partition);
+    }
+    if (partitions_ > 0) timer_.run_no_later_than(lifecycle_.started_ms());
+}
+
+void ReplicaManager::add_role(Partition& partition) {
+    assert(partition.role == nullptr);
+    partition.role = std::make_unique<ReplicaRole>();
+    ReplicaRole& role = *partition.role;
+    ++partitions_;
+    // The partition's register may have arrived before the topic's.
+    if (const ChosenValue* known = cluster_.registers().known(partition_key(partition.id))) {
+        role.chosen = partition_register_in(known->value);
+        role.was_read = role.chosen.has_value();
+    }
+    role.epoch_durable = partition.log != nullptr;
+    if (role.epoch_durable) return;
+    // The topic is new, or the entry of its log was lost in a crash. No peer hears of the log before it is durable.
+    role.comparison.trust();
+    appender_.begin_log(partition, Offset{});
+}
+
+void ReplicaManager::on_topic_altered(Topic& topic) {
+    for (const auto& partition : topic.partitions) {
+        if (partition->role == nullptr || !partition->role->leader) continue;
+        partition->role->leader->replicas.set_min_insync(topic.description.config.min_insync);
+    }
+}
+
+void ReplicaManager::remove_partition(Partition& partition) {
+    if (partition.role == nullptr) return;
+    if (partition.role->leader) delayed_.reject_all(partition);
+    assert(partitions_ > 0);
+    --partitions_;
+}
+
+// --- Registers ---
+
+void ReplicaManager::on_partition_register(Now now, const PartitionId& id, ByteView value) {
+    Partition* partition = catalogue_.find(id);
+    if (partition == nullptr || partition->role == nullptr) return;
+    auto chosen = decode_partition_register(value);
+    if (!chosen) return;
+    ReplicaRole& role = *partition->role;
+    const Replica self = own_replica(options_, *partition);
+    const bool has_left_isr = role.chosen && role.chosen->in_sync(self) && !chosen->in_sync(self);
+    listeners_.registers->on_register(now, *partition, *chosen);
+    role.chosen = std::move(*chosen);
+    role.was_read = true;
+    review_role(now, *partition);
+    // The leader took this node for dead or too slow, and may have forgotten its cursor.
+    if (has_left_isr && role.follower && role.follower->accepted) follower_.request_records(now, *partition);
+}
+
+void ReplicaManager::on_proposal_finished(Now now, Partition& partition, const RegisterValue& value) {
+    const auto outcome = partition_register_in(value);
+    if (outcome && lease_.on_register_read(*partition.role, *outcome)) delayed_.release_confirmed(now, partition);
+    // Another node may have changed the register again meanwhile.
+    const ChosenValue* known = cluster_.registers().known(partition_key(partition.id));
+    on_partition_register(now, partition.id, known == nullptr ? value : known->value);
+    if (!partition.role->chosen) review_role(now, partition);
+}
+
+void ReplicaManager::review_role(Now now, Partition& partition) {
+    election_.review(now, *catalogue_.find(partition.id.topic), partition);
+}
+
+// --- Requests ---
+
+void ReplicaManager::acknowledge(Now now, Partition& partition, const ConnectionId& to, std::uint64_t correlation_id,
+                                 Acks acks, Offset end, const ProduceResponse& response, bool may_merge) {
+    delayed_.acknowledge(now, partition, to, correlation_id, acks, end, response, may_merge);
+}
+
+void ReplicaManager::reject_as_leader(Partition& partition, const ConnectionId& to, std::uint64_t correlation_id,
+                                      Status status, std::optional<Offset> next_offset) {
+    delayed_.reject(partition, to, correlation_id, std::move(status), next_offset);
+}
+
+std::uint64_t ReplicaManager::confirmed_round(Now now, const Partition& partition) const {
+    return lease_.confirmed_round(now, *partition.role->leader);
+}
+
+// --- Peer messages ---
+
+bool ReplicaManager::on_follows(Now now, const PeerEnvelope& envelope) {
+    const auto follows = decode_follows(envelope.payload);
+    if (!follows) return false;
+    // An unknown node keeps no partition that this node knows of.
+    if (cluster_.member(envelope.from) == nullptr) return true;
+    outbox_.on_request_from(envelope.from, envelope.from_nonce);
+    for (const Follow& each : *follows) on_follow(now, envelope.from, each);
+    return true;
+}
+
+void ReplicaManager::on_follow(Now now, NodeId from, const Follow& follow) {
+    Partition* partition = catalogue_.find(follow.partition);
+    if (partition == nullptr || partition->role == nullptr) return;
+    const Topic& topic = *catalogue_.find(follow.partition.topic);
+    if (!keeps(topic.description, follow.partition.partition, cluster_.name_of(from))) return;
+    ReplicaRole& role = *partition->role;
+    const bool is_for_this_leader = role.leader && follow.epoch == role.epoch;
+    if (is_for_this_leader && role.epoch_durable) {
+        leader_.on_follow(now, *partition, from, outbox_.requesting_incarnation(from), follow);
+    } else if (is_for_this_leader || follow.epoch > role.epoch) {
+        // The follower may learn of an epoch before its leader has stored it. The request is kept, because all
+        // producers would wait for its repetition.
+        role.early.insert_or_assign(from, follow);
+        if (is_comparing_logs(options_, *partition)) election_.review(now, topic, *partition);
+    }
+}
+
+bool ReplicaManager::on_progress(Now now, const PeerEnvelope& envelope) {
+    const auto reports = decode_progress(envelope.payload);
+    if (!reports) return false;
+    for (const Progress& each : *reports) {
+        Partition* partition = catalogue_.find(each.partition);
+        if (is_led_here(partition)) leader_.on_progress(now, *partition, envelope.from, each);
+    }
+    return true;
+}
+
+bool ReplicaManager::on_chunks(Now now, const PeerEnvelope& envelope, InboundMessage& message) {
+    const auto chunks = decode_chunks(envelope.payload);
+    if (!chunks) return false;
+    // On a slow link, a response to an earlier incarnation may still arrive. It begins where the log ended then, and
+    // would make the present log seem too long.
+    const bool is_for_other_incarnation = envelope.asked_by != 0 && envelope.asked_by != options_.start_nonce;
+    std::size_t next_frame = 1;
+    std::vector<SharedBytes> frames;
+    for (const Chunk& chunk : *chunks) {
+        if (chunk.frames > message.frames() - next_frame) return false;
+        frames.clear();
+        for (std::uint32_t i = 0; i < chunk.frames; ++i) frames.push_back(message.share(next_frame++));
+        if (chunk.lineage && is_for_other_incarnation) continue;
+        follower_.on_chunk(now, envelope.from, envelope.from_nonce, chunk, frames);
+    }
+    return true;
+}
+
+bool ReplicaManager::on_log_state(Now now, const PeerEnvelope& envelope) {
+    const auto state = decode_log_state(envelope.payload);
+    if (!state) return false;
+    Partition* partition = catalogue_.find(state->partition);
+    const bool has_role = partition != nullptr && partition->role != nullptr;
+    if (has_role && comparer_.on_log_state(now, *partition, envelope.from, *state)) review_role(now, *partition);
+    recovery_.on_log_state(now, envelope.from, *state);
+    return true;
+}
+
+// --- The journal ---
+
+void ReplicaManager::on_replicated_append(Partition& partition) {
+    if (partition.role->leader && !partition.role->leader->cursors.empty()) stream_.queue(partition);
+}
+
+void ReplicaManager::on_log_durable(Now now, Partition& partition, const WrittenEnd& written) {
+    ReplicaRole& role = *partition.role;
+    assert(written.epoch <= role.epoch);
+    // The present role counts only from its own first write.
+    if (written.epoch != role.epoch) return;
+    role.epoch_durable = true;
+    if (role.leader) {
+        role.leader->replicas.on_own_durable(written.end);
+        stream_.queue(partition);  // a follower may wait for records that can be read from the disk only now
+        for (const auto& [from, follow] : std::exchange(role.early, {})) on_follow(now, from, follow);
+        leader_.on_own_progress(now, partition);
+    } else if (role.follower) {
+        follower_.on_log_durable(now, partition, written.end);
+    } else {
+        review_role(now, partition);  // the log is new
+    }
+}
+
+// The transfer of leadership must begin before the rest of the capacity is used up.
+void ReplicaManager::on_nearly_full(Now now) {
+    if (cluster_.can_store(options_.node_id)) review_soon(now);
+}
+
+// --- Time ---
+
+void ReplicaManager::review_soon(Now now) {
+    if (partitions_ > 0) timer_.run_at(now.monotonic_ms);
+}
+
+void ReplicaManager::on_tick(Now now) {
+    if (now.monotonic_ms >= timer_.next_ms()) review_all(now);
+    if (lifecycle_.is_shutting_down()) continue_shutdown(now);
+}
+
+std::uint64_t ReplicaManager::next_tick_ms() const { return std::min(timer_.next_ms(), catch_up_.next_ms()); }
+
+void ReplicaManager::review_all(Now now) {
+    transfer_.check_disk(now);
+    const bool was_paused = timer_.was_paused(now);
+    // A node that has advertised a disk problem must withdraw it, even if it keeps no replicated partition any more.
+    timer_.on_review(now, partitions_ > 0 || !cluster_.can_store(options_.node_id));
+    leader_.begin_review(now);
+    std::string damage_label;
+    for (const auto& [name, topic] : catalogue_.topics()) {
+        if (topic->description.replicas < 2) continue;
+        for (const auto& partition : topic->partitions) {
+            if (partition->role == nullptr) continue;
+            if (was_paused && partition->role->leader) LeaderLease::on_pause(*partition->role->leader);
+            review(now, *topic, *partition, damage_label);
+        }
+    }
+    cluster_.set_own_label(kDamageLabel, std::move(damage_label));
+}
+
+// Only the election changes the role. The other parts at most propose a change.
+void ReplicaManager::review(Now now, const Topic& topic, Partition& partition, std::string& damage_label) {
+    election_.review(now, topic, partition);
+    if (partition.role->leads()) {
+        leader_.review(now, partition);
+        damage_.review(now, topic, partition, damage_label);
+        transfer_.review(now, partition);
+        transfer_.restore_preferred(now, topic, partition);
+    } else if (partition.role->follower) {
+        follower_.review(now, partition);
+        recovery_.consider(now, topic, partition);
+    }
+}
+
+// --- Shutdown ---
+
+void ReplicaManager::begin_shutdown(Now now) {
+    transfer_.begin_shutdown(now);
+    continue_shutdown(now);
+}
+
+void ReplicaManager::continue_shutdown(Now now) {
+    if (has_left_ || !transfer_.resign_all(now)) return;
+    has_left_ = true;
+    if (partitions_ > 0) disks_.store_clean_shutdown(now);
+    cluster_.membership().leave();
+}
+
+}  // namespace sedge::node

@@ -1,0 +1,259 @@
+#include "node/core/replication/replica_stream.h"
+
+#include <algorithm>
+#include <cassert>
+#include <utility>
+
+#include "node/core/base/frames.h"
+#include "node/core/base/mesh_limits.h"
+#include "node/core/log/lost_batches.h"
+#include "node/core/log/recent_cache.h"
+#include "node/core/replication/own_replica.h"
+
+namespace sedge::node {
+namespace {
+
+// nullptr unless this node leads the partition and streams it to `node`.
+FollowerCursor* cursor_of(Partition* partition, NodeId node) {
+    if (!is_led_here(partition)) return nullptr;
+    auto& cursors = partition->role->leader->cursors;
+    const auto found = cursors.find(node);
+    return found == cursors.end() ? nullptr : &found->second;
+}
+
+bool is_in_isr(const Partition& partition, NodeId node, const FollowerCursor& cursor) {
+    return partition.role->leader->replicas.chosen().in_sync({node, cursor.log});
+}
+
+// Makes the leader resend everything that the follower has not acknowledged.
+void rewind_cursor(Now now, FollowerCursor& cursor) {
+    cursor.resend_after_ms = std::min(2 * cursor.resend_after_ms, mesh_limits::kMaxPatienceMs);
+    cursor.next = cursor.acknowledged;
+    cursor.in_flight.clear();
+    cursor.in_flight_bytes = 0;
+    cursor.heard_ms = now.monotonic_ms;
+}
+
+}  // namespace
+
+ReplicaStream::ReplicaStream(Catalogue& catalogue, const Cluster& cluster, DiskReads& reads, CatchUp& catch_up,
+                             ReplicaOutbox& outbox, DamageTracker& damage, const ReplicaListeners& listeners,
+                             ReplicaCounters& counters)
+    : catalogue_(catalogue),
+      cluster_(cluster),
+      disk_(reads),
+      catch_up_(catch_up),
+      outbox_(outbox),
+      damage_(damage),
+      listeners_(listeners),
+      counters_(counters) {}
+
+// --- Records from memory ---
+
+void ReplicaStream::queue(Partition& partition) {
+    if (!std::exchange(partition.role->is_queued, true)) queued_.push_back(partition.id);
+}
+
+void ReplicaStream::run(Now now) {
+    if (queued_.empty() && now.monotonic_ms < catch_up_.next_ms()) return;
+    for (const PartitionId& id : std::exchange(queued_, {})) {
+        Partition* partition = catalogue_.find(id);
+        if (partition == nullptr || partition->role == nullptr) continue;
+        partition->role->is_queued = false;
+        if (!partition->role->leads()) continue;
+        for (auto& [node, cursor] : partition->role->leader->cursors) stream_to(node, *partition, cursor);
+    }
+    while (const auto follower = catch_up_.next(now.monotonic_ms)) {
+        if (!begin_read(now, *follower)) catch_up_.end(now.monotonic_ms, *follower);
+    }
+}
+
+void ReplicaStream::stream_to(NodeId node, Partition& partition, FollowerCursor& cursor) {
+    // The follower would drop the records, and they would be sent again.
+    if (!cluster_.can_store(node) && !is_in_isr(partition, node, cursor)) return;
+    // If retention has passed the cursor, the follower begins a new log.
+    cursor.next = std::max(cursor.next, partition.start);
+    while (!cursor.reading && cursor.next < partition.end && has_window(node, partition, cursor)) {
+        if (const auto lost_to = partition.lost_until(cursor.next)) {
+            send_chunk(node, partition, cursor, *lost_to, lost_batches(partition, cursor.next, *lost_to));
+            continue;
+        }
+        Offset end;
+        auto frames =
+            RecentCache::read(partition, cursor.next, partition.next_lost(cursor.next), mesh_limits::kChunkBytes, &end);
+        if (frames.empty()) return catch_up_.want({node, partition.id}, is_in_isr(partition, node, cursor));
+        send_chunk(node, partition, cursor, end, std::move(frames));
+    }
+}
+
+void ReplicaStream::send_history(NodeId node, Partition& partition, FollowerCursor& cursor,
+                                 std::vector<SharedBytes> lost) {
+    send_chunk(node, partition, cursor, cursor.next, std::move(lost), true);
+}
+
+void ReplicaStream::send_heartbeats(Partition& partition) {
+    for (auto& [node, cursor] : partition.role->leader->cursors) send_chunk(node, partition, cursor, cursor.next, {});
+}
+
+// The chunk begins at the cursor, and moves the cursor to `end`.
+void ReplicaStream::send_chunk(NodeId node, Partition& partition, FollowerCursor& cursor, Offset end,
+                               std::vector<SharedBytes> frames, bool with_history) {
+    assert(partition.role->leader && cursor.next <= end);
+    frames = join_frames(std::move(frames), ReplicaOutbox::kMaxChunkFrames);
+    std::size_t bytes = 0;
+    for (const SharedBytes& frame : frames) bytes += frame.size();
+    const Lineage& history = partition.log->lineage;
+    const bool has_previous = cursor.next > partition.start;
+    Chunk chunk{
+        .partition = partition.id,
+        .epoch = partition.role->epoch,
+        .base = cursor.next,
+        .previous_epoch = has_previous ? history.epoch_of(Offset{cursor.next.value - 1}).value_or(Epoch{}) : Epoch{},
+        .start = partition.start,
+        .end = partition.end,
+        .high_watermark = partition.high_watermark,
+        .lineage = with_history ? std::optional(history) : std::nullopt,
+        .frames = static_cast<std::uint32_t>(frames.size()),
+        .round = partition.role->leader->round,
+    };
+    if (bytes > 0) {
+        windows_[node].bytes += bytes;
+        cursor.in_flight.push_back({end, bytes});
+        cursor.in_flight_bytes += bytes;
+        counters_.replicated_bytes += bytes;
+    }
+    cursor.next = end;
+    cursor.told_watermark = partition.high_watermark;
+    outbox_.add_chunk(node, std::move(chunk), std::move(frames), bytes);
+}
+
+// --- Flow control ---
+
+// After a false result, the follower's next acknowledgement queues the partition again.
+bool ReplicaStream::has_window(NodeId node, const Partition& partition, FollowerCursor& cursor) {
+    const bool is_behind = !is_in_isr(partition, node, cursor);
+    const std::size_t limit = is_behind ? mesh_limits::kCatchUpWindowBytes : mesh_limits::kReplicaWindowBytes;
+    if (cursor.in_flight_bytes >= limit) return false;
+    Window& window = windows_[node];
+    if (window.bytes < mesh_limits::kFollowerWindowBytes / (is_behind ? 2 : 1)) return true;
+    if (!std::exchange(cursor.is_waiting, true)) window.waiting.push_back(partition.id);
+    return false;
+}
+
+void ReplicaStream::release_window(NodeId node, std::size_t bytes) {
+    Window& window = windows_[node];
+    window.bytes -= std::min(window.bytes, bytes);
+    for (std::size_t i = 0; i < mesh_limits::kWokenAtOnce && !window.waiting.empty(); ++i) {
+        Partition* partition = catalogue_.find(window.waiting.front());
+        window.waiting.pop_front();
+        if (FollowerCursor* cursor = cursor_of(partition, node)) {
+            cursor->is_waiting = false;
+            queue(*partition);
+        }
+    }
+}
+
+void ReplicaStream::on_acknowledged(Now now, NodeId node, const Partition& partition, FollowerCursor& cursor,
+                                    Offset end) {
+    cursor.acknowledged = std::max(cursor.acknowledged, end);
+    for (; !cursor.in_flight.empty() && cursor.in_flight.front().end <= end; cursor.in_flight.pop_front()) {
+        const std::size_t bytes = cursor.in_flight.front().bytes;
+        assert(cursor.in_flight_bytes >= bytes);
+        cursor.resend_after_ms = std::max(cursor.resend_after_ms - cursor.resend_after_ms / 16, mesh_limits::kResendMs);
+        cursor.in_flight_bytes -= bytes;
+        release_window(node, bytes);
+    }
+    if (cursor.in_flight.empty() && !cursor.reading) catch_up_.end(now.monotonic_ms, {node, partition.id});
+}
+
+void ReplicaStream::drop_follower(Now now, NodeId node, Partition& partition) {
+    catch_up_.end(now.monotonic_ms, {node, partition.id});
+    partition.role->leader->cursors.erase(node);
+}
+
+// --- Records from the disk ---
+
+// False if there is nothing to read.
+bool ReplicaStream::begin_read(Now now, const CatchUp::Follower& follower) {
+    Partition* partition = catalogue_.find(follower.partition);
+    FollowerCursor* cursor = cursor_of(partition, follower.node);
+    if (cursor == nullptr) return false;
+    // Beyond the durable end the journal finds nothing, or records that were truncated earlier.
+    const Offset end = std::min(partition->role->leader->replicas.own_end(), partition->next_lost(cursor->next));
+    if (cursor->reading || cursor->next >= end || partition->lost_until(cursor->next)) return false;
+    // The follower gains if, since the last read, it got at least twice as many records as the log did.
+    const bool gains =
+        2 * (partition->end - cursor->end_then) <= cursor->next - std::min(cursor->next, cursor->read_from);
+    if (!gains && cursor->end_then != Offset{}) catch_up_.hurry(follower);
+    cursor->read_from = cursor->next;
+    cursor->end_then = partition->end;
+    cursor->reading = true;
+    const std::size_t max_bytes = catch_up_.piece_bytes(now.monotonic_ms, follower);
+    const std::uint64_t id = disk_.start(ReadRecords{0, partition->id, cursor->next, end, max_bytes}, *this);
+    reads_.emplace(id, Read{follower, partition->role->epoch, cursor->next});
+    ++counters_.replica_reads;
+    return true;
+}
+
+void ReplicaStream::on_read(Now now, std::uint64_t read_id, ReadResult& result) {
+    const auto entry = reads_.extract(read_id);
+    assert(!entry.empty());
+    const Read& read = entry.mapped();
+    if (send_read(now, read, result)) {
+        catch_up_.on_sent(now.monotonic_ms, read.follower);
+    } else {
+        catch_up_.end(now.monotonic_ms, read.follower);
+    }
+}
+
+// False if nothing was sent. The next review tries again.
+bool ReplicaStream::send_read(Now now, const Read& read, ReadResult& result) {
+    Partition* partition = catalogue_.find(read.follower.partition);
+    FollowerCursor* cursor = cursor_of(partition, read.follower.node);
+    if (cursor == nullptr || partition->role->epoch != read.epoch) return false;
+    cursor->reading = false;
+    if (cursor->next != read.from) {
+        queue(*partition);
+        return false;
+    }
+    // Records below the log start may be missing without any damage.
+    if (result.outcome == ReadResult::Outcome::damaged && read.from >= partition->start) {
+        listeners_.damage->on_damage(now, *partition, read.from, result.next_offset);
+        damage_.resign_if_damaged(now, *partition);
+    }
+    if (result.outcome != ReadResult::Outcome::found || result.batches.empty()) return false;
+    const Offset end = end_of_batches(cursor->next, result.batches);
+    send_chunk(read.follower.node, *partition, *cursor, end, std::move(result.batches));
+    queue(*partition);
+    return true;
+}
+
+// --- The periodic review ---
+
+void ReplicaStream::begin_review() {
+    for (auto& [node, window] : windows_) window.bytes = 0;
+}
+
+void ReplicaStream::review(Now now, Partition& partition) {
+    auto& cursors = partition.role->leader->cursors;
+    // Reads for a dead follower would keep others waiting for the disk. A follower that returns sends a new request,
+    // perhaps before gossip knows that it is back.
+    for (auto at = cursors.begin(); at != cursors.end();) {
+        const auto& [node, cursor] = *at++;
+        const bool is_silent = now.monotonic_ms >= cursor.heard_ms + mesh_limits::kAwayMs;
+        if (is_silent && cluster_.is_gone(now, node)) drop_follower(now, node, partition);
+    }
+    const bool is_heartbeat_due = now.monotonic_ms / mesh_limits::kHeartbeatMs !=
+                                  (now.monotonic_ms - mesh_limits::kRoleTickMs) / mesh_limits::kHeartbeatMs;
+    for (auto& [node, cursor] : cursors) {
+        const bool is_stuck = !cursor.in_flight.empty() && now.monotonic_ms >= cursor.heard_ms + cursor.resend_after_ms;
+        if (is_stuck) rewind_cursor(now, cursor);
+        windows_[node].bytes += cursor.in_flight_bytes;
+        if (cursor.next < partition.end && !cursor.reading) queue(partition);
+        if (is_heartbeat_due || cursor.told_watermark < partition.high_watermark) {
+            send_chunk(node, partition, cursor, cursor.next, {});
+        }
+    }
+}
+
+}  // namespace sedge::node

@@ -1,0 +1,77 @@
+// Sends a leader's records to its followers: from memory, or from the disk when CatchUp allows it. Moves the followers'
+// cursors and bounds the bytes in flight, for each partition and for each node.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <vector>
+
+#include "node/core/journal/disk_reads.h"
+#include "node/core/replication/catch_up.h"
+#include "node/core/replication/damage_tracker.h"
+#include "node/core/replication/replica_outbox.h"
+
+namespace sedge::node {
+
+class ReplicaStream final : private ReadOwner {
+  public:
+    ReplicaStream(Catalogue& catalogue, const Cluster& cluster, DiskReads& reads, CatchUp& catch_up,
+                  ReplicaOutbox& outbox, DamageTracker& damage, const ReplicaListeners& listeners,
+                  ReplicaCounters& counters);
+
+    // The next run() sends the partition's followers what they lack.
+    void queue(Partition& partition);
+    // Runs beside the leader's own write, so that followers store the records while the leader does.
+    void run(Now now);
+
+    // --- For a partition that this node leads ---
+    // Responds to a Follow with the leader epoch history. `lost`: batches of lost records below the cursor.
+    void send_history(NodeId node, Partition& partition, FollowerCursor& cursor, std::vector<SharedBytes> lost);
+    // Sends every follower a chunk without records, which carries the high watermark and the current round.
+    void send_heartbeats(Partition& partition);
+    // The follower has stored everything below `end`.
+    void on_acknowledged(Now now, NodeId node, const Partition& partition, FollowerCursor& cursor, Offset end);
+    void drop_follower(Now now, NodeId node, Partition& partition);
+
+    // --- The periodic review: begin_review() once, then review() for each partition that this node leads ---
+    void begin_review();
+    // Forgets dead followers, resends what seems lost, and sends heartbeats.
+    void review(Now now, Partition& partition);
+
+  private:
+    // The bytes in flight to one node, over all partitions. Each review counts them anew, so the code that ends a
+    // partition's stream need not correct them.
+    struct Window {
+        std::size_t bytes = 0;
+        std::deque<PartitionId> waiting;
+    };
+    struct Read {
+        CatchUp::Follower follower;
+        Epoch epoch;
+        Offset from;
+    };
+
+    void stream_to(NodeId node, Partition& partition, FollowerCursor& cursor);
+    bool has_window(NodeId node, const Partition& partition, FollowerCursor& cursor);
+    void release_window(NodeId node, std::size_t bytes);
+    bool begin_read(Now now, const CatchUp::Follower& follower);
+    void on_read(Now now, std::uint64_t read_id, ReadResult& result) override;
+    bool send_read(Now now, const Read& read, ReadResult& result);
+    void send_chunk(NodeId node, Partition& partition, FollowerCursor& cursor, Offset end,
+                    std::vector<SharedBytes> frames, bool with_history = false);
+
+    Catalogue& catalogue_;
+    const Cluster& cluster_;
+    DiskReads& disk_;
+    CatchUp& catch_up_;
+    ReplicaOutbox& outbox_;
+    DamageTracker& damage_;
+    const ReplicaListeners& listeners_;
+    ReplicaCounters& counters_;
+    std::vector<PartitionId> queued_;
+    std::map<NodeId, Window> windows_;
+    std::map<std::uint64_t, Read> reads_;  // by read id
+};
+
+}  // namespace sedge::node

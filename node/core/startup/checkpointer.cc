@@ -1,0 +1,36 @@
+#include "node/core/startup/checkpointer.h"
+
+#include "node/core/log/checkpoint.h"
+#include "node/core/log/replica_role.h"
+
+namespace sedge::node {
+
+Checkpointer::Checkpointer(const Catalogue& catalogue, WriteQueue& writes, AcceptorStore& acceptor,
+                           MemberStore& members, RecordClock& clock, LogAppender& appender, DiskHistory& disks)
+    : catalogue_(catalogue),
+      writes_(writes),
+      acceptor_(acceptor),
+      members_(members),
+      clock_(clock),
+      appender_(appender),
+      disks_(disks) {}
+
+void Checkpointer::append_checkpoint(Now now, bool is_first) {
+    writes_.append(
+        {EntryType::checkpoint, {}, {}, SharedBytes::take(encode_checkpoint(catalogue_, clock_.is_journaled()))});
+    // The checkpoint entry holds only the topics. The entries behind it replace the rest of the earlier state.
+    clock_.mark(now);
+    acceptor_.append_checkpoint();
+    members_.append_checkpoint();
+    disks_.append_checkpoint();
+    if (!is_first) return;
+    // The logs that this incarnation has made at startup become durable with this write.
+    for (const auto& [name, topic] : catalogue_.topics()) {
+        for (const auto& partition : topic->partitions) {
+            if (partition->role != nullptr && !partition->role->epoch_durable)
+                appender_.report_when_durable(*partition);
+        }
+    }
+}
+
+}  // namespace sedge::node

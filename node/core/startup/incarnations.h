@@ -1,0 +1,31 @@
+// Remembers which incarnation of each node the mesh has admitted, and judges peer messages by it.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <vector>
+
+#include "node/core/startup/disk_history.h"
+
+namespace sedge::node {
+
+class Incarnations {
+  public:
+    Incarnations(const Cluster& cluster, DiskHistory& disks) : cluster_(cluster), disks_(disks) {}
+
+    // The node's register names this incarnation. True if it named another one before.
+    bool on_admitted(NodeId node, std::uint64_t nonce);
+    // True for a late message of an earlier incarnation, and for a message of a process that has been replaced.
+    bool is_superseded(const PeerEnvelope& envelope) const;
+    // Remembers the disk mark that the message carries.
+    void hear_disk_mark(const PeerEnvelope& envelope);
+    // Reports the running members that are too old for the mesh's feature level.
+    void add_problems(std::vector<HealthProblem>& all) const;
+
+  private:
+    const Cluster& cluster_;
+    DiskHistory& disks_;
+    std::map<NodeId, std::uint64_t> nonces_;
+};
+
+}  // namespace sedge::node

@@ -1,0 +1,106 @@
+#include "node/core/startup/join_service.h"
+
+#include <utility>
+
+#include "node/core/base/errors.h"
+
+namespace sedge::node {
+
+JoinService::JoinService(const BrokerOptions& options, const Lifecycle& lifecycle, const Cluster& cluster,
+                         PeerSender& peers, PeerNotes& notes, const DiskHistory& disks, StartupFencing& fencing)
+    : options_(options),
+      lifecycle_(lifecycle),
+      cluster_(cluster),
+      peers_(peers),
+      notes_(notes),
+      disks_(disks),
+      fencing_(fencing) {}
+
+bool JoinService::on_join_request(Now now, const PeerEnvelope& envelope) {
+    const auto request = decode_join_request(envelope.payload);
+    if (!request || request->self.id != envelope.from) return false;
+    const Member& joiner = request->self;
+    const std::string& address = joiner.facts.peer_address;
+    if (joiner.id == options_.node_id) {
+        reject_copy(envelope, address);
+        return true;
+    }
+    fencing_.on_join_request(joiner.id, address);
+    const Member* namesake = cluster_.member(joiner.facts.name);
+    const bool is_name_taken = namesake != nullptr && namesake->id != joiner.id && namesake->is_living();
+    notes_.on_join_request(now.monotonic_ms, joiner, is_name_taken);
+    // A node that is starting only remembers who was alive, and a namesake at the joiner's own address is about to be
+    // found dead. In both cases the joiner gets no response, and retries.
+    if (is_name_taken && (!lifecycle_.may_replicate() || namesake->facts.peer_address == address)) return true;
+    JoinAnswer response;
+    response.refused = reason_to_reject(joiner, is_name_taken);
+    if (response.refused.empty()) {
+        response.mesh_id = options_.mesh_id;
+        response.members = members_for(envelope);
+    }
+    respond(envelope, address, response);
+    return true;
+}
+
+std::string JoinService::reason_to_reject(const Member& joiner, bool is_name_taken) {
+    if (feature_level_of(joiner) < cluster_.feature_level()) return too_old_for_mesh(joiner, cluster_.feature_level());
+    if (is_name_taken) {
+        return "a node named '" + joiner.facts.name + "' is alive in this mesh; give this one another --name";
+    }
+    if (cluster_.member(joiner.id) != nullptr || cluster_.membership().known() < limits::kMaxNodes) return {};
+    std::string reason = "the mesh has " + std::to_string(limits::kMaxNodes) + " nodes, which is the most";
+    limits_->on_limit("nodes", reason);
+    return reason;
+}
+
+std::vector<Member> JoinService::members_for(const PeerEnvelope& request) const {
+    std::vector<Member> members = cluster_.members();
+    // A node that knows this one learns the others by gossip. A full list from every member would cost the square of
+    // the mesh's size.
+    if (request.to != NodeId{}) {
+        std::erase_if(members,
+                      [&](const Member& each) { return each.id != options_.node_id && each.id != request.from; });
+    }
+    if (lifecycle_.may_gossip()) return members;
+    // What an unannounced incarnation remembers of the joiner may be outdated. It may also be a copy, so its own entry
+    // must not supersede any other.
+    std::erase_if(members, [&](const Member& each) { return each.id == request.from; });
+    for (Member& each : members) {
+        if (each.id == options_.node_id) each.incarnation = 0;
+    }
+    return members;
+}
+
+// The request has this node's own id. While this process is not admitted either, the disk with more commits wins.
+void JoinService::reject_copy(const PeerEnvelope& request, const std::string& address) {
+    if (request.from_nonce == options_.start_nonce) return;
+    if (!lifecycle_.may_replicate() && disks_.own_mark().synced < request.disk.synced) return;
+    std::string reason = node_name(options_) + " runs already, at " + options_.peer_address +
+                         ", and this data directory is a copy of its: start with an empty one, and another --name";
+    respond(request, address, {std::move(reason), {}, {}});
+}
+
+// The response goes to the address in the request, because another process may have the joiner's name or even its id.
+void JoinService::respond(const PeerEnvelope& request, const std::string& address, const JoinAnswer& response) {
+    if (address.empty()) return;
+    const auto send = [&](PeerKind kind, const Buffer& payload) {
+        PeerEnvelope envelope{kPeerVersion, options_.mesh_id, options_.node_id, options_.start_nonce, request.from,
+                              kind,         payload};
+        envelope.yours = {request.disk.memory, disks_.most_heard(request.disk.memory)};
+        envelope.asked_by = request.from_nonce;
+        peers_.send_to_address(request.from, address, envelope);
+    };
+    // A process that was replaced while it was partitioned learns of it only here: all other messages for its node go
+    // to its successor.
+    const RegisterKey key = life_key(request.from);
+    if (const ChosenValue* admitted = cluster_.registers().known(key)) {
+        Buffer update;
+        encode_register_news({{key, *admitted}}, update);
+        send(PeerKind::register_news, update);
+    }
+    Buffer payload;
+    encode_join_answer(response, payload);
+    send(PeerKind::join_answer, payload);
+}
+
+}  // namespace sedge::node
