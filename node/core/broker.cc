@@ -1,172 +1,177 @@
-// The front door: takes events and hands them to the parts.
+// Hands each event to its part, and fixes the order in which the parts run at startup, at a tick and at the end of a
+// loop iteration.
 #include "node/core/broker.h"
 
 #include <algorithm>
 
-#include "node/core/broker_monitor.h"
+#include "node/core/broker_parts.h"
 
 namespace sedge::node {
-
-Broker::State::State(BrokerOptions broker_options) : options(std::move(broker_options)), monitor(std::make_unique<Monitor>(*this)) {
-    peers.connect(fencing);
-    responder.connect(*this);
-    writes.connect(appender, checkpointer, completion);
-    appender.connect(replicas);
-    fencing.connect(replicas);
-    joins.connect(*this);
-    replicas.connect({this, this, this, this});
-}
-
-void Broker::State::on_limit(std::string_view limit, std::string_view message) { monitor->events().on_limit(limit, message); }
-void Broker::State::on_register(Now now, const Partition& partition, const PartitionRegister& chosen) { monitor->on_register(now, partition, chosen); }
-void Broker::State::on_damage(Now now, Partition& partition, Offset from, Offset to) { monitor->on_damage(now, partition, from, to); }
-void Broker::State::suspect_damage(const Partition& partition, Offset offset) { monitor->suspect_damage(partition, offset); }
-bool Broker::State::may_refill(const Partition& partition) { return monitor->repair().may_refill(partition); }
-
-std::optional<std::uint64_t> Broker::State::oldest_delayed_response_ms(const PartitionId& partition) const {
-    if (partition != groups.log || groups.held.empty()) return std::nullopt;
-    return groups.held.front().since_ms;
-}
-
-Broker::State::~State() = default;
-
-Broker::Broker(BrokerOptions options) : state_(std::make_unique<State>(std::move(options))) {}
-Broker::~Broker() = default;
-
-Status Broker::restore_checkpoint(ByteView checkpoint) { return state_->replay.restore_checkpoint(checkpoint); }
-Status Broker::restore_entry(const JournalEntry& entry, ByteView payload) { return state_->replay.restore_entry(entry, payload); }
-void Broker::restore_lost(const PartitionId& partition, Offset end) { state_->replay.restore_lost(partition, end); }
-void Broker::restore_unknown_loss() { state_->replay.restore_unknown_loss(); }
-void Broker::on_synced(std::uint64_t commit) { state_->disks.on_synced(commit); }
-void Broker::on_durable(Now now, WriteToken token) { state_->writes.on_durable(now, token); }
-
-void Broker::start(Now now, JournalRoom room) {
-    State& s = *state_;
-    s.next_retention_ms = now.monotonic_ms + s.options.retention_check_interval_ms;
-    s.writes.on_room(room);
-    s.clock.start(now, s.replay.gaps() != 0);
-    // On a full disk there is nothing to write to yet: then on_room() begins the first segment.
-    s.start_mesh(now);
-    s.monitor->start(now);
-    s.writes.open_first_segment(now);
-}
-
 namespace {
 
-// A request that could not be understood; its sender is told if it can be.
-ErrorResponse misunderstood(const RequestError& error) {
-    ErrorResponse response{error.status, {}, {}, {}};
-    if (error.status.code == ErrorCode::unsupported_version)
-        response.min_version = response.max_version = limits::kProtocolVersion;
-    return response;
-}
+// A decision of the registers may cause new proposals at once. What is left after these rounds waits for the next
+// loop iteration.
+constexpr int kMaxRegisterRounds = 8;
 
 }  // namespace
 
-void Broker::on_message(Now now, const ConnectionId& from, InboundMessage& message) { state_->on_client(now, from, message); }
+Broker::Broker(BrokerOptions options) : parts_(std::make_unique<Parts>(std::move(options))) {}
+Broker::~Broker() = default;
 
-void Broker::State::on_client(Now now, const ConnectionId& from, InboundMessage& message) {
-    if (message.frames() == 0) {
-        ++counters.undecodable;
-        return;
-    }
-    const auto decoded = decode_request(message.bytes(0));
-    if (const auto* error = std::get_if<RequestError>(&decoded)) {
-        if (!error->correlation_id) {
-            ++counters.undecodable;
-            return;
-        }
-        responder.count_error(error->status.code);
-        return responder.respond(from, *error->correlation_id, misunderstood(*error));
-    }
-    const auto& request = std::get<Request>(decoded);
-    const RequestBody& body = request.body;
-    if (route(now, from, request, message)) return;
-    if (std::holds_alternative<ProduceRequest>(body)) return on_produce(now, from, request, message);
-    if (!responder.accounts().may_ask(from))
-        return responder.reject(from, request.correlation_id, unread_answers());
-    if (std::holds_alternative<FetchRequest>(body)) return on_fetch(now, from, request);
-    ++counters.other_requests;
-    if (std::holds_alternative<ListOffsetsRequest>(body)) return on_list_offsets(from, request);
-    if (std::holds_alternative<MetadataRequest>(body)) return on_metadata(from, request);
-    if (std::holds_alternative<HelloRequest>(body)) return on_hello(from, request);
-    if (std::holds_alternative<DescribeTopicRequest>(body)) return on_describe_topic(now, from, request);
-    if (std::holds_alternative<ClusterInfoRequest>(body)) return on_cluster_info(from, request);
-    if (std::holds_alternative<ClusterHealthRequest>(body)) return monitor->on_cluster_health(now, from, request.correlation_id);
-    if (is_about_groups(body)) return on_group_request(now, from, request);
-    if (lifecycle.is_shutting_down())
-        return responder.reject(from, request.correlation_id, stopping(options));
-    if (std::holds_alternative<CreateTopicRequest>(body)) return on_create_topic(now, from, request);
-    if (std::holds_alternative<AlterTopicRequest>(body)) return on_alter_topic(now, from, request);
-    if (const auto* recover = std::get_if<RecoverTopicRequest>(&body)) return recovery.on_recover_topic(now, from, request.correlation_id, *recover);
-    on_delete_topic(now, from, request);
+// --- Startup and shutdown ---
+
+Status Broker::restore_checkpoint(ByteView checkpoint) { return parts_->replay.restore_checkpoint(checkpoint); }
+
+Status Broker::restore_entry(const JournalEntry& entry, ByteView payload) {
+    return parts_->replay.restore_entry(entry, payload);
 }
 
-void Broker::on_reply_taken(const ConnectionId& from, std::size_t reply_bytes) {
-    state_->responder.accounts().on_taken(from, reply_bytes);
-}
+void Broker::restore_lost(const PartitionId& partition, Offset end) { parts_->replay.restore_lost(partition, end); }
 
-void Broker::on_room(Now now, JournalRoom room) {
-    State& s = *state_;
-    s.writes.on_room(room);
-    s.writes.open_first_segment(now);
-}
+void Broker::restore_unknown_loss() { parts_->replay.restore_unknown_loss(); }
 
-void Broker::on_storage_problems(std::vector<HealthProblem> problems) { state_->monitor->storage().on_journal_problems(std::move(problems)); }
-
-void Broker::on_tick(Now now) {
-    State& s = *state_;
-    s.tick_mesh(now);
-    s.tick_groups(now);
-    s.monitor->on_tick(now);
-    for (PendingFetch& fetch : s.waiters.take_expired(now.monotonic_ms, s.catalogue)) {
-        s.responder.accounts().end_wait(fetch.from);
-        s.serve(std::move(fetch), false);
-    }
-    if (now.monotonic_ms < s.next_retention_ms) return;
-    s.next_retention_ms = now.monotonic_ms + s.options.retention_check_interval_ms;
-    s.apply_retention(now);
-    s.clock.mark_while_idle(now);
-    s.writes.roll_if_old(now);
+void Broker::start(Now now, JournalRoom room) {
+    Parts& p = *parts_;
+    p.lifecycle.start(now.monotonic_ms);
+    p.writes.on_room(room);
+    p.clock.start(now, p.replay.gaps() != 0);
+    const std::vector<Member> remembered = p.members.remembered();
+    p.cluster.start(now, remembered, p.acceptor.is_stored());
+    p.clock.on_members_changed(now);
+    p.fencing.start(now, remembered);
+    p.applier.start(now);
+    p.retention.start(now);
+    p.integrity.start(now, p.replay.gaps());
+    p.monitor.start(now);
+    p.writes.open_first_segment(now);  // on a full disk, on_room() does it later
 }
 
 void Broker::begin_shutdown(Now now) {
-    State& s = *state_;
-    s.lifecycle.begin_shutdown();
-    s.replicas.begin_shutdown(now);
-    s.clock.mark_while_idle(now);
-    for (PendingFetch& fetch : s.waiters.take_expired(UINT64_MAX, s.catalogue)) {
-        s.responder.accounts().end_wait(fetch.from);
-        s.serve(std::move(fetch), false);
+    Parts& p = *parts_;
+    p.lifecycle.begin_shutdown();
+    p.replicas.begin_shutdown(now);
+    p.clock.mark_while_idle(now);
+    p.fetch.begin_shutdown();
+}
+
+// --- Events ---
+
+void Broker::on_message(Now now, const ConnectionId& from, InboundMessage& message) {
+    parts_->requests.on_request(now, from, message);
+}
+
+void Broker::on_peer_message(Now now, InboundMessage& message) { parts_->peer_messages.on_message(now, message); }
+
+void Broker::on_peer_lost(Now now, NodeId peer) {
+    if (parts_->cluster.has_started()) parts_->cluster.membership().on_connection_lost(now.monotonic_ms, peer);
+}
+
+void Broker::on_durable(Now now, WriteToken token) { parts_->writes.on_durable(now, token); }
+
+void Broker::on_synced(std::uint64_t commit) { parts_->disks.on_synced(commit); }
+
+void Broker::on_read(Now now, std::uint64_t read_id, ReadResult result) { parts_->reads.on_read(now, read_id, result); }
+
+void Broker::on_reply_taken(const ConnectionId& from, std::size_t reply_bytes) {
+    parts_->responder.accounts().on_taken(from, reply_bytes);
+}
+
+void Broker::on_room(Now now, JournalRoom room) {
+    parts_->writes.on_room(room);
+    parts_->writes.open_first_segment(now);
+}
+
+void Broker::on_storage_problems(std::vector<HealthProblem> problems) {
+    parts_->integrity.on_journal_problems(std::move(problems));
+}
+
+// --- Ticks ---
+
+void Broker::on_tick(Now now) {
+    Parts& p = *parts_;
+    p.gossiper.on_tick(now);
+    if (now.monotonic_ms >= p.cluster.registers().next_tick_ms()) p.cluster.registers().on_tick(now.monotonic_ms);
+    if (p.voters.is_due(now)) {
+        p.voters.review(now);
+        p.upgrade.review(now);
     }
-}
-
-void Broker::take_effects(Now now, Effects& out) {
-    State& s = *state_;
-    s.pump_mesh(now);
-    s.release_group_replies(now);
-    s.writes.submit(now);
-    s.replicas.stream(now);
-    s.replicas.flush();
-    s.plain_records.end_turn();
-    out.clear();
-    std::swap(out, s.effects);  // so that both keep their memory
-}
-
-bool Broker::wants_input() const { return state_->writes.wants_input(); }
-
-bool Broker::is_idle() const {
-    const State& s = *state_;
-    if (s.lifecycle.is_shutting_down() && !s.replicas.has_left()) return false;
-    return s.writes.is_idle() && s.reads.empty() && s.queued_reads.empty();
+    p.replicas.on_tick(now);
+    p.fencing.on_tick(now);
+    p.forwarder.on_tick(now);
+    p.proposer.on_tick(now);
+    p.recovery.on_tick(now);
+    p.group_log.on_tick(now);
+    p.health.on_tick(now);
+    p.integrity.on_tick(now);
+    p.monitor.on_tick(now);
+    p.fetch.on_tick(now);
+    p.retention.on_tick(now);
 }
 
 std::uint64_t Broker::next_tick_ms() const {
-    return std::min({state_->next_retention_ms, state_->waiters.next_deadline_ms().value_or(UINT64_MAX), state_->next_mesh_tick_ms(),
-                     state_->next_groups_tick_ms(), state_->monitor->next_tick_ms()});
+    const Parts& p = *parts_;
+    if (!p.cluster.has_started()) return 0;
+    return std::min({p.gossiper.next_tick_ms(), p.cluster.registers().next_tick_ms(), p.voters.next_tick_ms(),
+                     p.replicas.next_tick_ms(), p.fencing.next_tick_ms(), p.forwarder.next_tick_ms(),
+                     p.proposer.next_tick_ms(), p.topics.next_tick_ms(), p.recovery.next_tick_ms(),
+                     p.group_log.next_tick_ms(), p.health.next_tick_ms(), p.integrity.next_tick_ms(),
+                     p.monitor.next_tick_ms(), p.fetch.next_tick_ms(), p.retention.next_tick_ms()});
 }
 
-std::vector<HealthProblem> Broker::health(Now now) const { return state_->problems(now); }
+// --- The end of a loop iteration ---
+
+void Broker::take_effects(Now now, Effects& out) {
+    Parts& p = *parts_;
+    settle_membership(now);
+    settle_registers(now);
+    p.disks.store_marks(now);
+    p.replicas.flush();
+    p.group_log.release_responses(now);
+    p.writes.submit(now);
+    p.replicas.stream(now);  // the followers write in parallel with this node
+    p.replicas.flush();
+    p.fetch.end_iteration();
+    out.clear();
+    std::swap(out, p.effects);  // both keep their memory
+}
+
+void Broker::settle_membership(Now now) {
+    Parts& p = *parts_;
+    for (const Membership::Change& change : p.cluster.take_member_changes()) {
+        p.monitor.on_member_change(change);
+        p.gossiper.on_member_change(now, change);
+        if (!change.now.is_living()) p.forwarder.on_node_down(now, change.now.id);
+    }
+    if (p.cluster.refresh_members()) {
+        p.clock.on_members_changed(now);
+        p.members.on_members_changed(now);
+        p.replicas.review_soon(now);
+        p.fencing.on_members_changed(now);
+    }
+    p.gossiper.flush(now);
+}
+
+void Broker::settle_registers(Now now) {
+    Parts& p = *parts_;
+    for (int round = 0; round < kMaxRegisterRounds; ++round) {
+        p.register_updates.apply_updates(now);
+        p.cluster.run_continuations(now);
+        p.topics.release_responses(now);
+        if (!p.acceptor.has_output() || !p.acceptor.flush(now)) return;
+    }
+}
+
+// --- State ---
+
+bool Broker::wants_input() const { return parts_->writes.wants_input(); }
+
+bool Broker::is_idle() const {
+    const Parts& p = *parts_;
+    if (p.lifecycle.is_shutting_down() && !p.replicas.has_left()) return false;
+    return p.writes.is_idle() && p.fetch.is_idle();
+}
+
+std::vector<HealthProblem> Broker::health(Now now) const { return parts_->reporter.problems(now); }
 
 std::vector<Broker::PartitionView> Broker::partitions() const {
     std::vector<PartitionView> out;
@@ -175,18 +180,18 @@ std::vector<Broker::PartitionView> Broker::partitions() const {
 }
 
 void Broker::partitions(std::vector<PartitionView>& out) const {
-    out.resize(state_->catalogue.partitions());
+    out.resize(parts_->catalogue.partitions());
     auto view = out.begin();
-    for (const auto& [name, topic] : state_->catalogue.topics()) {
+    for (const auto& [name, topic] : parts_->catalogue.topics()) {
         for (const auto& partition : topic->partitions) {
             view->id = partition->id;
             view->topic = name;
             view->start = partition->start;
             view->end = partition->end;
             view->high_watermark = partition->high_watermark;
-            view->is_kept = state_->directory.keeps_here(*topic, partition->id.partition);
+            view->is_kept = parts_->directory.keeps_here(*topic, partition->id.partition);
             const ReplicaRole* role = partition->role.get();
-            view->leads = role != nullptr && role->leads();
+            view->leads = partition->is_leader();
             view->epoch = role == nullptr ? Epoch{} : role->epoch;
             view->log = partition->log == nullptr ? 0 : partition->log->id.value;
             view->isr.clear();

@@ -93,8 +93,11 @@ class Broker {
 
   private:
     void add_mesh_metrics(std::vector<Metric>& out) const;
-    struct State;
-    std::unique_ptr<State> state_;
+    void settle_membership(Now now);
+    void settle_registers(Now now);
+
+    struct Parts;  // broker_parts.h
+    std::unique_ptr<Parts> parts_;
 };
 
 }  // namespace sedge::node

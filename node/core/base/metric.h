@@ -17,4 +17,12 @@ struct Metric {
     double value = 0;
 };
 
+inline void add_counter(std::vector<Metric>& out, const char* name, const char* help, std::uint64_t value) {
+    out.push_back({name, help, true, {}, static_cast<double>(value)});
+}
+
+inline void add_gauge(std::vector<Metric>& out, const char* name, const char* help, std::uint64_t value) {
+    out.push_back({name, help, false, {}, static_cast<double>(value)});
+}
+
 }  // namespace sedge::node

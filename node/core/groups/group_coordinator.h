@@ -17,13 +17,11 @@
 #include "node/core/log/catalogue.h"
 #include "node/core/base/effects.h"
 #include "node/core/groups/group_records.h"
+#include "node/core/requests/heartbeat_wait.h"
 #include "schema/request.h"
 #include "schema/response.h"
 
 namespace sedge::node {
-
-// Of a heartbeat: its member has to ask again well before its session ends.
-constexpr std::uint32_t longest_wait_ms(std::uint32_t session_ms) { return session_ms / 3; }
 
 struct GroupLimits {
     std::size_t record_bytes = 0;   // that the members of one group may take

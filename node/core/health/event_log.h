@@ -9,13 +9,14 @@
 #include <vector>
 
 #include "node/core/base/effects.h"
+#include "node/core/base/limit_listener.h"
 #include "node/core/membership/membership.h"
 
 namespace sedge::node {
 
 struct TopicDescription;
 
-class EventLog {
+class EventLog final : public LimitListener {
   public:
     // Leader changes are gathered for this long. More than kMaxLeaderLines of them become one line.
     static constexpr std::uint64_t kGatherMs = 500;
@@ -32,7 +33,7 @@ class EventLog {
     void on_topic_deleted(const TopicDescription& topic);
     void on_leader_changed(std::uint64_t now_ms, std::string partition, std::string from, std::string to, Epoch epoch);
     // `limit` names the limit or the error code. `reason` is the text that the client or peer got.
-    void on_limit(std::string_view limit, std::string_view reason);
+    void on_limit(std::string_view limit, std::string_view reason) override;
     void on_repaired(std::string partition, Offset from, Offset to, std::string source);
 
     void on_tick(std::uint64_t now_ms);

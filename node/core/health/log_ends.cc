@@ -53,7 +53,7 @@ void LogEnds::send_changes(std::uint64_t now_ms) {
     for (const auto& [name, topic] : catalogue_.topics()) {
         for (const auto& partition : topic->partitions) {
             if (sent_.ends.size() == LogEndsMessage::kMaxEnds) break;
-            if (!node_.leads(*topic, partition->id.partition)) continue;
+            if (!directory_.leads_here(*topic, partition->id.partition)) continue;
             const LogEnd current{partition->id, partition->start, partition->high_watermark};
             const auto known = acknowledged_.find(partition->id);
             if (known == acknowledged_.end() || known->second != current) sent_.ends.push_back(current);
@@ -100,7 +100,7 @@ std::optional<LogEnd> LogEnds::find(const Topic& topic, const Partition& partiti
     const LogEnd local{partition.id, partition.start, partition.high_watermark};
     const auto heard = received_.find(partition.id);
     if (heard == received_.end())
-        return node_.keeps(topic, partition.id.partition) ? std::optional(local) : std::nullopt;
+        return directory_.keeps_here(topic, partition.id.partition) ? std::optional(local) : std::nullopt;
     return LogEnd{partition.id, std::max(local.start, heard->second.start),
                   std::max(local.high_watermark, heard->second.high_watermark)};
 }
@@ -108,7 +108,7 @@ std::optional<LogEnd> LogEnds::find(const Topic& topic, const Partition& partiti
 void LogEnds::send(NodeId to, const LogEndsMessage& message) {
     Buffer payload;
     encode_log_ends(message, payload);
-    node_.send(to, PeerKind::log_ends, payload, {});
+    peers_.send(to, PeerKind::log_ends, payload);
 }
 
 }  // namespace sedge::node

@@ -9,7 +9,9 @@
 #include <optional>
 #include <vector>
 
-#include "node/core/replication/node_context.h"
+#include "node/core/log/catalogue.h"
+#include "node/core/peer/peer_sender.h"
+#include "node/core/replication/partition_directory.h"
 
 namespace sedge::node {
 
@@ -36,8 +38,8 @@ class LogEnds {
     static constexpr std::uint64_t kIntervalMs = 1'000;
     static constexpr std::uint64_t kResendMs = 5'000;
 
-    LogEnds(Catalogue& catalogue, NodeContext& node, std::uint64_t first_sequence)
-        : catalogue_(catalogue), node_(node), sent_{first_sequence, {}} {}
+    LogEnds(Catalogue& catalogue, PeerSender& peers, const PartitionDirectory& directory, std::uint64_t first_sequence)
+        : catalogue_(catalogue), peers_(peers), directory_(directory), sent_{first_sequence, {}} {}
 
     // Call every kIntervalMs while another node coordinates the groups.
     void report(std::uint64_t now_ms, const Member& coordinator);
@@ -51,7 +53,8 @@ class LogEnds {
     void send(NodeId to, const LogEndsMessage& message);
 
     Catalogue& catalogue_;
-    NodeContext& node_;
+    PeerSender& peers_;
+    const PartitionDirectory& directory_;
     // As a leader:
     std::pair<NodeId, std::uint64_t> coordinator_;  // with the nonce of its incarnation
     std::map<PartitionId, LogEnd> acknowledged_;

@@ -44,6 +44,11 @@ struct Topic {
     }
 };
 
+// "TOPIC/INDEX", as health and the log name a partition.
+inline std::string partition_name(const Topic& topic, PartitionIndex index) {
+    return topic.description.name + "/" + std::to_string(index.value);
+}
+
 class Catalogue {
   public:
     Topic* find(std::string_view name);

@@ -10,6 +10,12 @@ namespace sedge::node {
 Partition::Partition(PartitionId partition_id) : id(partition_id) {}
 Partition::~Partition() = default;
 
+bool Partition::is_leader() const { return role != nullptr && role->leads(); }
+
+bool Partition::is_learning_high_watermark() const {
+    return role != nullptr && role->leader && !role->leader->replicas.knows_committed();
+}
+
 void Partition::on_append(const BatchHeader& batch, const RetentionPolicy& policy, const ProducerLimits& limits,
                           std::size_t& known_producers, std::uint64_t running_ms) {
     if (log != nullptr) {

@@ -66,6 +66,13 @@ struct Partition {
     std::unique_ptr<ReplicaLog> log;
     std::unique_ptr<ReplicaRole> role;
 
+    // True if this node keeps one of several replicas of the partition.
+    bool is_replicated() const { return role != nullptr; }
+    // True if the partition is replicated and this node may append to it.
+    bool is_leader() const;
+    // True while this node is a new leader whose high watermark may still be far too low.
+    bool is_learning_high_watermark() const;
+
     // A batch was appended: the state moves on by it. The same call restores it from the journal. `known_producers` counts those of all
     // partitions.
     void on_append(const BatchHeader& batch, const RetentionPolicy& policy, const ProducerLimits& limits, std::size_t& known_producers,

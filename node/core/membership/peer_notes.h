@@ -1,5 +1,5 @@
 // What a node notices of others beside who lives: clocks that are off, nodes that ask to join and never come, other meshes. It is shown to
-// people, see broker_health.cc, and decides nothing. Bounded, since anybody can send anything.
+// people, see MemberHealth, and decides nothing. Bounded, since anybody can send anything.
 #pragma once
 
 #include <cstdint>

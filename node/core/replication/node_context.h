@@ -1,4 +1,4 @@
-// What the background parts of the core (scrub, repair, lag reports) need from the broker that owns them.
+// What the background parts of the core (scrub and repair) need from LogIntegrity, which owns them.
 #pragma once
 
 #include <cstdint>
@@ -23,8 +23,6 @@ class NodeContext {
     virtual std::vector<NodeId> living_replicas(const PartitionId& partition) const = 0;
     // True if this node stores the partition's records.
     virtual bool keeps(const Topic& topic, PartitionIndex partition) const = 0;
-    // True if this node is the partition's leader.
-    virtual bool leads(const Topic& topic, PartitionIndex partition) const = 0;
     // True once every member understands the messages of repair_messages.h and log_ends.h.
     virtual bool peers_are_upgraded() const = 0;
 

@@ -1,0 +1,116 @@
+// The parts of a Broker and their wiring. Only Broker sees this struct; no part does.
+//
+// Each part is constructed from parts above it in this list, so its calls cannot form a cycle. The constructor connects
+// the listeners, which carry the few calls in the other direction.
+#pragma once
+
+#include "node/core/base/random.h"
+#include "node/core/broker.h"
+#include "node/core/cluster/feature_upgrade.h"
+#include "node/core/dispatch/peer_dispatcher.h"
+#include "node/core/dispatch/register_dispatcher.h"
+#include "node/core/dispatch/request_dispatcher.h"
+#include "node/core/replication/write_completion.h"
+#include "node/core/startup/checkpointer.h"
+#include "node/core/startup/journal_replay.h"
+
+namespace sedge::node {
+
+struct Broker::Parts {
+    explicit Parts(BrokerOptions broker_options) : options(std::move(broker_options)) {
+        peers.connect(fencing);
+        responder.connect(events);
+        writes.connect(appender, checkpointer, completion);
+        appender.connect(replicas);
+        fencing.connect(replicas);
+        joins.connect(events);
+        replicas.connect({&fetch, &monitor, &integrity, &group_log});
+        applier.add_listener(monitor);
+        applier.add_listener(integrity);
+        applier.add_listener(fetch);
+    }
+    // The parts refer to each other.
+    Parts(const Parts&) = delete;
+    Parts& operator=(const Parts&) = delete;
+
+    // --- Values that several parts share ---
+    const BrokerOptions options;
+    Effects effects;
+    Lifecycle lifecycle;
+    Random random{options.random_seed};
+    Tickets tickets{options.random_seed};
+    Catalogue catalogue;
+    PeerNotes notes;
+    EventLog events{effects.remarks};
+
+    // --- The mesh, the network and the journal ---
+    Cluster cluster{options, lifecycle};
+    PeerSender peers{options, cluster, effects.peer_sends};
+    Responder responder{options, lifecycle, peers, effects.sends};
+    DiskReads reads{effects.reads};
+    WriteQueue writes{options, responder, effects.writes, effects.releases};
+    Gossiper gossiper{lifecycle, cluster, peers};
+    MemberStore members{options, cluster, writes};
+    AcceptorStore acceptor{options, cluster, peers, writes};
+    FeatureUpgrade upgrade{options, lifecycle, cluster, effects.remarks};
+    DiskHistory disks{options, cluster, writes};
+    VoterManager voters{options, lifecycle, cluster, disks};
+
+    // --- Logs ---
+    RecordClock clock{options, lifecycle, catalogue, cluster, writes, effects.remarks};
+    LogAppender appender{options, catalogue, random, writes, clock};
+
+    // --- Startup ---
+    Checkpointer checkpointer{catalogue, writes, acceptor, members, clock, appender, disks};
+    JournalReplay replay{options, catalogue, cluster, acceptor, members, clock, appender, disks};
+    Incarnations incarnations{cluster, disks};
+    DiskRenewal renewal{catalogue, random, writes, acceptor, appender, effects.remarks};
+    StartupFencing fencing{options,  lifecycle, catalogue,    cluster, peers,          writes,
+                           acceptor, disks,     incarnations, renewal, effects.remarks};
+    JoinService joins{options, lifecycle, cluster, peers, notes, disks, fencing};
+
+    // --- Replication ---
+    PartitionDirectory directory{options, catalogue, cluster};
+    UncleanRecovery recovery{options, lifecycle, catalogue, tickets, cluster, voters, peers, responder};
+    ReplicaManager replicas{options, lifecycle, catalogue, cluster, peers,   responder,
+                            reads,   writes,    appender,  disks,   recovery};
+    LogIntegrity integrity{options, lifecycle, catalogue, peers, reads, cluster, directory, replicas, events};
+
+    // --- Topics ---
+    TopicApplier applier{catalogue, writes, cluster, appender, fencing, replicas};
+    TopicDescriber describer{options, cluster, directory};
+    TopicProposer proposer{responder, cluster, voters};
+    TopicManager topics{options, catalogue, random, responder, writes, cluster, directory, describer, proposer, events};
+    RetentionEnforcer retention{options, catalogue, writes, clock, appender};
+
+    // --- Requests ---
+    Forwarder forwarder{tickets, peers, responder, cluster};
+    RequestRouter router{options, catalogue, responder, writes, cluster, directory, forwarder};
+    ProduceService produce{options, lifecycle, catalogue, responder, writes, appender, replicas, router};
+    FetchService fetch{options, lifecycle, catalogue, responder, reads, replicas, integrity};
+    MetadataService metadata{options, lifecycle, catalogue, responder, cluster,
+                             fencing, directory, describer, forwarder, router};
+    WriteCompletion completion{catalogue, acceptor, disks, replicas, fetch};
+
+    // --- Consumer groups ---
+    GroupLog group_log{options, lifecycle, catalogue, responder, reads, writes, appender, replicas, integrity};
+    GroupService groups{options, lifecycle, catalogue, responder, cluster, topics, produce, group_log};
+
+    // --- Health ---
+    Monitor monitor{options,  lifecycle, catalogue, peers,     cluster, members,
+                    appender, directory, group_log, integrity, events};
+    MemberHealth member_health{options, cluster, notes};
+    PartitionHealth partition_health{options, catalogue, cluster, directory, describer};
+    HealthReporter reporter{options,   writes, cluster, voters,    incarnations,  fencing,         replicas,
+                            retention, topics, groups,  integrity, member_health, partition_health};
+    HealthService health{options, lifecycle, responder, cluster, forwarder, reporter};
+
+    // --- Dispatch ---
+    RegisterDispatcher register_updates{cluster, fencing, replicas, applier};
+    RequestDispatcher requests{options, lifecycle, responder, recovery, topics, router,
+                               produce, fetch,     metadata,  groups,   health};
+    PeerDispatcher peer_messages{options, lifecycle, notes,    cluster,  acceptor,  gossiper,  clock,   incarnations,
+                                 fencing, joins,     recovery, replicas, forwarder, integrity, monitor, requests};
+};
+
+}  // namespace sedge::node

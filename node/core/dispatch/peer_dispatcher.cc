@@ -1,0 +1,138 @@
+#include "node/core/dispatch/peer_dispatcher.h"
+
+#include "node/core/base/log_entries.h"
+
+namespace sedge::node {
+
+PeerDispatcher::PeerDispatcher(const BrokerOptions& options, const Lifecycle& lifecycle, PeerNotes& notes,
+                               Cluster& cluster, const AcceptorStore& acceptor, Gossiper& gossiper, RecordClock& clock,
+                               const Incarnations& incarnations, StartupFencing& fencing, JoinService& joins,
+                               UncleanRecovery& recovery, ReplicaManager& replicas, Forwarder& forwarder,
+                               LogIntegrity& integrity, Monitor& monitor, RequestDispatcher& requests)
+    : options_(options),
+      lifecycle_(lifecycle),
+      notes_(notes),
+      cluster_(cluster),
+      acceptor_(acceptor),
+      gossiper_(gossiper),
+      clock_(clock),
+      incarnations_(incarnations),
+      fencing_(fencing),
+      joins_(joins),
+      recovery_(recovery),
+      replicas_(replicas),
+      forwarder_(forwarder),
+      integrity_(integrity),
+      monitor_(monitor),
+      requests_(requests) {}
+
+void PeerDispatcher::on_message(Now now, InboundMessage& message) {
+    const auto envelope = message.frames() == 0 ? std::nullopt : decode_peer_envelope(message.bytes(0));
+    if (!envelope || !cluster_.has_started() || !on_envelope(now, *envelope, message)) ++counters_.undecodable;
+}
+
+bool PeerDispatcher::on_envelope(Now now, const PeerEnvelope& envelope, InboundMessage& message) {
+    // A join request names no mesh, and its response may come from a copy of this node.
+    if (envelope.kind == PeerKind::join_request && envelope.mesh_id.empty())
+        return joins_.on_join_request(now, envelope);
+    const bool is_own_mesh = envelope.mesh_id == options_.mesh_id;
+    const bool is_for_this_node = is_own_mesh && envelope.to == options_.node_id;
+    if (is_for_this_node && envelope.kind == PeerKind::join_answer) {
+        fencing_.on_join_response(now, envelope);
+        return true;
+    }
+    if (!is_for_this_node || envelope.from == options_.node_id) {
+        ++counters_.rejected;
+        if (!is_own_mesh)
+            notes_.on_other_mesh(now.monotonic_ms, envelope.mesh_id, envelope.kind == PeerKind::join_answer);
+        return true;
+    }
+    fencing_.on_peer_message(now, envelope);
+    return dispatch(now, envelope, message);
+}
+
+bool PeerDispatcher::dispatch(Now now, const PeerEnvelope& envelope, InboundMessage& message) {
+    switch (envelope.kind) {
+        case PeerKind::gossip: return gossiper_.on_gossip(now, envelope);
+        case PeerKind::clock: return on_clock(now, envelope);
+
+        case PeerKind::register_request:
+        case PeerKind::register_reply:
+        case PeerKind::register_news:
+        case PeerKind::register_digest:
+        case PeerKind::vote_request:
+        case PeerKind::vote_page: return on_register_message(now, envelope);
+
+        case PeerKind::follow: return reject_if_superseded(envelope) || replicas_.on_follows(now, envelope);
+        case PeerKind::progress: return reject_if_superseded(envelope) || replicas_.on_progress(now, envelope);
+        case PeerKind::chunks: return reject_if_superseded(envelope) || replicas_.on_chunks(now, envelope, message);
+        case PeerKind::log_question: return recovery_.on_log_question(envelope);
+        case PeerKind::log_state: return replicas_.on_log_state(now, envelope);
+
+        case PeerKind::forward_request: return on_forward_request(now, envelope, message);
+        case PeerKind::forward_reply: forwarder_.on_response(envelope, message); return true;
+
+        case PeerKind::repair_request: return on_repair_request(envelope);
+        case PeerKind::repair_reply: return on_repair_reply(now, envelope, message);
+        case PeerKind::log_ends: return on_log_ends(now, envelope);
+
+        case PeerKind::join_request:
+        case PeerKind::join_answer: return true;  // on_envelope() has taken the valid ones
+    }
+    return false;  // a kind of a later version
+}
+
+bool PeerDispatcher::on_register_message(Now now, const PeerEnvelope& envelope) {
+    if (envelope.kind == PeerKind::register_request && acceptor_.is_backlogged()) return true;  // the sender retries
+    if (!cluster_.registers().on_message(now.monotonic_ms, envelope.from, envelope.kind, envelope.payload))
+        return false;
+    if (envelope.kind == PeerKind::vote_page) fencing_.review(now);
+    return true;
+}
+
+bool PeerDispatcher::on_clock(Now now, const PeerEnvelope& envelope) {
+    const auto wall_ms = decode_number(envelope.payload);
+    if (wall_ms && cluster_.member(envelope.from) != nullptr) {
+        notes_.on_clock(envelope.from, *wall_ms, now.wall_ms);
+        clock_.on_clock_report(now, envelope.from, *wall_ms);
+    }
+    return wall_ms.has_value();
+}
+
+bool PeerDispatcher::on_forward_request(Now now, const PeerEnvelope& envelope, InboundMessage& message) {
+    const auto sender = ForwardedMessage::sender(envelope, message);
+    if (!sender) return false;
+    ForwardedMessage request(message);
+    requests_.on_request(now, *sender, request);
+    return true;
+}
+
+bool PeerDispatcher::on_repair_request(const PeerEnvelope& envelope) {
+    const auto request = decode_repair_request(envelope.payload);
+    if (request && are_both_admitted(envelope)) integrity_.on_repair_request(envelope.from, *request);
+    return request.has_value();
+}
+
+bool PeerDispatcher::on_repair_reply(Now now, const PeerEnvelope& envelope, InboundMessage& message) {
+    const auto reply = decode_repair_reply(envelope.payload);
+    if (reply && are_both_admitted(envelope)) integrity_.on_repair_reply(now, envelope.from, *reply, message);
+    return reply.has_value();
+}
+
+bool PeerDispatcher::on_log_ends(Now now, const PeerEnvelope& envelope) {
+    const auto ends = decode_log_ends(envelope.payload);
+    if (ends && are_both_admitted(envelope)) monitor_.on_log_ends(now, envelope.from, *ends);
+    return ends.has_value();
+}
+
+bool PeerDispatcher::reject_if_superseded(const PeerEnvelope& envelope) {
+    if (!incarnations_.is_superseded(envelope)) return false;
+    ++counters_.rejected;
+    return true;
+}
+
+bool PeerDispatcher::are_both_admitted(const PeerEnvelope& envelope) const {
+    return lifecycle_.may_replicate() && !incarnations_.is_superseded(envelope);
+}
+
+}  // namespace sedge::node

@@ -1,0 +1,26 @@
+// Hands each register update to the part that its key concerns.
+#pragma once
+
+#include "node/core/cluster/cluster.h"
+#include "node/core/replication/replica_manager.h"
+#include "node/core/startup/startup_fencing.h"
+#include "node/core/topics/topic_applier.h"
+
+namespace sedge::node {
+
+class RegisterDispatcher {
+  public:
+    RegisterDispatcher(Cluster& cluster, StartupFencing& fencing, ReplicaManager& replicas, TopicApplier& topics)
+        : cluster_(cluster), fencing_(fencing), replicas_(replicas), topics_(topics) {}
+
+    // Applies the newest known value of each updated register. An update that cannot be applied now stays queued.
+    void apply_updates(Now now);
+
+  private:
+    Cluster& cluster_;
+    StartupFencing& fencing_;
+    ReplicaManager& replicas_;
+    TopicApplier& topics_;
+};
+
+}  // namespace sedge::node

@@ -1,0 +1,114 @@
+#include "node/core/dispatch/request_dispatcher.h"
+
+#include "node/core/base/errors.h"
+#include "node/core/base/overloaded.h"
+
+namespace sedge::node {
+
+RequestDispatcher::RequestDispatcher(const BrokerOptions& options, const Lifecycle& lifecycle, Responder& responder,
+                                     UncleanRecovery& recovery, TopicManager& topics, RequestRouter& router,
+                                     ProduceService& produce, FetchService& fetch, MetadataService& metadata,
+                                     GroupService& groups, HealthService& health)
+    : options_(options),
+      lifecycle_(lifecycle),
+      responder_(responder),
+      recovery_(recovery),
+      topics_(topics),
+      router_(router),
+      produce_(produce),
+      fetch_(fetch),
+      metadata_(metadata),
+      groups_(groups),
+      health_(health) {}
+
+void RequestDispatcher::on_request(Now now, const ConnectionId& from, InboundMessage& message) {
+    if (message.frames() == 0) {
+        ++counters_.undecodable;
+        return;
+    }
+    const auto decoded = decode_request(message.bytes(0));
+    if (const auto* error = std::get_if<RequestError>(&decoded)) return reject_undecodable(from, *error);
+    const auto& request = std::get<Request>(decoded);
+    // A check of `from.principal` must come before this line, because a forwarded request does not carry the principal.
+    if (router_.route_elsewhere(now, from, request, message)) return;
+    serve(now, from, request, message);
+}
+
+void RequestDispatcher::reject_undecodable(const ConnectionId& from, const RequestError& error) {
+    if (!error.correlation_id) {
+        ++counters_.undecodable;
+        return;
+    }
+    ErrorResponse response{error.status, {}, {}, {}};
+    if (error.status.code == ErrorCode::unsupported_version)
+        response.min_version = response.max_version = limits::kProtocolVersion;
+    responder_.count_error(error.status.code);
+    responder_.respond(from, *error.correlation_id, response);
+}
+
+void RequestDispatcher::serve(Now now, const ConnectionId& from, const Request& request, InboundMessage& message) {
+    const std::uint64_t id = request.correlation_id;
+    std::visit(Overloaded{
+                   // ProduceService admits its requests itself, because with acks=0 not even an error gets a response.
+                   [&](const ProduceRequest&) { produce_.on_produce(now, from, request, message); },
+                   [&](const FetchRequest& body) {
+                       if (admit_fetch(from, id)) fetch_.on_fetch(now, from, id, body);
+                   },
+                   [&](const ListOffsetsRequest& body) {
+                       if (admit_other(from, id)) fetch_.on_list_offsets(from, id, body);
+                   },
+                   [&](const HelloRequest&) {
+                       if (admit_other(from, id)) metadata_.on_hello(from, id);
+                   },
+                   [&](const MetadataRequest& body) {
+                       if (admit_other(from, id)) metadata_.on_metadata(from, id, body);
+                   },
+                   [&](const DescribeTopicRequest& body) {
+                       if (admit_other(from, id)) metadata_.on_describe_topic(now, from, id, body);
+                   },
+                   [&](const ClusterInfoRequest&) {
+                       if (admit_other(from, id)) metadata_.on_cluster_info(from, id);
+                   },
+                   [&](const ClusterHealthRequest&) {
+                       if (admit_other(from, id)) health_.on_cluster_health(now, from, id);
+                   },
+                   [&](const OneOf<GroupHeartbeatRequest, CommitOffsetsRequest, ListGroupsRequest, DescribeGroupRequest,
+                                   DeleteGroupRequest> auto&) {
+                       if (admit_other(from, id)) groups_.on_request(now, from, request);
+                   },
+                   [&](const CreateTopicRequest& body) {
+                       if (admit_admin(from, id)) topics_.on_create(now, from, id, body);
+                   },
+                   [&](const AlterTopicRequest& body) {
+                       if (admit_admin(from, id)) topics_.on_alter(now, from, id, body);
+                   },
+                   [&](const DeleteTopicRequest& body) {
+                       if (admit_admin(from, id)) topics_.on_delete(now, from, id, body);
+                   },
+                   [&](const RecoverTopicRequest& body) {
+                       if (admit_admin(from, id)) recovery_.on_recover_topic(now, from, id, body);
+                   },
+               },
+               request.body);
+}
+
+bool RequestDispatcher::admit_fetch(const ConnectionId& from, std::uint64_t correlation_id) {
+    if (responder_.accounts().may_ask(from)) return true;
+    responder_.reject(from, correlation_id, unread_answers());
+    return false;
+}
+
+bool RequestDispatcher::admit_other(const ConnectionId& from, std::uint64_t correlation_id) {
+    if (!admit_fetch(from, correlation_id)) return false;
+    ++counters_.other_requests;
+    return true;
+}
+
+bool RequestDispatcher::admit_admin(const ConnectionId& from, std::uint64_t correlation_id) {
+    if (!admit_other(from, correlation_id)) return false;
+    if (!lifecycle_.is_shutting_down()) return true;
+    responder_.reject(from, correlation_id, stopping(options_));
+    return false;
+}
+
+}  // namespace sedge::node

@@ -1,0 +1,56 @@
+// The one entry for requests, from this node's clients and from forwarding nodes alike. It decodes a request, lets the
+// router forward it, and otherwise hands it to its service. A new type of request does not compile until both the
+// router and this class name it.
+#pragma once
+
+#include <cstdint>
+
+#include "node/core/groups/group_service.h"
+#include "node/core/health/health_service.h"
+#include "node/core/replication/unclean_recovery.h"
+#include "node/core/requests/fetch_service.h"
+#include "node/core/requests/metadata_service.h"
+#include "node/core/requests/produce_service.h"
+#include "node/core/requests/request_router.h"
+#include "node/core/topics/topic_manager.h"
+
+namespace sedge::node {
+
+class RequestDispatcher {
+  public:
+    struct Counters {
+        std::uint64_t other_requests = 0;  // neither produce nor fetch
+        std::uint64_t undecodable = 0;     // dropped, because they have no correlation id to respond to
+    };
+
+    RequestDispatcher(const BrokerOptions& options, const Lifecycle& lifecycle, Responder& responder,
+                      UncleanRecovery& recovery, TopicManager& topics, RequestRouter& router, ProduceService& produce,
+                      FetchService& fetch, MetadataService& metadata, GroupService& groups, HealthService& health);
+
+    void on_request(Now now, const ConnectionId& from, InboundMessage& message);
+    const Counters& counters() const { return counters_; }
+
+  private:
+    void reject_undecodable(const ConnectionId& from, const RequestError& error);
+    void serve(Now now, const ConnectionId& from, const Request& request, InboundMessage& message);
+    // Each of these includes the one before it, and rejects the request if it returns false.
+    bool admit_fetch(const ConnectionId& from, std::uint64_t correlation_id);
+    bool admit_other(const ConnectionId& from, std::uint64_t correlation_id);
+    bool admit_admin(const ConnectionId& from, std::uint64_t correlation_id);
+
+    const BrokerOptions& options_;
+    const Lifecycle& lifecycle_;
+    Responder& responder_;
+    UncleanRecovery& recovery_;
+    TopicManager& topics_;
+    RequestRouter& router_;
+    ProduceService& produce_;
+    FetchService& fetch_;
+    MetadataService& metadata_;
+    GroupService& groups_;
+    HealthService& health_;
+
+    Counters counters_;
+};
+
+}  // namespace sedge::node

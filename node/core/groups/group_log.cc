@@ -1,0 +1,252 @@
+#include "node/core/groups/group_log.h"
+
+#include <algorithm>
+#include <cassert>
+#include <utility>
+
+#include "node/core/base/errors.h"
+
+namespace sedge::node {
+namespace {
+
+constexpr std::size_t kMaxGroupRecordBytes = 512u << 10;           // and at most an eighth of a segment
+constexpr std::size_t kMaxGroupRecordBytesOnFullDisk = 15u << 10;  // enough for a hundred members
+constexpr std::size_t kGroupRecordOverheadBytes = 1u << 10;
+constexpr std::size_t kGroupReadBytes = 1u << 20;
+constexpr std::uint64_t kGroupReadRetryMs = 100;
+
+// Assumes that the record is a batch by itself, as most are.
+std::size_t logged_bytes(std::size_t key_bytes, std::size_t value_bytes) {
+    return kBatchHeaderBytes + key_bytes + value_bytes;
+}
+
+Partition& log_of(const Topic& topic) { return *topic.partitions.front(); }
+
+}  // namespace
+
+GroupLog::GroupLog(const BrokerOptions& options, const Lifecycle& lifecycle, Catalogue& catalogue, Responder& responder,
+                   DiskReads& disk, WriteQueue& writes, LogAppender& appender, ReplicaManager& replicas,
+                   DamageListener& damage)
+    : options_(options),
+      lifecycle_(lifecycle),
+      catalogue_(catalogue),
+      responder_(responder),
+      disk_(disk),
+      writes_(writes),
+      appender_(appender),
+      replicas_(replicas),
+      damage_(damage),
+      responses_(responder) {}
+
+// --- Leadership ---
+
+Partition* GroupLog::check_leadership() {
+    assert(has_coordinator());
+    Partition* log = catalogue_.find(term_.log);
+    if (log != nullptr && term_.epoch == appender_.append_epoch(*log) && (!log->is_replicated() || log->is_leader()))
+        return log;
+    discard_coordinator();
+    return nullptr;
+}
+
+void GroupLog::discard_coordinator() {
+    const Term ended = std::exchange(term_, {});
+    if (ended.coordinator == nullptr) return;
+    const Status status{ErrorCode::unconfirmed,
+                        node_name(options_) +
+                            " does not coordinate the consumer groups any more; what was asked for may have been done"};
+    responses_.reject_all(status);
+    for (const GroupCoordinator::Asker& each : ended.coordinator->take_waiting())
+        responder_.reject(each.from, each.correlation_id, status);
+}
+
+// --- Loading ---
+
+bool GroupLog::load(Now now, Topic& topic) {
+    if (!lifecycle_.knows_all_topics()) return false;  // the coordinator would take unknown topics for deleted ones
+    Partition& log = log_of(topic);
+    assert(!log.is_replicated() || log.is_leader());
+    if (!has_coordinator() || term_.log != log.id || term_.epoch != appender_.append_epoch(log)) {
+        discard_coordinator();
+        const GroupLimits group_limits{max_record_bytes(), options_.max_groups, options_.max_group_members,
+                                       options_.max_group_partitions, options_.max_group_offsets};
+        term_.coordinator = std::make_unique<GroupCoordinator>(catalogue_, group_limits);
+        term_.log = log.id;
+        term_.epoch = appender_.append_epoch(log);
+        term_.loaded_to = log.start;
+    }
+    if (!term_.is_loaded) continue_loading(now, log);
+    return term_.is_loaded;
+}
+
+void GroupLog::continue_loading(Now now, Partition& log) {
+    if (term_.read_id != 0 || now.monotonic_ms < term_.next_read_ms) return;
+    if (const auto lost_to = log.lost_until(term_.loaded_to)) term_.loaded_to = *lost_to;
+    if (term_.loaded_to >= log.end) {
+        term_.is_loaded = true;
+        return term_.coordinator->begin(now.monotonic_ms);
+    }
+    term_.next_read_ms = now.monotonic_ms + kGroupReadRetryMs;  // unless this read makes progress
+    const Offset on_disk = log.is_replicated() ? ReplicaManager::durable_end(log) : log.high_watermark;
+    const Offset end = std::min(on_disk, log.next_lost(term_.loaded_to));
+    if (end <= term_.loaded_to) return;
+    term_.read_id = disk_.start(ReadRecords{0, log.id, term_.loaded_to, end, kGroupReadBytes}, *this);
+}
+
+void GroupLog::on_read(Now now, std::uint64_t read_id, ReadResult& result) {
+    if (read_id != term_.read_id) return;  // it was for a discarded coordinator
+    term_.read_id = 0;
+    Partition* log = check_leadership();
+    if (log == nullptr) return;
+    if (result.outcome == ReadResult::Outcome::damaged) {
+        if (log->is_replicated()) {
+            damage_.on_damage(now, *log, term_.loaded_to, result.next_offset);
+            return replicas_.resign_if_damaged(now, *log);
+        }
+        term_.loaded_to = std::max(result.next_offset, term_.loaded_to + 1);
+    } else if (result.outcome == ReadResult::Outcome::failed || result.batches.empty()) {
+        return;
+    }
+    replay(result.batches);
+    term_.next_read_ms = 0;
+    continue_loading(now, *log);
+}
+
+void GroupLog::replay(const std::vector<SharedBytes>& frames) {
+    const auto restore = [this, from = term_.loaded_to](Offset offset, const RecordView& record) {
+        if (offset < from || !record.key || !record.value) return true;
+        term_.bytes_since_snapshot += logged_bytes(record.key->size(), record.value->size());
+        term_.coordinator->restore(as_text(*record.key), *record.value);
+        return true;
+    };
+    for (const SharedBytes& frame : frames) {
+        for (ByteView rest = frame.view(); !rest.empty();) {
+            const auto header = read_batch_header(rest);
+            if (!header.ok() || !for_each_record(rest.first(header->size_bytes), restore).ok()) break;
+            term_.loaded_to = std::max(term_.loaded_to, header->end_offset());
+            rest = rest.subspan(header->size_bytes);
+        }
+    }
+}
+
+// --- Decisions ---
+
+void GroupLog::on_request(Now now, Topic& topic, const ConnectionId& from, const Request& request) {
+    assert(term_.is_loaded);
+    const RoomFor purpose =
+        std::holds_alternative<CommitOffsetsRequest>(request.body) ? RoomFor::records : RoomFor::sharing;
+    GroupRoom capacity = ensure_capacity(now, topic, purpose);
+    carry_out(now, topic,
+              term_.coordinator->on_request(now.monotonic_ms, {from, request.correlation_id}, request.body,
+                                            std::move(capacity)));
+}
+
+std::size_t GroupLog::max_record_bytes() const {
+    return std::min(kMaxGroupRecordBytes, static_cast<std::size_t>(options_.segment_bytes / 8));
+}
+
+// The coordinator must know beforehand how large a record can be stored, because it cannot take a decision back.
+GroupRoom GroupLog::ensure_capacity(Now now, const Topic& topic, RoomFor purpose) {
+    if (lifecycle_.is_shutting_down()) return {0, stopping(options_)};
+    if (Status status = replicas_.admit(now, topic, log_of(topic), Acks::all); !status.ok())
+        return {0, std::move(status)};
+    Status status = writes_.ensure_capacity(now, SegmentBudget::entry_bytes(max_record_bytes()), RoomFor::records);
+    if (status.ok()) return {};
+    const std::uint64_t small_entry_bytes =
+        SegmentBudget::entry_bytes(kMaxGroupRecordBytesOnFullDisk + kGroupRecordOverheadBytes);
+    const bool fits_reserve =
+        status.code == ErrorCode::disk_full && writes_.ensure_capacity(now, small_entry_bytes, purpose).ok();
+    return {fits_reserve ? kMaxGroupRecordBytesOnFullDisk : 0, std::move(status)};
+}
+
+void GroupLog::carry_out(Now now, Topic& topic, GroupCoordinator::Output output) {
+    Partition& log = log_of(topic);
+    Status appended;
+    for (const GroupCoordinator::Record& record : output.records)
+        if (appended.ok()) appended = append(now, topic, record, RoomFor::sharing);
+    const std::uint64_t round = log.is_replicated() ? ReplicaManager::next_round(log) : 0;
+    for (GroupCoordinator::Reply& reply : output.replies) responses_.add(now, std::move(reply), log.end, round);
+    if (!appended.ok()) return discard_coordinator();
+    if (log.is_replicated() && !output.replies.empty()) replicas_.renew_lease(now, log);
+}
+
+Status GroupLog::append(Now now, Topic& topic, const GroupCoordinator::Record& record, RoomFor purpose) {
+    term_.bytes_since_snapshot += logged_bytes(record.group.size(), record.value.size());
+    return appender_.append_record(now, topic, log_of(topic),
+                                   {now.wall_ms, as_bytes(record.group), ByteView(record.value), nullptr}, purpose);
+}
+
+void GroupLog::release_responses(Now now) {
+    if (responses_.empty()) return;
+    const Partition* log = check_leadership();
+    if (log == nullptr) return;
+    responses_.release(now, log->high_watermark,
+                       log->is_replicated() ? replicas_.confirmed_round(now, *log) : UINT64_MAX);
+}
+
+std::optional<std::uint64_t> GroupLog::oldest_delayed_response_ms(const PartitionId& partition) const {
+    return partition == term_.log ? responses_.oldest_ms() : std::nullopt;
+}
+
+// --- Time ---
+
+void GroupLog::on_tick(Now now) {
+    if (!has_coordinator() || check_leadership() == nullptr) return;
+    Topic& topic = *catalogue_.find(term_.log.topic);
+    if (!load(now, topic)) return;
+    if (now.monotonic_ms >= term_.coordinator->next_tick_ms()) {
+        GroupRoom capacity = ensure_capacity(now, topic, RoomFor::sharing);
+        carry_out(now, topic, term_.coordinator->on_tick(now.monotonic_ms, std::move(capacity)));
+    }
+    if (term_.is_loaded) compact(now, topic);  // carry_out() may have discarded the coordinator
+}
+
+std::uint64_t GroupLog::next_tick_ms() const {
+    if (!has_coordinator()) return UINT64_MAX;
+    const std::uint64_t deadline_ms = responses_.next_deadline_ms();
+    if (!lifecycle_.knows_all_topics()) return deadline_ms;
+    if (term_.is_loaded) return std::min(deadline_ms, term_.coordinator->next_tick_ms());
+    return term_.read_id != 0 ? deadline_ms : std::min(deadline_ms, term_.next_read_ms);
+}
+
+// --- Compaction ---
+
+void GroupLog::compact(Now now, Topic& topic) {
+    Partition& log = log_of(topic);
+    std::optional<Snapshot>& snapshot = term_.snapshot;
+    if (snapshot && snapshot->end) {
+        if (log.high_watermark < *snapshot->end) return;
+        const Offset start = snapshot->begin;
+        if (!writes_.ensure_capacity(now, SegmentBudget::entry_bytes(0), RoomFor::deletion).ok()) return;
+        appender_.move_log_start(log, start);
+        return snapshot.reset();
+    }
+    if (!snapshot && term_.bytes_since_snapshot < std::max(options_.group_log_bytes, 4 * term_.snapshot_bytes)) return;
+    if (!ensure_capacity(now, topic, RoomFor::records).has_all()) return;
+    if (!snapshot) {
+        appender_.flush(now, log);  // a log must start with a whole batch
+        snapshot = Snapshot{log.end};
+        term_.snapshot_bytes = 0;
+    }
+    continue_snapshot(now, topic, *snapshot);
+}
+
+// Each tick writes only a part, because the whole snapshot may be larger than a segment.
+void GroupLog::continue_snapshot(Now now, Topic& topic, Snapshot& snapshot) {
+    for (std::size_t written = 0; written < options_.group_log_bytes / 4;) {
+        GroupCoordinator::SnapshotCursor next = snapshot.cursor;
+        const auto record = term_.coordinator->next_of_snapshot(next);
+        if (!record) {
+            snapshot.end = log_of(topic).end;
+            term_.bytes_since_snapshot = 0;
+            return;
+        }
+        if (!append(now, topic, *record, RoomFor::records).ok()) return;
+        snapshot.cursor = std::move(next);
+        const std::size_t bytes = logged_bytes(record->group.size(), record->value.size());
+        written += bytes;
+        term_.snapshot_bytes += bytes;
+    }
+}
+
+}  // namespace sedge::node

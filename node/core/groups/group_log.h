@@ -1,0 +1,95 @@
+// Runs the GroupCoordinator on the log of the groups' topic while this node leads that log: loads the coordinator from
+// the log, appends its decisions, delays its responses until they are committed, and compacts the log.
+//
+// Invariant: a coordinator belongs to one leader epoch of one log. It is discarded when this node loses the leadership,
+// and when an append fails, because it would then know more than the log does.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+
+#include "node/core/base/lifecycle.h"
+#include "node/core/groups/group_coordinator.h"
+#include "node/core/groups/group_responses.h"
+#include "node/core/journal/disk_reads.h"
+#include "node/core/journal/write_queue.h"
+#include "node/core/log/log_appender.h"
+#include "node/core/replication/replica_listeners.h"
+#include "node/core/replication/replica_manager.h"
+
+namespace sedge::node {
+
+class GroupLog final : public LeaseWaiter, private ReadOwner {
+  public:
+    GroupLog(const BrokerOptions& options, const Lifecycle& lifecycle, Catalogue& catalogue, Responder& responder,
+             DiskReads& disk, WriteQueue& writes, LogAppender& appender, ReplicaManager& replicas,
+             DamageListener& damage);
+
+    // Starts or continues to load the coordinator, and returns true once it is loaded. This node must lead `topic`.
+    bool load(Now now, Topic& topic);
+    // Requires that load() has just returned true.
+    void on_request(Now now, Topic& topic, const ConnectionId& from, const Request& request);
+    // Call it at the end of each loop iteration.
+    void release_responses(Now now);
+    void on_tick(Now now);
+    std::uint64_t next_tick_ms() const;
+
+    // True from the first load() until the coordinator is discarded.
+    bool has_coordinator() const { return term_.coordinator != nullptr; }
+    // Null unless it is loaded.
+    const GroupCoordinator* loaded_coordinator() const { return term_.is_loaded ? term_.coordinator.get() : nullptr; }
+    bool is_backlogged() const { return responses_.is_full(); }
+    std::optional<std::uint64_t> oldest_delayed_response_ms(const PartitionId& partition) const override;
+
+  private:
+    // All groups, written again at the end of the log. Once that is committed, the log starts at `begin`.
+    struct Snapshot {
+        Offset begin;
+        GroupCoordinator::SnapshotCursor cursor = {};
+        std::optional<Offset> end = {};  // set once it is complete
+    };
+    // The state that is discarded with the coordinator.
+    struct Term {
+        std::unique_ptr<GroupCoordinator> coordinator;
+        PartitionId log;
+        Epoch epoch;
+        bool is_loaded = false;
+        Offset loaded_to;
+        std::uint64_t read_id = 0;  // 0: no read is running
+        std::uint64_t next_read_ms = 0;
+        std::optional<Snapshot> snapshot;
+        std::size_t snapshot_bytes = 0;  // of the last snapshot
+        std::size_t bytes_since_snapshot = 0;
+    };
+
+    // Returns the coordinator's log. If this node no longer leads it, discards the coordinator and returns null.
+    Partition* check_leadership();
+    void discard_coordinator();
+
+    void continue_loading(Now now, Partition& log);
+    void on_read(Now now, std::uint64_t read_id, ReadResult& result) override;
+    void replay(const std::vector<SharedBytes>& frames);
+
+    std::size_t max_record_bytes() const;
+    GroupRoom ensure_capacity(Now now, const Topic& topic, RoomFor purpose);
+    void carry_out(Now now, Topic& topic, GroupCoordinator::Output output);
+    Status append(Now now, Topic& topic, const GroupCoordinator::Record& record, RoomFor purpose);
+    void compact(Now now, Topic& topic);
+    void continue_snapshot(Now now, Topic& topic, Snapshot& snapshot);
+
+    const BrokerOptions& options_;
+    const Lifecycle& lifecycle_;
+    Catalogue& catalogue_;
+    Responder& responder_;
+    DiskReads& disk_;
+    WriteQueue& writes_;
+    LogAppender& appender_;
+    ReplicaManager& replicas_;
+    DamageListener& damage_;
+
+    Term term_;
+    GroupResponses responses_;
+};
+
+}  // namespace sedge::node

@@ -1,0 +1,91 @@
+#include "node/core/groups/group_service.h"
+
+#include <algorithm>
+#include <cassert>
+#include <set>
+
+#include "node/core/base/errors.h"
+#include "node/core/base/health_text.h"
+#include "node/core/log/placement.h"
+
+namespace sedge::node {
+namespace {
+
+constexpr std::uint32_t kGroupsTopicReplicas = 3;  // if the mesh has that many nodes
+constexpr std::uint64_t kGroupsTopicRetryMs = 1'000;
+
+// The topic keeps the replicas that it is created with, so it is created as late as possible.
+bool needs_groups_topic(const RequestBody& body) {
+    return std::holds_alternative<GroupHeartbeatRequest>(body) || std::holds_alternative<CommitOffsetsRequest>(body);
+}
+
+}  // namespace
+
+GroupService::GroupService(const BrokerOptions& options, const Lifecycle& lifecycle, Catalogue& catalogue,
+                           Responder& responder, const Cluster& cluster, TopicManager& topics,
+                           const ProduceService& produce, GroupLog& log)
+    : options_(options),
+      lifecycle_(lifecycle),
+      catalogue_(catalogue),
+      responder_(responder),
+      cluster_(cluster),
+      topics_(topics),
+      produce_(produce),
+      log_(log) {}
+
+void GroupService::on_request(Now now, const ConnectionId& from, const Request& request) {
+    const auto reject = [&](Status status) { responder_.reject(from, request.correlation_id, std::move(status)); };
+    if (Status status = produce_.admit(from); !status.ok()) return reject(std::move(status));
+    if (log_.is_backlogged())
+        return reject({ErrorCode::busy, "too many answers about groups wait for the replicas; try again"});
+    Topic* topic = catalogue_.find(kGroupsTopic);
+    if (topic == nullptr) {
+        if (needs_groups_topic(request.body))
+            create_topic(now);
+        else if (lifecycle_.knows_topics())
+            return respond_without_groups(from, request);
+        return reject({ErrorCode::not_leader, "the topic of the consumer groups is being made; try again"});
+    }
+    if (!log_.load(now, *topic))
+        return reject({ErrorCode::not_leader,
+                       node_name(options_) + " does not know yet what the consumer groups have stored; try again"});
+    log_.on_request(now, *topic, from, request);
+}
+
+// Without the topic there are no groups, so an empty coordinator gives the right response.
+void GroupService::respond_without_groups(const ConnectionId& from, const Request& request) {
+    GroupCoordinator empty(catalogue_, {});
+    const GroupCoordinator::Output output = empty.on_request(0, {from, request.correlation_id}, request.body, {});
+    assert(output.records.empty() && output.replies.size() == 1);
+    const ResponseBody& body = output.replies.front().body;
+    if (const auto* error = std::get_if<ErrorResponse>(&body))
+        return responder_.reject(from, request.correlation_id, error->status);
+    responder_.respond(from, request.correlation_id, body);
+}
+
+void GroupService::create_topic(Now now) {
+    if (now.monotonic_ms < next_creation_ms_) return;
+    next_creation_ms_ = now.monotonic_ms + kGroupsTopicRetryMs;
+    topics_.on_create(now, ConnectionId::internal(), 0, {kGroupsTopic, 1, possible_replicas(), {{"retention", "-1"}}});
+}
+
+// As many as the mesh has nodes for, so that the groups do not depend on a single node.
+std::uint32_t GroupService::possible_replicas() const {
+    const auto ring = choose_ring(cluster_.members(), kGroupsTopicReplicas, loads_of(catalogue_));
+    const std::set<std::string_view> nodes(ring.begin(), ring.end());
+    return std::clamp<std::uint32_t>(static_cast<std::uint32_t>(nodes.size()), 1, kGroupsTopicReplicas);
+}
+
+void GroupService::add_problems(std::vector<HealthProblem>& all) const {
+    const Topic* topic = catalogue_.find(kGroupsTopic);
+    if (topic == nullptr || topic->description.replicas > 1 || possible_replicas() == 1) return;
+    all.push_back(
+        {std::string(kGroupsOnOneNode), std::string(kGroupsTopic),
+         "the consumer groups were made when the mesh had one node, and only that keeps how far they have read. `sedge "
+         "topic delete " +
+             std::string(kGroupsTopic) +
+             " --accept-loss` has them begin anew, on several nodes: stop their members first and note their offsets "
+             "(sedge group describe), then set them again (sedge group seek)"});
+}
+
+}  // namespace sedge::node

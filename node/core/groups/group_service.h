@@ -1,0 +1,40 @@
+// Serves the requests about consumer groups. The leader of the groups' topic coordinates all groups; this class admits
+// the requests that reach it, and creates that topic when it is first needed.
+#pragma once
+
+#include <cstdint>
+#include <vector>
+
+#include "node/core/groups/group_log.h"
+#include "node/core/requests/produce_service.h"
+#include "node/core/topics/topic_manager.h"
+
+namespace sedge::node {
+
+class GroupService {
+  public:
+    GroupService(const BrokerOptions& options, const Lifecycle& lifecycle, Catalogue& catalogue, Responder& responder,
+                 const Cluster& cluster, TopicManager& topics, const ProduceService& produce, GroupLog& log);
+
+    // Requires a request about groups which the router has left to this node.
+    void on_request(Now now, const ConnectionId& from, const Request& request);
+    void add_problems(std::vector<HealthProblem>& all) const;
+
+  private:
+    void respond_without_groups(const ConnectionId& from, const Request& request);
+    void create_topic(Now now);
+    std::uint32_t possible_replicas() const;
+
+    const BrokerOptions& options_;
+    const Lifecycle& lifecycle_;
+    Catalogue& catalogue_;
+    Responder& responder_;
+    const Cluster& cluster_;
+    TopicManager& topics_;
+    const ProduceService& produce_;
+    GroupLog& log_;
+
+    std::uint64_t next_creation_ms_ = 0;
+};
+
+}  // namespace sedge::node

@@ -1,0 +1,48 @@
+#include "node/core/health/health_reporter.h"
+
+#include "node/core/base/health_text.h"
+
+namespace sedge::node {
+
+HealthReporter::HealthReporter(const BrokerOptions& options, const WriteQueue& writes, const Cluster& cluster,
+                               const VoterManager& voters, const Incarnations& incarnations,
+                               const StartupFencing& fencing, const ReplicaManager& replicas,
+                               const RetentionEnforcer& retention, const TopicManager& topics,
+                               const GroupService& groups, const LogIntegrity& integrity, const MemberHealth& members,
+                               const PartitionHealth& partitions)
+    : options_(options),
+      writes_(writes),
+      cluster_(cluster),
+      voters_(voters),
+      incarnations_(incarnations),
+      fencing_(fencing),
+      replicas_(replicas),
+      retention_(retention),
+      topics_(topics),
+      groups_(groups),
+      integrity_(integrity),
+      members_(members),
+      partitions_(partitions) {}
+
+std::vector<HealthProblem> HealthReporter::problems(Now now) const {
+    std::vector<HealthProblem> all;
+    integrity_.add_problems(all);
+    if (writes_.segment().disk_full())
+        all.push_back({std::string(kDiskFull), options_.node_name,
+                       "no room for the next log segment: free space, lower retention or delete topics; reads go on"});
+    retention_.add_problems(all);
+    if (!cluster_.has_started()) return all;
+    topics_.add_problems(all);
+    voters_.add_problems(now, all);
+    fencing_.add_problems(now, all);
+    incarnations_.add_problems(all);
+    replicas_.add_election_problems(now, all);
+    members_.add_problems(now, all);
+    replicas_.add_disk_problems(all);
+    replicas_.add_damage_problems(all);
+    partitions_.add_problems(now, all);
+    groups_.add_problems(all);
+    return all;
+}
+
+}  // namespace sedge::node

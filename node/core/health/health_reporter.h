@@ -1,0 +1,45 @@
+// Collects the problems that this node knows of, for `sedge cluster health`, /healthz and the log. Each part words its
+// own problems, which name their subject and say what to do; this class fixes their order.
+#pragma once
+
+#include <vector>
+
+#include "node/core/cluster/voter_manager.h"
+#include "node/core/groups/group_service.h"
+#include "node/core/health/log_integrity.h"
+#include "node/core/health/member_health.h"
+#include "node/core/health/partition_health.h"
+#include "node/core/startup/incarnations.h"
+#include "node/core/startup/startup_fencing.h"
+#include "node/core/topics/retention_enforcer.h"
+#include "node/core/topics/topic_manager.h"
+
+namespace sedge::node {
+
+class HealthReporter {
+  public:
+    HealthReporter(const BrokerOptions& options, const WriteQueue& writes, const Cluster& cluster,
+                   const VoterManager& voters, const Incarnations& incarnations, const StartupFencing& fencing,
+                   const ReplicaManager& replicas, const RetentionEnforcer& retention, const TopicManager& topics,
+                   const GroupService& groups, const LogIntegrity& integrity, const MemberHealth& members,
+                   const PartitionHealth& partitions);
+
+    std::vector<HealthProblem> problems(Now now) const;
+
+  private:
+    const BrokerOptions& options_;
+    const WriteQueue& writes_;
+    const Cluster& cluster_;
+    const VoterManager& voters_;
+    const Incarnations& incarnations_;
+    const StartupFencing& fencing_;
+    const ReplicaManager& replicas_;
+    const RetentionEnforcer& retention_;
+    const TopicManager& topics_;
+    const GroupService& groups_;
+    const LogIntegrity& integrity_;
+    const MemberHealth& members_;
+    const PartitionHealth& partitions_;
+};
+
+}  // namespace sedge::node

@@ -1,0 +1,46 @@
+// Serves cluster_health. A client's request starts or joins a survey of the living peers (health_survey.h); a peer's
+// request gets the problems that only this node can know.
+#pragma once
+
+#include <cstdint>
+
+#include "node/core/health/health_reporter.h"
+#include "node/core/health/health_survey.h"
+#include "node/core/requests/forwarder.h"
+
+namespace sedge::node {
+
+class HealthService final : private QueryListener {
+  public:
+    HealthService(const BrokerOptions& options, const Lifecycle& lifecycle, Responder& responder,
+                  const Cluster& cluster, Forwarder& forwarder, const HealthReporter& reporter)
+        : options_(options),
+          lifecycle_(lifecycle),
+          responder_(responder),
+          cluster_(cluster),
+          forwarder_(forwarder),
+          reporter_(reporter) {}
+
+    void on_cluster_health(Now now, const ConnectionId& from, std::uint64_t correlation_id);
+    // Responds to the clients of a complete survey.
+    void on_tick(Now now);
+    std::uint64_t next_tick_ms() const { return survey_.is_complete() ? 0 : UINT64_MAX; }
+
+  private:
+    // False if there is no peer to survey.
+    bool begin_survey(Now now);
+    void on_query_response(std::uint64_t query, NodeId node, ByteView response) override {
+        survey_.on_response(query, node, response);
+    }
+
+    const BrokerOptions& options_;
+    const Lifecycle& lifecycle_;
+    Responder& responder_;
+    const Cluster& cluster_;
+    Forwarder& forwarder_;
+    const HealthReporter& reporter_;
+
+    HealthSurvey survey_;  // running while it has clients
+};
+
+}  // namespace sedge::node

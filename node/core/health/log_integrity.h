@@ -1,0 +1,78 @@
+// Finds damaged records on this node's disk and repairs them from other replicas. Owns the Scrubber, LogRepair,
+// RepairSource and StorageHealth, routes events to them, and is their NodeContext.
+#pragma once
+
+#include <cstdint>
+#include <vector>
+
+#include "node/core/base/inbound_message.h"
+#include "node/core/base/lifecycle.h"
+#include "node/core/base/metric.h"
+#include "node/core/health/event_log.h"
+#include "node/core/health/storage_health.h"
+#include "node/core/journal/disk_reads.h"
+#include "node/core/replication/log_repair.h"
+#include "node/core/replication/partition_directory.h"
+#include "node/core/replication/repair_source.h"
+#include "node/core/replication/replica_listeners.h"
+#include "node/core/replication/replica_manager.h"
+#include "node/core/replication/scrubber.h"
+#include "node/core/topics/topic_listener.h"
+
+namespace sedge::node {
+
+class LogIntegrity final : public DamageListener, public TopicListener, private NodeContext, private ReadOwner {
+  public:
+    LogIntegrity(const BrokerOptions& options, const Lifecycle& lifecycle, Catalogue& catalogue, PeerSender& peers,
+                 DiskReads& disk, const Cluster& cluster, const PartitionDirectory& directory, ReplicaManager& replicas,
+                 EventLog& events);
+
+    // `journal_gaps`: see JournalReplay::gaps().
+    void start(Now now, std::uint64_t journal_gaps);
+    // Does nothing during a shutdown.
+    void on_tick(Now now);
+    std::uint64_t next_tick_ms() const;
+
+    void on_repair_request(NodeId from, const RepairRequest& request) { source_.on_request(from, request); }
+    void on_repair_reply(Now now, NodeId from, const RepairReply& reply, InboundMessage& message);
+
+    void on_damage(Now now, Partition& partition, Offset from, Offset to) override;
+    void suspect_damage(const Partition& partition, Offset offset) override;
+    bool may_refill(const Partition& partition) override { return repair_.may_refill(partition); }
+    void on_topic_deleted(Topic& topic) override { storage_.forget(topic.description.id); }
+
+    // See StorageHealth for these four.
+    void on_journal_problems(std::vector<HealthProblem> problems) { storage_.on_journal_problems(std::move(problems)); }
+    bool has_file_problems() const { return storage_.has_file_problems(); }
+    void check_files() { storage_.check_files(); }
+    void add_problems(std::vector<HealthProblem>& all) const { storage_.add_problems(all); }
+
+    void add_metrics(std::vector<Metric>& out) const;
+
+  private:
+    void on_read(Now now, std::uint64_t read_id, ReadResult& result) override;
+
+    std::uint64_t start_read(ReadRecords read) override { return disk_.start(std::move(read), *this); }
+    void send(NodeId to, PeerKind kind, ByteView payload, std::vector<SharedBytes> body) override;
+    std::vector<NodeId> living_replicas(const PartitionId& partition) const override;
+    bool keeps(const Topic& topic, PartitionIndex partition) const override;
+    bool peers_are_upgraded() const override;
+
+    const BrokerOptions& options_;
+    const Lifecycle& lifecycle_;
+    Catalogue& catalogue_;
+    PeerSender& peers_;
+    DiskReads& disk_;
+    const Cluster& cluster_;
+    const PartitionDirectory& directory_;
+    ReplicaManager& replicas_;
+    EventLog& events_;
+
+    Scrubber scrubber_;
+    LogRepair repair_;
+    RepairSource source_;
+    StorageHealth storage_;
+    std::uint64_t repaired_records_ = 0;
+};
+
+}  // namespace sedge::node

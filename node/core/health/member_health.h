@@ -1,0 +1,32 @@
+// Reports the problems of the mesh's members, and of nodes that try to join it.
+#pragma once
+
+#include <vector>
+
+#include "node/core/base/options.h"
+#include "node/core/cluster/cluster.h"
+#include "node/core/membership/peer_notes.h"
+#include "schema/response.h"
+
+namespace sedge::node {
+
+class MemberHealth {
+  public:
+    MemberHealth(const BrokerOptions& options, const Cluster& cluster, const PeerNotes& notes)
+        : options_(options), cluster_(cluster), notes_(notes) {}
+
+    void add_problems(Now now, std::vector<HealthProblem>& all) const;
+
+  private:
+    void add_member_problems(const std::vector<Member>& members, std::vector<HealthProblem>& all) const;
+    void add_two_nodes_notice(const std::vector<Member>& members, std::vector<HealthProblem>& all) const;
+    void add_clock_problems(const std::vector<Member>& members, std::vector<HealthProblem>& all) const;
+    void add_join_problems(Now now, std::vector<HealthProblem>& all) const;
+    void add_other_mesh_problems(Now now, std::vector<HealthProblem>& all) const;
+
+    const BrokerOptions& options_;
+    const Cluster& cluster_;
+    const PeerNotes& notes_;
+};
+
+}  // namespace sedge::node

@@ -1,0 +1,114 @@
+#include "node/core/health/monitor.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "node/core/base/feature_level.h"
+#include "node/core/base/random.h"
+#include "node/core/health/topic_metrics.h"
+
+namespace sedge::node {
+namespace {
+
+// LogEnds draws its own random number, so that it does not change those of the broker.
+constexpr std::uint64_t kLogEndsSeed = 0x656e6473;
+// A new topic has this long to elect its leaders and fill its ISRs before health reports it.
+constexpr std::uint64_t kNewTopicMs = 5'000, kNewTopicMsPerPartition = 5;
+
+}  // namespace
+
+Monitor::Monitor(const BrokerOptions& options, const Lifecycle& lifecycle, Catalogue& catalogue, PeerSender& peers,
+                 const Cluster& cluster, const MemberStore& members, const LogAppender& appender,
+                 const PartitionDirectory& directory, GroupLog& groups, LogIntegrity& integrity, EventLog& events)
+    : options_(options),
+      lifecycle_(lifecycle),
+      catalogue_(catalogue),
+      cluster_(cluster),
+      members_(members),
+      appender_(appender),
+      directory_(directory),
+      groups_(groups),
+      integrity_(integrity),
+      events_(events),
+      log_ends_(catalogue, peers, directory, Random(options.random_seed ^ kLogEndsSeed).next()) {}
+
+void Monitor::start(Now now) {
+    next_check_ms_ = now.monotonic_ms + LogEnds::kIntervalMs;
+    has_groups_topic_ = catalogue_.find(kGroupsTopic) != nullptr;
+}
+
+// --- Periodic checks ---
+
+void Monitor::on_tick(Now now) {
+    if (!lifecycle_.is_shutting_down() && now.monotonic_ms >= next_check_ms_) {
+        next_check_ms_ = now.monotonic_ms + LogEnds::kIntervalMs;
+        integrity_.check_files();
+        check_producer_limit();
+        track_group_lag(now);
+    }
+    events_.on_tick(now.monotonic_ms);
+}
+
+std::uint64_t Monitor::next_tick_ms() const {
+    const bool needs_checks = !lifecycle_.is_shutting_down() && (has_groups_topic_ || integrity_.has_file_problems());
+    return std::min(events_.next_tick_ms(), needs_checks ? next_check_ms_ : UINT64_MAX);
+}
+
+void Monitor::check_producer_limit() {
+    const bool is_at_limit = appender_.is_at_producer_limit();
+    if (std::exchange(was_at_producer_limit_, is_at_limit) || !is_at_limit) return;
+    events_.on_limit("producers", "the node remembers " + std::to_string(appender_.known_producers()) +
+                                      " idempotent producers and now forgets those that were idle longest");
+}
+
+void Monitor::track_group_lag(Now now) {
+    Topic* topic = catalogue_.find(kGroupsTopic);
+    if (topic == nullptr || !lifecycle_.may_replicate()) return;
+    if (directory_.leads_here(*topic, PartitionIndex{0})) {
+        // Lag matters most when no consumer is left to send the request that would load the groups.
+        if (!groups_.has_coordinator()) groups_.load(now, *topic);
+        return;
+    }
+    const Member* coordinator = cluster_.member(directory_.leader_of(*topic, PartitionIndex{0}).value_or(NodeId{}));
+    if (coordinator != nullptr && coordinator->is_living() && coordinator->id != options_.node_id &&
+        cluster_.feature_level() >= kFeatureLevel2)
+        log_ends_.report(now.monotonic_ms, *coordinator);
+}
+
+void Monitor::add_lag_metrics(std::vector<Metric>& out) const {
+    if (const GroupCoordinator* coordinator = groups_.loaded_coordinator())
+        add_group_lag(catalogue_, coordinator->groups(), log_ends_, out);
+}
+
+// --- Events ---
+
+void Monitor::on_member_change(const Membership::Change& change) {
+    // The members that a startup reads from the journal did not just join, and may be down.
+    const auto is_it = [&](const Member& each) { return each.id == change.now.id; };
+    const bool is_remembered = !change.before && std::ranges::any_of(members_.stored(), is_it);
+    if (change.now.id != options_.node_id && !is_remembered) events_.on_member(change);
+}
+
+void Monitor::on_topic_created(Now now, Topic& topic) {
+    events_.on_topic_created(topic.description);
+    has_groups_topic_ = has_groups_topic_ || topic.description.name == kGroupsTopic;
+    // A node that is still learning the mesh's topics cannot tell a new topic from an old one.
+    if (lifecycle_.knows_all_topics())
+        topic.is_new_until_ms = now.monotonic_ms + kNewTopicMs + kNewTopicMsPerPartition * topic.partitions.size();
+}
+
+void Monitor::on_topic_deleted(Topic& topic) {
+    events_.on_topic_deleted(topic.description);
+    has_groups_topic_ = has_groups_topic_ && topic.description.name != kGroupsTopic;
+    log_ends_.forget(topic.description.id);
+}
+
+void Monitor::on_register(Now now, const Partition& partition, const PartitionRegister& chosen) {
+    const auto before = directory_.chosen_register(partition.id);
+    if (!before || before->leader == chosen.leader) return;
+    events_.on_leader_changed(now.monotonic_ms,
+                              partition_name(*catalogue_.find(partition.id.topic), partition.id.partition),
+                              cluster_.name_of(before->leader), cluster_.name_of(chosen.leader), chosen.epoch);
+}
+
+}  // namespace sedge::node

@@ -1,0 +1,60 @@
+// Watches the node for the operator: turns changes of members, topics and leaders into the event log, and keeps the
+// consumer groups' lag known.
+#pragma once
+
+#include <cstdint>
+#include <vector>
+
+#include "node/core/base/metric.h"
+#include "node/core/cluster/member_store.h"
+#include "node/core/groups/group_log.h"
+#include "node/core/health/event_log.h"
+#include "node/core/health/log_ends.h"
+#include "node/core/health/log_integrity.h"
+#include "node/core/topics/topic_listener.h"
+
+namespace sedge::node {
+
+class Monitor final : public TopicListener, public PartitionRegisterListener {
+  public:
+    Monitor(const BrokerOptions& options, const Lifecycle& lifecycle, Catalogue& catalogue, PeerSender& peers,
+            const Cluster& cluster, const MemberStore& members, const LogAppender& appender,
+            const PartitionDirectory& directory, GroupLog& groups, LogIntegrity& integrity, EventLog& events);
+
+    void start(Now now);
+    void on_tick(Now now);
+    std::uint64_t next_tick_ms() const;
+
+    void on_member_change(const Membership::Change& change);
+    void on_topic_created(Now now, Topic& topic) override;
+    void on_topic_deleted(Topic& topic) override;
+    void on_register(Now now, const Partition& partition, const PartitionRegister& chosen) override;
+    void on_log_ends(Now now, NodeId from, const LogEndsMessage& message) {
+        log_ends_.on_message(now.monotonic_ms, from, message);
+    }
+
+    // Adds nothing unless this node coordinates the groups.
+    void add_lag_metrics(std::vector<Metric>& out) const;
+
+  private:
+    void check_producer_limit();
+    void track_group_lag(Now now);
+
+    const BrokerOptions& options_;
+    const Lifecycle& lifecycle_;
+    Catalogue& catalogue_;
+    const Cluster& cluster_;
+    const MemberStore& members_;
+    const LogAppender& appender_;
+    const PartitionDirectory& directory_;
+    GroupLog& groups_;
+    LogIntegrity& integrity_;
+    EventLog& events_;
+
+    LogEnds log_ends_;
+    std::uint64_t next_check_ms_ = 0;
+    bool has_groups_topic_ = false;
+    bool was_at_producer_limit_ = false;
+};
+
+}  // namespace sedge::node

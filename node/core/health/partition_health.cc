@@ -1,0 +1,118 @@
+#include "node/core/health/partition_health.h"
+
+#include <algorithm>
+#include <set>
+
+#include "node/core/base/health_text.h"
+#include "node/core/log/replica_log.h"
+#include "node/core/log/replica_role.h"
+
+namespace sedge::node {
+namespace {
+
+constexpr std::size_t kMaxPartitionProblems = 100;
+
+void add_lost_records(const std::string& subject, const Partition& partition, std::vector<HealthProblem>& all) {
+    if (partition.log == nullptr) return;
+    for (const ReplicaLog::Lost& lost : partition.log->lost)
+        all.push_back(
+            {std::string(kRecordsLost), subject,
+             "offsets " + std::to_string(lost.from.value) + " to " + std::to_string(lost.to.value - 1) +
+                 " were lost with every replica that had them; this note goes when retention has passed them"});
+}
+
+double records_above(const Partition& partition, Offset offset) {
+    return static_cast<double>(partition.end - std::min(partition.end, offset));
+}
+
+}  // namespace
+
+void PartitionHealth::add_problems(Now now, std::vector<HealthProblem>& all) const {
+    const std::size_t most = all.size() + kMaxPartitionProblems;
+    const bool has_majority = cluster_.has_majority(now);
+    std::vector<HealthProblem> degraded;
+    std::set<std::string> living;
+    for (const Member& each : cluster_.members())
+        if (each.is_living()) living.insert(each.facts.name);
+    const auto is_living = [&](const std::string& node) { return living.contains(node); };
+    for (const auto& [name, topic] : catalogue_.topics()) {
+        if (topic->is_local) continue;
+        const std::size_t min_insync = topic->description.config.min_insync;
+        for (const auto& partition : topic->partitions) {
+            if (all.size() >= most) return;
+            const PartitionInfo info = describer_.placement(*topic, *partition);
+            const bool is_forming =
+                now.monotonic_ms < topic->is_new_until_ms && info.epoch <= Epoch{1} && partition->end == Offset{};
+            if (is_forming && has_majority && std::ranges::all_of(info.replicas, is_living)) continue;
+            const std::string subject = partition_name(*topic, info.partition);
+            // A dead node stays in the ISR until a majority agrees to remove it.
+            const auto in_sync = static_cast<std::size_t>(std::ranges::count_if(info.isr, is_living));
+            const std::string count =
+                std::to_string(in_sync) + " of " + std::to_string(info.replicas.size()) + " replicas are in sync";
+            if (!info.leader)
+                all.push_back({"partition_without_leader", subject,
+                               has_majority ? directory_.advice_without_leader(*topic, *partition)
+                                            : "none can be chosen before a majority of the voting nodes is back"});
+            else if (in_sync < min_insync)
+                all.push_back(
+                    {"too_few_in_sync", subject,
+                     count + " and min_insync is " + std::to_string(min_insync) +
+                         ": producers with acks=all are refused until the others are back and have caught up"});
+            else if (in_sync < info.replicas.size() && degraded.size() < kMaxPartitionProblems)
+                degraded.push_back({"replicas_not_in_sync", subject, count + "; the others are down or catch up"});
+            add_lost_records(subject, *partition, all);
+        }
+    }
+    for (HealthProblem& each : degraded)
+        if (all.size() < most) all.push_back(std::move(each));
+}
+
+// A dead node stays in the ISR until a majority agrees to remove it, and a damaged log until it is repaired.
+std::size_t PartitionHealth::under_replicated() const {
+    if (!cluster_.has_started()) return 0;
+    std::size_t count = 0;
+    for (const auto& [name, topic] : catalogue_.topics()) {
+        if (topic->description.replicas < 2) continue;
+        for (const auto& partition : topic->partitions) {
+            const bool is_damaged_here = partition->log != nullptr && !partition->log->damage.empty();
+            const auto is_intact = [&](const Replica& each) {
+                return cluster_.is_alive(each.node) && !(is_damaged_here && each.node == options_.node_id);
+            };
+            const auto chosen = directory_.chosen_register(partition->id);
+            if (!chosen || std::cmp_less(std::ranges::count_if(chosen->isr, is_intact), topic->description.replicas))
+                ++count;
+        }
+    }
+    return count;
+}
+
+void PartitionHealth::add_replica_metrics(std::vector<Metric>& out) const {
+    for (const auto& [name, topic] : catalogue_.topics())
+        for (const auto& partition : topic->partitions)
+            if (partition->is_replicated()) add_replica_metrics(*topic, *partition, out);
+}
+
+void PartitionHealth::add_replica_metrics(const Topic& topic, const Partition& partition,
+                                          std::vector<Metric>& out) const {
+    const ReplicaRole& role = *partition.role;
+    const std::vector<std::pair<std::string, std::string>> labels{
+        {"topic", topic.description.name}, {"partition", std::to_string(partition.id.partition.value)}};
+    const auto gauge = [&](const char* name, const char* help, double value) {
+        out.push_back({name, help, false, labels, value});
+    };
+    gauge("sedge_partition_epoch", "Epoch that this node acts in; each election begins one", role.epoch.value);
+    gauge("sedge_partition_leads", "1 if this node leads the partition", role.leads() ? 1 : 0);
+    gauge("sedge_partition_in_sync", "Replicas in sync, as this node knows",
+          role.chosen ? static_cast<double>(role.chosen->isr.size()) : 0);
+    gauge("sedge_partition_uncommitted_records", "Records above the high watermark",
+          records_above(partition, partition.high_watermark));
+    if (!role.leader || !role.leads()) return;
+    for (const auto& [node, cursor] : role.leader->cursors)
+        out.push_back({"sedge_replica_lag_records",
+                       "Records that the follower has not stored yet, as the leader knows",
+                       false,
+                       {labels[0], labels[1], {"node", cluster_.name_of(node)}},
+                       records_above(partition, cursor.acknowledged)});
+}
+
+}  // namespace sedge::node

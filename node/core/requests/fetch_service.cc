@@ -1,0 +1,265 @@
+#include "node/core/requests/fetch_service.h"
+
+#include <algorithm>
+#include <cassert>
+
+#include "node/core/base/errors.h"
+#include "node/core/base/frames.h"
+#include "node/core/log/recent_cache.h"
+
+namespace sedge::node {
+namespace {
+
+// Bounds the memory of the running reads. A client that wants more fetches again.
+constexpr std::size_t kMaxDiskReadBytes = 1u << 20;
+
+Status disk_read_failed() { return {ErrorCode::storage_failed, "the disk did not answer; try again"}; }
+
+std::string records_text(Offset from, Offset end) {
+    return "the records from offset " + std::to_string(from.value) + " to " + std::to_string(end.value - 1);
+}
+
+// A response ends at the high watermark, or before that at the next lost records.
+Offset readable_end(const Partition& partition, Offset from) {
+    return std::min(partition.high_watermark, partition.next_lost(from));
+}
+
+}  // namespace
+
+FetchService::FetchService(const BrokerOptions& options, const Lifecycle& lifecycle, Catalogue& catalogue,
+                           Responder& responder, DiskReads& disk, ReplicaManager& replicas, DamageListener& damage)
+    : options_(options),
+      lifecycle_(lifecycle),
+      catalogue_(catalogue),
+      responder_(responder),
+      disk_(disk),
+      replicas_(replicas),
+      damage_(damage) {}
+
+// --- Requests ---
+
+void FetchService::on_fetch(Now now, const ConnectionId& from, std::uint64_t correlation_id,
+                            const FetchRequest& request) {
+    ++counters_.requests;
+    const Partition* partition = find_partition(from, correlation_id, request.topic, request.partition);
+    if (partition == nullptr) return;
+    const std::uint32_t wait_ms = std::min(request.max_wait_ms, limits::kMaxFetchWaitMs);
+    const std::size_t max_bytes = std::min<std::size_t>(request.max_bytes, limits::kMaxFetchBytes);
+    serve({from, correlation_id, partition->id, request.offset, max_bytes, request.plain, now.monotonic_ms + wait_ms},
+          wait_ms > 0 && !lifecycle_.is_shutting_down());
+}
+
+void FetchService::on_list_offsets(const ConnectionId& from, std::uint64_t correlation_id,
+                                   const ListOffsetsRequest& request) {
+    const Partition* partition = find_partition(from, correlation_id, request.topic, request.partition);
+    if (partition == nullptr) return;
+    if (request.at == ListOffsetsRequest::At::start)
+        return responder_.respond(from, correlation_id, ListOffsetsResponse{partition->start});
+    if (partition->is_learning_high_watermark())
+        return responder_.reject(
+            from, correlation_id,
+            {ErrorCode::not_leader,
+             node_name(options_) + " has just taken over and does not know yet what is committed; try again"});
+    // For consumers the log ends at the high watermark, because the records above it may never be committed.
+    if (request.at == ListOffsetsRequest::At::end || partition->start >= partition->high_watermark)
+        return responder_.respond(from, correlation_id, ListOffsetsResponse{partition->high_watermark});
+    queue_read(TimeLookup{from, correlation_id, partition->id, request.timestamp_ms});
+}
+
+Partition* FetchService::find_partition(const ConnectionId& from, std::uint64_t correlation_id,
+                                        std::string_view topic_name, PartitionIndex index) {
+    Topic* topic = catalogue_.find(topic_name);
+    if (topic == nullptr) {
+        responder_.reject(from, correlation_id, no_topic(topic_name));
+        return nullptr;
+    }
+    Partition* partition = topic->partition(index);
+    if (partition == nullptr)
+        responder_.reject(from, correlation_id, no_partition(topic->description.name, topic->partitions.size()));
+    return partition;
+}
+
+Partition* FetchService::check_range(const PendingFetch& fetch) {
+    Partition* partition = catalogue_.find(fetch.partition);
+    if (partition == nullptr) {
+        reject(fetch, topic_deleted());
+        return nullptr;
+    }
+    if (const auto next = partition->lost_until(fetch.offset); next && fetch.offset < partition->high_watermark) {
+        reject(
+            fetch,
+            {ErrorCode::damaged, records_text(fetch.offset, *next) + " are lost: every replica that had them is gone"},
+            next);
+        return nullptr;
+    }
+    if (fetch.offset >= partition->start && fetch.offset <= partition->end) return partition;
+    Status status{ErrorCode::offset_out_of_range,
+                  "offset " + std::to_string(fetch.offset.value) + " is not in the partition: it begins at " +
+                      std::to_string(partition->start.value) + " and ends at " + std::to_string(partition->end.value)};
+    if (!partition->is_replicated())
+        reject(fetch, std::move(status), partition->start);
+    else if (partition->is_leader())
+        replicas_.reject_as_leader(*partition, fetch.from, fetch.correlation_id, std::move(status), partition->start);
+    else
+        reject(fetch,
+               {ErrorCode::not_leader, node_name(options_) + " does not lead the partition any more; try again"});
+    return nullptr;
+}
+
+void FetchService::serve(PendingFetch fetch, bool may_wait) {
+    Partition* partition = check_range(fetch);
+    if (partition == nullptr) return;
+    if (fetch.offset >= partition->high_watermark) {
+        if (!may_wait) return respond(fetch, *partition, {});
+        if (!responder_.accounts().begin_wait(fetch.from))
+            return reject(fetch, {ErrorCode::busy, "too many fetches wait; wait for their answers first"});
+        return waiters_.add(*partition, std::move(fetch));
+    }
+    const std::size_t allowance = responder_.accounts().allowance(fetch.from);
+    if (allowance == 0) return reject(fetch, unread_answers());
+    auto batches = RecentCache::read(*partition, fetch.offset, readable_end(*partition, fetch.offset),
+                                     std::min(fetch.max_bytes, allowance));
+    if (!batches.empty()) return respond(fetch, *partition, std::move(batches));
+    queue_read(std::move(fetch));
+}
+
+void FetchService::respond(const PendingFetch& fetch, const Partition& partition, std::vector<SharedBytes> batches) {
+    FetchResponse response{partition.start, partition.end, partition.high_watermark, {}, partition.id.topic};
+    if (fetch.plain) {
+        const Status status = plain_records_.read(batches, fetch.offset, fetch.max_bytes, response.records);
+        if (status.code == ErrorCode::busy) return reject(fetch, status);
+        if (!status.ok()) return reject(fetch, {ErrorCode::damaged, "these records cannot be read: " + status.message});
+    }
+    for (const SharedBytes& each : batches) counters_.bytes += each.size();
+    if (fetch.plain) return responder_.respond(fetch.from, fetch.correlation_id, std::move(response));
+    Send send = Responder::encode(fetch.from, fetch.correlation_id, std::move(response));
+    send.body = join_frames(std::move(batches), kMaxBodyFrames);
+    responder_.deliver(std::move(send));
+}
+
+// --- Fetches that wait for records ---
+
+void FetchService::on_high_watermark(Now now, Partition& partition) {
+    if (partition.waiting_count == 0) return;
+    for (PendingFetch& fetch : waiters_.take(partition)) {
+        responder_.accounts().end_wait(fetch.from);
+        const bool may_wait = fetch.deadline_ms > now.monotonic_ms && !lifecycle_.is_shutting_down();
+        serve(std::move(fetch), may_wait);
+    }
+}
+
+void FetchService::expire_waiters(std::uint64_t until_ms) {
+    for (PendingFetch& fetch : waiters_.take_expired(until_ms, catalogue_)) {
+        responder_.accounts().end_wait(fetch.from);
+        serve(std::move(fetch), false);
+    }
+}
+
+void FetchService::on_topic_deleted(Topic& topic) {
+    for (const auto& partition : topic.partitions) {
+        for (const PendingFetch& fetch : waiters_.take(*partition)) {
+            responder_.accounts().end_wait(fetch.from);
+            reject(fetch, topic_deleted());
+        }
+    }
+}
+
+// --- Reads from the disk ---
+
+void FetchService::queue_read(Read read) {
+    const auto admit = [this](const auto& request) {
+        if (lifecycle_.is_shutting_down())
+            reject(request, stopping(options_));
+        else if (!responder_.accounts().begin_wait(request.from))
+            reject(request, {ErrorCode::busy, "too many reads wait for the disk; try again"});
+        else
+            return true;
+        return false;
+    };
+    if (!std::visit(admit, read)) return;
+    queued_.push_back(std::move(read));
+    start_queued_reads();
+}
+
+void FetchService::start_queued_reads() {
+    const auto start_or_end = [this](auto& request) {
+        if (!start(request)) responder_.accounts().end_wait(request.from);
+    };
+    while (!queued_.empty() && running_.size() < options_.max_cold_reads) {
+        Read read = std::move(queued_.front());
+        queued_.pop_front();
+        std::visit(start_or_end, read);
+    }
+}
+
+bool FetchService::start(PendingFetch& fetch) {
+    const Partition* partition = check_range(fetch);
+    if (partition == nullptr) return false;
+    const std::size_t allowance = responder_.accounts().allowance(fetch.from);
+    if (allowance == 0) {
+        reject(fetch, unread_answers());
+        return false;
+    }
+    const std::size_t max_bytes = std::min({fetch.max_bytes, allowance, kMaxDiskReadBytes});
+    const std::uint64_t read_id = disk_.start(
+        ReadRecords{0, fetch.partition, fetch.offset, readable_end(*partition, fetch.offset), max_bytes}, *this);
+    // The bytes are reserved now. Otherwise all of a client's pipelined fetches would be admitted at once.
+    responder_.accounts().on_sent(fetch.from, max_bytes);
+    running_.emplace(read_id, RunningRead{std::move(fetch), max_bytes});
+    ++counters_.disk_reads;
+    return true;
+}
+
+bool FetchService::start(TimeLookup& lookup) {
+    const Partition* partition = catalogue_.find(lookup.partition);
+    if (partition == nullptr) {
+        reject(lookup, topic_deleted());
+        return false;
+    }
+    const std::uint64_t read_id = disk_.start(
+        FindTime{0, lookup.partition, partition->start, partition->high_watermark, lookup.timestamp_ms}, *this);
+    running_.emplace(read_id, RunningRead{std::move(lookup), 0});
+    ++counters_.disk_reads;
+    return true;
+}
+
+void FetchService::on_read(Now now, std::uint64_t read_id, ReadResult& result) {
+    const auto done = running_.extract(read_id);
+    assert(!done.empty());
+    const auto settle_and_finish = [&](const auto& request) {
+        responder_.accounts().on_taken(request.from, done.mapped().reserved_bytes);
+        responder_.accounts().end_wait(request.from);
+        finish(now, request, result);
+    };
+    std::visit(settle_and_finish, done.mapped().read);
+    start_queued_reads();
+}
+
+void FetchService::finish(Now now, const PendingFetch& fetch, ReadResult& result) {
+    Partition* partition = check_range(fetch);
+    if (partition == nullptr) return;
+    if (result.outcome == ReadResult::Outcome::damaged) {
+        if (partition->is_replicated()) return reject(fetch, replicas_.on_damaged_fetch(now, *partition, fetch.offset));
+        const Offset next = std::max(result.next_offset, fetch.offset + 1);
+        damage_.on_damage(now, *partition, fetch.offset, next);
+        return reject(
+            fetch, {ErrorCode::damaged, records_text(fetch.offset, next) + " are damaged on the disk and quarantined"},
+            next);
+    }
+    if (result.outcome == ReadResult::Outcome::failed || result.batches.empty())
+        return reject(fetch, disk_read_failed());
+    respond(fetch, *partition, std::move(result.batches));
+}
+
+void FetchService::finish(Now /*now*/, const TimeLookup& lookup, const ReadResult& result) {
+    const Partition* partition = catalogue_.find(lookup.partition);
+    if (partition == nullptr) return reject(lookup, topic_deleted());
+    if (result.outcome == ReadResult::Outcome::failed) return reject(lookup, disk_read_failed());
+    const Offset found = result.outcome == ReadResult::Outcome::damaged ? result.next_offset : result.offset;
+    // The record has expired during the read, and the next one that is late enough need not be at the new start.
+    if (found < partition->start) return queue_read(lookup);
+    responder_.respond(lookup.from, lookup.correlation_id,
+                       ListOffsetsResponse{std::min(found, partition->high_watermark)});
+}
+
+}  // namespace sedge::node

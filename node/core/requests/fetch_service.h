@@ -1,0 +1,107 @@
+// Serves fetch and list_offsets requests: from the cache of recent batches, from the disk, or once records arrive.
+// Owns the waiting fetches and the clients' disk reads, of which BrokerOptions::max_cold_reads run at a time.
+//
+// Invariants:
+//  - No response holds a record at or above the high watermark.
+//  - A request that waits, for records or for the disk, counts as waiting on its client's account until it ends.
+//  - A request is checked again when its read starts and when it ends, because its topic may be deleted and its log's
+//    start may move meanwhile.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <variant>
+#include <vector>
+
+#include "node/core/base/lifecycle.h"
+#include "node/core/journal/disk_reads.h"
+#include "node/core/log/plain_records.h"
+#include "node/core/peer/responder.h"
+#include "node/core/replication/replica_listeners.h"
+#include "node/core/replication/replica_manager.h"
+#include "node/core/requests/fetch_waiters.h"
+#include "node/core/topics/topic_listener.h"
+#include "schema/request.h"
+
+namespace sedge::node {
+
+class FetchService final : public HighWatermarkListener, public TopicListener, private ReadOwner {
+  public:
+    struct Counters {
+        std::uint64_t requests = 0, bytes = 0, disk_reads = 0;
+    };
+
+    FetchService(const BrokerOptions& options, const Lifecycle& lifecycle, Catalogue& catalogue, Responder& responder,
+                 DiskReads& disk, ReplicaManager& replicas, DamageListener& damage);
+
+    void on_fetch(Now now, const ConnectionId& from, std::uint64_t correlation_id, const FetchRequest& request);
+    void on_list_offsets(const ConnectionId& from, std::uint64_t correlation_id, const ListOffsetsRequest& request);
+
+    void on_high_watermark(Now now, Partition& partition) override;
+    void on_topic_deleted(Topic& topic) override;
+    void on_tick(Now now) { expire_waiters(now.monotonic_ms); }
+    std::uint64_t next_tick_ms() const { return waiters_.next_deadline_ms().value_or(UINT64_MAX); }
+    // Renews the budget for decompressing the records of plain fetches.
+    void end_iteration() { plain_records_.end_turn(); }
+    // Responds to all fetches that wait for records.
+    void begin_shutdown() { expire_waiters(UINT64_MAX); }
+
+    // True if no request waits for the disk.
+    bool is_idle() const { return running_.empty() && queued_.empty(); }
+    std::size_t waiting_fetches() const { return waiters_.size(); }
+    std::size_t queued_reads() const { return queued_.size(); }
+    const Counters& counters() const { return counters_; }
+
+  private:
+    // A list_offsets request for the first record at or after a time.
+    struct TimeLookup {
+        ConnectionId from;
+        std::uint64_t correlation_id = 0;
+        PartitionId partition;
+        std::uint64_t timestamp_ms = 0;
+    };
+    using Read = std::variant<PendingFetch, TimeLookup>;
+    struct RunningRead {
+        Read read;
+        std::size_t reserved_bytes = 0;  // on the client's account
+    };
+
+    // These two reject the request if they return null.
+    Partition* find_partition(const ConnectionId& from, std::uint64_t correlation_id, std::string_view topic_name,
+                              PartitionIndex index);
+    Partition* check_range(const PendingFetch& fetch);
+    // Responds, starts a disk read, or (if `may_wait`) lets the fetch wait for records.
+    void serve(PendingFetch fetch, bool may_wait);
+    void respond(const PendingFetch& fetch, const Partition& partition, std::vector<SharedBytes> batches);
+    void expire_waiters(std::uint64_t until_ms);
+    template <class Pending>
+    void reject(const Pending& request, Status status, std::optional<Offset> next_offset = std::nullopt) {
+        responder_.reject(request.from, request.correlation_id, std::move(status), next_offset);
+    }
+
+    void queue_read(Read read);
+    void start_queued_reads();
+    // False if the request was rejected instead.
+    bool start(PendingFetch& fetch);
+    bool start(TimeLookup& lookup);
+    void on_read(Now now, std::uint64_t read_id, ReadResult& result) override;
+    void finish(Now now, const PendingFetch& fetch, ReadResult& result);
+    void finish(Now now, const TimeLookup& lookup, const ReadResult& result);
+
+    const BrokerOptions& options_;
+    const Lifecycle& lifecycle_;
+    Catalogue& catalogue_;
+    Responder& responder_;
+    DiskReads& disk_;
+    ReplicaManager& replicas_;
+    DamageListener& damage_;
+
+    FetchWaiters waiters_;
+    std::deque<Read> queued_;
+    std::map<std::uint64_t, RunningRead> running_;  // by read id
+    PlainRecordReader plain_records_;
+    Counters counters_;
+};
+
+}  // namespace sedge::node

@@ -1,0 +1,128 @@
+#include "node/core/requests/forwarder.h"
+
+#include <algorithm>
+#include <cassert>
+
+#include "node/core/base/errors.h"
+#include "node/core/base/frames.h"
+#include "node/core/base/log_entries.h"
+#include "node/core/base/mesh_limits.h"
+
+namespace sedge::node {
+
+std::optional<ConnectionId> ForwardedMessage::sender(const PeerEnvelope& envelope, const InboundMessage& outer) {
+    const auto ticket = decode_number(envelope.payload);
+    if (!ticket || outer.frames() < 2) return std::nullopt;
+    return ConnectionId::forwarded(envelope.from, *ticket);
+}
+
+bool Forwarder::has_capacity_for(std::size_t requests) const {
+    return in_flight_.size() + requests <= mesh_limits::kMaxForwarded;
+}
+
+Status Forwarder::forward(Now now, const ConnectionId& from, std::uint64_t correlation_id, InboundMessage& message,
+                          const Hop& hop) {
+    const bool is_long_poll = hop.wait_ms > 0;
+    assert(from.is_client());  // a request makes at most one hop
+    assert(hop.expects_response || !is_long_poll);
+    // Long polls may take only half of the capacity, so that waiting consumers cannot lock out producers.
+    if (!has_capacity_for(1) || (is_long_poll && long_polls_ >= mesh_limits::kMaxForwarded / 2))
+        return {ErrorCode::busy, "too many requests wait for other nodes; try again"};
+    if (!hop.is_produce && !responder_.accounts().may_ask(from)) return unread_answers();
+    if (is_long_poll && !responder_.accounts().begin_wait(from))
+        return {ErrorCode::busy, "too many requests wait; wait for their answers first"};
+
+    // One surplus frame is enough for the target to reject the request, and leaves space for the envelope.
+    const std::size_t count = std::min(message.frames(), kMaxRequestFrames + 1);
+    std::vector<SharedBytes> frames;
+    frames.reserve(count);
+    for (std::size_t i = 0; i < count; ++i) frames.push_back(message.share(i));
+    const std::uint64_t deadline_ms = now.monotonic_ms + hop.wait_ms + mesh_limits::kForwardPatienceMs;
+    const std::uint64_t ticket =
+        hop.expects_response ? track({hop.to, deadline_ms, from, correlation_id, is_long_poll}) : 0;
+    send(hop.to, ticket, std::move(frames));
+    return {};
+}
+
+std::uint64_t Forwarder::query(std::uint64_t deadline_ms, const std::vector<NodeId>& nodes,
+                               std::uint64_t correlation_id, const RequestBody& request, QueryListener& listener) {
+    const std::uint64_t number = tickets_.next();
+    Buffer encoded;
+    encode_request(correlation_id, request, encoded);
+    const SharedBytes frame = SharedBytes::take(std::move(encoded));
+    for (const NodeId node : nodes)
+        send(node, track({.to = node, .deadline_ms = deadline_ms, .listener = &listener, .query = number}), {frame});
+    return number;
+}
+
+std::uint64_t Forwarder::track(InFlight request) {
+    const std::uint64_t ticket = tickets_.next();
+    if (request.is_long_poll) ++long_polls_;
+    in_flight_.emplace(ticket, std::move(request));
+    return ticket;
+}
+
+Forwarder::InFlight Forwarder::untrack(Requests::iterator request) {
+    InFlight ended = std::move(request->second);
+    in_flight_.erase(request);
+    if (ended.is_long_poll) {
+        assert(long_polls_ > 0);
+        --long_polls_;
+        responder_.accounts().end_wait(ended.from);
+    }
+    return ended;
+}
+
+void Forwarder::send(NodeId to, std::uint64_t ticket, std::vector<SharedBytes> frames) {
+    peers_.send(to, PeerKind::forward_request, encode_number(ticket).view(), std::move(frames));
+    ++sent_;
+}
+
+void Forwarder::on_response(const PeerEnvelope& envelope, InboundMessage& message) {
+    const auto ticket = decode_number(envelope.payload);
+    const auto found = ticket ? in_flight_.find(*ticket) : in_flight_.end();
+    if (found == in_flight_.end() || found->second.to != envelope.from || message.frames() < 2) return;
+    const InFlight request = untrack(found);
+    const MutableBytes header = message.bytes(1);
+    if (request.listener != nullptr) return request.listener->on_query_response(request.query, request.to, header);
+
+    Send response{request.from, Buffer(header.begin(), header.end()), {}, 0};
+    std::size_t bytes = response.header.size();
+    for (std::size_t i = 2; i < message.frames(); ++i) {
+        response.body.push_back(message.share(i));
+        bytes += response.body.back().size();
+    }
+    // The size of the response was unknown when the request was admitted.
+    if (!responder_.accounts().may_take(request.from, bytes))
+        return responder_.reject(request.from, request.correlation_id, unread_answers());
+    responder_.deliver(std::move(response));
+}
+
+void Forwarder::on_node_down(Now now, NodeId node) {
+    for (auto& [ticket, request] : in_flight_)
+        if (request.to == node) request.deadline_ms = now.monotonic_ms;
+}
+
+void Forwarder::on_tick(Now now) {
+    for (auto next = in_flight_.begin(); next != in_flight_.end();) {
+        const auto current = next++;
+        if (current->second.deadline_ms > now.monotonic_ms) continue;
+        const InFlight request = untrack(current);
+        if (request.listener != nullptr) {
+            request.listener->on_query_response(request.query, request.to, {});
+            continue;
+        }
+        const char* cause =
+            cluster_.is_alive(request.to) ? "did not answer in time" : "died before it answered; try again";
+        responder_.reject(request.from, request.correlation_id,
+                          {ErrorCode::timed_out, "node '" + cluster_.name_of(request.to) + "' " + cause});
+    }
+}
+
+std::uint64_t Forwarder::next_tick_ms() const {
+    std::uint64_t next_ms = UINT64_MAX;
+    for (const auto& [ticket, request] : in_flight_) next_ms = std::min(next_ms, request.deadline_ms);
+    return next_ms;
+}
+
+}  // namespace sedge::node

@@ -1,0 +1,102 @@
+// Sends requests to other nodes and matches their responses. Owns the requests in flight.
+//
+// Each request that expects a response ends exactly once: with the response, at its deadline, or when its target dies.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <vector>
+
+#include "node/core/base/inbound_message.h"
+#include "node/core/base/tickets.h"
+#include "node/core/cluster/cluster.h"
+#include "node/core/peer/peer_sender.h"
+#include "node/core/peer/responder.h"
+#include "schema/request.h"
+
+namespace sedge::node {
+
+// A part that sends requests of its own to other nodes.
+class QueryListener {
+  public:
+    virtual ~QueryListener() = default;
+    // `response` is the header frame; it is empty if the node did not respond.
+    virtual void on_query_response(std::uint64_t query, NodeId node, ByteView response) = 0;
+};
+
+// The client's frames of a PeerKind::forward_request, as the receiving node sees them.
+class ForwardedMessage final : public InboundMessage {
+  public:
+    // The connection to respond to; nullopt if the message does not decode.
+    static std::optional<ConnectionId> sender(const PeerEnvelope& envelope, const InboundMessage& outer);
+
+    explicit ForwardedMessage(InboundMessage& outer) : outer_(outer) {}
+    std::size_t frames() const override { return outer_.frames() - 1; }
+    MutableBytes bytes(std::size_t frame) override { return outer_.bytes(frame + 1); }
+    SharedBytes share(std::size_t frame) override { return outer_.share(frame + 1); }
+
+  private:
+    InboundMessage& outer_;
+};
+
+class Forwarder {
+  public:
+    // How a client's request is to be forwarded.
+    struct Hop {
+        NodeId to;
+        std::uint64_t wait_ms = 0;  // how long the target may delay its response on purpose
+        bool is_produce = false;
+        bool expects_response = true;
+    };
+
+    Forwarder(Tickets& tickets, PeerSender& peers, Responder& responder, const Cluster& cluster)
+        : tickets_(tickets), peers_(peers), responder_(responder), cluster_(cluster) {}
+
+    // Forwards the message unchanged and relays the response to the client. After an error nothing was sent.
+    Status forward(Now now, const ConnectionId& from, std::uint64_t correlation_id, InboundMessage& message,
+                   const Hop& hop);
+    // Sends a request of this node to each of `nodes`, and returns the number of the query. `listener` gets one call
+    // for each node, never from within this call.
+    std::uint64_t query(std::uint64_t deadline_ms, const std::vector<NodeId>& nodes, std::uint64_t correlation_id,
+                        const RequestBody& request, QueryListener& listener);
+    bool has_capacity_for(std::size_t requests) const;
+
+    void on_response(const PeerEnvelope& envelope, InboundMessage& message);
+    // The requests to that node fail at the next tick.
+    void on_node_down(Now now, NodeId node);
+    void on_tick(Now now);
+    std::uint64_t next_tick_ms() const;
+
+    // Requests sent since the start, queries included.
+    std::uint64_t sent() const { return sent_; }
+
+  private:
+    struct InFlight {
+        NodeId to;
+        std::uint64_t deadline_ms = 0;
+        // Of a client's request:
+        ConnectionId from = {};
+        std::uint64_t correlation_id = 0;
+        bool is_long_poll = false;  // counts as a waiting request on the client's account
+        // Of a query:
+        QueryListener* listener = nullptr;
+        std::uint64_t query = 0;
+    };
+    using Requests = std::map<std::uint64_t, InFlight>;
+
+    std::uint64_t track(InFlight request);
+    InFlight untrack(Requests::iterator request);
+    void send(NodeId to, std::uint64_t ticket, std::vector<SharedBytes> frames);
+
+    Tickets& tickets_;
+    PeerSender& peers_;
+    Responder& responder_;
+    const Cluster& cluster_;
+
+    Requests in_flight_;  // by ticket
+    std::size_t long_polls_ = 0;
+    std::uint64_t sent_ = 0;
+};
+
+}  // namespace sedge::node

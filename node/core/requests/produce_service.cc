@@ -1,0 +1,181 @@
+#include "node/core/requests/produce_service.h"
+
+#include <algorithm>
+#include <cassert>
+
+#include "node/core/base/errors.h"
+#include "node/core/base/frames.h"
+#include "node/core/topics/internal_topics.h"
+#include "schema/msgpack.h"
+
+namespace sedge::node {
+namespace {
+
+// The request decoder has checked that `bytes` are a map of strings to bytes.
+void read_record_headers(ByteView bytes, std::vector<RecordHeader>& out) {
+    out.clear();
+    MsgpackReader reader(bytes);
+    const std::uint32_t size = reader.map().value_or(0);
+    for (std::uint32_t i = 0; i < size; ++i) {
+        const auto name = reader.str();
+        if (!name) return;
+        if (reader.nil()) continue;  // a nil header is left out
+        const auto value = reader.blob();
+        if (!value) return;
+        out.push_back({*name, *value});
+    }
+}
+
+Status too_large_for_topic(const Topic& topic) {
+    return {ErrorCode::record_too_large, "topic '" + topic.description.name + "' takes batches of at most " +
+                                             std::to_string(topic.description.config.max_batch_bytes) +
+                                             " bytes, header included"};
+}
+
+Status too_large_for_segment(const BrokerOptions& options) {
+    return {ErrorCode::record_too_large,
+            "the record or batch is larger than half a log segment of " + node_name(options)};
+}
+
+// The checks that do not depend on the partition's state. They parse every record, so that no consumer meets a
+// malformed one.
+Result<BatchHeader> check_client_batch(ByteView bytes, const Topic& topic) {
+    auto header = check_batch(bytes);
+    if (!header.ok()) return header;
+    if (header->is_lost) return Status{ErrorCode::corrupt_batch, "the batch has unknown flags"};
+    if (header->size_bytes != bytes.size())
+        return Status{ErrorCode::corrupt_batch, "bytes follow the batch; a request has one batch"};
+    if (header->size_bytes > topic.description.config.max_batch_bytes) return too_large_for_topic(topic);
+    std::uint64_t latest_ms = 0;
+    const auto note_time = [&latest_ms](Offset, const RecordView& record) {
+        latest_ms = std::max(latest_ms, record.timestamp_ms);
+        return true;
+    };
+    if (Status status = for_each_record(bytes, note_time); !status.ok()) return status;
+    if (latest_ms != header->max_timestamp_ms)  // lookups by time rely on it
+        return Status{ErrorCode::corrupt_batch,
+                      "max_timestamp_ms must be the highest time of the batch's records, " + std::to_string(latest_ms)};
+    return header;
+}
+
+}  // namespace
+
+ProduceService::ProduceService(const BrokerOptions& options, const Lifecycle& lifecycle, Catalogue& catalogue,
+                               Responder& responder, WriteQueue& writes, LogAppender& appender,
+                               ReplicaManager& replicas, const RequestRouter& router)
+    : options_(options),
+      lifecycle_(lifecycle),
+      catalogue_(catalogue),
+      responder_(responder),
+      writes_(writes),
+      appender_(appender),
+      replicas_(replicas),
+      router_(router) {}
+
+void ProduceService::on_produce(Now now, const ConnectionId& from, const Request& request, InboundMessage& message) {
+    ++counters_.requests;
+    const Call call{now, from, request.correlation_id, std::get<ProduceRequest>(request.body)};
+    Status status = produce(call, message, request.header_bytes);
+    if (status.ok())
+        replicas_.on_live_record(now);
+    else if (call.request.acks == Acks::none)
+        responder_.count_error(status.code);
+    else
+        responder_.reject(from, request.correlation_id, std::move(status));
+}
+
+Status ProduceService::admit(const ConnectionId& from) const {
+    if (lifecycle_.is_shutting_down()) return stopping(options_);
+    if (!responder_.accounts().may_ask(from)) return unread_answers();
+    // The shell stops reading from clients at the limit. Requests that it has read already may add as much again.
+    if (writes_.unsynced_bytes() > 2 * options_.max_unsynced_bytes)
+        return {ErrorCode::busy, "too much waits for the disk; try again"};
+    return {};
+}
+
+Status ProduceService::produce(const Call& call, InboundMessage& message, std::size_t header_bytes) {
+    const ProduceRequest& request = call.request;
+    if (Status status = admit(call.from); !status.ok()) return status;
+    Topic* topic = catalogue_.find(request.topic);
+    if (topic == nullptr) return no_topic(request.topic);
+    if (is_internal_topic(request.topic)) return internal_topic_error();
+    if (request.partition && topic->partition(*request.partition) == nullptr)
+        return no_partition(topic->description.name, topic->partitions.size());
+    const bool body_follows_header = message.bytes(0).size() > header_bytes;
+    const bool body_has_frame = message.frames() > 1;
+    if (message.frames() > kMaxRequestFrames || (body_follows_header && body_has_frame))
+        return {ErrorCode::bad_request, "a request has one body: behind the header, or in the second frame"};
+    if (!body_follows_header && !body_has_frame) {
+        if (request.value || request.key) return produce_record(call, *topic);
+        return {ErrorCode::bad_request, "there is no record: send a batch as the body, or key and value in the header"};
+    }
+    if (request.key || request.value || request.headers || request.timestamp_ms)
+        return {ErrorCode::bad_request, "send a batch as the body, or one record in the header, not both"};
+    if (!request.partition) return {ErrorCode::bad_request, "a batch needs the field 'partition'"};
+    if (body_follows_header) return produce_batch(call, *topic, message, 0, header_bytes);
+    return produce_batch(call, *topic, message, 1, 0);
+}
+
+Status ProduceService::produce_record(const Call& call, Topic& topic) {
+    const ProduceRequest& request = call.request;
+    Coalescer::Record record{request.timestamp_ms.value_or(call.now.wall_ms), request.key, request.value, nullptr};
+    if (request.headers) {
+        read_record_headers(*request.headers, headers_);
+        record.headers = &headers_;
+    }
+    const std::size_t batch_bytes = kBatchHeaderBytes + Coalescer::size_bytes(record);
+    if (batch_bytes > topic.description.config.max_batch_bytes) return too_large_for_topic(topic);
+    if (!writes_.segment().is_storable(batch_bytes)) return too_large_for_segment(options_);
+    Partition& partition = *topic.partition(router_.choose_partition(call.from, request, topic));
+    if (Status status = replicas_.admit(call.now, topic, partition, request.acks); !status.ok()) return status;
+    const Offset offset = partition.end;
+    if (Status status = appender_.append_record(call.now, topic, partition, record); !status.ok()) return status;
+    acknowledge(call, topic, partition, offset, offset + 1, false);
+    return {};
+}
+
+Status ProduceService::produce_batch(const Call& call, Topic& topic, InboundMessage& message, std::size_t frame,
+                                     std::size_t at) {
+    const ByteView bytes = message.bytes(frame).subspan(at);
+    const auto header = check_client_batch(bytes, topic);
+    if (!header.ok()) return header.status();
+    Partition& partition = *topic.partition(router_.choose_partition(call.from, call.request, topic));
+    if (Status status = replicas_.admit(call.now, topic, partition, call.request.acks); !status.ok()) return status;
+    if (header->producer_id != ProducerId{}) {
+        std::optional<ProducerTable::Batch> original;
+        if (Status status = partition.producers.check(*header, original); !status.ok()) {
+            if (!partition.is_replicated() || call.request.acks == Acks::none) return status;
+            replicas_.reject_as_leader(partition, call.from, call.correlation_id, std::move(status), std::nullopt);
+            return {};
+        }
+        if (original) {
+            // The acknowledgement waits as long as the original's: for the newest write, which is no earlier than the
+            // one that holds the original.
+            ++counters_.duplicates;
+            acknowledge(call, topic, partition, original->base_offset, original->base_offset + original->count, true);
+            return {};
+        }
+    }
+    if (!writes_.segment().is_storable(bytes.size())) return too_large_for_segment(options_);
+    const auto appended = appender_.append_client_batch(call.now, topic, partition, message, frame, at);
+    if (!appended.ok()) return appended.status();
+    acknowledge(call, topic, partition, appended->base_offset, appended->end_offset(), false);
+    return {};
+}
+
+void ProduceService::acknowledge(const Call& call, const Topic& topic, Partition& partition, Offset base, Offset end,
+                                 bool is_duplicate) {
+    assert(base < end && end <= partition.end);
+    if (call.request.acks == Acks::none) return;
+    // The copies that are sure to survive a power cut once this node's write is stored.
+    const std::uint32_t durable_copies = topic.description.config.sync ? 1 : 0;
+    const ProduceResponse response{partition.id.partition, base, durable_copies, 1, is_duplicate};
+    const bool may_merge = call.request.merge_answers && !is_duplicate;
+    if (partition.is_replicated())
+        replicas_.acknowledge(call.now, partition, call.from, call.correlation_id, call.request.acks, end, response,
+                              may_merge);
+    else
+        writes_.acknowledge_when_durable(call.from, call.correlation_id, topic, response, may_merge);
+}
+
+}  // namespace sedge::node

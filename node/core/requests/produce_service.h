@@ -1,0 +1,63 @@
+// Serves produce requests for partitions that this node leads: single records in the header, and clients' batches.
+//
+// This class never acknowledges by itself. WriteQueue holds the acknowledgement for an unreplicated log until the write
+// is durable, and ReplicaManager the one for a replicated log until `acks` is satisfied.
+#pragma once
+
+#include <cstdint>
+#include <vector>
+
+#include "node/core/base/lifecycle.h"
+#include "node/core/log/log_appender.h"
+#include "node/core/replication/replica_manager.h"
+#include "node/core/requests/request_router.h"
+
+namespace sedge::node {
+
+class ProduceService {
+  public:
+    struct Counters {
+        std::uint64_t requests = 0, duplicates = 0;
+    };
+
+    ProduceService(const BrokerOptions& options, const Lifecycle& lifecycle, Catalogue& catalogue, Responder& responder,
+                   WriteQueue& writes, LogAppender& appender, ReplicaManager& replicas, const RequestRouter& router);
+
+    // Requires that the request is a ProduceRequest which the router has left to this node.
+    void on_produce(Now now, const ConnectionId& from, const Request& request, InboundMessage& message);
+    // Checks whether this node takes any writes from the client now.
+    Status admit(const ConnectionId& from) const;
+
+    const Counters& counters() const { return counters_; }
+
+  private:
+    // The request at hand.
+    struct Call {
+        Now now;
+        const ConnectionId& from;
+        std::uint64_t correlation_id;
+        const ProduceRequest& request;
+    };
+
+    // After an error, these three have neither appended nor responded.
+    Status produce(const Call& call, InboundMessage& message, std::size_t header_bytes);
+    Status produce_record(const Call& call, Topic& topic);
+    Status produce_batch(const Call& call, Topic& topic, InboundMessage& message, std::size_t frame, std::size_t at);
+    // Acknowledges the records in [base, end).
+    void acknowledge(const Call& call, const Topic& topic, Partition& partition, Offset base, Offset end,
+                     bool is_duplicate);
+
+    const BrokerOptions& options_;
+    const Lifecycle& lifecycle_;
+    Catalogue& catalogue_;
+    Responder& responder_;
+    WriteQueue& writes_;
+    LogAppender& appender_;
+    ReplicaManager& replicas_;
+    const RequestRouter& router_;
+
+    std::vector<RecordHeader> headers_;  // of the record at hand; a member so that its memory is reused
+    Counters counters_;
+};
+
+}  // namespace sedge::node

@@ -1,0 +1,125 @@
+#include "node/core/requests/request_router.h"
+
+#include <algorithm>
+
+#include "node/core/base/errors.h"
+#include "node/core/base/overloaded.h"
+#include "node/core/requests/heartbeat_wait.h"
+#include "schema/partitioner.h"
+
+namespace sedge::node {
+namespace {
+
+// After this many forwarded requests, records without a key go to the next partition.
+constexpr std::uint64_t kForwardsPerPartition = 64;
+
+// The partition whose leader must serve a request.
+struct RouteTarget {
+    std::string_view topic;
+    PartitionIndex partition = {};  // chosen later for a produce request
+    std::uint64_t wait_ms = 0;      // see Forwarder::Hop
+};
+
+// nullopt if any node can serve the request.
+std::optional<RouteTarget> route_target(const RequestBody& body) {
+    using Target = std::optional<RouteTarget>;
+    return std::visit(
+        Overloaded{
+            [](const ProduceRequest& produce) -> Target { return RouteTarget{produce.topic}; },
+            [](const FetchRequest& fetch) -> Target {
+                return RouteTarget{fetch.topic, fetch.partition, std::min(fetch.max_wait_ms, limits::kMaxFetchWaitMs)};
+            },
+            [](const ListOffsetsRequest& list) -> Target {
+                return RouteTarget{list.topic, list.partition};
+            },
+            [](const GroupHeartbeatRequest& heartbeat) -> Target {
+                return RouteTarget{
+                    kGroupsTopic, {}, std::min(heartbeat.max_wait_ms, longest_wait_ms(heartbeat.session_ms))};
+            },
+            [](const OneOf<CommitOffsetsRequest, ListGroupsRequest, DescribeGroupRequest, DeleteGroupRequest> auto&)
+                -> Target { return RouteTarget{kGroupsTopic}; },
+            [](const OneOf<HelloRequest, MetadataRequest, DescribeTopicRequest, ClusterInfoRequest,
+                           ClusterHealthRequest, CreateTopicRequest, AlterTopicRequest, DeleteTopicRequest,
+                           RecoverTopicRequest> auto&) -> Target { return std::nullopt; },
+        },
+        body);
+}
+
+std::string partition_text(const Topic& topic, PartitionIndex index) {
+    return "partition " + std::to_string(index.value) + " of topic '" + topic.description.name + "'";
+}
+
+}  // namespace
+
+RequestRouter::RequestRouter(const BrokerOptions& options, const Catalogue& catalogue, Responder& responder,
+                             const WriteQueue& writes, const Cluster& cluster, const PartitionDirectory& directory,
+                             Forwarder& forwarder)
+    : options_(options),
+      catalogue_(catalogue),
+      responder_(responder),
+      writes_(writes),
+      cluster_(cluster),
+      directory_(directory),
+      forwarder_(forwarder) {}
+
+bool RequestRouter::route_elsewhere(Now now, const ConnectionId& from, const Request& request,
+                                    InboundMessage& message) {
+    const auto target = route_target(request.body);
+    if (!target) return false;
+    const Topic* topic = catalogue_.find(target->topic);
+    if (topic == nullptr || topic->is_local) return false;
+    const auto* produce = std::get_if<ProduceRequest>(&request.body);
+    const PartitionIndex index = produce != nullptr ? choose_partition(from, *produce, *topic) : target->partition;
+    if (index.value >= topic->partitions.size() || directory_.leads_here(*topic, index)) return false;
+    const auto* fetch = std::get_if<FetchRequest>(&request.body);
+    if (fetch != nullptr && may_serve_as_follower(now, *fetch, *topic->partitions[index.value])) return false;
+
+    const bool expects_response = produce == nullptr || produce->acks != Acks::none;
+    const auto leader = remote_leader(*topic, index);
+    Status status;
+    if (!leader)
+        status = {ErrorCode::not_leader, partition_text(*topic, index) +
+                                             " has no leader at the moment; try again, or see `sedge cluster health`"};
+    else if (!from.is_client())
+        status = {ErrorCode::not_leader,
+                  node_name(options_) + " does not lead " + partition_text(*topic, index) + "; ask again"};
+    else
+        status = forwarder_.forward(now, from, request.correlation_id, message,
+                                    {*leader, target->wait_ms, produce != nullptr, expects_response});
+    if (!status.ok() && expects_response) responder_.reject(from, request.correlation_id, std::move(status));
+    return true;
+}
+
+// Only the leader can judge an offset outside this log, because the records may just not have arrived here yet.
+bool RequestRouter::may_serve_as_follower(Now now, const FetchRequest& request, const Partition& partition) const {
+    return request.any_replica && request.offset >= partition.start && request.offset <= partition.end &&
+           directory_.follows_closely(now, partition);
+}
+
+std::optional<NodeId> RequestRouter::remote_leader(const Topic& topic, PartitionIndex index) const {
+    const auto leader = directory_.leader_of(topic, index);
+    return leader && *leader != options_.node_id && cluster_.is_alive(*leader) ? leader : std::nullopt;
+}
+
+PartitionIndex RequestRouter::choose_partition(const ConnectionId& from, const ProduceRequest& request,
+                                               const Topic& topic) const {
+    if (request.partition) return *request.partition;
+    const auto partitions = static_cast<std::uint32_t>(topic.partitions.size());
+    if (request.key) return partition_of_key(*request.key, partitions);
+    // The choice is sticky for one write batch, which makes record batches larger and lets responses merge. Forwarded
+    // records cause no write here, so they advance the choice by their count.
+    const std::uint64_t first = writes_.batch_number() + forwarder_.sent() / kForwardsPerPartition;
+    const auto is_available = [&](PartitionIndex index) {
+        if (topic.is_local || directory_.leads_here(topic, index)) return true;
+        // A node that forwards a record has chosen a partition that is led here, but does not say which.
+        return from.is_client() && remote_leader(topic, index).has_value();
+    };
+    // Placement is round-robin, so each node is the preferred leader of one among this many consecutive partitions.
+    const auto candidates = std::min<std::uint32_t>(partitions, limits::kMaxNodes);
+    for (std::uint32_t i = 0; i < candidates; ++i)
+        if (const PartitionIndex next{static_cast<std::uint32_t>((first + i) % partitions)}; is_available(next))
+            return next;
+    return PartitionIndex{static_cast<std::uint32_t>(first % partitions)};
+}
+
+}  // namespace sedge::node

@@ -1,0 +1,41 @@
+// Decides which node serves a request, so that a client may send any request to any node.
+#pragma once
+
+#include <optional>
+
+#include "node/core/base/options.h"
+#include "node/core/journal/write_queue.h"
+#include "node/core/log/catalogue.h"
+#include "node/core/replication/partition_directory.h"
+#include "node/core/requests/forwarder.h"
+#include "schema/request.h"
+
+namespace sedge::node {
+
+class RequestRouter {
+  public:
+    RequestRouter(const BrokerOptions& options, const Catalogue& catalogue, Responder& responder,
+                  const WriteQueue& writes, const Cluster& cluster, const PartitionDirectory& directory,
+                  Forwarder& forwarder);
+
+    // True if the request needs another node, and has been forwarded or rejected. False if this node must serve it:
+    // then its partition does not exist, is led here, or is followed here by a replica that the fetch allows.
+    bool route_elsewhere(Now now, const ConnectionId& from, const Request& request, InboundMessage& message);
+    // The partition for a produce request. Consecutive calls for one request agree.
+    PartitionIndex choose_partition(const ConnectionId& from, const ProduceRequest& request, const Topic& topic) const;
+    // The partition's leader, if that is another node and alive.
+    std::optional<NodeId> remote_leader(const Topic& topic, PartitionIndex index) const;
+
+  private:
+    bool may_serve_as_follower(Now now, const FetchRequest& request, const Partition& partition) const;
+
+    const BrokerOptions& options_;
+    const Catalogue& catalogue_;
+    Responder& responder_;
+    const WriteQueue& writes_;
+    const Cluster& cluster_;
+    const PartitionDirectory& directory_;
+    Forwarder& forwarder_;
+};
+
+}  // namespace sedge::node

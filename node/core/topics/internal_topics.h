@@ -1,0 +1,19 @@
+// The topics that the nodes write for themselves. Clients may read them, but not write or configure them.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "schema/request.h"
+#include "schema/status.h"
+
+namespace sedge::node {
+
+inline bool is_internal_topic(std::string_view name) { return name == kGroupsTopic; }
+
+inline Status internal_topic_error() {
+    return {ErrorCode::invalid_topic_name,
+            "the topic '" + std::string(kGroupsTopic) + "' belongs to the nodes: they keep the consumer groups in it"};
+}
+
+}  // namespace sedge::node

@@ -1,0 +1,65 @@
+#include "node/core/topics/retention_enforcer.h"
+
+#include <cassert>
+#include <optional>
+
+namespace sedge::node {
+namespace {
+
+// One check moves at most this many log start offsets, so that it stays short.
+constexpr std::size_t kMaxStartMoves = 4096;
+
+}  // namespace
+
+void RetentionEnforcer::on_tick(Now now) {
+    if (now.monotonic_ms < next_check_ms_) return;
+    next_check_ms_ = now.monotonic_ms + options_.retention_check_interval_ms;
+    expire_records(now);
+    clock_.mark_while_idle(now);
+    writes_.roll_if_old(now);
+}
+
+void RetentionEnforcer::expire_records(Now now) {
+    // A wrong wall clock would expire all records or none.
+    const auto confirmed_ms = clock_.is_wall_confirmed(now) ? std::optional(now.wall_ms) : std::nullopt;
+    const std::uint64_t running_ms = clock_.running_ms(now);
+    std::size_t moves = 0;
+    bool has_ageing_records = false;
+    topic_awaiting_clock_.clear();
+    for (const auto& [name, topic] : catalogue_.topics()) {
+        const RetentionPolicy policy = topic->retention();
+        for (const auto& partition : topic->partitions) {
+            has_ageing_records = has_ageing_records || (partition->retention.bytes() > 0 && policy.max_age_ms);
+            if (partition->is_replicated() && !partition->is_leader()) continue;
+            const auto start_at = [&](std::optional<std::uint64_t> wall_ms) {
+                return partition->retention.keep_from(partition->start, partition->high_watermark, partition->end,
+                                                      policy, wall_ms, running_ms);
+            };
+            const Offset start = start_at(confirmed_ms);
+            if (!now.wall_is_trusted && topic_awaiting_clock_.empty() && start_at(now.wall_ms) > start)
+                topic_awaiting_clock_ = name;
+            if (start <= partition->start) continue;
+            assert(start <= partition->high_watermark);
+            if (++moves > kMaxStartMoves) {
+                // After a whole interval, the same partitions might use up the next check too.
+                next_check_ms_ = now.monotonic_ms + 1;
+                return;
+            }
+            if (!writes_.ensure_capacity(now, SegmentBudget::entry_bytes(0), RoomFor::deletion).ok()) return;
+            expired_records_ += start - partition->start;
+            appender_.move_log_start(*partition, start);
+        }
+    }
+    clock_.set_ages_by_running_time(now, !confirmed_ms && has_ageing_records);
+}
+
+void RetentionEnforcer::add_problems(std::vector<HealthProblem>& all) const {
+    if (topic_awaiting_clock_.empty()) return;
+    all.push_back({"clock_not_synchronised", options_.node_name,
+                   "records of topic '" + topic_awaiting_clock_ +
+                       "' are past their retention by this machine's clock, which is not synchronised. "
+                       "They stay until the node has run for that long. To count time without power too, synchronise "
+                       "the clock or set --trust-clock"});
+}
+
+}  // namespace sedge::node

@@ -1,0 +1,45 @@
+// Advances the log start offsets as the topics' retention demands, at a fixed interval. Only a partition's leader does
+// so; its followers take the new start from it.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "node/core/base/options.h"
+#include "node/core/journal/write_queue.h"
+#include "node/core/log/catalogue.h"
+#include "node/core/log/log_appender.h"
+#include "node/core/log/record_clock.h"
+#include "schema/response.h"
+
+namespace sedge::node {
+
+class RetentionEnforcer {
+  public:
+    RetentionEnforcer(const BrokerOptions& options, Catalogue& catalogue, WriteQueue& writes, RecordClock& clock,
+                      LogAppender& appender)
+        : options_(options), catalogue_(catalogue), writes_(writes), clock_(clock), appender_(appender) {}
+
+    void start(Now now) { next_check_ms_ = now.monotonic_ms + options_.retention_check_interval_ms; }
+    void on_tick(Now now);
+    std::uint64_t next_tick_ms() const { return next_check_ms_; }
+
+    void add_problems(std::vector<HealthProblem>& all) const;
+    std::uint64_t expired_records() const { return expired_records_; }
+
+  private:
+    void expire_records(Now now);
+
+    const BrokerOptions& options_;
+    Catalogue& catalogue_;
+    WriteQueue& writes_;
+    RecordClock& clock_;
+    LogAppender& appender_;
+
+    std::uint64_t next_check_ms_ = 0;
+    std::string topic_awaiting_clock_;  // has records that would have expired if the wall clock were trusted
+    std::uint64_t expired_records_ = 0;
+};
+
+}  // namespace sedge::node

@@ -1,0 +1,18 @@
+// The calls that TopicApplier makes to the parts above it. Topics restored from the journal are not reported.
+#pragma once
+
+#include "node/core/base/effects.h"
+#include "node/core/log/catalogue.h"
+
+namespace sedge::node {
+
+class TopicListener {
+  public:
+    virtual ~TopicListener() = default;
+    // The topic is in the catalogue, but its partitions have no roles yet.
+    virtual void on_topic_created(Now /*now*/, Topic& /*topic*/) {}
+    // The topic is destroyed right after this call.
+    virtual void on_topic_deleted(Topic& topic) = 0;
+};
+
+}  // namespace sedge::node

@@ -1,0 +1,264 @@
+#include "node/core/topics/topic_manager.h"
+
+#include <algorithm>
+#include <cstring>
+#include <memory>
+#include <set>
+
+#include "node/core/base/errors.h"
+#include "node/core/base/mesh_limits.h"
+#include "node/core/log/placement.h"
+#include "node/core/topics/internal_topics.h"
+
+namespace sedge::node {
+namespace {
+
+constexpr std::size_t kMaxDescriptionBytes =
+    limits::kMaxTopicNameBytes + 512 + limits::kMaxNodes * (limits::kMaxNodeNameBytes + 2);
+
+// Each segment begins with a checkpoint of all partitions and all registers, those of deleted topics included. Either
+// may take a quarter of the segment.
+constexpr std::uint64_t kCheckpointShare = 4;
+constexpr std::uint64_t kIdlePartitionCheckpointBytes = 640;
+
+std::size_t max_partitions(std::uint64_t segment_bytes) {
+    return std::min<std::size_t>(
+        limits::kMaxPartitionsPerNode,
+        static_cast<std::size_t>(segment_bytes / kCheckpointShare / kIdlePartitionCheckpointBytes));
+}
+
+Status topic_exists(std::string_view name) {
+    return {ErrorCode::topic_exists, "there is a topic '" + std::string(name) + "' already"};
+}
+
+Status check_shape(const CreateTopicRequest& request, std::size_t data_nodes) {
+    if (Status status = check_topic_name(request.topic); !status.ok()) return status;
+    if (request.partitions < 1 || request.partitions > limits::kMaxPartitionsPerTopic)
+        return {ErrorCode::invalid_config, "partitions=" + std::to_string(request.partitions) + ": wanted 1 to " +
+                                               std::to_string(limits::kMaxPartitionsPerTopic)};
+    const std::size_t max_replicas = std::min<std::size_t>(data_nodes, limits::kMaxReplicas);
+    if (request.replicas < 1 || request.replicas > max_replicas)
+        return {ErrorCode::invalid_config, "replicas=" + std::to_string(request.replicas) + ": this mesh has " +
+                                               std::to_string(data_nodes) +
+                                               (data_nodes == 1 ? " node alive that holds" : " nodes alive that hold") +
+                                               " data, so " + std::to_string(max_replicas) + " is the most"};
+    return {};
+}
+
+template <class Pairs>
+Status apply_config(const Pairs& pairs, std::uint32_t replicas, TopicConfig& config) {
+    for (const auto& [key, value] : pairs)
+        if (Status status = set_config(config, key, value); !status.ok()) return status;
+    if (config.min_insync > replicas)
+        return {ErrorCode::invalid_config, "min_insync=" + std::to_string(config.min_insync) + ": the topic has " +
+                                               std::to_string(replicas) + (replicas == 1 ? " replica" : " replicas") +
+                                               ", so " + std::to_string(replicas) + " is the most"};
+    return {};
+}
+
+}  // namespace
+
+TopicManager::TopicManager(const BrokerOptions& options, const Catalogue& catalogue, Random& random,
+                           Responder& responder, WriteQueue& writes, const Cluster& cluster,
+                           const PartitionDirectory& directory, const TopicDescriber& describer,
+                           TopicProposer& proposer, LimitListener& limits)
+    : options_(options),
+      catalogue_(catalogue),
+      random_(random),
+      responder_(responder),
+      writes_(writes),
+      cluster_(cluster),
+      directory_(directory),
+      describer_(describer),
+      proposer_(proposer),
+      limits_(limits) {}
+
+// --- Create ---
+
+void TopicManager::on_create(Now now, const ConnectionId& from, std::uint64_t correlation_id,
+                             const CreateTopicRequest& request) {
+    const bool is_internal = is_internal_topic(request.topic);
+    if (is_internal && !from.is_internal()) return responder_.reject(from, correlation_id, internal_topic_error());
+    if (catalogue_.find(request.topic) != nullptr)
+        return responder_.reject(from, correlation_id, topic_exists(request.topic));
+    TopicRegister wanted;
+    TopicDescription& topic = wanted.topic;
+    topic.name = request.topic;
+    topic.partitions = request.partitions;
+    topic.replicas = request.replicas;
+    topic.config.retention_ms = options_.default_retention_ms;
+    topic.nodes = choose_ring(cluster_.members(), request.replicas, loads_of(catalogue_));
+
+    Status status = check_limits(request, std::set<std::string_view>(topic.nodes.begin(), topic.nodes.end()).size());
+    if (status.ok()) status = apply_config(request.config, request.replicas, topic.config);
+    if (status.ok()) status = check_register_capacity();
+    const RoomFor purpose = is_internal ? RoomFor::sharing : RoomFor::records;
+    if (status.ok()) status = writes_.ensure_capacity(now, SegmentBudget::entry_bytes(kMaxDescriptionBytes), purpose);
+    if (!status.ok()) return responder_.reject(from, correlation_id, std::move(status));
+
+    topic.id = draw_topic_id();
+    auto change = [wanted, first_seen = std::make_shared<std::optional<TopicProposer::Value>>()](
+                      const TopicProposer::Value& current) {
+        if (!*first_seen) *first_seen = current;
+        return make_topic(current, **first_seen, wanted);
+    };
+    auto then = [this, from, correlation_id, topic](Now later, const TopicProposer::Value& chosen) {
+        on_creation_decided(later, from, correlation_id, topic, chosen);
+    };
+    proposer_.propose(now, from, correlation_id,
+                      {request.topic, std::move(change), std::move(then), request.partitions});
+}
+
+Status TopicManager::check_limits(const CreateTopicRequest& request, std::size_t data_nodes) {
+    TopicProposer::Totals existing;
+    if (!is_internal_topic(request.topic)) {  // users' topics must not crowd out the nodes' own
+        existing = proposer_.being_created();
+        existing.topics += catalogue_.size();
+        existing.partitions += catalogue_.partitions();
+    }
+    const std::size_t most = max_partitions(cluster_.smallest_segment_bytes());
+    Status status = check_shape(request, data_nodes);
+    if (existing.topics >= limits::kMaxTopics) {
+        if (status.ok()) status = {ErrorCode::invalid_config, "a mesh has at most 10000 topics; delete one first"};
+        limits_.on_limit("topics", status.message);
+    } else if (existing.partitions + request.partitions > most) {
+        if (status.ok())
+            status = {ErrorCode::invalid_config, "the nodes take at most " + std::to_string(most) + " partitions; " +
+                                                     std::to_string(existing.partitions) + " are there"};
+        limits_.on_limit("partitions", status.message);
+    }
+    return status;
+}
+
+Status TopicManager::check_register_capacity() {
+    if (!cluster_.registers().is_full(max_register_bytes())) return {};
+    Status status{
+        ErrorCode::invalid_config,
+        "so many topics and partitions were made and deleted that the memory of them is full: use topics that "
+        "exist, or start the nodes with larger segments (--segment-bytes)"};
+    limits_.on_limit("registers", status.message);
+    return status;
+}
+
+std::uint64_t TopicManager::max_register_bytes() const { return cluster_.smallest_segment_bytes() / kCheckpointShare; }
+
+TopicId TopicManager::draw_topic_id() {
+    TopicId id;
+    do {
+        const std::uint64_t halves[2] = {random_.next(), random_.next()};
+        std::memcpy(id.bytes.data(), halves, sizeof halves);
+    } while (catalogue_.find(id) != nullptr);
+    return id;
+}
+
+void TopicManager::on_creation_decided(Now now, const ConnectionId& from, std::uint64_t correlation_id,
+                                       const TopicDescription& wanted, const TopicProposer::Value& chosen) {
+    const auto reject = [&](Status status) { responder_.reject(from, correlation_id, std::move(status)); };
+    if (!chosen || chosen->topic.id != wanted.id) {
+        if (!chosen || !chosen->deleted) return reject(topic_exists(wanted.name));
+        return reject({ErrorCode::unconfirmed, "others made and deleted a topic of this name meanwhile; try again"});
+    }
+    if (chosen->deleted) return reject(topic_deleted());
+    if (catalogue_.find(wanted.id) == nullptr)
+        return reject(
+            {ErrorCode::disk_full, "the topic was made, but the disk of " + node_name(options_) + " is full"});
+    new_topics_.push_back({from, correlation_id, wanted.id, now.monotonic_ms + mesh_limits::kLeadersPatienceMs});
+    release_responses(now);
+}
+
+// A partition is ready once it has a leader and every replica that can be in the ISR is. Otherwise the first
+// acknowledged records would be on one disk only.
+bool TopicManager::is_ready(const Topic& topic, const Partition& partition) const {
+    if (!directory_.leader_of(topic, partition.id.partition)) return false;
+    if (topic.description.replicas < 2) return true;
+    const auto chosen = directory_.chosen_register(partition.id);
+    const auto available =
+        std::ranges::count_if(replicas_of(topic.description, partition.id.partition), [this](const std::string& name) {
+            const Member* member = cluster_.member(name);
+            return member != nullptr && member->state == MemberState::alive && cluster_.can_store(member->id);
+        });
+    return chosen && std::ssize(chosen->isr) >= available;
+}
+
+void TopicManager::release_responses(Now now) {
+    std::erase_if(new_topics_, [&](NewTopic& each) {
+        const Topic* topic = catalogue_.find(each.id);
+        if (topic == nullptr) {
+            responder_.reject(each.from, each.correlation_id, topic_deleted());
+            return true;
+        }
+        while (each.ready < topic->partitions.size() && is_ready(*topic, *topic->partitions[each.ready])) ++each.ready;
+        if (each.ready < topic->partitions.size() && now.monotonic_ms < each.deadline_ms) return false;
+        writes_.respond_when_durable(each.from, each.correlation_id, TopicResponse{describer_.details(*topic)});
+        return true;
+    });
+}
+
+std::uint64_t TopicManager::next_tick_ms() const {
+    std::uint64_t next_ms = UINT64_MAX;
+    for (const NewTopic& each : new_topics_) next_ms = std::min(next_ms, each.deadline_ms);
+    return next_ms;
+}
+
+// --- Alter and delete ---
+
+void TopicManager::on_alter(Now now, const ConnectionId& from, std::uint64_t correlation_id,
+                            const AlterTopicRequest& request) {
+    if (is_internal_topic(request.topic)) return responder_.reject(from, correlation_id, internal_topic_error());
+    const Topic* topic = catalogue_.find(request.topic);
+    if (topic == nullptr) return responder_.reject(from, correlation_id, no_topic(request.topic));
+    std::vector<std::pair<std::string, std::string>> pairs(request.config.begin(), request.config.end());
+    TopicConfig trial = topic->description.config;
+    Status status = apply_config(pairs, topic->description.replicas, trial);
+    if (status.ok())
+        status = writes_.ensure_capacity(now, SegmentBudget::entry_bytes(kMaxDescriptionBytes), RoomFor::deletion);
+    if (!status.ok()) return responder_.reject(from, correlation_id, std::move(status));
+
+    auto change = [pairs = std::move(pairs)](const TopicProposer::Value& current) -> TopicProposer::Value {
+        if (!current || current->deleted) return std::nullopt;
+        TopicRegister altered = *current;
+        if (!apply_config(pairs, altered.topic.replicas, altered.topic.config).ok() || altered == *current)
+            return std::nullopt;
+        return altered;
+    };
+    auto then = [this, from, correlation_id, name = std::string(request.topic)](Now, const TopicProposer::Value&) {
+        const Topic* altered = catalogue_.find(name);
+        if (altered == nullptr) return responder_.reject(from, correlation_id, no_topic(name));
+        writes_.respond_when_durable(from, correlation_id, TopicResponse{describer_.details(*altered)});
+    };
+    proposer_.propose(now, from, correlation_id, {request.topic, std::move(change), std::move(then)});
+}
+
+void TopicManager::on_delete(Now now, const ConnectionId& from, std::uint64_t correlation_id,
+                             const DeleteTopicRequest& request) {
+    const Topic* topic = catalogue_.find(request.topic);
+    if (topic == nullptr) return responder_.reject(from, correlation_id, no_topic(request.topic));
+    if (Status status = writes_.ensure_capacity(now, SegmentBudget::entry_bytes(0), RoomFor::deletion); !status.ok())
+        return responder_.reject(from, correlation_id, std::move(status));
+
+    const TopicId id = topic->description.id;
+    auto change = [id](const TopicProposer::Value& current) -> TopicProposer::Value {
+        if (!current || current->deleted || current->topic.id != id) return std::nullopt;
+        TopicRegister deleted = *current;
+        deleted.deleted = true;
+        return deleted;
+    };
+    auto then = [this, from, correlation_id, id](Now, const TopicProposer::Value&) {
+        if (catalogue_.find(id) == nullptr)
+            return writes_.respond_when_durable(from, correlation_id, DeleteTopicResponse{});
+        responder_.reject(from, correlation_id,
+                          {ErrorCode::disk_full, "the topic is deleted, but the disk of " + node_name(options_) +
+                                                     " has no room to say so yet"});
+    };
+    proposer_.propose(now, from, correlation_id, {request.topic, std::move(change), std::move(then)});
+}
+
+void TopicManager::add_problems(std::vector<HealthProblem>& all) const {
+    if (!cluster_.registers().is_full(max_register_bytes() / 4 * 3)) return;
+    all.push_back({"topics_nearly_full", "mesh",
+                   "so many topics and partitions were made and deleted that soon no more can be made: use topics that "
+                   "exist, or start the nodes with "
+                   "larger segments (--segment-bytes)"});
+}
+
+}  // namespace sedge::node

@@ -1,0 +1,71 @@
+// Serves the requests that create, alter and delete topics. It checks a request and proposes the change; every node's
+// TopicApplier then applies the value that the voters choose.
+//
+// A response reports success only once the change is agreed and durable on this node.
+#pragma once
+
+#include <cstdint>
+#include <vector>
+
+#include "node/core/base/limit_listener.h"
+#include "node/core/base/options.h"
+#include "node/core/base/random.h"
+#include "node/core/journal/write_queue.h"
+#include "node/core/topics/topic_describer.h"
+#include "node/core/topics/topic_proposer.h"
+#include "schema/request.h"
+
+namespace sedge::node {
+
+class TopicManager {
+  public:
+    TopicManager(const BrokerOptions& options, const Catalogue& catalogue, Random& random, Responder& responder,
+                 WriteQueue& writes, const Cluster& cluster, const PartitionDirectory& directory,
+                 const TopicDescriber& describer, TopicProposer& proposer, LimitListener& limits);
+
+    // Only ConnectionId::internal() may create an internal topic.
+    void on_create(Now now, const ConnectionId& from, std::uint64_t correlation_id, const CreateTopicRequest& request);
+    void on_alter(Now now, const ConnectionId& from, std::uint64_t correlation_id, const AlterTopicRequest& request);
+    void on_delete(Now now, const ConnectionId& from, std::uint64_t correlation_id, const DeleteTopicRequest& request);
+
+    // Responds to the creators of topics whose partitions have become ready, or whose deadline has passed. Call it
+    // after register updates have been applied.
+    void release_responses(Now now);
+    // The earliest of those deadlines.
+    std::uint64_t next_tick_ms() const;
+
+    void add_problems(std::vector<HealthProblem>& all) const;
+
+  private:
+    // A topic that exists, and whose creator waits until its partitions are ready.
+    struct NewTopic {
+        ConnectionId from;
+        std::uint64_t correlation_id = 0;
+        TopicId id;
+        std::uint64_t deadline_ms = 0;
+        std::size_t ready = 0;  // this many of its first partitions were ready, and are not checked again
+    };
+
+    Status check_limits(const CreateTopicRequest& request, std::size_t data_nodes);
+    Status check_register_capacity();
+    std::uint64_t max_register_bytes() const;
+    TopicId draw_topic_id();
+    void on_creation_decided(Now now, const ConnectionId& from, std::uint64_t correlation_id,
+                             const TopicDescription& wanted, const TopicProposer::Value& chosen);
+    bool is_ready(const Topic& topic, const Partition& partition) const;
+
+    const BrokerOptions& options_;
+    const Catalogue& catalogue_;
+    Random& random_;
+    Responder& responder_;
+    WriteQueue& writes_;
+    const Cluster& cluster_;
+    const PartitionDirectory& directory_;
+    const TopicDescriber& describer_;
+    TopicProposer& proposer_;
+    LimitListener& limits_;
+
+    std::vector<NewTopic> new_topics_;
+};
+
+}  // namespace sedge::node
