@@ -1,0 +1,39 @@
+"""No class of the product has more than 50 methods, and no class of the core has a friend."""
+
+from common import Complaints, files, name_of
+from cpp_classes import classes_in
+
+MAX_METHODS = 50
+SAMPLE = """
+class Sample final : public Base {
+  public:
+    Sample(int a, Options b = {}) : a_{a}, b_(b) {}
+    Sample(const Sample&) = delete;
+    bool operator==(const Sample& other) const;
+    int get() const { return helper(1'000) + other("}"); }  // not(this)
+    template <class T>
+    std::optional<T> find(T key);
+  private:
+    struct Nested { void inner(); };
+    using Callback = void (*)(int);
+    std::function<void(int)> callback_;
+    int a_ = make(3);
+};
+"""
+
+
+def main():
+    assert [(each.name, len(each.methods())) for each in classes_in(SAMPLE)] == [("Sample", 4), ("Nested", 1)]
+    complaints, checked = Complaints(), 0
+    for path in files(".h", ".cc", under=("schema", "node", "client")):
+        for each in classes_in(path.read_text()):
+            checked += 1
+            if (count := len(each.methods())) > MAX_METHODS:
+                complaints.add(path, each.line, f"{each.name} has {count} methods, more than {MAX_METHODS}: split it")
+            has_friend = any(text.startswith(("friend class", "friend struct")) for text in each.declarations)
+            if has_friend and name_of(path).startswith("node/core/"):
+                complaints.add(path, each.line, f"{each.name} has a friend: give it a method instead")
+    complaints.exit(f"{checked} classes")
+
+
+main()
