@@ -12,8 +12,9 @@ namespace sedge::node {
 // Kinds that are worth knowing, but no trouble: the mesh is healthy with them.
 inline constexpr std::string_view kRecordsLost = "records_lost", kTwoNodes = "two_nodes", kVersionsDiffer = "versions_differ",
                                   kGroupsOnOneNode = "groups_on_one_node";
-inline constexpr std::string_view kNodeNotAnswering = "node_not_answering", kMoreProblems = "more_problems";
-inline constexpr std::string_view kDiskFull = "disk_full";
+inline constexpr std::string_view kMoreProblems = "more_problems";
+
+inline constexpr std::string_view kDiskFull = "disk_full", kNodeNotAnswering = "node_not_answering";
 
 bool needs_action(const HealthProblem& problem);
 // True if only the node that reports the problem may know of it. False for the kinds that every node works out for itself from gossip

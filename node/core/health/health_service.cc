@@ -5,7 +5,6 @@
 
 #include "node/core/base/errors.h"
 #include "node/core/base/health_text.h"
-#include "node/core/base/mesh_limits.h"
 
 namespace sedge::node {
 
@@ -28,12 +27,24 @@ bool HealthService::begin_survey(Now now) {
     if (peers.empty()) return false;
     std::map<NodeId, std::string> names;
     for (const NodeId peer : peers) names.emplace(peer, cluster_.name_of(peer));
-    const std::uint64_t deadline_ms = now.monotonic_ms + mesh_limits::kDescribePatienceMs;
-    survey_.begin(forwarder_.query(deadline_ms, peers, 0, ClusterHealthRequest{}, *this), std::move(names));
+    first_query_ = forwarder_.query(now.monotonic_ms + kFirstWaitMs, peers, 0, ClusterHealthRequest{}, *this);
+    survey_.begin(first_query_, std::move(names));
     return true;
 }
 
+void HealthService::repeat_requests(Now now) {
+    forwarder_.query(now.monotonic_ms + kSecondWaitMs, std::exchange(silent_, {}), 0, ClusterHealthRequest{}, *this);
+}
+
+void HealthService::on_query_response(std::uint64_t query, NodeId node, ByteView response) {
+    // A node that has died is reported as node_dead, and one that has left is no problem.
+    if (response.empty() && !cluster_.is_alive(node)) return survey_.skip(node);
+    if (response.empty() && query == first_query_) return silent_.push_back(node);
+    survey_.on_response(first_query_, node, response);
+}
+
 void HealthService::on_tick(Now now) {
+    if (!silent_.empty()) repeat_requests(now);
     if (!survey_.is_complete()) return;
     const HealthSurvey done = std::exchange(survey_, {});
     const ResponseBody response = done.merged(options_.node_name, reporter_.problems(now));

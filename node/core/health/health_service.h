@@ -1,8 +1,12 @@
 // Serves cluster_health. A client's request starts or joins a survey of the living peers (health_survey.h); a peer's
 // request gets the problems that only this node can know.
+//
+// The mesh is not healthy while a living peer's problems are unknown. So that neither a lost message nor a slow link
+// raises that alarm, a silent peer gets the request a second time, with a longer deadline.
 #pragma once
 
 #include <cstdint>
+#include <vector>
 
 #include "node/core/health/health_reporter.h"
 #include "node/core/health/health_survey.h"
@@ -12,6 +16,9 @@ namespace sedge::node {
 
 class HealthService final : private QueryListener {
   public:
+    // Together they stay well below a client's default timeout of 10 s.
+    static constexpr std::uint64_t kFirstWaitMs = 1'000, kSecondWaitMs = 4'000;
+
     HealthService(const BrokerOptions& options, const Lifecycle& lifecycle, Responder& responder,
                   const Cluster& cluster, Forwarder& forwarder, const HealthReporter& reporter)
         : options_(options),
@@ -22,16 +29,15 @@ class HealthService final : private QueryListener {
           reporter_(reporter) {}
 
     void on_cluster_health(Now now, const ConnectionId& from, std::uint64_t correlation_id);
-    // Responds to the clients of a complete survey.
+    // Repeats the requests that have timed out, and responds to the clients of a complete survey.
     void on_tick(Now now);
-    std::uint64_t next_tick_ms() const { return survey_.is_complete() ? 0 : UINT64_MAX; }
+    std::uint64_t next_tick_ms() const { return survey_.is_complete() || !silent_.empty() ? 0 : UINT64_MAX; }
 
   private:
     // False if there is no peer to survey.
     bool begin_survey(Now now);
-    void on_query_response(std::uint64_t query, NodeId node, ByteView response) override {
-        survey_.on_response(query, node, response);
-    }
+    void repeat_requests(Now now);
+    void on_query_response(std::uint64_t query, NodeId node, ByteView response) override;
 
     const BrokerOptions& options_;
     const Lifecycle& lifecycle_;
@@ -41,6 +47,8 @@ class HealthService final : private QueryListener {
     const HealthReporter& reporter_;
 
     HealthSurvey survey_;  // running while it has clients
+    std::uint64_t first_query_ = 0;
+    std::vector<NodeId> silent_;  // living peers whose first request has timed out
 };
 
 }  // namespace sedge::node

@@ -53,7 +53,8 @@ bool HealthSurvey::on_response(std::uint64_t ticket, NodeId peer, ByteView respo
     auto* health = decoded.ok() ? std::get_if<ClusterHealthResponse>(&decoded->body) : nullptr;
     if (health == nullptr) {
         report.problems = {{std::string(kNodeNotAnswering), name,
-                            "the node did not report its own problems in time; ask again, or ask that node"}};
+                            "the node seems alive but did not report its own problems in time, so they are unknown: "
+                            "ask that node directly (-n), and check its load and the link to it"}};
         return true;
     }
     std::vector<HealthProblem>& problems = health->problems;

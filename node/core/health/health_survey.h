@@ -27,12 +27,14 @@ class HealthSurvey {
         std::uint64_t correlation_id = 0;
     };
 
-    // `peers`: their names. Each must get one call of on_response().
+    // `peers`: their names. Each must get one call of on_response() or skip().
     void begin(std::uint64_t ticket, std::map<NodeId, std::string> peers);
     void add_client(Client client) { clients_.push_back(std::move(client)); }
     const std::vector<Client>& clients() const { return clients_; }
     // `response` is empty after a timeout. False if the ticket is not this survey's.
     bool on_response(std::uint64_t ticket, NodeId peer, ByteView response);
+    // The peer will not respond, and that is no problem of its own.
+    void skip(NodeId peer) { waiting_.erase(peer); }
     bool is_complete() const { return !clients_.empty() && waiting_.empty(); }
     // This node's problems, then those of its peers. Each problem that belongs to one node names that node.
     ClusterHealthResponse merged(const std::string& own_name, std::vector<HealthProblem> own) const;

@@ -1,5 +1,6 @@
 // What an operator sees: the problems of every node, log lines, metrics, and the list of topics in pages.
 #include "node/core/health/event_log.h"
+#include "node/core/health/health_service.h"
 #include "node/core/health/health_survey.h"
 #include "node/core/health/log_ends.h"
 #include "node/core/health/topic_metrics.h"
@@ -32,6 +33,15 @@ struct WatchedMesh : ThreeNodes {
             for (const Metric& each : runs(i) ? broker(i).metrics() : std::vector<Metric>())
                 if (each.name == name) values.push_back(each.value);
         return values;
+    }
+    // Loses the next `count` responses of node `i` to forwarded requests, and none of its other messages.
+    void lose_responses_of(std::size_t i, std::size_t count) {
+        on_wire = [from = NodeId{node(i).id}, count](const Buffer& header) mutable {
+            const PeerEnvelope envelope = decode_peer_envelope(header).value();
+            if (envelope.kind != PeerKind::forward_reply || envelope.from != from || count == 0) return header;
+            --count;
+            return Buffer();
+        };
     }
     void count_messages(PeerKind kind, std::size_t& count) {
         on_wire = [kind, &count](const Buffer& header) {
@@ -71,6 +81,54 @@ TEST_CASE("problems that every node sees are reported once", "[broker_monitor]")
     const auto problems = mesh.health(0).problems;
     CHECK(std::ranges::count(problems, "node_dead", &HealthProblem::kind) == 1);
     CHECK(problems.size() == mesh.broker(0).health(mesh.now).size());
+}
+
+TEST_CASE("a mesh is not healthy while a living node does not report its problems", "[broker_monitor]") {
+    WatchedMesh mesh;
+    REQUIRE(mesh.until([&] { return mesh.health(0).problems.empty(); }));
+    mesh.lose_responses_of(2, 2);
+    const std::uint64_t asked_ms = mesh.now.monotonic_ms;
+    const ClusterHealthResponse health = mesh.health(0);
+    CHECK(!health.healthy);
+    REQUIRE(health.problems.size() == 1);
+    CHECK(health.problems[0].kind == "node_not_answering");
+    CHECK(health.problems[0].subject == "c");
+    const std::uint64_t waited_ms = mesh.now.monotonic_ms - asked_ms;
+    CHECK(waited_ms >= HealthService::kFirstWaitMs + HealthService::kSecondWaitMs);
+    CHECK(waited_ms < 6'000);
+    CHECK(mesh.health(0).healthy);
+}
+
+TEST_CASE("a survey repeats its request to a node whose response was lost", "[broker_monitor]") {
+    WatchedMesh mesh;
+    REQUIRE(mesh.until([&] { return mesh.health(0).problems.empty(); }));
+    mesh.lose_responses_of(2, 1);
+    CHECK(mesh.health(0).problems.empty());
+
+    mesh.broker(2).on_storage_problems({{"some_new_kind", "file", "look at it"}});
+    mesh.lose_responses_of(2, 1);
+    const auto problems = mesh.health(0).problems;
+    REQUIRE(problems.size() == 1);
+    CHECK(problems[0].kind == "some_new_kind");
+}
+
+TEST_CASE("a node that dies or leaves during a survey is not reported as silent", "[broker_monitor]") {
+    const bool leaves = GENERATE(false, true);
+    WatchedMesh mesh;
+    REQUIRE(mesh.until([&] { return mesh.health(0).problems.empty(); }));
+    mesh.lose_responses_of(2, 2);
+    const std::uint64_t id = mesh.send(0, ClusterHealthRequest{});
+    if (leaves) {
+        mesh.broker(2).begin_shutdown(mesh.now);
+        REQUIRE(mesh.until([&] { return mesh.broker(2).is_idle(); }));
+        mesh.pass(20);
+    }
+    mesh.kill(2);
+    std::optional<TestAnswer> answer;
+    REQUIRE(mesh.until([&] { return answer || (answer = mesh.take(id)); }));
+    const auto problems = body_of<ClusterHealthResponse>(answer.value()).problems;
+    CHECK(std::ranges::count(problems, "node_not_answering", &HealthProblem::kind) == 0);
+    CHECK(std::ranges::count(problems, "node_dead", &HealthProblem::kind) == (leaves ? 0 : 1));
 }
 
 TEST_CASE("a survey is bounded, drops a first-release node's view of the mesh, and names silent nodes",
