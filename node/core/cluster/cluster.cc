@@ -129,11 +129,15 @@ bool Cluster::refresh_members() {
 void Cluster::set_own_label(std::string_view key, std::string value) {
     if (label_of(membership_->self(), key) == value) return;
     NodeFacts facts = membership_->self().facts;
-    std::erase_if(facts.labels, [key](const auto& label) { return label.first == key; });
-    if (!value.empty() && facts.labels.size() < gossip_limits::kMaxLabels) {
-        facts.labels.emplace_back(key, std::move(value));
+    const auto remove = [&facts](std::string_view unwanted) {
+        std::erase_if(facts.labels, [unwanted](const auto& label) { return label.first == unwanted; });
+    };
+    remove(key);
+    if (!value.empty()) {
+        if (facts.labels.size() >= gossip_limits::kMaxLabels) remove(kDamageLabel);
+        if (facts.labels.size() < gossip_limits::kMaxLabels) facts.labels.emplace_back(key, std::move(value));
     }
-    membership_->update_facts(std::move(facts));
+    if (facts.labels != membership_->self().facts.labels) membership_->update_facts(std::move(facts));
 }
 
 void Cluster::set_own_disk_problem(std::string_view problem) {

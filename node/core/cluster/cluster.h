@@ -21,6 +21,9 @@ namespace sedge::node {
 
 // The label of a node whose segments are smaller than the default.
 inline constexpr std::string_view kSegmentLabel = "sedge.segment_bytes";
+// The label in which a leader lists the damage that no living replica can repair, as TOPIC/PARTITION:OFFSETS with
+// commas between. Nodes of every version pass it on.
+inline constexpr std::string_view kDamageLabel = "sedge.damaged";
 
 class Cluster final : public PeerAddresses {
   public:
@@ -63,7 +66,8 @@ class Cluster final : public PeerAddresses {
     bool refresh_members();
 
     // --- What this node advertises ---
-    // An empty value removes the label.
+    // An empty value removes the label. Beside the most labels that a user may set, three of the node's own four fit.
+    // kDamageLabel is then left out, because peers only report it, whereas they act on the others.
     void set_own_label(std::string_view key, std::string value);
     // `problem`: the value of kDiskLabel; empty if the disk can store.
     void set_own_disk_problem(std::string_view problem);

@@ -21,10 +21,6 @@
 
 namespace sedge::node {
 
-// The label in which a leader lists the damage that no living replica can repair, as TOPIC/PARTITION:OFFSETS with
-// commas between. Nodes of every version pass it on.
-inline constexpr std::string_view kDamageLabel = "sedge.damaged";
-
 class DamageTracker {
   public:
     DamageTracker(const BrokerOptions& options, const Catalogue& catalogue, const Cluster& cluster,

@@ -19,7 +19,9 @@ namespace sedge::node {
 namespace {
 
 constexpr std::uint64_t kMiB = 1u << 20;
-constexpr std::size_t kOwnLabels = 3;  // of a node: what it says of its disk, of damage, and of its segments
+// A node has four labels of its own, but reserving a fourth place would reject configurations that the first release accepts.
+// Cluster::set_own_label() leaves out the least important one when all four are set.
+constexpr std::size_t kReservedLabels = 3;
 constexpr std::uint64_t kLeastSegmentBytes = 8 * kMiB;  // batches of nearly the largest size still fit beside a checkpoint
 
 std::string in_quotes(std::string_view text) {
@@ -198,8 +200,8 @@ Status add_label(NodeConfig& config, std::string_view value) {
     if (key.starts_with("sedge.")) return invalid_config("label " + in_quotes(key) + ": keys that begin with 'sedge.' are the node's own");
     if (value.size() - equals - 1 > gossip_limits::kMaxTextBytes)
         return invalid_config("label " + in_quotes(key) + ": its value may have " + std::to_string(gossip_limits::kMaxTextBytes) + " bytes at most");
-    if (config.labels.size() + kOwnLabels >= gossip_limits::kMaxLabels)
-        return invalid_config("label " + in_quotes(key) + ": a node has " + std::to_string(gossip_limits::kMaxLabels - kOwnLabels) + " labels at most");
+    if (config.labels.size() + kReservedLabels >= gossip_limits::kMaxLabels)
+        return invalid_config("label " + in_quotes(key) + ": a node has " + std::to_string(gossip_limits::kMaxLabels - kReservedLabels) + " labels at most");
     for (const auto& [existing, unused] : config.labels)
         if (existing == key) return invalid_config("label " + in_quotes(key) + " is given twice");
     config.labels.emplace_back(key, value.substr(equals + 1));
