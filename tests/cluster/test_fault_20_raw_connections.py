@@ -1,6 +1,7 @@
 """FAULTS 20: connections that libzmq lets nobody make, and that it does not survive by itself."""
 
 import contextlib
+import socket
 
 import msgpack
 import pytest
@@ -97,6 +98,15 @@ def test_small_batches_behind_huge_headers(node):
             client.receive().check()
         assert [value for _, _, value in client.fetch_all("t")] == [bytes(5_000)] * 100
     assert node.memory_kb("VmHWM") < 64_000
+
+
+def test_urgent_data_within_a_large_frame(node):
+    """splice() stops at TCP's urgent mark, although the socket stays readable."""
+    dealer, request = RawDealer(node.port), frame(msgpack.packb([1, "hello", 7, {"unknown": bytes(MEGABYTE)}]))
+    dealer.send(request[:500_000])
+    dealer.socket.send(b"!", socket.MSG_OOB)
+    dealer.send(request[500_000:])
+    wait_until(lambda: node.metric("sedge_answers_sent_total") == 1, "an answer")
 
 
 def test_huge_identity(port):

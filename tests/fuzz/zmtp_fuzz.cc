@@ -10,7 +10,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
         node::FrameScanner at_once(rules), by_bytes(rules);
         const std::uint64_t finished_at_once = at_once.scan(bytes);
         std::uint64_t finished_by_bytes = 0;
-        for (const std::byte& byte : bytes) finished_by_bytes += by_bytes.scan({&byte, 1});
+        for (const std::byte& byte : bytes) finished_by_bytes += by_bytes.opaque_bytes() > 0 ? by_bytes.skip(1) : by_bytes.scan({&byte, 1});
         fuzz_require(at_once.violation() == by_bytes.violation() && finished_at_once == finished_by_bytes);
         fuzz_require(!at_once.violation().empty() || at_once.unfinished_cost() == by_bytes.unfinished_cost());
     }

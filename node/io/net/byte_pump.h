@@ -1,23 +1,23 @@
-// Copies bytes from one socket to another. Network thread only.
+// Moves bytes from one socket to another. Long runs of bytes that nobody needs to see are spliced, without a copy.
+// Network thread only.
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <deque>
 #include <functional>
 #include <memory>
 
+#include "node/io/net/pump_buffers.h"
 #include "node/io/net/stream_socket.h"
 #include "schema/bytes.h"
 
 namespace sedge::node {
 
-// The memory that the pumps of one port share. An idle pump holds none.
-struct PumpMemory {
-    static constexpr std::size_t kReadBytes = 256u << 10;
-
-    // Not initialised, so that only the pages in use become resident.
-    std::unique_ptr<std::byte[]> scratch = std::make_unique_for_overwrite<std::byte[]>(kReadBytes);
-    std::size_t backlog_bytes = 0;  // read, but not yet accepted by the destination
+// What the pumps of one port share.
+struct PumpGroup {
+    PumpBuffers& buffers;
+    std::size_t backlog_bytes = 0;  // read into memory, but not yet accepted by the destination
 };
 
 class BytePump {
@@ -25,16 +25,24 @@ class BytePump {
     // Each hook may call any method of the pump.
     struct Hooks {
         // How much to read now. 0 pauses the pump until resume().
-        std::function<std::size_t()> allowance = [] { return PumpMemory::kReadBytes; };
-        // Sees all bytes before they are written. False drops them.
+        std::function<std::size_t()> allowance = [] { return SIZE_MAX; };
+        // Sees the bytes before they are written. False drops them.
         std::function<bool(ByteView)> inspect = [](ByteView) { return true; };
+        // How many of the next bytes `inspect` need not see.
+        std::function<std::size_t()> opaque_bytes = [] { return std::size_t{0}; };
+        // Replaces `inspect` for such bytes.
+        std::function<bool(std::size_t)> count = [](std::size_t) { return true; };
         // The source has closed, and the backlog is written or discarded.
         std::function<void()> ended = [] {};
     };
 
-    // The sockets and the memory must live until stop(). With `reads_ahead` the pump also reads while the destination
-    // is full, so the owner must limit the backlog; otherwise the backlog is at most one read.
-    BytePump(StreamSocket& from, StreamSocket& to, PumpMemory& memory, Hooks hooks, bool reads_ahead = false);
+    // The sockets and the group must live until stop().
+    BytePump(StreamSocket& from, StreamSocket& to, PumpGroup& group, Hooks hooks);
+
+    // Turn it on only before start(). A pump that reads ahead also reads while the destination is full, so the owner
+    // must limit the backlog. Otherwise the backlog is at most one read.
+    void set_reads_ahead(bool reads_ahead) { reads_ahead_ = reads_ahead; }
+    bool reads_ahead() const { return reads_ahead_; }
 
     // Pending handlers keep `owner` alive, which must in turn keep the pump alive.
     void start(std::weak_ptr<void> owner);
@@ -46,11 +54,14 @@ class BytePump {
     // No hook is called again.
     void stop();
 
-    std::size_t backlog_bytes() const { return backlog_bytes_; }
+    std::size_t backlog_bytes() const { return backlog_bytes_ + (pipe_ ? pipe_->size() : 0); }
 
   private:
     void wait_for_input();
     void read();
+    bool splice(std::size_t max_bytes);
+    void drain_pipe();
+    void copy(std::size_t max_bytes);
     void forward(ByteView bytes);
     void wait_for_output();
     void write_backlog();
@@ -59,13 +70,15 @@ class BytePump {
 
     StreamSocket& from_;
     StreamSocket& to_;
-    PumpMemory& memory_;
+    PumpGroup& group_;
     const Hooks hooks_;
-    const bool reads_ahead_;
     std::weak_ptr<void> owner_;
     std::deque<Buffer> backlog_;
     std::size_t front_written_bytes_ = 0;
     std::size_t backlog_bytes_ = 0;
+    std::unique_ptr<Pipe> pipe_;  // borrowed while it holds bytes; `backlog_` is then empty
+    bool has_spliced_ = false;    // at the last read
+    bool reads_ahead_ = false;
     bool is_running_ = false;
     bool is_source_open_ = true;
     bool is_discarding_ = false;

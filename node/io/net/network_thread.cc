@@ -5,6 +5,7 @@
 #include <asio/executor_work_guard.hpp>
 #include <asio/io_context.hpp>
 #include <asio/post.hpp>
+#include <csignal>
 #include <future>
 #include <utility>
 
@@ -32,6 +33,11 @@ void NetworkThread::call(const std::function<void()>& task) {
 void NetworkThread::run() {
     constexpr int kForever = -1;
     ::pthread_setname_np(::pthread_self(), "sedge-network");
+    // splice() has no MSG_NOSIGNAL.
+    sigset_t broken_pipe;
+    sigemptyset(&broken_pipe);
+    sigaddset(&broken_pipe, SIGPIPE);
+    ::pthread_sigmask(SIG_BLOCK, &broken_pipe, nullptr);
     const auto keep_running = asio::make_work_guard(*context_);
     while (!context_->stopped()) {
         busy_poll_.wait(kForever, [this](int timeout_ms) {

@@ -5,6 +5,7 @@
 #include <memory>
 #include <thread>
 
+#include "node/io/net/pump_buffers.h"
 #include "node/io/os/busy_poll.h"
 
 namespace asio {
@@ -22,6 +23,9 @@ class NetworkThread {
     NetworkThread& operator=(const NetworkThread&) = delete;
 
     asio::io_context& context() { return *context_; }
+    // Network thread only.
+    PumpBuffers& pump_buffers() { return pump_buffers_; }
+
     // Any thread. Tasks run on the network thread in the order in which they were posted.
     void post(std::function<void()> task);
     // Like post(), but waits for the task. Not on the network thread.
@@ -34,6 +38,7 @@ class NetworkThread {
     void run();
 
     BusyPoll busy_poll_;
+    PumpBuffers pump_buffers_;
     std::unique_ptr<asio::io_context> context_;
     std::thread thread_;
 };

@@ -1,6 +1,7 @@
 #include "node/io/zmq/frame_scanner.h"
 
 #include <algorithm>
+#include <cassert>
 #include <utility>
 
 namespace sedge::node {
@@ -25,6 +26,13 @@ std::uint64_t FrameScanner::scan(ByteView bytes) {
         if (state_ == State::body && body_bytes_seen_ == body_bytes_) finished_cost += end_frame();
     }
     return finished_cost;
+}
+
+std::uint64_t FrameScanner::skip(std::size_t size) {
+    assert(size != 0 && size <= opaque_bytes());
+    unfinished_cost_ += size;
+    body_bytes_seen_ += size;
+    return body_bytes_seen_ == body_bytes_ ? end_frame() : 0;
 }
 
 // Without the signature, or with revision 0, libzmq would assume ZMTP 1, which has other frame headers.

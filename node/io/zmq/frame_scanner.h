@@ -42,6 +42,10 @@ class FrameScanner {
 
     // Takes the next bytes, and returns the cost of the messages that end in them.
     std::uint64_t scan(ByteView bytes);
+    // The same for bytes that the caller has not seen: at most opaque_bytes().
+    std::uint64_t skip(std::size_t size);
+    // How many of the next bytes do not matter to the scanner.
+    std::uint64_t opaque_bytes() const { return is_message_frame() ? missing_bytes() : 0; }
 
     // The cost of the message that has not ended yet.
     std::uint64_t unfinished_cost() const { return unfinished_cost_; }

@@ -19,7 +19,7 @@ Gate::Gate(NetworkThread& network, const GateOptions& options)
       frame_overhead_bytes_(options.limits.is_encrypted ? kCurveOverheadBytes : 0),
       messages_per_round_(2 * options.max_connections + kActivationLagMessages),
       mailbox_(std::make_shared<GateMailbox>()),
-      port_(std::make_shared<GatePort>(network.context(), options, mailbox_)) {}
+      port_(std::make_shared<GatePort>(network, options, mailbox_)) {}
 
 Gate::~Gate() {
     network_.post([port = std::move(port_)] { port->close(); });
@@ -67,6 +67,10 @@ void Gate::end_round() {
 
 void Gate::cut_off(ConnectionNumber connection, std::string_view reason) {
     network_.post([port = port_, connection, reason] { port->cut_off(connection, reason); });
+}
+
+void Gate::exempt(ConnectionNumber connection) {
+    network_.post([port = port_, connection] { port->exempt(connection); });
 }
 
 void Gate::on_dropped(ConnectionNumber connection) {

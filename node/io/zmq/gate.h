@@ -54,6 +54,8 @@ class Gate {
 
     // `reason` must be a literal.
     void cut_off(ConnectionNumber connection, std::string_view reason);
+    // GateOptions::max_unsent_bytes no longer applies to the connection.
+    void exempt(ConnectionNumber connection);
     // The connection was removed from the zmq socket.
     void on_dropped(ConnectionNumber connection);
     // Keeps `receipt` until libzmq has written `large_frames` frames of FrameScanner::kLargeFrameBytes or more to an

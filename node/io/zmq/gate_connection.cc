@@ -10,23 +10,22 @@ namespace sedge::node {
 namespace {
 
 constexpr std::chrono::seconds kLastOutputTimeout{1};
-constexpr FrameRules kEncryptedOutputRules{.frame_bytes = std::numeric_limits<std::uint32_t>::max(),
-                                           .is_encrypted = true};
 
 }  // namespace
 
-GateConnection::GateConnection(Owner& owner, ConnectionNumber number, StreamSocket outer, PumpMemory& memory,
+GateConnection::GateConnection(Owner& owner, ConnectionNumber number, StreamSocket outer, PumpGroup& pumps,
                                const GateOptions& options)
     : owner_(owner),
       number_(number),
-      is_encrypted_(options.limits.is_encrypted),
       outer_(std::move(outer)),
       inner_(outer_.get_executor()),
       address_(remote_address(outer_)),
-      input_(outer_, inner_, memory, input_hooks()),
-      output_(inner_, outer_, memory, output_hooks(), options.max_unsent_bytes != 0),
+      input_(outer_, inner_, pumps, input_hooks()),
+      output_(inner_, outer_, pumps, output_hooks()),
       close_timer_(outer_.get_executor()),
-      output_frames_(kEncryptedOutputRules) {
+      output_frames_(
+          {.frame_bytes = std::numeric_limits<std::uint32_t>::max(), .is_encrypted = options.limits.is_encrypted}) {
+    output_.set_reads_ahead(options.max_unsent_bytes != 0);
     set_tcp_options(outer_, options.tcp);
 }
 
@@ -34,6 +33,8 @@ BytePump::Hooks GateConnection::input_hooks() {
     BytePump::Hooks hooks;
     hooks.allowance = [this] { return owner_.allowance(number_); };
     hooks.inspect = [this](ByteView bytes) { return owner_.on_input(number_, bytes); };
+    hooks.opaque_bytes = [this] { return owner_.opaque_input_bytes(number_); };
+    hooks.count = [this](std::size_t size) { return owner_.on_opaque_input(number_, size); };
     hooks.ended = [this] {
         close_outer();
         owner_.on_input_ended(number_);
@@ -44,11 +45,15 @@ BytePump::Hooks GateConnection::input_hooks() {
 BytePump::Hooks GateConnection::output_hooks() {
     BytePump::Hooks hooks;
     hooks.inspect = [this](ByteView bytes) {
-        if (is_encrypted_) {
-            output_frames_.scan(bytes);
-            release_receipts();
-        }
+        output_frames_.scan(bytes);
+        release_receipts();
         owner_.on_output();
+        return true;
+    };
+    hooks.opaque_bytes = [this] { return output_frames_.opaque_bytes(); };
+    hooks.count = [this](std::size_t size) {
+        output_frames_.skip(size);
+        release_receipts();
         return true;
     };
     hooks.ended = [this] { owner_.on_inner_closed(number_); };

@@ -25,6 +25,9 @@ class GateConnection : public std::enable_shared_from_this<GateConnection> {
         virtual std::size_t allowance(ConnectionNumber number) = 0;
         // False drops the bytes.
         virtual bool on_input(ConnectionNumber number, ByteView bytes) = 0;
+        // See BytePump::Hooks.
+        virtual std::size_t opaque_input_bytes(ConnectionNumber number) = 0;
+        virtual bool on_opaque_input(ConnectionNumber number, std::size_t size) = 0;
         virtual void on_output() = 0;
         // libzmq has been sent all input that it will get.
         virtual void on_input_ended(ConnectionNumber number) = 0;
@@ -35,7 +38,7 @@ class GateConnection : public std::enable_shared_from_this<GateConnection> {
         ~Owner() = default;
     };
 
-    GateConnection(Owner& owner, ConnectionNumber number, StreamSocket outer, PumpMemory& memory,
+    GateConnection(Owner& owner, ConnectionNumber number, StreamSocket outer, PumpGroup& pumps,
                    const GateOptions& options);
 
     // Starts relaying.
@@ -53,7 +56,9 @@ class GateConnection : public std::enable_shared_from_this<GateConnection> {
     void hold(std::uint64_t large_frames, std::shared_ptr<void> receipt);
 
     const std::string& address() const { return address_; }
-    std::size_t unsent_bytes() const { return output_.backlog_bytes(); }
+    // What the gate has buffered for a peer that reads slowly; 0 if libzmq queues it instead.
+    std::size_t unsent_bytes() const { return output_.reads_ahead() ? output_.backlog_bytes() : 0; }
+    void leave_output_to_libzmq() { output_.set_reads_ahead(false); }
     // Whether libzmq has read everything that the peer has sent so far.
     bool is_input_consumed();
 
@@ -65,14 +70,13 @@ class GateConnection : public std::enable_shared_from_this<GateConnection> {
 
     Owner& owner_;
     const ConnectionNumber number_;
-    const bool is_encrypted_;
     StreamSocket outer_;
     StreamSocket inner_;
     const std::string address_;
     BytePump input_;
     BytePump output_;
     asio::steady_timer close_timer_;
-    FrameScanner output_frames_;
+    FrameScanner output_frames_;  // finds large frames; output that it cannot follow is simply copied
     std::deque<std::pair<std::uint64_t, std::shared_ptr<void>>> receipts_;
 };
 

@@ -15,12 +15,13 @@ constexpr std::uint64_t kMaxAnnouncedInHeapBytes = 24u << 20;
 
 }  // namespace
 
-GatePort::GatePort(asio::io_context& context, const GateOptions& options, std::shared_ptr<GateMailbox> mailbox)
-    : context_(context),
+GatePort::GatePort(NetworkThread& network, const GateOptions& options, std::shared_ptr<GateMailbox> mailbox)
+    : context_(network.context()),
       options_(options),
       mailbox_(std::move(mailbox)),
       budget_(options.limits),
-      probe_timer_(context) {}
+      pumps_{network.pump_buffers()},
+      probe_timer_(context_) {}
 
 // --- Opening and closing ---
 
@@ -53,7 +54,7 @@ void GatePort::on_accepted(StreamSocket outer) {
 }
 
 GatePort::Entry& GatePort::add(ConnectionNumber number, StreamSocket outer) {
-    auto connection = std::make_shared<GateConnection>(*this, number, std::move(outer), memory_, options_);
+    auto connection = std::make_shared<GateConnection>(*this, number, std::move(outer), pumps_, options_);
     Entry& entry = entries_.emplace(number, Entry{std::move(connection)}).first->second;
     budget_.on_opened(number);
     on_connections_changed();
@@ -133,9 +134,15 @@ std::size_t GatePort::allowance(ConnectionNumber number) {
 }
 
 bool GatePort::on_input(ConnectionNumber number, ByteView bytes) {
-    for (const auto& rejection : budget_.on_read(number, bytes, coarse_monotonic_ms())) {
-        cut_off(rejection.connection, rejection.reason);
-    }
+    return after_input(number, budget_.on_read(number, bytes, coarse_monotonic_ms()));
+}
+
+bool GatePort::on_opaque_input(ConnectionNumber number, std::size_t size) {
+    return after_input(number, budget_.on_skipped(number, size, coarse_monotonic_ms()));
+}
+
+bool GatePort::after_input(ConnectionNumber number, const std::vector<ReceiveBudget::Rejection>& rejections) {
+    for (const auto& rejection : rejections) cut_off(rejection.connection, rejection.reason);
     choose_frame_allocation();
     if (options_.limits.is_encrypted) schedule_probes();
     return !entries_.at(number).is_cut_off;
@@ -205,10 +212,19 @@ void GatePort::run_probes() {
 // --- Output ---
 
 void GatePort::on_output() {
-    if (options_.max_unsent_bytes == 0 || memory_.backlog_bytes <= options_.max_unsent_bytes) return;
-    const auto slowest = std::ranges::max_element(
-        entries_, {}, [](const auto& numbered) { return numbered.second.connection->unsent_bytes(); });
-    cut_off(slowest->first, "the peer does not read fast enough");
+    if (options_.max_unsent_bytes == 0 || pumps_.backlog_bytes <= options_.max_unsent_bytes) return;
+    std::size_t total_bytes = 0;
+    std::pair<std::size_t, ConnectionNumber> slowest;
+    for (const auto& [number, entry] : entries_) {
+        total_bytes += entry.connection->unsent_bytes();
+        slowest = std::max(slowest, {entry.connection->unsent_bytes(), number});
+    }
+    if (total_bytes > options_.max_unsent_bytes) cut_off(slowest.second, "the peer does not read fast enough");
+}
+
+void GatePort::exempt(ConnectionNumber number) {
+    const auto found = entries_.find(number);
+    if (found != entries_.end()) found->second.connection->leave_output_to_libzmq();
 }
 
 void GatePort::hold(ConnectionNumber number, std::uint64_t large_frames, std::shared_ptr<void> receipt) {

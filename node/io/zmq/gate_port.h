@@ -8,6 +8,7 @@
 #include <set>
 #include <vector>
 
+#include "node/io/net/network_thread.h"
 #include "node/io/os/allocator.h"
 #include "node/io/zmq/gate_connection.h"
 #include "node/io/zmq/gate_dialer.h"
@@ -18,7 +19,7 @@ namespace sedge::node {
 // Must be owned by a shared_ptr. Network thread only, except for the constructor.
 class GatePort final : public GateConnection::Owner, public std::enable_shared_from_this<GatePort> {
   public:
-    GatePort(asio::io_context& context, const GateOptions& options, std::shared_ptr<GateMailbox> mailbox);
+    GatePort(NetworkThread& network, const GateOptions& options, std::shared_ptr<GateMailbox> mailbox);
 
     void listen(std::shared_ptr<SocketAcceptor> acceptor);
     void dial(std::shared_ptr<GateDialer> dialer);
@@ -30,6 +31,7 @@ class GatePort final : public GateConnection::Owner, public std::enable_shared_f
     void settle();
     // These ignore a connection that has closed.
     void cut_off(ConnectionNumber number, std::string_view reason);
+    void exempt(ConnectionNumber number);
     void on_dropped(ConnectionNumber number);
     void hold(ConnectionNumber number, std::uint64_t large_frames, std::shared_ptr<void> receipt);
 
@@ -48,12 +50,15 @@ class GatePort final : public GateConnection::Owner, public std::enable_shared_f
 
     std::size_t allowance(ConnectionNumber number) override;
     bool on_input(ConnectionNumber number, ByteView bytes) override;
+    std::size_t opaque_input_bytes(ConnectionNumber number) override { return budget_.opaque_bytes(number); }
+    bool on_opaque_input(ConnectionNumber number, std::size_t size) override;
     void on_output() override;
     void on_input_ended(ConnectionNumber number) override;
     void on_inner_closed(ConnectionNumber number) override;
 
     void on_accepted(StreamSocket outer);
     Entry& add(ConnectionNumber number, StreamSocket outer);
+    bool after_input(ConnectionNumber number, const std::vector<ReceiveBudget::Rejection>& rejections);
     void apply_credits();
     void schedule_probes();
     void run_probes();
@@ -64,7 +69,7 @@ class GatePort final : public GateConnection::Owner, public std::enable_shared_f
     const GateOptions options_;
     const std::shared_ptr<GateMailbox> mailbox_;
     ReceiveBudget budget_;
-    PumpMemory memory_;
+    PumpGroup pumps_;
     std::vector<std::shared_ptr<SocketAcceptor>> acceptors_;
     std::shared_ptr<GateDialer> dialer_;
     std::map<ConnectionNumber, Entry> entries_;

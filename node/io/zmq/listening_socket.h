@@ -49,6 +49,9 @@ class ListeningSocket : public GatedSocket {
         gate().cut_off(connection, reason);
     }
 
+    // Exempts a trusted peer from GateOptions::max_unsent_bytes. The caller must then bound what it sends to the peer.
+    void exempt(ConnectionNumber connection) { gate().exempt(connection); }
+
     GateStatistics statistics() const;
 
   private:

@@ -41,13 +41,13 @@ std::size_t ReceiveBudget::allowance(ConnectionNumber number, std::uint64_t now_
     return 0;
 }
 
-std::vector<ReceiveBudget::Rejection> ReceiveBudget::on_read(ConnectionNumber number, ByteView bytes,
-                                                             std::uint64_t now_ms) {
+template <class Scan>
+std::vector<ReceiveBudget::Rejection> ReceiveBudget::account(ConnectionNumber number, Scan scan, std::uint64_t now_ms) {
     Connection& connection = connections_.at(number);
     FrameScanner& scanner = connection.scanner;
     const std::uint64_t cost_before = scanner.unfinished_cost();
     announced_bytes_ -= scanner.announced_bytes();
-    const std::uint64_t finished_cost = scanner.scan(bytes);
+    const std::uint64_t finished_cost = scan(scanner);
     announced_bytes_ += scanner.announced_bytes();
     unfinished_cost_ = unfinished_cost_ - cost_before + scanner.unfinished_cost();
     if (cost_before / kSmallCost != scanner.unfinished_cost() / kSmallCost) connection.progress_ms = now_ms;
@@ -55,6 +55,18 @@ std::vector<ReceiveBudget::Rejection> ReceiveBudget::on_read(ConnectionNumber nu
     auto rejections = enforce_limits(number, scanner.unfinished_cost(), now_ms);
     if (!connection.is_rejected) set_queued_cost(connection, connection.queued_cost + finished_cost);
     return rejections;
+}
+
+std::vector<ReceiveBudget::Rejection> ReceiveBudget::on_read(ConnectionNumber number, ByteView bytes,
+                                                             std::uint64_t now_ms) {
+    const auto scan = [bytes](FrameScanner& scanner) { return scanner.scan(bytes); };
+    return account(number, scan, now_ms);
+}
+
+std::vector<ReceiveBudget::Rejection> ReceiveBudget::on_skipped(ConnectionNumber number, std::size_t size,
+                                                                std::uint64_t now_ms) {
+    const auto skip = [size](FrameScanner& scanner) { return scanner.skip(size); };
+    return account(number, skip, now_ms);
 }
 
 // A delivered message proves that libzmq holds no undelivered frame any more: each was a part of it, or a heartbeat.

@@ -52,6 +52,9 @@ class ReceiveBudget {
     std::size_t allowance(ConnectionNumber number, std::uint64_t now_ms);
     // If the connection itself is rejected, libzmq must not get these bytes.
     [[nodiscard]] std::vector<Rejection> on_read(ConnectionNumber number, ByteView bytes, std::uint64_t now_ms);
+    // The same for bytes that the caller has not seen: at most opaque_bytes().
+    [[nodiscard]] std::vector<Rejection> on_skipped(ConnectionNumber number, std::size_t size, std::uint64_t now_ms);
+    std::uint64_t opaque_bytes(ConnectionNumber number) const { return connections_.at(number).scanner.opaque_bytes(); }
 
     // The event loop has taken messages. The connection may be closed by now.
     void on_taken(ConnectionNumber number, std::uint64_t cost);
@@ -75,6 +78,8 @@ class ReceiveBudget {
         std::uint64_t unfinished_cost() const { return scanner.unfinished_cost() + undelivered_cost; }
     };
 
+    template <class Scan>
+    std::vector<Rejection> account(ConnectionNumber number, Scan scan, std::uint64_t now_ms);
     void set_queued_cost(Connection& connection, std::uint64_t cost);
     std::vector<Rejection> enforce_limits(ConnectionNumber number, std::uint64_t cost, std::uint64_t now_ms);
     void reject_excess(std::vector<Rejection>& rejections, std::uint64_t now_ms);

@@ -6,6 +6,8 @@
 
 #include <catch2/catch.hpp>
 #include <cstring>
+#include <map>
+#include <random>
 #include <string>
 
 #include "node/io/zmq/dialing_socket.h"
@@ -68,6 +70,17 @@ struct GateWorld {
     ZmqInbound message;
 };
 
+// About 8 MB in frames of up to 1 MB, with sizes of every magnitude.
+std::vector<std::string> random_frames() {
+    std::mt19937 random(1);
+    std::string pattern(1u << 20, '\0');
+    for (char& byte : pattern) byte = static_cast<char>(random());
+    std::vector<std::string> frames;
+    while (frames.size() < 160)
+        frames.push_back(pattern.substr(random() % 1'000, random() % (2u << (frames.size() % 20))));
+    return frames;
+}
+
 }  // namespace
 
 TEST_CASE_METHOD(GateWorld, "a message larger than the queue passes, and one above the limit does not", "[gate]") {
@@ -123,6 +136,46 @@ TEST_CASE_METHOD(GateWorld, "a subscriber that does not read is disconnected", "
     for (int i = 0; i < 32; ++i) gated->socket().send(zmq::buffer(megabyte));
     REQUIRE(until([&] { return gated->statistics().cut_off != 0; }));
     CHECK(gated->statistics().last_cut_off_reason == "the peer does not read fast enough");
+}
+
+TEST_CASE_METHOD(GateWorld, "an exempt subscriber gets every byte, however late it reads", "[gate]") {
+    options.gate.limits.is_send_only = true;
+    options.gate.max_unsent_bytes = 1u << 20;
+    listen(zmq::socket_type::xpub);
+    zmq::socket_t subscriber = remote(zmq::socket_type::sub, false);
+    subscriber.set(zmq::sockopt::rcvhwm, 1);
+    subscriber.set(zmq::sockopt::rcvtimeo, ZmqPeer::kTimeoutMs);
+    subscriber.set(zmq::sockopt::subscribe, "");
+    subscriber.connect(endpoint());
+    zmq::message_t notice;
+    REQUIRE(until([&] { return receive_frame(gated->socket(), notice); }));
+    gated->exempt(gated->connection_of(notice).value_or(0));
+    network.call([] {});
+
+    const auto frames = random_frames();
+    for (const auto& frame : frames) gated->socket().send(zmq::buffer(frame));
+    for (const auto& frame : frames) {
+        zmq::message_t received;
+        REQUIRE(subscriber.recv(received));
+        REQUIRE((received.to_string_view() == frame));
+    }
+    CHECK(gated->statistics().cut_off == 0);
+}
+
+TEST_CASE_METHOD(GateWorld, "frames of all sizes arrive unchanged from more senders than there are pipes", "[gate]") {
+    listen(zmq::socket_type::router);
+    const auto frames = random_frames();
+    std::vector<zmq::socket_t> senders;
+    while (senders.size() < PipePool::kMaxPipes + 2) {
+        zmq::socket_t& sender = senders.emplace_back(remote(zmq::socket_type::dealer, false));
+        sender.connect(endpoint());
+        for (const auto& frame : frames) sender.send(zmq::buffer(frame));
+    }
+    std::map<std::string, std::size_t> received;
+    for (std::size_t i = 0; i < senders.size() * frames.size(); ++i) {
+        REQUIRE(receive());
+        REQUIRE((as_text(message.bytes(0)) == frames.at(received[std::string(gated->sender())]++)));
+    }
 }
 
 TEST_CASE_METHOD(GateWorld, "a subscriber cannot subscribe without end", "[gate]") {
