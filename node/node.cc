@@ -81,6 +81,7 @@ Status Node::open() {
     BrokerOptions broker = broker_options(
         config_, identity, client_address(),
         choose_peer_address(config_, client_address(), peer_address(), directory_->journal_path(), identity.node_id));
+    broker.stream_address = choose_stream_address(config_, broker.peer_address, peer_address(), stream_->address());
     if (auto status = find_mesh(broker); !status.ok()) return status;
     if (auto status = open_journal(broker); !status.ok()) return status;
     create_loop();
@@ -122,6 +123,7 @@ Status Node::open_ports() {
     auto peers = PeerTransport::open(network_, peer_options);
     if (!peers.ok()) return peers.status();
     peers_ = std::move(peers).value();
+    stream_ = std::make_unique<StreamTransport>(*peers_, config_.stream_address(), limits.subscribers);
     return {};
 }
 
@@ -146,7 +148,7 @@ Status Node::find_mesh(BrokerOptions& broker) {
         join.members = config_.join;
         join.start_nonce = broker.start_nonce;
         NodeFacts facts{broker.node_name,    broker.advertised_address,
-                        broker.peer_address, {},
+                        broker.peer_address, broker.stream_address,
                         broker.software,     broker.labels,
                         broker.start_nonce,  {}};
         advertise_feature_level(facts, broker.feature_level);
@@ -211,7 +213,8 @@ void Node::create_loop() {
     };
     const std::lock_guard lock(loop_mutex_);
     loop_ = std::make_unique<EventLoop>(options, std::move(hooks), *broker_, *journal_,
-                                        std::vector<ClientPort*>{clients_.get()}, waker_, clock_, peers_.get());
+                                        std::vector<ClientPort*>{clients_.get()}, waker_, clock_, peers_.get(),
+                                        stream_.get());
     if (is_stop_requested_.load()) loop_->request_stop();
 }
 
@@ -221,6 +224,7 @@ bool Node::run() {
     const bool is_clean = loop_->run();
     http_.reset();
     clients_.reset();
+    stream_.reset();
     peers_.reset();
     if (!is_clean) {
         log_error("stopped", {{"clean", "false"}, {"reason", "writes did not end in time"}});
@@ -250,7 +254,8 @@ void Node::on_ready() {
 
 void Node::housekeeping(Now now) {
     const auto clients = clients_->statistics();
-    const auto peers = peers_->statistics();
+    auto peers = peers_->statistics();
+    stream_->count(peers);
     transport_limits_.update(clients, peers, now.monotonic_ms);
     journal_->recheck_problems();
     auto problems = broker_->health(now);

@@ -90,6 +90,7 @@ class Node {
     NetworkThread network_;
     std::unique_ptr<ClientListener> clients_;
     std::unique_ptr<PeerTransport> peers_;
+    std::unique_ptr<StreamTransport> stream_;
     std::unique_ptr<HttpServer> http_;
     std::mutex loop_mutex_;  // orders request_stop() with the creation of the loop
     std::unique_ptr<EventLoop> loop_;

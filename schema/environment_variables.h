@@ -17,6 +17,7 @@ inline constexpr auto kDaemonVariables = std::to_array<std::string_view>({
     "SEDGE_IPC_LISTEN",
     "SEDGE_ADVERTISE",
     "SEDGE_ADVERTISE_PEER",
+    "SEDGE_ADVERTISE_STREAM",
     "SEDGE_PEER_LISTEN",
     "SEDGE_STREAM_LISTEN",
     "SEDGE_HTTP_LISTEN",

@@ -66,6 +66,16 @@ void Broker::on_peer_lost(Now now, NodeId peer) {
     if (parts_->cluster.has_started()) parts_->cluster.membership().on_connection_lost(now.monotonic_ms, peer);
 }
 
+void Broker::on_stream_message(Now now, InboundMessage& message) { parts_->peer_messages.on_publication(now, message); }
+
+void Broker::on_stream_port(Now now, std::string error) {
+    parts_->stream.publisher().on_port(now.monotonic_ms, std::move(error));
+}
+
+bool Broker::on_stream_subscription(Now now, ByteView topic, bool is_subscribed) {
+    return parts_->stream.publisher().on_subscription(now.monotonic_ms, topic, is_subscribed);
+}
+
 void Broker::on_durable(Now now, WriteToken token) { parts_->writes.on_durable(now, token); }
 
 void Broker::on_synced(std::uint64_t commit) { parts_->disks.on_synced(commit); }
@@ -95,6 +105,7 @@ void Broker::on_tick(Now now) {
         p.voters.review(now);
         p.upgrade.review(now);
     }
+    p.stream.on_tick(now);
     p.replicas.on_tick(now);
     p.fencing.on_tick(now);
     p.forwarder.on_tick(now);
@@ -112,7 +123,7 @@ std::uint64_t Broker::next_tick_ms() const {
     const Parts& p = *parts_;
     if (!p.cluster.has_started()) return 0;
     return std::min({p.gossiper.next_tick_ms(), p.cluster.registers().next_tick_ms(), p.voters.next_tick_ms(),
-                     p.replicas.next_tick_ms(), p.fencing.next_tick_ms(), p.forwarder.next_tick_ms(),
+                     p.stream.next_tick_ms(), p.replicas.next_tick_ms(), p.fencing.next_tick_ms(), p.forwarder.next_tick_ms(),
                      p.proposer.next_tick_ms(), p.topics.next_tick_ms(), p.recovery.next_tick_ms(),
                      p.group_log.next_tick_ms(), p.health.next_tick_ms(), p.integrity.next_tick_ms(),
                      p.monitor.next_tick_ms(), p.fetch.next_tick_ms(), p.retention.next_tick_ms()});
@@ -130,6 +141,7 @@ void Broker::take_effects(Now now, Effects& out) {
     p.writes.submit(now);
     p.replicas.stream(now);  // the followers write in parallel with this node
     p.replicas.flush();
+    p.stream.publisher().flush(now.monotonic_ms);
     p.fetch.end_iteration();
     out.clear();
     std::swap(out, p.effects);  // both keep their memory
@@ -170,6 +182,8 @@ bool Broker::is_idle() const {
     if (p.lifecycle.is_shutting_down() && !p.replicas.has_left()) return false;
     return p.writes.is_idle() && p.fetch.is_idle();
 }
+
+std::string Broker::member_at_stream_address() const { return parts_->stream.member_at_stream_address(); }
 
 std::vector<HealthProblem> Broker::health(Now now) const { return parts_->reporter.problems(now); }
 

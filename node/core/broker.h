@@ -50,6 +50,13 @@ class Broker {
     void on_peer_message(Now now, InboundMessage& message);
     // The connection to a peer broke. A hint: the peer is probed at once.
     void on_peer_lost(Now now, NodeId peer);
+    // From a leader's stream port, see stream_messages.h.
+    void on_stream_message(Now now, InboundMessage& message);
+    // The stream port is bound, or `error` says why not. Nothing is published until it is bound.
+    void on_stream_port(Now now, std::string error);
+    // Anybody has subscribed to `topic` on the stream port, or its last subscriber has left. True if the topic identifies the
+    // connection as a follower's: the core then bounds what is queued for it, and closes it with DropSubscriber.
+    bool on_stream_subscription(Now now, ByteView topic, bool is_subscribed);
     // All writes up to `token` are stored as they asked for (see JournalWrite::sync).
     void on_durable(Now now, WriteToken token);
     // The journal has its commits up to this one on the disk for sure; it numbers them on over all starts. Told before start(), and before
@@ -73,6 +80,8 @@ class Broker {
     bool is_idle() const;
     // When on_tick() has something to do next; monotonic.
     std::uint64_t next_tick_ms() const;
+    // The name of another member that has this node's stream address as its client or peer address; empty if there is none.
+    std::string member_at_stream_address() const;
     std::vector<Metric> metrics() const;
     std::vector<HealthProblem> health(Now now) const;
 

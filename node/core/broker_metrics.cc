@@ -89,6 +89,10 @@ void Broker::add_mesh_metrics(std::vector<Metric>& out) const {
     add_counter(out, "sedge_forwarded_total", "Requests sent on to another node", p.forwarder.sent());
     add_counter(out, "sedge_replica_reads_total", "Reads from the disk for followers", c.replica_reads);
     add_counter(out, "sedge_replicated_bytes_total", "Bytes of records sent to followers", c.replicated_bytes);
+    for (const auto& [lane, bytes] : {std::pair{"stream", c.streamed_bytes}, {"peer", c.replicated_bytes - c.streamed_bytes}}) {
+        out.push_back({"sedge_replicated_lane_bytes_total", "Bytes of records sent to followers, by lane", true, {{"lane", lane}}, static_cast<double>(bytes)});
+    }
+    p.stream.publisher().add_metrics(out);
     add_gauge(out, "sedge_register_changes", "Changes of registers under way", p.cluster.registers().changes());
     add_gauge(out, "sedge_voter_set", "Number of the configuration of voters", p.cluster.registers().voters().number);
     const std::vector<Member> members = p.cluster.members();

@@ -72,8 +72,9 @@ struct Broker::Parts {
     // --- Replication ---
     PartitionDirectory directory{options, catalogue, cluster};
     UncleanRecovery recovery{options, lifecycle, catalogue, tickets, cluster, voters, peers, responder};
-    ReplicaManager replicas{options, lifecycle, catalogue, cluster, peers,   responder,
-                            reads,   writes,    appender,  disks,   recovery};
+    StreamLane stream{options, cluster, peers, effects.stream};
+    ReplicaManager replicas{options, lifecycle, catalogue, cluster, peers,    responder,
+                            reads,   writes,    appender,  disks,   recovery, stream.publisher()};
     LogIntegrity integrity{options, lifecycle, catalogue, peers, reads, cluster, directory, replicas, events};
 
     // --- Topics ---
@@ -101,16 +102,17 @@ struct Broker::Parts {
                     appender, directory, group_log, integrity, events};
     MemberHealth member_health{options, cluster, notes};
     PartitionHealth partition_health{options, catalogue, cluster, directory, describer};
-    HealthReporter reporter{options,   writes, cluster, voters,    incarnations,  fencing,         replicas,
-                            retention, topics, groups,  integrity, member_health, partition_health};
+    HealthReporter reporter{options, writes,    cluster, voters, incarnations, fencing,       replicas,
+                            stream,  retention, topics,  groups, integrity,    member_health, partition_health};
     HealthService health{options, lifecycle, responder, cluster, forwarder, reporter};
 
     // --- Dispatch ---
     RegisterDispatcher register_updates{cluster, fencing, replicas, applier};
     RequestDispatcher requests{options, lifecycle, responder, recovery, topics, router,
                                produce, fetch,     metadata,  groups,   health};
-    PeerDispatcher peer_messages{options, lifecycle, notes,    cluster,  acceptor,  gossiper,  clock,   incarnations,
-                                 fencing, joins,     recovery, replicas, forwarder, integrity, monitor, requests};
+    PeerDispatcher peer_messages{options, lifecycle,    notes,     cluster, acceptor, gossiper,
+                                 clock,   incarnations, fencing,   joins,   recovery, replicas,
+                                 stream,  forwarder,    integrity, monitor, requests};
 };
 
 }  // namespace sedge::node

@@ -46,4 +46,10 @@ std::string choose_peer_address(const NodeConfig& config, const HostPort& client
     return unmapped;
 }
 
+std::string choose_stream_address(const NodeConfig& config, const std::string& told_peer, const HostPort& peers,
+                                  const HostPort& stream) {
+    const auto told = parse_host_port(told_peer);
+    return "tcp://" + to_string(config.advertised_stream(told.ok() ? *told : peers, peers, stream));
+}
+
 }  // namespace sedge::node

@@ -16,4 +16,8 @@ namespace sedge::node {
 std::string choose_peer_address(const NodeConfig& config, const HostPort& clients, const HostPort& peers,
                                 const std::string& journal_directory, std::uint64_t node_id);
 
+// Returns "tcp://host:port" by NodeConfig::advertised_stream(). `told_peer` comes from choose_peer_address().
+std::string choose_stream_address(const NodeConfig& config, const std::string& told_peer, const HostPort& peers,
+                                  const HostPort& stream);
+
 }  // namespace sedge::node

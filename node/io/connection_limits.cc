@@ -4,7 +4,7 @@
 
 #include "node/io/os/log.h"
 #include "node/io/os/process.h"
-#include "node/io/zmq/peer_transport.h"
+#include "node/io/zmq/stream_port.h"
 
 namespace sedge::node {
 namespace {
@@ -13,26 +13,28 @@ namespace {
 constexpr std::size_t kDescriptorsPerConnection = 3;
 // A connection, the gate's listener and mailbox, and three zmq sockets.
 constexpr std::size_t kDescriptorsPerLink = kDescriptorsPerConnection + 2 + 3;
-// Segments open for reading; libraries, HTTP and the journal; links to 50 peers.
-constexpr std::size_t kReservedDescriptors = 64 + 64 + 50 * kPeerLanes * kDescriptorsPerLink;
+// Segments open for reading; libraries, HTTP and the journal; links and subscriptions to 50 peers.
+constexpr std::size_t kReservedDescriptors = 64 + 64 + 50 * (kPeerLanes + 1) * kDescriptorsPerLink;
+constexpr std::size_t kMaxFromNodes = kMaxIncomingPeers + StreamPort::kMaxConnections;
 
 }  // namespace
 
 ConnectionLimits reserve_connections(std::size_t wanted_clients) {
-    const std::size_t wanted = kReservedDescriptors + kDescriptorsPerConnection * (wanted_clients + kMaxIncomingPeers);
+    const std::size_t wanted = kReservedDescriptors + kDescriptorsPerConnection * (wanted_clients + kMaxFromNodes);
     const std::size_t descriptors = reserve_descriptors(wanted);
-    if (descriptors >= wanted) return {wanted_clients, kMaxIncomingPeers};
+    if (descriptors >= wanted) return {wanted_clients, kMaxIncomingPeers, StreamPort::kMaxConnections};
     const std::size_t connections =
         (descriptors - std::min(kReservedDescriptors, descriptors / 4)) / kDescriptorsPerConnection;
-    const std::size_t peers = std::min(kMaxIncomingPeers, connections / 4);
-    const std::size_t clients = std::min(wanted_clients, connections - peers);
+    const std::size_t from_nodes = std::min(kMaxFromNodes, connections / 4);
+    const std::size_t peers = from_nodes * kMaxIncomingPeers / kMaxFromNodes;
+    const std::size_t clients = std::min(wanted_clients, connections - from_nodes);
     if (clients < wanted_clients) {
         log_warning("fewer_connections", {{"max_connections", wanted_clients},
                                           {"allowed", clients},
                                           {"open_files", descriptors},
                                           {"hint", "raise the limit of open files"}});
     }
-    return {clients, peers};
+    return {clients, peers, from_nodes - peers};
 }
 
 }  // namespace sedge::node

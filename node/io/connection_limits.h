@@ -7,7 +7,8 @@ namespace sedge::node {
 
 struct ConnectionLimits {
     std::size_t clients = 0;
-    std::size_t peers = 0;  // incoming connections
+    std::size_t peers = 0;        // incoming connections
+    std::size_t subscribers = 0;  // on the stream port
 };
 
 // Raises the limit of open files if it can. Logs a warning if fewer than `wanted_clients` fit.

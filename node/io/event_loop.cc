@@ -21,7 +21,7 @@ constexpr std::uint64_t kMaxInlineMs = 10;
 }  // namespace
 
 EventLoop::EventLoop(EventLoopOptions options, EventLoopHooks hooks, Broker& broker, Journal& journal, std::vector<ClientPort*> ports,
-                     Waker& waker, WallClock& clock, PeerTransport* peers)
+                     Waker& waker, WallClock& clock, PeerTransport* peers, StreamTransport* stream)
     : options_(options),
       hooks_(std::move(hooks)),
       broker_(broker),
@@ -30,6 +30,7 @@ EventLoop::EventLoop(EventLoopOptions options, EventLoopHooks hooks, Broker& bro
       waker_(waker),
       clock_(clock),
       peers_(peers),
+      stream_(stream),
       taken_([this](const ConnectionId& from, std::size_t bytes) { broker_.on_reply_taken(from, bytes); }),
       now_(clock.now()) {
     polled_ = {{waker_.fd(), POLLIN, 0}, {peers_ == nullptr ? -1 : peers_->fd(), POLLIN, 0}};
@@ -65,6 +66,7 @@ bool EventLoop::turn() {
     for (ClientPort* port : ports_) port->release_request();
     now_ = clock_.now();  // the process may have been stopped meanwhile, and what a leader may say depends on the time
     more_waits = receive_peers() || more_waits;
+    more_waits = receive_stream() || more_waits;
     now_ = clock_.now();
     collect();
     tick();
@@ -119,6 +121,21 @@ bool EventLoop::receive_peers() {
     return more_waits;
 }
 
+// The leaders' windows bound what waits here.
+bool EventLoop::receive_stream() {
+    if (stream_ == nullptr || !stream_->subscriptions().poll()) return false;
+    now_ = clock_.now();  // a follower's promise to its leader counts from this time
+    bool more_waits = true;
+    for (std::size_t messages = 0, bytes = 0; messages < options_.max_turn_peer_messages && bytes < options_.max_turn_peer_bytes; ++messages) {
+        more_waits = stream_->subscriptions().receive(message_);
+        if (!more_waits) break;
+        bytes += message_.total_bytes();
+        broker_.on_stream_message(now_, message_);
+    }
+    message_.clear();
+    return more_waits;
+}
+
 void EventLoop::report_durable(WriteToken token) {
     if (token <= durable_) return;
     durable_ = token;
@@ -151,6 +168,7 @@ void EventLoop::tick() {
 void EventLoop::look_aside() {
     next_aside_ms_ = now_.monotonic_ms + kAsideIntervalMs;
     for (ClientPort* port : ports_) port->maintain();
+    if (stream_ != nullptr) stream_->maintain(now_, broker_);
     if (peers_ == nullptr) return;
     peers_are_silent_ = false;
     must_ask_peers_ = true;
@@ -203,6 +221,8 @@ void EventLoop::carry_out() {
         for (auto& answer : effects_.sends) send(std::move(answer));
         for (auto& message : effects_.peer_sends)
             if (peers_ != nullptr) peers_->send(std::move(message), now_.monotonic_ms);
+        for (auto& effect : effects_.stream)
+            if (stream_ != nullptr) stream_->carry_out(std::move(effect), now_.monotonic_ms);
         for (auto& read : effects_.reads) journal_.read(std::move(read));
         for (const auto& release : effects_.releases) journal_.release(release);
         counts_.writes += effects_.writes.size();
@@ -230,10 +250,14 @@ void EventLoop::sleep() {
     if (!waker_.prepare_sleep()) return;
     if (clients_have_input() && broker_.wants_input()) return waker_.woken(false);
     if (std::exchange(must_ask_peers_, false) && peers_->has_input()) return waker_.woken(false);
+    if (stream_ != nullptr && stream_->needs_turn()) return waker_.woken(false);
     ++counts_.sleeps;
     polled_.resize(fixed_polled_);
     if (peers_ != nullptr)
         for (const int fd : peers_->monitor_fds()) polled_.push_back({fd, POLLIN, 0});
+    if (stream_ != nullptr) stream_->add_event_fds(polled_);
+    const auto aside_count = std::ssize(polled_);
+    if (stream_ != nullptr) stream_->subscriptions().add_fds(polled_);
     const auto poll = [this](int wait_ms) { return ::poll(polled_.data(), polled_.size(), wait_ms); };
     const int ready = options_.busy_poll != nullptr ? options_.busy_poll->wait(timeout_ms, poll) : poll(timeout_ms);
     constexpr std::ptrdiff_t kPeers = 1, kFirstPort = 2;
@@ -241,7 +265,7 @@ void EventLoop::sleep() {
     peers_are_silent_ = ready > 0 && polled_[kPeers].revents == 0;
     now_ = clock_.now();
     const auto first_aside = polled_.begin() + kFirstPort + std::ssize(ports_);
-    if (ready > 0 && std::any_of(first_aside, polled_.end(), [](const pollfd& each) { return each.revents != 0; })) look_aside();
+    if (ready > 0 && std::any_of(first_aside, polled_.begin() + aside_count, [](const pollfd& each) { return each.revents != 0; })) look_aside();
 }
 
 }  // namespace sedge::node

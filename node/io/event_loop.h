@@ -16,6 +16,7 @@
 #include "node/io/os/busy_poll.h"
 #include "node/io/storage/journal.h"
 #include "node/io/zmq/peer_transport.h"
+#include "node/io/zmq/stream_transport.h"
 #include "node/io/os/waker.h"
 #include "node/io/os/wall_clock.h"
 
@@ -47,10 +48,10 @@ struct EventLoopHooks {
 
 class EventLoop {
   public:
-    // What is referred to outlives the loop. `waker` is the one that the journal wakes. `peers` may be null.
+    // What is referred to outlives the loop. `waker` is the one that the journal wakes. `peers` and `stream` may be null.
     // The position of a port in `ports` is its ClientPortId.
     EventLoop(EventLoopOptions options, EventLoopHooks hooks, Broker& broker, Journal& journal, std::vector<ClientPort*> ports,
-              Waker& waker, WallClock& clock, PeerTransport* peers = nullptr);
+              Waker& waker, WallClock& clock, PeerTransport* peers = nullptr, StreamTransport* stream = nullptr);
 
     // Until it was asked to stop and everything accepted is stored. False if that took longer than shutdown_limit_ms.
     bool run();
@@ -68,6 +69,7 @@ class EventLoop {
     bool receive_request();
     bool clients_have_input();
     bool receive_peers();
+    bool receive_stream();
     void collect();
     void tick();
     void look_aside();
@@ -87,6 +89,7 @@ class EventLoop {
     Waker& waker_;
     WallClock& clock_;
     PeerTransport* const peers_;
+    StreamTransport* const stream_;
     const ClientPort::Taken taken_;
 
     Now now_;

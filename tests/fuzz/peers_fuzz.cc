@@ -13,6 +13,7 @@
 #include "node/core/replication/repair_messages.h"
 #include "node/core/log/replica_messages.h"
 #include "node/core/log/topic_register.h"
+#include "node/core/replication/stream_messages.h"
 #include "node/core/consensus/voter_set.h"
 #include "node/core/consensus/vote_copy_messages.h"
 #include "tests/fuzz/fuzz_input.h"
@@ -60,6 +61,10 @@ void messages(ByteView bytes) {
     again(decode_log_state(bytes), encode_log_state, decode_log_state);
     again(decode_repair_request(bytes), encode_repair_request, decode_repair_request);
     again(decode_repair_reply(bytes), encode_repair_reply, decode_repair_reply);
+    again(decode_stream_offer(bytes), encode_stream_offer, decode_stream_offer);
+    again(decode_stream_ack(bytes), encode_stream_ack, decode_stream_ack);
+    again(decode_publication(bytes), encode_publication, decode_publication);
+    if (const auto ticket = decode_ticket_topic(bytes)) fuzz_require(ticket_topic(*ticket) == Buffer(bytes.begin(), bytes.end()));
     again(decode_log_ends(bytes), encode_log_ends, decode_log_ends);
 }
 

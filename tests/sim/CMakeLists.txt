@@ -50,6 +50,12 @@ add_test(NAME sim.wrong_clock COMMAND sedge-mesh-sim --scenario wrong_clock --se
 add_test(NAME sim.rot COMMAND sedge-mesh-sim --scenario rot --seeds 40)
 set_tests_properties(sim.fault_01_lying_disk sim.wrong_clock sim.rot PROPERTIES TIMEOUT 600 LABELS "sim")
 
+# The stream port fails, and the two lanes of replication overtake each other.
+foreach(scenario blocked_stream overtaking)
+    add_test(NAME sim.${scenario} COMMAND sedge-mesh-sim --scenario ${scenario} --seeds 30)
+    set_tests_properties(sim.${scenario} PROPERTIES TIMEOUT 600 LABELS "sim")
+endforeach()
+
 # Seeds that found bugs in the rules for restarted replicas and voters.
 foreach(seed 163 3029 10390 31346 31916)
     add_test(NAME sim.mesh_seed_${seed} COMMAND sedge-mesh-sim --seed ${seed})

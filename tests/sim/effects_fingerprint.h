@@ -17,8 +17,8 @@ class EffectsFingerprint {
     explicit EffectsFingerprint(Fingerprint& into) : into_(into) {}
 
     void add(const node::Effects& effects) {
-        const auto& [writes, reads, sends, releases, peer_sends, remarks] = effects;
-        fold_all(writes, reads, sends, releases, peer_sends, remarks);
+        const auto& [writes, reads, sends, releases, peer_sends, stream, remarks] = effects;
+        fold_all(writes, reads, sends, releases, peer_sends, stream, remarks);
     }
 
   private:
@@ -79,6 +79,22 @@ class EffectsFingerprint {
     void fold(const node::SendPeer& send) {
         const auto& [to, address, header, body, is_bulk] = send;
         fold_all(to, address, header, body, is_bulk);
+    }
+    void fold(const node::StreamEffect& effect) {
+        into_.add(effect.index());
+        std::visit([this](const auto& each) { fold(each); }, effect);
+    }
+    void fold(const node::Publish& publish) {
+        const auto& [header, body] = publish;
+        fold_all(header, body);
+    }
+    void fold(const node::Subscribe& subscribe) {
+        const auto& [leader, address, topics] = subscribe;
+        fold_all(leader, address, topics);
+    }
+    void fold(const node::DropSubscriber& drop) {
+        const auto& [topic] = drop;
+        fold(topic);
     }
     void fold(const node::Remark& remark) {
         const auto& [event, reason, is_last, is_warning, fields] = remark;

@@ -9,6 +9,7 @@
 #include "node/core/base/connection_id.h"
 #include "node/core/base/journal_write.h"
 #include "node/core/base/member.h"
+#include "node/core/base/stream_effects.h"
 #include "schema/bytes.h"
 #include "schema/ids.h"
 #include "schema/status.h"
@@ -110,10 +111,11 @@ struct Effects {
     std::vector<Send> sends;
     std::vector<ReleaseRecords> releases;
     std::vector<SendPeer> peer_sends;
+    std::vector<StreamEffect> stream;  // in order
     std::vector<Remark> remarks;
 
     bool empty() const {
-        return writes.empty() && reads.empty() && sends.empty() && releases.empty() && peer_sends.empty() && remarks.empty();
+        return writes.empty() && reads.empty() && sends.empty() && releases.empty() && peer_sends.empty() && stream.empty() && remarks.empty();
     }
     void clear() {
         writes.clear();
@@ -121,6 +123,7 @@ struct Effects {
         sends.clear();
         releases.clear();
         peer_sends.clear();
+        stream.clear();
         remarks.clear();
     }
 };

@@ -7,7 +7,7 @@ namespace sedge::node {
 bool needs_action(const HealthProblem& problem) {
     return problem.kind != kRecordsLost && problem.kind != kTwoNodes && problem.kind != kVersionsDiffer &&
            problem.kind != kGroupsOnOneNode && problem.kind != kMoreProblems &&
-           problem.kind != "clock_not_synchronised";
+           problem.kind != "clock_not_synchronised" && problem.kind != kStreamBlocked && problem.kind != kStreamPortUnavailable;
 }
 
 bool is_node_local(const HealthProblem& problem, std::string_view reporter) {

@@ -12,6 +12,7 @@ namespace sedge::node {
 // Kinds that are worth knowing, but no trouble: the mesh is healthy with them.
 inline constexpr std::string_view kRecordsLost = "records_lost", kTwoNodes = "two_nodes", kVersionsDiffer = "versions_differ",
                                   kGroupsOnOneNode = "groups_on_one_node";
+inline constexpr std::string_view kStreamBlocked = "stream_blocked", kStreamPortUnavailable = "stream_port_unavailable";
 inline constexpr std::string_view kMoreProblems = "more_problems";
 
 inline constexpr std::string_view kDiskFull = "disk_full", kNodeNotAnswering = "node_not_answering";

@@ -28,6 +28,7 @@ struct BrokerOptions {
     std::uint64_t starts = 1;             // counts starts, durably
     std::uint64_t machine_boot = 0;       // random, of this start of the machine; 0: not known
     std::string peer_address;             // "tcp://host:port" for other nodes; empty: a node that no other can join
+    std::string stream_address;           // "tcp://host:port" for followers' subscriptions; empty: the node does not use the stream
     std::vector<std::pair<std::string, std::string>> labels;
     bool founds = true;                   // its mesh was founded by this node; false: it joined one
     std::vector<std::string> join_addresses;  // where peers may be, "tcp://host:port"; asked while this node knows nobody

@@ -16,7 +16,7 @@ constexpr std::uint64_t kMembershipSeed = 0x6d656d62, kRegistersSeed = 0x7265676
 
 Member own_member(const BrokerOptions& options, AcceptorId acceptor) {
     NodeFacts facts{options.node_name,    options.advertised_address,
-                    options.peer_address, {},
+                    options.peer_address, options.stream_address,
                     options.software,     options.labels,
                     options.start_nonce,  acceptor};
     advertise_feature_level(facts, options.feature_level);

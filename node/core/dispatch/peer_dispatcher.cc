@@ -7,8 +7,9 @@ namespace sedge::node {
 PeerDispatcher::PeerDispatcher(const BrokerOptions& options, const Lifecycle& lifecycle, PeerNotes& notes,
                                Cluster& cluster, const AcceptorStore& acceptor, Gossiper& gossiper, RecordClock& clock,
                                const Incarnations& incarnations, StartupFencing& fencing, JoinService& joins,
-                               UncleanRecovery& recovery, ReplicaManager& replicas, Forwarder& forwarder,
-                               LogIntegrity& integrity, Monitor& monitor, RequestDispatcher& requests)
+                               UncleanRecovery& recovery, ReplicaManager& replicas, StreamLane& stream,
+                               Forwarder& forwarder, LogIntegrity& integrity, Monitor& monitor,
+                               RequestDispatcher& requests)
     : options_(options),
       lifecycle_(lifecycle),
       notes_(notes),
@@ -21,6 +22,7 @@ PeerDispatcher::PeerDispatcher(const BrokerOptions& options, const Lifecycle& li
       joins_(joins),
       recovery_(recovery),
       replicas_(replicas),
+      stream_(stream),
       forwarder_(forwarder),
       integrity_(integrity),
       monitor_(monitor),
@@ -29,6 +31,18 @@ PeerDispatcher::PeerDispatcher(const BrokerOptions& options, const Lifecycle& li
 void PeerDispatcher::on_message(Now now, InboundMessage& message) {
     const auto envelope = message.frames() == 0 ? std::nullopt : decode_peer_envelope(message.bytes(0));
     if (!envelope || !cluster_.has_started() || !on_envelope(now, *envelope, message)) ++counters_.undecodable;
+}
+
+void PeerDispatcher::on_publication(Now now, InboundMessage& message) {
+    const auto envelope = decode_publication_envelope(message);
+    if (!envelope || envelope->mesh_id != options_.mesh_id) {
+        ++(envelope ? counters_.rejected : counters_.undecodable);
+        return;
+    }
+    const auto chunks = stream_.on_publication(now, *envelope, message);
+    if (!chunks) return;
+    fencing_.on_peer_message(now, *envelope);
+    if (!reject_if_superseded(*envelope) && !replicas_.on_chunks(now, *chunks, message)) ++counters_.undecodable;
 }
 
 bool PeerDispatcher::on_envelope(Now now, const PeerEnvelope& envelope, InboundMessage& message) {
@@ -68,6 +82,10 @@ bool PeerDispatcher::dispatch(Now now, const PeerEnvelope& envelope, InboundMess
         case PeerKind::chunks: return reject_if_superseded(envelope) || replicas_.on_chunks(now, envelope, message);
         case PeerKind::log_question: return recovery_.on_log_question(envelope);
         case PeerKind::log_state: return replicas_.on_log_state(now, envelope);
+
+        case PeerKind::stream_offer:
+        case PeerKind::stream_ack: return reject_if_superseded(envelope) || stream_.on_peer(now, envelope);
+        case PeerKind::publication: return false;  // it belongs on a stream port
 
         case PeerKind::forward_request: return on_forward_request(now, envelope, message);
         case PeerKind::forward_reply: forwarder_.on_response(envelope, message); return true;

@@ -9,6 +9,7 @@
 #include "node/core/dispatch/request_dispatcher.h"
 #include "node/core/health/log_integrity.h"
 #include "node/core/health/monitor.h"
+#include "node/core/replication/stream_lane.h"
 #include "node/core/startup/incarnations.h"
 #include "node/core/startup/join_service.h"
 
@@ -24,10 +25,12 @@ class PeerDispatcher {
     PeerDispatcher(const BrokerOptions& options, const Lifecycle& lifecycle, PeerNotes& notes, Cluster& cluster,
                    const AcceptorStore& acceptor, Gossiper& gossiper, RecordClock& clock,
                    const Incarnations& incarnations, StartupFencing& fencing, JoinService& joins,
-                   UncleanRecovery& recovery, ReplicaManager& replicas, Forwarder& forwarder, LogIntegrity& integrity,
-                   Monitor& monitor, RequestDispatcher& requests);
+                   UncleanRecovery& recovery, ReplicaManager& replicas, StreamLane& stream, Forwarder& forwarder,
+                   LogIntegrity& integrity, Monitor& monitor, RequestDispatcher& requests);
 
     void on_message(Now now, InboundMessage& message);
+    // A message from a leader's stream port.
+    void on_publication(Now now, InboundMessage& message);
     const Counters& counters() const { return counters_; }
 
   private:
@@ -57,6 +60,7 @@ class PeerDispatcher {
     JoinService& joins_;
     UncleanRecovery& recovery_;
     ReplicaManager& replicas_;
+    StreamLane& stream_;
     Forwarder& forwarder_;
     LogIntegrity& integrity_;
     Monitor& monitor_;

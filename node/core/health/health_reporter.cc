@@ -6,7 +6,7 @@ namespace sedge::node {
 
 HealthReporter::HealthReporter(const BrokerOptions& options, const WriteQueue& writes, const Cluster& cluster,
                                const VoterManager& voters, const Incarnations& incarnations,
-                               const StartupFencing& fencing, const ReplicaManager& replicas,
+                               const StartupFencing& fencing, const ReplicaManager& replicas, const StreamLane& stream,
                                const RetentionEnforcer& retention, const TopicManager& topics,
                                const GroupService& groups, const LogIntegrity& integrity, const MemberHealth& members,
                                const PartitionHealth& partitions)
@@ -17,6 +17,7 @@ HealthReporter::HealthReporter(const BrokerOptions& options, const WriteQueue& w
       incarnations_(incarnations),
       fencing_(fencing),
       replicas_(replicas),
+      stream_(stream),
       retention_(retention),
       topics_(topics),
       groups_(groups),
@@ -42,6 +43,7 @@ std::vector<HealthProblem> HealthReporter::problems(Now now) const {
     replicas_.add_damage_problems(all);
     partitions_.add_problems(now, all);
     groups_.add_problems(all);
+    stream_.publisher().add_problems(now.monotonic_ms, all);
     return all;
 }
 

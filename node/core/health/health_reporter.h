@@ -9,6 +9,7 @@
 #include "node/core/health/log_integrity.h"
 #include "node/core/health/member_health.h"
 #include "node/core/health/partition_health.h"
+#include "node/core/replication/stream_lane.h"
 #include "node/core/startup/incarnations.h"
 #include "node/core/startup/startup_fencing.h"
 #include "node/core/topics/retention_enforcer.h"
@@ -20,9 +21,9 @@ class HealthReporter {
   public:
     HealthReporter(const BrokerOptions& options, const WriteQueue& writes, const Cluster& cluster,
                    const VoterManager& voters, const Incarnations& incarnations, const StartupFencing& fencing,
-                   const ReplicaManager& replicas, const RetentionEnforcer& retention, const TopicManager& topics,
-                   const GroupService& groups, const LogIntegrity& integrity, const MemberHealth& members,
-                   const PartitionHealth& partitions);
+                   const ReplicaManager& replicas, const StreamLane& stream, const RetentionEnforcer& retention,
+                   const TopicManager& topics, const GroupService& groups, const LogIntegrity& integrity,
+                   const MemberHealth& members, const PartitionHealth& partitions);
 
     std::vector<HealthProblem> problems(Now now) const;
 
@@ -34,6 +35,7 @@ class HealthReporter {
     const Incarnations& incarnations_;
     const StartupFencing& fencing_;
     const ReplicaManager& replicas_;
+    const StreamLane& stream_;
     const RetentionEnforcer& retention_;
     const TopicManager& topics_;
     const GroupService& groups_;

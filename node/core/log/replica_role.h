@@ -41,6 +41,9 @@ struct HeldRefusal {
     std::uint64_t seen_ms = 0;  // by a tick; 0: by none yet
 };
 
+// The way that records take to a follower: the DEALER socket to its peer port, or this node's stream port.
+enum class Lane : std::uint8_t { peer, stream };
+
 // How far a follower has been sent the log.
 struct FollowerCursor {
     LogId log;
@@ -60,6 +63,8 @@ struct FollowerCursor {
     };
     std::deque<Sent> in_flight;
     std::size_t in_flight_bytes = 0;
+    Lane lane = Lane::peer;            // of everything in `in_flight`
+    std::uint64_t keeps_lane_until_ms = 0;  // it does not pause for a change to the stream before then
     std::uint64_t resend_after_ms = 0;  // without a sign of progress; longer on a slow link
     Offset told_watermark;     // the newest one that it was sent
 };
@@ -69,6 +74,7 @@ struct LeaderRole {
 
     LeaderReplicas replicas;
     std::map<NodeId, FollowerCursor> cursors;
+    std::uint64_t stream_order = 0;        // see StreamOutbox::add
     std::deque<HeldAnswer> held;           // acks=all: until the high watermark has passed them
     std::deque<HeldAnswer> held_by_lease;  // acks=leader: until they are durable here, and this node surely led after it was asked
     std::deque<HeldRefusal> refusals;

@@ -40,6 +40,9 @@ enum class PeerKind : std::uint8_t {
     log_ends = 52,         // log_ends.h; feature level 2
     vote_request = 40,     // vote_copy_messages.h; feature level 2
     vote_page = 41,        // vote_copy_messages.h; feature level 2
+    stream_offer = 60,     // stream_messages.h; only between nodes that have a stream address
+    stream_ack = 61,       // stream_messages.h
+    publication = 62,      // stream_messages.h; on the stream port only, and to no node in particular
 };
 
 struct PeerEnvelope {

@@ -12,15 +12,20 @@ bool carries_records(PeerKind kind) {
 
 }  // namespace
 
+PeerEnvelope PeerSender::envelope(NodeId to, PeerKind kind, ByteView payload) const {
+    PeerEnvelope made{kPeerVersion, options_.mesh_id, options_.node_id, options_.start_nonce, to, kind, payload};
+    made.disk = disk_->reported_disk_mark();
+    return made;
+}
+
 void PeerSender::send(NodeId to, PeerKind kind, ByteView payload, std::vector<SharedBytes> body,
                       std::uint64_t asked_by) {
     const std::string_view address = addresses_.peer_address(to);
     if (address.empty()) return;
-    PeerEnvelope envelope{kPeerVersion, options_.mesh_id, options_.node_id, options_.start_nonce, to, kind, payload};
-    envelope.disk = disk_->reported_disk_mark();
-    envelope.asked_by = asked_by;
+    PeerEnvelope header = envelope(to, kind, payload);
+    header.asked_by = asked_by;
     SendPeer message{to, std::string(address), {}, std::move(body), carries_records(kind)};
-    encode_peer_envelope(envelope, message.header);
+    encode_peer_envelope(header, message.header);
     effects_.push_back(std::move(message));
 }
 

@@ -38,6 +38,8 @@ class PeerSender {
               std::uint64_t asked_by = 0);
     // Sends the caller's own envelope to an address at which no member need be known.
     void send_to_address(NodeId to, const std::string& address, const PeerEnvelope& envelope);
+    // The envelope that send() would use.
+    PeerEnvelope envelope(NodeId to, PeerKind kind, ByteView payload) const;
 
   private:
     const BrokerOptions& options_;

@@ -13,7 +13,8 @@ namespace sedge::node {
 
 ReplicaManager::ReplicaManager(const BrokerOptions& options, const Lifecycle& lifecycle, Catalogue& catalogue,
                                Cluster& cluster, PeerSender& peers, Responder& responder, DiskReads& reads,
-                               WriteQueue& writes, LogAppender& appender, DiskHistory& disks, UncleanRecovery& recovery)
+                               WriteQueue& writes, LogAppender& appender, DiskHistory& disks, UncleanRecovery& recovery,
+                               StreamPublisher& publisher)
     : options_(options),
       lifecycle_(lifecycle),
       catalogue_(catalogue),
@@ -21,11 +22,12 @@ ReplicaManager::ReplicaManager(const BrokerOptions& options, const Lifecycle& li
       appender_(appender),
       disks_(disks),
       recovery_(recovery),
+      publisher_(publisher),
       outbox_(peers),
       proposer_(options, catalogue, cluster, *this),
       transfer_(options, lifecycle, catalogue, cluster, writes, proposer_, counters_),
       damage_(options, catalogue, cluster, transfer_, listeners_),
-      stream_(catalogue, cluster, reads, catch_up_, outbox_, damage_, listeners_, counters_),
+      stream_(catalogue, cluster, reads, catch_up_, outbox_, publisher, damage_, listeners_, counters_),
       lease_(options, timer_, stream_),
       delayed_(options, catalogue, responder, proposer_, lease_, listeners_, counters_),
       isr_(options, catalogue, cluster, proposer_, counters_),
@@ -149,6 +151,7 @@ void ReplicaManager::on_follow(Now now, NodeId from, const Follow& follow) {
     const bool is_for_this_leader = role.leader && follow.epoch == role.epoch;
     if (is_for_this_leader && role.epoch_durable) {
         leader_.on_follow(now, *partition, from, outbox_.requesting_incarnation(from), follow);
+        publisher_.on_follower(now.monotonic_ms, from);
     } else if (is_for_this_leader || follow.epoch > role.epoch) {
         // The follower may learn of an epoch before its leader has stored it. The request is kept, because all
         // producers would wait for its repetition.

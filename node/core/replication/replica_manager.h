@@ -23,7 +23,7 @@ class ReplicaManager final : public AppendListener, public AdmissionListener, pr
   public:
     ReplicaManager(const BrokerOptions& options, const Lifecycle& lifecycle, Catalogue& catalogue, Cluster& cluster,
                    PeerSender& peers, Responder& responder, DiskReads& reads, WriteQueue& writes, LogAppender& appender,
-                   DiskHistory& disks, UncleanRecovery& recovery);
+                   DiskHistory& disks, UncleanRecovery& recovery, StreamPublisher& publisher);
     // Required before the first event.
     void connect(const ReplicaListeners& listeners) { listeners_ = listeners; }
 
@@ -113,6 +113,7 @@ class ReplicaManager final : public AppendListener, public AdmissionListener, pr
     LogAppender& appender_;
     DiskHistory& disks_;
     UncleanRecovery& recovery_;
+    StreamPublisher& publisher_;
     ReplicaListeners listeners_;
     ReplicaCounters counters_;
     std::size_t partitions_ = 0;  // that have a role

@@ -8,6 +8,7 @@
 #include "node/core/base/mesh_limits.h"
 #include "node/core/log/lost_batches.h"
 #include "node/core/log/recent_cache.h"
+#include "node/core/replication/lane_choice.h"
 #include "node/core/replication/own_replica.h"
 
 namespace sedge::node {
@@ -25,25 +26,42 @@ bool is_in_isr(const Partition& partition, NodeId node, const FollowerCursor& cu
     return partition.role->leader->replicas.chosen().in_sync({node, cursor.log});
 }
 
+Chunk chunk_header(const Partition& partition, Offset base, std::size_t frames, bool with_history) {
+    const Lineage& history = partition.log->lineage;
+    const bool has_previous = base > partition.start;
+    return {
+        .partition = partition.id,
+        .epoch = partition.role->epoch,
+        .base = base,
+        .previous_epoch = has_previous ? history.epoch_of(Offset{base.value - 1}).value_or(Epoch{}) : Epoch{},
+        .start = partition.start,
+        .end = partition.end,
+        .high_watermark = partition.high_watermark,
+        .lineage = with_history ? std::optional(history) : std::nullopt,
+        .frames = static_cast<std::uint32_t>(frames),
+        .round = partition.role->leader->round,
+    };
+}
+
 // Makes the leader resend everything that the follower has not acknowledged.
-void rewind_cursor(Now now, FollowerCursor& cursor) {
+void rewind_cursor(FollowerCursor& cursor) {
     cursor.resend_after_ms = std::min(2 * cursor.resend_after_ms, mesh_limits::kMaxPatienceMs);
     cursor.next = cursor.acknowledged;
     cursor.in_flight.clear();
     cursor.in_flight_bytes = 0;
-    cursor.heard_ms = now.monotonic_ms;
 }
 
 }  // namespace
 
 ReplicaStream::ReplicaStream(Catalogue& catalogue, const Cluster& cluster, DiskReads& reads, CatchUp& catch_up,
-                             ReplicaOutbox& outbox, DamageTracker& damage, const ReplicaListeners& listeners,
-                             ReplicaCounters& counters)
+                             ReplicaOutbox& outbox, StreamPublisher& publisher, DamageTracker& damage,
+                             const ReplicaListeners& listeners, ReplicaCounters& counters)
     : catalogue_(catalogue),
       cluster_(cluster),
       disk_(reads),
       catch_up_(catch_up),
       outbox_(outbox),
+      publisher_(publisher),
       damage_(damage),
       listeners_(listeners),
       counters_(counters) {}
@@ -55,35 +73,88 @@ void ReplicaStream::queue(Partition& partition) {
 }
 
 void ReplicaStream::run(Now now) {
+    for (const NodeId node : publisher_.take_fallbacks()) resend_from_stream(node);
     if (queued_.empty() && now.monotonic_ms < catch_up_.next_ms()) return;
     for (const PartitionId& id : std::exchange(queued_, {})) {
         Partition* partition = catalogue_.find(id);
         if (partition == nullptr || partition->role == nullptr) continue;
         partition->role->is_queued = false;
-        if (!partition->role->leads()) continue;
-        for (auto& [node, cursor] : partition->role->leader->cursors) stream_to(node, *partition, cursor);
+        if (partition->role->leads()) send_new_records(now, *partition);
     }
     while (const auto follower = catch_up_.next(now.monotonic_ms)) {
         if (!begin_read(now, *follower)) catch_up_.end(now.monotonic_ms, *follower);
     }
 }
 
-void ReplicaStream::stream_to(NodeId node, Partition& partition, FollowerCursor& cursor) {
-    // The follower would drop the records, and they would be sent again.
-    if (!cluster_.can_store(node) && !is_in_isr(partition, node, cursor)) return;
-    // If retention has passed the cursor, the follower begins a new log.
-    cursor.next = std::max(cursor.next, partition.start);
-    while (!cursor.reading && cursor.next < partition.end && has_window(node, partition, cursor)) {
-        if (const auto lost_to = partition.lost_until(cursor.next)) {
-            send_chunk(node, partition, cursor, *lost_to, lost_batches(partition, cursor.next, *lost_to));
-            continue;
+// The follower's session has ended, so it may lack anything that is in flight on the stream.
+void ReplicaStream::resend_from_stream(NodeId node) {
+    for (const auto& [name, topic] : catalogue_.topics()) {
+        for (const auto& partition : topic->partitions) {
+            FollowerCursor* cursor = cursor_of(partition.get(), node);
+            if (cursor == nullptr || current_lane(*cursor) != Lane::stream) continue;
+            release_window(node, cursor->in_flight_bytes);
+            rewind_cursor(*cursor);
+            queue(*partition);
         }
-        Offset end;
-        auto frames =
-            RecentCache::read(partition, cursor.next, partition.next_lost(cursor.next), mesh_limits::kChunkBytes, &end);
-        if (frames.empty()) return catch_up_.want({node, partition.id}, is_in_isr(partition, node, cursor));
-        send_chunk(node, partition, cursor, end, std::move(frames));
     }
+}
+
+// Serves the followers that are furthest behind first, and only up to the next follower's offset. From there on they
+// share their chunks.
+void ReplicaStream::send_new_records(Now now, Partition& partition) {
+    ready_.clear();
+    for (auto& [node, cursor] : partition.role->leader->cursors) {
+        // The follower would drop the records, and they would be sent again.
+        if (!cluster_.can_store(node) && !is_in_isr(partition, node, cursor)) continue;
+        // If retention has passed the cursor, the follower begins a new log.
+        cursor.next = std::max(cursor.next, partition.start);
+        ready_.push_back({node, &cursor});
+    }
+    const auto position = [](const Recipient& each) { return std::pair(each.cursor->next, each.node); };
+    for (;;) {
+        std::erase_if(ready_, [&](const Recipient& each) { return !prepare(now, partition, each); });
+        if (ready_.empty()) return;
+        std::ranges::sort(ready_, {}, position);
+        const Offset from = ready_.front().cursor->next;
+        const auto ahead = std::ranges::find_if(ready_, [&](const auto& each) { return each.cursor->next > from; });
+        const std::span<const Recipient> behind(ready_.begin(), ahead);
+        if (send_from_memory(behind, partition, ahead == ready_.end() ? partition.end : ahead->cursor->next)) continue;
+        for (const Recipient& each : behind) request_read(now, partition, each);
+        ready_.erase(ready_.begin(), ahead);
+    }
+}
+
+// Chooses the lane for the follower's next records. False if it cannot be sent any now.
+bool ReplicaStream::prepare(Now now, const Partition& partition, const Recipient& recipient) {
+    FollowerCursor& cursor = *recipient.cursor;
+    if (cursor.reading || cursor.next >= partition.end || !has_window(recipient.node, partition, cursor)) return false;
+    const bool is_live = is_in_isr(partition, recipient.node, cursor) && publisher_.is_open(recipient.node);
+    const auto lane = lane_for_records(cursor, is_live, now.monotonic_ms);
+    if (lane) cursor.lane = *lane;
+    return lane.has_value();
+}
+
+// Sends one chunk to followers at the same offset. False if its records are no longer in memory.
+bool ReplicaStream::send_from_memory(std::span<const Recipient> recipients, Partition& partition, Offset until) {
+    const Offset from = recipients.front().cursor->next;
+    if (const auto lost_to = partition.lost_until(from)) {
+        send_shared(recipients, partition, *lost_to, lost_batches(partition, from, *lost_to));
+        return true;
+    }
+    Offset end;
+    auto frames =
+        RecentCache::read(partition, from, std::min(until, partition.next_lost(from)), mesh_limits::kChunkBytes, &end);
+    if (frames.empty()) return false;
+    send_shared(recipients, partition, end, std::move(frames));
+    return true;
+}
+
+// Records from the disk take the peer lane, so the stream must drain first.
+void ReplicaStream::request_read(Now now, const Partition& partition, const Recipient& recipient) {
+    FollowerCursor& cursor = *recipient.cursor;
+    if (current_lane(cursor) == Lane::stream) return;
+    cursor.keeps_lane_until_ms = now.monotonic_ms + kKeepPeerLaneMs;
+    catch_up_.want({recipient.node, partition.id}, is_in_isr(partition, recipient.node, cursor));
 }
 
 void ReplicaStream::send_history(NodeId node, Partition& partition, FollowerCursor& cursor,
@@ -95,36 +166,43 @@ void ReplicaStream::send_heartbeats(Partition& partition) {
     for (auto& [node, cursor] : partition.role->leader->cursors) send_chunk(node, partition, cursor, cursor.next, {});
 }
 
-// The chunk begins at the cursor, and moves the cursor to `end`.
+// For a chunk that cannot wait for a change of lanes.
 void ReplicaStream::send_chunk(NodeId node, Partition& partition, FollowerCursor& cursor, Offset end,
                                std::vector<SharedBytes> frames, bool with_history) {
-    assert(partition.role->leader && cursor.next <= end);
+    cursor.lane = current_lane(cursor);
+    assert(!with_history || cursor.lane == Lane::peer);
+    const Recipient recipient{node, &cursor};
+    send_shared({&recipient, 1}, partition, end, std::move(frames), with_history);
+}
+
+// The chunk begins where all the cursors stand, takes each cursor's lane, and moves the cursors to `end`.
+void ReplicaStream::send_shared(std::span<const Recipient> recipients, Partition& partition, Offset end,
+                                std::vector<SharedBytes> frames, bool with_history) {
+    const Offset base = recipients.front().cursor->next;
+    assert(partition.role->leader && base <= end);
     frames = join_frames(std::move(frames), ReplicaOutbox::kMaxChunkFrames);
     std::size_t bytes = 0;
     for (const SharedBytes& frame : frames) bytes += frame.size();
-    const Lineage& history = partition.log->lineage;
-    const bool has_previous = cursor.next > partition.start;
-    Chunk chunk{
-        .partition = partition.id,
-        .epoch = partition.role->epoch,
-        .base = cursor.next,
-        .previous_epoch = has_previous ? history.epoch_of(Offset{cursor.next.value - 1}).value_or(Epoch{}) : Epoch{},
-        .start = partition.start,
-        .end = partition.end,
-        .high_watermark = partition.high_watermark,
-        .lineage = with_history ? std::optional(history) : std::nullopt,
-        .frames = static_cast<std::uint32_t>(frames.size()),
-        .round = partition.role->leader->round,
-    };
-    if (bytes > 0) {
-        windows_[node].bytes += bytes;
-        cursor.in_flight.push_back({end, bytes});
-        cursor.in_flight_bytes += bytes;
-        counters_.replicated_bytes += bytes;
+    const Chunk chunk = chunk_header(partition, base, frames.size(), with_history);
+    subscribers_.clear();
+    for (const auto& [node, cursor] : recipients) {
+        assert(cursor->next == base);
+        if (bytes > 0) {
+            windows_[node].bytes += bytes;
+            cursor->in_flight.push_back({end, bytes});
+            cursor->in_flight_bytes += bytes;
+        }
+        cursor->next = end;
+        cursor->told_watermark = partition.high_watermark;
+        if (cursor->lane == Lane::stream) {
+            subscribers_.push_back(node);
+        } else {
+            outbox_.add_chunk(node, chunk, frames, bytes);
+        }
     }
-    cursor.next = end;
-    cursor.told_watermark = partition.high_watermark;
-    outbox_.add_chunk(node, std::move(chunk), std::move(frames), bytes);
+    publisher_.publish(subscribers_, chunk, frames, partition.role->leader->stream_order);
+    counters_.replicated_bytes += bytes * recipients.size();
+    counters_.streamed_bytes += bytes * subscribers_.size();
 }
 
 // --- Flow control ---
@@ -247,7 +325,10 @@ void ReplicaStream::review(Now now, Partition& partition) {
                                   (now.monotonic_ms - mesh_limits::kRoleTickMs) / mesh_limits::kHeartbeatMs;
     for (auto& [node, cursor] : cursors) {
         const bool is_stuck = !cursor.in_flight.empty() && now.monotonic_ms >= cursor.heard_ms + cursor.resend_after_ms;
-        if (is_stuck) rewind_cursor(now, cursor);
+        if (is_stuck) {
+            rewind_cursor(cursor);
+            cursor.heard_ms = now.monotonic_ms;
+        }
         windows_[node].bytes += cursor.in_flight_bytes;
         if (cursor.next < partition.end && !cursor.reading) queue(partition);
         if (is_heartbeat_due || cursor.told_watermark < partition.high_watermark) {

@@ -1,24 +1,26 @@
 // Sends a leader's records to its followers: from memory, or from the disk when CatchUp allows it. Moves the followers'
-// cursors and bounds the bytes in flight, for each partition and for each node.
+// cursors, chooses their lanes (lane_choice.h), and bounds the bytes in flight, for each partition and for each node.
 #pragma once
 
 #include <cstdint>
 #include <deque>
 #include <map>
+#include <span>
 #include <vector>
 
 #include "node/core/journal/disk_reads.h"
 #include "node/core/replication/catch_up.h"
 #include "node/core/replication/damage_tracker.h"
 #include "node/core/replication/replica_outbox.h"
+#include "node/core/replication/stream_publisher.h"
 
 namespace sedge::node {
 
 class ReplicaStream final : private ReadOwner {
   public:
     ReplicaStream(Catalogue& catalogue, const Cluster& cluster, DiskReads& reads, CatchUp& catch_up,
-                  ReplicaOutbox& outbox, DamageTracker& damage, const ReplicaListeners& listeners,
-                  ReplicaCounters& counters);
+                  ReplicaOutbox& outbox, StreamPublisher& publisher, DamageTracker& damage,
+                  const ReplicaListeners& listeners, ReplicaCounters& counters);
 
     // The next run() sends the partition's followers what they lack.
     void queue(Partition& partition);
@@ -51,8 +53,16 @@ class ReplicaStream final : private ReadOwner {
         Epoch epoch;
         Offset from;
     };
+    struct Recipient {
+        NodeId node;
+        FollowerCursor* cursor = nullptr;
+    };
 
-    void stream_to(NodeId node, Partition& partition, FollowerCursor& cursor);
+    void resend_from_stream(NodeId node);
+    void send_new_records(Now now, Partition& partition);
+    bool prepare(Now now, const Partition& partition, const Recipient& recipient);
+    bool send_from_memory(std::span<const Recipient> recipients, Partition& partition, Offset until);
+    void request_read(Now now, const Partition& partition, const Recipient& recipient);
     bool has_window(NodeId node, const Partition& partition, FollowerCursor& cursor);
     void release_window(NodeId node, std::size_t bytes);
     bool begin_read(Now now, const CatchUp::Follower& follower);
@@ -60,18 +70,23 @@ class ReplicaStream final : private ReadOwner {
     bool send_read(Now now, const Read& read, ReadResult& result);
     void send_chunk(NodeId node, Partition& partition, FollowerCursor& cursor, Offset end,
                     std::vector<SharedBytes> frames, bool with_history = false);
+    void send_shared(std::span<const Recipient> recipients, Partition& partition, Offset end,
+                     std::vector<SharedBytes> frames, bool with_history = false);
 
     Catalogue& catalogue_;
     const Cluster& cluster_;
     DiskReads& disk_;
     CatchUp& catch_up_;
     ReplicaOutbox& outbox_;
+    StreamPublisher& publisher_;
     DamageTracker& damage_;
     const ReplicaListeners& listeners_;
     ReplicaCounters& counters_;
     std::vector<PartitionId> queued_;
     std::map<NodeId, Window> windows_;
     std::map<std::uint64_t, Read> reads_;  // by read id
+    std::vector<Recipient> ready_;         // of send_new_records(), kept for its memory
+    std::vector<NodeId> subscribers_;      // of send_shared(), likewise
 };
 
 }  // namespace sedge::node

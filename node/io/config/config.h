@@ -19,12 +19,13 @@ struct NodeConfig {
     std::string data_directory = "/var/lib/sedge";
     HostPort listen{"127.0.0.1", 7701};
     std::optional<HostPort> peer_listen;    // default: listen's host, port + 1
-    std::optional<HostPort> stream_listen;  // port + 2
+    std::optional<HostPort> stream_listen;  // the peer address's host, listen's port + 2
     std::optional<HostPort> http_listen;    // port + 79
     std::string ipc_listen;                 // the path of a unix socket for clients; empty: none
     bool http = true;
     std::optional<HostPort> advertise;      // what others are told; default: where the node listens
     std::optional<HostPort> advertise_peer; // what other nodes are told; default: see advertised_peer()
+    std::optional<HostPort> advertise_stream;  // default: see advertised_stream()
     std::vector<HostPort> join;
     std::string name;                       // default: the host's name
     std::vector<std::pair<std::string, std::string>> labels;
@@ -45,6 +46,8 @@ struct NodeConfig {
     // What other nodes are told, given the bound addresses: `advertise_peer`, or else the advertised host. A peer port that is one above the
     // client port is advertised as one above the advertised port, so that a mapped range of ports works.
     HostPort advertised_peer(const HostPort& clients, const HostPort& peers) const;
+    // What followers are told: `advertise_stream`, or else an address that relates to `told_peer` as the bound `stream` does to `peers`.
+    HostPort advertised_stream(const HostPort& told_peer, const HostPort& peers, const HostPort& stream) const;
 };
 
 // What to do with a command line.

@@ -258,10 +258,17 @@ const std::array kOptions{
     ConfigOption{"advertise_peer", "--advertise-peer", Kind::one, "HOST:PORT",
                  "the address at which other nodes reach the peer port (default: --advertise, port + 1)", set_address<&N::advertise_peer>,
                  [](const N& c) { return in_quotes(to_string(c.advertised_peer(c.listen, c.peer_address()))); }},
+    ConfigOption{"advertise_stream", "--advertise-stream", Kind::one, "HOST:PORT",
+                 "the address at which other nodes reach the stream port (default: --advertise-peer, port + 1)",
+                 set_address<&N::advertise_stream>,
+                 [](const N& c) {
+                     const HostPort peers = c.peer_address();
+                     return in_quotes(to_string(c.advertised_stream(c.advertised_peer(c.listen, peers), peers, c.stream_address())));
+                 }},
     ConfigOption{"peer_listen", "--peer-listen", Kind::one, "HOST:PORT", "where peers connect (default: port + 1)",
                  set_address<&N::peer_listen>, show_address<&N::peer_address>},
     ConfigOption{"stream_listen", "--stream-listen", Kind::one, "HOST:PORT",
-                 "reserved, not used yet (default: port + 2)", set_address<&N::stream_listen>,
+                 "where followers subscribe to new records (default: port + 2)", set_address<&N::stream_listen>,
                  show_address<&N::stream_address>},
     ConfigOption{"http_listen", "--http-listen", Kind::one, "HOST:PORT", "/healthz and /metrics (default: port + 79)",
                  set_address<&N::http_listen>, show_address<&N::http_address>},
@@ -354,7 +361,7 @@ bool collide(const HostPort& a, const HostPort& b) {
 
 HostPort NodeConfig::http_address() const { return http_listen.value_or(port_above(listen, kHttpPortDistance)); }
 HostPort NodeConfig::peer_address() const { return peer_listen.value_or(port_above(listen, kPeerPortDistance)); }
-HostPort NodeConfig::stream_address() const { return stream_listen.value_or(port_above(listen, kStreamPortDistance)); }
+HostPort NodeConfig::stream_address() const { return stream_listen.value_or(HostPort{peer_address().host, port_above(listen, kStreamPortDistance).port}); }
 HostPort NodeConfig::advertised(HostPort listening) const {
     HostPort address = advertise.value_or(std::move(listening));
     if (is_wildcard(address)) address.host = name;
@@ -366,6 +373,15 @@ HostPort NodeConfig::advertised_peer(const HostPort& clients, const HostPort& pe
     const bool follows_client_port = !advertise_peer && advertise && peers.port == clients.port + kPeerPortDistance;
     if (follows_client_port) address.port = port_above(*advertise, kPeerPortDistance).port;
     if (address.port == 0) address.port = peers.port;
+    return address;
+}
+
+HostPort NodeConfig::advertised_stream(const HostPort& told_peer, const HostPort& peers, const HostPort& stream) const {
+    const bool is_mapped = advertise || advertise_peer;
+    HostPort address = advertise_stream.value_or(HostPort{is_mapped ? told_peer.host : stream.host, 0});
+    if (is_wildcard(address)) address.host = told_peer.host;
+    if (!advertise_stream && stream.port == peers.port + 1) address.port = port_above(told_peer, 1).port;
+    if (address.port == 0) address.port = stream.port;
     return address;
 }
 

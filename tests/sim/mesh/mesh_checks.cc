@@ -179,7 +179,7 @@ bool MeshWorld::is_healthy(std::string& why) {
         for (const auto& metric : node->broker().metrics())
             if (metric.name == "sedge_register_changes" && metric.value > 0) return why = node->name() + " still changes registers", false;
     if (double_) return why = "two processes live as " + double_->name(), false;
-    return has_its_voters(why);
+    return has_its_voters(why) && streams_deliver(why);
 }
 
 bool MeshWorld::is_healthy(const MeshTopic& topic, std::string& why) const {

@@ -38,6 +38,8 @@ void MeshWorld::inject(Fault fault) {
             loss_per_mille_ = random_.one_in(2) ? 0 : random_.magnitude(5, 300);
             return note("loss " + std::to_string(loss_per_mille_) + " per mille");
         case Fault::lose_stream: return lose_stream();
+        case Fault::break_stream_port: return stream_->break_something();
+        case Fault::delay_lane: return stream_->delay_a_lane();
         case Fault::jump_clock:
             if (random_.one_in(3)) return set_clock_apart(node);
             delay_us_ = random_.magnitude(500, 30'000);
@@ -86,6 +88,7 @@ void MeshWorld::start(std::size_t index) {
     note(node.name() + " starts as " + std::to_string(node.id()));
     mark("starts");
     node.start(clock_.now(), known, settings_);
+    stream_->on_start(index);
 }
 
 void MeshWorld::restart_later(std::size_t index, std::uint64_t most_us) {
@@ -99,6 +102,7 @@ void MeshWorld::end(std::size_t index, bool power_cut) {
     if (power_cut && node.disk().has_unsynced(node::EntryType::acceptor_record)) mark("promises lost with the power");
     collect_marks(node);
     node.end(power_cut);
+    stream_->on_end(index);
     stopping_.erase(index);
     for (const auto& other : nodes_) {
         if (!other->running() || random_.one_in(10)) continue;
@@ -258,6 +262,7 @@ void MeshWorld::end_faults() {
 void MeshWorld::heal() {
     note("--- faults end");
     calm_ = true;
+    stream_->end_faults();
     end_faults();
     clock_.mend();
     // Repair is promised once all nodes are upgraded, so an operator who is told of damage finishes the upgrade.

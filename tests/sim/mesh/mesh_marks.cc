@@ -16,6 +16,14 @@ constexpr std::array kRare{
     MeshMark{"logs made anew", "a log that shares no history with its leader's is filled again under a new id"},
     MeshMark{"gaps repaired", "a lost chunk must not become a hole"},
     MeshMark{"reads for followers", "catching up from the disk is another path than the stream"},
+    MeshMark{"records published", "live records take the stream"},
+    MeshMark{"publications shared", "followers at the same offset get one message"},
+    MeshMark{"publications lost for one subscriber", "the others go on, and that one is repaired"},
+    MeshMark{"subscriptions lost", "a follower subscribes again"},
+    MeshMark{"publications at a blocked port", "silence on the stream is noticed"},
+    MeshMark{"fallbacks to the peer lane", "what was in flight on the stream is sent again"},
+    MeshMark{"the stream overtook the peer lane", "two connections have no common order"},
+    MeshMark{"the peer lane overtook the stream", "two connections have no common order"},
     MeshMark{"forwarded", "any node answers for all"},
     MeshMark{"segments begun", "a restart begins from a checkpoint taken in the midst of work"},
     MeshMark{"retries recognised", "an answer is lost, and the record is not stored again"},
@@ -71,7 +79,7 @@ void MeshWorld::collect_marks(MeshNode& node) {
         Counted{"sedge_isr_shrinks_total", "isr shrinks"},     Counted{"sedge_isr_grows_total", "isr grows"},
         Counted{"sedge_truncations_total", "truncations"},     Counted{"sedge_logs_made_total", "logs made anew"},
         Counted{"sedge_replica_gaps_total", "gaps repaired"},  Counted{"sedge_forwarded_total", "forwarded"},
-        Counted{"sedge_repaired_records_total", "records repaired"},
+        Counted{"sedge_repaired_records_total", "records repaired"}, Counted{"sedge_stream_fallbacks_total", "fallbacks to the peer lane"},
         Counted{"sedge_leadership_yields_total", "restarted replicas that yielded"}, Counted{"sedge_unclean_elections_total", "unclean elections"},
         Counted{"sedge_replica_reads_total", "reads for followers"}, Counted{"sedge_segment_rolls_total", "segments begun"}};
     for (const auto& metric : node.broker().metrics())

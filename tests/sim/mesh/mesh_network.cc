@@ -20,9 +20,22 @@ namespace {
 // Nothing is longer on its way between nodes.
 constexpr std::uint64_t kLatestMessageUs = 2'000'000;
 
-bool is_stream(PeerKind kind) { return kind == PeerKind::follow || kind == PeerKind::chunks || kind == PeerKind::progress; }
+bool is_stream(PeerKind kind) {
+    return kind == PeerKind::follow || kind == PeerKind::chunks || kind == PeerKind::progress || kind == PeerKind::stream_offer ||
+           kind == PeerKind::stream_ack || kind == PeerKind::publication;
+}
 
 }  // namespace
+
+void MeshWorld::make_stream() {
+    MeshStream::World world;
+    world.running_node = [this](std::size_t place) { return (place < nodes_.size() || double_) && node_at(place).running() ? &node_at(place) : nullptr; };
+    world.is_cut = [this](const Link& link) { return cut_.contains(link); };
+    world.loses_message = [this](const Link& link) { return is_lost(link, PeerKind::publication); };
+    world.mark = [this](std::string_view what) { mark(what); };
+    world.note = [this](const std::string& what) { note(what); };
+    stream_ = std::make_unique<MeshStream>(options_, nodes_.size(), clock_, events_, std::move(world));
+}
 
 bool MeshWorld::is_lost(const Link& link, PeerKind kind) {
     if (cut_.contains(link)) return true;
@@ -41,10 +54,12 @@ void MeshWorld::send_to_peer(std::size_t from, std::size_t to, Frames frames) {
     observe(link, *envelope);
     if (is_lost(link, envelope->kind)) return mark("messages lost");
     for (const Buffer& frame : frames) fingerprint_.add(frame);
-    const bool twice = !calm_ && random_.per_mille(5);
+    const bool is_reliable = calm_ || has_only_stream_faults(scenario_);
+    const bool twice = !is_reliable && random_.per_mille(5);
     for (int copy = 0; copy < (twice ? 2 : 1); ++copy) {
-        const bool late = !calm_ && random_.per_mille(3);
-        const std::uint64_t delay_us = late ? random_.magnitude(1'000, kLatestMessageUs) : random_.between(50, delay_us_);
+        const bool late = !is_reliable && random_.per_mille(3);
+        std::uint64_t delay_us = late ? random_.magnitude(1'000, kLatestMessageUs) : random_.between(50, delay_us_);
+        if (envelope->kind == PeerKind::chunks && !late) delay_us = stream_->delay_on_peer_lane(link, delay_us);
         Frames sent = options_.bug == MeshBug::none && (copy == 1 || !twice) ? std::move(frames) : with_bug(frames);
         events_.schedule(clock_.now_us() + delay_us, [this, link, sent = std::move(sent)]() mutable {
             const bool is_there = link.second < nodes_.size() || double_;
@@ -64,6 +79,10 @@ void MeshWorld::observe(const Link& link, const node::PeerEnvelope& envelope) {
         case PeerKind::vote_request:
             require(link.second >= nodes_.size() || nodes_[link.second]->id() != envelope.to.value || nodes_[link.second]->feature_level >= node::kFeatureLevel2,
                     "a node of feature level 1 is asked for its votes");
+            break;
+        case PeerKind::stream_offer:
+            require(link.second >= nodes_.size() || nodes_[link.second]->id() != envelope.to.value || nodes_[link.second]->feature_level >= node::kFeatureLevel2,
+                    "a node of feature level 1 is offered the stream");
             break;
         case PeerKind::register_reply: {
             const auto answer = node::decode_acceptor_answer(envelope.payload);

@@ -89,6 +89,7 @@ void MeshNode::start(node::Now now, const std::vector<node::Member>& known, cons
     options.epoch = Epoch{static_cast<std::uint32_t>(starts_)};
     options.founds = index_ == 0 && id_ == 1;
     options.peer_address = "sim://" + std::to_string(index_);
+    if (feature_level >= node::kFeatureLevel2) options.stream_address = "sim://stream/" + std::to_string(index_);
     options.advertised_address = "tcp://" + name_;
     options.random_seed = random_.next();
     options.known_members = known;
@@ -148,6 +149,7 @@ void MeshNode::end(bool power_cut) {
     broker_.reset();
     reads_.clear();
     peer_inbox_.clear();
+    stream_inbox_.clear();
     client_inbox_.clear();
     paused_until_us_ = sync_ends_us_ = next_sync_ends_us_ = 0;
     fails_next_sync = false;
@@ -180,7 +182,7 @@ node::JournalRoom MeshNode::look_for_room() {
 
 std::uint64_t MeshNode::next_us(std::uint64_t now_us) {
     if (!running()) return kNever;
-    const bool has_mail = !peer_inbox_.empty() || !client_inbox_.empty();
+    const bool has_mail = !peer_inbox_.empty() || !stream_inbox_.empty() || !client_inbox_.empty();
     // Asked for at every step of the world, and changed by this node's own turns alone.
     if (!has_mail && std::exchange(was_touched_, false)) {
         const std::uint64_t tick_ms = broker_->next_tick_ms();
@@ -194,6 +196,13 @@ void MeshNode::on_peer_lost(node::Now now, std::uint64_t id) {
     now = own_time(now);
     was_touched_ = true;
     broker_->on_peer_lost(now, node::NodeId{id});
+}
+
+void MeshNode::on_publication(Frames frames) {
+    on_stream([frames = std::move(frames)](node::Broker& broker, node::Now now) mutable {
+        Message message(std::move(frames));
+        broker.on_stream_message(now, message);
+    });
 }
 
 void MeshNode::begin_shutdown(node::Now now) {
@@ -210,6 +219,10 @@ bool MeshNode::turn(node::Now now, std::uint64_t now_us) {
         Message message(std::move(peer_inbox_.front()));
         peer_inbox_.pop_front();
         broker_->on_peer_message(now, message);
+    }
+    for (std::uint64_t n = random_.between(1, 20); n > 0 && !stream_inbox_.empty(); --n) {
+        stream_inbox_.front()(*broker_, now);
+        stream_inbox_.pop_front();
     }
     for (std::uint64_t n = random_.between(1, 5); n > 0 && !client_inbox_.empty(); --n) {
         auto [client, frames] = std::move(client_inbox_.front());
@@ -288,6 +301,7 @@ void MeshNode::carry_out(node::Now now, std::uint64_t now_us) {
             for (const SharedBytes& each : send.body) frames.emplace_back(each.view().begin(), each.view().end());
             outbound_.to_peer(static_cast<std::size_t>(std::stoul(send.address.substr(6))), std::move(frames));
         }
+        for (node::StreamEffect& effect : effects.stream) outbound_.to_stream(std::move(effect));
         for (const node::ReleaseRecords& release : effects.releases)
             if (release.below == Offset{UINT64_MAX}) deleted_.insert(release.partition.topic);
         effects.clear();

@@ -44,6 +44,7 @@ class MeshNode {
     // What a node hands to its world.
     struct Outbound {
         std::function<void(std::size_t to, Frames)> to_peer;
+        std::function<void(node::StreamEffect)> to_stream;
         std::function<void(const std::string& client, Buffer header, Buffer body)> to_client;
         std::function<void(const node::JournalEntry&)> on_written;
         std::function<void(const node::JournalEntry&)> on_stored;  // safe on its disk from here on
@@ -66,6 +67,9 @@ class MeshNode {
     bool paused(std::uint64_t now_us) const { return now_us < paused_until_us_; }
 
     void on_peer(Frames frames) { peer_inbox_.push_back(std::move(frames)); }
+    using StreamEvent = std::function<void(node::Broker&, node::Now)>;
+    void on_stream(StreamEvent event) { stream_inbox_.push_back(std::move(event)); }
+    void on_publication(Frames frames);
     void on_client(const std::string& client, Frames frames) { client_inbox_.emplace_back(client, std::move(frames)); }
     void on_peer_lost(node::Now now, std::uint64_t id);
     void begin_shutdown(node::Now now);
@@ -121,6 +125,7 @@ class MeshNode {
     node::JournalRoom room_;        // as the broker was told
     std::deque<std::pair<std::uint64_t, node::ReadEffect>> reads_;
     std::deque<Frames> peer_inbox_;
+    std::deque<StreamEvent> stream_inbox_;
     std::deque<std::pair<std::string, Frames>> client_inbox_;
     std::uint64_t paused_until_us_ = 0, due_us_ = 0;
     bool was_touched_ = true;  // `due_us_` may be another by now

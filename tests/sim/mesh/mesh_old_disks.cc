@@ -18,6 +18,7 @@ void MeshWorld::start_double(std::size_t original) {
     for (const auto& other : nodes_)
         if (other->running() && other->id() != node.id()) known.push_back(other->member());
     double_->start(clock_.now(), known, settings_);
+    stream_->on_start(nodes_.size());
 }
 
 // The mesh does not let a process go on as its node: then another one lives as that node, and whoever runs the mesh takes this one away.

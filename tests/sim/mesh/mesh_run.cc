@@ -29,6 +29,7 @@ constexpr std::array kBugs{
     MeshBugName{MeshBug::give_away_early, "give_away_early", "rebalance"},
     MeshBugName{MeshBug::lead_without_comparing, "lead_without_comparing", "lying_disk"},
     MeshBugName{MeshBug::copy_no_votes, "copy_no_votes", "lying_disk"},
+    MeshBugName{MeshBug::ignore_stalled_stream, "ignore_stalled_stream", "blocked_stream"},
     MeshBugName{MeshBug::trust_own_clock, "trust_own_clock", "wrong_clock"},
 };
 

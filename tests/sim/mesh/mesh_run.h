@@ -34,6 +34,7 @@ enum class MeshBug : std::uint8_t {
     give_away_early,          // a partition goes to another member of its group before the one who had it has let go
     lead_without_comparing,   // a restarted replica leads at once, whatever the other logs of the ISR hold
     copy_no_votes,            // a restarted voter learns nothing from the other voters
+    ignore_stalled_stream,    // a leader takes what it has published for delivered
     trust_own_clock,          // every node seems to confirm a wrong clock
 };
 

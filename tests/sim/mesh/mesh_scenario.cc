@@ -12,7 +12,7 @@ const MeshScenario& mixed_scenario() {
          {Fault::lose_stream, 3}, {Fault::jump_clock, 4}, {Fault::stop_cleanly, 2}, {Fault::blackout, 2}, {Fault::wipe, 5}, {Fault::slow_disk, 4},
          {Fault::fail_sync, 3}, {Fault::full_disk, 3}, {Fault::flip_bits, 4}, {Fault::change_voters, 2}, {Fault::lone_leader, 1},
          {Fault::power_beside_paused, 1}, {Fault::forget_promise, 2}, {Fault::fail_twice, 2},
-         {Fault::old_disk, 6}, {Fault::copied_disk, 2}, {Fault::wrong_clock, 2}}};
+         {Fault::old_disk, 6}, {Fault::copied_disk, 2}, {Fault::wrong_clock, 2}, {Fault::break_stream_port, 5}, {Fault::delay_lane, 2}}};
     return kMixed;
 }
 
@@ -47,6 +47,15 @@ std::span<const MeshScenario> scenarios() {
          "from 1 to 50 % of what leaders and followers say to each other is lost: the watermark passes no gap",
          {{Fault::lose_stream, 8}, {Fault::crash, 1}, {Fault::pause, 1}}, 2, 5, 20'000, 86'400'000, true,
          {"replication messages lost", "gaps repaired"}},
+        {"blocked_stream",
+         "stream ports are blocked, or lose publications and subscriptions: followers fall back to the peer lane, stay in the ISR, and return",
+         {{Fault::break_stream_port, 8}, {Fault::delay_lane, 1}}, 2, 7, 20'000, 86'400'000, true,
+         {"publications at a blocked port", "publications lost for one subscriber", "publications without their subscription",
+          "stream ports that could not be bound", "strangers subscribed", "fallbacks to the peer lane"}},
+        {"overtaking",
+         "the stream and the peer lane overtake each other, and nothing is lost: no follower sees a gap",
+         {{Fault::delay_lane, 1}}, 2, 7, 10'000, 86'400'000, true,
+         {"the stream overtook the peer lane", "the peer lane overtook the stream", "publications shared"}},
         {"paused_leader",
          "leaders are paused and resumed: another one leads meanwhile, and nothing of theirs is acknowledged",
          {{Fault::pause, 8}, {Fault::lose_stream, 1}}, 3, 5, 20'000, 86'400'000, true,
@@ -90,6 +99,10 @@ std::span<const MeshScenario> scenarios() {
          {"old disks put back", "copies refused"}},
     };
     return kAll;
+}
+
+bool has_only_stream_faults(const MeshScenario& scenario) {
+    return std::ranges::all_of(scenario.faults, [](const FaultWeight& each) { return each.fault == Fault::break_stream_port || each.fault == Fault::delay_lane; });
 }
 
 const MeshScenario* find_scenario(std::string_view name) {

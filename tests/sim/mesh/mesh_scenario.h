@@ -16,6 +16,8 @@ enum class Fault : std::uint8_t {
     split_three_ways,  // three groups that do not reach each other, for long
     lose_messages,
     lose_stream,       // only what leaders and followers say to each other is lost, on some links
+    break_stream_port,  // it is blocked, loses publications or a subscription, or a stranger subscribes
+    delay_lane,        // the stream or the peer lane, so that the other one overtakes it
     jump_clock,        // and links take longer or less long
     wrong_clock,       // one node's is a year ahead or behind, and its system calls it synchronised
     stop_cleanly,
@@ -52,6 +54,9 @@ struct MeshScenario {
     std::vector<std::string_view> demands = {};        // marks that must have been set, over all its seeds
     bool has_group = false;                            // consumers who share the partitions
 };
+
+// Then the peer lane is as reliable as TCP, and the faults must not cost a follower its place in the ISR.
+bool has_only_stream_faults(const MeshScenario& scenario);
 
 const MeshScenario& mixed_scenario();
 std::span<const MeshScenario> scenarios();

@@ -39,6 +39,7 @@ MeshWorld::MeshWorld(const MeshOptions& options)
     const bool begins_with_old_nodes = random_.one_in(6);  // each restart may upgrade one
     for (const auto& each : nodes_)
         if (begins_with_old_nodes) each->feature_level = node::kFirstFeatureLevel;
+    make_stream();
     make_topics();
     make_clients();
 }
@@ -46,6 +47,7 @@ MeshWorld::MeshWorld(const MeshOptions& options)
 std::unique_ptr<MeshNode> MeshWorld::make_node(std::size_t index) {
     MeshNode::Outbound out;
     out.to_peer = [this, index](std::size_t to, Frames frames) { send_to_peer(index, to, std::move(frames)); };
+    out.to_stream = [this, index](node::StreamEffect effect) { stream_->carry_out(index, std::move(effect)); };
     out.to_client = [this, index](const std::string& client, Buffer header, Buffer body) { send_to_client(index, client, std::move(header), std::move(body)); };
     out.on_written = [this](const node::JournalEntry& entry) { on_written(entry); };
     out.on_stored = [this, index](const node::JournalEntry& entry) { on_stored(index, entry); };
@@ -176,6 +178,7 @@ void MeshWorld::run() {
         run_until(clock_.now_us() + 200'000);
     }
     check_end();
+    check_stream_costs();
     read_everything();
     if (const std::string wrong = ledger_.check(); !wrong.empty()) violated(wrong);
 }

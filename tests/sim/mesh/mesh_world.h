@@ -20,6 +20,7 @@
 #include "tests/sim/mesh/mesh_history.h"
 #include "tests/sim/mesh/mesh_node.h"
 #include "tests/sim/mesh/mesh_run.h"
+#include "tests/sim/mesh/mesh_stream.h"
 #include "tests/sim/mesh/mesh_topics.h"
 #include "tests/sim/mesh/register_ledger.h"
 #include "tests/sim/random.h"
@@ -46,6 +47,7 @@ class MeshWorld {
     void end_stopped();
 
     // --- The network (mesh_network.cc) ---
+    void make_stream();
     void send_to_peer(std::size_t from, std::size_t to, Frames frames);
     void send_to_node(std::size_t to, const std::string& client, Buffer header);
     void send_to_client(std::size_t from, const std::string& client, Buffer header, Buffer body);
@@ -130,6 +132,8 @@ class MeshWorld {
     void note_change(const MeshNode& node, const node::Broker::PartitionView& view);
     bool is_healthy(std::string& why);
     bool is_healthy(const MeshTopic& topic, std::string& why) const;
+    bool streams_deliver(std::string& why);
+    void check_stream_costs() const;
     bool has_its_voters(std::string& why) const;
     void check_end();
     void read_everything();
@@ -168,6 +172,7 @@ class MeshWorld {
     std::optional<Lie> lie_;
     std::uint64_t peace_until_us_ = 0;  // no fault begins before
 
+    std::unique_ptr<MeshStream> stream_;
     std::set<Link> cut_;
     std::map<Link, std::uint64_t> stream_loss_per_mille_;
     std::uint64_t loss_per_mille_ = 0, delay_us_ = 2'000;

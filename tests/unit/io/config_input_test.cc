@@ -136,6 +136,24 @@ TEST_CASE("the advertised peer port follows the advertised client port", "[confi
     CHECK(advertised_peer_of({"--advertise", "nat:65535"}) == "nat:7702");
 }
 
+TEST_CASE("the advertised stream port follows the advertised peer port", "[config_input]") {
+    const auto advertised = [](const std::vector<std::string>& arguments) {
+        const NodeConfig config = typed(arguments).config;
+        const HostPort peers = config.peer_address();
+        const HostPort told_peer = config.advertised_peer(config.listen, peers);
+        return to_string(config.advertised_stream(told_peer, peers, config.stream_address()));
+    };
+    CHECK(advertised({}) == "127.0.0.1:7703");
+    CHECK(advertised({"--listen", "*:7701", "--name", "edge1"}) == "edge1:7703");
+    CHECK(advertised({"--listen", "*:7701", "--peer-listen", "10.0.0.1:7702"}) == "10.0.0.1:7703");
+    CHECK(advertised({"--stream-listen", "10.0.0.2:9000"}) == "10.0.0.2:9000");
+    CHECK(advertised({"--advertise", "nat:17701"}) == "nat:17703");
+    CHECK(advertised({"--advertise", "nat:17701", "--advertise-peer", "other:5"}) == "other:6");
+    CHECK(advertised({"--advertise", "nat:17701", "--stream-listen", "*:9000"}) == "nat:9000");
+    CHECK(advertised({"--advertise", "nat:17701", "--advertise-stream", "other:5"}) == "other:5");
+    CHECK(advertised({"--advertise", "nat:65534"}) == "nat:7703");
+}
+
 TEST_CASE("the ISR wait and the scrub rate can be set or turned off", "[config_input]") {
     CHECK(typed({"--isr-wait", "1m30s"}).config.broker.isr_wait_ms == 90'000);
     CHECK(typed({"--isr-wait", "0"}).config.broker.isr_wait_ms == 0);

@@ -1,0 +1,37 @@
+// What the replication stream promises beyond the safety of the logs.
+#include <algorithm>
+
+#include "node/core/base/health_text.h"
+#include "tests/sim/mesh/mesh_world.h"
+#include "tests/sim/violation.h"
+
+namespace sedge::sim {
+
+// After the faults, every stream recovers by itself.
+bool MeshWorld::streams_deliver(std::string& why) {
+    for (const auto& each : nodes_) {
+        for (const HealthProblem& problem : each->broker().health(clock_.now())) {
+            if (problem.kind != node::kStreamBlocked && problem.kind != node::kStreamPortUnavailable) continue;
+            why = each->name() + ": " + problem.message;
+            return false;
+        }
+    }
+    return true;
+}
+
+void MeshWorld::check_stream_costs() const {
+    if (!has_only_stream_faults(scenario_)) return;
+    const bool loses_nothing =
+        std::ranges::all_of(scenario_.faults, [](const FaultWeight& each) { return each.fault == Fault::delay_lane; });
+    for (const auto& each : nodes_) {
+        for (const node::Metric& metric : each->broker().metrics()) {
+            if (metric.value == 0) continue;
+            if (metric.name == "sedge_isr_shrinks_total")
+                violated("a fault of the stream alone cost a follower of " + each->name() + " its place in the ISR");
+            if (loses_nothing && metric.name == "sedge_replica_gaps_total")
+                violated(each->name() + " saw a gap although no message was lost");
+        }
+    }
+}
+
+}  // namespace sedge::sim
