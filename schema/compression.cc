@@ -13,7 +13,7 @@ namespace {
 constexpr int kZstdLevel = 3;                        // zstd's own default: the knee of its curve
 constexpr std::size_t kGrowBytes = 64u << 10;        // output grows in such steps, so that memory follows what really comes out
 
-Status corrupt(const char* codec) {
+Status corrupt_body(const char* codec) {
     return {ErrorCode::corrupt_batch, std::string("the batch's body does not decompress as ") + codec};
 }
 
@@ -41,19 +41,19 @@ Status unzstd(ByteView packed, std::size_t limit_bytes, Buffer& out) {
         if (!grow(out, used, limit_bytes)) return too_large(limit_bytes);
         ZSTD_outBuffer part{out.data() + used, out.size() - used, 0};
         const std::size_t left = ZSTD_decompressStream(context.get(), &part, &in);
-        if (ZSTD_isError(left)) return corrupt("zstd");
+        if (ZSTD_isError(left)) return corrupt_body("zstd");
         used += part.pos;
         if (left == 0) break;
-        if (part.pos == 0 && in.pos == in.size) return corrupt("zstd");
+        if (part.pos == 0 && in.pos == in.size) return corrupt_body("zstd");
     }
     if (used > limit_bytes) return too_large(limit_bytes);
     out.resize(used);
-    return in.pos == in.size ? Status{} : corrupt("zstd");
+    return in.pos == in.size ? Status{} : corrupt_body("zstd");
 }
 
 Status unlz4(ByteView packed, std::size_t limit_bytes, Buffer& out) {
     LZ4F_dctx* raw = nullptr;
-    if (LZ4F_isError(LZ4F_createDecompressionContext(&raw, LZ4F_VERSION))) return corrupt("lz4");
+    if (LZ4F_isError(LZ4F_createDecompressionContext(&raw, LZ4F_VERSION))) return corrupt_body("lz4");
     const std::unique_ptr<LZ4F_dctx, decltype(&LZ4F_freeDecompressionContext)> context(raw, &LZ4F_freeDecompressionContext);
     std::size_t read = 0;
     std::size_t used = 0;
@@ -63,15 +63,15 @@ Status unlz4(ByteView packed, std::size_t limit_bytes, Buffer& out) {
         std::size_t out_size = out.size() - used;
         const std::size_t left =
             LZ4F_decompress(context.get(), out.data() + used, &out_size, packed.data() + read, &in_size, nullptr);
-        if (LZ4F_isError(left)) return corrupt("lz4");
+        if (LZ4F_isError(left)) return corrupt_body("lz4");
         read += in_size;
         used += out_size;
         if (left == 0) break;
-        if (in_size == 0 && out_size == 0) return corrupt("lz4");
+        if (in_size == 0 && out_size == 0) return corrupt_body("lz4");
     }
     if (used > limit_bytes) return too_large(limit_bytes);
     out.resize(used);
-    return read == packed.size() ? Status{} : corrupt("lz4");
+    return read == packed.size() ? Status{} : corrupt_body("lz4");
 }
 
 }  // namespace
