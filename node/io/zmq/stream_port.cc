@@ -80,6 +80,7 @@ void StreamPort::on_notice(const zmq::message_t& notice, const OnSubscription& o
     if (is_follower) {
         followers_.insert_or_assign(Buffer(topic.begin(), topic.end()), *connection);
         std::erase(strangers_, *connection);
+        xpub_.exempt(*connection);
         return;
     }
     const auto is_this = [&](const auto& follower) { return follower.second == *connection; };
