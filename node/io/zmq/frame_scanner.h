@@ -38,7 +38,7 @@ class FrameScanner {
     static constexpr std::uint64_t kMaxCommandBytes = 2'048;
     static constexpr std::uint64_t kLargeFrameBytes = 64u << 10;
 
-    explicit FrameScanner(FrameRules rules) : rules_(rules) {}
+    explicit FrameScanner(const FrameRules& rules) : rules_(rules) {}
 
     // Takes the next bytes, and returns the cost of the messages that end in them.
     std::uint64_t scan(ByteView bytes);
