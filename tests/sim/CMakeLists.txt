@@ -48,7 +48,9 @@ add_test(NAME sim.fault_01_lying_disk COMMAND sedge-mesh-sim --scenario lying_di
 add_test(NAME sim.wrong_clock COMMAND sedge-mesh-sim --scenario wrong_clock --seeds 30)
 # Replicas that are damaged in different places.
 add_test(NAME sim.rot COMMAND sedge-mesh-sim --scenario rot --seeds 40)
-set_tests_properties(sim.fault_01_lying_disk sim.wrong_clock sim.rot PROPERTIES TIMEOUT 600 LABELS "sim")
+# Partitions that go quiet between faults.
+add_test(NAME sim.idle COMMAND sedge-mesh-sim --scenario idle --seeds 60)
+set_tests_properties(sim.idle sim.fault_01_lying_disk sim.wrong_clock sim.rot PROPERTIES TIMEOUT 600 LABELS "sim")
 
 # The stream port fails, and the two lanes of replication overtake each other.
 foreach(scenario blocked_stream overtaking)

@@ -56,7 +56,7 @@ void Cluster::start(Now now, std::vector<Member> remembered, bool has_acceptor) 
     have_members_changed_ = true;
     if (const RegisterValue* level = registers_->remembered(RegisterKey(kFeatureLevelKey))) raise_feature_level(*level);
     // A mesh of one has no peer to agree with. The register is written when a second node joins.
-    if (decides_alone()) feature_level_ = std::max(feature_level_, options_.feature_level);
+    if (decides_alone()) raise_feature_level(options_.feature_level);
 }
 
 // --- Members ---
@@ -194,9 +194,13 @@ void Cluster::on_feature_level(ByteView value) {
 }
 
 void Cluster::raise_feature_level(ByteView value) {
-    const std::uint64_t level = decode_number(value).value_or(kFirstFeatureLevel);
+    raise_feature_level(decode_number(value).value_or(kFirstFeatureLevel));
+}
+
+void Cluster::raise_feature_level(std::uint64_t level) {
     if (level <= feature_level_) return;
     feature_level_ = static_cast<std::uint32_t>(std::min<std::uint64_t>(level, options_.feature_level));
+    if (feature_level_ >= kFeatureLevel2) registers_->send_summaries();
 }
 
 }  // namespace sedge::node

@@ -105,6 +105,7 @@ class Cluster final : public PeerAddresses {
     };
 
     void raise_feature_level(ByteView value);
+    void raise_feature_level(std::uint64_t level);
 
     const BrokerOptions& options_;
     const Lifecycle& lifecycle_;

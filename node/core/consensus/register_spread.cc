@@ -2,6 +2,7 @@
 // the way comes all the same (docs/replication.md).
 #include <algorithm>
 
+#include "node/core/base/log_entries.h"
 #include "node/core/consensus/registers_state.h"
 
 namespace sedge::node {
@@ -19,7 +20,10 @@ std::uint64_t stored_bytes(const RegisterKey& key, const ChosenValue& chosen) {
 }  // namespace
 
 void Registers::State::know(const RegisterKey& key, const ChosenValue& chosen) {
-    ChosenValue& now = known[key];
+    const auto [at, is_new] = known.try_emplace(key);
+    ChosenValue& now = at->second;
+    if (!is_new) known_digest.remove(as_bytes(key), {now.ballot.counter, now.ballot.proposer.value, now.ballot.nonce});
+    known_digest.add(as_bytes(key), {chosen.ballot.counter, chosen.ballot.proposer.value, chosen.ballot.nonce});
     if (!now.value.empty()) known_bytes -= stored_bytes(key, now);
     known_bytes += stored_bytes(key, chosen);
     now = chosen;
@@ -131,6 +135,15 @@ void Registers::State::tick_digest(std::uint64_t now_ms) {
     next_digest_ms = now_ms + options.digest_interval_ms;
     if (others.empty()) return;
     const NodeId to = others[random.below(others.size())];
+    if (!sends_summaries) return send_next_digest(to);
+    const SharedBytes summary = encode_number(known_digest.value());
+    send(to, PeerKind::register_summary, Buffer(summary.view().begin(), summary.view().end()));
+}
+
+void Registers::send_summaries() { state_->sends_summaries = true; }
+
+// Each call covers the next page of keys.
+void Registers::State::send_next_digest(NodeId to) {
     const auto begin = known.lower_bound(digest_from);
     const auto page = std::min<std::size_t>(kDigestKeys, static_cast<std::size_t>(std::distance(begin, known.end())));
     const auto end = std::next(begin, static_cast<std::ptrdiff_t>(page));

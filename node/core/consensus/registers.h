@@ -113,6 +113,8 @@ class Registers {
     void on_members(const std::vector<Member>& members);
     // Ask this node for every value that it knows and this one does not.
     void ask_for_news(NodeId whom);
+    // From now on the periodic comparison sends one hash, and keys follow only if it differs. Requires feature level 2.
+    void send_summaries();
     // If this voter has accepted a value for the key and does not know whether it was chosen, reads the register now
     // instead of waiting for register updates. The result is reported to all members.
     void confirm_now(std::uint64_t now_ms, const RegisterKey& key);

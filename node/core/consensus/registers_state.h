@@ -4,6 +4,7 @@
 
 #include <set>
 
+#include "node/core/base/set_digest.h"
 #include "node/core/consensus/registers.h"
 #include "node/core/consensus/vote_copy_messages.h"
 
@@ -73,6 +74,7 @@ struct Registers::State {
     void send_digest(NodeId to, const RegisterKey& first, const RegisterKey& last, bool wants_answer);
     void on_digest(NodeId from, const RegisterDigest& digest);
     void tick_digest(std::uint64_t now_ms);
+    void send_next_digest(NodeId to);
     void ask_for_voters(NodeId whom) { send_digest(whom, std::string(kVotersKey), std::string(kVotersKey), true); }
     // Own keys whose accepted value nobody said was chosen: when to read them.
     void doubt(const RegisterKey& key, std::uint64_t due_ms);
@@ -111,6 +113,8 @@ struct Registers::State {
     ChosenValue chosen_voters;
     std::map<RegisterKey, ChosenValue, std::less<>> known;
     std::uint64_t known_bytes = 0;  // as entries of the journal; only know() changes both
+    SetDigest known_digest;         // of the keys and ballots in `known`
+    bool sends_summaries = false;
     std::vector<std::pair<RegisterKey, ChosenValue>> news;
     std::map<RegisterKey, std::deque<Job>, std::less<>> queued;
     std::map<RegisterKey, Running, std::less<>> running;

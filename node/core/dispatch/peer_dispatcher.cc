@@ -74,12 +74,16 @@ bool PeerDispatcher::dispatch(Now now, const PeerEnvelope& envelope, InboundMess
         case PeerKind::register_reply:
         case PeerKind::register_news:
         case PeerKind::register_digest:
+        case PeerKind::register_summary:
         case PeerKind::vote_request:
         case PeerKind::vote_page: return on_register_message(now, envelope);
 
         case PeerKind::follow: return reject_if_superseded(envelope) || replicas_.on_follows(now, envelope);
         case PeerKind::progress: return reject_if_superseded(envelope) || replicas_.on_progress(now, envelope);
         case PeerKind::chunks: return reject_if_superseded(envelope) || replicas_.on_chunks(now, envelope, message);
+        case PeerKind::replica_heartbeat:
+        case PeerKind::heartbeat_mismatch:
+            return reject_if_superseded(envelope) || replicas_.on_heartbeat(now, envelope);
         case PeerKind::log_question: return recovery_.on_log_question(envelope);
         case PeerKind::log_state: return replicas_.on_log_state(now, envelope);
 

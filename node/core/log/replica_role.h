@@ -44,6 +44,11 @@ struct HeldRefusal {
 // The way that records take to a follower: the DEALER socket to its peer port, or this node's stream port.
 enum class Lane : std::uint8_t { peer, stream };
 
+struct LogOffsets {
+    Offset start, high_watermark, end;
+    bool operator==(const LogOffsets&) const = default;
+};
+
 // How far a follower has been sent the log.
 struct FollowerCursor {
     LogId log;
@@ -67,6 +72,12 @@ struct FollowerCursor {
     std::uint64_t keeps_lane_until_ms = 0;  // it does not pause for a change to the stream before then
     std::uint64_t resend_after_ms = 0;  // without a sign of progress; longer on a slow link
     Offset told_watermark;     // the newest one that it was sent
+    // The follower knows these offsets once it has answered that round; see replica_heartbeats.h.
+    struct Announced {
+        LogOffsets offsets;
+        std::uint64_t round;
+    };
+    std::optional<Announced> announced;
 };
 
 struct LeaderRole {

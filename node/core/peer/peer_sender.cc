@@ -5,9 +5,10 @@
 namespace sedge::node {
 namespace {
 
-bool carries_records(PeerKind kind) {
+// A heartbeat must not overtake records, or a follower whose records are stuck would seem up to date.
+bool uses_bulk_connection(PeerKind kind) {
     return kind == PeerKind::chunks || kind == PeerKind::forward_request || kind == PeerKind::forward_reply ||
-           kind == PeerKind::repair_reply;
+           kind == PeerKind::repair_reply || kind == PeerKind::replica_heartbeat;
 }
 
 }  // namespace
@@ -24,7 +25,7 @@ void PeerSender::send(NodeId to, PeerKind kind, ByteView payload, std::vector<Sh
     if (address.empty()) return;
     PeerEnvelope header = envelope(to, kind, payload);
     header.asked_by = asked_by;
-    SendPeer message{to, std::string(address), {}, std::move(body), carries_records(kind)};
+    SendPeer message{to, std::string(address), {}, std::move(body), uses_bulk_connection(kind)};
     encode_peer_envelope(header, message.header);
     effects_.push_back(std::move(message));
 }

@@ -28,6 +28,7 @@ ReplicaManager::ReplicaManager(const BrokerOptions& options, const Lifecycle& li
       transfer_(options, lifecycle, catalogue, cluster, writes, proposer_, counters_),
       damage_(options, catalogue, cluster, transfer_, listeners_),
       stream_(catalogue, cluster, reads, catch_up_, outbox_, publisher, damage_, listeners_, counters_),
+      heartbeats_(options, catalogue, cluster, peers, stream_),
       lease_(options, timer_, stream_),
       delayed_(options, catalogue, responder, proposer_, lease_, listeners_, counters_),
       isr_(options, catalogue, cluster, proposer_, counters_),
@@ -255,6 +256,7 @@ void ReplicaManager::review_all(Now now) {
             review(now, *topic, *partition, damage_label);
         }
     }
+    heartbeats_.tick(now);
     cluster_.set_own_label(kDamageLabel, std::move(damage_label));
 }
 

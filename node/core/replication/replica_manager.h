@@ -14,6 +14,7 @@
 #include "node/core/replication/election.h"
 #include "node/core/replication/follower.h"
 #include "node/core/replication/leader.h"
+#include "node/core/replication/replica_heartbeats.h"
 #include "node/core/replication/unclean_recovery.h"
 #include "node/core/startup/startup_fencing.h"
 
@@ -69,6 +70,7 @@ class ReplicaManager final : public AppendListener, public AdmissionListener, pr
     bool on_follows(Now now, const PeerEnvelope& envelope);
     bool on_progress(Now now, const PeerEnvelope& envelope);
     bool on_chunks(Now now, const PeerEnvelope& envelope, InboundMessage& message);
+    bool on_heartbeat(Now now, const PeerEnvelope& envelope) { return heartbeats_.on_message(now, envelope); }
     bool on_log_state(Now now, const PeerEnvelope& envelope);
 
     // --- Events ---
@@ -127,6 +129,7 @@ class ReplicaManager final : public AppendListener, public AdmissionListener, pr
     LeadershipTransfer transfer_;
     DamageTracker damage_;
     ReplicaStream stream_;
+    ReplicaHeartbeats heartbeats_;
     LeaderLease lease_;
     DelayedResponses delayed_;
     IsrManager isr_;

@@ -163,7 +163,11 @@ void ReplicaStream::send_history(NodeId node, Partition& partition, FollowerCurs
 }
 
 void ReplicaStream::send_heartbeats(Partition& partition) {
-    for (auto& [node, cursor] : partition.role->leader->cursors) send_chunk(node, partition, cursor, cursor.next, {});
+    for (auto& [node, cursor] : partition.role->leader->cursors) send_heartbeat(node, partition, cursor);
+}
+
+void ReplicaStream::send_heartbeat(NodeId node, Partition& partition, FollowerCursor& cursor) {
+    send_chunk(node, partition, cursor, cursor.next, {});
 }
 
 // For a chunk that cannot wait for a change of lanes.
@@ -321,8 +325,6 @@ void ReplicaStream::review(Now now, Partition& partition) {
         const bool is_silent = now.monotonic_ms >= cursor.heard_ms + mesh_limits::kAwayMs;
         if (is_silent && cluster_.is_gone(now, node)) drop_follower(now, node, partition);
     }
-    const bool is_heartbeat_due = now.monotonic_ms / mesh_limits::kHeartbeatMs !=
-                                  (now.monotonic_ms - mesh_limits::kRoleTickMs) / mesh_limits::kHeartbeatMs;
     for (auto& [node, cursor] : cursors) {
         const bool is_stuck = !cursor.in_flight.empty() && now.monotonic_ms >= cursor.heard_ms + cursor.resend_after_ms;
         if (is_stuck) {
@@ -331,9 +333,7 @@ void ReplicaStream::review(Now now, Partition& partition) {
         }
         windows_[node].bytes += cursor.in_flight_bytes;
         if (cursor.next < partition.end && !cursor.reading) queue(partition);
-        if (is_heartbeat_due || cursor.told_watermark < partition.high_watermark) {
-            send_chunk(node, partition, cursor, cursor.next, {});
-        }
+        if (cursor.told_watermark < partition.high_watermark) send_heartbeat(node, partition, cursor);
     }
 }
 

@@ -32,13 +32,14 @@ class ReplicaStream final : private ReadOwner {
     void send_history(NodeId node, Partition& partition, FollowerCursor& cursor, std::vector<SharedBytes> lost);
     // Sends every follower a chunk without records, which carries the high watermark and the current round.
     void send_heartbeats(Partition& partition);
+    void send_heartbeat(NodeId node, Partition& partition, FollowerCursor& cursor);
     // The follower has stored everything below `end`.
     void on_acknowledged(Now now, NodeId node, const Partition& partition, FollowerCursor& cursor, Offset end);
     void drop_follower(Now now, NodeId node, Partition& partition);
 
     // --- The periodic review: begin_review() once, then review() for each partition that this node leads ---
     void begin_review();
-    // Forgets dead followers, resends what seems lost, and sends heartbeats.
+    // Forgets dead followers, resends what seems lost, and reports a new high watermark.
     void review(Now now, Partition& partition);
 
   private:

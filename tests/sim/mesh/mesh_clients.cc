@@ -88,6 +88,7 @@ void MeshProducer::ask(std::uint64_t now_us) {
         next_us_ = UINT64_MAX;
         return;
     }
+    if (batch_.empty() && world_.producers_rest && random_.one_in(8)) return again_in(now_us, random_.between(1'500'000, 6'000'000));
     if (batch_.empty()) make_batch();
     ProduceRequest request;
     request.topic = topic_.name;

@@ -19,6 +19,7 @@ namespace sedge::sim {
 struct ClientWorld {
     std::function<void(std::size_t node, const std::string& client, Buffer header)> send;
     std::size_t nodes = 1;
+    bool producers_rest = false;  // now and then, for so long that their partitions go quiet
     std::function<void(const std::string&)> note;
     MeshHistory* history = nullptr;
     const MeshTopics* topics = nullptr;

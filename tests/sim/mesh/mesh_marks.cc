@@ -49,6 +49,7 @@ constexpr std::array kRare{
     MeshMark{"disks that lied at a power cut of all", "no running node remembers what the disk has lost"},
     MeshMark{"restarted replicas that yielded", "the more complete log of the ISR leads"},
     MeshMark{"unclean elections", "a restarted replica does not wait for ever unless it is told to"},
+    MeshMark{"quiet partitions woken by a mismatch", "a leader and a follower that disagree about their partitions must find out"},
     MeshMark{"nodes upgraded", "nodes of two feature levels work together"},
     MeshMark{"clocks a year apart", "one wrong clock expires nothing"},
     MeshMark{"batches fetched", "consumers get whole batches by another path than plain records"},

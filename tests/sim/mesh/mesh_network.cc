@@ -71,6 +71,7 @@ void MeshWorld::send_to_peer(std::size_t from, std::size_t to, Frames frames) {
 // --- Listening ---
 
 void MeshWorld::observe(const Link& link, const node::PeerEnvelope& envelope) {
+    observe_idle_traffic(envelope.kind);
     switch (envelope.kind) {
         case PeerKind::register_request:
         case PeerKind::register_news: ledger_.on_message(envelope.kind, envelope.payload); break;
@@ -122,6 +123,12 @@ std::optional<Buffer> MeshWorld::payload_with_bug(const node::PeerEnvelope& enve
         auto page = node::decode_vote_page(envelope.payload);
         page->accepted.clear();
         node::encode_vote_page(*page, payload);
+    } else if (options_.bug == MeshBug::ignore_summaries && envelope.kind == PeerKind::register_summary) {
+        return payload;  // empty, so the receiver drops it
+    } else if (options_.bug == MeshBug::quiet_unconfirmed && envelope.kind == PeerKind::progress) {
+        auto progress = node::decode_progress(envelope.payload);
+        for (node::Progress& each : *progress) each.round += 2;  // confirms the leader's next heartbeat before it is sent
+        node::encode_progress(*progress, payload);
     } else if (options_.bug == MeshBug::trust_own_clock && envelope.kind == PeerKind::clock) {
         const auto to = std::ranges::find_if(nodes_, [&](const auto& each) { return each->id() == envelope.to.value; });
         if (to == nodes_.end()) return std::nullopt;

@@ -30,6 +30,8 @@ constexpr std::array kBugs{
     MeshBugName{MeshBug::lead_without_comparing, "lead_without_comparing", "lying_disk"},
     MeshBugName{MeshBug::copy_no_votes, "copy_no_votes", "lying_disk"},
     MeshBugName{MeshBug::ignore_stalled_stream, "ignore_stalled_stream", "blocked_stream"},
+    MeshBugName{MeshBug::ignore_summaries, "ignore_summaries", "idle"},
+    MeshBugName{MeshBug::quiet_unconfirmed, "quiet_unconfirmed", "idle"},
     MeshBugName{MeshBug::trust_own_clock, "trust_own_clock", "wrong_clock"},
 };
 

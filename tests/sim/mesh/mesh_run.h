@@ -35,6 +35,8 @@ enum class MeshBug : std::uint8_t {
     lead_without_comparing,   // a restarted replica leads at once, whatever the other logs of the ISR hold
     copy_no_votes,            // a restarted voter learns nothing from the other voters
     ignore_stalled_stream,    // a leader takes what it has published for delivered
+    ignore_summaries,         // a node does not act on a hash of the registers that differs from its own
+    quiet_unconfirmed,        // a partition goes quiet although the follower has not heard its last offsets
     trust_own_clock,          // every node seems to confirm a wrong clock
 };
 

@@ -29,6 +29,7 @@ MeshWorld::MeshWorld(const MeshOptions& options)
     client_world_.note = [this](const std::string& what) { note(what); };
     client_world_.mark = [this](const char* what) { mark(what); };
     client_world_.history = &history_;
+    client_world_.producers_rest = scenario_.name == "idle" || options.seed % 4 == 0;
     client_world_.topics = &known_topics_;
     client_world_.topic_of = [this](const std::string& topic, std::uint32_t partition, std::uint64_t offset, const std::string& value) {
         return topic_of(topic, partition, offset, value);
@@ -180,6 +181,7 @@ void MeshWorld::run() {
     check_end();
     check_stream_costs();
     read_everything();
+    check_idle_mesh();
     if (const std::string wrong = ledger_.check(); !wrong.empty()) violated(wrong);
 }
 

@@ -123,6 +123,10 @@ class MeshWorld {
     // A partition with replicas that somebody leads.
     std::optional<Led> somebody_who_leads();
 
+    // --- An idle mesh (mesh_idle.cc) ---
+    void observe_idle_traffic(node::PeerKind kind);
+    void check_idle_mesh();
+
     // --- Checks (mesh_checks.cc) ---
     void on_written(const node::JournalEntry& entry);
     void on_stored(std::size_t index, const node::JournalEntry& entry);
@@ -186,6 +190,8 @@ class MeshWorld {
     std::map<std::pair<PartitionId, std::uint32_t>, std::pair<std::uint64_t, std::uint64_t>> leaders_;  // by epoch: node, start
     std::map<std::string, std::string> shown_;
     std::uint64_t turns_ = 0, voters_number_ = 0;
+    bool may_go_quiet_ = false;
+    std::uint64_t last_per_partition_us_ = 0;  // of the last message that lists partitions or register keys
 };
 
 }  // namespace sedge::sim

@@ -1,0 +1,126 @@
+#include "node/core/replication/replica_heartbeats.h"
+
+#include <algorithm>
+#include <span>
+#include <vector>
+
+#include "node/core/base/log_entries.h"
+#include "node/core/base/mesh_limits.h"
+
+namespace sedge::node {
+namespace {
+
+void add_in_sync_replica(SetDigest& digest, const Partition& partition, LogId follower_log) {
+    digest.add(std::as_bytes(std::span(partition.id.topic.bytes)),
+               {partition.id.partition.value, partition.role->epoch.value, follower_log.value});
+}
+
+template <class Visit>
+void for_each_with_role(Catalogue& catalogue, const Visit& visit) {
+    for (const auto& [name, topic] : catalogue.topics()) {
+        if (topic->description.replicas < 2) continue;
+        for (const auto& partition : topic->partitions) {
+            if (partition->role != nullptr) visit(*partition, *partition->role);
+        }
+    }
+}
+
+}  // namespace
+
+void ReplicaHeartbeats::tick(Now now) {
+    if (!received_.empty()) compare_received();
+    if (now.monotonic_ms >= next_send_ms_) send(now);
+}
+
+bool ReplicaHeartbeats::on_message(Now now, const PeerEnvelope& envelope) {
+    if (cluster_.member(envelope.from) == nullptr) return true;
+    if (envelope.kind == PeerKind::heartbeat_mismatch) {
+        mismatched_.insert(envelope.from);
+        return true;
+    }
+    const auto digest = decode_number(envelope.payload);
+    if (digest) received_[envelope.from] = {envelope.from_nonce, *digest, now.monotonic_ms};
+    return digest.has_value();
+}
+
+// --- As a leader ---
+
+void ReplicaHeartbeats::send(Now now) {
+    // Aligned to the clock, so that late ticks do not add up to a longer interval.
+    next_send_ms_ = (now.monotonic_ms / mesh_limits::kHeartbeatMs + 1) * mesh_limits::kHeartbeatMs;
+    std::map<NodeId, FollowerNode> followers;
+    for_each_with_role(catalogue_, [&](Partition& partition, ReplicaRole& role) {
+        if (!role.leads()) return;
+        for (auto& [node, cursor] : role.leader->cursors) send_for(now, partition, node, cursor, followers[node]);
+    });
+    mismatched_.clear();
+    sends_digests_ = !sends_digests_;
+    if (!sends_digests_) return;
+    for (const auto& [node, follower] : followers) {
+        if (!follower.has_quiet_partition) continue;
+        peers_.send(node, PeerKind::replica_heartbeat, encode_number(follower.in_sync.value()).view());
+    }
+}
+
+void ReplicaHeartbeats::send_for(Now now, Partition& partition, NodeId node, FollowerCursor& cursor,
+                                 FollowerNode& follower) {
+    LeaderReplicas& replicas = partition.role->leader->replicas;
+    if (replicas.chosen().in_sync({node, cursor.log})) add_in_sync_replica(follower.in_sync, partition, cursor.log);
+    if (is_quiet(now, partition, node, cursor)) {
+        follower.has_quiet_partition = true;
+        // The time limits for retransmission and for lag must start at the next record, not at the last report.
+        cursor.heard_ms = now.monotonic_ms;
+        replicas.on_follower_durable(now.monotonic_ms, {node, cursor.log}, cursor.acknowledged);
+        if (!mismatched_.contains(node)) return;
+    }
+    stream_.send_heartbeat(node, partition, cursor);
+}
+
+// If the partition could be quiet, this begins the round by which the follower confirms the offsets.
+bool ReplicaHeartbeats::is_quiet(Now now, Partition& partition, NodeId node, FollowerCursor& cursor) const {
+    LeaderRole& leader = *partition.role->leader;
+    const bool holds_all = cursor.has_answered && cursor.acknowledged == partition.end && cursor.in_flight.empty();
+    // The leader needs reports from any other follower, to add it to the ISR again.
+    const bool stays_in_sync = leader.replicas.chosen().in_sync({node, cursor.log}) && cluster_.can_store(node) &&
+                               !cluster_.is_gone(now, node);
+    if (!holds_all || !stays_in_sync || cluster_.feature_level() < kFeatureLevel2) {
+        cursor.announced.reset();
+        return false;
+    }
+    const LogOffsets offsets{partition.start, partition.high_watermark, partition.end};
+    if (!cursor.announced || cursor.announced->offsets != offsets) cursor.announced = {offsets, ++leader.round};
+    return cursor.round >= cursor.announced->round;
+}
+
+// --- As a follower ---
+
+void ReplicaHeartbeats::compare_received() {
+    struct Followed {
+        SetDigest in_sync;
+        std::vector<FollowerRole*> roles;
+    };
+    std::map<NodeId, Followed> by_leader;
+    for_each_with_role(catalogue_, [&](const Partition& partition, ReplicaRole& role) {
+        if (!role.follower || !role.follower->accepted || !role.chosen || role.chosen->epoch != role.epoch) return;
+        const auto received = received_.find(role.chosen->leader);
+        if (received == received_.end() || received->second.nonce != role.chosen->leader_nonce) return;
+        if (!role.chosen->in_sync({options_.node_id, partition.log->id})) return;
+        Followed& followed = by_leader[received->first];
+        add_in_sync_replica(followed.in_sync, partition, partition.log->id);
+        followed.roles.push_back(&*role.follower);
+    });
+    for (const auto& [leader, received] : received_) {
+        const Followed& followed = by_leader[leader];
+        if (followed.in_sync.value() != received.digest) {
+            peers_.send(leader, PeerKind::heartbeat_mismatch, {});
+            continue;
+        }
+        for (FollowerRole* role : followed.roles) {
+            // A follow request that has no response yet must still time out.
+            if (role->unanswered == 0) role->heard_ms = std::max(role->heard_ms, received.at_ms);
+        }
+    }
+    received_.clear();
+}
+
+}  // namespace sedge::node
