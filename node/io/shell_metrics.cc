@@ -55,6 +55,7 @@ std::vector<Metric> shell_metrics(const ClientListener::Statistics& clients, con
     counter("sedge_journal_cleaner_written_bytes_total", "Bytes of such copies.", journal.cleaner_written_bytes);
     counter("sedge_journal_cleaner_freed_bytes_total", "Bytes by which they are smaller than what they replaced.", journal.cleaner_freed_bytes);
     gauge("sedge_journal_segments", "Segment files.", journal.segments);
+    gauge("sedge_journal_non_lmdb_segments", "Sealed segments that are not complete LMDB files yet.", journal.non_lmdb_segments);
     gauge("sedge_journal_segment_bytes", "Size of the segment files.", journal.segment_bytes);
     const auto memory = process_memory();
     gauge("process_resident_memory_bytes", "Resident memory.", memory.resident_bytes);

@@ -4,6 +4,7 @@
 // Commands on stdin, one answer a line on stdout:
 //   cut drop|tear|reorder SEED    the power goes; BACKING is what is left; everything fails from now on. "cut kept=.. torn=.. .."
 //   kill_at write|sync N PID      SIGKILL to PID inside the N-th write or sync from now on (before that sync has any effect)
+//   kill_at sync N PID SUFFIX     the same, counting from the next sync of a file whose name ends so
 //   slow MS                       each sync of a file takes so long from now on
 //   fail_sync N [SUFFIX]          the next N syncs of files (whose names end so) fail with EIO; what they should have written never reaches the disk
 //   bad NAME AT BYTES             reads of files of this name fail with EIO in this range, as of bad sectors; 0 bytes: nowhere
@@ -47,6 +48,7 @@ struct State {
     std::uint64_t writes = 0, syncs = 0, failed = 0;
     std::uint64_t fail_syncs = 0;
     std::string fail_suffix;
+    std::string kill_after_suffix;
     std::string bad_file;
     std::uint64_t bad_at = 0, bad_bytes = 0;
     std::chrono::milliseconds sync_takes{0};
@@ -161,7 +163,7 @@ bool is_bad(std::string_view path, std::uint64_t at, std::uint64_t bytes) {
 
 int do_read(const char* path, char* out, size_t bytes, off_t at, fuse_file_info* info) {
     return locked([&](Disk&) {
-        if (is_bad(path, static_cast<std::uint64_t>(at), bytes)) {
+        if (path != nullptr && is_bad(path, static_cast<std::uint64_t>(at), bytes)) {
             return -EIO;
         }
         return static_cast<int>(opened(info).inode->seen.read(static_cast<std::uint64_t>(at), out, bytes));
@@ -190,7 +192,8 @@ int do_fsync(const char* path, int, fuse_file_info* info) {
     return locked([&](Disk& disk) {
         auto& inode = *opened(info).inode;
         ++state().syncs;
-        count_down(state().kill_at_sync);
+        if (path != nullptr && std::string_view(path).ends_with(state().kill_after_suffix)) state().kill_after_suffix.clear();
+        if (state().kill_after_suffix.empty()) count_down(state().kill_at_sync);
         if (state().killed) {
             return -EIO;  // the power went before this sync did anything; nobody is left to see the answer
         }
@@ -351,7 +354,8 @@ std::string obey(const std::string& line) {
     }
     if (command == "kill_at") {
         std::uint64_t count = 0;
-        words >> what >> count >> it.victim;
+        it.kill_after_suffix.clear();
+        words >> what >> count >> it.victim >> it.kill_after_suffix;
         it.killed = false;
         (what == "sync" ? it.kill_at_sync : it.kill_at_write) = count;
         return "ok";

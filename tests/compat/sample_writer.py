@@ -112,6 +112,8 @@ def write_sample(sample, count, kill):
             values = fill(mesh)
             contents = read_contents(mesh.nodes[0])
             for node in mesh.nodes:
+                wait_until(lambda node=node: not node.metric("sedge_journal_non_lmdb_segments"), "the rewrites end")
+            for node in mesh.nodes:
                 node.process.kill() if kill else node.process.terminate()
             assert [node.wait_end() for node in mesh.nodes] == [-9 if kill else 0] * count
             partitions = [each for topic in contents["topics"].values() for each in topic["partitions"]]

@@ -6,11 +6,24 @@ import socket
 import pytest
 
 from harness import Client, Mesh, Sedge, wait_until
-from samples import VERSIONS, WRITER_HOSTS, WRITER_PORT, machine_text_in, missing_from, read_contents, request, unpack
+from harness.lmdb_tools import check_segments_are_lmdb, read_with_lmdb, wait_rewritten
+from samples import (
+    HERE,
+    VERSIONS,
+    WRITER_HOSTS,
+    WRITER_PORT,
+    machine_text_in,
+    missing_from,
+    read_contents,
+    request,
+    unpack,
+)
 
-LMDB_MAGIC = (0xBEEFC0DE).to_bytes(4, "little")
+BATCH_ENTRY = 1
 NAMES = ["node-stopped", "node-killed", "mesh-killed"]
-SAMPLES = [pytest.param(v / f"{name}.tar.xz", id=f"{v.name}/{name}") for v in VERSIONS for name in NAMES]
+PATHS = [version / f"{name}.tar.xz" for version in VERSIONS for name in NAMES]
+PATHS.append(HERE / "v2" / "node-stopped-without-databases.tar.xz")
+SAMPLES = [pytest.param(path, id=f"{path.parent.name}/{path.name.split('.')[0]}") for path in PATHS]
 
 
 @pytest.fixture
@@ -35,8 +48,20 @@ def start_together(mesh):
 
 
 def has_cleaner_copy(directory):
-    """A copy has no LMDB meta page, which every other segment starts with."""
-    return any(LMDB_MAGIC not in path.read_bytes()[:64] for path in directory.glob("journal/*.seg"))
+    """A copy starts with a batch, and every other segment with a checkpoint."""
+    contents = (path.read_bytes() for path in directory.glob("journal/*.seg"))
+    return any(content[content.index(b"SGE1") + 8] == BATCH_ENTRY for content in contents)
+
+
+def check_lmdb_reader(node, expected):
+    check_segments_are_lmdb(node)
+    for name, topic in expected["topics"].items():
+        wanted = [
+            (index, offset, *(None if text is None else text.encode("latin-1") for text in (key, value)))
+            for index, partition in enumerate(topic["partitions"])
+            for offset, _, key, value, _ in partition["records"]
+        ]
+        assert read_with_lmdb(node, name) == wanted
 
 
 @pytest.mark.parametrize("sample", SAMPLES)
@@ -64,6 +89,17 @@ def test_sample_opens_whole_and_takes_new_records(sample, tmp_path, new_node, fo
         node.kill()
     start_together(mesh)
     assert missing_from(read_contents(mesh.nodes[0]), expected) == []
+
+    if count == 1:
+        wait_rewritten(mesh.nodes[0])
+        assert mesh.nodes[0].stop() == 0
+        check_lmdb_reader(mesh.nodes[0], expected)
+
+
+@pytest.mark.parametrize("version", VERSIONS[1:], ids=lambda version: version.name)
+def test_documented_lmdb_reader_reads_the_sample_as_it_is(version, tmp_path, new_node):
+    expected = unpack(version / "node-stopped.tar.xz", tmp_path)
+    check_lmdb_reader(new_node("n1"), expected)
 
 
 @pytest.mark.parametrize("sample", SAMPLES)

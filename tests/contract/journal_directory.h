@@ -6,6 +6,7 @@
 #include <chrono>
 #include <condition_variable>
 #include <filesystem>
+#include <fstream>
 #include <mutex>
 #include <string>
 
@@ -55,8 +56,15 @@ class JournalDirectory : public JournalWorld {
         const std::string from = path();
         ++life_;
         const auto changes = [&] { return journal->statistics().commits + journal->statistics().cleaned_segments; };
-        for (std::uint64_t before = UINT64_MAX; before != changes();) {
+        // A rewritten segment is renamed between two changes of the manifest.
+        const auto manifest = [&] {
+            std::ifstream file(from + "/manifest");
+            return std::string(std::istreambuf_iterator<char>(file), {});
+        };
+        std::string listed;
+        for (std::uint64_t before = UINT64_MAX; before != changes() || listed != manifest();) {
             before = changes();
+            listed = manifest();
             std::filesystem::remove_all(path());
             copy_files(from, path());
         }

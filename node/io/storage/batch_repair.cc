@@ -1,6 +1,7 @@
 #include "node/io/storage/batch_repair.h"
 
 #include <fcntl.h>
+#include <sys/stat.h>
 
 #include <algorithm>
 #include <array>
@@ -52,9 +53,18 @@ bool file_holds(const File& file, std::uint64_t position, const Buffer& wanted) 
     return file.read_at(position, found) == static_cast<std::int64_t>(found.size()) && found == wanted;
 }
 
-RepairOutcome overwrite(const std::string& path, std::uint64_t position, const Buffer& entry) {
-    const File file = File::open(path, O_RDWR);
+bool is_same_file(const File& one, const File& other) {
+    struct stat first {};
+    struct stat second {};
+    return ::fstat(one.descriptor(), &first) == 0 && ::fstat(other.descriptor(), &second) == 0 &&
+           first.st_dev == second.st_dev && first.st_ino == second.st_ino;
+}
+
+RepairOutcome overwrite(const JournalCatalogue::Location& at, std::uint64_t position, const Buffer& entry) {
+    const File file = File::open(at.segment->path, O_RDWR);
     if (!file.is_open()) return errno == ENOENT || errno == EACCES ? RepairOutcome::damaged : RepairOutcome::failed;
+    // The segment was rewritten since the lookup, so `position` is wrong for this file.
+    if (!is_same_file(file, *at.file)) return RepairOutcome::failed;
     int error = file.write_at(position, entry);
     if (error == 0) error = file.sync();
     if (means_full(error)) return RepairOutcome::failed;
@@ -79,8 +89,7 @@ RepairOutcome repair_batch(JournalCatalogue& catalogue, const PartitionId& parti
                    stored->payload_crc != payload_crc(EntryType::batch, batch)))
         return RepairOutcome::damaged;
     const Buffer entry = stored_entry(partition, header, batch, at.segment->nonce);
-    return file_holds(*at.file, *position, entry) ? RepairOutcome::found
-                                                  : overwrite(at.segment->path, *position, entry);
+    return file_holds(*at.file, *position, entry) ? RepairOutcome::found : overwrite(at, *position, entry);
 }
 
 }  // namespace

@@ -91,6 +91,7 @@ class Journal {
         std::uint64_t commits = 0, syncs = 0, bytes_stored = 0, bytes_written = 0;
         std::uint64_t segments = 0, segment_bytes = 0, sync_time_us = 0, cold_reads = 0;
         std::uint64_t cleaned_segments = 0, cleaner_written_bytes = 0, cleaner_freed_bytes = 0;
+        std::uint64_t non_lmdb_segments = 0;  // sealed, but not yet complete LMDB files
     };
     virtual Statistics statistics() const = 0;
 

@@ -1,6 +1,7 @@
 #include "node/io/storage/journal_catalogue.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "node/io/storage/manifest.h"
 #include "node/io/storage/segment_rebuild.h"
@@ -149,6 +150,35 @@ std::vector<std::shared_ptr<Segment>> JournalCatalogue::replace(const std::vecto
     return replaced;
 }
 
+std::set<std::uint64_t> JournalCatalogue::without_databases() const {
+    const std::lock_guard lock(mutex_);
+    std::set<std::uint64_t> ids;
+    for (const auto& [id, segment] : segments_)
+        if (segment->index && !segment->index->has_databases()) ids.insert(id);
+    return ids;
+}
+
+void JournalCatalogue::pin_file(std::uint64_t segment_id, std::shared_ptr<const File> file) {
+    const std::lock_guard lock(mutex_);
+    segments_.at(segment_id)->pinned_file = std::move(file);
+}
+
+std::shared_ptr<Segment> JournalCatalogue::replace_file(std::uint64_t segment_id, std::uint64_t used_bytes, std::uint64_t file_bytes,
+                                                        std::shared_ptr<const SegmentIndex> index) {
+    const std::lock_guard lock(mutex_);
+    std::shared_ptr<Segment>& listed = segments_.at(segment_id);
+    const Segment& old = *listed;
+    return std::exchange(listed, std::make_shared<Segment>(Segment{old.id, old.nonce, old.path, used_bytes, std::move(index), nullptr, old.is_kept,
+                                                                   file_bytes, old.is_copy, old.last_sequence}));
+}
+
+// Opens the path first: if no file is pinned afterwards, the path still named this segment's file.
+std::shared_ptr<const File> JournalCatalogue::file_of(const Segment& segment) {
+    auto file = files_.get(segment.path);
+    const std::lock_guard lock(mutex_);
+    return segment.pinned_file ? segment.pinned_file : file;
+}
+
 // Where two segments hold the same offset (a log was cut off and went on, or damage) the newer one counts.
 std::vector<JournalCatalogue::Part> JournalCatalogue::parts_from(const PartitionId& partition, Offset offset, RunLimit limit) const {
     const std::lock_guard lock(mutex_);
@@ -169,7 +199,7 @@ std::vector<JournalCatalogue::Part> JournalCatalogue::parts_from(const Partition
 
 bool JournalCatalogue::read_runs(Part& part, const PartitionId& partition, Offset offset, RunLimit limit,
                                  std::shared_ptr<const File>& file) {
-    file = files_.get(part.segment->path);
+    file = file_of(*part.segment);
     if (file == nullptr) return false;
     if (!part.index) return true;
     auto runs = part.index->runs_from(*file, partition, offset, limit);

@@ -31,6 +31,7 @@ struct Segment {
     std::uint64_t file_bytes = 0;               // what the file takes of the disk
     const bool is_copy = false;                 // made by this process's cleaner, of what lived then
     std::uint64_t last_sequence = UINT64_MAX;   // behind it may lie what a crash tore
+    std::shared_ptr<const File> pinned_file{};  // set before `path` names a rewritten file, whose positions differ
 
     const IndexSpan* find(const PartitionId& partition) const { return index ? index->find(partition) : open->find(partition); }
 };
@@ -70,6 +71,14 @@ class JournalCatalogue {
     // as anybody else holds them.
     std::vector<std::shared_ptr<Segment>> replace(const std::vector<std::uint64_t>& ids, std::shared_ptr<Segment> copy);
 
+    // The sealed segments that are not complete LMDB files.
+    std::set<std::uint64_t> without_databases() const;
+    // Lookups in this segment use `file` from now on, whatever its path names.
+    void pin_file(std::uint64_t segment_id, std::shared_ptr<const File> file);
+    // The segment's path now names a rewritten file. Lookups under way go on with the old Segment, which is returned.
+    std::shared_ptr<Segment> replace_file(std::uint64_t segment_id, std::uint64_t used_bytes, std::uint64_t file_bytes,
+                                          std::shared_ptr<const SegmentIndex> index);
+
     // --- Looking up, on any thread ---
     struct Location {
         std::shared_ptr<Segment> segment;
@@ -103,6 +112,7 @@ class JournalCatalogue {
         std::uint64_t max_timestamp_ms = 0;
     };
     std::vector<Part> parts_from(const PartitionId& partition, Offset offset, RunLimit limit) const;
+    std::shared_ptr<const File> file_of(const Segment& segment);
     // False: a disk or resource failed.
     bool read_runs(Part& part, const PartitionId& partition, Offset offset, RunLimit limit, std::shared_ptr<const File>& file);
     std::shared_ptr<const SegmentIndex> rebuild(const Part& part, const File& file);

@@ -148,6 +148,7 @@ class LmdbJournal final : public Journal {
         out.sync_time_us = counts.sync_time_us;
         out.segments = catalogue_.segments();
         out.segment_bytes = catalogue_.file_bytes();
+        out.non_lmdb_segments = catalogue_.without_databases().size();
         out.cold_reads = reads_.count();
         out.cleaned_segments = cleaner_.counts().cleaned_segments;
         out.cleaner_written_bytes = cleaner_.counts().written_bytes;
@@ -325,6 +326,10 @@ class LmdbJournal final : public Journal {
         return {[this] { return between_commits([this] { return Manifest(writer_.manifest()); }); },
                 [this](const auto& ids, const SegmentRecord& record, const std::shared_ptr<Segment>& copy) {
                     return between_commits([&] { return writer_.replace_segments(ids, record, copy); });
+                },
+                [this] { return between_commits([this] { return TopicTable(writer_.topics()); }); },
+                [this](const SegmentRecord& record, const std::string& path, const std::shared_ptr<const SegmentIndex>& index) {
+                    return between_commits([&] { return writer_.install_rewrite(record, path, index); });
                 }};
     }
 

@@ -103,8 +103,8 @@ void JournalRecovery::list_unknown_files(bool manifest_is_trusted, Opened& opene
         if (manifest_is_trusted && found == Found::nothing) opened.dead.push_back(name);
         if (!manifest_is_trusted || found != Found::values) continue;
         health_.report("manifest", name,
-                       "the list of log segments was older than this segment, which was added to it. If it is another node's: stop this one, "
-                       "move this file, all later ones and the file 'manifest' away, and start again");
+                       "the manifest was older than this segment, which was added to it. The disk may have lost a synced write, or an older "
+                       "manifest was restored; check the disk if nobody did that");
         opened.manifest.keep_to = newest_listed;  // if it is another journal's, its checkpoint knows nothing of what lives in ours
     }
     if (manifest_is_trusted || segments.empty()) return;
@@ -178,6 +178,7 @@ Status JournalRecovery::seal_after_crash(SegmentRecord& record, Segment& segment
     const std::uint64_t marked = mark_ && mark_->segment_nonce == record.nonce ? mark_->sequence : 0;
     const std::uint64_t durable = std::max(durable_to(scan.values), marked);
     std::uint64_t refused = 0;
+    revoke_lmdb_magic(file);  // until SegmentRewriter replaces the file: its tree may be torn, and the index will overwrite pages of it
     int error = drop_torn_tail(file, durable, scan.values, refused);
     if (error == 0) error = file.sync();
     if (error != 0) return disk_error("cannot store what was left of " + segment.path, error);

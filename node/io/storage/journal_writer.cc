@@ -5,8 +5,13 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <cstdio>
 #include <cstring>
 #include <iterator>
+#include <utility>
+
+#include "node/io/storage/segment_databases.h"
+#include "node/io/storage/segment_scan.h"
 
 namespace sedge::node {
 namespace {
@@ -48,6 +53,8 @@ void JournalWriter::resume(Manifest manifest, std::uint64_t next_id) {
 bool JournalWriter::write(std::span<const JournalWrite> group) {
     const bool syncs = std::any_of(group.begin(), group.end(), [](const JournalWrite& write) { return write.sync || write.roll; });
     if (!has_unsynced()) unsynced_since_ = Clock::now();
+    for (const JournalWrite& each : group)
+        for (const JournalEntry& entry : each.entries) topics_.apply(entry);
     SegmentWriter::Commit done;
     while (!group.empty()) {
         std::uint64_t bytes = 0;
@@ -129,12 +136,14 @@ void JournalWriter::seal() {
     SegmentRecord& record = manifest_.segments.back();
     record.state = SegmentState::sealed;
     record.last_sequence = next_sequence_ - 1;
-    record.used_bytes = segment_->end_of_pages();
     const SegmentIndexBuilder& built = catalogue_.open_index(record.id);
-    segment_.reset();
     const std::string path = options_.directory + "/" + segment_file_name(record.id);
     const File file = File::open(path, O_RDWR);
-    int error = file.is_open() ? built.write(file, record.used_bytes, record.nonce) : errno;
+    int error = file.is_open() ? 0 : errno;
+    const bool has_databases = error == 0 && add_databases(file, record, built);
+    record.used_bytes = segment_->end_of_pages();
+    segment_.reset();
+    if (error == 0) error = built.write(file, record.used_bytes, record.nonce, has_databases);
     // Every start seals a segment, so one that holds little must not keep a whole segment's blocks.
     if (error == 0) error = file.cut_unused(record.used_bytes + built.block_bytes());
     if (error == 0) error = file.sync();
@@ -145,6 +154,16 @@ void JournalWriter::seal() {
     if (!index) index = SegmentIndex::in_memory(built.encode(record.nonce), record.nonce);
     catalogue_.seal(record.id, record.used_bytes, file.size_bytes(), std::move(index));
     store_manifest();
+}
+
+// The databases must not take the space of the index block, which the node itself needs. Without them the segment is rewritten later.
+bool JournalWriter::add_databases(const File& file, const SegmentRecord& record, const SegmentIndexBuilder& index) {
+    const SegmentDatabases databases{record, options_.node_id, index, topics_};
+    const std::uint64_t needed_bytes = segment_->end_of_pages() + database_bytes(databases) + index.block_bytes();
+    const bool has_room = needed_bytes <= file_bytes_ || file.reserve(needed_bytes) == 0;
+    if (has_room && write_databases(databases, segment_->lmdb()).ok()) return true;
+    revoke_lmdb_magic(file);
+    return false;
 }
 
 void JournalWriter::store_manifest() {
@@ -178,6 +197,28 @@ std::vector<std::shared_ptr<Segment>> JournalWriter::replace_segments(const std:
     segments.insert(segments.erase(first, first + static_cast<std::ptrdiff_t>(ids.size())), record);
     store_manifest();
     return catalogue_.replace(ids, std::move(copy));
+}
+
+// The two files have their index blocks at different positions. So during the rename the manifest lists the segment as open: a start after a
+// crash then scans whichever file has the name, and both hold the same values.
+std::shared_ptr<Segment> JournalWriter::install_rewrite(const SegmentRecord& record, const std::string& path,
+                                                        std::shared_ptr<const SegmentIndex> index) {
+    const std::string segment_path = options_.directory + "/" + segment_file_name(record.id);
+    auto old_file = std::make_shared<const File>(File::open(segment_path, O_RDONLY));
+    const std::uint64_t file_bytes = File::open(path, O_RDONLY).size_bytes();
+    if (!catalogue_.contains(record.id) || !old_file->is_open() || file_bytes == 0) return nullptr;
+    catalogue_.pin_file(record.id, std::move(old_file));
+    SegmentRecord& listed =
+        *std::find_if(manifest_.segments.begin(), manifest_.segments.end(), [&](const SegmentRecord& each) { return each.id == record.id; });
+    const SegmentRecord before = std::exchange(listed, {record.id, record.nonce, SegmentState::open, record.first_sequence, 0, 0});
+    store_manifest();
+    const bool is_renamed = std::rename(path.c_str(), segment_path.c_str()) == 0;
+    if (const int error = sync_directory(options_.directory))
+        die({ErrorCode::storage_failed, std::string("cannot replace a log segment: ") + std::strerror(error)});
+    listed = is_renamed ? record : before;
+    store_manifest();
+    catalogue_.forget_file(segment_path);
+    return is_renamed ? catalogue_.replace_file(record.id, record.used_bytes, file_bytes, std::move(index)) : nullptr;
 }
 
 // A missing segment is of no interest once everything that was stored before it is gone, and something that was stored later has expired. Until

@@ -18,6 +18,7 @@
 #include "node/io/storage/manifest.h"
 #include "node/io/storage/segment_store.h"
 #include "node/io/storage/segment_writer.h"
+#include "node/io/storage/topic_table.h"
 
 namespace sedge::node {
 
@@ -51,6 +52,9 @@ class JournalWriter {
     // Lists `copy` in the place of these neighbours, durably, and answers them. Empty: one of them has gone meanwhile, and nothing happened.
     std::vector<std::shared_ptr<Segment>> replace_segments(const std::vector<std::uint64_t>& ids, const SegmentRecord& record,
                                                            std::shared_ptr<Segment> copy);
+    // Durably renames the file at `path`, a rewrite of a sealed segment, over that segment. Returns the old segment, or nullptr if nothing changed.
+    std::shared_ptr<Segment> install_rewrite(const SegmentRecord& record, const std::string& path, std::shared_ptr<const SegmentIndex> index);
+    const TopicTable& topics() const { return topics_; }
     // Syncs and seals the open segment, if there is one.
     void seal();
 
@@ -64,6 +68,7 @@ class JournalWriter {
   private:
     std::uint64_t written_to() const { return next_sequence_ - 1; }
     void open_segment(std::uint64_t id, std::uint64_t nonce, Blocks blocks);
+    bool add_databases(const File& file, const SegmentRecord& record, const SegmentIndexBuilder& index);
     void forget_missing_segments(std::uint64_t expired_to);
     void store_manifest();
     [[noreturn]] void die(const Status& status);
@@ -91,6 +96,7 @@ class JournalWriter {
         PartitionId partition;
     };
     std::vector<BegunLog> logs_begun_;  // not yet on the disk
+    TopicTable topics_;
     Counts counts_;
 };
 

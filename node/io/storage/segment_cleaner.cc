@@ -40,7 +40,19 @@ std::size_t replayed_from(const std::vector<SegmentRecord>& segments) {
 SegmentCleaner::SegmentCleaner(std::string directory, std::uint64_t segment_bytes, std::uint64_t node_id, JournalCatalogue& catalogue,
                                SegmentStore& store,
                                List list)
-    : directory_(std::move(directory)), segment_bytes_(segment_bytes), node_id_(node_id), catalogue_(catalogue), store_(store), list_(std::move(list)) {}
+    : directory_(std::move(directory)), segment_bytes_(segment_bytes), node_id_(node_id), catalogue_(catalogue), store_(store), list_(std::move(list)),
+      rewriter_(directory_, node_id, catalogue, hooks_for_rewriter()) {}
+
+// A rewrite frees nothing, so it never takes the last space of a full disk.
+SegmentRewriter::Hooks SegmentCleaner::hooks_for_rewriter() {
+    return {list_.read, list_.topics, list_.replace_file, [this](std::uint64_t bytes) { return !store_.room().disk_full && has_room_for(bytes); },
+            [this] { return rest(); }};
+}
+
+bool SegmentCleaner::rewrite_next() {
+    working_since_ = Clock::now();
+    return rewriter_.rewrite_next();
+}
 
 void SegmentCleaner::start() { thread_ = std::thread([this] { run(); }); }
 
@@ -71,11 +83,15 @@ void SegmentCleaner::run() {
         lock.unlock();
         while (has_news && clean_next()) remove_replaced();
         remove_replaced();
+        const bool has_rewritten = rewrite_next();  // one at a time, so that cleaning does not wait for all of them
         lock.lock();
-        if (replaced_.empty())
-            wake_.wait(lock, called);
-        else
+        if (has_rewritten) continue;
+        if (!replaced_.empty())
             wake_.wait_for(lock, kLookAgainAfter, called);
+        else if (const auto retry_at = rewriter_.retry_at())
+            wake_.wait_until(lock, *retry_at, called);
+        else
+            wake_.wait(lock, called);
     }
 }
 
@@ -138,7 +154,7 @@ SegmentCopy::Outcome SegmentCleaner::copy_living(const std::vector<std::uint64_t
         outcome = copy.add(living);
         if (outcome == SegmentCopy::Outcome::damaged) damaged_ids_.insert(*id);
     }
-    return outcome == SegmentCopy::Outcome::good ? copy.finish() : outcome;
+    return outcome == SegmentCopy::Outcome::good ? copy.finish(list_.topics()) : outcome;
 }
 
 bool SegmentCleaner::take_place(const std::vector<std::uint64_t>& ids, const SegmentCopy& copy) {

@@ -6,6 +6,8 @@
 //
 // It never touches the newest segments, which a start may have to replay (see kCheckpointsLeft), nor what is damaged or in doubt; and it
 // stays out of the way: small synced pieces with rests between them.
+//
+// When there is nothing to clean, the same thread runs the SegmentRewriter.
 #pragma once
 
 #include <atomic>
@@ -25,6 +27,7 @@
 #include "node/io/storage/journal_catalogue.h"
 #include "node/io/storage/manifest.h"
 #include "node/io/storage/segment_copy.h"
+#include "node/io/storage/segment_rewriter.h"
 #include "node/io/storage/segment_store.h"
 
 namespace sedge::node {
@@ -38,6 +41,8 @@ class SegmentCleaner {
         std::function<std::vector<std::shared_ptr<Segment>>(const std::vector<std::uint64_t>& ids, const SegmentRecord& record,
                                                             std::shared_ptr<Segment> copy)>
             replace;
+        decltype(SegmentRewriter::Hooks::topics) topics;
+        decltype(SegmentRewriter::Hooks::replace) replace_file;
     };
 
     SegmentCleaner(std::string directory, std::uint64_t segment_bytes, std::uint64_t node_id, JournalCatalogue& catalogue, SegmentStore& store,
@@ -62,6 +67,8 @@ class SegmentCleaner {
     void run();
     // False: nothing is worth it, or possible, for now.
     bool clean_next();
+    bool rewrite_next();
+    SegmentRewriter::Hooks hooks_for_rewriter();
     std::vector<SegmentUse> uses(const Manifest& manifest) const;
     bool has_room_for(std::uint64_t bytes) const;
     std::optional<std::uint64_t> free_id(const Manifest& manifest, const CleaningRow& row) const;
@@ -91,6 +98,7 @@ class SegmentCleaner {
     std::set<std::uint64_t> damaged_ids_;              // found so while copying
     std::vector<std::shared_ptr<Segment>> replaced_;   // somebody may still read them
     Clock::time_point working_since_;
+    SegmentRewriter rewriter_;
 };
 
 }  // namespace sedge::node

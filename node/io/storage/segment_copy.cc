@@ -1,12 +1,10 @@
 #include "node/io/storage/segment_copy.h"
 
 #include <fcntl.h>
-#include <unistd.h>
 
 #include <cstring>
 
 #include "node/io/storage/batch_run_reader.h"
-#include "node/io/storage/segment_writer.h"
 #include "schema/record_batch.h"
 
 namespace sedge::node {
@@ -21,15 +19,12 @@ constexpr std::size_t kCopiedRunsAtOnce = 1024;
 SegmentCopy::SegmentCopy(std::uint64_t id, std::uint64_t first_sequence, std::uint64_t owner, Pause pause)
     : pause_(std::move(pause)),
       owner_(owner),
-      page_bytes_(lmdb_page_bytes()),
-      record_{id, new_segment_nonce(), SegmentState::sealed, first_sequence, first_sequence - 1, 0},
-      value_page_(kLmdbMetaPages * page_bytes_) {  // those stay empty
+      record_{id, new_segment_nonce(), SegmentState::sealed, first_sequence, first_sequence - 1, 0} {
     begin_value();
 }
 
 SegmentCopy::Outcome SegmentCopy::begin(const std::string& path, std::uint64_t expected_bytes) {
-    file_ = File::open(path, O_RDWR | O_CREAT | O_TRUNC);
-    return file_.is_open() && file_.reserve(value_page_ + round_up(expected_bytes, page_bytes_)) == 0 ? Outcome::good : Outcome::failed;
+    return builder_.begin(path, expected_bytes) ? Outcome::good : Outcome::failed;
 }
 
 SegmentCopy::Outcome SegmentCopy::add(const JournalCatalogue::Living& source) {
@@ -64,8 +59,8 @@ SegmentCopy::Outcome SegmentCopy::add_partition(const JournalCatalogue::Living& 
 }
 
 void SegmentCopy::begin_value() {
-    value_.assign(kLmdbPageHeaderBytes + kValueHeaderBytes, std::byte{0});
-    entries_ = 0;
+    value_.assign(kValueHeaderBytes, std::byte{0});
+    gathered_.clear();
 }
 
 SegmentCopy::Outcome SegmentCopy::add_batch(const PartitionId& partition, ByteView batch) {
@@ -76,30 +71,26 @@ SegmentCopy::Outcome SegmentCopy::add_batch(const PartitionId& partition, ByteVi
     value_.resize(at + static_cast<std::size_t>(entry.stored_bytes()));
     write_entry_header(entry, record_.nonce, MutableBytes(value_).subspan(at));
     std::memcpy(value_.data() + at + kEntryHeaderBytes, batch.data(), batch.size());
-    built_.add(partition, header, value_page_ + at, entry.stored_bytes());
-    ++entries_;
+    gathered_.push_back({partition, header, at});
     return value_.size() < kCopiedValueBytes ? Outcome::good : write_value();
 }
 
 SegmentCopy::Outcome SegmentCopy::write_value() {
     // A copy is part of the journal only once all of it is on the disk: so each value may say of itself that it is.
     const std::uint64_t sequence = ++record_.last_sequence;
-    const ValueHeader header{record_.nonce, record_.id, sequence, value_.size() - kLmdbPageHeaderBytes, entries_, sequence, owner_};
-    write_value_header(header, MutableBytes(value_).subspan(kLmdbPageHeaderBytes));
-    value_.resize(round_up(value_.size(), page_bytes_));
-    if (file_.write_at(value_page_, value_) != 0 || file_.sync() != 0) return Outcome::failed;
-    value_page_ += value_.size();
+    write_value_header({record_.nonce, record_.id, sequence, value_.size(), static_cast<std::uint32_t>(gathered_.size()), sequence, owner_}, value_);
+    const auto position = builder_.append(sequence, value_);
+    if (!position || !builder_.sync()) return Outcome::failed;
+    for (const Gathered& each : gathered_)
+        built_.add(each.partition, each.header, *position + each.entry_at, journal_entry_bytes(each.header.size_bytes));
     begin_value();
     return pause_() ? Outcome::good : Outcome::stopped;
 }
 
-SegmentCopy::Outcome SegmentCopy::finish() {
-    if (entries_ > 0)
+SegmentCopy::Outcome SegmentCopy::finish(const TopicTable& topics) {
+    if (!gathered_.empty())
         if (const Outcome outcome = write_value(); outcome != Outcome::good) return outcome;
-    record_.used_bytes = value_page_;
-    if (built_.write(file_, value_page_, record_.nonce) != 0) return Outcome::failed;
-    if (::ftruncate(file_.descriptor(), static_cast<off_t>(value_page_ + built_.block_bytes())) != 0 || file_.sync() != 0) return Outcome::failed;
-    index_ = SegmentIndex::open(file_, record_.used_bytes, record_.nonce);
+    index_ = builder_.finish(record_, owner_, built_, topics);
     return index_ ? Outcome::good : Outcome::failed;
 }
 

@@ -1,17 +1,19 @@
 // Writes the segment that takes the place of others: a file with what lives in them, and its index. One thread.
 //
-// It has the values and entries of any segment (segment_format.h), but no LMDB tree and no checkpoint: nobody reads the one, and a start
-// finds the other in newer segments. Only what verifies is copied; if anything that should live does not, there is no copy.
+// It has the values and entries of any segment (segment_format.h), but no checkpoint: a start
+// finds that in newer segments. Only what verifies is copied; if anything that should live does not, there is no copy.
 #pragma once
 
 #include <cstdint>
 #include <functional>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "node/io/os/file.h"
 #include "node/io/storage/journal_catalogue.h"
 #include "node/io/storage/manifest.h"
+#include "node/io/storage/segment_builder.h"
 #include "node/io/storage/segment_index.h"
 
 namespace sedge::node {
@@ -35,11 +37,11 @@ class SegmentCopy {
     // Adds what lives in a segment; the oldest one comes first.
     Outcome add(const JournalCatalogue::Living& source);
     // Then all of the file is on the disk, and record() and index() tell of it. Its name is not: that is the caller's to give.
-    Outcome finish();
+    Outcome finish(const TopicTable& topics);
 
     const SegmentRecord& record() const { return record_; }
     const std::shared_ptr<const SegmentIndex>& index() const { return index_; }
-    std::uint64_t file_bytes() const { return file_.size_bytes(); }
+    std::uint64_t file_bytes() const { return builder_.file().size_bytes(); }
 
   private:
     Outcome add_partition(const JournalCatalogue::Living& source, const std::shared_ptr<const File>& file, const ReleaseRecords& living);
@@ -49,12 +51,15 @@ class SegmentCopy {
 
     const Pause pause_;
     const std::uint64_t owner_;  // see ValueHeader
-    const std::size_t page_bytes_;
     SegmentRecord record_;
-    File file_;
-    std::uint64_t value_page_ = 0;  // where the value begins that is being gathered
-    Buffer value_;                  // from that page on
-    std::uint32_t entries_ = 0;     // in it
+    SegmentBuilder builder_;
+    struct Gathered {
+        PartitionId partition;
+        BatchHeader header;
+        std::uint64_t entry_at;  // in value_
+    };
+    Buffer value_;                    // the one that is being gathered
+    std::vector<Gathered> gathered_;  // its batches
     SegmentIndexBuilder built_;
     std::shared_ptr<const SegmentIndex> index_;
 };

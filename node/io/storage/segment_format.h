@@ -17,7 +17,7 @@
 //
 // A value is always larger than what LMDB keeps inside a tree page, so it lies on consecutive overflow pages: at byte 16 of a page
 // (behind LMDB's page header). Whoever reads hops over these headers and needs neither the tree nor LMDB; the cleaner's copies
-// (segment_copy.h) have none.
+// of release 0.1 have none.
 #pragma once
 
 #include <cstdint>

@@ -12,9 +12,10 @@ namespace {
 
 constexpr std::uint32_t kIndexMagic = 0x58494753;  // "SGIX"
 constexpr std::size_t kHeaderBytes = 32, kSpanBytes = 64, kRunBytes = 48, kRunCrcAt = 40;
+constexpr std::uint64_t kHasDatabasesFlag = 1;
 constexpr std::uint64_t kMaxSpans = 1u << 20;
 static_assert(kMaxSpans >= limits::kMaxPartitionsPerNode);
-constexpr std::uint64_t kRunsAtOnce = 64;  // read from the disk
+constexpr std::uint64_t kRunsReadAtOnce = 64;  // read from the disk
 constexpr std::size_t kWrittenAtOnceBytes = 256u << 10;
 constexpr std::uint64_t kSizeUnitBytes = 4096;
 
@@ -127,13 +128,19 @@ std::vector<BatchRun> SegmentIndexBuilder::runs_from(const PartitionId& partitio
     return {from, to};
 }
 
+std::uint64_t SegmentIndexBuilder::runs() const {
+    std::uint64_t count = 0;
+    for (const auto& [id, part] : parts_) count += part.runs.size();
+    return count;
+}
+
 std::uint64_t SegmentIndexBuilder::block_bytes() const {
     std::uint64_t bytes = kHeaderBytes;
     for (const auto& [id, part] : parts_) bytes += kSpanBytes + part.runs.size() * kRunBytes;
     return bytes;
 }
 
-Buffer SegmentIndexBuilder::encode_header_and_directory(std::uint64_t segment_nonce) const {
+Buffer SegmentIndexBuilder::encode_header_and_directory(std::uint64_t segment_nonce, bool has_databases) const {
     Buffer directory;
     std::uint64_t runs = 0;
     for (const auto& [id, part] : parts_) {
@@ -141,7 +148,7 @@ Buffer SegmentIndexBuilder::encode_header_and_directory(std::uint64_t segment_no
         runs += part.runs.size();
     }
     Buffer counts;
-    append_words(counts, parts_.size(), runs, 0);
+    append_words(counts, parts_.size(), runs, has_databases ? kHasDatabasesFlag : 0);
     Buffer out(8);
     store_le(MutableBytes(out), 0, kIndexMagic);
     store_le(MutableBytes(out), 4, block_crc(segment_nonce, counts, directory));
@@ -150,15 +157,15 @@ Buffer SegmentIndexBuilder::encode_header_and_directory(std::uint64_t segment_no
 }
 
 Buffer SegmentIndexBuilder::encode(std::uint64_t segment_nonce) const {
-    Buffer out = encode_header_and_directory(segment_nonce);
+    Buffer out = encode_header_and_directory(segment_nonce, false);
     out.reserve(static_cast<std::size_t>(block_bytes()));
     for (const auto& [id, part] : parts_)
         for (const BatchRun& run : part.runs) append_run(out, run);
     return out;
 }
 
-int SegmentIndexBuilder::write(const File& file, std::uint64_t at, std::uint64_t segment_nonce) const {
-    const Buffer front = encode_header_and_directory(segment_nonce);
+int SegmentIndexBuilder::write(const File& file, std::uint64_t at, std::uint64_t segment_nonce, bool has_databases) const {
+    const Buffer front = encode_header_and_directory(segment_nonce, has_databases);
     std::uint64_t piece_at = at + front.size();
     Buffer piece;
     for (const auto& [id, part] : parts_) {
@@ -209,6 +216,7 @@ bool SegmentIndex::parse(const File& file, std::uint64_t at, std::uint64_t segme
     Buffer directory(static_cast<std::size_t>(spans) * kSpanBytes);
     if (!read(file, at + kHeaderBytes, directory, failed)) return false;
     if (block_crc(segment_nonce, ByteView(header).subspan(8), directory) != load_le<std::uint32_t>(header, 4)) return false;
+    has_databases_ = (load_le<std::uint64_t>(header, 24) & kHasDatabasesFlag) != 0;
     runs_at_ = at + kHeaderBytes + directory.size();
     spans_.reserve(static_cast<std::size_t>(spans));
     for (std::size_t i = 0; i < spans; ++i) {
@@ -255,7 +263,7 @@ SegmentIndex::Runs SegmentIndex::runs_from(const File& file, const PartitionId& 
     }
     Runs found;
     for (std::uint64_t bytes = 0; low < span->runs && found.runs.size() < limit.count && bytes < limit.bytes;) {
-        const auto count = static_cast<std::size_t>(std::min<std::uint64_t>({kRunsAtOnce, limit.count - found.runs.size(), span->runs - low}));
+        const auto count = static_cast<std::size_t>(std::min<std::uint64_t>({kRunsReadAtOnce, limit.count - found.runs.size(), span->runs - low}));
         piece.clear();
         if (const Outcome outcome = read_runs(file, span->first_run + low, count, piece); outcome != Outcome::good) return {outcome, {}};
         for (auto run = piece.begin(); run != piece.end() && bytes < limit.bytes; ++run) {

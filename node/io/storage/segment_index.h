@@ -2,7 +2,7 @@
 // written (or scanned), and written behind its values when it is sealed.
 //
 //   index block, page aligned: u32 magic "SGIX"  u32 CRC-32C of segment nonce, the next 24 bytes and the directory
-//                              u64 partitions  u64 runs  8 zeros
+//                              u64 partitions  u64 runs  u64 flags (1: the file is a complete LMDB file, see segment_databases.h)
 //   directory: per partition, sorted: 16 topic id  u32 partition  u32 size  u64 first  u64 end  u64 first run  u64 runs
 //              u64 max_timestamp_ms. `size`: of its entries, in units of 4 KB, rounded up; 0 (written before there was a cleaner): unknown
 //   runs: per partition by rising offset: u64 base  u64 end  u64 position of the first entry header  u64 bytes  u64 max_timestamp_ms
@@ -63,9 +63,16 @@ class SegmentIndexBuilder {
     const IndexSpan* find(const PartitionId& partition) const;
     // The runs of `partition` from the one that holds `offset`, or the first one behind it.
     std::vector<BatchRun> runs_from(const PartitionId& partition, Offset offset, RunLimit limit) const;
+    std::uint64_t runs() const;
+    // Calls visit(partition, run) for all runs, ordered by partition and offset.
+    template <class Visit>
+    void for_each_run(Visit visit) const {
+        for (const auto& [id, part] : parts_)
+            for (const BatchRun& run : part.runs) visit(id, run);
+    }
     std::uint64_t block_bytes() const;
     // Writes the block at `at`, without ever holding all of it in memory, and does not sync. 0 or an errno value.
-    int write(const File& file, std::uint64_t at, std::uint64_t segment_nonce) const;
+    int write(const File& file, std::uint64_t at, std::uint64_t segment_nonce, bool has_databases = false) const;
     // The same bytes, for a block that cannot go to the disk.
     Buffer encode(std::uint64_t segment_nonce) const;
 
@@ -76,7 +83,7 @@ class SegmentIndexBuilder {
     };
     // The partition's, made or widened so that it spans these offsets.
     Part& part_spanning(const PartitionId& partition, Offset base, Offset end);
-    Buffer encode_header_and_directory(std::uint64_t segment_nonce) const;
+    Buffer encode_header_and_directory(std::uint64_t segment_nonce, bool has_databases) const;
 
     std::map<PartitionId, Part> parts_;
 };
@@ -100,6 +107,7 @@ class SegmentIndex {
     static std::shared_ptr<const SegmentIndex> in_memory(Buffer block, std::uint64_t segment_nonce);
 
     const std::vector<IndexSpan>& spans() const { return spans_; }  // sorted by partition
+    bool has_databases() const { return has_databases_; }
     const IndexSpan* find(const PartitionId& partition) const;
     // As SegmentIndexBuilder::runs_from. `file` is the segment's.
     Runs runs_from(const File& file, const PartitionId& partition, Offset offset, RunLimit limit) const;
@@ -111,6 +119,7 @@ class SegmentIndex {
 
     std::vector<IndexSpan> spans_;
     std::uint64_t runs_at_ = 0;
+    bool has_databases_ = false;
     std::optional<Buffer> block_;  // then positions are of it
 };
 

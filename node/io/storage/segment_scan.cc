@@ -18,14 +18,18 @@ constexpr std::uint64_t kBeyondBytes = kSyncedBeyondMetaBytes + (1u << 20);
 // No value is as large: LMDB stores less than 4 GB. Keeps sums of sizes from overflowing.
 constexpr std::uint64_t kMaxValueBytes = std::uint64_t{1} << 32;
 
+constexpr std::uint32_t kLmdbMagic = 0xBEEFC0DE;
+constexpr std::uint32_t kRevokedLmdbMagic = 0x4C4E4753;  // "SGNL"
+constexpr std::size_t kLmdbMagicAt = 16;
+
 // Up to where LMDB has written, by the later of its two meta pages; 0 if the first cannot be believed. It only bounds a search.
 std::uint64_t lmdb_end(FileWindow& window, std::uint64_t file_bytes) {
-    constexpr std::uint32_t kLmdbMagic = 0xBEEFC0DE;
-    constexpr std::size_t kLmdbMagicAt = 16, kPageBytesAt = 40, kLastPageAt = 136, kMetaBytes = 152;  // page header, then MDB_meta
+    constexpr std::size_t kPageBytesAt = 40, kLastPageAt = 136, kMetaBytes = 152;  // page header, then MDB_meta
     std::uint64_t end = 0, page_bytes = 0;
     for (std::size_t i = 0; i < kLmdbMetaPages; ++i) {
         const ByteView meta = window.peek(i * page_bytes, kMetaBytes);
-        if (meta.empty() || load_le<std::uint32_t>(meta, kLmdbMagicAt) != kLmdbMagic) continue;
+        const std::uint32_t magic = meta.empty() ? 0 : load_le<std::uint32_t>(meta, kLmdbMagicAt);
+        if (magic != kLmdbMagic && magic != kRevokedLmdbMagic) continue;
         if (i == 0) page_bytes = load_le<std::uint32_t>(meta, kPageBytesAt);
         if (page_bytes == 0) return 0;
         const auto last_page = load_le<std::uint64_t>(meta, kLastPageAt);
@@ -105,6 +109,13 @@ ValueState check_value(const File& file, const ScannedValue& value) {
 std::uint64_t lmdb_used_bytes(const File& file) {
     FileWindow window(file);
     return lmdb_end(window, file.size_bytes());
+}
+
+void revoke_lmdb_magic(const File& file) {
+    Buffer magic(sizeof kLmdbMagic);
+    if (file.read_at(kLmdbMagicAt, magic) < 0 || load_le<std::uint32_t>(magic, 0) != kLmdbMagic) return;
+    store_le(MutableBytes(magic), 0, kRevokedLmdbMagic);
+    (void)file.write_at(kLmdbMagicAt, magic);
 }
 
 std::vector<Buffer> entry_payloads(const File& file, const std::vector<ScannedValue>& values, EntryType type) {

@@ -33,6 +33,10 @@ ScanResult scan_segment(const File& file, std::uint64_t id, std::uint64_t nonce,
 // How much of the file LMDB has used, according to its meta pages; 0 if they cannot be read.
 std::uint64_t lmdb_used_bytes(const File& file);
 
+// Replaces LMDB's magic number, so that LMDB rejects the file instead of following a tree that may be incomplete. Does not sync. Does nothing
+// if the file has no such number, or if the disk refuses.
+void revoke_lmdb_magic(const File& file);
+
 // The intact payloads of all entries of one type in these values, in order.
 std::vector<Buffer> entry_payloads(const File& file, const std::vector<ScannedValue>& values, EntryType type);
 

@@ -4,7 +4,6 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <array>
 #include <cerrno>
 #include <cstring>
 #include <utility>
@@ -13,10 +12,6 @@
 
 namespace sedge::node {
 namespace {
-
-// One process, one writer, no LMDB readers: no lock file. Syncs are ours to place.
-// Never add MDB_NOMEMINIT: the unused parts of pages would carry heap memory, such as other clients' requests, into the file.
-constexpr unsigned kEnvFlags = MDB_NOSUBDIR | MDB_NOSYNC | MDB_NOLOCK | MDB_NOTLS | MDB_NORDAHEAD;
 
 // A run of small groups gets an arena: one LMDB value of zeros, in whose pages the groups are then written directly, each with the header of a
 // value of its own. Recovery and reads look at those headers only and see no difference. What is small, two in a row:
@@ -38,12 +33,6 @@ constexpr std::uint64_t arena_group_pages(std::uint64_t page_bytes) {
 }
 
 Status failed(const char* what, int code) { return {ErrorCode::storage_failed, std::string(what) + ": " + mdb_strerror(code)}; }
-
-std::array<std::uint8_t, 8> key_of(std::uint64_t sequence) {
-    std::array<std::uint8_t, 8> key{};
-    for (std::size_t i = 0; i < 8; ++i) key[7 - i] = static_cast<std::uint8_t>(sequence >> (8 * i));
-    return key;
-}
 
 std::uint32_t records_of(const JournalEntry& entry) {
     if (entry.type != EntryType::batch) return 0;
@@ -83,11 +72,6 @@ void write_value(const ValueHeader& header, std::span<const JournalWrite> writes
 
 }  // namespace
 
-std::size_t lmdb_page_bytes() {
-    constexpr long kMostPageBytes = 32 << 10;  // LMDB's own limit
-    return static_cast<std::size_t>(std::min(::sysconf(_SC_PAGESIZE), kMostPageBytes));
-}
-
 // In memory, so that a full disk does not matter.
 Result<Buffer> empty_lmdb_pages(std::uint64_t map_bytes) {
     const File memory(::memfd_create("sedge-empty", MFD_CLOEXEC));
@@ -95,7 +79,7 @@ Result<Buffer> empty_lmdb_pages(std::uint64_t map_bytes) {
     MDB_env* env = nullptr;
     int code = mdb_env_create(&env);
     if (code == 0) code = mdb_env_set_mapsize(env, map_bytes);
-    if (code == 0) code = mdb_env_open(env, path.c_str(), kEnvFlags, 0640);
+    if (code == 0) code = mdb_env_open(env, path.c_str(), kLmdbFlags, 0640);
     if (env != nullptr) mdb_env_close(env);
     Buffer pages(kLmdbMetaPages * lmdb_page_bytes());
     if (code == 0 && memory.read_at(0, pages) != static_cast<std::int64_t>(pages.size())) code = EIO;
@@ -105,33 +89,18 @@ Result<Buffer> empty_lmdb_pages(std::uint64_t map_bytes) {
 
 Result<std::unique_ptr<SegmentWriter>> SegmentWriter::open(const std::string& path, std::uint64_t id, std::uint64_t nonce,
                                                            std::uint64_t file_bytes, Blocks blocks, std::uint64_t owner) {
-    MDB_env* env = nullptr;
-    int code = mdb_env_create(&env);
-    if (code != 0) return failed("cannot open a segment", code);
-    std::unique_ptr<SegmentWriter> writer(new SegmentWriter(env, id, nonce, file_bytes, blocks));
+    auto lmdb = LmdbFile::open(path, file_bytes);
+    if (!lmdb.ok()) return lmdb.status();
+    const int descriptor = (*lmdb)->descriptor();
+    std::unique_ptr<SegmentWriter> writer(new SegmentWriter(std::move(*lmdb), id, nonce, file_bytes, blocks));
     writer->owner_ = owner;
-    code = mdb_env_set_mapsize(env, file_bytes);
-    if (code == 0) code = mdb_env_open(env, path.c_str(), kEnvFlags, 0640);
-    if (code == 0) code = mdb_env_get_fd(env, &writer->descriptor_);
-    MDB_txn* txn = nullptr;
-    if (code == 0) code = mdb_txn_begin(env, nullptr, 0, &txn);
-    if (code == 0) code = mdb_dbi_open(txn, nullptr, 0, &writer->database_);
-    if (txn != nullptr) {
-        if (code == 0)
-            code = mdb_txn_commit(txn);
-        else
-            mdb_txn_abort(txn);
-    }
-    if (code != 0) return failed("cannot open a segment", code);
-    writer->disk_.emplace(writer->descriptor_, file_bytes);
-    writer->pages_.emplace(path, writer->descriptor_, writer->page_bytes_, arena_group_pages(writer->page_bytes_) * writer->page_bytes_);
+    writer->disk_.emplace(descriptor, file_bytes);
+    writer->pages_.emplace(path, descriptor, writer->page_bytes_, arena_group_pages(writer->page_bytes_) * writer->page_bytes_);
     return writer;
 }
 
-SegmentWriter::SegmentWriter(MDB_env* env, std::uint64_t id, std::uint64_t nonce, std::uint64_t file_bytes, Blocks blocks)
-    : env_(env), id_(id), nonce_(nonce), file_bytes_(file_bytes), blocks_(blocks), page_bytes_(lmdb_page_bytes()) {}
-
-SegmentWriter::~SegmentWriter() { mdb_env_close(env_); }
+SegmentWriter::SegmentWriter(std::unique_ptr<LmdbFile> lmdb, std::uint64_t id, std::uint64_t nonce, std::uint64_t file_bytes, Blocks blocks)
+    : lmdb_(std::move(lmdb)), id_(id), nonce_(nonce), file_bytes_(file_bytes), blocks_(blocks), page_bytes_(lmdb_page_bytes()) {}
 
 Status SegmentWriter::commit(std::uint64_t sequence, std::uint64_t durable_to, bool sync_follows, std::span<const JournalWrite> writes,
                              Commit& done) {
@@ -147,23 +116,12 @@ Status SegmentWriter::commit(std::uint64_t sequence, std::uint64_t durable_to, b
 
 template <class Fill>
 Status SegmentWriter::append_value(std::uint64_t sequence, std::uint64_t size_bytes, std::uint64_t& value_at, Fill&& fill) {
-    MDB_txn* txn = nullptr;
-    if (const int code = mdb_txn_begin(env_, nullptr, 0, &txn)) return failed("cannot begin a commit", code);
-    auto key_bytes = key_of(sequence);
-    MDB_val key{key_bytes.size(), key_bytes.data()};
-    MDB_val value{size_bytes, nullptr};
-    if (const int code = mdb_put(txn, database_, &key, &value, MDB_APPEND | MDB_RESERVE)) {
-        mdb_txn_abort(txn);
-        return failed("cannot append a commit", code);
-    }
-    auto* const bytes = static_cast<std::byte*>(value.mv_data);
-    // An overflow page knows its number from the moment that it is allocated; it stands at the front of LMDB's page header.
-    std::uint64_t page_number = 0;
-    std::memcpy(&page_number, bytes - kLmdbPageHeaderBytes, sizeof page_number);
-    value_at = page_number * page_bytes_ + kLmdbPageHeaderBytes;
-    fill(MutableBytes(bytes, size_bytes));
-    if (const int code = mdb_txn_commit(txn)) return failed("cannot commit", code);
-    return {};
+    const auto value = lmdb_->append(sequence, size_bytes);
+    if (!value.ok()) return value.status();
+    value_at = value->position;
+    if (value_at + value->bytes.size() > file_bytes_) return failed("cannot append a commit", MDB_MAP_FULL);  // syncs cover no more
+    fill(value->bytes);
+    return lmdb_->commit();
 }
 
 Status SegmentWriter::commit_as_value(const ValueHeader& header, bool sync_follows, std::span<const JournalWrite> writes, Commit& done) {
@@ -231,12 +189,6 @@ Status SegmentWriter::sync(const Extent& committed) {
     if (const int error = disk_->sync(committed.begin, committed.end))
         return {ErrorCode::storage_failed, std::string("cannot sync the journal: ") + std::strerror(error)};
     return {};
-}
-
-std::uint64_t SegmentWriter::end_of_pages() const {
-    MDB_envinfo info{};
-    mdb_env_info(env_, &info);
-    return (info.me_last_pgno + 1) * page_bytes_;
 }
 
 }  // namespace sedge::node

@@ -3,8 +3,6 @@
 // LMDB maps only files that this process has just prepared (see SegmentStore), never one that a crash left behind.
 #pragma once
 
-#include <lmdb.h>
-
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -15,6 +13,7 @@
 #include "node/io/os/direct_file.h"
 #include "node/io/os/file.h"
 #include "node/io/os/range_sync.h"
+#include "node/io/storage/lmdb_file.h"
 #include "node/io/storage/segment_format.h"
 #include "schema/status.h"
 
@@ -39,7 +38,6 @@ class SegmentWriter {
     // Opens a prepared file of `file_bytes`. An error text on failure.
     static Result<std::unique_ptr<SegmentWriter>> open(const std::string& path, std::uint64_t id, std::uint64_t nonce, std::uint64_t file_bytes,
                                                        Blocks blocks, std::uint64_t owner = 0);
-    ~SegmentWriter();
     SegmentWriter(const SegmentWriter&) = delete;
     SegmentWriter& operator=(const SegmentWriter&) = delete;
 
@@ -59,12 +57,14 @@ class SegmentWriter {
     Status sync(const Extent& committed);
 
     // Where a block behind everything written would begin; page aligned.
-    std::uint64_t end_of_pages() const;
+    std::uint64_t end_of_pages() const { return lmdb_->end_of_pages(); }
+    // For the named databases, after the last commit().
+    LmdbFile& lmdb() { return *lmdb_; }
     std::uint64_t id() const { return id_; }
     std::uint64_t nonce() const { return nonce_; }
 
   private:
-    SegmentWriter(MDB_env* env, std::uint64_t id, std::uint64_t nonce, std::uint64_t file_bytes, Blocks blocks);
+    SegmentWriter(std::unique_ptr<LmdbFile> lmdb, std::uint64_t id, std::uint64_t nonce, std::uint64_t file_bytes, Blocks blocks);
     // Appends a key of LMDB whose value lies on pages of its own from byte `value_at` of the file; `fill` writes it.
     template <class Fill>
     Status append_value(std::uint64_t sequence, std::uint64_t size_bytes, std::uint64_t& value_at, Fill&& fill);
@@ -73,9 +73,7 @@ class SegmentWriter {
     Status commit_in_arena(const ValueHeader& header, bool sync_follows, std::span<const JournalWrite> writes, Commit& done);
     Status open_arena(std::uint64_t sequence, std::uint64_t size_bytes, Commit& done);
 
-    MDB_env* env_;
-    MDB_dbi database_ = 0;
-    int descriptor_ = -1;
+    std::unique_ptr<LmdbFile> lmdb_;
     const std::uint64_t id_;
     const std::uint64_t nonce_;
     std::uint64_t owner_ = 0;  // see ValueHeader
@@ -95,7 +93,5 @@ class SegmentWriter {
 
 // The first pages of an empty LMDB file of this size, as LMDB itself writes them.
 Result<Buffer> empty_lmdb_pages(std::uint64_t map_bytes);
-// The page size that LMDB uses on this machine.
-std::size_t lmdb_page_bytes();
 
 }  // namespace sedge::node

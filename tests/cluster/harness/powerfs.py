@@ -55,9 +55,9 @@ class PowerFs:
         """Each sync takes so long from now on."""
         return self.command(f"slow {sync_takes_ms}")
 
-    def kill_at(self, what, count, pid):
-        """SIGKILL to `pid` inside the count-th "write" or "sync" from now on."""
-        return self.command(f"kill_at {what} {count} {pid}")
+    def kill_at(self, what, count, pid, suffix=""):
+        """SIGKILL to `pid` inside the count-th "write" or "sync" from now on, or from the next sync of a file with that suffix."""
+        return self.command(f"kill_at {what} {count} {pid} {suffix}")
 
     def cut(self, mode, seed):
         """The power goes; mounts again what is left. Whoever used the mount must have ended."""
