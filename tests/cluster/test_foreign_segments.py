@@ -9,6 +9,7 @@ from harness import Client, wait_until
 
 PAGE_BYTES = 4096
 VALUE_AT = 16  # behind LMDB's page header
+ACCEPTOR_MADE = 11
 
 
 def crc32c(data):
@@ -33,6 +34,19 @@ def erase_owner(node):
                 content[at + 56 : at + 64] = bytes(8)
                 struct.pack_into("<I", content, at + 4, crc32c(content[at + 8 : at + 64]))
         path.write_bytes(content)
+
+
+def change_acceptor_id(path):
+    """As if the node had taken a new acceptor id just before it began this segment."""
+    content = bytearray(path.read_bytes())
+    value_at = content.index(b"SGV1")
+    nonce = content[value_at + 8 : value_at + 16]
+    entries = [at for at in range(value_at, len(content), 8) if content[at : at + 4] == b"SGE1"]
+    (at,) = (at for at in entries if content[at + 8] == ACCEPTOR_MADE)
+    content[at + 65] ^= 1
+    struct.pack_into("<I", content, at + 48, crc32c(content[at + 64 : at + 72]))
+    struct.pack_into("<I", content, at + 4, crc32c(nonce + content[at + 8 : at + 64]))
+    path.write_bytes(content)
 
 
 def run_once(node, topic, value):
@@ -108,6 +122,20 @@ def test_own_segments_that_an_older_manifest_lacks_are_used(new_node):
     with Client(own.start()) as client:
         assert values(client, "own") == [b"0", b"1", b"2"]
     assert not list(own.data.glob("journal/*.foreign"))
+
+
+def test_own_segment_with_a_new_acceptor_id_is_not_set_aside(new_node):
+    own = new_node("own", options=["--segment-bytes", "8MB"])
+    run_once(own, "own", b"0")
+    manifest = own.data / "journal" / "manifest"
+    older = manifest.read_bytes()
+    run_once(own, "own", b"1")
+    erase_owner(own)
+    change_acceptor_id(segments(own)[-1])
+    manifest.write_bytes(older)
+    own.start()
+    assert not list(own.data.glob("journal/*.foreign"))
+    assert "\nsegment 3 " in manifest.read_text()
 
 
 @pytest.mark.parametrize("manifest", ["lost", "foreign"])

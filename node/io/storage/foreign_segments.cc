@@ -8,6 +8,7 @@
 #include <cstdio>
 #include <cstring>
 
+#include "node/io/storage/segment_succession.h"
 #include "node/io/storage/segment_writer.h"
 
 namespace sedge::node {
@@ -67,7 +68,8 @@ ForeignSegments::AcceptorIds ForeignSegments::acceptor_ids(std::uint64_t id, std
     return {payloads.begin(), payloads.end()};
 }
 
-// A segment's first acceptor id is the last one of the segment before it, so own segments form a chain.
+// A segment's first acceptor id is the last one of the segment before it, so own segments form a chain. The exception
+// is an acceptor id that changed at a roll; that segment is recognised as the next one after the newest own segment.
 std::vector<std::uint64_t> ForeignSegments::foreign_without_owner(const Headers& unknown,
                                                                   const std::set<std::uint64_t>& own,
                                                                   bool has_manifest) const {
@@ -82,7 +84,9 @@ std::vector<std::uint64_t> ForeignSegments::foreign_without_owner(const Headers&
         const bool is_older = id < newest_own;
         if (is_older && !has_manifest) continue;  // may hold live records from before the acceptor id changed
         const AcceptorIds leading = acceptor_ids(id, kLeadingValues);
-        if (std::ranges::any_of(leading, [&](const Buffer& each) { return known.contains(each); })) {
+        const bool has_known_id =
+            std::ranges::any_of(leading, [&](const Buffer& each) { return known.contains(each); });
+        if (has_known_id || (!is_older && is_next_segment(open(newest_own), newest_own, open(id), id))) {
             if (is_older) continue;
             known.merge(acceptor_ids(id, SIZE_MAX));
             newest_own = id;
