@@ -155,6 +155,17 @@ TEST_CASE("a directory without a readable identity is not taken for a new one", 
     CHECK(directory.status().message.find("missing") != std::string::npos);
 }
 
+TEST_CASE("segments without an identity or a manifest are not taken for a new directory", "[data_directory]") {
+    Temporary temporary;
+    REQUIRE(DataDirectory::open(temporary.data(), "n").ok());
+    write(temporary.file("journal/0000000000000001.seg"), "records");
+    for (const char* name : {"identity", "identity.copy"}) std::filesystem::remove(temporary.file(name));
+    const auto directory = DataDirectory::open(temporary.data(), "n");
+    REQUIRE(!directory.ok());
+    CHECK(directory.status().message.find("identity is missing") != std::string::npos);
+    CHECK(!std::filesystem::exists(temporary.file("identity")));
+}
+
 TEST_CASE("a path that cannot be a directory is refused in one line", "[data_directory]") {
     Temporary temporary;
     const auto directory = DataDirectory::open("/dev/null/data", "n");
