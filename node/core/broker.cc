@@ -147,6 +147,16 @@ void Broker::take_effects(Now now, Effects& out) {
     std::swap(out, p.effects);  // both keep their memory
 }
 
+void Broker::take_probes(Now now, std::vector<SendPeer>& out) {
+    parts_->gossiper.flush(now);
+    out.clear();
+    std::vector<SendPeer>& sends = parts_->effects.peer_sends;
+    for (SendPeer& each : sends) {
+        if (each.is_probe) out.push_back(std::move(each));
+    }
+    std::erase_if(sends, [](const SendPeer& each) { return each.is_probe; });
+}
+
 void Broker::settle_membership(Now now) {
     Parts& p = *parts_;
     for (const Membership::Change& change : p.cluster.take_member_changes()) {
@@ -168,6 +178,7 @@ void Broker::settle_registers(Now now) {
     for (int round = 0; round < kMaxRegisterRounds; ++round) {
         p.register_updates.apply_updates(now);
         p.cluster.run_continuations(now);
+        p.replicas.resume_elections(now);
         p.topics.release_responses(now);
         if (!p.acceptor.has_output() || !p.acceptor.flush(now)) return;
     }

@@ -74,6 +74,8 @@ class Broker {
     // --- What the shell asks ---
     // Moves out what has gathered. Closes the turn: coalesced records become batches and one write.
     void take_effects(Now now, Effects& out);
+    // Moves out only the probes and their responses. The shell may send them at any time, so that they do not wait for the rest of the turn.
+    void take_probes(Now now, std::vector<SendPeer>& out);
     // False: do not read clients until it is true again; what has been read may still be given to on_message.
     bool wants_input() const;
     // True when nothing accepted waits for the disk.

@@ -94,6 +94,8 @@ void Broker::add_mesh_metrics(std::vector<Metric>& out) const {
     }
     p.stream.publisher().add_metrics(out);
     add_gauge(out, "sedge_register_changes", "Changes of registers under way", p.cluster.registers().changes());
+    add_gauge(out, "sedge_elections_waiting", "Partitions that wait for their turn to change leader or ISR",
+              p.replicas.waiting_elections());
     add_gauge(out, "sedge_voter_set", "Number of the configuration of voters", p.cluster.registers().voters().number);
     const std::vector<Member> members = p.cluster.members();
     for (const Member& each : members)
@@ -109,6 +111,13 @@ void Broker::add_mesh_metrics(std::vector<Metric>& out) const {
                            false,
                            {{"node", each.facts.name}},
                            static_cast<double>(*ahead_ms) / 1e3});
+    for (const Member& each : members)
+        if (const auto round_trip_ms = p.cluster.links().measured_ms(each.id); round_trip_ms && each.is_living())
+            out.push_back({"sedge_peer_round_trip_seconds",
+                           "The measured round trip to the peer, from which time-outs are derived",
+                           false,
+                           {{"node", each.facts.name}},
+                           static_cast<double>(*round_trip_ms) / 1e3});
     p.partition_health.add_replica_metrics(out);
 }
 

@@ -15,6 +15,9 @@ constexpr std::uint64_t kMaxReceiveMs = 10;
 // When the disk took so long for one write, the next ones are left to the writer's thread for a while: this one has peers to answer.
 constexpr std::uint64_t kSlowSyncMs = 50, kLeaveToWriterMs = 1'000;
 
+// Health and metrics of thousands of partitions take long on a slow machine. They then get a twentieth of the loop's time.
+constexpr std::uint64_t kHousekeepingRest = 20, kMaxHousekeepingRestMs = 5'000;
+
 // What a durable write lets go may be the next write, and so on: others have their turn after this time.
 constexpr std::uint64_t kMaxInlineMs = 10;
 
@@ -118,6 +121,9 @@ bool EventLoop::receive_peers() {
         broker_.on_peer_message(now_, message_);
     }
     message_.clear();
+    // The rest of the turn may take long, and a late response makes this node look dead.
+    broker_.take_probes(now_, effects_.peer_sends);
+    for (SendPeer& probe : effects_.peer_sends) peers_->send(std::move(probe), now_.monotonic_ms);
     return more_waits;
 }
 
@@ -158,9 +164,11 @@ void EventLoop::collect() {
 
 void EventLoop::tick() {
     if (now_.monotonic_ms >= next_housekeeping_ms_) {
-        next_housekeeping_ms_ = now_.monotonic_ms + options_.housekeeping_interval_ms;
         for (ClientPort* port : ports_) port->forget_idle(now_.monotonic_ms, taken_);
         hooks_.housekeeping(now_);
+        const std::uint64_t began_ms = std::exchange(now_, clock_.now()).monotonic_ms;
+        const std::uint64_t rest_ms = std::min(kHousekeepingRest * (now_.monotonic_ms - began_ms), kMaxHousekeepingRestMs);
+        next_housekeeping_ms_ = began_ms + std::max(options_.housekeeping_interval_ms, rest_ms);
     }
     if (now_.monotonic_ms >= broker_.next_tick_ms()) broker_.on_tick(now_);
 }

@@ -77,8 +77,8 @@ class EffectsFingerprint {
         fold_all(partition, below);
     }
     void fold(const node::SendPeer& send) {
-        const auto& [to, address, header, body, is_bulk] = send;
-        fold_all(to, address, header, body, is_bulk);
+        const auto& [to, address, header, body, is_bulk, is_probe] = send;
+        fold_all(to, address, header, body, is_bulk, is_probe);
     }
     void fold(const node::StreamEffect& effect) {
         into_.add(effect.index());

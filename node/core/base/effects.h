@@ -94,6 +94,8 @@ struct SendPeer {
     std::vector<SharedBytes> body;
     // Records, which may take long on a slow link: what tells who is alive, and votes, must not wait behind them. Messages of one kind keep their order.
     bool is_bulk = false;
+    // Probes and their responses have a connection of their own, so that a backlog of votes does not make a node look dead.
+    bool is_probe = false;
 };
 
 // Worth a line in the log.

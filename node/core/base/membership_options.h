@@ -6,12 +6,13 @@
 
 namespace sedge::node {
 
-// Each knob with its trade-off.
+// Each knob with its trade-off. The time-outs are lower bounds: on a long link they grow with the round trip, see
+// link_times.h.
 struct MembershipOptions {
     // One probe of one node each interval. Shorter: a silent death is seen sooner; more messages, more false suspicions
     // on bad links.
     std::uint64_t probe_interval_ms = 250;
-    // How long an answer may take before others are asked to probe too. Longer than a round trip on the slowest link.
+    // How long an answer may take before others are asked to probe too.
     std::uint64_t ping_timeout_ms = 100;
     // How many others are asked. More: fewer false suspicions when one link is bad.
     std::size_t indirect_probes = 3;
@@ -22,6 +23,9 @@ struct MembershipOptions {
     // Suspicion of a node whose connection broke: a killed process is known dead this soon. Longer than it takes to
     // connect again and to be asked through another node, so that a link that broke once is no death.
     std::uint64_t broken_connection_ms = 250;
+    // A longer round trip counts as this one. Higher: slower links work; a failure behind such a link is detected
+    // later.
+    std::uint64_t max_round_trip_ms = 5'000;
     // Every piece of news is told this often times log10(n + 1). More: surer, at a linear cost.
     std::uint32_t retell_multiplier = 4;
     std::size_t rumours_per_message = 8;

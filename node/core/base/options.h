@@ -42,6 +42,7 @@ struct BrokerOptions {
     std::uint64_t isr_wait_ms = 120'000;
     std::uint64_t restore_leader_ms = 10'000;  // a leader that is not the preferred one gives way to it after this time in sync
     std::uint64_t replace_voter_ms = 30'000;  // a voter that is dead for so long gives its vote to another node, if there is one
+    std::size_t min_concurrent_elections = 32;  // see election_pacer.h
     std::size_t voters = 5;               // how many memories are to vote, once there are as many nodes: 1, 3 or 5
 
     Epoch epoch{1};                       // of what this start of the process appends to partitions without replicas: no earlier start had it

@@ -26,22 +26,23 @@ Member own_member(const BrokerOptions& options, AcceptorId acceptor) {
     return {options.node_id, options.starts << 32, MemberState::alive, std::move(facts)};
 }
 
-std::unique_ptr<Registers> make_registers(const BrokerOptions& options) {
+std::unique_ptr<Registers> make_registers(const BrokerOptions& options, const Cluster& cluster) {
     Registers::Options wanted;
     wanted.self = options.node_id;
     wanted.start_nonce = options.start_nonce;
     wanted.max_keys = mesh_limits::kMaxRegisterKeys;
+    wanted.round_trip_ms = [&cluster](NodeId node) { return cluster.links().round_trip_ms(node); };
     return std::make_unique<Registers>(wanted, options.random_seed ^ kRegistersSeed);
 }
 
 }  // namespace
 
 Cluster::Cluster(const BrokerOptions& options, const Lifecycle& lifecycle)
-    : options_(options), lifecycle_(lifecycle), registers_(make_registers(options)) {}
+    : options_(options), lifecycle_(lifecycle), registers_(make_registers(options, *this)) {}
 
 void Cluster::reset_registers() {
     assert(!has_started());
-    registers_ = make_registers(options_);
+    registers_ = make_registers(options_, *this);
 }
 
 void Cluster::start(Now now, std::vector<Member> remembered, bool has_acceptor) {
@@ -94,6 +95,16 @@ bool Cluster::is_replaced_by_namesake(NodeId node) const {
     const Member* known = member(node);
     const Member* namesake = known == nullptr ? nullptr : member(known->facts.name);
     return namesake != nullptr && namesake->id != node && namesake->is_living();
+}
+
+std::uint64_t Cluster::request_timeout_ms() const {
+    return links().slowest_timeout_ms(mesh_limits::kConfirmWithinMs, RoundTrips::request);
+}
+
+// A partial response is better than one that comes after the client's default time-out.
+std::uint64_t Cluster::query_timeout_ms() const {
+    return std::min(links().slowest_timeout_ms(mesh_limits::kDescribePatienceMs, RoundTrips::stall),
+                    mesh_limits::kConfirmWithinMs);
 }
 
 std::uint64_t Cluster::smallest_segment_bytes() const {

@@ -41,6 +41,7 @@ class Cluster final : public PeerAddresses {
     // --- Members. These calls require has_started(). ---
     Membership& membership() { return *membership_; }
     const Membership& membership() const { return *membership_; }
+    const LinkTimes& links() const { return membership_->link_times(); }
     std::vector<Member> members() const { return membership_->members(); }
     const Member* member(NodeId id) const { return membership_->find(id); }
     const Member* member(std::string_view name) const { return membership_->find(name); }
@@ -57,6 +58,10 @@ class Cluster final : public PeerAddresses {
     bool is_replaced_by_namesake(NodeId node) const;
     // False while the node's disk is full or stalled.
     bool can_store(NodeId node) const { return node == options_.node_id ? can_store_ : !cannot_store_.contains(node); }
+    // How long a client's request may wait for other nodes.
+    std::uint64_t request_timeout_ms() const;
+    // How long a query for health or offsets waits for other nodes before it goes on without them.
+    std::uint64_t query_timeout_ms() const;
     // Over all members. The agreed values must fit the checkpoint of each.
     std::uint64_t smallest_segment_bytes() const;
 

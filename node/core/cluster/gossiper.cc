@@ -32,7 +32,11 @@ void Gossiper::flush(Now now) {
     for (const Membership::Outgoing& each : messages) {
         Buffer payload;
         encode_gossip(each.message, payload);
-        peers_.send(each.to, PeerKind::gossip, payload);
+        if (is_probe(each.message)) {
+            peers_.send_probe(each.to, payload);
+        } else {
+            peers_.send(each.to, PeerKind::gossip, payload);
+        }
         if (std::holds_alternative<Digest>(each.message.body)) send_clock(now, each.to);
     }
 }

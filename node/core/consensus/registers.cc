@@ -129,12 +129,35 @@ void Registers::State::start_next(std::uint64_t now_ms, const RegisterKey& wante
     if (found->second.empty()) queued.erase(found);
     const VoterSet deciding = job.reverts_voters ? VoterSet{voters.number, voters.voters, {}} : voters;
     const auto on_decline = job.reverts_voters ? RegisterProposer::OnDecline::stop : RegisterProposer::OnDecline::read;
-    RegisterProposer proposer(key, deciding, Ballot{counter, id, options.start_nonce}, job.change, options.timing, random, on_decline);
+    RegisterProposer proposer(key, deciding, Ballot{counter, id, options.start_nonce}, job.change, proposer_timing(), random, on_decline);
     const auto at = running.emplace(key, Running{std::move(proposer), std::move(job), voters.number, 0}).first;
     std::vector<AddressedRequest> requests;
     at->second.proposer.start(now_ms, requests);
     counter = std::max(counter, at->second.proposer.highest_counter());
     send_requests(requests);
+}
+
+std::uint64_t Registers::State::quorum_round_trip_ms() const {
+    std::vector<std::pair<std::uint64_t, AcceptorId>> nearest;
+    for (const AcceptorId voter : voters.everyone())
+        if (const auto home = homes.find(voter); home != homes.end()) nearest.emplace_back(round_trip_ms(home->second), voter);
+    std::ranges::sort(nearest);
+    std::set<AcceptorId> heard;
+    for (const auto& [time_ms, voter] : nearest) {
+        heard.insert(voter);
+        if (voters.is_quorum(heard)) return time_ms;
+    }
+    return 0;
+}
+
+// A proposer that was outbid must leave its rival the time for both phases.
+RegisterProposer::Timing Registers::State::proposer_timing() const {
+    const std::uint64_t quorum_ms = quorum_round_trip_ms();
+    const RegisterProposer::Timing& least = options.timing;
+    return {scaled_timeout_ms(least.answer_timeout_ms, quorum_ms, RoundTrips::reconnect),
+            scaled_timeout_ms(least.max_answer_timeout_ms, quorum_ms, RoundTrips::failure),
+            scaled_timeout_ms(least.backoff_ms, quorum_ms, RoundTrips::retry),
+            scaled_timeout_ms(least.max_backoff_ms, quorum_ms, RoundTrips::stall)};
 }
 
 // Back into the queue, to begin again above every ballot that was used.
@@ -180,7 +203,7 @@ void Registers::State::settle(std::uint64_t now_ms, const RegisterKey& wanted) {
     if (current.proposer.state() == RegisterProposer::State::out_of_date) {
         if (voters.number >= current.proposer.newer_voter_set()) return restart(now_ms, current);
         // Who knows the newer one may be gone before it tells: then those who are left decide without it.
-        current.waits_until_ms = now_ms + options.timing.max_backoff_ms;
+        current.waits_until_ms = now_ms + proposer_timing().max_backoff_ms;
         return;
     }
     const bool is_declined = current.proposer.state() == RegisterProposer::State::declined;
@@ -243,7 +266,8 @@ void Registers::State::store(std::uint64_t now_ms, const Acceptor::Outcome& outc
     output.entries.push_back(record_entry(record));
     if (!is_doubtful(record)) return trust(record.key);
     if (record.accepted != record.promised) return;
-    doubt(record.key, now_ms + register_limits::kDoubtAfterMs + random.below(register_limits::kDoubtSpreadMs));
+    const std::uint64_t after_ms = scaled_timeout_ms(register_limits::kDoubtAfterMs, quorum_round_trip_ms(), RoundTrips::stall);
+    doubt(record.key, now_ms + after_ms + random.below(register_limits::kDoubtSpreadMs));
 }
 
 void Registers::State::store_fence() { output.entries.push_back(fence_entry(acceptor.fence(), chosen_voters)); }
@@ -372,6 +396,8 @@ std::vector<std::pair<RegisterKey, ChosenValue>> Registers::take_news() { return
 AcceptorId Registers::acceptor_id() const { return state_->id; }
 const VoterSet& Registers::voters() const { return state_->voters; }
 bool Registers::is_only_voter() const { return state_->is_only_voter(); }
+
+std::uint64_t Registers::quorum_round_trip_ms() const { return state_->quorum_round_trip_ms(); }
 
 void Registers::keep_silent(std::uint64_t now_ms, bool is_silent) {
     state_->is_silent = is_silent;

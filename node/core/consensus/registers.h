@@ -37,6 +37,7 @@ class Registers {
         RegisterProposer::Timing timing;
         std::uint64_t digest_interval_ms = 1000;  // known values are compared with one random living node this often
         std::size_t max_keys = 0;                 // above it no new register is made
+        std::function<std::uint64_t(NodeId)> round_trip_ms = nullptr;  // to another node; absent: all links are short
     };
     struct Message {
         NodeId to;  // may be this node itself: the broker hands it back
@@ -103,6 +104,8 @@ class Registers {
     AcceptorId acceptor_id() const;
     const VoterSet& voters() const;  // the newest configuration known; number 0: none known yet
     bool is_only_voter() const;
+    // The round trip within which a quorum of the living voters responds; 0 if they are no quorum.
+    std::uint64_t quorum_round_trip_ms() const;
     // The configuration that should be: the change runs in steps until it is committed; a change under way is finished first.
     void want_voters(std::uint64_t now_ms, std::vector<AcceptorId> wanted);
     // Gives up the change under way, back to the old voters: a majority of the new ones will not come back. Does nothing if it is committed.

@@ -7,6 +7,7 @@
 #include "node/core/base/set_digest.h"
 #include "node/core/consensus/registers.h"
 #include "node/core/consensus/vote_copy_messages.h"
+#include "node/core/peer/link_times.h"
 
 namespace sedge::node {
 
@@ -53,6 +54,9 @@ struct Registers::State {
     // --- registers.cc ---
     void enqueue(std::uint64_t now_ms, RegisterKey key, Job job);
     void start_next(std::uint64_t now_ms, const RegisterKey& key);
+    std::uint64_t round_trip_ms(NodeId node) const { return node == options.self || !options.round_trip_ms ? 0 : options.round_trip_ms(node); }
+    std::uint64_t quorum_round_trip_ms() const;
+    RegisterProposer::Timing proposer_timing() const;
     void take_back(Running& running);
     void restart(std::uint64_t now_ms, Running& running);
     void give_up(std::uint64_t now_ms, Running& running);

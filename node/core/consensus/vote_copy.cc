@@ -24,7 +24,9 @@ bool Registers::copy_votes(std::uint64_t now_ms, const std::function<bool(NodeId
 
 void Registers::State::request_votes(std::uint64_t now_ms, NodeId from, VoteCopy& copy) {
     // The wait grows, because a page takes seconds on a slow link.
-    copy.resend_ms = now_ms + register_limits::kCopyAgainMs * ++copy.requests;
+    copy.resend_ms =
+        now_ms +
+        scaled_timeout_ms(register_limits::kCopyAgainMs, round_trip_ms(from), RoundTrips::prompt) * ++copy.requests;
     Buffer payload;
     encode_vote_request({options.start_nonce, id, copy.next}, payload);
     send(from, PeerKind::vote_request, std::move(payload));

@@ -78,7 +78,7 @@ void Registers::State::begin_fencing(VoterSet joint) {
 }
 
 void Registers::State::send_fences(std::uint64_t now_ms) {
-    voter_change->resend_ms = now_ms + kFenceAgainMs;
+    voter_change->resend_ms = now_ms + scaled_timeout_ms(kFenceAgainMs, quorum_round_trip_ms(), RoundTrips::retry);
     std::vector<AddressedRequest> requests;
     for (const AcceptorId each : voter_change->joint.everyone())
         if (!voter_change->fenced.contains(each)) requests.push_back({each, Fence{voter_change->joint.number}});

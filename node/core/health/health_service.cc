@@ -33,7 +33,8 @@ bool HealthService::begin_survey(Now now) {
 }
 
 void HealthService::repeat_requests(Now now) {
-    forwarder_.query(now.monotonic_ms + kSecondWaitMs, std::exchange(silent_, {}), 0, ClusterHealthRequest{}, *this);
+    const std::uint64_t wait_ms = std::max(kSecondWaitMs, cluster_.query_timeout_ms());
+    forwarder_.query(now.monotonic_ms + wait_ms, std::exchange(silent_, {}), 0, ClusterHealthRequest{}, *this);
 }
 
 void HealthService::on_query_response(std::uint64_t query, NodeId node, ByteView response) {

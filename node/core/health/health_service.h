@@ -16,7 +16,7 @@ namespace sedge::node {
 
 class HealthService final : private QueryListener {
   public:
-    // Together they stay well below a client's default timeout of 10 s.
+    // The second wait grows on long links. Together they stay below a client's default timeout of 10 s.
     static constexpr std::uint64_t kFirstWaitMs = 1'000, kSecondWaitMs = 4'000;
 
     HealthService(const BrokerOptions& options, const Lifecycle& lifecycle, Responder& responder,

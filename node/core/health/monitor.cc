@@ -94,7 +94,9 @@ void Monitor::on_topic_created(Now now, Topic& topic) {
     has_groups_topic_ = has_groups_topic_ || topic.description.name == kGroupsTopic;
     // A node that is still learning the mesh's topics cannot tell a new topic from an old one.
     if (lifecycle_.knows_all_topics())
-        topic.is_new_until_ms = now.monotonic_ms + kNewTopicMs + kNewTopicMsPerPartition * topic.partitions.size();
+        topic.is_new_until_ms = now.monotonic_ms +
+                                cluster_.links().slowest_timeout_ms(kNewTopicMs, RoundTrips::forwarded) +
+                                kNewTopicMsPerPartition * topic.partitions.size();
 }
 
 void Monitor::on_topic_deleted(Topic& topic) {

@@ -30,7 +30,8 @@ void LogComparison::on_follower_progress(Offset durable_end, Offset leader_water
 }
 
 LogComparison::Decision LogComparison::decide(std::uint64_t now_ms, Epoch won, const LogPosition& own,
-                                              std::span<const IsrWitness> others, std::uint64_t isr_wait_ms) {
+                                              std::span<const IsrWitness> others, std::uint64_t isr_wait_ms,
+                                              std::uint64_t all_reports_ms) {
     using Action = Decision::Action;
     using State = IsrWitness::State;
     if (std::exchange(won_, won) != won) {
@@ -50,16 +51,18 @@ LogComparison::Decision LogComparison::decide(std::uint64_t now_ms, Epoch won, c
     if (best != nullptr) {
         waits_since_ms_.reset();
         if (is_more_complete(best->position, own)) return {Action::yield, best->node};
-        return {expects_one && now_ms < won_ms_ + kAllReportsMs ? Action::wait : Action::lead, {}};
+        return {expects_one && now_ms < won_ms_ + all_reports_ms ? Action::wait : Action::lead, {}};
     }
     // A disregarded log was more complete, and may have held committed records.
     if (!expects_one && !misses_one) return {disregarded_.empty() ? Action::lead : Action::lead_unclean, {}};
     if (!waits_since_ms_) waits_since_ms_ = now_ms;
     // However short the configured wait is, a living member gets the time to report.
-    const bool is_early = expects_one && now_ms < won_ms_ + kAllReportsMs;
+    const bool is_early = expects_one && now_ms < won_ms_ + all_reports_ms;
     return {is_early || now_ms - *waits_since_ms_ < isr_wait_ms ? Action::wait : Action::lead_unclean, {}};
 }
 
-void LogComparison::on_yielded(std::uint64_t now_ms) { stands_back_until_ms_ = now_ms + kStandBackMs; }
+void LogComparison::on_yielded(std::uint64_t now_ms, std::uint64_t stand_back_ms) {
+    stands_back_until_ms_ = now_ms + stand_back_ms;
+}
 
 }  // namespace sedge::node

@@ -61,10 +61,10 @@ class LogComparison {
 
     // --- The comparison, repeated until it decides ---
     Decision decide(std::uint64_t now_ms, Epoch won, const LogPosition& own, std::span<const IsrWitness> others,
-                    std::uint64_t isr_wait_ms);
+                    std::uint64_t isr_wait_ms, std::uint64_t all_reports_ms = kAllReportsMs);
     // The more complete log is damaged and cannot lead: it counts as lost for the rest of this epoch.
     void disregard(NodeId node) { disregarded_.insert(node); }
-    void on_yielded(std::uint64_t now_ms);
+    void on_yielded(std::uint64_t now_ms, std::uint64_t stand_back_ms = kStandBackMs);
     bool stands_back(std::uint64_t now_ms) const { return now_ms < stands_back_until_ms_; }
     // When the wait for a first report began; absent while the replica is not waiting.
     std::optional<std::uint64_t> waits_since_ms() const { return waits_since_ms_; }

@@ -33,6 +33,11 @@ bool set_body(GossipMessage& message, std::uint64_t kind, std::uint64_t first, s
 
 }  // namespace
 
+bool is_probe(const GossipMessage& message) {
+    if (const auto* ack = std::get_if<Ack>(&message.body)) return ack->sequence != 0;
+    return !std::holds_alternative<Digest>(message.body) && !std::holds_alternative<FullState>(message.body);
+}
+
 void encode_gossip(const GossipMessage& message, Buffer& out) {
     MsgpackWriter writer(out);
     const auto [first, second] = numbers_of(message);

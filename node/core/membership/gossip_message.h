@@ -16,6 +16,10 @@ struct Ping {
     NodeId target;  // a ping that reaches another node (an address was given to somebody else) is not answered
 };
 
+// Set in the sequence of a ping that only measures the round trip. Neither it nor its ack carries rumours, which are told a limited number of
+// times and would be used up on one peer. Older nodes answer it like any ping.
+inline constexpr std::uint64_t kMeasuringPing = 1ull << 63;
+
 // "Please ping `target` for me": answered by an Ack when it answered, by a Nack when it did not in time.
 struct IndirectPing {
     std::uint64_t sequence = 0;
@@ -43,6 +47,9 @@ struct GossipMessage {
     std::variant<Ping, IndirectPing, Ack, Nack, Digest, FullState> body;
     std::vector<Member> rumours;
 };
+
+// A probe or a response to one. An Ack with sequence 0 answers nothing, and only carries rumours.
+bool is_probe(const GossipMessage& message);
 
 void encode_gossip(const GossipMessage& message, Buffer& out);
 // nullopt if the bytes are no such message; bounded by gossip_limits.

@@ -15,13 +15,14 @@ constexpr std::size_t kManyMembers = limits::kMaxNodes / 2;
 }  // namespace
 
 Membership::Membership(Member self, MembershipOptions options, std::uint64_t seed)
-    : self_id_(self.id), options_(options), random_(seed) {
+    : self_id_(self.id), options_(options), random_(seed), link_times_(options.max_round_trip_ms) {
     self.state = MemberState::alive;
     members_[self_id_].member = self;
     rumours_.add(self);
 }
 
 void Membership::meet(std::uint64_t now_ms, const std::vector<Member>& others) {
+    discount_own_stall(now_ms);
     for (const Member& each : others)
         if (each.id != self_id_) learn(now_ms, each, each.id);
     // Everything from everybody would cost the square of the mesh for each node that joins.
@@ -32,15 +33,17 @@ void Membership::meet(std::uint64_t now_ms, const std::vector<Member>& others) {
 }
 
 void Membership::on_message(std::uint64_t now_ms, NodeId from, const GossipMessage& message) {
+    discount_own_stall(now_ms);
     for (const Member& rumour : message.rumours) learn(now_ms, rumour, from);
     if (const auto* ping = std::get_if<Ping>(&message.body)) {
-        if (ping->target == self_id_) send(from, {Ack{ping->sequence}, {}});
+        if (ping->target == self_id_) answer_ping(from, *ping, message.rumours);
     } else if (const auto* indirect = std::get_if<IndirectPing>(&message.body)) {
         if (find(indirect->target) == nullptr || relays_.size() >= gossip_limits::kMaxMembers) return;
         const std::uint64_t sequence = next_sequence_++;
-        relays_[sequence] = Relay{from, indirect->sequence, now_ms + health_.stretch(options_.ping_timeout_ms), false};
-        send(indirect->target, {Ping{sequence, indirect->target}, {}});
+        relays_[sequence] = Relay{from, indirect->sequence, now_ms + ping_timeout_ms(indirect->target), false};
+        send_ping(now_ms, indirect->target, sequence);
     } else if (const auto* ack = std::get_if<Ack>(&message.body)) {
+        link_times_.on_ack(now_ms, from, ack->sequence);
         if (const auto relay = relays_.find(ack->sequence); relay != relays_.end()) {
             send(relay->second.asker, {Ack{relay->second.asked_sequence}, {}});
             relays_.erase(relay);
@@ -55,6 +58,16 @@ void Membership::on_message(std::uint64_t now_ms, NodeId from, const GossipMessa
     } else if (std::get<FullState>(message.body).answer_wanted) {
         send_everything(from, false);
     }
+    measure_link(now_ms, from);
+}
+
+// A suspect's refutation travels with the response, because other gossip may wait behind votes.
+void Membership::answer_ping(NodeId from, const Ping& ping, const std::vector<Member>& rumours) {
+    GossipMessage response{Ack{ping.sequence}, {}};
+    if ((ping.sequence & kMeasuringPing) != 0) return outgoing_.push_back({from, std::move(response)});
+    const auto accuses = [this](const Member& each) { return each.id == self_id_ && each.state != MemberState::alive; };
+    if (std::ranges::any_of(rumours, accuses)) response.rumours.push_back(self());
+    send(from, std::move(response));
 }
 
 void Membership::learn(std::uint64_t now_ms, const Member& news, NodeId teller) {
@@ -92,6 +105,7 @@ void Membership::store(std::uint64_t now_ms, Entry& entry, const Member& news, N
     entry.member = news;
     entry.since_ms = now_ms;
     entry.connection_broke = false;
+    link_times_.set_living(news.id, news.is_living());
     entry.suspected_by.clear();
     if (news.state == MemberState::suspect) entry.suspected_by.push_back(teller);
     rumours_.add(news);

@@ -19,6 +19,7 @@
 #include "node/core/base/random.h"
 #include "node/core/membership/rumours.h"
 #include "node/core/membership/suspicion.h"
+#include "node/core/peer/link_times.h"
 
 namespace sedge::node {
 
@@ -63,6 +64,7 @@ class Membership {
     std::size_t known() const { return members_.size(); }  // how many those are
     std::size_t living() const;                // alive or suspect, this node included
     std::uint64_t fingerprint() const;         // equal on two nodes that know the same
+    const LinkTimes& link_times() const { return link_times_; }
 
   private:
     struct Entry {
@@ -92,6 +94,12 @@ class Membership {
     void refute(const Member& claim, NodeId teller);
     void store(std::uint64_t now_ms, Entry& entry, const Member& news, NodeId teller);
     void start_probe(std::uint64_t now_ms, NodeId target);
+    void send_ping(std::uint64_t now_ms, NodeId target, std::uint64_t sequence);
+    void answer_ping(NodeId from, const Ping& ping, const std::vector<Member>& rumours);
+    void measure_link(std::uint64_t now_ms, NodeId peer);
+    void discount_own_stall(std::uint64_t now_ms);
+    std::uint64_t ping_timeout_ms(NodeId target) const;
+    std::uint64_t probe_timeout_ms(NodeId target) const;
     void tick_probes(std::uint64_t now_ms);
     void ask_others(Probe& probe);
     void suspect(std::uint64_t now_ms, NodeId target);
@@ -114,6 +122,8 @@ class Membership {
     std::map<NodeId, Entry> members_;
     Rumours rumours_;
     LocalHealth health_;
+    LinkTimes link_times_;
+    std::uint64_t last_event_ms_ = 0;
     std::map<std::uint64_t, Probe> probes_;    // by sequence
     std::map<std::uint64_t, Relay> relays_;    // by the sequence of our ping
     std::uint64_t next_sequence_ = 1;

@@ -1,11 +1,55 @@
 // How a node finds out who is alive: probes, probes through others, suspicions and their end.
 #include <algorithm>
+#include <utility>
 
 #include "node/core/membership/membership.h"
 
 namespace sedge::node {
+namespace {
+
+// A timer that fires later than this shows that the node itself was paused or overloaded.
+constexpr std::uint64_t kOwnStallMs = 50;
+
+}  // namespace
+
+// While this node does not run, responses wait unread in its queues, so that time does not count against a peer. The
+// first kOwnStallMs do count, or a node that is always late would never detect a failure.
+void Membership::discount_own_stall(std::uint64_t now_ms) {
+    const std::uint64_t last_ms = std::exchange(last_event_ms_, std::max(last_event_ms_, now_ms));
+    if (now_ms <= last_ms + kOwnStallMs || now_ms <= next_tick_ms() + kOwnStallMs) return;
+    const std::uint64_t stall_ms = now_ms - last_ms - kOwnStallMs;
+    for (auto& [sequence, probe] : probes_) probe.started_ms += stall_ms;
+    for (auto& [id, entry] : members_)
+        if (entry.member.state == MemberState::suspect) entry.since_ms += stall_ms;
+}
+
+// Until others are asked to probe too.
+std::uint64_t Membership::ping_timeout_ms(NodeId target) const {
+    return link_times_.timeout_ms(target, health_.stretch(options_.ping_timeout_ms), RoundTrips::prompt);
+}
+
+// Until the target is a suspect.
+std::uint64_t Membership::probe_timeout_ms(NodeId target) const {
+    return link_times_.timeout_ms(target, health_.stretch(options_.probe_interval_ms), RoundTrips::reconnect);
+}
+
+void Membership::send_ping(std::uint64_t now_ms, NodeId target, std::uint64_t sequence) {
+    link_times_.on_ping_sent(now_ms, target, sequence);
+    send(target, {Ping{sequence, target}, {}});
+}
+
+// The regular probes are too rare for a new link, or one that has changed. Nobody is suspected if this ping is lost.
+void Membership::measure_link(std::uint64_t now_ms, NodeId peer) {
+    const Member* member = find(peer);
+    if (member == nullptr || peer == self_id_ || !member->is_living()) return;
+    if (!link_times_.wants_sample(now_ms, peer)) return;
+    const std::uint64_t sequence = kMeasuringPing | next_sequence_++;
+    link_times_.on_ping_sent(now_ms, peer, sequence);
+    outgoing_.push_back({peer, {Ping{sequence, peer}, {}}});
+}
 
 void Membership::on_tick(std::uint64_t now_ms) {
+    discount_own_stall(now_ms);
     tick_relays(now_ms);
     tick_probes(now_ms);
     tick_suspicions(now_ms);
@@ -26,8 +70,8 @@ void Membership::on_tick(std::uint64_t now_ms) {
 std::uint64_t Membership::next_tick_ms() const {
     std::uint64_t next = std::min(next_probe_ms_, next_digest_ms_);
     for (const auto& [sequence, probe] : probes_) {
-        const std::uint64_t patience = probe.asked_others ? options_.probe_interval_ms : options_.ping_timeout_ms;
-        next = std::min(next, probe.started_ms + health_.stretch(patience));
+        const std::uint64_t patience = probe.asked_others ? probe_timeout_ms(probe.target) : ping_timeout_ms(probe.target);
+        next = std::min(next, probe.started_ms + patience);
     }
     for (const auto& [sequence, relay] : relays_) next = std::min(next, relay.nack_at_ms);
     for (const auto& [id, entry] : members_)
@@ -63,10 +107,11 @@ void Membership::start_probe(std::uint64_t now_ms, NodeId target) {
     if (under_way) return;
     const std::uint64_t sequence = next_sequence_++;
     probes_[sequence] = Probe{target, sequence, now_ms, false, 0};
-    send(target, {Ping{sequence, target}, {}});
+    send_ping(now_ms, target, sequence);
 }
 
 void Membership::on_connection_lost(std::uint64_t now_ms, NodeId peer) {
+    discount_own_stall(now_ms);
     const Member* member = find(peer);
     if (member == nullptr || peer == self_id_ || !member->is_living()) return;
     start_probe(now_ms, peer);
@@ -77,6 +122,7 @@ void Membership::on_connection_lost(std::uint64_t now_ms, NodeId peer) {
 }
 
 void Membership::on_silence(std::uint64_t now_ms, NodeId peer) {
+    discount_own_stall(now_ms);
     const Member* member = find(peer);
     if (member != nullptr && peer != self_id_ && member->is_living()) start_probe(now_ms, peer);
 }
@@ -92,9 +138,9 @@ void Membership::ask_others(Probe& probe) {
 void Membership::tick_probes(std::uint64_t now_ms) {
     std::vector<NodeId> silent;
     for (auto& [sequence, probe] : probes_) {
-        if (!probe.asked_others && now_ms >= probe.started_ms + health_.stretch(options_.ping_timeout_ms))
+        if (!probe.asked_others && now_ms >= probe.started_ms + ping_timeout_ms(probe.target))
             ask_others(probe);
-        if (now_ms < probe.started_ms + health_.stretch(options_.probe_interval_ms)) continue;
+        if (now_ms < probe.started_ms + probe_timeout_ms(probe.target)) continue;
         silent.push_back(probe.target);
         // Helpers that sent not even a Nack hint that the trouble is here.
         health_.worse(static_cast<std::uint32_t>(probe.nacks_due));
@@ -118,7 +164,8 @@ void Membership::suspect(std::uint64_t now_ms, NodeId target) {
 }
 
 std::uint64_t Membership::suspicion_deadline_ms(const Entry& entry) const {
-    if (entry.connection_broke) return entry.since_ms + options_.broken_connection_ms;
+    const NodeId id = entry.member.id;
+    if (entry.connection_broke) return entry.since_ms + link_times_.timeout_ms(id, options_.broken_connection_ms, RoundTrips::reconnect);
     const std::size_t nodes = living();
     const std::uint64_t min_ms = suspicion_min_ms(options_.probe_interval_ms, nodes, options_.suspicion_multiplier);
     const auto max_ms = static_cast<std::uint64_t>(static_cast<double>(min_ms) * options_.suspicion_max_factor);
@@ -126,7 +173,8 @@ std::uint64_t Membership::suspicion_deadline_ms(const Entry& entry) const {
     const std::size_t others = nodes > 2 ? nodes - 2 : 0;
     const auto wanted = static_cast<std::uint32_t>(std::min(others, options_.indirect_probes - 1));
     const auto confirmations = static_cast<std::uint32_t>(entry.suspected_by.empty() ? 0 : entry.suspected_by.size() - 1);
-    return entry.since_ms + suspicion_timeout_ms(min_ms, max_ms, wanted, confirmations);
+    return entry.since_ms + suspicion_timeout_ms(link_times_.timeout_ms(id, min_ms, RoundTrips::stall),
+                                                 link_times_.timeout_ms(id, max_ms, RoundTrips::failure), wanted, confirmations);
 }
 
 void Membership::tick_suspicions(std::uint64_t now_ms) {
@@ -135,8 +183,8 @@ void Membership::tick_suspicions(std::uint64_t now_ms) {
         if (now_ms < suspicion_deadline_ms(entry)) {
             // One lost message must not cost a life: the suspect is told again and again, until it refutes.
             if (now_ms < entry.remind_ms) continue;
-            entry.remind_ms = now_ms + options_.ping_timeout_ms;
-            send(id, {Ping{next_sequence_++, id}, {}});
+            entry.remind_ms = now_ms + std::max(options_.ping_timeout_ms, link_times_.round_trip_ms(id) / 2);
+            send_ping(now_ms, id, next_sequence_++);
             continue;
         }
         Member news = entry.member;
@@ -149,7 +197,7 @@ void Membership::tick_relays(std::uint64_t now_ms) {
     for (auto& [sequence, relay] : relays_) {
         if (relay.nacked || now_ms < relay.nack_at_ms) continue;
         relay.nacked = true;
-        relay.nack_at_ms = now_ms + health_.stretch(options_.probe_interval_ms);  // a late Ack is still passed on
+        relay.nack_at_ms = now_ms + link_times_.slowest_timeout_ms(health_.stretch(options_.probe_interval_ms));  // a late Ack is still passed on
         send(relay.asker, {Nack{relay.asked_sequence}, {}});
     }
     std::erase_if(relays_, [now_ms](const auto& entry) { return entry.second.nacked && now_ms >= entry.second.nack_at_ms; });
@@ -157,7 +205,9 @@ void Membership::tick_relays(std::uint64_t now_ms) {
 
 void Membership::forget_tombstones(std::uint64_t now_ms) {
     std::erase_if(members_, [&](const auto& entry) {
-        return now_ms >= entry.second.since_ms + options_.tombstone_ms && entry.first != self_id_ && is_settled(entry.second.member);
+        const bool is_over = now_ms >= entry.second.since_ms + options_.tombstone_ms && entry.first != self_id_ && is_settled(entry.second.member);
+        if (is_over) link_times_.forget(entry.first);
+        return is_over;
     });
 }
 

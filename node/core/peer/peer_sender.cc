@@ -30,6 +30,12 @@ void PeerSender::send(NodeId to, PeerKind kind, ByteView payload, std::vector<Sh
     effects_.push_back(std::move(message));
 }
 
+void PeerSender::send_probe(NodeId to, ByteView payload) {
+    if (addresses_.peer_address(to).empty()) return;
+    send(to, PeerKind::gossip, payload);
+    effects_.back().is_probe = true;
+}
+
 void PeerSender::send_to_address(NodeId to, const std::string& address, const PeerEnvelope& envelope) {
     SendPeer message{to, address, {}, {}};
     encode_peer_envelope(envelope, message.header);

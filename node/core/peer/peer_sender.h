@@ -36,6 +36,8 @@ class PeerSender {
     // Drops the message if the node's address is unknown. `asked_by`: see PeerEnvelope.
     void send(NodeId to, PeerKind kind, ByteView payload, std::vector<SharedBytes> body = {},
               std::uint64_t asked_by = 0);
+    // Sends gossip over the connection for probes; see SendPeer::is_probe.
+    void send_probe(NodeId to, ByteView payload);
     // Sends the caller's own envelope to an address at which no member need be known.
     void send_to_address(NodeId to, const std::string& address, const PeerEnvelope& envelope);
     // The envelope that send() would use.

@@ -8,11 +8,12 @@
 
 namespace sedge::node {
 
-DelayedResponses::DelayedResponses(const BrokerOptions& options, const Catalogue& catalogue, Responder& responder,
-                                   PartitionProposer& proposer, LeaderLease& lease, const ReplicaListeners& listeners,
-                                   ReplicaCounters& counters)
+DelayedResponses::DelayedResponses(const BrokerOptions& options, const Catalogue& catalogue, const Cluster& cluster,
+                                   Responder& responder, PartitionProposer& proposer, LeaderLease& lease,
+                                   const ReplicaListeners& listeners, ReplicaCounters& counters)
     : options_(options),
       catalogue_(catalogue),
+      cluster_(cluster),
       responder_(responder),
       proposer_(proposer),
       lease_(lease),
@@ -109,14 +110,17 @@ void DelayedResponses::release_errors(LeaderRole& leader) {
 
 void DelayedResponses::review(Now now, Partition& partition) {
     expire(now, *partition.role->leader);
-    if (!needs_proof(now, partition)) return;
+    const std::uint64_t waited_ms = longest_wait_for_proof_ms(now, partition);
+    if (waited_ms < mesh_limits::kLeaseMs / 2) return;
     lease_.renew(now, partition);
+    // The voters need two round trips, so on long links the followers usually confirm first.
+    if (waited_ms < scaled_timeout_ms(0, cluster_.registers().quorum_round_trip_ms(), RoundTrips::retry)) return;
     if (!partition.role->is_asking) proposer_.read(now, partition);
 }
 
 void DelayedResponses::expire(Now now, LeaderRole& leader) {
-    const auto is_overdue = [now](std::uint64_t since_ms) {
-        return now.monotonic_ms >= since_ms + mesh_limits::kConfirmWithinMs;
+    const auto is_overdue = [&](std::uint64_t since_ms) {
+        return now.monotonic_ms >= since_ms + cluster_.request_timeout_ms();
     };
     const auto expire_queue = [&](std::deque<HeldAnswer>& queue, const char* message) {
         for (; !queue.empty() && is_overdue(queue.front().since_ms); queue.pop_front()) {
@@ -138,15 +142,12 @@ void DelayedResponses::expire(Now now, LeaderRole& leader) {
     }
 }
 
-bool DelayedResponses::needs_proof(Now now, const Partition& partition) const {
+std::uint64_t DelayedResponses::longest_wait_for_proof_ms(Now now, const Partition& partition) const {
     const LeaderRole& leader = *partition.role->leader;
-    const auto waits_long = [now](std::uint64_t since_ms) {
-        return now.monotonic_ms >= since_ms + mesh_limits::kLeaseMs / 2;
-    };
-    if (!leader.held_by_lease.empty() && waits_long(leader.held_by_lease.front().since_ms)) return true;
-    if (!leader.refusals.empty() && waits_long(leader.refusals.front().seen_ms)) return true;
-    const auto since_ms = listeners_.lease_waiter->oldest_delayed_response_ms(partition.id);
-    return since_ms && waits_long(*since_ms);
+    std::uint64_t since_ms = listeners_.lease_waiter->oldest_delayed_response_ms(partition.id).value_or(UINT64_MAX);
+    if (!leader.held_by_lease.empty()) since_ms = std::min(since_ms, leader.held_by_lease.front().since_ms);
+    if (!leader.refusals.empty()) since_ms = std::min(since_ms, leader.refusals.front().seen_ms);
+    return now.monotonic_ms - std::min(since_ms, now.monotonic_ms);
 }
 
 void DelayedResponses::reject_all(Partition& partition) {

@@ -6,7 +6,7 @@
 //  the
 //    request, because a replaced leader would be wrong about it.
 //
-// Each queue keeps the order of the requests. No response waits longer than mesh_limits::kConfirmWithinMs.
+// Each queue keeps the order of the requests. No response waits longer than Cluster::request_timeout_ms().
 #pragma once
 
 #include <cstdint>
@@ -21,9 +21,9 @@ namespace sedge::node {
 
 class DelayedResponses {
   public:
-    DelayedResponses(const BrokerOptions& options, const Catalogue& catalogue, Responder& responder,
-                     PartitionProposer& proposer, LeaderLease& lease, const ReplicaListeners& listeners,
-                     ReplicaCounters& counters);
+    DelayedResponses(const BrokerOptions& options, const Catalogue& catalogue, const Cluster& cluster,
+                     Responder& responder, PartitionProposer& proposer, LeaderLease& lease,
+                     const ReplicaListeners& listeners, ReplicaCounters& counters);
 
     static bool is_full(const LeaderRole& leader);
     // See ReplicaManager::acknowledge() and reject_as_leader().
@@ -45,11 +45,12 @@ class DelayedResponses {
     void enqueue(std::deque<HeldAnswer>& queue, HeldAnswer delayed);
     void release_errors(LeaderRole& leader);
     void expire(Now now, LeaderRole& leader);
-    bool needs_proof(Now now, const Partition& partition) const;
+    std::uint64_t longest_wait_for_proof_ms(Now now, const Partition& partition) const;
     void reject_unconfirmed(const HeldAnswer& delayed, const char* message);
 
     const BrokerOptions& options_;
     const Catalogue& catalogue_;
+    const Cluster& cluster_;
     Responder& responder_;
     PartitionProposer& proposer_;
     LeaderLease& lease_;

@@ -47,7 +47,7 @@ void Election::review(Now now, const Topic& topic, Partition& partition) {
     const PartitionRegister& chosen = *role.chosen;
     // The known value is outdated: this node has acted in a newer epoch.
     if (chosen.epoch < partition.log->seen_epoch) {
-        if (may_propose(now, role)) proposer_.read(now, partition);
+        if (may_propose(now, role) && proposer_.admit(partition)) proposer_.read(now, partition);
         return;
     }
     if (role.epoch < chosen.epoch || (!role.leader && !role.follower)) {
@@ -79,13 +79,20 @@ void Election::find_first_leader(Now now, const Topic& topic, Partition& partiti
     // A read raises the ballot and would abort the first replica's proposal, so the others wait for the register
     // update.
     if (partition.log->seen_epoch == Epoch{} && !is_first) {
-        role.next_try_ms = now.monotonic_ms + mesh_limits::kAskAgainMs;
-        if (role.ask_from_ms == 0) role.ask_from_ms = now.monotonic_ms + mesh_limits::kSilenceMs;
-        if (now.monotonic_ms < role.ask_from_ms) return;
+        const std::uint64_t wait_ms = cluster_.links().slowest_timeout_ms(mesh_limits::kSilenceMs, RoundTrips::failure);
+        if (role.ask_from_ms == 0) role.ask_from_ms = now.monotonic_ms + wait_ms;
+        if (now.monotonic_ms < role.ask_from_ms ||
+            is_any_electing(now, earlier_candidates(topic, partition), wait_ms)) {
+            role.next_try_ms = now.monotonic_ms + mesh_limits::kAskAgainMs;
+            return;
+        }
+        if (!proposer_.admit(partition)) return;
         role.ask_from_ms = 0;
         return proposer_.read(now, partition);
     }
-    if (!role.was_read) return proposer_.read(now, partition);
+    if (!proposer_.admit(partition)) return;
+    // The proposal below only reads if the register has a value, so the first replica needs no read of its own.
+    if (!role.was_read && !(is_first && role.epoch_durable)) return proposer_.read(now, partition);
     // The register will name this log, so a power cut must not erase it.
     if (!role.epoch_durable) return;
     role.next_try_ms = now.monotonic_ms + mesh_limits::kAskAgainMs;
@@ -106,6 +113,44 @@ bool Election::is_first_living_replica(const Topic& topic, const Partition& part
         if (other != nullptr && other->state == MemberState::alive) return false;
     }
     return false;
+}
+
+// --- The order of the candidates ---
+
+// The living replicas that propose themselves before this node does. A leader that has resigned did so in favour of
+// another replica, and comes last.
+std::vector<NodeId> Election::earlier_candidates(const Topic& topic, const Partition& partition) const {
+    const std::optional<PartitionRegister>& chosen = partition.role->chosen;
+    const bool comes_last = chosen && chosen->leader == options_.node_id;
+    const auto may_lead = [&chosen](NodeId node) {
+        return !chosen || (node != chosen->leader && std::ranges::count(chosen->isr, node, &Replica::node) > 0);
+    };
+    std::vector<NodeId> earlier;
+    for (const std::string& name : replicas_of(topic.description, partition.id.partition)) {
+        if (name == options_.node_name && !comes_last) break;
+        const Member* other = cluster_.member(name);
+        if (other != nullptr && other->is_living() && may_lead(other->id)) earlier.push_back(other->id);
+    }
+    return earlier;
+}
+
+bool Election::is_any_electing(Now now, const std::vector<NodeId>& nodes, std::uint64_t within_ms) const {
+    return std::ranges::any_of(
+        nodes, [&](NodeId node) { return proposer_.pacer().is_electing(now.monotonic_ms, node, within_ms); });
+}
+
+// How long this node leaves a failover to the earlier candidates. Each needs two round trips to the voters, and this
+// node has to hear of the outcome.
+std::uint64_t Election::stagger_ms(const Topic& topic, const Partition& partition) const {
+    const std::uint64_t quorum_ms = cluster_.registers().quorum_round_trip_ms();
+    std::uint64_t wait_ms = 0;
+    for (const NodeId each : earlier_candidates(topic, partition)) {
+        wait_ms += scaled_timeout_ms(0, std::max(cluster_.links().round_trip_ms(each), quorum_ms), RoundTrips::retry);
+    }
+    const bool was_leader = partition.role->chosen->leader == options_.node_id;
+    const std::uint64_t rank =
+        was_leader ? topic.description.replicas : rank_among_replicas(topic, partition, options_.node_name);
+    return std::max(wait_ms, rank * kCandidateStaggerMs);
 }
 
 // --- Failover ---
@@ -139,14 +184,14 @@ void Election::try_take_over(Now now, const Topic& topic, Partition& partition) 
             std::max(role.promised_until_ms, lifecycle_.started_ms() + mesh_limits::kPromiseMs);
         if (now.monotonic_ms < promised_ms) return timer_.run_no_later_than(promised_ms);
     }
-    // A leader that has just resigned did so in favour of another replica, and comes last.
-    const std::uint64_t rank =
-        was_leader ? topic.description.replicas : rank_among_replicas(topic, partition, options_.node_name);
-    const bool is_first_attempt = role.next_try_ms == 0;
-    if (is_first_attempt && rank > 0 && !has_restarted) {
-        role.next_try_ms = now.monotonic_ms + rank * kCandidateStaggerMs;
-        return timer_.run_no_later_than(role.next_try_ms);
+    if (!has_restarted) {
+        const bool is_first_attempt = role.next_try_ms == 0;
+        if (is_first_attempt) role.next_try_ms = now.monotonic_ms + stagger_ms(topic, partition);
+        if (now.monotonic_ms < role.next_try_ms) return timer_.run_no_later_than(role.next_try_ms);
+        const std::uint64_t pause_ms = cluster_.links().slowest_timeout_ms(mesh_limits::kAskAgainMs, RoundTrips::stall);
+        if (is_any_electing(now, earlier_candidates(topic, partition), pause_ms)) return;
     }
+    if (!proposer_.admit(partition)) return;
     role.next_try_ms = now.monotonic_ms + mesh_limits::kAskAgainMs;
     ++counters_.elections;
     const Replica self = own_replica(options_, partition);

@@ -2,6 +2,9 @@
 // lead, follow, propose itself as the first leader, or take over from a leader that is gone.
 #pragma once
 
+#include <cstdint>
+#include <vector>
+
 #include "node/core/replication/leader.h"
 #include "node/core/replication/log_comparer.h"
 #include "node/core/replication/role_switch.h"
@@ -20,6 +23,9 @@ class Election {
   private:
     void find_first_leader(Now now, const Topic& topic, Partition& partition);
     bool is_first_living_replica(const Topic& topic, const Partition& partition) const;
+    std::vector<NodeId> earlier_candidates(const Topic& topic, const Partition& partition) const;
+    bool is_any_electing(Now now, const std::vector<NodeId>& nodes, std::uint64_t within_ms) const;
+    std::uint64_t stagger_ms(const Topic& topic, const Partition& partition) const;
     bool is_candidate(Now now, const Partition& partition) const;
     void try_take_over(Now now, const Topic& topic, Partition& partition);
 

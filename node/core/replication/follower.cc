@@ -14,13 +14,15 @@ namespace {
 constexpr std::uint64_t kRetrySetAsideMs = 2'000;
 
 // Each response brings records too, so a follower that repeats its request too soon fills a slow link with copies.
-bool is_follow_due(const FollowerRole& follower, std::uint64_t now_ms) {
+bool is_follow_due(const FollowerRole& follower, std::uint64_t now_ms, std::uint64_t round_trip_ms) {
     constexpr std::uint32_t kMaxDoublings = 3;
     if (!follower.accepted) {
         const std::uint32_t doublings = std::min(std::max(follower.unanswered, 1u) - 1, kMaxDoublings);
-        return now_ms >= follower.asked_ms + (mesh_limits::kAskAgainMs << doublings);
+        const std::uint64_t retry_ms = scaled_timeout_ms(mesh_limits::kAskAgainMs, round_trip_ms, RoundTrips::retry);
+        return now_ms >= follower.asked_ms + (retry_ms << doublings);
     }
-    const std::uint64_t silence_ms = std::max(mesh_limits::kAskSilentMs, 2 * follower.longest_gap_ms);
+    const std::uint64_t silence_ms = std::max(
+        scaled_timeout_ms(mesh_limits::kAskSilentMs, round_trip_ms, RoundTrips::stall), 2 * follower.longest_gap_ms);
     return now_ms >= std::max(follower.heard_ms, follower.asked_ms) + (follower.unanswered == 0 ? 1 : 2) * silence_ms;
 }
 
@@ -99,7 +101,8 @@ void Follower::review(Now now, Partition& partition) {
         follower.is_fed = false;
         cluster_.membership().on_silence(now.monotonic_ms, partition.role->chosen->leader);
     }
-    if (is_follow_due(follower, now.monotonic_ms)) request_records(now, partition);
+    const std::uint64_t round_trip_ms = cluster_.links().round_trip_ms(partition.role->chosen->leader);
+    if (is_follow_due(follower, now.monotonic_ms, round_trip_ms)) request_records(now, partition);
     appender_.tick_watermark(now, partition);
 }
 
@@ -227,8 +230,10 @@ void Follower::store_chunk(Now now, Partition& partition, const Chunk& chunk, co
     for (const SharedBytes& frame : frames) is_stored = is_stored && store_frame(now, topic, partition, frame);
     if (!is_stored) {
         ++counters_.gaps;
-        const std::uint64_t response_ms =
-            std::clamp(2 * follower.longest_gap_ms, mesh_limits::kAskAgainMs, mesh_limits::kAskSilentMs);
+        const std::uint64_t response_ms = cluster_.links().timeout_ms(
+            partition.role->chosen->leader,
+            std::clamp(2 * follower.longest_gap_ms, mesh_limits::kAskAgainMs, mesh_limits::kAskSilentMs),
+            RoundTrips::prompt);
         if (now.monotonic_ms >= follower.asked_ms + response_ms) request_records(now, partition);
         return;
     }

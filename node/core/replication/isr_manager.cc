@@ -27,7 +27,7 @@ void IsrManager::review(Now now, Partition& partition) {
                                  });
     }
     if (const auto leaving = replica_to_remove(now, *role.leader)) return shrink(now, partition, *leaving);
-    if (const auto joining = replicas.ready_to_join(now.monotonic_ms, options_.replica_lag_ms)) {
+    if (const auto joining = replicas.ready_to_join(now.monotonic_ms, max_lag_ms(chosen))) {
         expand(now, partition, *joining);
     }
 }
@@ -40,7 +40,11 @@ std::optional<Replica> IsrManager::replica_to_remove(Now now, const LeaderRole& 
         const bool blocks = cluster_.can_store(options_.node_id) && !cluster_.can_store(each.node);
         if (blocks || cluster_.is_gone(now, each.node) || follows_with_other_log(leader, each)) leaving = each;
     }
-    return leaving ? leaving : leader.replicas.lagging(now.monotonic_ms, options_.replica_lag_ms);
+    return leaving ? leaving : leader.replicas.lagging(now.monotonic_ms, max_lag_ms(leader.replicas.chosen()));
+}
+
+std::uint64_t IsrManager::max_lag_ms(const PartitionRegister& chosen) const {
+    return isr_timeout_ms(cluster_, chosen, options_.replica_lag_ms, RoundTrips::failure);
 }
 
 void IsrManager::shrink(Now now, Partition& partition, Replica replica) {
@@ -50,7 +54,7 @@ void IsrManager::shrink(Now now, Partition& partition, Replica replica) {
         return current ? remove_from_isr(*current, epoch, nonce, replica) : std::nullopt;
     };
     const auto next = change(replicas.chosen());
-    if (!next) return;
+    if (!next || !proposer_.admit(partition)) return;
     ++counters_.isr_shrinks;
     replicas.on_isr_proposed(next->isr);
     proposer_.propose(now, partition, change);
@@ -69,7 +73,7 @@ void IsrManager::expand(Now now, Partition& partition, Replica replica) {
     const Epoch epoch = replicas.chosen().epoch;
     const std::uint64_t nonce = replicas.chosen().leader_nonce;
     const auto next = add_to_isr(replicas.chosen(), epoch, nonce, replica);
-    if (!next) return;
+    if (!next || !proposer_.admit(partition)) return;
     ++counters_.isr_grows;
     replicas.on_isr_proposed(next->isr);
     const std::size_t all = catalogue_.find(partition.id.topic)->description.replicas;

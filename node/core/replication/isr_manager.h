@@ -21,6 +21,7 @@ class IsrManager {
 
   private:
     std::optional<Replica> replica_to_remove(Now now, const LeaderRole& leader) const;
+    std::uint64_t max_lag_ms(const PartitionRegister& chosen) const;
     void shrink(Now now, Partition& partition, Replica replica);
     void expand(Now now, Partition& partition, Replica replica);
 

@@ -8,6 +8,12 @@
 #include "node/core/log/placement.h"
 
 namespace sedge::node {
+namespace {
+
+// However long the links are, the node must leave before the event loop's limit for a shutdown.
+constexpr std::uint64_t kMaxShutdownTransferMs = 20'000;
+
+}  // namespace
 
 LeadershipTransfer::LeadershipTransfer(const BrokerOptions& options, const Lifecycle& lifecycle,
                                        const Catalogue& catalogue, Cluster& cluster, const WriteQueue& writes,
@@ -66,7 +72,8 @@ bool LeadershipTransfer::successors_have_all(Now now, const Partition& partition
 bool LeadershipTransfer::takes_records(Now now, const LeaderRole& leader) const {
     if (leader.gives_way_since_ms == 0) return true;
     return cluster_.can_store(options_.node_id) &&
-           now.monotonic_ms >= leader.gives_way_since_ms + mesh_limits::kDrainMs;
+           now.monotonic_ms >= leader.gives_way_since_ms +
+                                   cluster_.links().slowest_timeout_ms(mesh_limits::kDrainMs, RoundTrips::stall);
 }
 
 // A leader that cannot store stays if no other replica can either, and rejects the records that do not fit.
@@ -81,10 +88,13 @@ void LeadershipTransfer::review(Now now, Partition& partition) {
     if (!is_forced && !leader.hands_back) return cancel();
     if (leader.gives_way_since_ms == 0) leader.gives_way_since_ms = now.monotonic_ms;
     if (!successors_have_all(now, partition)) {
-        const std::uint64_t patience_ms = is_forced ? mesh_limits::kDrainMs : mesh_limits::kHandBackMs;
+        const std::uint64_t patience_ms =
+            isr_timeout_ms(cluster_, leader.replicas.chosen(),
+                           is_forced ? mesh_limits::kDrainMs : mesh_limits::kHandBackMs, RoundTrips::retry);
         if (now.monotonic_ms < leader.gives_way_since_ms + patience_ms) return;
         if (!is_forced) return cancel();  // restore_preferred() tries again later
     }
+    if (is_forced && !proposer_.admit(partition)) return;
     ++(is_forced ? counters_.resignations : counters_.handovers);
     resign(now, partition);
 }
@@ -98,6 +108,9 @@ void LeadershipTransfer::restore_preferred(Now now, const Topic& topic, Partitio
     const Member* preferred = cluster_.member(names.front());
     if (preferred == nullptr || preferred->state != MemberState::alive || !cluster_.can_store(preferred->id)) return;
     if (std::ranges::count(role.leader->replicas.chosen().isr, preferred->id, &Replica::node) == 0) return;
+    const std::uint64_t timeout_ms =
+        cluster_.links().timeout_ms(preferred->id, mesh_limits::kDrainMs, RoundTrips::failure);
+    if (!proposer_.pacer().admit_handover(now.monotonic_ms, partition.id, timeout_ms)) return;
     role.since_ms = now.monotonic_ms;  // a failed transfer is not repeated at once
     role.leader->hands_back = true;
     review(now, partition);
@@ -105,6 +118,11 @@ void LeadershipTransfer::restore_preferred(Now now, const Topic& topic, Partitio
 
 void LeadershipTransfer::on_progress(Now now, Partition& partition) {
     if (partition.role->leader->hands_back) review(now, partition);
+    if (lifecycle_.is_shutting_down() && partition.role->chosen->isr.size() > 1) resign_when_drained(now, partition);
+}
+
+void LeadershipTransfer::on_turn(Now now, Partition& partition) {
+    review(now, partition);
     if (lifecycle_.is_shutting_down() && partition.role->chosen->isr.size() > 1) resign_when_drained(now, partition);
 }
 
@@ -121,8 +139,11 @@ void LeadershipTransfer::resign(Now now, Partition& partition) {
 // A successor would truncate the acks=leader records that it lacks. The node takes no more records, so the successors
 // soon have all; but clients wait meanwhile, so the wait is short.
 void LeadershipTransfer::resign_when_drained(Now now, Partition& partition) {
-    const bool is_late = now.monotonic_ms >= shutdown_began_ms_ + mesh_limits::kHandBackMs;
-    if (!partition.role->is_asking && (is_late || successors_have_all(now, partition))) resign(now, partition);
+    if (partition.role->is_asking) return;
+    const bool is_late =
+        now.monotonic_ms >= shutdown_began_ms_ + isr_timeout_ms(cluster_, *partition.role->chosen,
+                                                                mesh_limits::kHandBackMs, RoundTrips::retry);
+    if ((is_late || successors_have_all(now, partition)) && proposer_.admit(partition)) resign(now, partition);
 }
 
 bool LeadershipTransfer::resign_all(Now now) {
@@ -136,7 +157,8 @@ bool LeadershipTransfer::resign_all(Now now) {
             resign_when_drained(now, *partition);
         }
     }
-    return is_done || now.monotonic_ms >= shutdown_began_ms_ + mesh_limits::kHandOverMs;
+    const std::uint64_t wait_ms = cluster_.links().slowest_timeout_ms(mesh_limits::kHandOverMs, RoundTrips::failure);
+    return is_done || now.monotonic_ms >= shutdown_began_ms_ + std::min(wait_ms, kMaxShutdownTransferMs);
 }
 
 }  // namespace sedge::node

@@ -35,6 +35,8 @@ class LeadershipTransfer {
     void restore_preferred(Now now, const Topic& topic, Partition& partition);
     // A follower has acknowledged records. A transfer that waited for them goes on at once, because clients wait.
     void on_progress(Now now, Partition& partition);
+    // The partition's turn to propose has come; see PartitionProposer::admit().
+    void on_turn(Now now, Partition& partition);
     // Resigns at once. Any replica of the ISR may take over.
     void resign(Now now, Partition& partition);
 

@@ -44,14 +44,17 @@ bool LogComparer::compare(Now now, const Topic& topic, Partition& partition) {
     for (const Replica& each : role.chosen->isr) {
         if (each.node != options_.node_id) witnesses.push_back(witness_of(now, topic, partition, each));
     }
+    const std::uint64_t all_reports_ms =
+        isr_timeout_ms(cluster_, *role.chosen, LogComparison::kAllReportsMs, RoundTrips::stall);
     const auto decision = role.comparison.decide(now.monotonic_ms, role.chosen->epoch, position_of(partition),
-                                                 witnesses, options_.isr_wait_ms);
+                                                 witnesses, options_.isr_wait_ms, all_reports_ms);
     if (decision.action == Action::lead) return true;
     if (decision.action == Action::lead_unclean) {
-        lead_unclean(now, partition);
+        if (proposer_.admit(partition)) lead_unclean(now, partition);
     } else if (decision.action != Action::wait && now.monotonic_ms >= role.next_question_ms) {
         // The more complete log would not take over if it is damaged, and a Follow message does not say so.
-        role.next_question_ms = now.monotonic_ms + mesh_limits::kAskAgainMs;
+        role.next_question_ms =
+            now.monotonic_ms + cluster_.links().timeout_ms(decision.better, mesh_limits::kAskAgainMs);
         role.better_log = decision.better;
         Buffer question;
         encode_log_question(partition.id, question);
@@ -100,7 +103,8 @@ bool LogComparer::on_log_state(Now now, Partition& partition, NodeId from, const
         role.comparison.disregard(from);
         return true;
     }
-    role.comparison.on_yielded(now.monotonic_ms);
+    role.comparison.on_yielded(now.monotonic_ms,
+                               cluster_.links().timeout_ms(from, LogComparison::kStandBackMs, RoundTrips::failure));
     ++counters_.yields;
     proposer_.resign(now, partition, role.chosen->epoch);
     return false;

@@ -21,7 +21,9 @@ bool PartitionDirectory::follows_closely(Now now, const Partition& partition) co
     const ReplicaRole* role = partition.role.get();
     return role != nullptr && role->follower && role->follower->accepted &&
            role->chosen->in_sync(own_replica(options_, partition)) &&
-           now.monotonic_ms < role->follower->heard_ms + mesh_limits::kSilenceMs;
+           now.monotonic_ms <
+               role->follower->heard_ms +
+                   cluster_.links().timeout_ms(role->chosen->leader, mesh_limits::kSilenceMs, RoundTrips::stall);
 }
 
 std::optional<NodeId> PartitionDirectory::leader_of(const Topic& topic, PartitionIndex index) const {

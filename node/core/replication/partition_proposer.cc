@@ -8,6 +8,16 @@
 
 namespace sedge::node {
 
+std::uint64_t isr_timeout_ms(const Cluster& cluster, const PartitionRegister& chosen, std::uint64_t at_least_ms,
+                             RoundTrips count) {
+    // Every partition asks at every review, and on a LAN no link is long enough to matter.
+    if (cluster.links().slowest_timeout_ms(at_least_ms, count) == at_least_ms) return at_least_ms;
+    for (const Replica& each : chosen.isr) {
+        if (each.node != chosen.leader) at_least_ms = cluster.links().timeout_ms(each.node, at_least_ms, count);
+    }
+    return at_least_ms;
+}
+
 std::optional<PartitionRegister> partition_register_in(const RegisterValue& value) {
     return value.empty() ? std::nullopt : decode_partition_register(value);
 }
@@ -15,6 +25,7 @@ std::optional<PartitionRegister> partition_register_in(const RegisterValue& valu
 void PartitionProposer::propose(Now now, Partition& partition, Change change) {
     ReplicaRole& role = *partition.role;
     role.is_asking = true;
+    pacer_.on_proposed();
     // A proposal that succeeds also proves the leadership for a round; see leader_lease.h.
     if (role.leader) role.asked_round = ++role.leader->round;
     cluster_.change_register(
@@ -26,7 +37,8 @@ void PartitionProposer::propose(Now now, Partition& partition, Change change) {
             encode_partition_register(*next, value);
             return value;
         },
-        [this, id = partition.id](Now later, const RegisterValue& value) {
+        [this, id = partition.id, began_ms = now.monotonic_ms](Now later, const RegisterValue& value) {
+            pacer_.on_decided(later.monotonic_ms - began_ms);
             Partition* changed = catalogue_.find(id);
             if (changed == nullptr || changed->role == nullptr) return;
             changed->role->is_asking = false;

@@ -7,6 +7,7 @@
 
 #include "node/core/cluster/cluster.h"
 #include "node/core/log/catalogue.h"
+#include "node/core/replication/election_pacer.h"
 
 namespace sedge::node {
 
@@ -23,7 +24,17 @@ class PartitionProposer {
     using Change = std::function<std::optional<PartitionRegister>(const std::optional<PartitionRegister>&)>;
 
     PartitionProposer(const BrokerOptions& options, Catalogue& catalogue, Cluster& cluster, ProposalListener& listener)
-        : options_(options), catalogue_(catalogue), cluster_(cluster), listener_(listener) {}
+        : options_(options),
+          catalogue_(catalogue),
+          cluster_(cluster),
+          listener_(listener),
+          pacer_(options.min_concurrent_elections) {}
+
+    // Ask before any proposal that thousands of partitions may need at once. After false, the partition is reviewed
+    // again when its turn has come.
+    bool admit(const Partition& partition) { return pacer_.admit(partition.id); }
+    ElectionPacer& pacer() { return pacer_; }
+    const ElectionPacer& pacer() const { return pacer_; }
 
     void propose(Now now, Partition& partition, Change change);
     // Learns the value from a majority of the voters.
@@ -36,7 +47,12 @@ class PartitionProposer {
     Catalogue& catalogue_;
     Cluster& cluster_;
     ProposalListener& listener_;
+    ElectionPacer pacer_;
 };
+
+// The longest time-out towards any other member of the ISR.
+std::uint64_t isr_timeout_ms(const Cluster& cluster, const PartitionRegister& chosen, std::uint64_t at_least_ms,
+                             RoundTrips count);
 
 // nullopt for an empty or invalid value.
 std::optional<PartitionRegister> partition_register_in(const RegisterValue& value);

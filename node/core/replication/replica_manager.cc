@@ -30,7 +30,7 @@ ReplicaManager::ReplicaManager(const BrokerOptions& options, const Lifecycle& li
       stream_(catalogue, cluster, reads, catch_up_, outbox_, publisher, damage_, listeners_, counters_),
       heartbeats_(options, catalogue, cluster, peers, stream_),
       lease_(options, timer_, stream_),
-      delayed_(options, catalogue, responder, proposer_, lease_, listeners_, counters_),
+      delayed_(options, catalogue, cluster, responder, proposer_, lease_, listeners_, counters_),
       isr_(options, catalogue, cluster, proposer_, counters_),
       leader_(options, cluster, appender, transfer_, stream_, delayed_, isr_, listeners_),
       follower_(options, catalogue, cluster, reads, writes, appender, catch_up_, outbox_, listeners_, counters_),
@@ -95,6 +95,8 @@ void ReplicaManager::on_partition_register(Now now, const PartitionId& id, ByteV
     const Replica self = own_replica(options_, *partition);
     const bool has_left_isr = role.chosen && role.chosen->in_sync(self) && !chosen->in_sync(self);
     listeners_.registers->on_register(now, *partition, *chosen);
+    if (!chosen->resigned) proposer_.pacer().on_changed_by(now.monotonic_ms, chosen->leader);
+    if (chosen->epoch > role.epoch) proposer_.pacer().end_handover(id);
     role.chosen = std::move(*chosen);
     role.was_read = true;
     review_role(now, *partition);
@@ -109,6 +111,15 @@ void ReplicaManager::on_proposal_finished(Now now, Partition& partition, const R
     const ChosenValue* known = cluster_.registers().known(partition_key(partition.id));
     on_partition_register(now, partition.id, known == nullptr ? value : known->value);
     if (!partition.role->chosen) review_role(now, partition);
+}
+
+void ReplicaManager::resume_elections(Now now) {
+    while (const auto id = proposer_.pacer().next()) {
+        Partition* partition = catalogue_.find(*id);
+        if (partition == nullptr || partition->role == nullptr) continue;
+        review_role(now, *partition);
+        if (partition->role->leads()) transfer_.on_turn(now, *partition);
+    }
 }
 
 void ReplicaManager::review_role(Now now, Partition& partition) {

@@ -83,6 +83,8 @@ class ReplicaManager final : public AppendListener, public AdmissionListener, pr
     // Reviews the roles if that is due, and continues a shutdown.
     void on_tick(Now now);
     std::uint64_t next_tick_ms() const;
+    // Reviews the partitions whose turn to propose has come. Call it after proposals have finished.
+    void resume_elections(Now now);
     // Queues new records for the followers. Call it after WriteQueue::submit().
     void stream(Now now) { stream_.run(now); }
     // Sends the queued messages.
@@ -97,6 +99,7 @@ class ReplicaManager final : public AppendListener, public AdmissionListener, pr
     void add_election_problems(Now now, std::vector<HealthProblem>& all) const { comparer_.add_problems(now, all); }
     void add_disk_problems(std::vector<HealthProblem>& all) const { transfer_.add_disk_problems(all); }
     void add_damage_problems(std::vector<HealthProblem>& all) const { damage_.add_problems(all); }
+    std::size_t waiting_elections() const { return proposer_.pacer().waiting(); }
     const ReplicaCounters& counters() const { return counters_; }
 
   private:

@@ -326,7 +326,8 @@ void ReplicaStream::review(Now now, Partition& partition) {
         if (is_silent && cluster_.is_gone(now, node)) drop_follower(now, node, partition);
     }
     for (auto& [node, cursor] : cursors) {
-        const bool is_stuck = !cursor.in_flight.empty() && now.monotonic_ms >= cursor.heard_ms + cursor.resend_after_ms;
+        const std::uint64_t resend_ms = cluster_.links().timeout_ms(node, cursor.resend_after_ms, RoundTrips::stall);
+        const bool is_stuck = !cursor.in_flight.empty() && now.monotonic_ms >= cursor.heard_ms + resend_ms;
         if (is_stuck) {
             rewind_cursor(cursor);
             cursor.heard_ms = now.monotonic_ms;

@@ -104,7 +104,7 @@ void UncleanRecovery::begin(Now now, const PartitionId& id, std::uint64_t ticket
     Recovery& recovery = recoveries_[id];
     recovery.ticket = ticket;
     recovery.only_damaged = only_damaged;
-    if (ticket != 0) recovery.cancel_ms = now.monotonic_ms + mesh_limits::kConfirmWithinMs;
+    if (ticket != 0) recovery.cancel_ms = now.monotonic_ms + cluster_.request_timeout_ms();
     const auto then = [this, id, is_over = recovery.is_over](Now later, const RegisterValue& value) {
         if (!*is_over) request_logs(later, id, value);
     };
@@ -117,7 +117,8 @@ void UncleanRecovery::request_logs(Now now, const PartitionId& id, const Registe
     recovery.lost = partition_register_in(value);
     // A partition that has never been led has lost nothing.
     if (topic == nullptr || !recovery.lost) return finish(id, {});
-    recovery.decide_ms = now.monotonic_ms + mesh_limits::kAskForLogsMs;
+    recovery.decide_ms =
+        now.monotonic_ms + cluster_.links().slowest_timeout_ms(mesh_limits::kAskForLogsMs, RoundTrips::stall);
     Buffer question;
     encode_log_question(id, question);
     for (const Member& each : cluster_.members()) {

@@ -37,7 +37,9 @@ Status Forwarder::forward(Now now, const ConnectionId& from, std::uint64_t corre
     std::vector<SharedBytes> frames;
     frames.reserve(count);
     for (std::size_t i = 0; i < count; ++i) frames.push_back(message.share(i));
-    const std::uint64_t deadline_ms = now.monotonic_ms + hop.wait_ms + mesh_limits::kForwardPatienceMs;
+    const std::uint64_t deadline_ms =
+        now.monotonic_ms + hop.wait_ms +
+        cluster_.links().slowest_timeout_ms(mesh_limits::kForwardPatienceMs, RoundTrips::forwarded);
     const std::uint64_t ticket =
         hop.expects_response ? track({hop.to, deadline_ms, from, correlation_id, is_long_poll}) : 0;
     send(hop.to, ticket, std::move(frames));

@@ -134,7 +134,7 @@ void MetadataService::on_describe_topic(Now now, const ConnectionId& from, std::
     if (leaders.empty() || !forwarder_.has_capacity_for(leaders.size()))
         return responder_.respond(from, correlation_id, TopicResponse{describer_.details(*topic)});
     const std::uint64_t query =
-        forwarder_.query(now.monotonic_ms + mesh_limits::kDescribePatienceMs, leaders, correlation_id, request, *this);
+        forwarder_.query(now.monotonic_ms + cluster_.query_timeout_ms(), leaders, correlation_id, request, *this);
     pending_.emplace(query, PendingDescription{from, correlation_id, topic->description.id, leaders.size(), {}});
 }
 

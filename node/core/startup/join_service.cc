@@ -30,8 +30,10 @@ bool JoinService::on_join_request(Now now, const PeerEnvelope& envelope) {
     const bool is_name_taken = namesake != nullptr && namesake->id != joiner.id && namesake->is_living();
     notes_.on_join_request(now.monotonic_ms, joiner, is_name_taken);
     // A node that is starting only remembers who was alive, and a namesake at the joiner's own address is about to be
-    // found dead. In both cases the joiner gets no response, and retries.
-    if (is_name_taken && (!lifecycle_.may_replicate() || namesake->facts.peer_address == address)) return true;
+    // found dead, as a suspect may be. In these cases the joiner gets no response, and retries.
+    if (is_name_taken && (!lifecycle_.may_replicate() || namesake->facts.peer_address == address ||
+                          namesake->state == MemberState::suspect))
+        return true;
     JoinAnswer response;
     response.refused = reason_to_reject(joiner, is_name_taken);
     if (response.refused.empty()) {

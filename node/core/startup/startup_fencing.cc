@@ -213,7 +213,9 @@ bool StartupFencing::has_copied_votes(Now now) {
         return is_dead_voter && (is_early || check_in_->has_answer_of(each.id));
     });
     const bool has_all = cluster_.registers().copy_votes(now.monotonic_ms, understands) && !awaits_refutation;
-    if (has_all || now.monotonic_ms >= *copies_votes_since_ms_ + life_limits::kCopyVotesMs) return true;
+    if (has_all || now.monotonic_ms >= *copies_votes_since_ms_ + cluster_.links().slowest_timeout_ms(
+                                                                     life_limits::kCopyVotesMs, RoundTrips::request))
+        return true;
     next_step_ms_ = std::min(next_step_ms_, now.monotonic_ms + life_limits::kAskAgainMs);
     return false;
 }
@@ -227,7 +229,8 @@ bool StartupFencing::is_acceptor_needed() const {
 // The mesh needs this acceptor although it has forgotten votes. It learns the peers' values before it votes again.
 void StartupFencing::recall_registers(Now now) {
     cluster_.registers().recall(cluster_.living_peers());
-    listens_until_ms_ = next_step_ms_ = now.monotonic_ms + life_limits::kRecallMs;
+    listens_until_ms_ = next_step_ms_ =
+        now.monotonic_ms + cluster_.links().slowest_timeout_ms(life_limits::kRecallMs, RoundTrips::stall);
 }
 
 // --- Claiming the node's register ---
@@ -305,7 +308,8 @@ void StartupFencing::on_claim_decided(Now now, const std::optional<NodeLife>& ch
     stale_->keeps_logs = false;
     if (chosen->peer_address != options_.peer_address) {
         requester_.set_other_address(chosen->peer_address);
-        listens_until_ms_ = now.monotonic_ms + life_limits::kOtherLifeMs;
+        listens_until_ms_ =
+            now.monotonic_ms + cluster_.links().slowest_timeout_ms(life_limits::kOtherLifeMs, RoundTrips::stall);
     }
     begin_checking(now, false);
 }
@@ -315,7 +319,7 @@ void StartupFencing::finish(Now now) {
     next_step_ms_ = now.monotonic_ms + life_limits::kAskAgainMs;
     if (stale_ && !renew_disk(now)) return;
     lifecycle_.advance_to(Stage::admitted);
-    next_step_ms_ = now.monotonic_ms + life_limits::kNewsMs;
+    next_step_ms_ = now.monotonic_ms + cluster_.links().slowest_timeout_ms(life_limits::kNewsMs);
     disks_.end_fencing(now);
     Registers& registers = cluster_.registers();
     // The node that responded first may have just started itself, and know no topics. A voter has taken part in this

@@ -23,7 +23,7 @@ void TopicProposer::propose(Now now, const ConnectionId& from, std::uint64_t cor
                                  {ErrorCode::busy, "too many requests wait; wait for their answers first"});
     const auto is_over = std::make_shared<bool>(false);
     pending_.push_back(
-        {from, correlation_id, now.monotonic_ms + mesh_limits::kConfirmWithinMs, is_over, proposal.new_partitions});
+        {from, correlation_id, now.monotonic_ms + cluster_.request_timeout_ms(), is_over, proposal.new_partitions});
     cluster_.change_register(
         now, topic_key(proposal.topic),
         [change = std::move(proposal.change)](const RegisterValue& current) -> std::optional<RegisterValue> {

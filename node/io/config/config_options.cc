@@ -285,7 +285,7 @@ const std::array kOptions{
     ConfigOption{"probe_interval", "--probe-interval", Kind::one, "DURATION", "how often another node is asked whether it lives",
                  set_gossip_ms<&M::probe_interval_ms, 20, 60'000>, show_gossip_ms<&M::probe_interval_ms>},
     ConfigOption{"probe_timeout", "--probe-timeout", Kind::one, "DURATION",
-                 "how long it may take to answer; more than a round trip on the slowest link, less than probe_interval",
+                 "how long it may take to answer, or longer on a long link; less than probe_interval",
                  set_gossip_ms<&M::ping_timeout_ms, 10, 30'000>, show_gossip_ms<&M::ping_timeout_ms>},
     ConfigOption{"broken_connection_timeout", "--broken-connection-timeout", Kind::one, "DURATION",
                  "a node whose connection broke counts as dead after it, unless it answers",

@@ -17,7 +17,10 @@ constexpr std::size_t kMostMessageBytes = 5 * limits::kMaxFrameBytes;  // with a
 constexpr std::size_t kCountedBytes = 1024;  // smaller messages are bounded by their number
 constexpr int kZmqSocketsPerLink = 4;  // the DEALER, the two ends of its monitor, and room for those that are closing
 
-PeerLane lane_of(const SendPeer& message) { return message.is_bulk ? PeerLane::bulk : PeerLane::control; }
+PeerLane lane_of(const SendPeer& message) {
+    if (message.is_probe) return PeerLane::probe;
+    return message.is_bulk ? PeerLane::bulk : PeerLane::control;
+}
 
 // Counts a message's bytes as waiting until zmq lets go of its frames.
 class Receipt {
@@ -119,6 +122,11 @@ PeerTransport::Link* PeerTransport::link_to(const SendPeer& message, std::uint64
     }
     link->second.node = message.to;
     link->second.used_ms = now_ms;
+    if (message.is_probe && !link->second.dealer->is_connected()) {
+        // Each lane reconnects on its own. A peer that is back on the other one must not miss its probes meanwhile.
+        const auto control = links_.find({message.address, PeerLane::control});
+        if (control != links_.end() && control->second.dealer->is_connected()) return &control->second;
+    }
     return &link->second;
 }
 

@@ -1,5 +1,5 @@
-// The sockets between nodes: one ROUTER that receives, and for each peer that this node has something to say to a DEALER for records and one for
-// all else. Event loop only.
+// The sockets between nodes: one ROUTER that receives, and for each peer that this node has something to say to a DEALER for each
+// PeerLane. Event loop only.
 //
 // Nothing is promised of a message: it may be lost, late or doubled. The core asks again for whatever it needs.
 #pragma once
@@ -24,9 +24,9 @@
 
 namespace sedge::node {
 
-// Each kind of traffic to a peer has a connection of its own, so that votes never wait behind records.
-enum class PeerLane : std::uint8_t { control, bulk };
-constexpr std::size_t kPeerLanes = 2;
+// Each kind of traffic to a peer has a connection of its own, so that votes never wait behind records, nor probes behind votes.
+enum class PeerLane : std::uint8_t { control, bulk, probe };
+constexpr std::size_t kPeerLanes = 3;
 constexpr std::size_t kMaxIncomingPeers = kPeerLanes * limits::kMaxNodes;  // connections from other nodes; more have to wait
 
 struct PeerTransportOptions {

@@ -34,6 +34,9 @@ class GossipWorld {
     void kill(std::uint64_t id) { nodes_.erase(id); }
     Membership& at(std::uint64_t id) { return *nodes_.at(id); }
     void cut_off(std::set<std::uint64_t> side) { side_ = std::move(side); }
+    void set_delay(std::uint64_t one_way_ms) { delay_ms_ = one_way_ms; }
+    // No node runs meanwhile, and the messages wait.
+    void pause_all(std::uint64_t time_ms) { now_ms_ += time_ms; }
 
     // Runs until `reached` holds; false when it does not within `limit_ms`.
     template <class Condition>
@@ -77,7 +80,7 @@ class GossipWorld {
         for (const auto& outgoing : node.take_messages()) {
             Buffer bytes;
             encode_gossip(outgoing.message, bytes);
-            letters_.push_back({from, outgoing.to.value, now_ms_ + 1 + random_.below(20), std::move(bytes)});
+            letters_.push_back({from, outgoing.to.value, now_ms_ + delay_ms_ + random_.below(20), std::move(bytes)});
         }
         for (const auto& change : node.take_changes()) deaths_ += change.now.state == MemberState::dead ? 1 : 0;
     }
@@ -103,6 +106,7 @@ class GossipWorld {
     std::uint32_t loss_percent_;
     std::uint64_t tombstone_ms_;
     std::uint64_t now_ms_ = 0;
+    std::uint64_t delay_ms_ = 1;
     std::size_t deaths_ = 0;
     std::map<std::uint64_t, std::unique_ptr<Membership>> nodes_;
     std::set<std::uint64_t> side_;
@@ -185,6 +189,47 @@ TEST_CASE("a healthy mesh with lossy links sees no deaths", "[membership]") {
         deaths += world.deaths_seen();
     }
     CHECK(deaths == 0);
+}
+
+TEST_CASE("long links see no deaths from the first probe on, and a failure is still detected", "[membership]") {
+    for (const std::uint64_t one_way_ms : {50u, 200u, 600u}) {
+        INFO("one way " << one_way_ms);
+        GossipWorld world(one_way_ms, 3, 5);
+        world.set_delay(one_way_ms);
+        world.run_until(60'000, [] { return false; });
+        CHECK(world.deaths_seen() == 0);
+        world.kill(3);
+        CHECK(world.run_until(60 * one_way_ms + 2'000, [&] { return world.all_see(3, MemberState::dead); }));
+    }
+}
+
+TEST_CASE("failure detection is fast again soon after a link has become short", "[membership]") {
+    GossipWorld world(1, 3, 0);
+    world.set_delay(200);
+    world.run_until(10'000, [] { return false; });
+    world.set_delay(1);
+    world.run_until(2'000, [] { return false; });
+    world.kill(3);
+    CHECK(world.run_until(1'300, [&] { return world.all_see(3, MemberState::dead); }));
+}
+
+TEST_CASE("a node does not count its own pause against a suspect", "[membership]") {
+    GossipWorld world(2, 3, 0);
+    world.run_until(5'000, [] { return false; });
+    world.at(1).on_connection_lost(world.now_ms(), NodeId{3});
+    world.pause_all(3'000);
+    world.run_until(5'000, [] { return false; });
+    CHECK(world.deaths_seen() == 0);
+}
+
+TEST_CASE("a node that is always late still detects a failure", "[membership]") {
+    GossipWorld world(2, 2, 0);
+    world.run_until(5'000, [] { return false; });
+    world.kill(2);
+    CHECK(world.run_until(60'000, [&] {
+        world.pause_all(400);
+        return world.all_see(2, MemberState::dead);
+    }));
 }
 
 TEST_CASE("halves that called each other dead find together again", "[membership]") {

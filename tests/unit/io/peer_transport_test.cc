@@ -213,6 +213,33 @@ TEST_CASE("those who knock too often have to wait", "[peer_transport]") {
     CHECK(as_text(message.bytes(0)) == "late");
 }
 
+TEST_CASE("a probe overtakes a backlog of votes", "[peer_transport]") {
+    const auto a = open_transport();
+    const auto b = open_transport();
+    const auto send_probe = [&] {
+        SendPeer probe = message_to(*b, "probe");
+        probe.is_probe = true;
+        a->send(std::move(probe), 1);
+    };
+    std::vector<NodeId> lost;
+    ZmqInbound message;
+    send_probe();
+    REQUIRE(connect(*a, *b, lost));
+    REQUIRE(receive(*b, message));
+
+    constexpr std::size_t kVotes = 5'000;
+    for (std::size_t i = 0; i < kVotes; ++i) a->send(message_to(*b, "vote"), 1);
+    REQUIRE(until(*a, lost, [&] {
+        b->watch_links(1, [](NodeId) {});
+        return b->has_input();
+    }));
+    send_probe();
+    // One message is taken for each wait of the sender, so the votes last until the probe has arrived.
+    std::size_t taken = 0;
+    REQUIRE(until(*a, lost, [&] { return receive(*b, message) && (++taken, as_text(message.bytes(0)) == "probe"); }));
+    CHECK(taken < kVotes);
+}
+
 TEST_CASE("links that idle are closed", "[peer_transport]") {
     PeerTransportOptions options;
     options.idle_ms = 1'000;
