@@ -58,6 +58,11 @@ foreach(scenario blocked_stream overtaking)
     set_tests_properties(sim.${scenario} PROPERTIES TIMEOUT 600 LABELS "sim")
 endforeach()
 
+# Long lossy links, and a wide topic on slow nodes.
+add_test(NAME sim.long_links COMMAND sedge-mesh-sim --scenario long_links --seeds 12)
+add_test(NAME sim.wide_topic COMMAND sedge-mesh-sim --scenario wide_topic --seeds 2)
+set_tests_properties(sim.long_links sim.wide_topic PROPERTIES TIMEOUT 600 LABELS "sim")
+
 # Seeds that found bugs in the rules for restarted replicas and voters.
 foreach(seed 163 3029 10390 31346 31916)
     add_test(NAME sim.mesh_seed_${seed} COMMAND sedge-mesh-sim --seed ${seed})

@@ -11,9 +11,9 @@ from pathlib import Path
 from end_cleanly import end_cleanly
 from harness import Nodes
 
-from . import failover, growth, refill
+from . import distant, failover, growth, refill
 
-WORK = {**failover.WORK, **refill.WORK, **growth.WORK}
+WORK = {**failover.WORK, **refill.WORK, **growth.WORK, **distant.WORK}
 
 
 def parse_size(text):
@@ -54,6 +54,7 @@ def main():
     parser.add_argument("--rounds", type=int, default=100, help="how often the leader fails, or all nodes are restarted (100)")
     parser.add_argument("--size", type=parse_size, default="10GB", help="what a follower is refilled with (10GB)")
     parser.add_argument("--nodes", type=int, default=30, help="how far the mesh grows (30)")
+    parser.add_argument("--minutes", type=float, default=10, help="how long `distant` works over long links (10)")
     parser.add_argument("--old", help="an older build's sedged, for `upgraded` (default: scripts/build_release builds the released commit)")
     parser.add_argument("--dir", default=os.environ.get("SEDGE_SOAK_DIR", "."), type=Path, help="where the nodes keep their data meanwhile")
     options = parser.parse_args()

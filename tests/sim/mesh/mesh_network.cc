@@ -54,6 +54,7 @@ void MeshWorld::send_to_peer(std::size_t from, std::size_t to, Frames frames) {
     observe(link, *envelope);
     if (is_lost(link, envelope->kind)) return mark("messages lost");
     for (const Buffer& frame : frames) fingerprint_.add(frame);
+    if (links_ && !calm_) return send_over_slow_link(link, *envelope, std::move(frames));
     const bool is_reliable = calm_ || has_only_stream_faults(scenario_);
     const bool twice = !is_reliable && random_.per_mille(5);
     for (int copy = 0; copy < (twice ? 2 : 1); ++copy) {

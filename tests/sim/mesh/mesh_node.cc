@@ -113,6 +113,16 @@ void MeshNode::start(node::Now now, const std::vector<node::Member>& known, cons
     options.scrub_min_pause_ms = 3'000;
     options.group_log_bytes = 4'000;
     options.recent_bytes = random_.one_in(3) ? 0 : 1u << 20;
+    if (settings.has_default_timing) {
+        const node::BrokerOptions defaults;
+        options.membership = defaults.membership;
+        options.replica_lag_ms = defaults.replica_lag_ms;
+        options.restore_leader_ms = defaults.restore_leader_ms;
+        options.replace_voter_ms = defaults.replace_voter_ms;
+        options.segment_bytes = 8u << 20;  // a wide topic needs the room
+    }
+    if (bug_ == MeshBug::fixed_timeouts) options.membership.max_round_trip_ms = 0;
+    if (bug_ == MeshBug::unpaced_elections) options.min_concurrent_elections = SIZE_MAX;
     last_words_.clear();
     broker_ = std::make_unique<node::Broker>(options);
     restore();

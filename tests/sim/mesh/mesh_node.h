@@ -28,6 +28,7 @@ struct MeshSettings {
     std::size_t voters = 5;
     std::uint64_t isr_wait_ms = UINT64_MAX;
     std::uint64_t tombstone_ms = 24ull * 3600 * 1000;
+    bool has_default_timing = false;  // otherwise it is shortened, so that more happens in a run
 };
 
 // A copy of a node's disk, as it was at some time.

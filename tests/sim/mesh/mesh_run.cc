@@ -23,7 +23,7 @@ constexpr std::array kBugs{
     MeshBugName{MeshBug::endless_lease, "endless_lease"},
     MeshBugName{MeshBug::skip_checksum, "skip_checksum"},
     MeshBugName{MeshBug::forget_deletion, "forget_deletion"},
-    MeshBugName{MeshBug::trust_any_disk, "trust_any_disk"},
+    MeshBugName{MeshBug::trust_any_disk, "trust_any_disk", "old_disks"},
     MeshBugName{MeshBug::skip_repair, "skip_repair", "rot"},
     MeshBugName{MeshBug::refill_unverified, "refill_unverified", "rot"},
     MeshBugName{MeshBug::give_away_early, "give_away_early", "rebalance"},
@@ -33,6 +33,8 @@ constexpr std::array kBugs{
     MeshBugName{MeshBug::ignore_summaries, "ignore_summaries", "idle"},
     MeshBugName{MeshBug::quiet_unconfirmed, "quiet_unconfirmed", "idle"},
     MeshBugName{MeshBug::trust_own_clock, "trust_own_clock", "wrong_clock"},
+    MeshBugName{MeshBug::fixed_timeouts, "fixed_timeouts", "long_links"},
+    MeshBugName{MeshBug::unpaced_elections, "unpaced_elections", "wide_topic"},
 };
 
 }  // namespace

@@ -38,6 +38,8 @@ enum class MeshBug : std::uint8_t {
     ignore_summaries,         // a node does not act on a hash of the registers that differs from its own
     quiet_unconfirmed,        // a partition goes quiet although the follower has not heard its last offsets
     trust_own_clock,          // every node seems to confirm a wrong clock
+    fixed_timeouts,           // time-outs do not grow with the measured round trip
+    unpaced_elections,        // a node proposes for all partitions at once
 };
 
 struct MeshBugName {

@@ -102,12 +102,18 @@ std::span<const MeshScenario> scenarios() {
          "backups are put back into nodes, and copies run beside their originals: none passes for the newest disk",
          {{Fault::old_disk, 8}, {Fault::copied_disk, 4}, {Fault::crash, 4}, {Fault::blackout, 1}, {Fault::cut_links, 1}}, 3, 5, 20'000, 86'400'000, false,
          {"old disks put back", "copies refused"}},
+        {"long_links",
+         "links have a round trip of 400 ms and lose 5 % of their packets: only a node that has failed is declared dead",
+         {}, 3, 5, 75'000, 86'400'000, true, {"failures detected over slow links", "elections", "leaders restored"}, false, SlowLinks{true, 400, 50, 250'000, 0, 0}},
+        {"wide_topic",
+         "a wide topic gets its leaders, fails over and moves back while nodes take 4 ms a message: the other topics do not wait behind its votes",
+         {}, 3, 3, 60'000, 86'400'000, true, {"failures detected over slow links", "elections", "leaders restored"}, false, SlowLinks{false, 20, 0, 1'000'000, 4'000, 2'000}, 300},
     };
     return kAll;
 }
 
 bool has_only_stream_faults(const MeshScenario& scenario) {
-    return std::ranges::all_of(scenario.faults, [](const FaultWeight& each) { return each.fault == Fault::break_stream_port || each.fault == Fault::delay_lane; });
+    return !scenario.faults.empty() && std::ranges::all_of(scenario.faults, [](const FaultWeight& each) { return each.fault == Fault::break_stream_port || each.fault == Fault::delay_lane; });
 }
 
 const MeshScenario* find_scenario(std::string_view name) {

@@ -3,9 +3,12 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <string_view>
 #include <vector>
+
+#include "tests/sim/mesh/mesh_links.h"
 
 namespace sedge::sim {
 
@@ -53,6 +56,8 @@ struct MeshScenario {
     bool keeps_topics = false;                         // none is deleted
     std::vector<std::string_view> demands = {};        // marks that must have been set, over all its seeds
     bool has_group = false;                            // consumers who share the partitions
+    std::optional<SlowLinks> slow_links = {};          // see mesh_slow_links.cc
+    std::uint32_t wide_partitions = 0;                 // of one more topic, which has no clients
 };
 
 // Then the peer lane is as reliable as TCP, and the faults must not cost a follower its place in the ISR.

@@ -43,6 +43,7 @@ MeshWorld::MeshWorld(const MeshOptions& options)
     make_stream();
     make_topics();
     make_clients();
+    if (scenario_.slow_links) begin_slow_links();
 }
 
 std::unique_ptr<MeshNode> MeshWorld::make_node(std::size_t index) {
@@ -52,7 +53,10 @@ std::unique_ptr<MeshNode> MeshWorld::make_node(std::size_t index) {
     out.to_client = [this, index](const std::string& client, Buffer header, Buffer body) { send_to_client(index, client, std::move(header), std::move(body)); };
     out.on_written = [this](const node::JournalEntry& entry) { on_written(entry); };
     out.on_stored = [this, index](const node::JournalEntry& entry) { on_stored(index, entry); };
-    out.on_effects = [this](const node::Effects& effects) { EffectsFingerprint(fingerprint_).add(effects); };
+    out.on_effects = [this, index](const node::Effects& effects) {
+        EffectsFingerprint(fingerprint_).add(effects);
+        if (links_) check_deaths(index, effects);
+    };
     return std::make_unique<MeshNode>(index, random_.fork(), options_.bug, std::move(out));
 }
 
@@ -130,7 +134,7 @@ void MeshWorld::step() {
         return restart_later(node);
     }
     if (!node_at(node).last_words().empty()) return on_expelled(node);
-    if (++turns_ % 4 == 0) check_leaders(node_at(node));
+    if (++turns_ % (4 + scenario_.wide_partitions) == 0) check_leaders(node_at(node));
     if (node < nodes_.size() && (forgets_promise_ || fails_with_successor_)) watch_stories(node);
 }
 
@@ -159,7 +163,7 @@ void MeshWorld::end_stopped() {
 void MeshWorld::run() {
     // Some nodes join when others have long been at work.
     for (std::size_t i = 0; i < nodes_.size(); ++i) {
-        const bool is_late = i > 0 && random_.one_in(5);
+        const bool is_late = i > 0 && random_.one_in(5) && scenario_.wide_partitions == 0;
         if (is_late) mark("late joiners");
         if (is_late)
             restart_later(i, 15'000'000);

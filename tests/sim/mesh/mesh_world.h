@@ -57,6 +57,12 @@ class MeshWorld {
     Frames with_bug(Frames frames) const;
     std::optional<Buffer> payload_with_bug(const node::PeerEnvelope& envelope) const;
 
+    // --- Slow links (mesh_slow_links.cc) ---
+    void begin_slow_links();
+    void create_wide_topic();
+    void send_over_slow_link(const Link& link, const node::PeerEnvelope& envelope, Frames frames);
+    void check_deaths(std::size_t index, const node::Effects& effects);
+
     // --- Faults (mesh_faults.cc) ---
     void schedule_fault();
     void inject(Fault fault);
@@ -177,6 +183,8 @@ class MeshWorld {
     std::uint64_t peace_until_us_ = 0;  // no fault begins before
 
     std::unique_ptr<MeshStream> stream_;
+    std::optional<MeshLinks> links_;
+    std::pair<std::string, std::uint64_t> outage_;  // the node that may be declared dead, and until when
     std::set<Link> cut_;
     std::map<Link, std::uint64_t> stream_loss_per_mille_;
     std::uint64_t loss_per_mille_ = 0, delay_us_ = 2'000;
