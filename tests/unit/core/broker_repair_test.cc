@@ -1,4 +1,5 @@
 // Damaged replicas are found by readers and by the scrub, and repaired without discarding a last good copy.
+#include "node/core/log/replica_log.h"
 #include "node/core/replication/scrubber.h"
 #include "tests/unit/core/mesh_shell.h"
 
@@ -68,6 +69,23 @@ TEST_CASE("a follower repairs the damage that a reader meets, and keeps its log"
     CHECK(mesh.view_of(mesh.following).log == log);
     CHECK(mesh.until([&] { return mesh.is_healthy(); }));
     CHECK(mesh.metric(mesh.following, "sedge_repaired_records_total") == 2);
+}
+
+TEST_CASE("more damaged ranges than a log lists are all repaired without a scrub", "[broker_repair]") {
+    constexpr std::uint64_t kRanges = ReplicaLog::kMaxDamage + 20;
+    TwoCopies mesh;
+    for (std::uint64_t i = kRepairRecords; i < 2 * kRanges; ++i) {
+        REQUIRE(MeshShell::error(mesh.ask(mesh.witness, plain_record("t", "more"))) == ErrorCode::ok);
+    }
+    mesh.pass(2'000);
+    // While the other copy is away, the list fills up.
+    for (std::uint64_t i = 0; i < kRanges; ++i) mesh.damage(mesh.following, 2 * i);
+    mesh.read_at(mesh.following, 0);
+    mesh.kill(mesh.leading);
+    mesh.pass(20'000);
+    REQUIRE(mesh.node(mesh.following).damaged.size() == kRanges);
+    mesh.start(mesh.leading);
+    CHECK(mesh.until([&] { return mesh.is_repaired(); }, 120'000));
 }
 
 TEST_CASE("a leader and its follower that are damaged in different places repair each other", "[broker_repair]") {
