@@ -70,7 +70,7 @@ void ReplicaHeartbeats::send_for(Now now, Partition& partition, NodeId node, Fol
         follower.has_quiet_partition = true;
         // The time limits for retransmission and for lag must start at the next record, not at the last report.
         cursor.heard_ms = now.monotonic_ms;
-        replicas.on_follower_durable(now.monotonic_ms, {node, cursor.log}, cursor.acknowledged);
+        replicas.on_follower_durable(now.monotonic_ms, {node, cursor.log}, partition.end);
         if (!mismatched_.contains(node)) return;
     }
     stream_.send_heartbeat(node, partition, cursor);
@@ -79,7 +79,10 @@ void ReplicaHeartbeats::send_for(Now now, Partition& partition, NodeId node, Fol
 // If the partition could be quiet, this begins the round by which the follower confirms the offsets.
 bool ReplicaHeartbeats::is_quiet(Now now, Partition& partition, NodeId node, FollowerCursor& cursor) const {
     LeaderRole& leader = *partition.role->leader;
-    const bool holds_all = cursor.has_answered && cursor.acknowledged == partition.end && cursor.in_flight.empty();
+    // The cursor begins at the end of the follower's log, durable or not. Only a progress report proves durability.
+    const auto reported = leader.replicas.followers().find({node, cursor.log});
+    const bool is_durable = reported != leader.replicas.followers().end() && reported->second.end == partition.end;
+    const bool holds_all = is_durable && cursor.has_answered && cursor.in_flight.empty();
     // The leader needs reports from any other follower, to add it to the ISR again.
     const bool stays_in_sync = leader.replicas.chosen().in_sync({node, cursor.log}) && cluster_.can_store(node) &&
                                !cluster_.is_gone(now, node);

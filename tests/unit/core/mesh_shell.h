@@ -84,6 +84,7 @@ class MeshShell {
     std::map<std::size_t, std::string> software;          // of a node, from its next start on
     std::map<std::size_t, std::uint32_t> feature_level;   // the same
     std::uint64_t isr_wait_ms = BrokerOptions().isr_wait_ms;  // of nodes that start from then on
+    std::uint64_t replica_lag_ms = 1'000;                     // the same
 
     void start(std::size_t i) {
         Node& node = nodes_[i];
@@ -102,7 +103,7 @@ class MeshShell {
         options.random_seed = options.start_nonce;
         options.membership.probe_interval_ms = 200;
         options.membership.ping_timeout_ms = 60;
-        options.replica_lag_ms = 1'000;
+        options.replica_lag_ms = replica_lag_ms;
         options.max_uncommitted_batches = max_uncommitted_batches;
         options.recent_bytes = recent_bytes;
         options.scrub_bytes_per_second = scrub_bytes_per_second;
