@@ -223,7 +223,7 @@ void Follower::store_chunk(Now now, Partition& partition, const Chunk& chunk, co
     ReplicaRole& role = *partition.role;
     FollowerRole& follower = *role.follower;
     const bool is_new_round = chunk.round > follower.round;
-    follower.round = std::max(follower.round, chunk.round);
+    const std::uint64_t round_before = std::exchange(follower.round, std::max(follower.round, chunk.round));
     Topic& topic = *catalogue_.find(partition.id.topic);
     const Offset end_before = partition.end;
     bool is_stored = chunk.base <= partition.end;
@@ -242,9 +242,13 @@ void Follower::store_chunk(Now now, Partition& partition, const Chunk& chunk, co
         catch_up_.on_live_record(now.monotonic_ms);
     follower.leader_watermark = std::max(follower.leader_watermark, chunk.high_watermark);
     advance_high_watermark(now, partition);
-    if (chunk.start > partition.start && chunk.start <= partition.high_watermark &&
-        writes_.ensure_capacity(now, kEmptyEntryBytes, RoomFor::deletion).ok()) {
-        appender_.move_log_start(partition, chunk.start);
+    if (chunk.start > partition.start && chunk.start <= partition.high_watermark) {
+        if (writes_.ensure_capacity(now, kEmptyEntryBytes, RoomFor::deletion).ok()) {
+            appender_.move_log_start(partition, chunk.start);
+        } else {
+            follower.round =
+                round_before;  // otherwise the partition would go quiet, and nothing would repeat the start
+        }
     }
     // A heartbeat gets a response, so that the leader knows that its follower is alive and up to date.
     if ((!has_appended || is_new_round) && follower.accepted) report_progress(now, partition);
