@@ -20,6 +20,8 @@ GatedSocketOptions stream_port_options(const PeerTransport& peers, std::size_t m
     options.gate.limits.is_send_only = true;
     options.gate.limits.frame_bytes = kMaxSubscriptionBytes;
     options.gate.limits.message_cost = message_cost(kMaxSubscriptionsBytes, kMaxSubscriptions);
+    // Subscriptions count for as long as their connection lasts, so a total for the port would disconnect followers.
+    options.gate.limits.unfinished_cost = max_connections * options.gate.limits.message_cost;
     return options;
 }
 
