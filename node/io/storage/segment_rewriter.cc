@@ -53,7 +53,8 @@ bool SegmentRewriter::rewrite_next() {
         return false;
     }
     retry_delay_ = {};
-    if (outcome == Outcome::damaged) {
+    // The file of a segment that retention has dropped meanwhile may hold other data by now.
+    if (outcome == Outcome::damaged && catalogue_.contains(record->id)) {
         damaged_ids_.insert(record->id);
         log_warning("segment_not_rewritten",
                     {{"segment", segment_file_name(record->id)},
