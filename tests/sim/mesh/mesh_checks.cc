@@ -16,6 +16,7 @@ void MeshWorld::on_written(const node::JournalEntry& entry) {
     known_topics_.on_written(entry);
     if (entry.type == EntryType::running_time) check_feature_level("running time is stored");
     if (entry.type != EntryType::log_start) return;
+    last_per_partition_us_ = clock_.now_us();  // retention wakes a quiet partition, and its next heartbeat reports the start
     const std::string& name = known_topics_.name_of(entry.partition.topic);
     if (name == kGroupsTopic) return mark("snapshots of groups");
     const auto topic = std::ranges::find_if(topics_, [&](const MeshTopic& each) { return each.name == name; });

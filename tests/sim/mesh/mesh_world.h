@@ -199,7 +199,7 @@ class MeshWorld {
     std::map<std::string, std::string> shown_;
     std::uint64_t turns_ = 0, voters_number_ = 0;
     bool may_go_quiet_ = false;
-    std::uint64_t last_per_partition_us_ = 0;  // of the last message that lists partitions or register keys
+    std::uint64_t last_per_partition_us_ = 0;  // of the last expiry, or message that lists partitions or register keys
 };
 
 }  // namespace sedge::sim
