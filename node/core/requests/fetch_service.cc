@@ -97,7 +97,7 @@ Partition* FetchService::check_range(const PendingFetch& fetch) {
                   "offset " + std::to_string(fetch.offset.value) + " is not in the partition: it begins at " +
                       std::to_string(partition->start.value) + " and ends at " + std::to_string(partition->end.value)};
     if (!partition->is_replicated())
-        reject(fetch, std::move(status), partition->start);
+        reject(fetch, status, partition->start);
     else if (partition->is_leader())
         replicas_.reject_as_leader(*partition, fetch.from, fetch.correlation_id, std::move(status), partition->start);
     else

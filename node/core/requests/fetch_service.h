@@ -76,8 +76,8 @@ class FetchService final : public HighWatermarkListener, public TopicListener, p
     void respond(const PendingFetch& fetch, const Partition& partition, std::vector<SharedBytes> batches);
     void expire_waiters(std::uint64_t until_ms);
     template <class Pending>
-    void reject(const Pending& request, Status status, std::optional<Offset> next_offset = std::nullopt) {
-        responder_.reject(request.from, request.correlation_id, std::move(status), next_offset);
+    void reject(const Pending& request, const Status& status, std::optional<Offset> next_offset = std::nullopt) {
+        responder_.reject(request.from, request.correlation_id, status, next_offset);
     }
 
     void queue_read(Read read);
