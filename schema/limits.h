@@ -41,5 +41,12 @@ inline constexpr std::uint32_t kDefaultSessionMs = 10'000;      // a member that
 inline constexpr std::uint32_t kMinSessionMs = 1'000;
 inline constexpr std::uint32_t kMaxSessionMs = 3'600'000;
 inline constexpr std::size_t kBatchesInFlight = 5;              // per idempotent producer and partition
+inline constexpr std::size_t kMaxUsers = 10'000;                // of one mesh
+inline constexpr std::size_t kMaxUserNameBytes = 64;
+inline constexpr std::size_t kMaxPermissionsPerUser = 100;
+inline constexpr std::uint32_t kMinScramIterations = 4'096;     // the range that Kafka accepts
+inline constexpr std::uint32_t kMaxScramIterations = 16'384;
+inline constexpr std::size_t kMinScramSaltBytes = 16;
+inline constexpr std::size_t kMaxScramSaltBytes = 64;
 
 }  // namespace sedge::limits

@@ -16,6 +16,7 @@
 #include <variant>
 #include <vector>
 
+#include "schema/access.h"
 #include "schema/bytes.h"
 #include "schema/ids.h"
 #include "schema/limits.h"
@@ -60,6 +61,7 @@ struct DeleteTopicRequest {
 // "describe_topic": configuration, and per partition leader, epoch, replicas, isr, start, end, high watermark.
 struct DescribeTopicRequest {
     std::string_view topic;
+    std::optional<Operation> operation{};  // what the client is about to do; absent: any permission on the topic will do
 };
 
 // "recover_topic": lets partitions go on that lost every log which was in sync, with what other replicas have.
@@ -143,11 +145,53 @@ struct DeleteGroupRequest {
     std::string_view group;
 };
 
+// "add_user"
+struct AddUserRequest {
+    std::string_view user;
+    std::optional<std::string_view> public_key{};  // Z85
+    std::optional<std::vector<ScramVerifier>> password{};
+    QuotaChange quota{};
+};
+
+// "alter_user": replaces what is given. An empty key or password removes it.
+struct AlterUserRequest {
+    std::string_view user;
+    std::optional<std::string_view> public_key{};
+    std::optional<std::vector<ScramVerifier>> password{};
+    QuotaChange quota{};
+};
+
+// "remove_user"
+struct RemoveUserRequest {
+    std::string_view user;
+};
+
+// "list_users": one page of the users whose names sort after `after`, or only `user`.
+struct ListUsersRequest {
+    std::string_view user{};
+    std::string_view after{};
+};
+
+// "add_permission", "remove_permission"
+struct AddPermissionRequest {
+    std::string_view user;
+    Operation operation = Operation::read;
+    ResourceKind resource = ResourceKind::topic;
+    std::string_view pattern{};
+};
+struct RemovePermissionRequest {
+    std::string_view user;
+    Operation operation = Operation::read;
+    ResourceKind resource = ResourceKind::topic;
+    std::string_view pattern{};
+};
+
 using RequestBody =
     std::variant<HelloRequest, MetadataRequest, CreateTopicRequest, AlterTopicRequest, DeleteTopicRequest,
                  DescribeTopicRequest, ProduceRequest, FetchRequest, ListOffsetsRequest, ClusterInfoRequest,
                  ClusterHealthRequest, RecoverTopicRequest, GroupHeartbeatRequest, CommitOffsetsRequest, ListGroupsRequest,
-                 DescribeGroupRequest, DeleteGroupRequest>;
+                 DescribeGroupRequest, DeleteGroupRequest, AddUserRequest, AlterUserRequest, RemoveUserRequest,
+                 ListUsersRequest, AddPermissionRequest, RemovePermissionRequest>;
 
 struct Request {
     std::uint64_t correlation_id = 0;

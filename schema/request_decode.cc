@@ -2,6 +2,7 @@
 #include <array>
 #include <cstring>
 
+#include "schema/access_codec.h"
 #include "schema/msgpack.h"
 #include "schema/request.h"
 #include "schema/usual_produce.h"
@@ -111,7 +112,14 @@ bool read_field(MsgpackReader& reader, FieldName name, DeleteTopicRequest& reque
     return name == "topic" ? read_topic(reader, request.topic, why) : skip_unknown(reader, name, why);
 }
 
+bool read_operation(MsgpackReader& reader, Operation& out, Why& why) {
+    const auto operation = operation_from(reader.str().value_or(""));
+    if (operation) out = *operation;
+    return operation || wrong_field(why, "operation", "\"read\", \"write\" or \"manage\"");
+}
+
 bool read_field(MsgpackReader& reader, FieldName name, DescribeTopicRequest& request, Why& why) {
+    if (name == "operation") return read_operation(reader, request.operation.emplace(), why);
     return name == "topic" ? read_topic(reader, request.topic, why) : skip_unknown(reader, name, why);
 }
 
@@ -258,6 +266,48 @@ bool read_field(MsgpackReader& reader, FieldName name, DeleteGroupRequest& reque
     return name == "group" ? read_group(reader, request.group, why) : skip_unknown(reader, name, why);
 }
 
+bool read_string(MsgpackReader& reader, std::string_view name, std::string_view& out, Why& why) {
+    return reader.read_str(out) || wrong_field(why, name, "a string");
+}
+
+template <class Body>
+concept DescribesUser = requires(Body body) { body.public_key; };
+template <class Body>
+concept NamesPermission = requires(Body body) { body.pattern; };
+
+bool read_field(MsgpackReader& reader, FieldName name, DescribesUser auto& request, Why& why) {
+    constexpr const char* kPassword =
+        "an array of maps with mechanism (\"SCRAM-SHA-256\" or \"SCRAM-SHA-512\"), iterations, salt, stored_key and server_key";
+    constexpr const char* kQuota = "a map of connections, bytes_in and bytes_out to integers, 0 or more";
+    if (name == "user") return read_string(reader, name, request.user, why);
+    if (name == "public_key") return read_string(reader, name, request.public_key.emplace(), why);
+    if (name == "password") return read_password(reader, request.password.emplace()) || wrong_field(why, name, kPassword);
+    if (name == "quota") return read_quota(reader, request.quota) || wrong_field(why, name, kQuota);
+    return skip_unknown(reader, name, why);
+}
+
+bool read_field(MsgpackReader& reader, FieldName name, RemoveUserRequest& request, Why& why) {
+    return name == "user" ? read_string(reader, name, request.user, why) : skip_unknown(reader, name, why);
+}
+
+bool read_field(MsgpackReader& reader, FieldName name, ListUsersRequest& request, Why& why) {
+    if (name == "user") return read_string(reader, name, request.user, why);
+    if (name == "after") return read_string(reader, name, request.after, why);
+    return skip_unknown(reader, name, why);
+}
+
+bool read_field(MsgpackReader& reader, FieldName name, NamesPermission auto& request, Why& why) {
+    if (name == "user") return read_string(reader, name, request.user, why);
+    if (name == "pattern") return read_string(reader, name, request.pattern, why);
+    if (name == "operation") return read_operation(reader, request.operation, why);
+    if (name == "resource") {
+        const auto resource = resource_kind_from(reader.str().value_or(""));
+        if (resource) request.resource = *resource;
+        return resource || wrong_field(why, name, "\"topic\" or \"group\"");
+    }
+    return skip_unknown(reader, name, why);
+}
+
 template <class Body>
 concept NamesTopic = requires(Body body) { body.topic; };
 
@@ -276,6 +326,12 @@ template <>
 constexpr std::array<std::string_view, 1> kRequired<DescribeGroupRequest>{"group"};
 template <>
 constexpr std::array<std::string_view, 1> kRequired<DeleteGroupRequest>{"group"};
+template <DescribesUser Body>
+constexpr std::array<std::string_view, 1> kRequired<Body>{"user"};
+template <>
+constexpr std::array<std::string_view, 1> kRequired<RemoveUserRequest>{"user"};
+template <NamesPermission Body>
+constexpr std::array<std::string_view, 4> kRequired<Body>{"user", "operation", "resource", "pattern"};
 
 template <class Body>
 bool read_fields(MsgpackReader& reader, RequestBody& out, Why& why) {
@@ -336,6 +392,12 @@ constexpr Api kApis[] = {
     {"list_groups", read_fields<ListGroupsRequest>},
     {"describe_group", read_fields<DescribeGroupRequest>},
     {"delete_group", read_fields<DeleteGroupRequest>},
+    {"add_user", read_fields<AddUserRequest>},
+    {"alter_user", read_fields<AlterUserRequest>},
+    {"remove_user", read_fields<RemoveUserRequest>},
+    {"list_users", read_fields<ListUsersRequest>},
+    {"add_permission", read_fields<AddPermissionRequest>},
+    {"remove_permission", read_fields<RemovePermissionRequest>},
 };
 
 constexpr const char* kShape = "a request is a msgpack array [version, api, correlation_id, fields]";

@@ -1,5 +1,6 @@
 #include <array>
 
+#include "schema/access_codec.h"
 #include "schema/field_writer.h"
 #include "schema/request.h"
 
@@ -7,10 +8,11 @@ namespace sedge {
 namespace {
 
 // In the order of RequestBody.
-constexpr std::array<std::string_view, 17> kApiNames = {
+constexpr std::array<std::string_view, 23> kApiNames = {
     "hello",   "metadata", "create_topic", "alter_topic",  "delete_topic",  "describe_topic",
     "produce", "fetch",    "list_offsets", "cluster_info", "cluster_health", "recover_topic",
-    "group_heartbeat", "commit_offsets", "list_groups", "describe_group", "delete_group"};
+    "group_heartbeat", "commit_offsets", "list_groups", "describe_group", "delete_group",
+    "add_user", "alter_user", "remove_user", "list_users", "add_permission", "remove_permission"};
 static_assert(kApiNames.size() == std::variant_size_v<RequestBody>);
 
 struct RequestFieldsWriter : FieldWriter {
@@ -43,8 +45,9 @@ struct RequestFieldsWriter : FieldWriter {
         field("topic", request.topic);
     }
     void operator()(const DescribeTopicRequest& request) {
-        writer.map(1);
+        writer.map(request.operation ? 2 : 1);
         field("topic", request.topic);
+        if (request.operation) field("operation", to_string(*request.operation));
     }
     void operator()(const RecoverTopicRequest& request) {
         writer.map(2u + request.partition.has_value() + request.damaged);
@@ -131,6 +134,38 @@ struct RequestFieldsWriter : FieldWriter {
         field("group", request.group);
     }
 
+    void operator()(const AddUserRequest& request) { user_fields(request); }
+    void operator()(const AlterUserRequest& request) { user_fields(request); }
+    void operator()(const RemoveUserRequest& request) {
+        writer.map(1);
+        field("user", request.user);
+    }
+    void operator()(const ListUsersRequest& request) {
+        writer.map(0u + !request.user.empty() + !request.after.empty());
+        if (!request.user.empty()) field("user", request.user);
+        if (!request.after.empty()) field("after", request.after);
+    }
+    void operator()(const AddPermissionRequest& request) { permission_fields(request); }
+    void operator()(const RemovePermissionRequest& request) { permission_fields(request); }
+
+    void user_fields(const auto& request) {
+        writer.map(2u + request.public_key.has_value() + request.password.has_value());
+        field("user", request.user);
+        if (request.public_key) field("public_key", *request.public_key);
+        if (request.password) {
+            writer.str("password");
+            write_password(writer, *request.password);
+        }
+        writer.str("quota");
+        write_quota(writer, request.quota);
+    }
+    void permission_fields(const auto& request) {
+        writer.map(4);
+        field("user", request.user);
+        field("operation", to_string(request.operation));
+        field("resource", to_string(request.resource));
+        field("pattern", request.pattern);
+    }
     void blob(std::string_view name, ByteView bytes) {
         writer.str(name);
         writer.bin(bytes);

@@ -13,6 +13,7 @@
 #include <variant>
 #include <vector>
 
+#include "schema/access.h"
 #include "schema/bytes.h"
 #include "schema/ids.h"
 #include "schema/status.h"
@@ -27,6 +28,7 @@ struct HelloResponse {
     std::string software;  // "sedge 0.1.0"
     std::uint64_t max_frame_bytes = 0;
     std::uint64_t max_batch_bytes = 0;
+    std::uint64_t bytes_in = 0, bytes_out = 0;  // the quotas of the connection's user, per second; 0: none
 };
 
 struct NodeInfo {
@@ -120,6 +122,7 @@ struct HealthProblem {
 struct ClusterHealthResponse {
     bool healthy = true;
     std::vector<HealthProblem> problems;
+    std::vector<HealthProblem> notes{};  // about how nodes are configured; they never affect `healthy`
 };
 
 // A partition that goes on with the log of `node`. Records from `lost_from` up to `lost_to` are lost for certain; the two are equal if nobody
@@ -177,6 +180,19 @@ struct ListGroupsResponse {
 
 struct DeleteGroupResponse {};
 
+// To add_user, alter_user, add_permission and remove_permission: the user as it is now.
+struct UserResponse {
+    UserInfo user;
+    bool changed = true;  // false: the user was like this before the request
+};
+
+struct RemoveUserResponse {};
+
+struct ListUsersResponse {
+    std::vector<UserInfo> users;
+    bool more = false;  // further users follow: ask again with `after` set to the last name
+};
+
 struct ErrorResponse {
     Status status;
     std::optional<Offset> next_offset;  // damaged: where reading goes on; offset_out_of_range: the start
@@ -186,7 +202,8 @@ struct ErrorResponse {
 using ResponseBody = std::variant<HelloResponse, MetadataResponse, TopicResponse, DeleteTopicResponse, ProduceResponse,
                                   FetchResponse, ListOffsetsResponse, ClusterInfoResponse, ClusterHealthResponse,
                                   RecoverTopicResponse, GroupHeartbeatResponse, CommitOffsetsResponse, ListGroupsResponse,
-                                  DescribeGroupResponse, DeleteGroupResponse, ErrorResponse>;
+                                  DescribeGroupResponse, DeleteGroupResponse, ErrorResponse, UserResponse,
+                                  RemoveUserResponse, ListUsersResponse>;
 
 struct Response {
     std::uint64_t correlation_id = 0;

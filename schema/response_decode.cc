@@ -3,6 +3,7 @@
 #include <cstring>
 #include <limits>
 
+#include "schema/access_codec.h"
 #include "schema/limits.h"
 #include "schema/msgpack.h"
 #include "schema/response.h"
@@ -147,6 +148,8 @@ bool read_fields(MsgpackReader& reader, HelloResponse& response) {
         if (name == "software") return read_text(reader, response.software);
         if (name == "max_frame_bytes") return read_int(reader, response.max_frame_bytes);
         if (name == "max_batch_bytes") return read_int(reader, response.max_batch_bytes);
+        if (name == "bytes_in") return read_int(reader, response.bytes_in);
+        if (name == "bytes_out") return read_int(reader, response.bytes_out);
         return reader.skip();
     });
 }
@@ -226,6 +229,8 @@ bool read_fields(MsgpackReader& reader, ClusterHealthResponse& response) {
         if (name == "healthy") return read_flag(reader, response.healthy);
         if (name == "problems")
             return read_list(reader, response.problems, [&](HealthProblem& each) { return read_problem(reader, each); });
+        if (name == "notes")
+            return read_list(reader, response.notes, [&](HealthProblem& each) { return read_problem(reader, each); });
         return reader.skip();
     });
 }
@@ -312,6 +317,26 @@ bool read_fields(MsgpackReader& reader, DescribeGroupResponse& response) {
     });
 }
 
+bool read_fields(MsgpackReader& reader, UserResponse& response) {
+    return read_map(reader, [&](std::string_view name) {
+        if (name == "user") return read_user_info(reader, response.user);
+        if (name == "changed") return read_flag(reader, response.changed);
+        return reader.skip();
+    });
+}
+
+bool read_fields(MsgpackReader& reader, RemoveUserResponse&) {
+    return read_map(reader, [&](std::string_view) { return reader.skip(); });
+}
+
+bool read_fields(MsgpackReader& reader, ListUsersResponse& response) {
+    return read_map(reader, [&](std::string_view name) {
+        if (name == "users") return read_list(reader, response.users, [&](UserInfo& each) { return read_user_info(reader, each); });
+        if (name == "more") return read_flag(reader, response.more);
+        return reader.skip();
+    });
+}
+
 bool read_fields(MsgpackReader& reader, ErrorResponse& response) {
     return read_map(reader, [&](std::string_view name) {
         if (name == "message") return read_text(reader, response.status.message);
@@ -328,13 +353,15 @@ bool read_as(MsgpackReader& reader, ResponseBody& out) {
 }
 
 // Which response each request gets, in the order of RequestBody.
-constexpr std::array<bool (*)(MsgpackReader&, ResponseBody&), 17> kReaders = {
+constexpr std::array<bool (*)(MsgpackReader&, ResponseBody&), 23> kReaders = {
     read_as<HelloResponse>,       read_as<MetadataResponse>,    read_as<TopicResponse>,
     read_as<TopicResponse>,       read_as<DeleteTopicResponse>, read_as<TopicResponse>,
     read_as<ProduceResponse>,     read_as<FetchResponse>,       read_as<ListOffsetsResponse>,
     read_as<ClusterInfoResponse>, read_as<ClusterHealthResponse>, read_as<RecoverTopicResponse>,
     read_as<GroupHeartbeatResponse>, read_as<CommitOffsetsResponse>, read_as<ListGroupsResponse>,
-    read_as<DescribeGroupResponse>, read_as<DeleteGroupResponse>};
+    read_as<DescribeGroupResponse>, read_as<DeleteGroupResponse>, read_as<UserResponse>,
+    read_as<UserResponse>,        read_as<RemoveUserResponse>,  read_as<ListUsersResponse>,
+    read_as<UserResponse>,        read_as<UserResponse>};
 
 // [version, correlation_id, ...: the reader then stands at the error's name.
 std::optional<std::uint64_t> read_front(MsgpackReader& reader) {

@@ -1,6 +1,7 @@
 #include <array>
 #include <cstring>
 
+#include "schema/access_codec.h"
 #include "schema/field_writer.h"
 #include "schema/limits.h"
 #include "schema/printable.h"
@@ -66,7 +67,9 @@ struct ResponseFieldsWriter : FieldWriter {
     }
 
     void operator()(const HelloResponse& response) {
-        writer.map(7);
+        writer.map(7u + (response.bytes_in != 0) + (response.bytes_out != 0));
+        if (response.bytes_in != 0) field("bytes_in", response.bytes_in);
+        if (response.bytes_out != 0) field("bytes_out", response.bytes_out);
         field("min_version", response.min_version);
         field("max_version", response.max_version);
         field("node", response.node);
@@ -138,11 +141,16 @@ struct ResponseFieldsWriter : FieldWriter {
     }
 
     void operator()(const ClusterHealthResponse& response) {
-        writer.map(2);
+        writer.map(response.notes.empty() ? 2 : 3);
         flag("healthy", response.healthy);
-        writer.str("problems");
-        writer.array(size_of(response.problems));
-        for (const HealthProblem& problem : response.problems) {
+        problems("problems", response.problems);
+        if (!response.notes.empty()) problems("notes", response.notes);
+    }
+
+    void problems(std::string_view name, const std::vector<HealthProblem>& list) {
+        writer.str(name);
+        writer.array(size_of(list));
+        for (const HealthProblem& problem : list) {
             writer.map(3);
             field("kind", problem.kind);
             field("subject", valid_utf8(problem.subject));
@@ -215,6 +223,23 @@ struct ResponseFieldsWriter : FieldWriter {
             writer.uint(each.partition.value);
             writer.uint(each.offset.value);
         }
+    }
+
+    void operator()(const UserResponse& response) {
+        writer.map(2);
+        writer.str("user");
+        write_user_info(writer, response.user);
+        flag("changed", response.changed);
+    }
+
+    void operator()(const RemoveUserResponse&) { writer.map(0); }
+
+    void operator()(const ListUsersResponse& response) {
+        writer.map(response.more ? 2 : 1);
+        if (response.more) flag("more", true);
+        writer.str("users");
+        writer.array(size_of(response.users));
+        for (const UserInfo& each : response.users) write_user_info(writer, each);
     }
 
     void operator()(const ErrorResponse& response) {

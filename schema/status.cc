@@ -42,12 +42,15 @@ constexpr std::array kNames = {
     Name{ErrorCode::group_in_use, "group_in_use", false},
     Name{ErrorCode::unconfirmed, "unconfirmed", true},
     Name{ErrorCode::unreachable, "unreachable", true},
+    Name{ErrorCode::not_authorized, "not_authorized", false},
+    Name{ErrorCode::unknown_user, "unknown_user", false},
+    Name{ErrorCode::user_exists, "user_exists", false},
 };
 
 constexpr bool in_order() {
     for (std::size_t i = 0; i < kNames.size(); ++i)
         if (static_cast<std::size_t>(kNames[i].code) != i) return false;
-    return kNames.back().code == ErrorCode::unreachable;
+    return kNames.back().code == ErrorCode::user_exists;
 }
 static_assert(in_order(), "kNames must list every ErrorCode in its order");
 

@@ -42,6 +42,9 @@ enum class ErrorCode : std::uint8_t {
     group_in_use,          // its members are reading: only they may commit
     unconfirmed,           // the leader has the records, but nobody can tell in time whether they stay
     unreachable,           // made by clients only: no node answered
+    not_authorized,        // the client lacks a permission, or its key is not accepted; the message says what would help
+    unknown_user,
+    user_exists,
 };
 
 // The name on the wire, for example "unknown_topic".

@@ -88,6 +88,10 @@ void RequestDispatcher::serve(Now now, const ConnectionId& from, const Request& 
                    [&](const RecoverTopicRequest& body) {
                        if (admit_admin(from, id)) recovery_.on_recover_topic(now, from, id, body);
                    },
+                   [&](const OneOf<AddUserRequest, AlterUserRequest, RemoveUserRequest, ListUsersRequest,
+                                   AddPermissionRequest, RemovePermissionRequest> auto&) {
+                       responder_.reject(from, id, {ErrorCode::unknown_api, "this node does not store users"});
+                   },
                },
                request.body);
 }

@@ -40,7 +40,8 @@ std::optional<RouteTarget> route_target(const RequestBody& body) {
                 -> Target { return RouteTarget{kGroupsTopic}; },
             [](const OneOf<HelloRequest, MetadataRequest, DescribeTopicRequest, ClusterInfoRequest,
                            ClusterHealthRequest, CreateTopicRequest, AlterTopicRequest, DeleteTopicRequest,
-                           RecoverTopicRequest> auto&) -> Target { return std::nullopt; },
+                           RecoverTopicRequest, AddUserRequest, AlterUserRequest, RemoveUserRequest, ListUsersRequest,
+                           AddPermissionRequest, RemovePermissionRequest> auto&) -> Target { return std::nullopt; },
         },
         body);
 }
