@@ -95,6 +95,10 @@ void Broker::on_storage_problems(std::vector<HealthProblem> problems) {
     parts_->integrity.on_journal_problems(std::move(problems));
 }
 
+void Broker::on_notes(std::string_view source, std::vector<HealthProblem> notes) {
+    parts_->health_notes.replace(source, std::move(notes));
+}
+
 // --- Ticks ---
 
 void Broker::on_tick(Now now) {
@@ -197,6 +201,26 @@ bool Broker::is_idle() const {
 std::string Broker::member_at_stream_address() const { return parts_->stream.member_at_stream_address(); }
 
 std::vector<HealthProblem> Broker::health(Now now) const { return parts_->reporter.problems(now); }
+
+std::vector<HealthProblem> Broker::notes() const { return parts_->health_notes.all(); }
+
+// --- Users ---
+
+std::optional<Principal> Broker::authenticate(const PublicKey& key) const { return parts_->users.authenticate(key); }
+
+bool Broker::is_valid(const Principal& principal) const { return parts_->users.is_valid(principal); }
+
+std::string Broker::user_name(const Principal& principal) const { return std::string(parts_->users.name_of(principal)); }
+
+Quota Broker::quota(const Principal& principal) const { return parts_->users.quota_of(principal); }
+
+bool Broker::allows(const Principal& principal, Operation operation, ResourceKind resource, std::string_view name) const {
+    return parts_->users.allows(principal, operation, resource, name);
+}
+
+std::uint64_t Broker::access_version() const { return parts_->users.version(); }
+
+// --- For tests ---
 
 std::vector<Broker::PartitionView> Broker::partitions() const {
     std::vector<PartitionView> out;

@@ -10,7 +10,9 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "node/core/base/metric.h"
@@ -68,6 +70,8 @@ class Broker {
     void on_tick(Now now);
     // Problems that the shell knows of (quarantined ranges, ...): replaces the list; shown in cluster_health.
     void on_storage_problems(std::vector<HealthProblem> problems);
+    // The shell's notes for cluster_health. Replaces the notes that `source`, such as a gateway, has given before.
+    void on_notes(std::string_view source, std::vector<HealthProblem> notes);
     // No new produce from here on (shutting_down); writes under way still complete. Waiting fetches are answered.
     void begin_shutdown(Now now);
 
@@ -86,6 +90,21 @@ class Broker {
     std::string member_at_stream_address() const;
     std::vector<Metric> metrics() const;
     std::vector<HealthProblem> health(Now now) const;
+    // This node's notes: facts about its configuration that leave it healthy.
+    std::vector<HealthProblem> notes() const;
+
+    // --- Users, as this node knows them now ---
+    // nullopt if the key is neither the admin's nor a user's.
+    std::optional<Principal> authenticate(const PublicKey& key) const;
+    // False once the user has been removed or its key replaced. The core then rejects the principal's requests.
+    bool is_valid(const Principal& principal) const;
+    // The user's name, or "admin", "anonymous" or "node". Empty for a user that is no longer valid.
+    std::string user_name(const Principal& principal) const;
+    // Only users have limits.
+    Quota quota(const Principal& principal) const;
+    bool allows(const Principal& principal, Operation operation, ResourceKind resource, std::string_view name) const;
+    // Changes whenever a user, a permission or a quota does. The shell then closes the connections of invalid principals.
+    std::uint64_t access_version() const;
 
     // --- For tests and the simulator's invariants ---
     struct PartitionView {

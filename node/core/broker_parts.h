@@ -4,12 +4,14 @@
 // the listeners, which carry the few calls in the other direction.
 #pragma once
 
+#include "node/core/access/user_directory.h"
 #include "node/core/base/random.h"
 #include "node/core/broker.h"
 #include "node/core/cluster/feature_upgrade.h"
 #include "node/core/dispatch/peer_dispatcher.h"
 #include "node/core/dispatch/register_dispatcher.h"
 #include "node/core/dispatch/request_dispatcher.h"
+#include "node/core/health/health_notes.h"
 #include "node/core/replication/write_completion.h"
 #include "node/core/startup/checkpointer.h"
 #include "node/core/startup/journal_replay.h"
@@ -41,6 +43,8 @@ struct Broker::Parts {
     Tickets tickets{options.random_seed};
     Catalogue catalogue;
     PeerNotes notes;
+    UserDirectory users{options.security};
+    HealthNotes health_notes{options};
     EventLog events{effects.remarks};
 
     // --- The mesh, the network and the journal ---

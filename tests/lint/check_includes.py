@@ -16,7 +16,7 @@ ALLOWED = {
     "client": ("schema/", "client/"),
 }
 LAYERS = {
-    "node/core": "base peer journal membership consensus cluster log startup replication topics requests groups health dispatch".split(),
+    "node/core": "base peer journal membership consensus cluster access log startup replication topics requests groups health dispatch".split(),
     "node/io": "os config storage net zmq http".split(),
 }
 for part, layers in LAYERS.items():

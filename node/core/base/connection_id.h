@@ -10,6 +10,7 @@
 #include <string>
 
 #include "node/core/base/member.h"
+#include "node/core/base/principal.h"
 
 namespace sedge::node {
 
@@ -32,19 +33,13 @@ struct Origin {
     auto operator<=>(const Origin&) const = default;
 };
 
-// The identity that a client port has authenticated. No port authenticates yet, so every principal is anonymous.
-struct Principal {
-    std::string name;  // empty: anonymous
-    auto operator<=>(const Principal&) const = default;
-};
-
 // Two ids are equal only if all their fields are: a port must report a response as taken with the id that the
 // response was sent to. Copying allocates only for an `id` that is longer than those that libzmq generates.
 struct ConnectionId {
     // Unique within the origin. A client port chooses these bytes, and the core never interprets them.
     std::string id;
     Origin origin = {};
-    Principal principal = {};
+    Principal principal = {};  // as the client port has authenticated it
 
     // A request that `node` forwarded. The response carries `ticket` back; 0 means that the node wants no response.
     static ConnectionId forwarded(NodeId node, std::uint64_t ticket) {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <variant>
 #include <vector>
@@ -105,6 +106,7 @@ struct Remark {
     bool is_last = false;  // the process must end at once: nothing else is carried out
     bool is_warning = true;
     std::vector<std::pair<std::string, std::string>> fields = {};  // before the reason, which may then be empty
+    std::optional<ConnectionId> client = {};  // the client that caused it; the shell adds its address to the fields
 };
 
 struct Effects {

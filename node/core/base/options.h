@@ -10,10 +10,21 @@
 
 #include "node/core/base/feature_level.h"
 #include "node/core/base/membership_options.h"
+#include "schema/access.h"
 #include "schema/ids.h"
 #include "schema/version.h"
 
 namespace sedge::node {
+
+// What the core needs to know of the node's keys. It never sees a secret.
+struct SecurityOptions {
+    bool has_keys = false;             // --mesh-secret
+    bool allows_plain = false;         // --allow-plain
+    bool has_previous_secret = false;  // --previous-mesh-secret
+    bool listens_beyond_loopback = false;
+    std::vector<PublicKey> admin_keys;
+    std::vector<PublicKey> mesh_keys;  // the current and the previous one; no user may have them
+};
 
 struct BrokerOptions {
     std::string node_name = "sedge";
@@ -34,6 +45,7 @@ struct BrokerOptions {
     std::vector<std::string> join_addresses;  // where peers may be, "tcp://host:port"; asked while this node knows nobody
     std::vector<Member> known_members;    // who let this node in; asked for all the others
     MembershipOptions membership;
+    SecurityOptions security;
     // Batches that this node takes, with acks=leader, for partitions where fewer than min_insync replicas are in sync. Every checkpoint holds what
     // is needed to cut them off, and has to fit a segment of its followers, too, who may follow other leaders as well.
     std::size_t max_uncommitted_batches = 16'384;
