@@ -5,7 +5,7 @@ if(TARGET sedged AND TARGET sedge_cli)
     add_test(NAME bench.table
              COMMAND ${SEDGE_PYTHON} -B ${CMAKE_SOURCE_DIR}/scripts/bench_table.py --bin ${CMAKE_RUNTIME_OUTPUT_DIRECTORY}
                      --dir ${CMAKE_CURRENT_BINARY_DIR} --rounds 1 --size 2MB)
-    set_tests_properties(bench.table PROPERTIES TIMEOUT 600 RUN_SERIAL TRUE LABELS bench)
+    set_tests_properties(bench.table PROPERTIES TIMEOUT 600 RUN_SERIAL TRUE LABELS "bench;long")
 endif()
 
 add_executable(msgpack_cost msgpack_cost.cc)

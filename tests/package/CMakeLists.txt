@@ -13,7 +13,7 @@ if(TEST package.client)
                  COMMAND ${SEDGE_PYTHON} -B -m pytest -q --tb=short -p no:cacheprovider
                          --basetemp=${CMAKE_CURRENT_BINARY_DIR}/${name} test_${name}.py
                  WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
-        set_tests_properties(package.${name} PROPERTIES TIMEOUT 600 LABELS package COST 50
+        set_tests_properties(package.${name} PROPERTIES TIMEOUT 600 LABELS "package;long" COST 50
                              ENVIRONMENT "SEDGE_BUILD=${CMAKE_BINARY_DIR};CXX=${CMAKE_CXX_COMPILER}")
     endforeach()
 endif()
