@@ -85,6 +85,7 @@ class MeshShell {
     std::map<std::size_t, std::uint32_t> feature_level;   // the same
     std::uint64_t isr_wait_ms = BrokerOptions().isr_wait_ms;  // of nodes that start from then on
     std::uint64_t replica_lag_ms = 1'000;                     // the same
+    std::uint64_t admin_reserve_bytes = BrokerOptions().admin_reserve_bytes;  // the same
 
     void start(std::size_t i) {
         Node& node = nodes_[i];
@@ -108,6 +109,7 @@ class MeshShell {
         options.recent_bytes = recent_bytes;
         options.scrub_bytes_per_second = scrub_bytes_per_second;
         options.segment_bytes = 16u << 20;
+        options.admin_reserve_bytes = admin_reserve_bytes;
         if (software.contains(i)) options.software = software[i];
         if (feature_level.contains(i)) options.feature_level = feature_level[i];
         options.isr_wait_ms = isr_wait_ms;

@@ -38,4 +38,36 @@ TEST_CASE("a follower that has received a record but not synced it does not go q
     CHECK(mesh.until([&] { return mesh.view(leading, "t").value().high_watermark == Offset{1}; }));
 }
 
+TEST_CASE("a follower that cannot store the log start offset does not go quiet", "[replica_heartbeats]") {
+    MeshShell mesh(3, 0);
+    mesh.replica_lag_ms = 60'000;
+    mesh.admin_reserve_bytes = 0;
+    for (std::size_t i = 0; i < 3; ++i) mesh.start(i);
+    REQUIRE(mesh.until([&] { return body_of<ClusterInfoResponse>(mesh.ask(0, ClusterInfoRequest{})).voters == 3; }));
+    REQUIRE(MeshShell::error(mesh.ask(0, CreateTopicRequest{"filler", 3, 1, {}})) == ErrorCode::ok);
+    REQUIRE(MeshShell::error(mesh.ask(0, CreateTopicRequest{"t", 1, 3, {{"retention", "1h"}}})) == ErrorCode::ok);
+    mesh.pass(5'000);
+    const std::size_t leading = mesh.leader("t").value();
+    REQUIRE(MeshShell::error(mesh.ask(leading, plain_record("t", "expires"))) == ErrorCode::ok);
+    mesh.pass(1'000);
+
+    // The follower's segment fills up to its last page, and the next segment is not ready.
+    const std::size_t following = (leading + 1) % 3;
+    const auto fillers = body_of<TopicResponse>(mesh.ask(0, DescribeTopicRequest{"filler"})).topic.partitions;
+    std::uint32_t filler = 0;
+    while (fillers.at(filler).leader != mesh.node(following).name) ++filler;
+    mesh.broker(following).on_room(mesh.now, {false, false});
+    for (std::size_t bytes = kLargeRecordBytes; bytes > 0;) {
+        const std::string value(bytes, 'x');
+        if (MeshShell::error(mesh.ask(following, plain_record("filler", value, filler))) != ErrorCode::ok) bytes /= 2;
+    }
+
+    mesh.now.wall_ms += 2 * 3'600'000;
+    REQUIRE(mesh.until([&] { return mesh.view(leading, "t").value().start == Offset{1}; }));
+    mesh.pass(3'000);
+    REQUIRE(mesh.view(following, "t").value().start == Offset{});
+    mesh.broker(following).on_room(mesh.now, {true, false});
+    CHECK(mesh.until([&] { return mesh.view(following, "t").value().start == Offset{1}; }, 3'000));
+}
+
 }  // namespace sedge::node
