@@ -1,0 +1,55 @@
+#include "client/key_file.h"
+
+#include <sys/stat.h>
+#include <zmq.h>
+
+#include <array>
+#include <cerrno>
+#include <cstdio>
+#include <memory>
+#include <system_error>
+
+#include "schema/printable.h"
+
+namespace sedge {
+namespace {
+
+Status unreadable_key_file(const std::string& path, std::string_view role, int error) {
+    // The "path" may be a secret key, or the whole text of a key file, and must not be repeated.
+    if (error == ENOENT || error == ENAMETOOLONG) {
+        if (key_from_z85(path) && path.find(".key") == std::string::npos) {
+            return {ErrorCode::invalid_config, std::string(role) + " must be the path of a key file, not the key"};
+        }
+        if (path.find("-key =") != std::string::npos) {
+            return {ErrorCode::invalid_config, std::string(role) + " must be the path of a key file, not its text"};
+        }
+    }
+    return {ErrorCode::invalid_config,
+            "cannot read " + std::string(role) + " " + printable(path) + ": " + std::generic_category().message(error)};
+}
+
+struct CloseKeyFile {
+    void operator()(std::FILE* file) const { (void)std::fclose(file); }
+};
+
+}  // namespace
+
+Result<KeyFile> read_key_file(const std::string& path, std::string_view role) {
+    const std::unique_ptr<std::FILE, CloseKeyFile> file(std::fopen(path.c_str(), "rbe"));
+    struct stat facts {};
+    if (!file || ::fstat(::fileno(file.get()), &facts) != 0) return unreadable_key_file(path, role, errno);
+    std::string bytes(kMaxCertificateBytes + 1, '\0');
+    bytes.resize(std::fread(bytes.data(), 1, bytes.size(), file.get()));
+    if (std::ferror(file.get()) != 0) return unreadable_key_file(path, role, errno);
+    const Result<Certificate> keys = parse_certificate(bytes, path);
+    if (!keys) return keys.status();
+    return KeyFile{*keys, facts.st_mode};
+}
+
+std::optional<CurveKey> public_key_of(const CurveKey& secret_key) {
+    std::array<char, kZ85KeyLength + 1> text{};
+    if (zmq_curve_public(text.data(), to_z85(secret_key).c_str()) != 0) return std::nullopt;
+    return key_from_z85(text.data());
+}
+
+}  // namespace sedge
