@@ -23,8 +23,8 @@ void fail_request(Connection::Callback& done, ErrorCode code, std::string messag
     done(reply);
 }
 
-Channel::Channel(zmq::context_t& context, const std::string& address, bool ipv6, std::uint64_t now_ms)
-    : link_(context, address, ipv6), since_ms_(now_ms), used_ms_(now_ms) {}
+Channel::Channel(zmq::context_t& context, const std::string& address, bool ipv6, const std::optional<ClientKeys>& keys, std::uint64_t now_ms)
+    : link_(context, address, ipv6, keys), since_ms_(now_ms), used_ms_(now_ms) {}
 
 Link::State Channel::update(std::uint64_t now_ms) {
     const bool was_connected = is_connected();

@@ -35,7 +35,7 @@ void fail_request(Connection::Callback& done, ErrorCode code, std::string messag
 
 class Channel {
   public:
-    Channel(zmq::context_t& context, const std::string& address, bool ipv6, std::uint64_t now_ms);
+    Channel(zmq::context_t& context, const std::string& address, bool ipv6, const std::optional<ClientKeys>& keys, std::uint64_t now_ms);
 
     // Takes what has become of the link.
     Link::State update(std::uint64_t now_ms);
@@ -45,6 +45,7 @@ class Channel {
     bool is_lost() const { return link_.state() == Link::State::lost; }
     bool is_ready() const { return is_connected() && is_known; }
     std::string why_lost() const { return is_lost() ? link_.why_lost() : "it does not answer"; }
+    Refusal refusal() const { return link_.refusal(); }
     const std::string& address() const { return link_.address(); }
 
     // Its owner's: the name of the node that should be there, and whether it is known to be that.

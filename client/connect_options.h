@@ -4,9 +4,12 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
+
+#include "client/client_keys.h"
 
 namespace sedge {
 
@@ -25,6 +28,12 @@ struct ConnectOptions {
     // Pause before trying one of `nodes` again: starts at the first value, doubles up to the second.
     std::uint32_t reconnect_min_ms = 20;
     std::uint32_t reconnect_max_ms = 1'000;
+    // For a secured mesh, both of: the paths of mesh.key and of the user's NAME.key_secret. The constructor reads them.
+    // Requests fail with invalid_config if they cannot be used, and with not_authorized if the mesh refuses them.
+    std::string mesh_key{};
+    std::string identity{};
+    // Keys from elsewhere. If they are set, the two paths are ignored.
+    std::optional<ClientKeys> keys{};
 };
 
 // "host:port,tcp://host:port" as its parts, without "tcp://"; empty parts are left out.

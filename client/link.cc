@@ -2,12 +2,12 @@
 
 #include <unistd.h>
 
-#include <atomic>
 #include <cerrno>
 #include <cstring>
 #include <memory>
 #include <utility>
 
+#include "client/curve_client.h"
 #include "schema/ipc_address.h"
 #include "schema/limits.h"
 
@@ -27,12 +27,10 @@ constexpr int kReceiveHighWaterMark = 1'000;
 constexpr int kMonitoredEvents = ZMQ_EVENT_HANDSHAKE_SUCCEEDED | ZMQ_EVENT_HANDSHAKE_FAILED_NO_DETAIL |
                                  ZMQ_EVENT_HANDSHAKE_FAILED_PROTOCOL | ZMQ_EVENT_HANDSHAKE_FAILED_AUTH |
                                  ZMQ_EVENT_CLOSED | ZMQ_EVENT_DISCONNECTED | ZMQ_EVENT_CONNECT_RETRIED;
+constexpr std::uint32_t kZapUnknownIdentity = 400;
+constexpr const char* kNotZeroMq = "what listens there does not speak ZeroMQ";
 
-// A name for the monitor's in-process endpoint, distinct within the process.
-std::string monitor_endpoint() {
-    static std::atomic<std::uint64_t> next{0};
-    return "inproc://sedge-link-" + std::to_string(next++);
-}
+std::string zmq_endpoint_of(const std::string& address) { return is_ipc_address(address) ? address : "tcp://" + address; }
 
 void set_options(zmq::socket_t& socket) {
     // No heartbeats: libzmq 4.3.4 can abort with them. Keepalive and the owner's deadlines find dead peers.
@@ -40,7 +38,7 @@ void set_options(zmq::socket_t& socket) {
     socket.set(zmq::sockopt::reconnect_ivl, -1);
     socket.set(zmq::sockopt::connect_timeout, kConnectMs);
     socket.set(zmq::sockopt::handshake_ivl, kHandshakeMs);
-    socket.set(zmq::sockopt::maxmsgsize, static_cast<std::int64_t>(limits::kMaxFrameBytes));
+    socket.set(zmq::sockopt::maxmsgsize, static_cast<std::int64_t>(limits::kMaxFrameBytes) + kCurveFrameOverheadBytes);
     socket.set(zmq::sockopt::sndhwm, 0);  // bounded by what owners have open
     socket.set(zmq::sockopt::rcvhwm, kReceiveHighWaterMark);
     socket.set(zmq::sockopt::tcp_maxrt, kUnacknowledgedMs);
@@ -70,42 +68,60 @@ zmq::message_t share(const SharedBytes& payload) {
 
 }  // namespace
 
-Link::Link(zmq::context_t& context, const std::string& address, bool ipv6)
-    : address_(address), socket_(context, zmq::socket_type::dealer), monitor_(context, zmq::socket_type::pair) {
+Link::Link(zmq::context_t& context, const std::string& address, bool ipv6, const std::optional<ClientKeys>& keys)
+    : context_(context), address_(address), ipv6_(ipv6), has_keys_(keys.has_value()), socket_(context, zmq::socket_type::dealer),
+      monitor_(context, socket_, kMonitoredEvents) {
     set_options(socket_);
     socket_.set(zmq::sockopt::ipv6, ipv6);
-    monitor_.set(zmq::sockopt::linger, 0);
+    if (keys) make_curve_client(socket_, *keys);
     try {
-        const auto endpoint = monitor_endpoint();
-        if (zmq_socket_monitor(socket_.handle(), endpoint.c_str(), kMonitoredEvents) != 0) throw zmq::error_t();
-        monitor_.connect(endpoint);
-        socket_.connect(is_ipc_address(address_) ? address_ : "tcp://" + address_);
+        socket_.connect(zmq_endpoint_of(address_));
     } catch (const zmq::error_t& error) {
         lose(std::string("not an address to connect to: ") + error.what());
     }
 }
 
-// libzmq's I/O thread sends monitor events with a blocking send. An event after `monitor_` has closed, such as the end of an unanswered connection
-// attempt, would block that thread for good, and with it every other link of the context.
-Link::~Link() { zmq_socket_monitor(socket_.handle(), nullptr, 0); }
-
 Link::State Link::update() {
-    zmq::message_t event;
-    zmq::message_t endpoint;
-    while (state_ != State::lost) {
-        if (!monitor_.recv(event, zmq::recv_flags::dontwait)) break;
-        std::uint16_t what = 0;
-        if (event.size() >= sizeof what) std::memcpy(&what, event.data(), sizeof what);
-        if (event.more()) (void)monitor_.recv(endpoint, zmq::recv_flags::dontwait);
-        switch (what) {
-            case ZMQ_EVENT_HANDSHAKE_SUCCEEDED: state_ = State::connected; break;
-            case ZMQ_EVENT_DISCONNECTED: lose("the connection was lost"); break;
-            case ZMQ_EVENT_CLOSED:
-            case ZMQ_EVENT_CONNECT_RETRIED: lose(why_refused(address_)); break;
-            default: lose("what listens there does not speak ZeroMQ"); break;
+    try {
+        while (state_ != State::lost && !probe_) {
+            const auto event = monitor_.next();
+            if (!event) break;
+            on_event(*event);
         }
+        if (state_ != State::lost && probe_) on_probed(probe_->update());
+    } catch (const zmq::error_t& error) {
+        lose(error.what());
     }
     return state_;
+}
+
+void Link::on_event(const SocketMonitor::Event& event) {
+    switch (event.kind) {
+        case ZMQ_EVENT_HANDSHAKE_SUCCEEDED: state_ = State::connected; break;
+        case ZMQ_EVENT_DISCONNECTED: lose("the connection was lost"); break;
+        case ZMQ_EVENT_CLOSED:
+        case ZMQ_EVENT_CONNECT_RETRIED: lose(why_refused(address_)); break;
+        case ZMQ_EVENT_HANDSHAKE_FAILED_NO_DETAIL: probe_.emplace(context_, zmq_endpoint_of(address_), ipv6_, has_keys_); break;
+        case ZMQ_EVENT_HANDSHAKE_FAILED_AUTH:
+            return refuse(event.value == kZapUnknownIdentity ? Refusal::unknown_identity : Refusal::too_many_connections);
+        default:
+            if (event.value != ZMQ_PROTOCOL_ERROR_ZMTP_MECHANISM_MISMATCH) return lose(kNotZeroMq);
+            return refuse(has_keys_ ? Refusal::node_has_no_keys : Refusal::node_needs_keys);
+    }
+}
+
+void Link::on_probed(GreetingProbe::Answer answer) {
+    switch (answer) {
+        case GreetingProbe::Answer::pending: return;
+        case GreetingProbe::Answer::curve: return refuse(has_keys_ ? Refusal::wrong_mesh_key : Refusal::node_needs_keys);
+        case GreetingProbe::Answer::plain: return has_keys_ ? refuse(Refusal::node_has_no_keys) : lose("it hung up during the handshake");
+        case GreetingProbe::Answer::none: return lose(kNotZeroMq);
+    }
+}
+
+void Link::refuse(Refusal refusal) {
+    refusal_ = refusal;
+    lose(explain(refusal));
 }
 
 void Link::lose(std::string why) {

@@ -2,10 +2,15 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 #include <zmq.hpp>
 
+#include "client/client_keys.h"
+#include "client/greeting_probe.h"
+#include "client/refusals.h"
+#include "client/socket_monitor.h"
 #include "schema/bytes.h"
 
 namespace sedge {
@@ -17,8 +22,7 @@ class Link {
     enum class State : std::uint8_t { connecting, connected, lost };
 
     // `ipv6`: a name is looked up among those addresses, and only among them.
-    Link(zmq::context_t& context, const std::string& address, bool ipv6);
-    ~Link();
+    Link(zmq::context_t& context, const std::string& address, bool ipv6, const std::optional<ClientKeys>& keys);
     Link(const Link&) = delete;
     Link& operator=(const Link&) = delete;
 
@@ -26,6 +30,7 @@ class Link {
     State update();
     State state() const { return state_; }
     const std::string& why_lost() const { return why_lost_; }
+    Refusal refusal() const { return refusal_; }
     const std::string& address() const { return address_; }  // "host:port" or "ipc://path"
 
     // Its owner wants no more of it.
@@ -38,13 +43,22 @@ class Link {
     // Unwritten requests get this long to leave when the link is destroyed; 0 until then.
     void linger(int milliseconds);
 
-    void* socket() { return socket_.handle(); }
-    void* monitor() { return monitor_.handle(); }
+    void* socket() { return probe_ ? probe_->socket() : socket_.handle(); }
+    void* monitor() { return probe_ ? probe_->monitor() : monitor_.socket(); }
 
   private:
+    void on_event(const SocketMonitor::Event& event);
+    void on_probed(GreetingProbe::Answer answer);
+    void refuse(Refusal refusal);
+
+    zmq::context_t& context_;
     std::string address_;
+    bool ipv6_;
+    bool has_keys_;
     zmq::socket_t socket_;
-    zmq::socket_t monitor_;
+    SocketMonitor monitor_;
+    std::optional<GreetingProbe> probe_;  // after a hang-up in the handshake; the link counts as connecting meanwhile
+    Refusal refusal_ = Refusal::none;
     State state_ = State::connecting;
     std::string why_lost_;
 };

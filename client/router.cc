@@ -44,10 +44,18 @@ std::uint64_t first_attempt_ms(const ConnectOptions& options) {
     return addresses < 2 ? kAttemptMs : std::clamp<std::uint64_t>(options.connect_timeout_ms / addresses, kLeastAttemptMs, kAttemptMs);
 }
 
+Result<std::optional<ClientKeys>> keys_in(const ConnectOptions& options) {
+    if (options.keys || (options.mesh_key.empty() && options.identity.empty())) return options.keys;
+    const auto keys = read_client_keys(options.mesh_key, options.identity);
+    if (!keys.ok()) return keys.status();
+    return std::optional(*keys);
+}
+
 }  // namespace
 
 Router::Router(const ConnectOptions& options, std::atomic<std::uint64_t>& next_id)
-    : options_(options), next_id_(next_id), addresses_(plain_addresses(options.nodes), options.reconnect_min_ms, options.reconnect_max_ms), home_lasts_ms_(kHomeLastsMs), attempt_ms_(first_attempt_ms(options)) {}
+    : options_(options), keys_(keys_in(options)), next_id_(next_id), addresses_(plain_addresses(options.nodes), options.reconnect_min_ms, options.reconnect_max_ms),
+      refusals_(plain_addresses(options.nodes)), home_lasts_ms_(kHomeLastsMs), attempt_ms_(first_attempt_ms(options)) {}
 
 bool Router::take_answers(std::uint64_t now_ms) {
     now_ms_ = now_ms;
@@ -102,7 +110,7 @@ void Router::close(const std::string& why) {
 
 Router::ChannelPtr Router::open(const std::string& address) {
     try {
-        return std::make_unique<Channel>(context_, address, addresses_.is_tried_with_ipv6(address), now_ms_);
+        return std::make_unique<Channel>(context_, address, addresses_.is_tried_with_ipv6(address), *keys_, now_ms_);
     } catch (const zmq::error_t& error) {
         last_failure_ = address + ": " + error.what();
         addresses_.on_failure(now_ms_, address);
@@ -121,6 +129,10 @@ bool Router::keep_up(Channel& channel) {
 }
 
 void Router::keep_home() {
+    if (!keys_.ok()) {
+        connect_at_ms_ = UINT64_MAX;
+        return;
+    }
     if (!home_) {
         auto next = addresses_.next(now_ms_);
         if (next && !next_home_.empty()) next = AddressBook::Next{std::exchange(next_home_, {}), now_ms_, false};
@@ -143,6 +155,7 @@ void Router::keep_home() {
     const bool is_slow = !lost->is_lost() && !lost->has_answered() && addresses_.try_at_ms(lost->address()) != 0;
     if (is_slow) attempt_ms_ = std::min(2 * attempt_ms_, kMostAttemptMs);
     addresses_.on_failure(now_ms_, lost->address());
+    if (!lost->has_answered()) refusals_.on_failed(now_ms_, lost->address(), lost->refusal());
     doubted_ms_ = now_ms_;
     ++routes_version_;
     lost->fail_open(last_failure_);
@@ -170,7 +183,10 @@ bool Router::read(Channel& channel) {
     const bool has_answered = channel.has_answered();
     const auto taken = channel.read(now_ms_, kAnswersPerTurn);
     if (taken.answers == 0) return false;
-    if (!has_answered && channel.is_known) addresses_.on_answer(channel.address());
+    if (!has_answered && channel.is_known) {
+        addresses_.on_answer(channel.address());
+        refusals_.on_accepted(channel.address());
+    }
     if (taken.leader_moved) doubted_ms_ = now_ms_;
     return true;
 }
@@ -205,13 +221,20 @@ bool Router::write_waiting(std::uint64_t now_ms) {
 
 void Router::give_up_waiting() {
     if (waiting_.empty()) return;
+    const bool is_refused = !keys_.ok() || (!(home_ && home_->is_ready()) && refusals_.is_final());
     const auto first = std::stable_partition(waiting_.begin(), waiting_.end(),
-                                             [this](const OutgoingRequest& request) { return now_ms_ < request.give_up_ms; });
+                                             [&](const OutgoingRequest& request) { return !is_refused && now_ms_ < request.give_up_ms; });
     std::vector<OutgoingRequest> given_up(std::make_move_iterator(first), std::make_move_iterator(waiting_.end()));
     waiting_.erase(first, waiting_.end());
-    for (auto& request : given_up)
-        fail_request(request.done, ErrorCode::unreachable,
-                     last_failure_.empty() ? "no node could be reached at " + join(plain_addresses(options_.nodes)) : last_failure_, false);
+    if (given_up.empty()) return;
+    const Status why = why_no_node();
+    for (auto& request : given_up) fail_request(request.done, why.code, why.message, false);
+}
+
+Status Router::why_no_node() const {
+    if (!keys_.ok()) return keys_.status();
+    if (Status refused = refusals_.status(); !refused.ok()) return refused;
+    return {ErrorCode::unreachable, last_failure_.empty() ? "no node could be reached at " + join(plain_addresses(options_.nodes)) : last_failure_};
 }
 
 // --- Routes ---

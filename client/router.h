@@ -25,6 +25,7 @@
 #include "client/connect_options.h"
 #include "client/connection.h"
 #include "client/mesh_map.h"
+#include "client/refusals.h"
 
 namespace sedge {
 
@@ -64,6 +65,7 @@ class Router {
     bool read(Channel& channel);
     void look_after(Channel& channel);
     void give_up_waiting();
+    Status why_no_node() const;
 
     Connection::Route route_to(const MeshMap::Node* node);
     Channel* direct_to(const MeshMap::Node& node);
@@ -80,9 +82,11 @@ class Router {
     void on_metadata(const Reply& reply);
 
     const ConnectOptions options_;
+    const Result<std::optional<ClientKeys>> keys_;
     std::atomic<std::uint64_t>& next_id_;
     zmq::context_t context_{1};
     AddressBook addresses_;
+    Refusals refusals_;
     MeshMap map_;
     std::string mesh_id_;       // empty: not known yet
     std::uint64_t now_ms_ = 0;  // of this turn
