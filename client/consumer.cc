@@ -154,7 +154,7 @@ Status Consumer::Impl::assign(const std::vector<Assignment>& assignments, std::u
 }
 
 Status Consumer::Impl::assign_topic(std::string_view topic, StartAt start, std::uint32_t timeout_ms) {
-    const auto reply = connection_.call_until(DescribeTopicRequest{topic}, timeout_ms);
+    const auto reply = connection_.call_until(DescribeTopicRequest{topic, Operation::read}, timeout_ms);
     if (!reply.status.ok()) return reply.status;
     const auto* answer = std::get_if<TopicResponse>(&reply.body);
     if (answer == nullptr) return {ErrorCode::bad_request, "the node's description of the topic makes no sense"};

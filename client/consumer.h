@@ -105,6 +105,7 @@ class Records {
 
   private:
     friend class Consumer;
+    friend class GroupConsumer;
     void unpack(const FetchedBatch& batch);
 
     std::vector<ConsumerRecord> records_;

@@ -93,6 +93,7 @@ class GroupConsumer::Impl final : public Connection::Worker {
     void note_dealt_with();
     void wait_for_news(std::uint32_t timeout_ms);
     void say_that_it_polls();
+    Records take_refusal();
     void follow_group();
     void keep_committed();
     void take_over_committed(std::vector<Assignment>& fresh, std::vector<Assignment>& found);
@@ -210,6 +211,7 @@ Records GroupConsumer::Impl::poll(std::uint32_t timeout_ms) {
     note_dealt_with();
     for (;;) {
         say_that_it_polls();
+        if (Records refused = take_refusal(); !refused.problems().empty()) return refused;
         follow_group();
         commit_beginnings();
         commit_now_and_then();
@@ -262,6 +264,17 @@ void GroupConsumer::Impl::say_that_it_polls() {
         has_to_join = session_.on_poll(session_clock_ms());
     }
     if (has_to_join) connection_.wake();
+}
+
+Records GroupConsumer::Impl::take_refusal() {
+    std::unique_lock lock(mutex_);
+    Status refusal = session_.take_refusal();
+    lock.unlock();
+    Records records;
+    if (refusal.ok()) return records;
+    records.problems_.push_back({std::move(refusal), {}, {}, {}, {}, true});
+    connection_.wake();
+    return records;
 }
 
 // Lets go of what is not its own any more, and takes over what is new.
@@ -389,11 +402,12 @@ void GroupConsumer::Impl::commit_beginnings() {
     commit_begun_ms_ = Connection::now_ms() + kStartMs;
 }
 
-// What is damaged may be mended, by a replica that comes back or by a user: it is tried again.
+// What is damaged may be mended, by a replica that comes back or by a user, and a permission may be granted: it is tried again.
 void GroupConsumer::Impl::look_at_problems(const Records& records) {
     for (const ConsumerProblem& each : records.problems()) {
         if (each.has_gone_back()) go_back({each.topic, each.partition.value}, each.to);
-        if (!each.stopped || (each.status.code != ErrorCode::damaged && each.status.code != ErrorCode::corrupt_batch)) continue;
+        const ErrorCode code = each.status.code;
+        if (!each.stopped || (code != ErrorCode::damaged && code != ErrorCode::corrupt_batch && code != ErrorCode::not_authorized)) continue;
         has_stopped_ = true;
         start_again_ms_ = std::min(start_again_ms_, Connection::now_ms() + kLongestStartPauseMs);
     }

@@ -61,8 +61,9 @@ class GroupConsumer {
 
     // As Consumer::poll(). Also takes over partitions from other members, and hands them over: then it may take up to 4 s longer.
     // Where a partition's log was cut off or began anew, the group goes on with the first record that it has not seen, and problems() tells of it.
-    // A partition that they call "stopped" stays this member's. If its records are damaged, they are tried again every 10 s; otherwise nobody reads
+    // A partition that they call "stopped" stays this member's. If its records are damaged or not authorized, they are tried again every 10 s; otherwise nobody reads
     // it: end the members, and choose another place with Admin::seek_group().
+    // A problem without a topic concerns the member itself: not_authorized, or invalid_config for its key files. A further poll() tries to join again.
     Records poll(std::uint32_t timeout_ms);
 
     // All that poll() has returned is dealt with, the last time included. unknown_member or not_assigned: somebody else has taken over, and will be

@@ -8,6 +8,7 @@ namespace sedge {
 namespace {
 
 constexpr std::uint32_t kAgainMs = 200;  // after a failure
+constexpr std::uint32_t kAgainAfterRefusalMs = 1'000;
 // A heartbeat may wait for so long, and its answer may be late by as much: then there is still time for two more.
 constexpr std::uint32_t kHeartbeatsPerSession = 5;
 // Clocks do not run alike, and to stop takes a moment, too.
@@ -16,7 +17,7 @@ constexpr std::uint64_t kUsablePercent = 95;
 }  // namespace
 
 std::optional<GroupSession::Heartbeat> GroupSession::next(std::uint64_t now_ms) {
-    if (has_left_ || is_asking_ || now_ms < next_ms_) return std::nullopt;
+    if (has_left_ || is_asking_ || !refusal_.ok() || now_ms < next_ms_) return std::nullopt;
     is_asking_ = true;
     if (is_abandoned(now_ms)) {
         const Heartbeat last{member_, 0, 0, now_ms, true};
@@ -30,7 +31,7 @@ std::optional<GroupSession::Heartbeat> GroupSession::next(std::uint64_t now_ms) 
 
 std::uint32_t GroupSession::patience_ms() const { return session_ms_ / kHeartbeatsPerSession; }
 
-std::uint64_t GroupSession::next_ms() const { return has_left_ || is_asking_ ? kNever : next_ms_; }
+std::uint64_t GroupSession::next_ms() const { return has_left_ || is_asking_ || !refusal_.ok() ? kNever : next_ms_; }
 
 bool GroupSession::on_poll(std::uint64_t now_ms) {
     polled_ms_ = now_ms;
@@ -55,6 +56,10 @@ void GroupSession::on_answer(std::uint64_t now_ms, const Heartbeat& asked, const
         return;
     }
     next_ms_ = now_ms + kAgainMs;
+    if (status.code == ErrorCode::not_authorized || status.code == ErrorCode::invalid_config) {
+        refusal_ = status;
+        next_ms_ = now_ms + kAgainAfterRefusalMs;
+    }
     if (status.code != ErrorCode::unknown_member) return;
     failure_ = {};
     forget();

@@ -9,6 +9,7 @@
 #include <functional>
 #include <optional>
 #include <string>
+#include <utility>
 
 #include "schema/response.h"
 #include "schema/status.h"
@@ -54,6 +55,8 @@ class GroupSession {
     const std::string& member() const { return member_; }
     // Why the mesh does not take the heartbeats; ok if it does.
     const Status& failure() const { return failure_; }
+    // Returns, once, a failure that no retry can cure: a missing permission, or unusable keys. No heartbeat is sent until it was taken.
+    Status take_refusal() { return std::exchange(refusal_, {}); }
 
   private:
     bool is_abandoned(std::uint64_t now_ms) const { return max_poll_interval_ms_ != 0 && now_ms >= polled_ms_ + max_poll_interval_ms_; }
@@ -71,6 +74,7 @@ class GroupSession {
     bool is_asking_ = false;
     bool has_left_ = false;
     Status failure_;
+    Status refusal_;
 };
 
 }  // namespace sedge

@@ -137,7 +137,7 @@ Status Producer::Impl::look_up(Lock& lock, const std::string& name) {
     if (on_own_thread()) return {ErrorCode::busy, "the topic " + name + " is not known yet, and a callback must not wait for it"};
     if (auto status = check_topic_name(name); !status.ok()) return status;
     lock.unlock();
-    const auto reply = connection_.call_until(DescribeTopicRequest{name}, connection_.options().request_timeout_ms);
+    const auto reply = connection_.call_until(DescribeTopicRequest{name, Operation::write}, connection_.options().request_timeout_ms);
     lock.lock();
     if (const auto known = topics_.find(name); known != topics_.end()) known->second.looked_up_ms = Connection::now_ms();
     if (!reply.status.ok()) return reply.status;
