@@ -54,6 +54,18 @@ class Admin::Impl {
         return std::move(answer->topic);
     }
 
+    Result<UserResponse> change_user(const RequestBody& request) {
+        bool is_maybe_changed = false;
+        Reply reply = connection_.call_until(request, timeout_ms_, &is_maybe_changed);
+        is_maybe_changed = is_maybe_changed || reply.maybe_done || is_maybe_done(reply.status.code);
+        auto answer = answer_in<UserResponse>(std::move(reply));
+        if (!is_maybe_changed) return answer;
+        // The mesh accepts a repeated change, so user_exists shows that no attempt made it.
+        if (!answer.ok()) return answer.status().code == ErrorCode::user_exists ? answer.status() : Status{ErrorCode::unconfirmed, answer.status().message};
+        answer->changed = true;  // perhaps by the attempt whose response was lost
+        return answer;
+    }
+
     Result<Offset> ask_offset(const ListOffsetsRequest& request) {
         const auto answer = ask<ListOffsetsResponse>(request);
         if (!answer.ok()) return answer.status();
@@ -124,6 +136,8 @@ Result<std::vector<RecoveredPartition>> Admin::recover_topic(std::string_view na
 }
 
 Result<TopicInfo> Admin::describe_topic(std::string_view name) { return impl_->ask_topic(DescribeTopicRequest{name}); }
+
+Result<TopicInfo> Admin::describe_topic_for(Operation operation, std::string_view name) { return impl_->ask_topic(DescribeTopicRequest{name, operation}); }
 
 std::vector<Result<TopicInfo>> Admin::describe_topics(const std::vector<std::string>& names) {
     std::vector<Result<TopicInfo>> topics;
@@ -206,6 +220,48 @@ std::vector<Result<Offset>> Admin::each_offset_at(std::string_view topic, const 
     std::vector<Assignment> assignments;
     for (const PartitionIndex partition : partitions) assignments.push_back({std::string(topic), partition, start});
     return impl_->ask_starts(assignments);
+}
+
+Result<UserResponse> Admin::add_user(std::string_view name, const UserSettings& settings) {
+    return impl_->change_user(AddUserRequest{name, settings.public_key, settings.password, settings.quota});
+}
+
+Result<UserResponse> Admin::alter_user(std::string_view name, const UserSettings& settings) {
+    return impl_->change_user(AlterUserRequest{name, settings.public_key, settings.password, settings.quota});
+}
+
+Result<UserResponse> Admin::add_permission(std::string_view user, const Permission& permission) {
+    return impl_->change_user(AddPermissionRequest{user, permission.operation, permission.resource, permission.pattern});
+}
+
+Result<UserResponse> Admin::remove_permission(std::string_view user, const Permission& permission) {
+    return impl_->change_user(RemovePermissionRequest{user, permission.operation, permission.resource, permission.pattern});
+}
+
+Status Admin::remove_user(std::string_view name) {
+    bool retried_blindly = false;
+    const auto gone = impl_->ask<RemoveUserResponse>(RemoveUserRequest{name}, &retried_blindly);
+    if (gone.ok() || (retried_blindly && gone.status().code == ErrorCode::unknown_user)) return {};
+    return gone.status();
+}
+
+Result<std::vector<UserInfo>> Admin::list_users() {
+    std::vector<UserInfo> users;
+    for (bool has_more = true; has_more;) {
+        const std::string after = users.empty() ? std::string() : users.back().name;
+        auto page = impl_->ask<ListUsersResponse>(ListUsersRequest{.after = after});
+        if (!page.ok()) return page.status();
+        has_more = page->more && !page->users.empty() && page->users.back().name > after;
+        std::move(page->users.begin(), page->users.end(), std::back_inserter(users));
+    }
+    return users;
+}
+
+Result<UserInfo> Admin::describe_user(std::string_view name) {
+    auto page = impl_->ask<ListUsersResponse>(ListUsersRequest{.user = name});
+    if (!page.ok()) return page.status();
+    if (page->users.empty() || page->users.front().name != name) return Status{ErrorCode::unknown_user, "there is no user '" + std::string(excerpt(name)) + "'"};
+    return std::move(page->users.front());
 }
 
 Result<ClusterInfoResponse> Admin::cluster_info() {

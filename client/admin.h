@@ -34,6 +34,13 @@ struct NewTopic {
     TopicConfig config{};
 };
 
+// What add_user() and alter_user() set. An absent field is left as it is; an empty key or password removes it.
+struct UserSettings {
+    std::optional<std::string> public_key{};  // Z85
+    std::optional<std::vector<ScramVerifier>> password{};
+    QuotaChange quota{};
+};
+
 // Thread-safe.
 class Admin {
   public:
@@ -52,6 +59,8 @@ class Admin {
     Result<std::vector<RecoveredPartition>> recover_topic(std::string_view name, std::optional<PartitionIndex> partition = std::nullopt, bool damaged = false);
     // With configuration, and each partition's offsets.
     Result<TopicInfo> describe_topic(std::string_view name);
+    // The same, but not_authorized unless the user has this permission on the topic.
+    Result<TopicInfo> describe_topic_for(Operation operation, std::string_view name);
     // The same of many topics, in their order, with few round trips. Each fails by itself.
     std::vector<Result<TopicInfo>> describe_topics(const std::vector<std::string>& names);
     // All topics, by name; without configuration and offsets.
@@ -79,6 +88,17 @@ class Admin {
 
     // The same of each by itself: one that nobody leads fails alone, after the time-out.
     std::vector<Result<Offset>> each_offset_at(std::string_view topic, const std::vector<PartitionIndex>& partitions, StartAt start);
+
+    // Only the admin may change users. Each call returns the user as it is afterwards. `unconfirmed`: the change may have
+    // been made; after any other failure it was not.
+    Result<UserResponse> add_user(std::string_view name, const UserSettings& settings);
+    Result<UserResponse> alter_user(std::string_view name, const UserSettings& settings);
+    Result<UserResponse> add_permission(std::string_view user, const Permission& permission);
+    Result<UserResponse> remove_permission(std::string_view user, const Permission& permission);
+    Status remove_user(std::string_view name);
+    // By name, with their permissions. An ordinary user sees only itself.
+    Result<std::vector<UserInfo>> list_users();
+    Result<UserInfo> describe_user(std::string_view name);
 
     // Nodes by name.
     Result<ClusterInfoResponse> cluster_info();
