@@ -4,8 +4,8 @@
 #include <CLI/CLI.hpp>
 #include <memory>
 
+#include "client/cli/command_builder.h"
 #include "schema/limits.h"
-#include "schema/quantity.h"
 
 namespace sedge::cli {
 namespace {
@@ -29,31 +29,6 @@ constexpr const char* kProduceNotes =
     "Values are sent byte for byte, including a \\r before the \\n; for a file from Windows, -D '\\r\\n' drops it. With -K or --input json, blank "
     "lines and byte order marks are skipped. UTF-16 text is converted to UTF-8, except with --input raw. A line that is not acknowledged is "
     "reported by its number, the following lines are still sent, and the exit code is 5.";
-
-CLI::App* add(CLI::App& app, const std::string& name, const std::string& what, const std::string& example, const std::string& notes = {}) {
-    auto* command = app.add_subcommand(name, what);
-    command->footer((notes.empty() ? "" : "\n" + notes + "\n") + "\nExample: " + example);
-    return command;
-}
-
-// CLI11's own complaint names the range of a double, and it takes 010 for 8.
-CLI::Validator whole_number() {
-    const auto make_plain = [](std::string& text) {
-        const auto number = parse_whole_number(text);
-        if (!number) return "'" + text + "' is not a whole number (0 or more)";
-        text = std::to_string(*number);
-        return std::string();
-    };
-    return {make_plain, ""};
-}
-
-// Runs `work` with the arguments that the command line filled in.
-template <class Arguments, class Work>
-void run(CLI::App* command, Context& context, const std::shared_ptr<Arguments>& arguments, Work work) {
-    command->callback([&context, arguments, work] {
-        context.action = [&context, arguments, work] { return work(context, *arguments); };
-    });
-}
 
 }  // namespace
 
