@@ -7,7 +7,8 @@
 
 namespace sedge {
 
-inline constexpr auto kCommandVariables = std::to_array<std::string_view>({"SEDGE_NODES"});
+inline constexpr auto kCommandVariables =
+    std::to_array<std::string_view>({"SEDGE_NODES", "SEDGE_MESH_KEY", "SEDGE_IDENTITY"});
 
 // A unit test compares this list with sedged's table of options.
 inline constexpr auto kDaemonVariables = std::to_array<std::string_view>({

@@ -11,6 +11,7 @@
 #include <thread>
 
 #include "client/cli/complaint.h"
+#include "client/refusals.h"
 #include "schema/ipc_address.h"
 #include "schema/printable.h"
 
@@ -42,8 +43,14 @@ std::string why_unknown(const std::string& node) {
 }
 
 // What a person can do about it; empty when the message says all.
-std::string hint_for(ErrorCode code) {
-    switch (code) {
+std::string hint_for(const Context& context, const Status& status) {
+    if (status.message.find(explain(Refusal::too_many_connections)) != std::string::npos) return {};
+    switch (status.code) {
+        case ErrorCode::not_authorized:
+            return context.keys ? "" : "use --mesh-key DIR/mesh.key --identity DIR/NAME.key_secret, or set SEDGE_MESH_KEY and SEDGE_IDENTITY";
+        case ErrorCode::unknown_user: return "see `sedge user list`";
+        case ErrorCode::user_exists: return "change its key, password or quotas with `sedge user alter`";
+        case ErrorCode::unknown_api: return "the node is older than this command; see `sedge cluster info`";
         case ErrorCode::unreachable: return "is sedged running there? choose other nodes with --nodes HOST:PORT or SEDGE_NODES";
         case ErrorCode::timed_out:
             return "see `sedge cluster health`, or give it longer with --timeout. "
@@ -73,6 +80,7 @@ std::uint32_t look_for_nodes_ms(const std::vector<std::string>& nodes) {
 ConnectOptions Context::connect_options() const {
     ConnectOptions options;
     options.nodes = nodes;
+    options.keys = keys;
     options.request_timeout_ms = timeout_ms;
     // Whoever wants to wait longer has a reason, perhaps a link with long round trips.
     options.connect_timeout_ms = timeout_given ? timeout_ms : std::min(timeout_ms, look_for_nodes_ms(nodes));
@@ -138,7 +146,7 @@ int report_failure(const Context& context, std::string_view what, const Status& 
     if (status.code == ErrorCode::unreachable)
         for (const auto& tried : context.nodes)
             if (const auto why = has_host_name(tried) ? why_unknown(tried) : std::string(); !why.empty()) text.append("  ").append(printable(why)).append("\n");
-    const auto hint = hint_for(status.code);
+    const auto hint = hint_for(context, status);
     if (!hint.empty()) text.append("  hint: ").append(hint).append("\n");
     std::fputs(text.c_str(), stderr);
     return exit_code_of(status);

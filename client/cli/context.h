@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -22,6 +23,7 @@ struct Context {
     bool timeout_given = false;         // the user chose it
     Display display = Display::pipe;    // of stdout
     bool stderr_is_terminal = false;    // a progress line may be drawn
+    std::optional<ClientKeys> keys;     // --mesh-key and --identity
 
     // The chosen command, set by its callback while the command line is parsed; main() runs it afterwards and exits with
     // what it returns (an ExitCode).

@@ -5,6 +5,7 @@
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
+#include <cstdio>
 #include <cstdlib>
 
 #include "client/bench/bench.h"
@@ -13,6 +14,7 @@
 #include "client/cli/context.h"
 #include "client/cli/help_text.h"
 #include "client/cli/parse.h"
+#include "client/cli/security/commands.h"
 #include "client/cli/usage_errors.h"
 #include "schema/ipc_address.h"
 #include "schema/quantity.h"
@@ -35,6 +37,22 @@ std::string check(const Context& context, const std::string& timeout) {
     }
     if (context.timeout_ms == 0) return wrong_duration("--timeout", timeout);
     return {};
+}
+
+// Reads the files once for all connections: they may be pipes.
+Status load_keys(Context& context, std::string mesh_key, std::string identity) {
+    for (std::string* path : {&mesh_key, &identity})
+        if (path->ends_with('\r')) path->pop_back();  // from a file of variables written on Windows
+    if (mesh_key.empty() && identity.empty()) return {};
+    const auto keys = read_client_keys(mesh_key, identity);
+    if (keys.ok()) context.keys = *keys;
+    return keys.ok() ? Status{} : keys.status();
+}
+
+int refuse_keys(const Status& status) {
+    complain(status.message);
+    std::fputs("  hint: the key files are named by --mesh-key and --identity, or by SEDGE_MESH_KEY and SEDGE_IDENTITY\n", stderr);
+    return kUsage;
 }
 
 // A descriptor that the shell has closed (<&-) would be given to the next file or socket, and be taken for the input.
@@ -72,6 +90,9 @@ int run(int argc, char** argv) {
     std::string nodes = "127.0.0.1:7701";
     app.add_option("-n,--nodes", nodes, "Any nodes of the mesh, separated by commas; ipc://PATH for one on this machine")->type_name("HOST:PORT")
         ->envname("SEDGE_NODES")->capture_default_str();
+    std::string mesh_key, identity;
+    app.add_option("--mesh-key", mesh_key, "For a secured mesh: its public key file, mesh.key")->type_name("FILE")->envname("SEDGE_MESH_KEY");
+    app.add_option("--identity", identity, "For a secured mesh: your secret key file, NAME.key_secret")->type_name("FILE")->envname("SEDGE_IDENTITY");
     app.add_flag("--json", context.json, "Print JSON: one document, or one line for each record");
     std::string timeout = "10s";
     auto* timeout_option =
@@ -85,6 +106,7 @@ int run(int argc, char** argv) {
     add_consume_command(app, context);
     add_group_commands(app, context);
     add_cluster_commands(app, context);
+    add_security_commands(app, context);
     add_bench_commands(app, context);
     app.footer("\nExit codes: 0 done, 1 refused by the mesh, 2 wrong usage, 3 no node reachable, 4 timed out, 5 partly done.\n"
                "\nExample: sedge topic create readings -p 4");  // after the commands: they would inherit it
@@ -99,6 +121,9 @@ int run(int argc, char** argv) {
     context.timeout_given = timeout_option->count() > 0;
     context.timeout_ms = static_cast<std::uint32_t>(std::min<std::uint64_t>(parse_duration_ms(timeout).value_or(0), UINT32_MAX));
     if (const auto wrong = check(context, timeout); !wrong.empty()) return refuse_usage(wrong);
+    // `security init` may be about to write the files that the variables name.
+    if (const Status keys = app.got_subcommand("security") ? Status{} : load_keys(context, mesh_key, identity); !keys.ok())
+        return refuse_keys(keys);
     return context.action ? context.action() : static_cast<int>(kUsage);
 }
 

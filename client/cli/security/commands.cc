@@ -1,0 +1,134 @@
+// The options and the help of `sedge security`, `sedge user` and `sedge acl`.
+#include "client/cli/security/commands.h"
+
+#include "client/cli/command_builder.h"
+#include "client/cli/parse.h"
+
+namespace sedge::cli {
+namespace {
+
+constexpr const char* kUserNotes =
+    "A key is for ZeroMQ clients, and a password for the listeners that take one; a user may have both. The password "
+    "is hashed here and never sent. Quotas apply at each node, and 0 means no limit.";
+
+constexpr const char* kAclNotes =
+    "A PATTERN is a name, or a prefix followed by *; quote it, or the shell expands it.\n"
+    "  OPERATION   on a topic                   on a group\n"
+    "  read        consume                      join it and commit offsets\n"
+    "  write       produce                      commit offsets (group seek)\n"
+    "  manage      both; create, alter, delete  both; delete";
+
+CLI::Validator bytes_per_second() {
+    const auto to_number = [](std::string& text) {
+        std::string_view size = trimmed(text);
+        if (size.ends_with("/s")) size.remove_suffix(2);
+        const auto bytes = parse_size_bytes(size);
+        if (!bytes) return "'" + text + "' is not a rate such as 500KB: " + size_problem(size);
+        text = std::to_string(*bytes);
+        return std::string();
+    };
+    return {to_number, ""};
+}
+
+void add_user_options(CLI::App& command, UserArguments& arguments) {
+    command.add_option("name", arguments.name, "The user's name: letters, digits, '.', '_', '-' and '@'")->required();
+    auto* out = command.add_option("--out", arguments.out,
+                                   "Make a key pair, and write NAME.key_secret and NAME.key into this directory");
+    out->type_name("DIR");
+    command
+        .add_option("--public-key", arguments.public_key, "Use this public key: 40 characters of Z85, or a key file")
+        ->type_name("Z85|FILE")
+        ->excludes(out);
+    command.add_flag("--password-stdin", arguments.reads_password, "Read a password from standard input");
+    command.add_option("--max-connections", arguments.quota.connections, "The user's connections to one node")
+        ->transform(whole_number());
+    command.add_option("--max-bytes-in", arguments.quota.bytes_in, "Bytes a second that a node takes, such as 500KB")
+        ->type_name("RATE")
+        ->transform(bytes_per_second());
+    command.add_option("--max-bytes-out", arguments.quota.bytes_out, "Bytes a second that a node sends to the user")
+        ->type_name("RATE")
+        ->transform(bytes_per_second());
+}
+
+void add_permission_options(CLI::App& command, AclArguments& arguments) {
+    command.add_option("user", arguments.user, "The user")->required();
+    command.add_option("operation", arguments.operation, "read, write or manage")->required();
+    command.add_option("--topic", arguments.topics, "On these topics; may be repeated")
+        ->allow_extra_args(false)
+        ->type_name("PATTERN");
+    command.add_option("--group", arguments.groups, "On these consumer groups; may be repeated")
+        ->allow_extra_args(false)
+        ->type_name("PATTERN");
+}
+
+void add_init_command(CLI::App& app, Context& context) {
+    auto* security = add(app, "security", "Make the keys that secure a mesh", "sedge security init keys");
+    security->require_subcommand(1);
+    const auto arguments = std::make_shared<InitArguments>();
+    auto* init = add(*security, "init", "Write the key pairs of the mesh and of its admin", "sedge security init keys",
+                     "Writes mesh.key, mesh.key_secret, admin.key and admin.key_secret, and never overwrites a file. "
+                     "It needs no running node.");
+    init->add_option("dir", arguments->directory, "The directory; it is created if necessary")->required();
+    init->add_option("--only", arguments->only, "Write only this key pair, to replace the one in use")
+        ->type_name("mesh|admin")
+        ->check(CLI::IsMember({"mesh", "admin"}));
+    run(init, context, arguments, security_init);
+}
+
+void add_user_commands(CLI::App& app, Context& context) {
+    auto* user = add(app, "user", "Add, list, change and remove users", "sedge user add sensor --out keys");
+    user->require_subcommand(1);
+    const auto arguments = std::make_shared<UserArguments>();
+
+    auto* create = add(*user, "add", "Add a user, who may do nothing until `sedge acl allow`",
+                       "sedge user add sensor --out keys", kUserNotes);
+    add_user_options(*create, *arguments);
+    run(create, context, arguments, user_add);
+
+    auto* list = add(*user, "list", "List the users, with their keys and quotas", "sedge user list --json");
+    list->add_option("name", arguments->name, "Only this user");
+    run(list, context, arguments, user_list);
+
+    auto* alter = add(*user, "alter", "Change a user's key, password or quotas; its permissions stay",
+                      "sedge user alter sensor --max-bytes-in 100KB", kUserNotes);
+    add_user_options(*alter, *arguments);
+    alter->add_flag("--remove-key", arguments->removes_key, "Revoke the user's key")->excludes("--out", "--public-key");
+    alter->add_flag("--remove-password", arguments->removes_password, "Revoke the user's password")
+        ->excludes("--password-stdin");
+    run(alter, context, arguments, user_alter);
+
+    auto* remove = add(*user, "remove", "Remove a user and its permissions, and close its connections",
+                       "sedge user remove sensor");
+    remove->add_option("name", arguments->name, "The user")->required();
+    run(remove, context, arguments, user_remove);
+}
+
+void add_acl_commands(CLI::App& app, Context& context) {
+    auto* acl = add(app, "acl", "Grant, list and remove permissions", "sedge acl allow sensor write --topic readings");
+    acl->require_subcommand(1);
+    const auto arguments = std::make_shared<AclArguments>();
+
+    auto* allow = add(*acl, "allow", "Grant a user an operation on topics or groups",
+                      "sedge acl allow worker read --topic 'plant.*' --group alarms", kAclNotes);
+    add_permission_options(*allow, *arguments);
+    run(allow, context, arguments, acl_allow);
+
+    auto* list = add(*acl, "list", "List the permissions", "sedge acl list worker");
+    list->add_option("user", arguments->user, "Only those of this user");
+    run(list, context, arguments, acl_list);
+
+    auto* remove = add(*acl, "remove", "Remove a permission, written exactly as it was granted",
+                       "sedge acl remove worker read --topic 'plant.*'");
+    add_permission_options(*remove, *arguments);
+    run(remove, context, arguments, acl_remove);
+}
+
+}  // namespace
+
+void add_security_commands(CLI::App& app, Context& context) {
+    add_init_command(app, context);
+    add_user_commands(app, context);
+    add_acl_commands(app, context);
+}
+
+}  // namespace sedge::cli

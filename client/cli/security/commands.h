@@ -1,0 +1,53 @@
+// `sedge security`, `sedge user` and `sedge acl` as functions. Each returns an ExitCode.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "client/cli/context.h"
+#include "schema/access.h"
+
+namespace CLI {
+class App;
+}
+
+namespace sedge::cli {
+
+// Adds the three nouns to the command line. `context` outlives `app`.
+void add_security_commands(CLI::App& app, Context& context);
+
+struct InitArguments {
+    std::string directory;
+    std::string only;  // "mesh" or "admin"; empty: both
+};
+int security_init(const Context& context, const InitArguments& arguments);
+
+struct UserArguments {
+    std::string name;
+    std::optional<std::string> out;         // the directory for a new key pair
+    std::optional<std::string> public_key;  // Z85, or the path of a key file
+    bool reads_password = false;
+    bool removes_key = false;
+    bool removes_password = false;
+    QuotaChange quota;
+};
+int user_add(const Context& context, const UserArguments& arguments);
+int user_alter(const Context& context, const UserArguments& arguments);
+int user_list(const Context& context, const UserArguments& arguments);
+int user_remove(const Context& context, const UserArguments& arguments);
+
+struct AclArguments {
+    std::string user;
+    std::string operation;
+    std::vector<std::string> topics;  // patterns
+    std::vector<std::string> groups;
+};
+int acl_allow(const Context& context, const AclArguments& arguments);
+int acl_list(const Context& context, const AclArguments& arguments);
+int acl_remove(const Context& context, const AclArguments& arguments);
+
+// The user of this name, or all users if `name` is empty.
+Result<std::vector<UserInfo>> find_users(Admin& admin, const std::string& name);
+
+}  // namespace sedge::cli

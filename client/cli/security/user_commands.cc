@@ -1,0 +1,158 @@
+// `sedge user ...`: the work.
+#include <filesystem>
+
+#include "client/cli/complaint.h"
+#include "client/cli/output.h"
+#include "client/cli/parse.h"
+#include "client/cli/security/commands.h"
+#include "client/cli/security/json.h"
+#include "client/cli/security/new_key_files.h"
+#include "client/cli/security/password.h"
+#include "client/key_file.h"
+#include "schema/printable.h"
+#include "schema/quantity.h"
+#include "schema/shell_word.h"
+
+namespace sedge::cli {
+namespace {
+
+// The argument may be a secret key by mistake, so a message repeats it only if a file has that name.
+Result<std::string> public_key_in(const std::string& argument) {
+    std::error_code ignored;
+    if (std::filesystem::exists(argument, ignored)) {
+        const Result<KeyFile> file = read_key_file(argument, "the public key");
+        if (!file) return file.status();
+        return to_z85(file->keys.public_key);
+    }
+    const std::string_view text = trimmed(argument);
+    // A mistyped path may be 40 characters long, and valid Z85.
+    const bool is_path = text.ends_with(".key") || text.ends_with(".key_secret");
+    if (!is_path && key_from_z85(text)) return std::string(text);
+    if (is_path) return Status{ErrorCode::bad_request, "--public-key: there is no file " + argument};
+    return Status{ErrorCode::bad_request, "--public-key is neither a key file nor a key: it has " +
+                                              std::to_string(text.size()) +
+                                              " characters, and a key has 40 of Z85. Put a key in single quotes"};
+}
+
+// All but the key that --out makes.
+Result<UserSettings> settings_in(const UserArguments& arguments) {
+    if (Status status = check_user_name(arguments.name); !status.ok()) return status;
+    UserSettings settings{.quota = arguments.quota};
+    if (arguments.removes_key) settings.public_key.emplace();
+    if (arguments.removes_password) settings.password.emplace();
+    if (arguments.public_key) {
+        const Result<std::string> key = public_key_in(*arguments.public_key);
+        if (!key) return key.status();
+        settings.public_key = *key;
+    }
+    if (!arguments.reads_password) return settings;
+    const Result<std::string> password = read_password_from_stdin();
+    if (!password) return password.status();
+    Result<std::vector<ScramVerifier>> verifiers = derive_verifiers(*password);
+    if (!verifiers) return verifiers.status();
+    settings.password = std::move(*verifiers);
+    return settings;
+}
+
+std::string changed_user_text(bool is_new, const UserResponse& response, const std::optional<WrittenKeyPair>& files) {
+    const std::string name = printable(response.user.name);
+    const char* const outcome = !response.changed ? " is like this already\n" : is_new ? " added\n" : " changed\n";
+    std::string text = "user " + name + outcome;
+    if (files) text += "Its client needs " + printable(files->secret_file) + " and the public mesh.key.\n";
+    if (is_new && response.user.permissions.empty()) {
+        text += "It has no permissions yet; for example: sedge acl allow " + name + " write --topic TOPIC\n";
+    }
+    return text;
+}
+
+int change_user(const Context& context, const UserArguments& arguments, bool is_new) {
+    const std::string what = (is_new ? "user add " : "user alter ") + arguments.name;
+    Result<UserSettings> settings = settings_in(arguments);
+    if (!settings) return refuse_usage(what + ": " + settings.status().message);
+
+    // The key is durable before the mesh learns of it, so that no user is left with a key that nobody has.
+    NewKeyFiles new_files(arguments.out.value_or(""));
+    std::optional<WrittenKeyPair> files;
+    if (arguments.out) {
+        const Result<WrittenKeyPair> written = new_files.write(arguments.name);
+        if (!written) return refuse_usage(what + ": " + written.status().message);
+        files = *written;
+        settings->public_key = written->public_key;
+    }
+
+    Admin admin(context.connect_options(), context.timeout_ms);
+    const auto response =
+        is_new ? admin.add_user(arguments.name, *settings) : admin.alter_user(arguments.name, *settings);
+    const bool is_unconfirmed = !response && response.status().code == ErrorCode::unconfirmed;
+    if (response || is_unconfirmed) new_files.keep();
+    if (!response) {
+        const int code = report_failure(context, what, response.status(), admin.last_node());
+        if (is_unconfirmed && files) {
+            complain(files->secret_file + " is kept, because the mesh may have stored its key. If `sedge user list` " +
+                     "does not show it, repeat the command with --public-key " + shell_word(files->public_file) +
+                     " instead of --out");
+        }
+        return code;
+    }
+    const std::string text =
+        context.json ? json_of_changed_user(*response, files) : changed_user_text(is_new, *response, files);
+    return print(text) ? kDone : kLeftUndone;
+}
+
+bool gives_credential(const UserArguments& arguments) {
+    return arguments.out || arguments.public_key || arguments.reads_password;
+}
+
+std::string rate_cell(std::uint64_t bytes_per_second) {
+    return bytes_per_second == 0 ? "-" : format_size_bytes(bytes_per_second) + "/s";
+}
+
+}  // namespace
+
+Result<std::vector<UserInfo>> find_users(Admin& admin, const std::string& name) {
+    if (name.empty()) return admin.list_users();
+    Result<UserInfo> user = admin.describe_user(name);
+    if (!user) return user.status();
+    return std::vector{std::move(*user)};
+}
+
+int user_add(const Context& context, const UserArguments& arguments) {
+    if (!gives_credential(arguments)) {
+        return refuse_usage("a user needs a key or a password: give --out DIR, --public-key Z85 or --password-stdin");
+    }
+    return change_user(context, arguments, /*is_new=*/true);
+}
+
+int user_alter(const Context& context, const UserArguments& arguments) {
+    const auto& [connections, bytes_in, bytes_out] = arguments.quota;
+    const bool removes = arguments.removes_key || arguments.removes_password;
+    if (!gives_credential(arguments) && !removes && !connections && !bytes_in && !bytes_out) {
+        return refuse_usage("nothing to change; see `sedge user alter --help`");
+    }
+    return change_user(context, arguments, /*is_new=*/false);
+}
+
+int user_list(const Context& context, const UserArguments& arguments) {
+    Admin admin(context.connect_options(), context.timeout_ms);
+    const auto users = find_users(admin, arguments.name);
+    if (!users) return report_failure(context, "user list", users.status(), admin.last_node());
+    if (context.json) return print(json_of_users(*users)) ? kDone : kLeftUndone;
+    Table table({"USER", "PUBLIC KEY", "PASSWORD", "CONNECTIONS", "BYTES IN", "BYTES OUT", "PERMISSIONS"});
+    for (const UserInfo& user : *users) {
+        const Quota& quota = user.quota;
+        table.row({user.name, user.public_key.empty() ? "-" : user.public_key, user.has_password ? "yes" : "no",
+                   quota.connections == 0 ? "-" : std::to_string(quota.connections), rate_cell(quota.bytes_in),
+                   rate_cell(quota.bytes_out), std::to_string(user.permissions.size())});
+    }
+    return print(table.text(context.display)) ? kDone : kLeftUndone;
+}
+
+int user_remove(const Context& context, const UserArguments& arguments) {
+    Admin admin(context.connect_options(), context.timeout_ms);
+    const Status status = admin.remove_user(arguments.name);
+    if (!status.ok()) return report_failure(context, "user remove " + arguments.name, status, admin.last_node());
+    const std::string text = "user " + printable(arguments.name) + " removed\n";
+    return print(context.json ? json_of_removed_user(arguments.name) : text) ? kDone : kLeftUndone;
+}
+
+}  // namespace sedge::cli
