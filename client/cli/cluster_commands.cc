@@ -67,6 +67,11 @@ int cluster_health(const Context& context) {
             table.row({problem.kind, problem.subject, problem.message});
         text += "\n" + table.text(context.display);
     }
+    if (!health->notes.empty()) {
+        Table table({"NOTE", "SUBJECT", "WHAT TO DO"});
+        for (const auto& note : grouped_problems(health->notes, context.display != Display::pipe)) table.row({note.kind, note.subject, note.message});
+        text += "\n" + table.text(context.display);
+    }
     return print(text) ? code : static_cast<int>(kLeftUndone);
 }
 

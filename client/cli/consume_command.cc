@@ -194,6 +194,10 @@ class ConsumeRun {
     }
 
     void tell(const ConsumerProblem& problem) {
+        if (problem.status.code == ErrorCode::not_authorized) {
+            if (!is_over_) give_up(problem.status);  // once, not for each partition
+            return;
+        }
         const Place place{problem.topic, problem.partition.value};
         const auto partition = problem.topic + " partition " + std::to_string(problem.partition.value);
         const auto from = std::to_string(problem.from.value);

@@ -20,7 +20,9 @@ constexpr std::uint32_t kCommitBesideMs = 1'000;  // where another try follows, 
 constexpr std::uint32_t kHandOverCommitMs = 2'000;
 
 // Transient failures have other codes, and so has everything that a partition's reader tells as a problem.
-bool is_final(ErrorCode code) { return code == ErrorCode::bad_request || code == ErrorCode::unknown_api || code == ErrorCode::unsupported_version; }
+bool is_final(ErrorCode code) {
+    return code == ErrorCode::bad_request || code == ErrorCode::unknown_api || code == ErrorCode::unsupported_version || code == ErrorCode::not_authorized;
+}
 
 Place place_of(const GroupPosition& position) { return {position.topic, position.partition.value}; }
 

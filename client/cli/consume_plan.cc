@@ -82,7 +82,7 @@ Result<ConsumePlan> plan_consume(const ConsumeArguments& arguments, bool json) {
 
 Result<ChosenPartitions> choose_partitions(const Context& context, Admin& admin, const ConsumeArguments& arguments,
                                            StartAt start, const std::string& topic) {
-    const auto described = admin.describe_topic(topic);
+    const auto described = admin.describe_topic_for(Operation::read, topic);
     if (!described.ok()) return with_suggestion(admin, described.status(), topic);
     ChosenPartitions chosen;
     std::set<std::uint32_t> seen;

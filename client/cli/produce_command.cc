@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <array>
+#include <atomic>
 #include <chrono>
 #include <csignal>
 #include <cstdio>
@@ -46,11 +47,16 @@ struct Outcome {
     Status untold_failure;         // the first since the user was told of some
     std::string acknowledgements;  // text for -v, not yet printed
     EventFd has_text;              // tells the reading loop to print it, or of a failure
+    std::atomic<bool> is_refused{false};  // not_authorized: no further record would be accepted
 
     void fail(std::uint64_t line, const Status& status) {
         const std::lock_guard lock(mutex);
         if (failed.count() == 0) first_failure = status;
         failed.add(line);
+        if (status.code == ErrorCode::not_authorized && !is_refused.exchange(true)) {
+            first_failure = status;
+            has_text.signal();
+        }
         if (!untold_failure.ok()) return;
         untold_failure = status;
         has_text.signal();
@@ -100,6 +106,7 @@ class ProduceRun {
             send_lines();
             if (ended_ || hopeless_) break;
             if (wait_for_input()) input_.fill();
+            hopeless_ = outcome_.is_refused;
         }
         // Whoever types the lines, or follows a log, has sent them all when a signal comes.
         if (!last_sent_line_ && !ended_ && input_.has_more()) last_sent_line_ = input_.line_number();
@@ -190,7 +197,7 @@ class ProduceRun {
     // Input may never end. True: there are failures that it is too early for.
     bool tell_failures() {
         std::unique_lock lock(outcome_.mutex);
-        if (outcome_.untold_failure.ok()) return false;
+        if (outcome_.untold_failure.ok() || outcome_.is_refused) return false;
         const auto now = std::chrono::steady_clock::now();
         if (now < tell_at_) return true;
         tell_at_ = now + kTellAgainAfter;
@@ -217,7 +224,7 @@ class ProduceRun {
         for (;;) {
             print_acknowledgements();
             const int wait_ms = tell_failures() ? static_cast<int>(kTellAfter.count()) : -1;
-            if (poll(items.data(), items.size(), wait_ms) < 0 || stop_signals() != 0) return false;
+            if (poll(items.data(), items.size(), wait_ms) < 0 || stop_signals() != 0 || outcome_.is_refused) return false;
             if (items[0].revents != 0) return true;
             if (items[2].revents != 0) outcome_.has_text.drain();
         }
@@ -297,7 +304,7 @@ int produce(const Context& context, const ProduceArguments& arguments) {
     {
         // A wrong topic is told before the first line is typed.
         Admin admin(context.connect_options(), context.timeout_ms);
-        const auto topic = admin.describe_topic(arguments.topic);
+        const auto topic = admin.describe_topic_for(Operation::write, arguments.topic);
         if (!topic.ok()) return report_failure(context, "produce to " + arguments.topic, with_suggestion(admin, topic.status(), arguments.topic), admin.last_node());
         if (arguments.partition && *arguments.partition >= topic->partitions.size())
             return report_failure(context, "produce to " + arguments.topic,
