@@ -4,6 +4,7 @@
 
 #include "client/bench/bench.h"
 #include "client/bench/bench_arguments.h"
+#include "client/cli/context.h"
 #include "client/cli/stop_signal.h"
 #include "schema/limits.h"
 #include "schema/quantity.h"
@@ -24,6 +25,16 @@ CLI::Validator size_in_bytes() {
         return std::string();
     };
     return {to_bytes, ""};
+}
+
+// A benchmark's own socket would not notice a refused handshake, and wait until the time-out.
+template <Run measure>
+int if_accepted(const Context& context, const BenchArguments& arguments) {
+    ConnectOptions options = context.connect_options();
+    options.nodes.resize(1);
+    const auto hello = Admin(options, context.timeout_ms).hello();
+    if (!hello.ok() && hello.status().code == ErrorCode::not_authorized) return report_failure(context, "bench", hello.status());
+    return measure(context, arguments);
 }
 
 CLI::App* add_verb(CLI::App& bench, Context& context, const std::shared_ptr<BenchArguments>& arguments, const char* name,
@@ -77,22 +88,22 @@ void add_bench_commands(CLI::App& app, Context& context) {
     limits->add_option("which", arguments->limits, "echo, round-trip, synced-round-trip, stream, disk, fsync (default: all)")
         ->check(CLI::IsMember({"echo", "round-trip", "synced-round-trip", "stream", "disk", "fsync"}));
 
-    auto* produce = add_verb(*bench, context, arguments, "produce", "Publish in client batches, or with --per-request a request for every record", "produce --size 512MB", bench_produce);
+    auto* produce = add_verb(*bench, context, arguments, "produce", "Publish in client batches, or with --per-request a request for every record", "produce --size 512MB", if_accepted<bench_produce>);
     add_work_options(*produce, arguments);
     add_batch_options(*produce, arguments);
     produce->add_flag("--library", arguments->library, "Use libsedge instead of a plain socket");
 
-    auto* consume = add_verb(*bench, context, arguments, "consume", "Read batches, check them and visit every record", "consume --size 1GB", bench_consume);
+    auto* consume = add_verb(*bench, context, arguments, "consume", "Read batches, check them and visit every record", "consume --size 1GB", if_accepted<bench_consume>);
     add_work_options(*consume, arguments);
     add_batch_options(*consume, arguments);
     consume->add_flag("--library", arguments->library, "Use libsedge instead of a plain socket");
     consume->add_option("--partitions", arguments->partitions, "Partitions to read at the same time (default: set by the benchmark)");
 
-    auto* latency = add_verb(*bench, context, arguments, "latency", "Publish one record at a time", "latency --records 5000", bench_latency);
+    auto* latency = add_verb(*bench, context, arguments, "latency", "Publish one record at a time", "latency --records 5000", if_accepted<bench_latency>);
     add_work_options(*latency, arguments);
     latency->add_flag("--per-request", arguments->per_request)->group(kHidden);  // it always does
 
-    auto* partitions = add_verb(*bench, context, arguments, "partitions", "Publish to many partitions, and to one", "partitions --partitions 1000", bench_partitions);
+    auto* partitions = add_verb(*bench, context, arguments, "partitions", "Publish to many partitions, and to one", "partitions --partitions 1000", if_accepted<bench_partitions>);
     add_work_options(*partitions, arguments);
     add_batch_options(*partitions, arguments);
     partitions->add_option("--partitions", arguments->partitions, "Number of partitions (default: set by the benchmark)");

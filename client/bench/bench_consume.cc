@@ -189,9 +189,9 @@ int bench_consume(const Context& context, const BenchArguments& arguments) try {
 
     BenchReport report{"consume", fmt::format("consume, {} B records in batches of {} KB, checked and visited{}", plan.record_bytes, plan.batch_bytes >> 10,
                                               arguments.library ? ", through libsedge" : ""),
-                       "ROUTER to DEALER stream in 64 KB frames", Measure::mb_per_s, {}, {}};
+                       with_wire("ROUTER to DEALER stream in 64 KB frames", wire_of(context)), Measure::mb_per_s, {}, {}};
     std::function<Result<Figures>()> limit;
-    if (!arguments.no_limit) limit = [&] { return measure_stream(filled->bytes, kStreamFrameBytes); };
+    if (!arguments.no_limit) limit = [&] { return measure_stream(wire_of(context), filled->bytes, kStreamFrameBytes); };
     const auto status = take_turns(
         arguments.rounds, limit,
         [&] {

@@ -6,6 +6,7 @@
 #include <cstring>
 
 #include "client/cli/stop_signal.h"
+#include "client/curve_client.h"
 
 namespace sedge::cli {
 namespace {
@@ -23,12 +24,13 @@ void drop_further_frames(zmq::socket_t& socket, const zmq::message_t& first) {
 
 }  // namespace
 
-zmq::socket_t make_dealer(zmq::context_t& context, const std::string& endpoint) {
+zmq::socket_t make_dealer(zmq::context_t& context, const std::string& endpoint, const std::optional<ClientKeys>& keys) {
     zmq::socket_t socket(context, zmq::socket_type::dealer);
     socket.set(zmq::sockopt::sndhwm, 0);
     socket.set(zmq::sockopt::rcvhwm, 0);
     socket.set(zmq::sockopt::linger, 0);
     socket.set(zmq::sockopt::rcvtimeo, kGiveUpMs);
+    if (keys) make_curve_client(socket, *keys);
     socket.connect(endpoint);
     return socket;
 }

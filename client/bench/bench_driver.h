@@ -3,11 +3,13 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 #include <zmq.hpp>
 
 #include "client/bench/bench_measure.h"
+#include "client/client_keys.h"
 #include "schema/bytes.h"
 #include "schema/request.h"
 #include "schema/status.h"
@@ -19,7 +21,7 @@ inline constexpr int kGiveUpMs = 60'000;
 
 // A DEALER that is good for a benchmark: no high-water mark (the window bounds what is under way), and a receive that gives up
 // after a while instead of hanging for ever.
-zmq::socket_t make_dealer(zmq::context_t& context, const std::string& endpoint);
+zmq::socket_t make_dealer(zmq::context_t& context, const std::string& endpoint, const std::optional<ClientKeys>& keys);
 
 // Which of the requests an answer is for.
 struct Answered {

@@ -18,26 +18,26 @@ constexpr std::uint64_t kSyncs = 1'000;
 
 struct Limit {
     const char* name;
-    const char* work;
+    std::string work;
     Measure measure;
     std::function<Result<Figures>()> run;
 };
 
 std::uint64_t or_default(std::uint64_t value, std::uint64_t otherwise) { return value != 0 ? value : otherwise; }
 
-std::vector<Limit> all_limits(const BenchArguments& arguments, const WrittenFile& file, const WrittenFile& pages) {
+std::vector<Limit> all_limits(Wire wire, const BenchArguments& arguments, const WrittenFile& file, const WrittenFile& pages) {
     const auto records = arguments.records;
     const auto size = arguments.size_bytes;
     const auto depth = or_default(arguments.in_flight, kManyInFlight);
     return {
-        {"echo", "DEALER to ROUTER echo of 100 B, many in flight", Measure::records_per_s,
-         [=] { return measure_echo(or_default(records, kEchoes), depth, kSmallRecordBytes); }},
-        {"round-trip", "DEALER to ROUTER echo of 100 B, one at a time", Measure::p50_us,
-         [=] { return measure_echo(or_default(records, kRoundTrips), 1, kSmallRecordBytes); }},
-        {"synced-round-trip", "DEALER to ROUTER echo of 100 B, one at a time, each after pwrite and fdatasync of 4 KB", Measure::p50_us,
-         [=, &pages] { return measure_synced_echo(pages, or_default(records, kSyncs), kSmallRecordBytes); }},
-        {"stream", "ROUTER to DEALER stream in 64 KB frames", Measure::mb_per_s,
-         [=] { return measure_stream(or_default(size, kStreamBytes), kStreamFrameBytes); }},
+        {"echo", with_wire("DEALER to ROUTER echo of 100 B, many in flight", wire), Measure::records_per_s,
+         [=] { return measure_echo(wire, or_default(records, kEchoes), depth, kSmallRecordBytes); }},
+        {"round-trip", with_wire("DEALER to ROUTER echo of 100 B, one at a time", wire), Measure::p50_us,
+         [=] { return measure_echo(wire, or_default(records, kRoundTrips), 1, kSmallRecordBytes); }},
+        {"synced-round-trip", with_wire("DEALER to ROUTER echo of 100 B, one at a time, each after pwrite and fdatasync of 4 KB", wire), Measure::p50_us,
+         [=, &pages] { return measure_synced_echo(wire, pages, or_default(records, kSyncs), kSmallRecordBytes); }},
+        {"stream", with_wire("ROUTER to DEALER stream in 64 KB frames", wire), Measure::mb_per_s,
+         [=] { return measure_stream(wire, or_default(size, kStreamBytes), kStreamFrameBytes); }},
         {"disk", "pwrite and fdatasync of 1 MB pieces to a file written before", Measure::mb_per_s,
          [=, &file] { return file.write_synced(or_default(size, kDiskBytes), kDiskPieceBytes); }},
         {"fsync", "pwrite and fdatasync of 4 KB to a file written before", Measure::p50_us,
@@ -54,7 +54,7 @@ int bench_limits(const Context& context, const BenchArguments& arguments) {
     const auto pages = WrittenFile::create(arguments.directory, kSyncs * kSyncBytes, kSyncBytes);
     if (!pages.ok()) return report_failure(context, "bench limits", pages.status());
     const auto& wanted = arguments.limits;
-    for (const auto& limit : all_limits(arguments, *file, *pages)) {
+    for (const auto& limit : all_limits(wire_of(context), arguments, *file, *pages)) {
         if (!wanted.empty() && std::find(wanted.begin(), wanted.end(), limit.name) == wanted.end()) continue;
         BenchReport report{limit.name, limit.work, {}, limit.measure, {}, {}};
         const auto status = take_turns(arguments.rounds, {}, limit.run, report);

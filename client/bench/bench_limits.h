@@ -9,16 +9,22 @@
 #include <vector>
 
 #include "client/bench/bench_measure.h"
+#include "client/cli/context.h"
 #include "schema/status.h"
 
 namespace sedge::cli {
 
+// A mesh with keys is held against sockets that encrypt too.
+enum class Wire : std::uint8_t { plain, curve };
+inline Wire wire_of(const Context& context) { return context.keys ? Wire::curve : Wire::plain; }
+inline std::string with_wire(const std::string& work, Wire wire) { return wire == Wire::curve ? work + ", with CURVE" : work; }
+
 // A DEALER sends messages of `bytes` to a ROUTER in another thread, which sends each one back, with `depth` of them under way.
 // Loopback TCP, a zmq context for each side, as two processes would have.
-Result<Figures> measure_echo(std::uint64_t count, std::uint64_t depth, std::size_t bytes);
+Result<Figures> measure_echo(Wire wire, std::uint64_t count, std::uint64_t depth, std::size_t bytes);
 
 // A ROUTER sends frames of `frame_bytes` to a DEALER as fast as it takes them, without copying them in.
-Result<Figures> measure_stream(std::uint64_t total_bytes, std::size_t frame_bytes);
+Result<Figures> measure_stream(Wire wire, std::uint64_t total_bytes, std::size_t frame_bytes);
 
 // A file in `directory` whose blocks were written before, so that a sync has no blocks to allocate. Gone when closed.
 class WrittenFile {
@@ -44,7 +50,7 @@ class WrittenFile {
 
 // One echo of `bytes` at a time, each answered once 4 KB are on the disk: what a request costs at least that must survive a power cut. It takes
 // longer than a sync and a round trip measured apart, as processors fall asleep while the disk works and have to wake up again.
-Result<Figures> measure_synced_echo(const WrittenFile& file, std::uint64_t count, std::size_t bytes);
+Result<Figures> measure_synced_echo(Wire wire, const WrittenFile& file, std::uint64_t count, std::size_t bytes);
 
 // The limits by name, as `sedge bench limits` and the other verbs use them, each with the sizes of its row in scripts/bench.
 inline constexpr std::size_t kSmallRecordBytes = 100;

@@ -6,6 +6,7 @@
 
 #include "client/bench/bench_driver.h"
 #include "client/bench/bench_limits.h"
+#include "client/cli/security/new_key_files.h"
 
 namespace sedge::cli {
 namespace {
@@ -14,13 +15,25 @@ constexpr const char* kAnyLoopbackPort = "tcp://127.0.0.1:*";
 // Frames that the stream's sender may be ahead; enough that the receiver never waits for it.
 constexpr int kStreamAhead = 64;
 
-zmq::socket_t make_router(zmq::context_t& context, int ahead) {
+// One new key pair serves both ends.
+std::optional<ClientKeys> keys_for(Wire wire) {
+    if (wire == Wire::plain) return std::nullopt;
+    const auto pair = make_key_pair();
+    if (!pair.ok()) throw zmq::error_t(ENOTSUP);
+    return ClientKeys{pair->public_key, pair->public_key, *pair->secret_key};
+}
+
+zmq::socket_t make_router(zmq::context_t& context, int ahead, const std::optional<ClientKeys>& keys) {
     zmq::socket_t router(context, zmq::socket_type::router);
     router.set(zmq::sockopt::sndhwm, ahead);
     router.set(zmq::sockopt::rcvhwm, ahead);
     router.set(zmq::sockopt::linger, 0);
     router.set(zmq::sockopt::router_mandatory, true);
     router.set(zmq::sockopt::rcvtimeo, kGiveUpMs);
+    if (keys) {
+        router.set(zmq::sockopt::curve_server, true);
+        router.set(zmq::sockopt::curve_secretkey, zmq::buffer(keys->secret_key));
+    }
     router.bind(kAnyLoopbackPort);
     return router;
 }
@@ -69,12 +82,13 @@ class EchoLoad : public Load {
     std::uint64_t next_ = 0;
 };
 
-Result<Figures> measure_answers(std::uint64_t count, std::uint64_t depth, std::size_t bytes, const Work& work) try {
+Result<Figures> measure_answers(Wire wire, std::uint64_t count, std::uint64_t depth, std::size_t bytes, const Work& work) try {
     zmq::context_t server_context, client_context;
-    auto router = make_router(server_context, 0);
+    const auto keys = keys_for(wire);
+    auto router = make_router(server_context, 0, keys);
     const auto endpoint = router.get(zmq::sockopt::last_endpoint);
     std::jthread server(echo, std::move(router), count + 1, std::cref(work));
-    auto dealer = make_dealer(client_context, endpoint);
+    auto dealer = make_dealer(client_context, endpoint, keys);
     EchoLoad first(bytes);
     const auto connected = drive(dealer, first, 1, 1);  // connecting is not part of the measurement
     if (!connected.ok()) return connected;
@@ -89,28 +103,29 @@ Result<Figures> measure_answers(std::uint64_t count, std::uint64_t depth, std::s
 
 }  // namespace
 
-Result<Figures> measure_echo(std::uint64_t count, std::uint64_t depth, std::size_t bytes) {
-    return measure_answers(count, depth, bytes, [](std::uint64_t) {});
+Result<Figures> measure_echo(Wire wire, std::uint64_t count, std::uint64_t depth, std::size_t bytes) {
+    return measure_answers(wire, count, depth, bytes, [](std::uint64_t) {});
 }
 
-Result<Figures> measure_synced_echo(const WrittenFile& file, std::uint64_t count, std::size_t bytes) {
+Result<Figures> measure_synced_echo(Wire wire, const WrittenFile& file, std::uint64_t count, std::size_t bytes) {
     const std::vector<char> piece(kSyncBytes, 's');
     Status written;  // by the server's thread, which has ended when measure_answers returns
-    auto figures = measure_answers(count, 1, bytes, [&](std::uint64_t i) {
+    auto figures = measure_answers(wire, count, 1, bytes, [&](std::uint64_t i) {
         if (written.ok()) written = file.write_synced_piece(piece, i);
     });
     if (!written.ok()) return written;
     return figures;
 }
 
-Result<Figures> measure_stream(std::uint64_t total_bytes, std::size_t frame_bytes) try {
+Result<Figures> measure_stream(Wire wire, std::uint64_t total_bytes, std::size_t frame_bytes) try {
     const std::vector<std::byte> frame(frame_bytes, std::byte{'s'});
     const std::uint64_t frames = std::max<std::uint64_t>(1, total_bytes / frame_bytes);
     zmq::context_t server_context, client_context;
-    auto router = make_router(server_context, kStreamAhead);
+    const auto keys = keys_for(wire);
+    auto router = make_router(server_context, kStreamAhead, keys);
     const auto endpoint = router.get(zmq::sockopt::last_endpoint);
     std::jthread server(stream, std::move(router), frames, std::cref(frame));
-    auto dealer = make_dealer(client_context, endpoint);
+    auto dealer = make_dealer(client_context, endpoint, keys);
     dealer.send(zmq::message_t(), zmq::send_flags::none);
 
     Figures figures;

@@ -20,7 +20,7 @@ Result<ResponseBody> read_answer(const zmq::message_t& frame, std::size_t reques
 }  // namespace
 
 BenchMesh::BenchMesh(const Context& context)
-    : endpoint_("tcp://" + context.nodes.front()), timeout_ms_(context.timeout_ms), socket_(make_dealer(zmq_, endpoint_)) {}
+    : endpoint_("tcp://" + context.nodes.front()), timeout_ms_(context.timeout_ms), socket_(make_dealer(zmq_, endpoint_, context.keys)) {}
 
 Result<ResponseBody> BenchMesh::call(const RequestBody& request) {
     Buffer header;
@@ -65,7 +65,9 @@ Result<BenchTopic> BenchTopic::create(BenchMesh& mesh, const std::string& name, 
     request.replicas = replicas;
     request.config = {{"durability", durability}, {"max_batch_bytes", "4MB"}};
     const auto answer = mesh.call(request);
-    const bool exists = !answer.ok() && answer.status().code == ErrorCode::topic_exists;
+    const ErrorCode code = answer.ok() ? ErrorCode::ok : answer.status().code;
+    // A user who may not create topics can still use one that exists.
+    const bool exists = code == ErrorCode::topic_exists || (code == ErrorCode::not_authorized && !own && mesh.call(DescribeTopicRequest{topic}).ok());
     if (!answer.ok() && (own || !exists)) return answer.status();
     if (replicas > 1 && !wait_in_sync(mesh, topic, replicas)) return Status{ErrorCode::timed_out, "the replicas of " + topic + " do not get in sync"};
     return BenchTopic(mesh, topic, own);

@@ -41,10 +41,10 @@ Result<WrittenFile> limit_file(const BenchArguments& arguments, std::uint64_t to
 }
 
 // Each is measured by itself; of the figures only the sum of their medians is set.
-Result<Figures> measure_sync_plus_round_trip(const WrittenFile& file, std::uint64_t count) {
+Result<Figures> measure_sync_plus_round_trip(Wire wire, const WrittenFile& file, std::uint64_t count) {
     const auto sync = file.write_synced(count * kSyncBytes, kSyncBytes);
     if (!sync.ok()) return sync;
-    const auto round_trip = measure_echo(count, 1, kSmallRecordBytes);
+    const auto round_trip = measure_echo(wire, count, 1, kSmallRecordBytes);
     if (!round_trip.ok()) return round_trip;
     return Figures{.p50_us = sync->p50_us + round_trip->p50_us};
 }
@@ -73,9 +73,9 @@ int produce_requests(const Context& context, const BenchArguments& arguments) {
     const auto topic = BenchTopic::create(mesh, arguments.topic, 1, arguments.durability, arguments.replicas);
     if (!topic.ok()) return report_failure(context, "bench produce", topic.status(), context.nodes.front());
     PublishLoad load(topic->name(), plan);
-    return run(context, arguments, "bench produce", [&] { return measure_echo(plan.requests, plan.in_flight, plan.record_bytes); },
+    return run(context, arguments, "bench produce", [&] { return measure_echo(wire_of(context), plan.requests, plan.in_flight, plan.record_bytes); },
                [&] { return arguments.library ? publish_by_library(context, topic->name(), plan) : publish(mesh, load, plan); },
-               {"produce", in_words(plan) + by(arguments), "DEALER to ROUTER echo of messages of that size, as many in flight", Measure::records_per_s, {}, {}});
+               {"produce", in_words(plan) + by(arguments), with_wire("DEALER to ROUTER echo of messages of that size, as many in flight", wire_of(context)), Measure::records_per_s, {}, {}});
 }
 
 }  // namespace
@@ -98,9 +98,9 @@ int bench_latency(const Context& context, const BenchArguments& arguments) try {
     const auto topic = BenchTopic::create(mesh, arguments.topic, 1, arguments.durability, arguments.replicas);
     if (!topic.ok()) return report_failure(context, "bench latency", topic.status(), context.nodes.front());
     PublishLoad load(topic->name(), plan);
-    return run(context, arguments, "bench latency", [&] { return measure_sync_plus_round_trip(*file, plan.requests); },
+    return run(context, arguments, "bench latency", [&] { return measure_sync_plus_round_trip(wire_of(context), *file, plan.requests); },
                [&] { return publish(mesh, load, plan); },
-               {"latency", in_words(plan), "one fdatasync of 4 KB plus one DEALER to ROUTER round trip", Measure::p50_us, {}, {}});
+               {"latency", in_words(plan), with_wire("one fdatasync of 4 KB plus one DEALER to ROUTER round trip", wire_of(context)), Measure::p50_us, {}, {}});
 } catch (const zmq::error_t& error) {
     return report_failure(context, "bench latency", {ErrorCode::unreachable, error.what()});
 }

@@ -61,6 +61,7 @@ Result<Figures> restart(const Context& context, const std::string& program, cons
     if (!daemon.ok()) return daemon.status();
     auto there = context;
     there.nodes = {daemon->address()};
+    there.keys.reset();
     BenchMesh mesh(there);
     const auto end = end_of(mesh, topic);
     if (!end.ok()) return end.status();
@@ -89,6 +90,7 @@ int bench_restart(const Context& context, const BenchArguments& arguments) try {
     if (!first.ok()) return report_failure(context, "bench restart", first.status());
     auto there = context;
     there.nodes = {first->address()};
+    there.keys.reset();  // the temporary node has none
     auto filled = fill(there, plan, topic);
     if (!filled.ok()) return report_failure(there, "bench restart", filled.status(), first->address());
     first.value().kill();
