@@ -154,10 +154,10 @@ Status set_voters(NodeConfig& config, std::string_view value) {
 Status set_data(NodeConfig& config, std::string_view value) {
     if (value.empty()) return invalid_config("a directory is needed, for example /var/lib/sedge");
     // The node would create a directory with this odd name and start empty.
-    const bool is_odd = value.find_first_of("~\"' ") == 0 || value.ends_with(' ') || value.starts_with("\u00a0") || value.ends_with("\u00a0") ||
+    const bool is_odd = value.find_first_of("~$\"' ") == 0 || value.ends_with(' ') || value.starts_with("\u00a0") || value.ends_with("\u00a0") ||
                         std::any_of(value.begin(), value.end(), [](unsigned char c) { return c < ' '; });
     if (is_odd && ::access(std::string(value).c_str(), F_OK) != 0)
-        return invalid_config(in_quotes(value) + " has a ~ that no shell expanded, or stray quotes, spaces or control characters; " +
+        return invalid_config(in_quotes(value) + " has a ~ or $ that no shell expanded, or stray quotes, spaces or control characters; " +
                               "give the full path, or create the directory if this is its name");
     config.data_directory = value;
     return {};

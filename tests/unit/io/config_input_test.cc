@@ -87,7 +87,7 @@ TEST_CASE("stray characters do not become part of a path or an address", "[confi
     const Invocation windows = typed({}, {{"SEDGE_DATA", "/srv/x\r"}, {"SEDGE_JOIN", "a:1, b:2\r"}});
     CHECK(windows.config.data_directory == "/srv/x");
     CHECK(windows.config.join == std::vector<HostPort>{{"a", 1}, {"b", 2}});
-    for (const char* path : {"~/sedge", "\"/srv/x\"", "/srv/x ", "/srv\n/x"}) {
+    for (const char* path : {"~/sedge", "$HOME/sedge", "\"/srv/x\"", "/srv/x ", "/srv\n/x"}) {
         CHECK_THAT(typed({"--data", path}).output, Catch::Contains("give the full path"));
     }
     CHECK(typed({"--join", "\u00a0a:1"}).exit_status == 2);
