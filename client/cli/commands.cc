@@ -30,6 +30,16 @@ constexpr const char* kProduceNotes =
     "lines and byte order marks are skipped. UTF-16 text is converted to UTF-8, except with --input raw. A line that is not acknowledged is "
     "reported by its number, the following lines are still sent, and the exit code is 5.";
 
+// Every other command takes -n for --nodes.
+CLI::Validator record_count() {
+    const auto check = [](std::string& text) {
+        std::string problem = whole_number()(text);
+        if (text.find(':') != std::string::npos) problem += "; after `consume`, -n is a count: name nodes with --nodes";
+        return problem;
+    };
+    return {check, ""};
+}
+
 }  // namespace
 
 void add_topic_commands(CLI::App& app, Context& context) {
@@ -87,7 +97,7 @@ void add_produce_command(CLI::App& app, Context& context) {
     produce_command->add_option("--input", arguments->input,
                                 "lines: each line is a value. json: each line is an object as `consume --json` prints it, with key, value, headers and "
                                 "timestamp_ms. raw: all of standard input, or each file, is one record")
-        ->type_name("lines|json|raw")->check(CLI::IsMember({"lines", "json", "raw"}))->capture_default_str();
+        ->type_name("lines|json|raw")->transform(CLI::IsMember({"lines", "json", "raw"}, CLI::ignore_case))->capture_default_str();
     produce_command->add_option("-D,--delimiter", arguments->delimiter, "The end of a record; understands \\n, \\r, \\t, \\0 and \\xHH (default: \\n)");
     produce_command->add_flag("-Z,--tombstone", arguments->empty_is_null, "Send an empty value as null (a tombstone)");
     auto* key = produce_command->add_option("-k,--key", arguments->key, "The key of every record (default: none)");
@@ -96,9 +106,9 @@ void add_produce_command(CLI::App& app, Context& context) {
     produce_command->add_option("-H,--header", arguments->headers, "A header of every record; may be repeated")
         ->allow_extra_args(false)->type_name("NAME=VALUE");
     produce_command->add_option("-z,--compression", arguments->compression, "Compress batches (default: none)")
-        ->type_name("zstd|lz4")->check(CLI::IsMember({"zstd", "lz4"}));
+        ->type_name("zstd|lz4")->transform(CLI::IsMember({"none", "zstd", "lz4"}, CLI::ignore_case));
     produce_command->add_option("--acks", arguments->acks, "Who must store a record before it is acknowledged: nobody, the leader, or all in-sync replicas")
-        ->type_name("0|1|all")->check(CLI::IsMember({"0", "1", "all"}))->capture_default_str();
+        ->type_name("0|1|all")->transform(CLI::IsMember({"0", "1", "all", "-1"}, CLI::ignore_case))->capture_default_str();
     produce_command->add_flag("-v,--verbose", arguments->verbose, "Print each acknowledgement");
     run(produce_command, context, arguments, produce);
 }
@@ -114,7 +124,7 @@ void add_consume_command(CLI::App& app, Context& context) {
     consume_command->add_option("--until", arguments->until, "Stop before this position in each partition; waits until it is reached, unless -e is given")
         ->type_name("POSITION");
     consume_command->add_option("--wait", arguments->wait, "Stop after this long without a record, such as 5s (default: wait for ever)")->type_name("DURATION");
-    consume_command->add_option("-n,--count", arguments->count, "Stop after this many records")->transform(whole_number());
+    consume_command->add_option("-n,--count", arguments->count, "Stop after this many records")->transform(record_count());
     consume_command->add_flag("-e,--exit", arguments->stop_at_end, "Stop at the current end; with -g, once the whole group has reached it");
     consume_command->add_option("-f,--format", arguments->format,
                                 "%t topic, %p partition, %o offset, %T timestamp, %k key, %v value, %h headers, \\n, \\t")

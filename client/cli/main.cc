@@ -111,6 +111,11 @@ int run(int argc, char** argv) {
     app.footer("\nExit codes: 0 done, 1 refused by the mesh, 2 wrong usage, 3 no node reachable, 4 timed out, 5 partly done.\n"
                "\nExample: sedge topic create readings -p 4");  // after the commands: they would inherit it
 
+    if (argc > 1 && std::string_view(argv[1]) == "help") {  // `sedge help topic` is `sedge topic --help`
+        static char help_flag[] = "--help";
+        std::rotate(argv + 1, argv + 2, argv + argc);
+        argv[argc - 1] = help_flag;
+    }
     try {
         app.parse(argc, argv);
     } catch (const CLI::ParseError& error) {

@@ -173,7 +173,7 @@ std::optional<std::vector<std::pair<std::string, std::string>>> parse_pairs(cons
             complain("'" + text + "' is not key=value, for example " + example);
             return std::nullopt;
         }
-        pairs.push_back(std::move(*pair));
+        pairs.emplace_back(trimmed(pair->first), trimmed(pair->second));  // "a = b", as in a properties file
     }
     return pairs;
 }

@@ -211,6 +211,7 @@ class ProduceRun {
     // Under the outcome's lock.
     std::string failed_text() const {
         if (!input_.has_named_files()) return outcome_.failed.text();
+        if (arguments_.files.size() == 1 && arguments_.input != "raw") return outcome_.failed.text() + " of " + arguments_.files[0];
         return outcome_.failed.text([this](std::uint64_t line) { return input_.name_of(line); });
     }
 

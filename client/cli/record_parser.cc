@@ -110,7 +110,7 @@ void RecordParser::set_line_value(std::string_view value) {
     if (value.ends_with('\r') && !arguments_.delimiter) {
         if (value.size() == 1 && arguments_.empty_is_null)
             value = {};  // a tombstone in a file from Windows
-        else
+        else if (!noted_.contains(Note::other_line_ends))
             note_once(Note::carriage_return,
                       "lines end in \\r\\n, and the \\r stays in the values; -D '\\r\\n' drops it");
     }

@@ -20,7 +20,12 @@ std::vector<std::string> command_names(const CLI::App& command) {
 
 std::string unknown_command(const CLI::App& command, const std::string& word) {
     const std::vector<std::string> names = command_names(command);
-    const std::string meant = did_you_mean(word, names);
+    std::vector<std::string> nested;  // "cluster health" for "health"
+    for (const CLI::App* each : command.get_subcommands({}))
+        if (std::ranges::count(command_names(*each), word) > 0)
+            nested.push_back("'" + each->get_name() + " " + word + "'");
+    const std::string meant =
+        nested.empty() ? did_you_mean(word, names) : "; did you mean " + join(nested, " or ") + "?";
     return "there is no command '" + word + "'" + (meant.empty() ? "; choose one of " + join(names, ", ") : meant);
 }
 

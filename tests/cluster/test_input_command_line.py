@@ -115,6 +115,24 @@ def test_each_raw_file_is_one_record(sedge, tmp_path):
     assert sedge.run("consume", "t", "-e", "-f", "%v|").stdout == b"|".join([*contents, contents[0], b""])
 
 
+def test_failed_lines_of_one_file_name_it_once(sedge, tmp_path):
+    path = tmp_path / "no-keys"
+    path.write_bytes(b"no key\n" * 20)
+    assert f"lines 1 to 20 of {path}\n".encode() in sedge.run("produce", "t", "-K", ":", path, ok=False).stderr
+
+
+def test_lines_that_end_in_cr_get_only_the_right_advice(sedge):
+    notes = sedge.run("produce", "t", stdin=b"a\rb\r").stderr
+    assert rb"-D '\r'" in notes and rb"-D '\r\n'" not in notes
+
+
+def test_option_values_as_other_tools_spell_them(sedge):
+    sedge.run("produce", "t", "-z", "none", "--acks", "-1", "--input", "JSON", stdin=b'{"value": "a"}\n')
+    sedge.run("produce", "t", "-z", "ZSTD", "--acks", "ALL", stdin=b"b\n")
+    assert pairs(sedge) == [(None, "a"), (None, "b")]
+    assert b"retention=2d" in sedge.run("topic", "alter", "t", "retention = 2 days\r").stdout
+
+
 def test_a_failure_names_its_file(sedge, tmp_path):
     good, bad, large = tmp_path / "good", tmp_path / "bad", tmp_path / "large"
     good.write_bytes(b"a:1")

@@ -42,12 +42,25 @@ def test_misspelt_commands_and_options_get_a_suggestion(offline):
     for words, meant in (
         (("topik", "list"), "topic"),
         (("group", "sek", "g"), "seek"),
+        (("health",), "cluster health"),
         (("consume", "t", "--untill=3"), "--until"),
         (("group", "seek", "g", "--topik", "t", "--to", "end"), "--topic"),
         (("consume", "t", "-o", "erliest"), "earliest"),
     ):
         done = offline.run(*words, ok=False)
         assert done.returncode == 2 and f"did you mean '{meant}'?" in done.stderr.decode(), done.stderr
+
+
+def test_help_is_also_a_command(offline):
+    for path in ((), ("produce",), ("topic", "create")):
+        program = offline.command()[0]
+        shown = subprocess.run([program, "help", *path], capture_output=True, check=True).stdout
+        assert shown == offline.run(*path, "--help").stdout
+
+
+def test_an_address_given_as_the_count_points_to_nodes(offline):
+    done = offline.run("consume", "t", "-n", "127.0.0.1:1", ok=False)
+    assert done.returncode == 2 and b"name nodes with --nodes" in done.stderr
 
 
 def test_misspelt_topics_and_groups_get_a_suggestion(sedge):
