@@ -1,0 +1,69 @@
+"""Checks of the arguments of public methods."""
+
+import math
+import re
+from collections.abc import Collection
+
+from .errors import InvalidTopicNameError
+
+_NAME = re.compile(r"[a-zA-Z0-9._-]{1,249}")
+_NAME_RULE = "1 to 249 characters from a-z A-Z 0-9 . _ -, and neither '.' nor '..'"
+
+
+def wrong_type(name: str, expected: str, value: object) -> TypeError:
+    return TypeError(f"{name} must be {expected}, not {type(value).__name__}")
+
+
+def check_text(name: str, value: object) -> str:
+    if not isinstance(value, str):
+        raise wrong_type(name, "a str", value)
+    return value
+
+
+def check_topic(topic: object) -> str:
+    name = check_text("a topic name", topic)
+    if not _is_name(name):
+        raise InvalidTopicNameError(f"invalid topic name {name[:300]!r}: use {_NAME_RULE}")
+    return name
+
+
+def check_group(group: object) -> str:
+    name = check_text("a group name", group)
+    if not _is_name(name):
+        raise ValueError(f"invalid group name {name[:300]!r}: use {_NAME_RULE}")
+    return name
+
+
+def _is_name(name: str) -> bool:
+    return _NAME.fullmatch(name) is not None and name not in (".", "..")
+
+
+def check_int(name: str, value: object, lowest: int = 0, highest: int = 2**63 - 1) -> int:
+    if not isinstance(value, int) or isinstance(value, bool):
+        raise wrong_type(name, "an int", value)
+    if not lowest <= value <= highest:
+        bound = f"at least {lowest}" if value < lowest else f"at most {highest}"
+        raise ValueError(f"{name} must be {bound}, not {value}")
+    return value
+
+
+def check_seconds(name: str, value: object) -> float:
+    """None means no limit, and gives infinity."""
+    if value is None:
+        return math.inf
+    if not isinstance(value, int | float) or isinstance(value, bool):
+        raise wrong_type(name, "a number of seconds", value)
+    if not value >= 0:
+        raise ValueError(f"{name} must be at least 0 seconds, not {value}")
+    return value
+
+
+def check_choice(name: str, value: object, choices: Collection[object]) -> None:
+    if value not in tuple(choices):
+        raise ValueError(f"{name} must be one of {', '.join(map(repr, choices))}, not {value!r}")
+
+
+def check_callables(**functions: object) -> None:
+    for name, function in functions.items():
+        if function is not None and not callable(function):
+            raise wrong_type(name, "a function", function)

@@ -1,0 +1,105 @@
+"""What Admin reports about topics, groups, nodes and users."""
+
+from dataclasses import dataclass
+
+from .records import TopicPartition
+
+
+@dataclass(frozen=True)
+class PartitionInfo:
+    partition: int
+    leader: str | None
+    epoch: int
+    replicas: tuple[str, ...]
+    isr: tuple[str, ...]
+    start: int
+    end: int
+    high_watermark: int
+    size_bytes: int
+
+
+@dataclass(frozen=True)
+class TopicInfo:
+    name: str
+    id: bytes
+    config: dict[str, str]
+    partitions: tuple[PartitionInfo, ...]
+
+
+@dataclass(frozen=True)
+class RecoveredPartition:
+    partition: int
+    node: str
+    lost_offsets: range
+
+
+@dataclass(frozen=True)
+class GroupSummary:
+    name: str
+    members: int
+
+
+@dataclass(frozen=True)
+class MemberInfo:
+    name: str
+    topics: tuple[str, ...]
+    partitions: tuple[TopicPartition, ...]
+
+
+@dataclass(frozen=True)
+class GroupInfo:
+    name: str
+    members: tuple[MemberInfo, ...]
+    offsets: dict[TopicPartition, int]
+
+
+@dataclass(frozen=True)
+class NodeInfo:
+    name: str
+    address: str
+    state: str
+    """One of "alive", "suspect", "dead" and "left"."""
+    voter: bool
+    version: str
+    labels: dict[str, str]
+
+
+@dataclass(frozen=True)
+class ClusterInfo:
+    mesh_id: str
+    nodes: tuple[NodeInfo, ...]
+    voters: int
+
+
+@dataclass(frozen=True)
+class Problem:
+    kind: str
+    subject: str
+    message: str
+
+
+@dataclass(frozen=True)
+class ClusterHealth:
+    healthy: bool
+    problems: tuple[Problem, ...]
+    notes: tuple[Problem, ...]
+
+
+@dataclass(frozen=True)
+class Permission:
+    operation: str
+    resource: str
+    pattern: str
+
+
+@dataclass(frozen=True)
+class UserInfo:
+    """The quotas apply at each node, the last two per second. 0 means no limit."""
+
+    name: str
+    public_key: str | None
+    has_password: bool
+    permissions: tuple[Permission, ...]
+    max_connections: int
+    max_bytes_in: int
+    max_bytes_out: int

@@ -1,0 +1,48 @@
+"""The values that producers and consumers return."""
+
+from datetime import datetime
+from typing import Any, Literal, NamedTuple
+
+Start = Literal["beginning", "end"] | int | datetime
+"""A place in a partition. An int is an offset or, if negative, that many records before the end."""
+
+
+class TopicPartition(NamedTuple):
+    topic: str
+    partition: int
+
+    def __str__(self) -> str:
+        return f"partition {self.partition} of topic {self.topic!r}"
+
+
+class Record(NamedTuple):
+    """A consumed record. `key` and `value` are bytes or None, or whatever the consumer's deserializers return."""
+
+    topic: str
+    partition: int
+    offset: int
+    key: Any
+    value: Any
+    headers: tuple[tuple[str, bytes], ...]
+    timestamp_ms: int
+
+
+class Delivery(NamedTuple):
+    """An acknowledged record."""
+
+    topic: str
+    partition: int
+    offset: int
+    """-1 with acks=0."""
+    copies: int
+    """The number of disks known to have fsynced the record."""
+
+
+class Gap(NamedTuple):
+    """A consumer's position jumped: forward over lost records, or back after the log was truncated or replaced."""
+
+    topic: str
+    partition: int
+    from_offset: int
+    to_offset: int
+    reason: str
