@@ -1,0 +1,1 @@
+"""The bytes of schema/PROTOCOL.md. These modules do no I/O."""
