@@ -1,0 +1,61 @@
+"""What producers, consumers and admin clients have in common."""
+
+import math
+import weakref
+from collections.abc import Coroutine, Iterable
+from typing import Any, ClassVar, NoReturn, TypeVar
+
+from .._arguments import check_seconds
+from .._net.addresses import parse_nodes
+from .._net.keys import KeyPath, load_keys
+from .._net.router import Router
+from .io_thread import IoThread, Service, is_io_thread
+from .waiting import AsyncioWaiter, Waiter
+
+T = TypeVar("T")
+
+Nodes = str | Iterable[str]
+DEFAULT_NODES = "127.0.0.1:7701"
+DEFAULT_TIMEOUT_S = 10.0
+
+
+class Client:
+    _waiter_type: ClassVar[type[Waiter]] = AsyncioWaiter
+
+    def __init__(
+        self, name: str, nodes: Nodes, mesh_key: KeyPath | None, identity: KeyPath | None, timeout: float
+    ) -> None:
+        self._endpoints = parse_nodes(nodes)
+        if check_seconds("timeout", timeout) == 0:
+            raise ValueError("timeout must be more than 0 seconds")
+        self._keys = load_keys(mesh_key, identity)
+        self._timeout = check_seconds("timeout", timeout)
+        self._routers: list[Router] = []
+        self._io = IoThread(name)
+        self._waiter = self._waiter_type()
+
+    def __repr__(self) -> str:
+        nodes = ",".join(endpoint.removeprefix("tcp://") for endpoint in self._endpoints)
+        return f"<{type(self).__module__}.{type(self).__name__} {nodes}{'' if self._io.is_open else ' closed'}>"
+
+    def __reduce__(self) -> NoReturn:
+        raise TypeError(f"a {type(self).__name__} cannot be copied or pickled; create one in each process")
+
+    def _new_router(self, direct: bool) -> Router:
+        """Each router has its own connections."""
+        self._routers.append(Router(self._endpoints, self._keys, direct, self._timeout))
+        return self._routers[-1]
+
+    def _start_io(self, service: Service) -> None:
+        """`service` must not refer to this object, so that dropping the last reference closes the client."""
+        self._io.start(service, [router.close for router in self._routers])
+        weakref.finalize(self, self._io.close, math.inf).atexit = False
+
+    async def _run(self, work: Coroutine[Any, Any, T]) -> T:
+        return await self._waiter.run(self._io, work)
+
+    async def _stop_io(self, grace: float) -> None:
+        """If the caller is interrupted or cancelled, closing continues in the background."""
+        self._io.close(grace)
+        if not self._io.is_forked and not is_io_thread():
+            await self._waiter.wait(self._io.ended)

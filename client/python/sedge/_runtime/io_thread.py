@@ -1,0 +1,151 @@
+"""The thread on which a client talks to the mesh.
+
+Each client has a private event loop on a daemon thread. Heartbeats and retries therefore continue while the
+application's thread, or its own event loop, is busy.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import atexit
+import math
+import os
+import selectors
+import threading
+from collections.abc import Callable, Coroutine
+from concurrent.futures import Future
+from time import monotonic
+from typing import Any, Protocol, TypeVar
+
+from ..errors import ClosedError
+from .pacing import Signal, spawn
+
+T = TypeVar("T")
+
+EXIT_GRACE_S = 10.0
+"""How long the interpreter's exit waits for clients that were not closed."""
+
+_running: set[IoThread] = set()
+_local = threading.local()
+
+
+class Service(Protocol):
+    """What a client runs on its I/O thread."""
+
+    async def finish(self) -> None:
+        """Completes outstanding work before the thread ends. Cancelled when the time for closing is over."""
+
+    def disable(self) -> None:
+        """Makes the client's fast paths notice that it is closed. After a fork this must not wait for a lock."""
+
+
+class IoThread:
+    def __init__(self, name: str) -> None:
+        self._name = name
+        self._lock = threading.RLock()  # reentrant for signal handlers and finalizers
+        self._is_stopped = False
+        self._is_closing = False
+        self._close_by = math.inf
+        self._changed = Signal()
+        self.is_forked = False
+        self.ended: Future[None] = Future()
+
+    def start(self, service: Service, cleanups: list[Callable[[], None]]) -> None:
+        """The cleanups run last on the thread, and free the sockets."""
+        self._service, self._cleanups = service, cleanups
+        # A forked child would share an epoll instance with its parent, and damage it when it drops the loop.
+        self._loop = asyncio.SelectorEventLoop(getattr(selectors, "PollSelector", selectors.SelectSelector)())
+        threading.Thread(target=self._run, name=f"sedge-{self._name}", daemon=True).start()
+        _running.add(self)
+
+    @property
+    def is_open(self) -> bool:
+        return not self._is_closing
+
+    def check_open(self) -> None:
+        if self._is_closing:
+            raise self.closed_error()
+
+    def closed_error(self) -> ClosedError:
+        if self.is_forked:
+            return ClosedError(f"this {self._name} was created before fork(); create a new one in the child process")
+        return ClosedError(f"the {self._name} is closed")
+
+    def submit(self, work: Coroutine[Any, Any, T]) -> Future[T]:
+        """Runs a coroutine on the thread. The future is cancelled if the thread ends first."""
+        with self._lock:
+            if self._is_closing:
+                work.close()
+                raise self.closed_error()
+            return asyncio.run_coroutine_threadsafe(work, self._loop)
+
+    def post(self, function: Callable[..., object], *arguments: object) -> None:
+        """Calls a function on the thread, unless the thread has ended."""
+        with self._lock:
+            if not self._is_stopped:
+                self._loop.call_soon_threadsafe(function, *arguments)
+
+    def close(self, grace: float) -> None:
+        """Gives the service `grace` seconds to finish, and returns at once. A later call can shorten that time."""
+        if self.is_forked:
+            return
+        with self._lock:
+            self._is_closing = True
+            self._close_by = min(self._close_by, monotonic() + grace)
+        self._service.disable()
+        self.post(self._changed.notify)
+
+    def _run(self) -> None:
+        _local.is_io_thread = True
+        try:
+            self._loop.run_until_complete(self._serve())
+        finally:
+            self._loop.close()
+            _running.discard(self)
+            self.ended.set_result(None)
+
+    async def _serve(self) -> None:
+        while not self._is_closing:
+            await self._changed.wait()
+        finishing = spawn(self._service.finish())
+        finishing.add_done_callback(self._changed.notify)
+        await asyncio.sleep(0)  # a task that is cancelled before its first step skips its `finally` clauses
+        while not finishing.done() and monotonic() < self._close_by:
+            await self._changed.wait(self._close_by - monotonic())
+        with self._lock:
+            self._is_stopped = True
+        await asyncio.sleep(0)  # runs what was posted until now
+        while tasks := asyncio.all_tasks() - {asyncio.current_task()}:
+            for task in tasks:
+                task.cancel()
+            await asyncio.wait(tasks)
+        for cleanup in self._cleanups:
+            cleanup()
+
+    def _disown(self) -> None:
+        self._lock = threading.RLock()
+        self.is_forked = self._is_closing = self._is_stopped = True
+        self._service.disable()
+
+
+def is_io_thread() -> bool:
+    return hasattr(_local, "is_io_thread")
+
+
+@atexit.register
+def _close_all() -> None:
+    threads = [thread for thread in _running.copy() if not thread.is_forked]
+    for thread in threads:
+        thread.close(EXIT_GRACE_S)
+    for thread in threads:
+        thread.ended.result()
+
+
+def _disown_all() -> None:
+    # They stay in _running, so that the child never finalizes the parent's sockets and tasks.
+    for thread in _running:
+        thread._disown()
+
+
+if hasattr(os, "register_at_fork"):
+    os.register_at_fork(after_in_child=_disown_all)
