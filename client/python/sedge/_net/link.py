@@ -1,0 +1,152 @@
+"""One ZeroMQ connection to one node, driven by the event loop. A link never reconnects; the pool opens a new one."""
+
+import asyncio
+import os
+import struct
+from collections.abc import Callable
+
+import zmq
+
+from .._wire import limits
+from ..errors import AuthenticationError, SedgeError, UnreachableError
+from .keys import Keys
+
+_SOCKET_OPTIONS = {
+    zmq.LINGER: 0,
+    zmq.RECONNECT_IVL: -1,
+    zmq.MAXMSGSIZE: limits.FRAME_BYTES + 1024,
+    zmq.SNDHWM: 0,  # the number of pending requests bounds the queue
+    # ZeroMQ's own heartbeats can abort libzmq 4.3.4, so TCP has to detect a dead peer.
+    zmq.TCP_KEEPALIVE: 1,
+    zmq.TCP_KEEPALIVE_IDLE: 10,
+    zmq.TCP_KEEPALIVE_INTVL: 5,
+    zmq.TCP_KEEPALIVE_CNT: 3,
+}
+_CONNECT_FAILED = zmq.EVENT_CLOSED | zmq.EVENT_CONNECT_RETRIED
+_HANDSHAKE_FAILED = (
+    zmq.EVENT_HANDSHAKE_FAILED_NO_DETAIL | zmq.EVENT_HANDSHAKE_FAILED_PROTOCOL | zmq.EVENT_HANDSHAKE_FAILED_AUTH
+)
+_EVENTS = zmq.EVENT_HANDSHAKE_SUCCEEDED | zmq.EVENT_DISCONNECTED | _CONNECT_FAILED | _HANDSHAKE_FAILED
+_EVENT = struct.Struct("=HI")
+_UNACKNOWLEDGED_MS = 5_000
+_TOO_MANY_CONNECTIONS = 500  # a ZAP status
+_MESSAGES_PER_ITERATION = 256
+
+
+class HandshakeAborted(AuthenticationError):
+    """The node hung up during the handshake. Wrong keys cause that, but so does a node that is stopping."""
+
+
+class Link:
+    def __init__(
+        self,
+        context: "zmq.Context[zmq.Socket[bytes]]",
+        endpoint: str,
+        keys: Keys | None,
+        ipv6: bool,
+        on_message: Callable[[list[bytes]], None],
+        on_lost: Callable[[SedgeError], None],
+    ) -> None:
+        """Raises zmq.ZMQError. Messages can be sent at once; they leave after the handshake."""
+        self._endpoint, self._has_keys = endpoint, keys is not None
+        self._on_message, self._on_lost = on_message, on_lost
+        self._loop = asyncio.get_running_loop()
+        self._is_established = self._is_read_scheduled = False
+        self._socket = context.socket(zmq.DEALER)
+        self._monitor: zmq.Socket[bytes] | None = None
+        self._descriptors: list[int] = []
+        try:
+            self._connect(keys, ipv6 or endpoint.startswith("tcp://["))
+        except zmq.ZMQError:
+            self.close()
+            raise
+
+    def _connect(self, keys: Keys | None, ipv6: bool) -> None:
+        for option, value in {**_SOCKET_OPTIONS, zmq.IPV6: int(ipv6)}.items():
+            self._socket.set(option, value)
+        if keys is None:
+            # Linux also applies this limit to a closed window, which is how a node enforces a user's quota.
+            self._socket.set(zmq.TCP_MAXRT, _UNACKNOWLEDGED_MS)
+        else:
+            self._socket.set(zmq.CURVE_SERVERKEY, keys.mesh_key)
+            self._socket.set(zmq.CURVE_PUBLICKEY, keys.public_key)
+            self._socket.set(zmq.CURVE_SECRETKEY, keys.secret_key)
+        self._monitor = self._socket.get_monitor_socket(_EVENTS, f"inproc://monitor-{os.urandom(8).hex()}")
+        self._socket.connect(self._endpoint)
+        for socket, read in ((self._socket, self.read), (self._monitor, self._read_events)):
+            self._descriptors.append(socket.fileno())
+            self._loop.add_reader(socket.fileno(), read)
+            self._loop.call_soon(read)
+
+    def send(self, message: bytes) -> None:
+        try:
+            self._socket.send(message, zmq.DONTWAIT)
+        except zmq.Again:
+            pass  # the connection is gone, and the monitor is about to say why
+        # ZeroMQ's descriptor is edge-triggered, and a send may consume the edge of an incoming message.
+        self._schedule_read()
+
+    def read(self) -> None:
+        self._is_read_scheduled = False
+        for _ in range(_MESSAGES_PER_ITERATION):
+            if self._socket.closed or not self._socket.get(zmq.EVENTS) & zmq.POLLIN:  # type: ignore[operator]
+                return
+            self._on_message(self._socket.recv_multipart(zmq.DONTWAIT))
+        self._schedule_read()
+
+    def close(self) -> None:
+        if self._socket.closed:
+            return
+        for descriptor in self._descriptors:
+            self._loop.remove_reader(descriptor)
+        if self._monitor is not None:
+            # libzmq's I/O thread would block for good if it sent an event to a closed monitor.
+            self._socket.disable_monitor()
+            self._monitor.close(linger=0)
+        self._socket.close()
+
+    def _schedule_read(self) -> None:
+        if not self._is_read_scheduled:
+            self._is_read_scheduled = True
+            self._loop.call_soon(self.read)
+
+    def _read_events(self) -> None:
+        while self._monitor is not None and not self._monitor.closed:
+            try:
+                event, value = _EVENT.unpack(self._monitor.recv_multipart(zmq.DONTWAIT)[0])
+            except zmq.Again:
+                return
+            if event == zmq.EVENT_HANDSHAKE_SUCCEEDED:
+                self._is_established = True
+            else:
+                self.read()  # the responses that arrived before the end
+                self._on_lost(self._explain(event, value))
+
+    def _explain(self, event: int, value: int) -> SedgeError:
+        name = self._endpoint.removeprefix("tcp://")
+        if self._is_established:
+            return UnreachableError(f"{name}: the connection was lost")
+        if event & _CONNECT_FAILED:
+            return UnreachableError(f"{name}: {self._why_refused()}")
+        if event == zmq.EVENT_HANDSHAKE_FAILED_AUTH:
+            if value == _TOO_MANY_CONNECTIONS:
+                return UnreachableError(f"{name}: this user has as many connections as its quota allows")
+            return AuthenticationError(f"{name}: the mesh does not know this identity; `sedge user add` adds a user")
+        if value == zmq.PROTOCOL_ERROR_ZMTP_MECHANISM_MISMATCH:
+            if self._has_keys:
+                return AuthenticationError(f"{name}: the node has no keys; connect without mesh_key= and identity=")
+            return AuthenticationError(f"{name}: the node needs keys; pass mesh_key= and identity=")
+        if self._has_keys:
+            return HandshakeAborted(f"{name}: the node hung up during the handshake; the mesh key is probably wrong")
+        return UnreachableError(f"{name}: the handshake failed; is this the client port of a Sedge node?")
+
+    def _why_refused(self) -> str:
+        path = self._endpoint.removeprefix("ipc://")
+        if path == self._endpoint:
+            is_numeric = self._endpoint.startswith("tcp://[") or not self._endpoint[6:].strip("0123456789.:")
+            return "nobody listens there" + ("" if is_numeric else ", or the host name is unknown")
+        if not os.path.exists(path):
+            return "there is no such socket file; sedged creates it with --ipc-listen"
+        if not os.access(path, os.W_OK):
+            return "permission denied; connecting needs write access to the socket file"
+        return "nobody listens there"
