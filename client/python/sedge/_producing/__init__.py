@@ -1,0 +1,1 @@
+"""The producer logic that the blocking and the asyncio API share."""

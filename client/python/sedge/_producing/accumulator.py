@@ -1,0 +1,229 @@
+"""Collects records into batches, within a bounded buffer. Application threads append, and the I/O thread takes.
+
+A batch reserves its share of the buffer in growing steps, so that append() usually updates a single counter.
+"""
+
+import math
+import threading
+from collections.abc import Callable
+from concurrent.futures import Future
+from time import monotonic, time
+from typing import Generic
+
+from .._arguments import check_int
+from .._runtime.io_thread import IoThread
+from .._runtime.pacing import log
+from .._wire.batches import Row, encode_rows
+from ..descriptions import TopicInfo
+from ..errors import RecordTooLargeError, SedgeError
+from ..records import TopicPartition
+from .batch import OutgoingBatch, Stored
+from .failures import UnseenFailures, count_records
+from .futures import FutureT
+from .options import ProducerOptions
+from .queues import PartitionQueue, TopicQueues
+from .record_parts import RECORD_FRAMING_BYTES, Headers, to_bytes, to_header_pairs
+
+_FIRST_RESERVATION_BYTES = 1024
+_MAX_TIMESTAMP_MS = 2**63 - 1
+_SERIALIZER_HINT = "; Producer({}_serializer=...) converts other types"
+
+
+class TopicNotDescribed(Exception):
+    """append() needs the topic's description first."""
+
+
+class BufferFull(Exception):
+    """append() can be repeated when `space_freed` is done."""
+
+    def __init__(self, space_freed: Future[None]) -> None:
+        self.space_freed = space_freed
+
+
+class Accumulator(Generic[FutureT]):
+    def __init__(
+        self, io: IoThread, options: ProducerOptions, future_type: type[FutureT], wake: Callable[[PartitionQueue], None]
+    ) -> None:
+        """`wake` is called on the I/O thread when a queue has something new."""
+        self.failures = UnseenFailures()
+        self._io, self._options, self._future_type, self._wake = io, options, future_type, wake
+        self._partitioner = options.partitioner
+        self._lock = threading.RLock()
+        self._topics: dict[str, TopicQueues] = {}
+        self._queues: dict[TopicPartition, PartitionQueue] = {}
+        self._unfinished: dict[OutgoingBatch, None] = {}
+        self._reserved_bytes = 0
+        self._space_freed: Future[None] | None = None
+
+    def append(
+        self,
+        topic: str,
+        value: object,
+        key: object,
+        headers: Headers | None,
+        partition: int | None,
+        timestamp_ms: int | None,
+    ) -> FutureT:
+        """Never waits. This is the hot path, so the usual case calls no other Python function."""
+        size = RECORD_FRAMING_BYTES
+        if value is not None:
+            if type(value) is not bytes:
+                value = to_bytes("value", value, _SERIALIZER_HINT.format("value"))
+            size += len(value)
+        if key is not None:
+            if type(key) is not bytes:
+                key = to_bytes("key", key, _SERIALIZER_HINT.format("key"))
+            size += len(key)
+        if headers is not None:
+            pairs, header_bytes = to_header_pairs(headers)
+            size += header_bytes
+        if timestamp_ms is None:
+            timestamp_ms = int(time() * 1000.0)
+        else:
+            check_int("timestamp_ms", timestamp_ms, 0, _MAX_TIMESTAMP_MS)
+        try:
+            queues = self._topics[topic]
+        except (KeyError, TypeError):
+            raise TopicNotDescribed from None
+        if partition is not None:
+            queue = queues.queue_at(partition)
+        elif self._partitioner is not None:
+            queue = queues.queue_at(self._partitioner(topic, key, len(queues.queues)))
+        elif key is None:
+            queue = queues.sticky
+        else:
+            queue = queues.by_key.get(key) or queues.queue_for_key(key)
+
+        future = self._future_type()
+        with self._lock:
+            batch = queue.filling
+            if batch is None or batch.free_bytes < size:
+                batch = self._make_space(queues, queue, size)
+            batch.free_bytes -= size
+            delta = timestamp_ms - batch.base_timestamp_ms
+            row: Row = (delta, key, value) if headers is None else (delta, key, value, pairs)
+            future._batch, future._index = batch, len(batch.rows)
+            batch.rows.append(row)
+        return future
+
+    def _make_space(self, queues: TopicQueues, queue: PartitionQueue, size: int) -> OutgoingBatch:
+        self._io.check_open()
+        if size > queues.max_body_bytes:
+            raise RecordTooLargeError(
+                f"a record of {size - RECORD_FRAMING_BYTES} bytes is too large for topic {queues.name!r}, which takes "
+                f"{queues.max_body_bytes - RECORD_FRAMING_BYTES}; see the topic's max_batch_bytes"
+            )
+        batch = queue.filling
+        if batch is not None and batch.reserved_bytes - batch.free_bytes + size > queues.body_bytes:
+            self._seal(queue, batch)
+            self._io.post(self._wake, queue)
+            batch = None
+        reserved, needed = (0, size) if batch is None else (batch.reserved_bytes, size - batch.free_bytes)
+        available = self._options.buffer_bytes - self._reserved_bytes
+        if needed > available and self._reserved_bytes > 0:
+            self._space_freed = self._space_freed or Future()
+            self.hurry_all()
+            raise BufferFull(self._space_freed)
+        if batch is None:
+            batch = OutgoingBatch(self, queue.partition, self._options.linger, self._options.delivery_timeout)
+            self._unfinished[batch] = None
+            queue.filling = batch
+            self._io.post(self._wake, queue)
+        step = max(needed, min(max(reserved, _FIRST_RESERVATION_BYTES), queues.body_bytes - reserved, available))
+        batch.reserved_bytes += step
+        batch.free_bytes += step
+        self._reserved_bytes += step
+        return batch
+
+    def _seal(self, queue: PartitionQueue, batch: OutgoingBatch) -> None:
+        if batch.rows:  # KeyboardInterrupt in append() can leave a batch empty
+            batch.body = encode_rows(batch.rows, batch.base_timestamp_ms)
+        batch.count, batch.send_at = len(batch.rows), 0.0
+        queue.filling = None
+        queue.sealed.append(batch)
+        batch.rows = []
+        self._reserved_bytes -= batch.free_bytes
+        batch.reserved_bytes -= batch.free_bytes
+        if queues := self._topics.get(queue.partition.topic):
+            queues.move_on_from(queue)
+
+    def learn_topic(self, info: TopicInfo) -> None:
+        with self._lock:
+            self._io.check_open()
+            partitions = [TopicPartition(info.name, index) for index in range(len(info.partitions))]
+            queues = [self._queues.setdefault(each, PartitionQueue(each)) for each in partitions]
+            self._topics[info.name] = TopicQueues(info, queues, self._options.batch_bytes)
+
+    def forget_topic(self, topic: str, older_than: float = 0.0) -> bool:
+        """Makes the next append() ask for a new description, if the known one has that age in seconds."""
+        queues = self._topics.get(topic)
+        is_outdated = queues is not None and monotonic() >= queues.described_at + older_than
+        if is_outdated:
+            self._topics.pop(topic, None)
+        return is_outdated
+
+    def disable(self) -> None:
+        self._topics = {}
+
+    def hurry_all(self) -> list[OutgoingBatch]:
+        """Ends the linger of all batches. Returns the unfinished ones."""
+        with self._lock:
+            batches = list(self._unfinished)
+            for batch in batches:
+                self._hurry(batch)
+            return batches
+
+    def _hurry(self, batch: OutgoingBatch) -> None:
+        if batch.send_at > 0:
+            batch.send_at = 0.0
+            self._io.post(self._wake, self._queues[batch.partition])
+
+    def on_awaited(self, batch: OutgoingBatch) -> None:
+        if self._io.is_forked:
+            raise self._io.closed_error()
+        self._hurry(batch)
+
+    def on_failure_seen(self, batch: OutgoingBatch, index: int) -> None:
+        self.failures.mark_seen(batch, index)
+
+    # The I/O thread calls the methods below.
+
+    def take(self, queue: PartitionQueue, overdue_only: bool = False, now: float | None = None) -> OutgoingBatch | None:
+        """The queue's oldest batch, if its linger is over; or with `overdue_only`, if its deadline is."""
+        now = monotonic() if now is None else now
+        with self._lock:
+            batch = queue.sealed[0] if queue.sealed else queue.filling
+            if batch is None or now < (batch.deadline if overdue_only else batch.send_at):
+                return None
+            if batch is queue.filling:
+                self._seal(queue, batch)
+            return queue.sealed.popleft()
+
+    def avoid(self, queue: PartitionQueue, seconds: float) -> None:
+        with self._lock:
+            queue.avoid_until = monotonic() + seconds
+            if seconds > 0 and (queues := self._topics.get(queue.partition.topic)):
+                queues.move_on_from(queue)
+
+    def finish(self, batch: OutgoingBatch, outcome: Stored | SedgeError) -> None:
+        batch.body, batch.encoded = None, b""
+        with self._lock:
+            del self._unfinished[batch]
+            self._reserved_bytes -= batch.reserved_bytes
+            space_freed, self._space_freed = self._space_freed, None
+        if isinstance(outcome, SedgeError) and batch.count > 0:
+            outcome.topic, outcome.partition = batch.partition
+            outcome.outcome_unknown = batch.maybe_stored
+            self.failures.add(batch, outcome)
+            log.error("%s for %s failed: %s", count_records(batch.count), batch.partition, outcome)
+        batch.outcome.set_result(outcome)
+        if space_freed is not None:
+            space_freed.set_result(None)
+
+    def seal_all(self) -> list[OutgoingBatch]:
+        """Empties all queues. Returns the unfinished batches, including those that were taken earlier."""
+        with self._lock:
+            for queue in self._queues.values():
+                while self.take(queue, now=math.inf):
+                    pass
+            return list(self._unfinished)
