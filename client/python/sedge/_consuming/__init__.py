@@ -1,0 +1,1 @@
+"""The consumer logic that the blocking and the asyncio API share."""

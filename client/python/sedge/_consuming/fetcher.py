@@ -1,0 +1,133 @@
+"""Runs a reader for each assigned partition, and limits their fetches together."""
+
+import asyncio
+import math
+from collections.abc import Callable
+from time import monotonic
+
+from .._net.router import Router
+from .._runtime.pacing import Backoff, Signal, log, spawn
+from .._wire.batches import split_batches
+from .._wire.messages import Response
+from ..errors import RetriableError, SedgeError, UnknownTopicError
+from ..records import Start, TopicPartition
+from .inbox import Content, Inbox, Item
+from .offsets import resolve_start
+from .progress import Cursor, Position, Progress
+from .reader import Fetched, PartitionReader
+
+# A partition with a backlog gets a full response at once, so only a few of those fetches may be open.
+_BACKLOG_FETCHES = 8
+_WAITING_FETCHES = 1_000
+_MAX_WAIT_MS = 1_000
+_WARN_AFTER_S = 5.0
+_WARN_EVERY_S = 60.0
+
+
+def decode_fetched(response: Response) -> Fetched:
+    fields = response.fields
+    batches = [batch for frame in response.bodies for batch in split_batches(frame)]
+    offsets = (fields.get(name, int) for name in ("start", "end", "high_watermark"))
+    return Fetched(fields.get("topic_id", bytes), next(offsets), next(offsets), next(offsets), batches)
+
+
+class Fetcher:
+    def __init__(self, router: Router, inbox: Inbox, fetch_bytes: int, start: Start, is_in_group: bool) -> None:
+        self.assigned: dict[TopicPartition, Progress] = {}
+        """Replaced and never changed, so that any thread can read it."""
+        self.on_start_found: Callable[[Progress], None] = lambda _: None
+        self._router, self._inbox, self._fetch_bytes, self._start = router, inbox, fetch_bytes, start
+        self._is_in_group = is_in_group
+        self._readers: dict[Progress, asyncio.Task[None]] = {}
+        self._backlog_fetches = asyncio.Semaphore(_BACKLOG_FETCHES)
+        self._waiting_fetches = asyncio.Semaphore(_WAITING_FETCHES)
+        self._start_found = Signal()
+        self._warned_at = -math.inf
+
+    def assign(self, partitions: list[Progress]) -> None:
+        previous, self.assigned = self.assigned, {each.partition: each for each in partitions}
+        for partition, progress in previous.items():
+            if self.assigned.get(partition) is not progress:
+                self._stop(progress)
+        for progress in partitions:
+            if previous.get(progress.partition) is not progress:
+                self.restart(progress)
+
+    def restart(self, progress: Progress) -> None:
+        """Drops what was fetched ahead, and continues after the last handed record unless the partition is paused."""
+        self._stop(progress)
+        if not progress.is_paused:
+            self._readers[progress] = spawn(self._read(progress))
+
+    async def wait_for_starts(self, timeout: float) -> None:
+        deadline = monotonic() + timeout
+        while monotonic() < deadline and any(
+            progress.cursor is None and not reader.done() for progress, reader in self._readers.items()
+        ):
+            await self._start_found.wait(deadline - monotonic())
+
+    def _stop(self, progress: Progress) -> None:
+        progress.generation += 1
+        if progress.cursor is not None:
+            progress.cursor.release_records()
+        if reader := self._readers.pop(progress, None):
+            reader.cancel()
+
+    async def _read(self, progress: Progress) -> None:
+        generation = progress.generation
+
+        def emit(content: Content) -> None:
+            if self._is_in_group and isinstance(content, UnknownTopicError):
+                log.warning("%s", content)  # the coordinator revokes the partition
+            else:
+                self._inbox.put(Item(progress, generation, content))
+
+        if progress.cursor is None:
+            try:
+                progress.cursor = Cursor.at(Position(await self._find_start(progress.partition)))
+            except SedgeError as error:
+                error.topic, error.partition = progress.partition
+                emit(error)
+                return
+            finally:
+                self._start_found.notify()
+            self.on_start_found(progress)
+        await PartitionReader(self, progress, progress.cursor.handed_position(), self._is_in_group, emit).run()
+
+    async def _find_start(self, partition: TopicPartition) -> int:
+        backoff, began = Backoff(), monotonic()
+        while True:
+            try:
+                async with self._waiting_fetches:
+                    return await resolve_start(self._router, partition, self._start)
+            except RetriableError as error:
+                self.on_trouble(partition, error, monotonic() - began)
+                await backoff.pause(error)
+
+    async def fetch(self, partition: TopicPartition, offset: int, is_caught_up: bool) -> Fetched:
+        async with self._waiting_fetches if is_caught_up else self._backlog_fetches:
+            await self._inbox.wait_for_space()
+            if is_caught_up:
+                return await self._request(partition, offset, self._fetch_bytes, _MAX_WAIT_MS)
+            pending = asyncio.ensure_future(self._request(partition, offset, self._fetch_bytes, 0))
+            try:
+                # A node that is silent must not keep the other nodes' partitions from their turn.
+                await asyncio.wait([pending], timeout=_MAX_WAIT_MS / 1000)
+            except asyncio.CancelledError:
+                pending.cancel()
+                raise
+        return await pending
+
+    async def probe(self, partition: TopicPartition, offset: int) -> Fetched:
+        async with self._waiting_fetches:
+            return await self._request(partition, offset, 1, 0)
+
+    def on_trouble(self, partition: TopicPartition, error: SedgeError, seconds: float) -> None:
+        if seconds >= _WARN_AFTER_S and monotonic() >= self._warned_at + _WARN_EVERY_S:
+            self._warned_at = monotonic()
+            log.warning("cannot read %s, still trying: %s", partition, error)
+
+    async def _request(self, partition: TopicPartition, offset: int, max_bytes: int, wait_ms: int) -> Fetched:
+        topic, index = partition
+        fields = {"topic": topic, "partition": index, "offset": offset, "max_bytes": max_bytes, "max_wait_ms": wait_ms}
+        return decode_fetched(await self._router.request("fetch", fields, partition=partition, hold=wait_ms / 1000))

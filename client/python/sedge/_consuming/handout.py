@@ -1,0 +1,108 @@
+"""Hands fetched records to the application, and records which of them it has finished. Never waits."""
+
+from collections.abc import Callable
+from typing import Any
+
+from .._wire.batches import Batch, decode_records
+from ..errors import CorruptBatchError, DeserializationError, SedgeError
+from ..records import Gap, Record
+from .inbox import Inbox
+from .progress import Cursor, Position, Progress
+
+Deserializer = Callable[[bytes], Any]
+
+
+class Handout:
+    def __init__(self, inbox: Inbox, key: Deserializer | None, value: Deserializer | None) -> None:
+        self.deserializes = key is not None or value is not None
+        self._inbox, self._key, self._value = inbox, key, value
+        self._unfinished: list[Cursor] = []
+
+    def finish_handed(self) -> None:
+        for cursor in self._unfinished:
+            cursor.finish()
+        self._inbox.current.finish()
+        self._unfinished.clear()
+
+    def next_cursor(self) -> Cursor | None:
+        """A cursor with records to hand out. None if the inbox is empty, or has news, a gap or an error first."""
+        inbox = self._inbox
+        if inbox.current.handed >= len(inbox.current.records) and not self._open_next_batch():
+            return None
+        # In this order, a concurrent Inbox.interrupt() either resets the limit or is seen here.
+        inbox.current.limit = len(inbox.current.records)
+        if inbox.has_news:
+            inbox.current.limit = 0
+            return None
+        return inbox.current
+
+    def take_notice(self) -> Gap | SedgeError | None:
+        """The gap or the error that is next in the inbox."""
+        item = self._inbox.peek()
+        if item is None or isinstance(notice := item.content, Batch):
+            return None
+        if isinstance(notice, Gap):
+            item.progress.cursor = Cursor.at(Position(notice.to_offset))
+        self._inbox.pop()
+        return notice
+
+    def take(self, cursor: Cursor, max_records: int) -> list[Record]:
+        """Continues with further batches that have arrived. A deserializer's error waits for its own call."""
+        taken: list[Record] = []
+        source: Cursor | None = cursor
+        while source is not None:
+            records = source.records[source.handed : source.handed + max_records - len(taken)]
+            if not self.deserializes:
+                taken += records
+                source.handed += len(records)
+            for record in records if self.deserializes else ():
+                try:
+                    taken.append(self.deserialize(record))
+                except DeserializationError:
+                    if taken:
+                        return taken
+                    source.handed += 1
+                    raise
+                source.handed += 1
+            source = self.next_cursor() if len(taken) < max_records else None
+        return taken
+
+    def deserialize(self, record: Record) -> Record:
+        topic, partition, offset, key, value, headers, timestamp_ms = record
+        try:
+            if self._key is not None and key is not None:
+                key = self._key(key)
+            if self._value is not None and value is not None:
+                value = self._value(value)
+        except Exception as cause:
+            place = f"offset {offset} in partition {partition} of topic {topic!r}"
+            error = DeserializationError(f"cannot deserialize the record at {place}: {cause}")
+            error.topic, error.partition, error.record = topic, partition, record
+            raise error from cause
+        return Record(topic, partition, offset, key, value, headers, timestamp_ms)
+
+    def _open_next_batch(self) -> bool:
+        inbox = self._inbox
+        while (item := inbox.peek()) and isinstance(item.content, Batch):
+            try:
+                cursor = _decode(item.progress, item.content)
+            except CorruptBatchError as error:
+                error.topic, error.partition, error.next_offset = *item.progress.partition, item.content.end_offset
+                inbox.replace_first(error)
+                return False
+            inbox.current.release_records()
+            self._unfinished.append(inbox.current)
+            item.progress.cursor = inbox.current = cursor
+            inbox.pop()
+            if cursor.records:
+                return True
+        return False
+
+
+def _decode(progress: Progress, batch: Batch) -> Cursor:
+    previous = progress.cursor
+    assert previous is not None
+    start = previous.handed_position()
+    records = decode_records(batch, *progress.partition)
+    del records[: max(0, start.offset - batch.base_offset)]
+    return Cursor(records, batch.epoch, start, previous.finished_position())

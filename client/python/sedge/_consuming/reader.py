@@ -1,0 +1,190 @@
+"""Fetches one partition in order, and notices when its log no longer matches what was read.
+
+A power cut can truncate a log with durability=os, and a replaced disk starts it anew. Other records then reuse offsets
+that were read, in another leader epoch. So the reader compares the epoch of the record before its position whenever
+the epoch changes, and after each failure.
+"""
+
+import asyncio
+from collections.abc import Callable
+from time import monotonic
+from typing import NamedTuple, Protocol
+
+from .._net.router import NEW_TOPIC_GRACE_S
+from .._runtime.pacing import Backoff, log
+from .._wire.batches import Batch
+from ..errors import (
+    CorruptBatchError,
+    DamagedError,
+    NotAuthorizedError,
+    OffsetOutOfRangeError,
+    RetriableError,
+    SedgeError,
+    UnknownTopicError,
+)
+from ..records import Gap, TopicPartition
+from .inbox import Content
+from .progress import Position, Progress
+
+_CORRUPT_ATTEMPTS = 4  # the batch may have been damaged in transit
+_RETRY_REPORTED_S = 10.0
+_REPLACED = "the log was truncated or replaced, and no longer has the records that were read"
+
+
+class Fetched(NamedTuple):
+    topic_id: bytes
+    start: int
+    end: int
+    high_watermark: int
+    batches: list[Batch]
+
+
+class Source(Protocol):
+    async def fetch(self, partition: TopicPartition, offset: int, is_caught_up: bool) -> Fetched: ...
+
+    async def probe(self, partition: TopicPartition, offset: int) -> Fetched:
+        """Fetches one batch without waiting for it."""
+
+    def on_trouble(self, partition: TopicPartition, error: SedgeError, seconds: float) -> None: ...
+
+
+class _Diverged(Exception):
+    def __init__(self, log_start: int) -> None:
+        self.log_start = log_start
+
+
+class PartitionReader:
+    def __init__(
+        self,
+        source: Source,
+        progress: Progress,
+        start: Position,
+        follows_new_log: bool,
+        emit: Callable[[Content], None],
+    ) -> None:
+        self._source, self._progress, self._follows_new_log, self._emit = source, progress, follows_new_log, emit
+        self._partition = progress.partition
+        self._position = start
+        self._is_verified = self._is_caught_up = False
+
+    async def run(self) -> None:
+        """Returns after an error that only a seek or a new assignment can resolve."""
+        backoff, failures, failing_since = Backoff(), 0, 0.0
+        while True:
+            try:
+                await self._step()
+                failures = 0
+                backoff.reset()
+            except SedgeError as error:
+                failures, failing_since = failures + 1, failing_since if failures else monotonic()
+                self._is_verified = False
+                if self._is_temporary(error, failures, monotonic() - failing_since):
+                    self._source.on_trouble(self._partition, error, monotonic() - failing_since)
+                    await backoff.pause(error)
+                    continue
+                self._progress.is_topic_deleted = isinstance(error, UnknownTopicError)
+                error.topic, error.partition = self._partition
+                self._emit(error)
+                # A replica or an operator can repair records, and an admin can grant a permission.
+                if not isinstance(error, DamagedError | CorruptBatchError | NotAuthorizedError):
+                    return
+                await asyncio.sleep(_RETRY_REPORTED_S)
+
+    def _is_temporary(self, error: SedgeError, failures: int, seconds: float) -> bool:
+        if isinstance(error, UnknownTopicError):
+            return not self._progress.topic_id and seconds < NEW_TOPIC_GRACE_S
+        if isinstance(error, CorruptBatchError):
+            return failures < _CORRUPT_ATTEMPTS
+        return isinstance(error, RetriableError)
+
+    async def _step(self) -> None:
+        try:
+            if not self._is_verified:
+                await self._verify_position()
+                self._is_verified = True
+            await self._fetch()
+        except _Diverged as diverged:
+            if not self._follows_new_log:
+                error = OffsetOutOfRangeError(
+                    f"{self._partition} cannot continue at offset {self._position.offset}: "
+                    + (_REPLACED if self._position.epoch else "the log ends before it")
+                )
+                error.next_offset = diverged.log_start
+                raise error from None
+            self._jump(await self._find_first_unseen(diverged.log_start), _REPLACED)
+
+    async def _fetch(self) -> None:
+        offset, epoch = self._position
+        try:
+            fetched = self._check_topic(await self._source.fetch(self._partition, offset, self._is_caught_up))
+        except (DamagedError, OffsetOutOfRangeError) as error:
+            if error.next_offset is not None and error.next_offset > offset:
+                is_damage = isinstance(error, DamagedError)
+                self._jump(error.next_offset, str(error) if is_damage else "retention removed the records")
+                return
+            if isinstance(error, DamagedError):
+                raise
+            raise _Diverged(error.next_offset or 0) from None
+        batches = [batch for batch in fetched.batches if batch.end_offset > offset]
+        if batches and epoch and batches[0].epoch != epoch:
+            await self._verify_position()
+        for batch in batches:
+            if batch.base_offset > self._position.offset:
+                self._jump(batch.base_offset, "the node has no records there")
+            if batch.end_offset > self._position.offset:
+                self._emit(batch)
+                self._position = Position(batch.end_offset, batch.epoch)
+        self._is_caught_up = not batches or self._position.offset >= fetched.high_watermark
+
+    async def _verify_position(self) -> None:
+        offset, epoch = self._position
+        if epoch == 0 or offset == 0:
+            return
+        try:
+            fetched = await self._probe(offset - 1)
+        except (DamagedError, OffsetOutOfRangeError):
+            return  # that record is gone; the next fetch tells whether the position is within the log
+        if fetched.batches and fetched.batches[0].base_offset < offset and fetched.batches[0].epoch != epoch:
+            raise _Diverged(fetched.start)
+
+    async def _find_first_unseen(self, log_start: int) -> int:
+        """A binary search for the first record of a higher epoch, as in section 10 of the protocol."""
+        epoch = self._position.epoch
+        low, high, is_same_log = log_start, self._position.offset, False
+        asked = low
+        while epoch and low < high:
+            try:
+                fetched = await self._probe(asked)
+            except (DamagedError, OffsetOutOfRangeError) as error:
+                if error.next_offset is not None and asked < error.next_offset < high:
+                    asked = error.next_offset  # the records behind the missing ones decide
+                    continue
+                high = asked
+            else:
+                high = min(high, fetched.end)
+                if not fetched.batches:
+                    if asked < fetched.end:
+                        raise RetriableError(f"offset {asked} is not committed yet")
+                elif fetched.batches[0].epoch > epoch:
+                    high, is_same_log = min(high, asked, fetched.batches[0].base_offset), True
+                else:
+                    low = max(asked + 1, fetched.batches[0].end_offset)
+                    is_same_log |= fetched.batches[0].epoch == epoch
+            asked = (low + high) // 2
+        return max(log_start, high) if is_same_log else log_start
+
+    async def _probe(self, offset: int) -> Fetched:
+        return self._check_topic(await self._source.probe(self._partition, offset))
+
+    def _check_topic(self, fetched: Fetched) -> Fetched:
+        if self._progress.topic_id not in (b"", fetched.topic_id):
+            raise UnknownTopicError(f"topic {self._partition.topic!r} was deleted and created again")
+        self._progress.topic_id = fetched.topic_id
+        return fetched
+
+    def _jump(self, offset: int, reason: str) -> None:
+        log.warning(
+            "%s continues at offset %d instead of %d: %s", self._partition, offset, self._position.offset, reason
+        )
+        self._emit(Gap(*self._partition, self._position.offset, offset, reason))
+        self._position = Position(offset)
