@@ -1,0 +1,143 @@
+"""A consumer's membership in a group: it applies assignments to the fetcher, and commits."""
+
+import asyncio
+import contextlib
+import math
+from collections.abc import Callable
+from dataclasses import dataclass
+
+from .._admin.decoding import decode_topic
+from .._net.router import Router
+from .._runtime.pacing import Signal, log, spawn
+from ..errors import NotAssignedError, SedgeError, UnknownMemberError, UnknownTopicError
+from ..records import TopicPartition
+from .committer import Committer, Positions
+from .fetcher import Fetcher
+from .progress import Position, Progress
+from .session import Assignment, Session
+
+_LAST_COMMIT_S = 2.0
+_COMMIT_STARTS_S = 0.2
+
+
+@dataclass(frozen=True)
+class GroupOptions:
+    name: str
+    topics: list[str]
+    session_ms: int
+    commit_interval: float | None
+    """In seconds. None without automatic commits."""
+
+
+class Member:
+    def __init__(self, router: Router, fetcher: Fetcher, options: GroupOptions, on_change: Callable[[], None]) -> None:
+        """`router` must not be the fetcher's, because heartbeats would queue behind fetched records."""
+        self.session = Session(router, options.name, options.topics, options.session_ms, on_change)
+        self._router, self._fetcher, self._options = router, fetcher, options
+        self._committer = Committer(router, options.name)
+        self._tasks: list[asyncio.Task[None]] = []
+        # Where this member began in partitions without a committed offset. That is committed at once, even without
+        # automatic commits: a later owner that looked up "end" again would skip the records in between.
+        self._starts: Positions = {}
+        self._start_found = Signal()
+        # The group loses its offsets with the disk of its only node. This member then continues from its own.
+        self._earlier: dict[TopicPartition, tuple[Position, bytes]] = {}
+        fetcher.on_start_found = self._on_start_found
+
+    async def join(self) -> None:
+        if not self._tasks:
+            self._tasks = [spawn(self.session.keep_alive()), spawn(self._commit_regularly())]
+        await self.session.wait_until_joined(self._router.timeout)
+        await self.apply(self.session.offered)
+        await self._fetcher.wait_for_starts(self._router.timeout)
+        await self._commit_quietly(self._select_starts, _LAST_COMMIT_S)
+        for topic in sorted(set(self._options.topics) - {each.topic for each in self._fetcher.assigned}):
+            spawn(self._warn_if_missing(topic))
+
+    async def leave(self) -> None:
+        if self._tasks:
+            await self._commit_quietly(self._select_automatic, _LAST_COMMIT_S)
+            for task in self._tasks:
+                task.cancel()
+            await self.session.leave()
+
+    def revoked_by(self, assignment: Assignment) -> list[TopicPartition]:
+        is_same_member = assignment.member == self.session.applied.member
+        return [each for each in self._fetcher.assigned if not is_same_member or each not in assignment.committed]
+
+    async def apply(self, assignment: Assignment) -> None:
+        """The application must not take records meanwhile."""
+        revoked = set(self.revoked_by(assignment))
+        if revoked and assignment.member == self.session.applied.member:
+            await self._commit_quietly(self._select_automatic, _LAST_COMMIT_S)
+        for partition in revoked:
+            progress = self._fetcher.assigned[partition]
+            if (position := self._committer.remove(progress)) and not progress.is_topic_deleted:
+                self._earlier[partition] = position, progress.topic_id
+        kept = {partition: each for partition, each in self._fetcher.assigned.items() if partition not in revoked}
+        added = [await self._take_over(*each) for each in assignment.committed.items() if each[0] not in kept]
+        self._fetcher.assign([*kept.values(), *added])
+        self.session.mark_applied(assignment)
+        self._start_found.notify()
+
+    async def commit(self, positions: Positions) -> None:
+        if self.session.offered.member != self.session.applied.member:
+            raise UnknownMemberError("the group has removed this member; the next owners read these records again")
+        await self._committer.commit(self.session.applied, lambda: positions)
+
+    async def _take_over(self, partition: TopicPartition, committed: Position | None) -> Progress:
+        earlier = self._earlier.pop(partition, None)
+        if committed is None and earlier is not None and await self._may_be_same_topic(partition.topic, earlier[1]):
+            progress = Progress(partition, earlier[0])
+            self._starts[progress] = earlier[0]
+        else:
+            progress = Progress(partition, committed)
+        self._committer.add(progress, committed)
+        return progress
+
+    async def _may_be_same_topic(self, topic: str, topic_id: bytes) -> bool:
+        try:
+            response = await self._router.call("describe_topic", {"topic": topic}, timeout=_LAST_COMMIT_S)
+            return decode_topic(response.fields.child("topic")).id == topic_id
+        except SedgeError:
+            return True  # the reader still compares epochs, whereas starting at "end" could skip records
+
+    async def _warn_if_missing(self, topic: str) -> None:
+        with contextlib.suppress(SedgeError):
+            try:
+                await self._router.call("describe_topic", {"topic": topic}, expects_topic=True)
+            except UnknownTopicError:
+                log.warning("topic %r does not exist; group %r reads it once it does", topic, self._options.name)
+
+    def _on_start_found(self, progress: Progress) -> None:
+        assert progress.cursor is not None
+        self._starts[progress] = progress.cursor.finished_position()
+        self._start_found.notify()
+
+    def _select_starts(self) -> Positions:
+        self._starts = {each: start for each, start in self._starts.items() if self._committer.is_unknown(each)}
+        return self._starts
+
+    def _select_automatic(self) -> Positions:
+        if self._options.commit_interval is None:
+            return self._select_starts()
+        assigned = self._fetcher.assigned.values()
+        return {progress: cursor.finished_position() for progress in assigned if (cursor := progress.cursor)}
+
+    async def _commit_regularly(self) -> None:
+        while True:
+            interval = self._options.commit_interval or math.inf
+            await self._start_found.wait(min(interval, _COMMIT_STARTS_S) if self._select_starts() else interval)
+            if self.session.is_valid:
+                await self._commit_quietly(self._select_automatic, None)
+
+    async def _commit_quietly(self, select: Callable[[], Positions], timeout: float | None) -> None:
+        """After a failure the next commit covers these positions, or another member reads the records again."""
+        commit = asyncio.ensure_future(self._committer.commit(self.session.applied, select))
+        try:
+            await asyncio.wait([commit], timeout=timeout)
+        finally:
+            is_late = commit.cancel()
+        error = "the mesh does not respond" if is_late else commit.exception()
+        if error is not None and not isinstance(error, UnknownMemberError | NotAssignedError):
+            log.warning("group %r could not commit, so records may be delivered again: %s", self._options.name, error)

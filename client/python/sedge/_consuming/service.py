@@ -1,0 +1,60 @@
+"""The consumer on its I/O thread. The application takes no records while one of these operations runs."""
+
+import asyncio
+
+from .._admin.decoding import decode_topic
+from .._net.router import Router
+from ..errors import OffsetOutOfRangeError, UnknownPartitionError
+from ..records import Start, TopicPartition
+from .fetcher import Fetcher
+from .inbox import Inbox
+from .member import Member
+from .offsets import resolve_start
+from .progress import Cursor, Position, Progress
+
+
+class ConsumerService:
+    def __init__(self, router: Router, inbox: Inbox, fetcher: Fetcher, member: Member | None) -> None:
+        self._router, self._inbox, self._fetcher, self._member = router, inbox, fetcher, member
+
+    async def assign(self, topics: list[str], partitions: dict[TopicPartition, Start | None]) -> None:
+        """Reads all partitions of `topics`, and `partitions`. None stands for the consumer's `start`."""
+        counts = {}
+        for topic in dict.fromkeys([*topics, *(each.topic for each in partitions)]):
+            fields = {"topic": topic, "operation": "read"}
+            response = await self._router.call("describe_topic", fields, expects_topic=True)
+            counts[topic] = len(decode_topic(response.fields.child("topic")).partitions)
+        for topic, index in partitions:
+            if index >= counts[topic]:
+                raise UnknownPartitionError(f"topic {topic!r} has no partition {index}; it has {counts[topic]}")
+        whole = (TopicPartition(topic, index) for topic in topics for index in range(counts[topic]))
+        starts = {**dict.fromkeys(whole), **partitions}
+        self._fetcher.assign(await asyncio.gather(*(self._new_progress(*each) for each in starts.items())))
+        await self._fetcher.wait_for_starts(self._router.timeout)
+
+    async def _new_progress(self, partition: TopicPartition, start: Start | None) -> Progress:
+        return Progress(
+            partition, None if start is None else Position(await resolve_start(self._router, partition, start))
+        )
+
+    async def seek(self, progress: Progress, to: Start) -> None:
+        offset = await resolve_start(self._router, progress.partition, to)
+        if offset == to and offset > (end := await resolve_start(self._router, progress.partition, "end")):
+            raise OffsetOutOfRangeError(f"cannot seek to offset {offset}: {progress.partition} ends at {end}")
+        if progress.cursor is not None:
+            progress.cursor.release_records()
+        progress.cursor, progress.topic_id = Cursor.at(Position(offset)), b""
+        self._fetcher.restart(progress)
+
+    async def set_paused(self, partitions: list[Progress], is_paused: bool) -> None:
+        for progress in partitions:
+            if progress.is_paused != is_paused:
+                progress.is_paused = is_paused
+                self._fetcher.restart(progress)
+
+    async def finish(self) -> None:
+        if self._member is not None:
+            await self._member.leave()
+
+    def disable(self) -> None:
+        self._inbox.interrupt()

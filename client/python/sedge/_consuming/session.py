@@ -1,0 +1,164 @@
+"""A member's heartbeats, and the assignment that they bring: section 10 of the protocol."""
+
+import asyncio
+import contextlib
+import functools
+import math
+import re
+import secrets
+import socket
+import time
+from collections.abc import Callable
+from typing import NamedTuple
+
+from .._net.router import Router
+from .._runtime.pacing import Signal, log
+from .._wire.fields import Fields
+from ..errors import RetriableError, SedgeError, UnknownMemberError
+from ..records import TopicPartition
+from .progress import Position
+
+_HEARTBEATS_PER_SESSION = 5  # a heartbeat may wait for one share and be late by another, and two more still fit
+_USABLE_SHARE = 0.95  # of the session timeout, because clocks drift
+_RETRY_S = 0.2
+_RETRY_REFUSED_S = 1.0
+_LEAVE_S = 2.0
+
+# A session also expires while the machine sleeps.
+session_clock: Callable[[], float] = time.monotonic
+if hasattr(time, "CLOCK_BOOTTIME"):
+    session_clock = functools.partial(time.clock_gettime, time.CLOCK_BOOTTIME)
+
+
+class Assignment(NamedTuple):
+    member: str
+    epoch: int
+    """0 until the coordinator has responded to this member."""
+    committed: dict[TopicPartition, Position | None]
+
+
+def decode_assignment(member: str, fields: Fields) -> Assignment:
+    rows = fields.rows("partitions", str, int, int, int, nullable_from=2)
+    committed = {
+        TopicPartition(topic, index): None if offset is None else Position(offset, epoch or 0)
+        for topic, index, offset, epoch in rows
+    }
+    return Assignment(member, fields.get("epoch", int), committed)
+
+
+def _new_member() -> Assignment:
+    host = re.sub(r"[^!-~]", "?", socket.gethostname())[:64]
+    return Assignment(f"{host}-{secrets.token_hex(8)}", 0, {})
+
+
+class Session:
+    def __init__(
+        self, router: Router, group: str, topics: list[str], session_ms: int, on_change: Callable[[], None]
+    ) -> None:
+        """`on_change` is called when the assignment, its validity or `refusal` changes."""
+        self.offered = _new_member()
+        """The coordinator's latest assignment."""
+        self.applied = self.offered
+        """The assignment that the consumer reads."""
+        self.refusal: SedgeError | None = None
+        """An error that retries cannot resolve. The application takes it from here."""
+        self.changed = Signal()
+        self._router, self._group, self._topics, self._session_ms = router, group, topics, session_ms
+        self._on_change = on_change
+        self._interval = session_ms / 1000 / _HEARTBEATS_PER_SESSION
+        self._valid_until = -math.inf
+        self._expiry: asyncio.TimerHandle | None = None
+        self._failure: SedgeError | None = None
+
+    @property
+    def has_new_assignment(self) -> bool:
+        return self.offered is not self.applied
+
+    @property
+    def is_valid(self) -> bool:
+        """Whether this member certainly still owns the partitions of `applied`."""
+        return self.offered.member == self.applied.member and session_clock() < self._valid_until
+
+    def mark_applied(self, assignment: Assignment) -> None:
+        self.applied = assignment
+        self.changed.notify()
+
+    async def wait_until_joined(self, timeout: float) -> None:
+        deadline = time.monotonic() + timeout
+        while self.offered.epoch == 0:
+            if self.refusal is not None:
+                raise self.refusal
+            if time.monotonic() >= deadline:
+                raise self._failure or self._router.describe_silence()
+            await self.changed.wait(deadline - time.monotonic())
+
+    async def keep_alive(self) -> None:
+        while True:
+            try:
+                await self._heartbeat()
+                if self.has_new_assignment:
+                    await self.changed.wait(self._interval)  # the coordinator would repeat it at once
+            except UnknownMemberError:
+                log.warning("group %r has removed this member, which joins again", self._group)
+                self._start_over()
+            except RetriableError as error:
+                self._failure = error
+                await asyncio.sleep(_RETRY_S)
+            except SedgeError as error:
+                self._failure = self.refusal = error
+                self._notify()
+                await asyncio.sleep(_RETRY_REFUSED_S)
+
+    async def leave(self) -> None:
+        """Call it after keep_alive() was cancelled, because a later heartbeat would join again."""
+        member, has_failed_to_join = self.offered.member, self.offered.epoch == 0 and self._failure is not None
+        self._start_over()
+        if has_failed_to_join:
+            return
+        with contextlib.suppress(SedgeError):  # the session then expires by itself
+            fields = {"group": self._group, "member": member, "leave": True}
+            await self._router.call("group_heartbeat", fields, timeout=_LEAVE_S)
+
+    async def _heartbeat(self) -> None:
+        member, sent_at = self.offered.member, session_clock()
+        epoch = self.applied.epoch if self.applied.member == member else 0
+        wait = 0.0 if self.has_new_assignment or self._failure or epoch == 0 else self._interval
+        fields: dict[str, object] = {
+            "group": self._group,
+            "member": member,
+            "epoch": epoch,
+            "session_ms": self._session_ms,
+            "max_wait_ms": int(wait * 1000),
+        }
+        if epoch == 0:
+            fields["topics"] = self._topics
+        response = await self._router.request("group_heartbeat", fields, timeout=max(self._interval, 1.0), hold=wait)
+        assignment = decode_assignment(member, response.fields)
+        has_changed = assignment.epoch != self.offered.epoch or not self.is_valid
+        if assignment.epoch != self.offered.epoch:
+            self.offered = assignment
+        self._failure = self.refusal = None
+        self._extend(sent_at + self._session_ms / 1000 * _USABLE_SHARE)
+        if has_changed:
+            self._notify()
+
+    def _extend(self, valid_until: float) -> None:
+        self._valid_until = valid_until
+        if self._expiry is not None:
+            self._expiry.cancel()
+        self._expiry = asyncio.get_running_loop().call_later(valid_until - session_clock(), self._on_expired)
+
+    def _on_expired(self) -> None:
+        self._valid_until = -math.inf
+        log.warning("group %r does not respond, so reading pauses: %s", self._group, self._failure or "no response")
+        self._notify()
+
+    def _start_over(self) -> None:
+        if self._expiry is not None:
+            self._expiry.cancel()
+        self.offered, self._valid_until = _new_member(), -math.inf
+        self._notify()
+
+    def _notify(self) -> None:
+        self._on_change()
+        self.changed.notify()

@@ -1,0 +1,84 @@
+"""The blocking consumer."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Iterator, Mapping
+
+from ._arguments import check_seconds
+from ._consuming.base import DEFAULT_MAX_RECORDS, ConsumerBase, Pair
+from ._runtime.waiting import BlockingWaiter, run_blocking
+from .records import Record, Start, TopicPartition
+
+
+class Consumer(ConsumerBase):
+    """Reads records, alone or as a member of a group. Use it from one thread at a time; any thread may close() it.
+
+        with sedge.Consumer("127.0.0.1:7701", topics=["readings"], group="alarms") as consumer:
+            for record in consumer:
+                print(record.key, record.value)
+
+    A record counts as finished, and can be committed, once the application asks for the next one or calls commit().
+    The record in hand when a loop ends by `break` or by an exception is therefore delivered to the group again.
+    """
+
+    _waiter_type = BlockingWaiter
+
+    def _on_created(self) -> None:
+        try:
+            run_blocking(self._start())
+        except BaseException:
+            self._io.close(math.inf)
+            raise
+
+    def __iter__(self) -> Iterator[Record]:
+        return self.records()
+
+    def __next__(self) -> Record:
+        return next(self.records())
+
+    def records(self, timeout: float | None = None) -> Iterator[Record]:
+        """Yields records until none has arrived for `timeout` seconds, or until the consumer is closed."""
+        seconds, handout = check_seconds("timeout", timeout), self._handout
+        self._io.check_open()
+        while self._io.is_open or self._io.is_forked:
+            cursor = run_blocking(self._next_cursor(seconds))
+            if cursor is None:
+                return
+            records = cursor.records
+            while (index := cursor.handed) < cursor.limit:
+                cursor.handed = index + 1
+                yield handout.deserialize(records[index]) if handout.deserializes else records[index]
+                cursor.finished = cursor.handed
+
+    def poll(self, timeout: float | None = None, max_records: int = DEFAULT_MAX_RECORDS) -> list[Record]:
+        """Returns the records that have arrived, or waits for up to `timeout` seconds. Empty if there are none."""
+        return run_blocking(self._poll(timeout, max_records))
+
+    def commit(self, offsets: Mapping[TopicPartition, int] | None = None) -> None:
+        """Commits all records returned so far, or the given offsets, each of which names the next record to read.
+
+        UnknownMemberError and NotAssignedError mean that another member has taken over, and gets these records again.
+        """
+        run_blocking(self._commit(offsets))
+
+    def seek(self, topic: str, partition: int, to: Start) -> None:
+        """Continues elsewhere in an assigned partition. A group's committed offset follows, also backwards."""
+        run_blocking(self._seek(topic, partition, to))
+
+    def pause(self, *partitions: Pair) -> None:
+        """Stops returning the records of these partitions; by default of all that are assigned now."""
+        run_blocking(self._set_paused(partitions, True))
+
+    def resume(self, *partitions: Pair) -> None:
+        run_blocking(self._set_paused(partitions, False))
+
+    def close(self) -> None:
+        """Commits the finished records if auto_commit is on, and leaves the group. Takes at most about 4 seconds."""
+        run_blocking(self._stop_io(math.inf))
+
+    def __enter__(self) -> Consumer:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.close()
