@@ -1,0 +1,1 @@
+"""The admin logic that the blocking and the asyncio API share."""

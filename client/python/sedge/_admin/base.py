@@ -1,0 +1,67 @@
+"""The connection of an admin client."""
+
+from collections.abc import Mapping
+
+from .._net.keys import KeyPath
+from .._net.router import Attempts
+from .._runtime.client import DEFAULT_NODES, DEFAULT_TIMEOUT_S, Client, Nodes
+from .._wire.fields import Fields
+from ..descriptions import TopicInfo
+from ..errors import SedgeError
+from .decoding import decode_topic
+
+
+class _NoBackgroundWork:
+    async def finish(self) -> None:
+        pass
+
+    def disable(self) -> None:
+        pass
+
+
+class AdminBase(Client):
+    def __init__(
+        self,
+        nodes: Nodes = DEFAULT_NODES,
+        *,
+        mesh_key: KeyPath | None = None,
+        identity: KeyPath | None = None,
+        timeout: float = DEFAULT_TIMEOUT_S,
+    ) -> None:
+        """Returns at once; the first call connects.
+
+        Args:
+            nodes: "host:port", several separated by commas, or a list. One reachable node is enough.
+            mesh_key: The path of the mesh's public key file.
+            identity: The path of the user's secret key file.
+            timeout: The seconds for which each request is retried.
+        """
+        super().__init__("admin client", nodes, mesh_key, identity, timeout)
+        self._router = self._new_router(direct=False)
+        self._start_io(_NoBackgroundWork())
+
+    async def _call(self, api: str, fields: Mapping[str, object], attempts: Attempts | None = None) -> Fields:
+        return (await self._run(self._router.call(api, fields, attempts=attempts))).fields
+
+    async def _describe(self, topic: str, expects_topic: bool) -> TopicInfo:
+        response = await self._run(self._router.call("describe_topic", {"topic": topic}, expects_topic=expects_topic))
+        return decode_topic(response.fields.child("topic"))
+
+    async def _delete(self, api: str, fields: Mapping[str, object], missing: type[SedgeError]) -> None:
+        attempts = Attempts()
+        try:
+            await self._call(api, fields, attempts)
+        except missing:
+            if not attempts.outcome_unknown:  # otherwise an attempt whose response was lost has deleted it
+                raise
+
+    async def _list(self, api: str, array: str) -> list[Fields]:
+        """All pages of a list whose entries have names."""
+        found, after = [], ""
+        while True:
+            page = await self._call(api, {"after": after})
+            entries = page.children(array)
+            found += entries
+            if not (page.get("more", bool, False) and entries and entries[-1].get("name", str) > after):
+                return found
+            after = entries[-1].get("name", str)

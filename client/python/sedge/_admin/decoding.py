@@ -1,0 +1,96 @@
+"""Turns the maps of responses into descriptions. Every function raises ProtocolError for a malformed map."""
+
+from .._wire.fields import Fields
+from ..descriptions import (
+    ClusterHealth,
+    ClusterInfo,
+    GroupInfo,
+    MemberInfo,
+    NodeInfo,
+    PartitionInfo,
+    Permission,
+    Problem,
+    RecoveredPartition,
+    TopicInfo,
+    UserInfo,
+)
+from ..errors import ProtocolError
+from ..records import TopicPartition
+
+
+def decode_topic(fields: Fields) -> TopicInfo:
+    partitions = tuple(map(_decode_partition, fields.children("partitions")))
+    if not partitions:
+        raise ProtocolError("the node's response describes a topic without partitions")
+    return TopicInfo(fields.get("name", str), fields.get("id", bytes), fields.text_map("config"), partitions)
+
+
+def _decode_partition(fields: Fields) -> PartitionInfo:
+    return PartitionInfo(
+        partition=fields.get("partition", int),
+        leader=fields.optional("leader", str),
+        epoch=fields.get("epoch", int),
+        replicas=fields.texts("replicas"),
+        isr=fields.texts("isr"),
+        start=fields.get("start", int, 0),
+        end=fields.get("end", int, 0),
+        high_watermark=fields.get("high_watermark", int, 0),
+        size_bytes=fields.get("bytes", int, 0),
+    )
+
+
+def decode_recovered(fields: Fields) -> RecoveredPartition:
+    lost = range(fields.get("lost_from", int), fields.get("lost_to", int))
+    return RecoveredPartition(fields.get("partition", int), fields.get("node", str), lost)
+
+
+def decode_group(name: str, fields: Fields) -> GroupInfo:
+    offsets = {TopicPartition(topic, index): offset for topic, index, offset in fields.rows("offsets", str, int, int)}
+    return GroupInfo(name, tuple(map(_decode_member, fields.children("members"))), offsets)
+
+
+def _decode_member(fields: Fields) -> MemberInfo:
+    partitions = tuple(TopicPartition(*row) for row in fields.rows("partitions", str, int))
+    return MemberInfo(fields.get("member", str), fields.texts("topics"), partitions)
+
+
+def decode_cluster(fields: Fields) -> ClusterInfo:
+    nodes = sorted(map(_decode_node, fields.children("nodes")), key=lambda node: node.name)
+    return ClusterInfo(fields.get("mesh_id", str), tuple(nodes), fields.get("voters", int))
+
+
+def _decode_node(fields: Fields) -> NodeInfo:
+    return NodeInfo(
+        name=fields.get("name", str),
+        address=fields.get("address", str),
+        state=fields.get("state", str),
+        voter=fields.get("voter", bool),
+        version=fields.get("version", str, ""),
+        labels=fields.text_map("labels"),
+    )
+
+
+def decode_health(fields: Fields) -> ClusterHealth:
+    problems, notes = (tuple(map(_decode_problem, fields.children(name))) for name in ("problems", "notes"))
+    return ClusterHealth(fields.get("healthy", bool), problems, notes)
+
+
+def _decode_problem(fields: Fields) -> Problem:
+    return Problem(fields.get("kind", str), fields.get("subject", str), fields.get("message", str))
+
+
+def decode_user(fields: Fields) -> UserInfo:
+    quota = Fields(fields.get("quota", dict, {}))
+    return UserInfo(
+        name=fields.get("name", str),
+        public_key=fields.optional("public_key", str),
+        has_password=fields.get("has_password", bool, False),
+        permissions=tuple(map(_decode_permission, fields.children("permissions"))),
+        max_connections=quota.get("connections", int, 0),
+        max_bytes_in=quota.get("bytes_in", int, 0),
+        max_bytes_out=quota.get("bytes_out", int, 0),
+    )
+
+
+def _decode_permission(fields: Fields) -> Permission:
+    return Permission(fields.get("operation", str), fields.get("resource", str), fields.get("pattern", str))

@@ -1,0 +1,200 @@
+"""The admin requests. sedge.aio.Admin inherits these coroutines, and sedge.Admin wraps them."""
+
+import os
+from collections.abc import Mapping
+from typing import Literal
+
+from .._arguments import check_choice, check_group, check_int, check_text, check_topic, wrong_type
+from .._consuming.offsets import check_partition, check_start, resolve_all, resolve_start
+from .._net.keys import KeyPath, public_key_from
+from .._net.router import Attempts
+from .._wire import limits
+from ..descriptions import ClusterHealth, ClusterInfo, GroupInfo, GroupSummary, RecoveredPartition, TopicInfo, UserInfo
+from ..errors import TopicExistsError, UnknownGroupError, UnknownTopicError, UnknownUserError
+from ..records import Start, TopicPartition
+from .base import AdminBase
+from .decoding import decode_cluster, decode_group, decode_health, decode_recovered, decode_topic, decode_user
+from .passwords import derive_verifiers
+
+Config = Mapping[str, str | int]
+Operation = Literal["read", "write", "manage"]
+
+
+class AdminOperations(AdminBase):
+    async def create_topic(
+        self,
+        topic: str,
+        partitions: int = 1,
+        replicas: int = 1,
+        *,
+        config: Config | None = None,
+        exist_ok: bool = False,
+    ) -> TopicInfo:
+        """With `exist_ok`, an existing topic is returned as it is, whatever its settings."""
+        fields = {
+            "topic": check_topic(topic),
+            "partitions": check_int("partitions", partitions, 1),
+            "replicas": check_int("replicas", replicas, 1),
+            "config": _encode_config({} if config is None else config),
+        }
+        attempts = Attempts()
+        try:
+            return decode_topic((await self._call("create_topic", fields, attempts)).child("topic"))
+        except TopicExistsError:
+            if not (exist_ok or attempts.outcome_unknown):
+                raise
+            # An attempt whose response was lost may have created it.
+            found = await self._describe(topic, expects_topic=True)
+            if exist_ok or (len(found.partitions), len(found.partitions[0].replicas)) == (partitions, replicas):
+                return found
+            raise
+
+    async def alter_topic(self, topic: str, config: Config) -> TopicInfo:
+        """Changes the given settings and keeps the others."""
+        fields = {"topic": check_topic(topic), "config": _encode_config(config)}
+        return decode_topic((await self._call("alter_topic", fields)).child("topic"))
+
+    async def delete_topic(self, topic: str) -> None:
+        await self._delete("delete_topic", {"topic": check_topic(topic)}, UnknownTopicError)
+
+    async def describe_topic(self, topic: str) -> TopicInfo:
+        return await self._describe(check_topic(topic), expects_topic=False)
+
+    async def list_topics(self) -> list[str]:
+        return sorted(each.get("name", str) for each in await self._list("metadata", "topics"))
+
+    async def list_offsets(self, topic: str, at: Start = "end") -> dict[TopicPartition, int]:
+        """The offset of a place in each partition. "end" is the offset of the next record."""
+        place = check_start("at", at)
+        count = len((await self._describe(check_topic(topic), expects_topic=False)).partitions)
+        return await self._run(resolve_all(self._router, [TopicPartition(topic, i) for i in range(count)], place))
+
+    async def recover_topic(
+        self, topic: str, *, accept_loss: bool, partition: int | None = None, damaged: bool = False
+    ) -> list[RecoveredPartition]:
+        """Gives up acknowledged records so that a replicated partition can continue. `accept_loss` must be true."""
+        fields: dict[str, object] = {"topic": check_topic(topic), "accept_loss": accept_loss, "damaged": damaged}
+        if partition is not None:
+            fields["partition"] = check_int("partition", partition)
+        return [decode_recovered(each) for each in (await self._call("recover_topic", fields)).children("partitions")]
+
+    async def list_groups(self) -> list[GroupSummary]:
+        groups = (await self._call("list_groups", {})).children("groups")
+        return [GroupSummary(each.get("group", str), each.get("members", int)) for each in groups]
+
+    async def describe_group(self, group: str) -> GroupInfo:
+        return decode_group(group, await self._call("describe_group", {"group": check_group(group)}))
+
+    async def seek_group(self, group: str, offsets: Mapping[TopicPartition, Start]) -> None:
+        """Sets the committed offsets of a group that has no members."""
+        check_group(group)
+        if not isinstance(offsets, Mapping):
+            raise wrong_type("offsets", "a dict from (topic, partition) to an offset", offsets)
+        rows = []
+        for key, place in offsets.items():
+            partition = check_partition(key)
+            offset = await self._run(resolve_start(self._router, partition, check_start("an offset", place)))
+            rows.append([*partition, offset])
+        for first in range(0, len(rows), limits.OFFSETS_PER_COMMIT):
+            part = rows[first : first + limits.OFFSETS_PER_COMMIT]
+            await self._call("commit_offsets", {"group": group, "offsets": part, "rewind": True})
+
+    async def delete_group(self, group: str) -> None:
+        await self._delete("delete_group", {"group": check_group(group)}, UnknownGroupError)
+
+    async def cluster_info(self) -> ClusterInfo:
+        return decode_cluster(await self._call("cluster_info", {}))
+
+    async def cluster_health(self) -> ClusterHealth:
+        return decode_health(await self._call("cluster_health", {}))
+
+    async def add_user(
+        self,
+        user: str,
+        *,
+        public_key: KeyPath | bytes | None = None,
+        password: str | None = None,
+        max_connections: int | None = None,
+        max_bytes_in: int | None = None,
+        max_bytes_out: int | None = None,
+    ) -> UserInfo:
+        """`public_key` is 40 characters of Z85, or the path of a key file. The byte quotas are per second."""
+        fields = _encode_user(user, public_key, password, max_connections, max_bytes_in, max_bytes_out)
+        return decode_user((await self._call("add_user", fields)).child("user"))
+
+    async def alter_user(
+        self,
+        user: str,
+        *,
+        public_key: KeyPath | bytes | None = None,
+        password: str | None = None,
+        max_connections: int | None = None,
+        max_bytes_in: int | None = None,
+        max_bytes_out: int | None = None,
+    ) -> UserInfo:
+        """Replaces what is given. "" removes the key or the password, and 0 removes a quota."""
+        fields = _encode_user(user, public_key, password, max_connections, max_bytes_in, max_bytes_out)
+        return decode_user((await self._call("alter_user", fields)).child("user"))
+
+    async def remove_user(self, user: str) -> None:
+        await self._delete("remove_user", {"user": check_text("user", user)}, UnknownUserError)
+
+    async def list_users(self) -> list[UserInfo]:
+        """The admin sees all users, and any other user sees itself."""
+        return [decode_user(each) for each in await self._list("list_users", "users")]
+
+    async def add_permission(
+        self, user: str, operation: Operation, *, topic: str | None = None, group: str | None = None
+    ) -> UserInfo:
+        """Give either `topic` or `group`: a name, or a prefix followed by "*"."""
+        fields = _encode_permission(user, operation, topic, group)
+        return decode_user((await self._call("add_permission", fields)).child("user"))
+
+    async def remove_permission(
+        self, user: str, operation: Operation, *, topic: str | None = None, group: str | None = None
+    ) -> UserInfo:
+        """Removes exactly this permission, if the user has it."""
+        fields = _encode_permission(user, operation, topic, group)
+        return decode_user((await self._call("remove_permission", fields)).child("user"))
+
+
+def _encode_config(config: Config) -> dict[str, str]:
+    if not isinstance(config, Mapping):
+        raise wrong_type("config", "a dict", config)
+    for key, value in config.items():
+        if not isinstance(value, str | int):
+            raise wrong_type(f"the setting {key!r}", "a str or an int", value)
+    return {check_text("a setting's name", key): str(value) for key, value in config.items()}
+
+
+def _encode_user(
+    user: str,
+    public_key: KeyPath | bytes | None,
+    password: str | None,
+    connections: int | None,
+    bytes_in: int | None,
+    bytes_out: int | None,
+) -> dict[str, object]:
+    quotas = {"connections": connections, "bytes_in": bytes_in, "bytes_out": bytes_out}
+    fields: dict[str, object] = {
+        "user": check_text("user", user),
+        "quota": {name: check_int(f"max_{name}", limit) for name, limit in quotas.items() if limit is not None},
+    }
+    if public_key is not None:
+        fields["public_key"] = public_key_from(os.fsdecode(public_key)) if public_key else ""
+    if password is not None:
+        fields["password"] = derive_verifiers(password) if check_text("password", password) else []
+    return fields
+
+
+def _encode_permission(user: str, operation: Operation, topic: str | None, group: str | None) -> dict[str, object]:
+    check_choice("operation", operation, ("read", "write", "manage"))
+    if (topic is None) == (group is None):
+        raise ValueError("give either topic= or group=")
+    resource, pattern = ("topic", topic) if group is None else ("group", group)
+    return {
+        "user": check_text("user", user),
+        "operation": operation,
+        "resource": resource,
+        "pattern": check_text(resource, pattern),
+    }

@@ -1,0 +1,172 @@
+"""Producer, Consumer and Admin for asyncio. They take the same arguments as their blocking forms.
+
+Every method can be cancelled. A cancelled send() has not accepted its record, and a cancelled read has consumed none.
+A cancelled commit() or admin request may still take effect; a cancelled seek() or close() completes in the background.
+"""
+
+from __future__ import annotations
+
+import math
+from collections.abc import AsyncIterator, Mapping
+from types import TracebackType
+
+from ._admin.operations import AdminOperations
+from ._arguments import check_seconds
+from ._consuming.base import DEFAULT_MAX_RECORDS, ConsumerBase, Pair
+from ._producing.base import MUST_WAIT, ProducerBase
+from ._producing.futures import AsyncDeliveryFuture
+from ._producing.record_parts import Headers
+from .records import Delivery, Record, Start, TopicPartition
+
+__all__ = ["Admin", "AsyncDeliveryFuture", "Consumer", "Producer"]
+
+_SENDS_PER_TIME_CHECK = 256
+
+
+class Producer(ProducerBase[AsyncDeliveryFuture]):
+    """See sedge.Producer.
+
+    async with sedge.aio.Producer("127.0.0.1:7701") as producer:
+        delivery = await producer.send_and_wait("readings", b"71.5", key=b"boiler")
+    """
+
+    _future_type = AsyncDeliveryFuture
+    _sends = 0
+
+    async def send(
+        self,
+        topic: str,
+        value: object = None,
+        key: object = None,
+        headers: Headers | None = None,
+        partition: int | None = None,
+        timestamp_ms: int | None = None,
+    ) -> AsyncDeliveryFuture:
+        """Returns when the record is in the buffer. Await the result for its Delivery."""
+        self._sends += 1
+        if self._sends >= _SENDS_PER_TIME_CHECK:
+            self._sends = 0
+            await self._waiter.share_loop()
+        if self._value_serializer is not None and value is not None:
+            value = self._value_serializer(value)
+        if self._key_serializer is not None and key is not None:
+            key = self._key_serializer(key)
+        try:
+            return self._accumulator.append(topic, value, key, headers, partition, timestamp_ms)
+        except MUST_WAIT:
+            pass
+        return await self._append_waiting(topic, value, key, headers, partition, timestamp_ms)
+
+    async def send_and_wait(
+        self,
+        topic: str,
+        value: object = None,
+        key: object = None,
+        headers: Headers | None = None,
+        partition: int | None = None,
+        timestamp_ms: int | None = None,
+    ) -> Delivery:
+        """Returns when the record is acknowledged. If this is cancelled, the record may still be stored."""
+        return await (await self.send(topic, value, key, headers, partition, timestamp_ms))
+
+    async def flush(self, timeout: float | None = None) -> None:
+        """See sedge.Producer.flush."""
+        await self._flush(timeout)
+
+    async def close(self, timeout: float | None = None) -> None:
+        """See sedge.Producer.close."""
+        await self._close(timeout)
+
+    async def __aenter__(self) -> Producer:
+        return self
+
+    async def __aexit__(
+        self, kind: type[BaseException] | None, error: BaseException | None, traceback: TracebackType | None
+    ) -> None:
+        await self._exit(error)
+
+
+class Consumer(ConsumerBase):
+    """See sedge.Consumer. The callbacks may be coroutine functions.
+
+    async with sedge.aio.Consumer("127.0.0.1:7701", topics=["readings"], group="alarms") as consumer:
+        async for record in consumer:
+            print(record.key, record.value)
+    """
+
+    async def start(self) -> None:
+        """Connects and finds the starting offsets. `async with` and the first read call it."""
+        await self._start()
+
+    def __aiter__(self) -> AsyncIterator[Record]:
+        return self.records()
+
+    async def __anext__(self) -> Record:
+        for record in await self._poll(None, 1):
+            return record
+        raise StopAsyncIteration
+
+    async def records(self, timeout: float | None = None) -> AsyncIterator[Record]:
+        """Yields records until none has arrived for `timeout` seconds, or until the consumer is closed."""
+        seconds, handout = check_seconds("timeout", timeout), self._handout
+        self._io.check_open()
+        while self._io.is_open or self._io.is_forked:
+            cursor = await self._next_cursor(seconds)
+            if cursor is None:
+                return
+            records = cursor.records
+            while (index := cursor.handed) < cursor.limit:
+                cursor.handed = index + 1
+                yield handout.deserialize(records[index]) if handout.deserializes else records[index]
+                cursor.finished = cursor.handed
+
+    async def poll(self, timeout: float | None = None, max_records: int = DEFAULT_MAX_RECORDS) -> list[Record]:
+        """See sedge.Consumer.poll."""
+        return await self._poll(timeout, max_records)
+
+    async def commit(self, offsets: Mapping[TopicPartition, int] | None = None) -> None:
+        """See sedge.Consumer.commit."""
+        await self._commit(offsets)
+
+    async def seek(self, topic: str, partition: int, to: Start) -> None:
+        """See sedge.Consumer.seek."""
+        await self._seek(topic, partition, to)
+
+    async def pause(self, *partitions: Pair) -> None:
+        """See sedge.Consumer.pause."""
+        await self._set_paused(partitions, True)
+
+    async def resume(self, *partitions: Pair) -> None:
+        await self._set_paused(partitions, False)
+
+    async def close(self) -> None:
+        """See sedge.Consumer.close."""
+        await self._stop_io(math.inf)
+
+    async def __aenter__(self) -> Consumer:
+        try:
+            await self._start()
+        except BaseException:
+            self._io.close(math.inf)
+            raise
+        return self
+
+    async def __aexit__(self, *_: object) -> None:
+        await self.close()
+
+
+class Admin(AdminOperations):
+    """See sedge.Admin.
+
+    async with sedge.aio.Admin("127.0.0.1:7701") as admin:
+        await admin.create_topic("readings", partitions=4, exist_ok=True)
+    """
+
+    async def close(self) -> None:
+        await self._stop_io(math.inf)
+
+    async def __aenter__(self) -> Admin:
+        return self
+
+    async def __aexit__(self, *_: object) -> None:
+        await self.close()
