@@ -1,0 +1,32 @@
+// Who may use a ListeningSocket that has keys. All functions are called on the event loop.
+#pragma once
+
+#include <functional>
+#include <optional>
+#include <string>
+
+#include "node/core/base/principal.h"
+#include "node/io/zmq/zap_handler.h"
+
+namespace sedge::node {
+
+struct Identity {
+    Principal principal;
+    std::string user;  // for the log
+};
+
+struct Admission {
+    // Of the socket's context; it must outlive the socket. Without it no CURVE connection is served.
+    ZapHandler* zap = nullptr;
+    // nullopt refuses the key. It is asked again for open connections, so it must have no side effects.
+    // If it is empty, only holders of the socket's own secret keys are admitted.
+    std::function<std::optional<Identity>(const CurveKey& key)> authenticate = {};
+    // False while `authenticate` may not know all keys yet. A client with an unknown key then tries again.
+    std::function<bool()> knows_all_keys = [] { return true; };
+    // A key was authenticated. False refuses the connection because its user has too many.
+    std::function<bool(ConnectionNumber, const Principal&)> on_admit = [](auto, const auto&) { return true; };
+    // A connection for which `on_admit` returned true has closed. Not called when the socket is destroyed.
+    std::function<void(ConnectionNumber, const Principal&)> on_close = [](auto, const auto&) {};
+};
+
+}  // namespace sedge::node

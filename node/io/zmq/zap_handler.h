@@ -1,0 +1,52 @@
+// Answers the authentication requests (ZAP, ZeroMQ RFC 27) of all sockets in one zmq context. Event loop only.
+//
+// libzmq accepts every key if a context has no handler. The gate does not rely on it: see AdmissionState.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <string>
+#include <zmq.hpp>
+
+#include "node/io/zmq/receive_budget.h"
+#include "schema/z85.h"
+
+namespace sedge::node {
+
+class ZapHandler {
+  public:
+    enum class Verdict : std::uint8_t {
+        admitted,     // status 200
+        unknown_key,  // 400
+        over_quota,   // 500; libzmq would not tell the client of status 300
+        undecided,    // 300: the client is disconnected without a reason, and tries again
+    };
+    using Judge = std::function<Verdict(ConnectionNumber connection, const CurveKey& client_key)>;
+    using JudgeId = std::uint64_t;
+
+    // `context` must outlive the handler.
+    explicit ZapHandler(zmq::context_t& context) : context_(context) {}
+
+    // The handler has a socket only while it has judges: libzmq cannot close a connection while an open ZAP socket is
+    // not served. Throws zmq::error_t if the process is out of descriptors.
+    JudgeId add(Judge judge);
+    void remove(JudgeId judge);
+    // The ZMQ_ZAP_DOMAIN that leads a connection's request to its judge.
+    static std::string domain_of(JudgeId judge, ConnectionNumber connection);
+
+    // Call serve() when it is readable. It stays the same while any judge is left.
+    int fd() const { return fd_; }
+    void serve();
+
+  private:
+    Verdict decide(std::string_view domain, std::string_view mechanism, std::string_view credential) const;
+
+    zmq::context_t& context_;
+    zmq::socket_t socket_;
+    int fd_ = -1;
+    std::map<JudgeId, Judge> judges_;
+    JudgeId last_judge_ = 0;
+};
+
+}  // namespace sedge::node
