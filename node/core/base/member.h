@@ -69,4 +69,10 @@ inline bool stands_before(const Member& a, const Member& b) {
     return a.state < b.state || (a.state == b.state && a.incarnation > b.incarnation);
 }
 
+// A peer that refuses this node's connections because their keys differ.
+struct KeyMismatch {
+    NodeId node;
+    std::string advice;
+};
+
 }  // namespace sedge::node

@@ -10,6 +10,10 @@ namespace sedge::node {
 void MemberHealth::add_problems(Now now, std::vector<HealthProblem>& all) const {
     const std::vector<Member> members = cluster_.members();
     add_member_problems(members, all);
+    for (const KeyMismatch& each : notes_.key_mismatches()) {
+        const auto member = std::ranges::find(members, each.node, &Member::id);
+        all.push_back({"key_mismatch", member == members.end() ? options_.node_name : member->facts.name, each.advice});
+    }
     add_two_nodes_notice(members, all);
     add_clock_problems(members, all);
     add_join_problems(now, all);

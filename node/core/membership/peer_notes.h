@@ -46,6 +46,9 @@ class PeerNotes {
     // The id of that mesh, while it is news.
     std::optional<std::string> other_mesh(std::uint64_t now_ms, bool was_asked) const;
 
+    void set_key_mismatches(std::vector<KeyMismatch> mismatches) { key_mismatches_ = std::move(mismatches); }
+    const std::vector<KeyMismatch>& key_mismatches() const { return key_mismatches_; }
+
   private:
     struct Clock {
         std::int64_t latest_ms = 0, before_ms = 0;
@@ -57,6 +60,7 @@ class PeerNotes {
     std::map<NodeId, Clock> clocks_;
     std::map<NodeId, Asker> askers_;
     std::map<bool, OtherMesh> other_meshes_;  // by was_asked
+    std::vector<KeyMismatch> key_mismatches_;
 };
 
 }  // namespace sedge::node
