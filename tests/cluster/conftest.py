@@ -6,7 +6,7 @@ import subprocess
 
 import pytest
 
-from harness import Nodes, PowerFs, SmallDisk, powerfs_missing
+from harness import Keys, Nodes, PowerFs, SmallDisk, powerfs_missing
 
 
 @pytest.fixture
@@ -20,6 +20,12 @@ def new_node(tmp_path):
 @pytest.fixture
 def node(new_node):
     return new_node().start()
+
+
+@pytest.fixture
+def keys(tmp_path):
+    """For new_node(keys=keys) and Mesh(..., keys=keys)."""
+    return Keys(tmp_path / "keys")
 
 
 @pytest.fixture

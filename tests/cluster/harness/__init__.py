@@ -3,6 +3,7 @@
 from .client import Client, RequestFailed
 from .cut_disk import CutDisk
 from .following import AnyNode, FollowingLoad, FollowingReader, check_log
+from .keys import Keys
 from .load import Load, check_nothing_lost
 from .mesh import Mesh
 from .net import Net, network_missing
@@ -12,5 +13,5 @@ from .relay import Relay
 from .sedge import Sedge
 from .small_disk import SmallDisk
 
-__all__ = ["AnyNode", "Client", "CutDisk", "FollowingLoad", "FollowingReader", "Load", "Mesh", "Net", "Node", "Nodes", "PowerFs", "Relay", "RequestFailed",
+__all__ = ["AnyNode", "Client", "CutDisk", "FollowingLoad", "FollowingReader", "Keys", "Load", "Mesh", "Net", "Node", "Nodes", "PowerFs", "Relay", "RequestFailed",
            "Sedge", "SmallDisk", "check_log", "check_nothing_lost", "network_missing", "powerfs_missing", "wait_until"]

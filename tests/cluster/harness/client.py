@@ -6,6 +6,7 @@ import time
 import msgpack
 import zmq
 
+from .keys import keys_for
 from .node import PATIENCE_S
 
 VERSION = 1
@@ -31,9 +32,9 @@ class Answer:
 
 
 class Client:
-    """One DEALER. Not thread-safe."""
+    """One DEALER. Not thread-safe. By default it has the node's keys, as the admin; `keys=False` is plain text."""
 
-    def __init__(self, node, identity=None):
+    def __init__(self, node, identity=None, keys=None):
         self.context = zmq.Context(1)
         self.socket = self.context.socket(zmq.DEALER)
         self.socket.setsockopt(zmq.LINGER, 0)
@@ -42,6 +43,8 @@ class Client:
         self.socket.setsockopt(zmq.RECONNECT_IVL_MAX, 200)
         if identity is not None:
             self.socket.setsockopt(zmq.IDENTITY, identity)
+        if keys := keys_for(node, keys):
+            keys.secure(self.socket)
         self.socket.connect(f"tcp://{node.address}")
         self.ids = itertools.count(1 << 32)  # no answer to a forged request is taken for ours
 

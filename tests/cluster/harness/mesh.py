@@ -8,10 +8,11 @@ from .node import wait_until
 class Mesh:
     """Nodes n1, n2, ...; all but the first join the first."""
 
-    def __init__(self, new_node, count, options=(), segment_bytes="16MB"):
+    def __init__(self, new_node, count, options=(), segment_bytes="16MB", keys=None):
         self.nodes = []
         for i in range(count):
             node = new_node(name=f"n{i + 1}")
+            node.keys = keys or node.keys
             node.options = ["--name", f"n{i + 1}", "--segment-bytes", segment_bytes, *options]
             if i > 0:
                 node.options += ["--join", self.nodes[0].address]

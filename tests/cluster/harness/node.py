@@ -33,9 +33,10 @@ def wait_until(condition, what, timeout_s=PATIENCE_S):
 
 
 class Node:
-    def __init__(self, data, options=(), port=None, environment=None):
+    def __init__(self, data, options=(), port=None, environment=None, keys=None):
         self.data = Path(data)
         self.options = list(options)
+        self.keys = keys  # a Keys, which clients of this node use too; may change between starts
         self.port = port or free_base_port()
         self.address = f"127.0.0.1:{self.port}"
         self.environment = {key: value for key, value in os.environ.items() if not key.startswith("SEDGE_")}
@@ -48,7 +49,8 @@ class Node:
         self.log_path = Path(str(self.data).rstrip("/") + ".log")
 
     def command(self, *more):
-        return [*self.prefix, str(self.program), "--data", str(self.data), "--listen", self.address, *self.options, *more]
+        keys = self.keys.node_options() if self.keys else []
+        return [*self.prefix, str(self.program), "--data", str(self.data), "--listen", self.address, *keys, *self.options, *more]
 
     def spawn(self):
         """Starts the process without waiting for anything."""

@@ -4,16 +4,19 @@ import json
 import os
 import subprocess
 
+from .keys import keys_for
 from .node import BIN, PATIENCE_S
 
 
 class Sedge:
-    def __init__(self, *nodes, timeout=None):
+    def __init__(self, *nodes, timeout=None, keys=None):
+        self.keys = keys_for(nodes[0] if nodes else None, keys)
         self.nodes = ",".join(node.address for node in nodes)
         self.timeout = timeout or f"{PATIENCE_S}s"
 
     def command(self, *words):
-        return [str(BIN / "sedge"), "-n", self.nodes, "--timeout", self.timeout, *map(str, words)]
+        keys = self.keys.client_options() if self.keys else []
+        return [str(BIN / "sedge"), "-n", self.nodes, "--timeout", self.timeout, *keys, *map(str, words)]
 
     def run(self, *words, stdin=b"", ok=True):
         """Runs one command to its end; checks that it succeeded unless ok=False. stdin: bytes, or an open file."""
