@@ -29,6 +29,7 @@ if(SEDGE_PROGRAMS)
     pkg_check_modules(crypto REQUIRED IMPORTED_TARGET libcrypto)
     find_package(fmt REQUIRED)
     find_package(spdlog REQUIRED)
+    pkg_check_modules(sodium REQUIRED IMPORTED_TARGET libsodium)
     find_library(LMDB_LIBRARY lmdb REQUIRED)
 endif()
 

@@ -10,7 +10,7 @@ add_library(sedge_io STATIC ${io_sources} node.cc)
 find_path(ASIO_INCLUDE_DIR asio/io_context.hpp REQUIRED)
 target_include_directories(sedge_io SYSTEM PUBLIC ${ASIO_INCLUDE_DIR})
 target_link_libraries(sedge_io PUBLIC sedge_core PkgConfig::zmq ${LMDB_LIBRARY} Threads::Threads
-    PRIVATE spdlog::spdlog fmt::fmt)
+    PRIVATE PkgConfig::sodium spdlog::spdlog fmt::fmt)
 
 add_executable(sedged main.cc)
 target_link_libraries(sedged PRIVATE sedge_io spdlog::spdlog fmt::fmt)

@@ -79,7 +79,7 @@ int run(const std::vector<std::string>& arguments) {
     tune_allocator();
     auto signals = Signals::open();
     if (!signals.ok()) return fail(signals.status());
-    Node node({std::move(invocation.config), std::nullopt, process_hooks()});
+    Node node({std::move(invocation.config), process_hooks()});
     const SignalThread signal_thread(std::move(signals).value(), [&](Signals::Event event) {
         if (event == Signals::Event::stop) node.request_stop();
         else reload(arguments);

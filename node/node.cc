@@ -9,6 +9,7 @@
 #include "node/io/os/allocator.h"
 #include "node/io/os/log.h"
 #include "node/io/os/process.h"
+#include "node/io/security_report.h"
 #include "node/io/shell_metrics.h"
 #include "node/io/storage/lmdb_check.h"
 #include "node/io/storage/segment_size.h"
@@ -21,6 +22,21 @@ constexpr std::uint64_t kTrimIntervalMs = 2'000;
 constexpr std::uint64_t kQuietBytes = 64u << 10;  // received and sent within that interval
 constexpr int kHttpBacklog = 16;
 
+SecurityOptions security_options(const NodeConfig& config) {
+    SecurityOptions security;
+    security.has_keys = config.security.keys.has_value();
+    security.allows_plain = config.security.allows_plain;
+    security.has_previous_secret = config.security.previous_keys.has_value();
+    security.admin_keys = config.admin_keys;
+    for (const auto& keys : {config.security.keys, config.security.previous_keys}) {
+        if (keys) security.mesh_keys.push_back(keys->public_key);
+    }
+    for (const HostPort& each : {config.listen, config.peer_address(), config.stream_address()}) {
+        security.listens_beyond_loopback = security.listens_beyond_loopback || !is_loopback(each.host);
+    }
+    return security;
+}
+
 BrokerOptions broker_options(const NodeConfig& config, const NodeIdentity& identity, const HostPort& listening,
                              std::string peer_address) {
     BrokerOptions options = config.broker;
@@ -32,6 +48,7 @@ BrokerOptions broker_options(const NodeConfig& config, const NodeIdentity& ident
     options.machine_boot = machine_boot();
     options.founds = identity.founded;
     options.labels = config.labels;
+    options.security = security_options(config);
     for (const HostPort& each : config.join) {
         options.join_addresses.push_back("tcp://" + to_string(port_above(each, kPeerPortDistance)));
     }
@@ -63,10 +80,7 @@ std::vector<ReleaseRecords> live_partitions(const Broker& broker) {
 }  // namespace
 
 Node::Node(NodeOptions options)
-    : config_(std::move(options.config)),
-      curve_(std::move(options.curve)),
-      hooks_(std::move(options.hooks)),
-      clock_(config_.trust_clock) {}
+    : config_(std::move(options.config)), hooks_(std::move(options.hooks)), clock_(config_.trust_clock) {}
 
 Node::~Node() = default;
 
@@ -111,7 +125,8 @@ Status Node::open_ports() {
     client_options.ipc_path = config_.ipc_listen;
     client_options.max_connections = limits.clients;
     client_options.replies = reply_limits(config_.broker);
-    client_options.curve = curve_;
+    client_options.security = config_.security;
+    client_options.admission = client_admission();
     auto clients = ClientListener::open(network_, client_options);
     if (!clients.ok()) return clients.status();
     clients_ = std::move(clients).value();
@@ -119,12 +134,23 @@ Status Node::open_ports() {
     PeerTransportOptions peer_options;
     peer_options.listen = config_.peer_address();
     peer_options.max_incoming = limits.peers;
-    peer_options.curve = curve_;
+    peer_options.security = config_.security;
     auto peers = PeerTransport::open(network_, peer_options);
     if (!peers.ok()) return peers.status();
     peers_ = std::move(peers).value();
     stream_ = std::make_unique<StreamTransport>(*peers_, config_.stream_address(), limits.subscribers);
     return {};
+}
+
+// The client port asks only from the event loop, when the broker exists.
+Admission Node::client_admission() {
+    Admission admission;
+    admission.authenticate = [this](const CurveKey& key) -> std::optional<Identity> {
+        const auto principal = broker_->authenticate(key);
+        if (!principal) return std::nullopt;
+        return Identity{*principal, broker_->user_name(*principal)};
+    };
+    return admission;
 }
 
 Status Node::open_http() {
@@ -248,7 +274,11 @@ void Node::on_ready() {
                        {"clients", endpoint},
                        {"ipc", config_.ipc_listen.empty() ? "off" : "ipc://" + config_.ipc_listen},
                        {"http", http_ ? to_string(http_->address()) : "off"},
-                       {"data", config_.data_directory}});
+                       {"data", config_.data_directory},
+                       {"keys", config_.security.keys ? "on" : "off"}});
+    for (const HealthProblem& note : broker_->notes()) {
+        log_warning("note", {{"kind", note.kind}, {"subject", note.subject}, {"hint", note.message}});
+    }
     hooks_.ready(name, endpoint);
 }
 
@@ -258,17 +288,28 @@ void Node::housekeeping(Now now) {
     stream_->count(peers);
     transport_limits_.update(clients, peers, now.monotonic_ms);
     journal_->recheck_problems();
+    report_key_mismatches();
     auto problems = broker_->health(now);
     problem_log_.update(problems);
     if (http_) {
         auto metrics = broker_->metrics();
         const auto more = shell_metrics(clients, peers, loop_->statistics(), journal_->statistics());
         metrics.insert(metrics.end(), more.begin(), more.end());
+        add_security_metrics(
+            {{"client", clients.incoming}, {"peer", peers.incoming}, {"stream", stream_->port_statistics()}}, metrics);
         add_operator_metrics(problems, config_.data_directory, metrics);
         board_.publish({now.monotonic_ms, metrics_text(metrics), std::move(problems), is_stopping_});
     }
     trim_if_quiet(clients.bytes_received + clients.bytes_sent + peers.bytes_received + peers.bytes_sent,
                   now.monotonic_ms);
+}
+
+void Node::report_key_mismatches() {
+    std::vector<KeyMismatch> mismatches;
+    for (const auto& peer : peers_->refusing_peers()) {
+        mismatches.push_back({peer.node, key_mismatch_text(peer.address, peer.refusal)});
+    }
+    broker_->on_key_mismatches(std::move(mismatches));
 }
 
 // Returns the memory of a burst to the system when the burst is over, even if a trickle continues.

@@ -8,7 +8,6 @@
 #include <functional>
 #include <memory>
 #include <mutex>
-#include <optional>
 #include <string>
 #include <vector>
 
@@ -41,7 +40,6 @@ struct NodeHooks {
 
 struct NodeOptions {
     NodeConfig config;
-    std::optional<CurveKeys> curve;  // encrypts the connections of clients and peers
     NodeHooks hooks;
 };
 
@@ -68,16 +66,17 @@ class Node {
   private:
     Status open_directory();
     Status open_ports();
+    Admission client_admission();
     Status open_http();
     Status find_mesh(BrokerOptions& broker);
     Status open_journal(const BrokerOptions& broker);
     void create_loop();
     void on_ready();
     void housekeeping(Now now);
+    void report_key_mismatches();
     void trim_if_quiet(std::uint64_t traffic_bytes, std::uint64_t now_ms);
 
     const NodeConfig config_;
-    const std::optional<CurveKeys> curve_;
     const NodeHooks hooks_;
     WallClock clock_;
     Waker waker_;

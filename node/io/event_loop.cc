@@ -74,6 +74,8 @@ bool EventLoop::turn() {
     collect();
     tick();
     carry_out();
+    if (const std::uint64_t version = broker_.access_version(); std::exchange(access_version_, version) != version)
+        for (ClientPort* port : ports_) port->on_access_changed();
     if (now_.monotonic_ms >= next_aside_ms_) look_aside();
     return more_waits;
 }
@@ -200,6 +202,14 @@ void EventLoop::send(Send&& answer) {
     if (!port.send(std::move(answer), now_.monotonic_ms) && reply_bytes != 0) broker_.on_reply_taken(*to, reply_bytes);
 }
 
+void EventLoop::report(Remark& remark) {
+    if (remark.client && remark.client->is_client()) {
+        std::string address = ports_.at(remark.client->origin.port.value)->address_of(*remark.client);
+        if (!address.empty()) remark.fields.emplace_back("address", std::move(address));
+    }
+    hooks_.remark(remark);
+}
+
 // A small write with nothing before it. The answers that it lets go are the caller's next effects.
 bool EventLoop::commit_inline(JournalWrite& write) {
     if (durable_ < appended_ || write.roll || turn_messages_ > options_.inline_commit_messages) return false;
@@ -224,7 +234,7 @@ void EventLoop::carry_out() {
         again = false;
         effects_.clear();
         broker_.take_effects(now_, effects_);
-        for (const Remark& each : effects_.remarks) hooks_.remark(each);
+        for (Remark& each : effects_.remarks) report(each);
         // Answers first: they may go out while the write is being made.
         for (auto& answer : effects_.sends) send(std::move(answer));
         for (auto& message : effects_.peer_sends)

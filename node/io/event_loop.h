@@ -77,6 +77,7 @@ class EventLoop {
     bool commit_inline(JournalWrite& write);
     void report_durable(WriteToken token);
     void send(Send&& answer);
+    void report(Remark& remark);
     void sleep();
     int sleep_ms();
     void begin_stop();
@@ -100,6 +101,7 @@ class EventLoop {
     std::vector<pollfd> polled_;  // the waker, the peers, the client ports, then the descriptors for look_aside()
     std::size_t fixed_polled_ = 0;  // the rest changes with the links to peers
     std::size_t turn_messages_ = 0;
+    std::uint64_t access_version_ = 0;
     WriteToken appended_;
     WriteToken durable_;
     bool ready_ = false;

@@ -7,6 +7,7 @@
 #include "node/core/startup/join_refusals.h"
 #include "node/core/peer/peer_envelope.h"
 #include "node/io/os/log.h"
+#include "node/io/security_report.h"
 #include "node/io/storage/node_identity.h"
 
 namespace sedge::node {
@@ -68,6 +69,9 @@ Result<JoinAnswer> join_mesh(const JoinOptions& options, PeerTransport& peers, W
                                                                      options.self.facts.peer_address + "?"}});
         }
         peers.watch_links(now_ms, [](NodeId) {});
+        // Another member may still take this node's keys, so each is asked twice first.
+        if (const auto refusing = peers.refusing_peers(); !refusing.empty() && next > 2 * options.members.size() && peers.statistics().connected == 0)
+            return Status{ErrorCode::invalid_config, "cannot join: " + key_mismatch_text(refusing.front().address, refusing.front().refusal)};
         while (peers.receive(message)) {
             others_wait = others_wait || is_join_request(message);
             auto answer = answer_in(message, options.self.id);

@@ -22,7 +22,8 @@ struct JoinOptions {
     std::uint64_t accept_refusal_after_ms = 3'000;
 };
 
-// Returns once a member has answered. invalid_config: it refused, with its reason. shutting_down: `stop` became true.
+// Returns once a member has answered. invalid_config: it refused, with its reason, or the members' keys differ from this node's.
+// shutting_down: `stop` became true.
 Result<JoinAnswer> join_mesh(const JoinOptions& options, PeerTransport& peers, WallClock& clock, const std::atomic<bool>& stop);
 
 }  // namespace sedge::node

@@ -11,21 +11,19 @@ import pytest
 import zmq
 
 from harness import Client, wait_until
-from harness.node import BIN
 
 MEGABYTE = 1 << 20
 HELLO = msgpack.packb([1, "hello", 7, {}])
-PUBLIC_KEY, SECRET_KEY = zmq.curve_keypair()
 
 
 class Encrypted(Client):
-    """A client with a key pair of its own. It does not reconnect."""
+    """A client that does not reconnect."""
 
-    def __init__(self, port, **options):
+    def __init__(self, keys, port, **options):
         self.context = zmq.Context(1)
         self.socket = self.context.socket(zmq.DEALER)
-        self.socket.curve_publickey, self.socket.curve_secretkey = zmq.curve_keypair()
-        defaults = {"curve_serverkey": PUBLIC_KEY, "linger": 0, "sndhwm": 0, "reconnect_ivl": 3_600_000}
+        keys.secure(self.socket)
+        defaults = {"linger": 0, "sndhwm": 0, "reconnect_ivl": 3_600_000}
         for name, value in (defaults | options).items():
             setattr(self.socket, name, value)
         self.socket.connect(f"tcp://127.0.0.1:{port}")
@@ -64,14 +62,12 @@ class Throttle:
 
 
 @pytest.fixture
-def node(new_node):
+def node(new_node, keys):
     """Afterwards it serves as before."""
-    keys = {"TEST_PUBLIC_KEY": PUBLIC_KEY.decode(), "TEST_SECRET_KEY": SECRET_KEY.decode()}
-    node = new_node(environment=keys)
-    node.program = BIN / "curve_node"
+    node = new_node(keys=keys)
     yield node.start()
     assert node.running(), node.log()
-    with Encrypted(node.port) as client:
+    with Encrypted(node.keys, node.port) as client:
         client.request("hello")
 
 
@@ -80,21 +76,29 @@ def port(request, node):
     return node.port + (request.param == "peers")
 
 
+@pytest.fixture
+def port_keys(node, port):
+    return node.keys if port == node.port else node.keys.as_user("mesh")
+
+
 def test_records_pass_and_other_clients_do_not(node):
-    with Client(node) as plain, Encrypted(node.port, curve_serverkey=zmq.curve_keypair()[0]) as wrong_key:
+    with (
+        Client(node, keys=False) as plain,
+        Encrypted(node.keys, node.port, curve_serverkey=zmq.curve_keypair()[0]) as wrong_key,
+    ):
         plain.send("hello")
         wrong_key.send("hello")
         wait_until(lambda: node.metric("sedge_handshakes_failed_total") >= 2, "both handshakes fail")
     assert node.metric("sedge_messages_received_total") == 0
-    with Encrypted(node.port) as client:
+    with Encrypted(node.keys, node.port) as client:
         client.create_topic("t")
         client.produce("t", bytes(900_000))
         assert [value for _, _, value in client.fetch_all("t")] == [bytes(900_000)]
 
 
 @pytest.mark.parametrize("frames", [[bytes(MEGABYTE)] * 100, [b""] * 50_000], ids=["large frames", "empty frames"])
-def test_message_beyond_the_limit(node, port, frames):
-    with Encrypted(port) as hostile:
+def test_message_beyond_the_limit(node, port, port_keys, frames):
+    with Encrypted(port_keys, port) as hostile:
         hostile.socket.send_multipart(frames, copy=False)
         wait_until(lambda: "a message is too large" in node.log(), "the node disconnects the sender")
     assert node.memory_kb("VmHWM") < (64_000 if port == node.port else 80_000)  # a peer's message may have 40 MB
@@ -105,7 +109,7 @@ def test_many_messages_that_halt_before_their_end(node):
         for _ in range(28):
             throttle = Throttle(node.port, up_bytes=8 * MEGABYTE)
             stack.callback(throttle.close)
-            with Encrypted(throttle.port) as hostile:
+            with Encrypted(node.keys, throttle.port) as hostile:
                 hostile.socket.send_multipart([bytes(MEGABYTE)] * 9, copy=False)
                 wait_until(throttle.stopped.is_set, "the first part of the message is sent")
         wait_until(lambda: node.metric("sedge_connections_cut_off_total") >= 10, "the node disconnects the excess")
@@ -113,10 +117,10 @@ def test_many_messages_that_halt_before_their_end(node):
     wait_until(lambda: node.memory_kb() < 40_000, "their memory is free again")
 
 
-def test_connections_that_break_while_heartbeats_wait(port):
+def test_connections_that_break_while_heartbeats_wait(port, port_keys):
     for _ in range(10):
         throttle = Throttle(port, up_bytes=200_000)
-        with Encrypted(throttle.port, heartbeat_ivl=1, heartbeat_timeout=60_000) as hostile:
+        with Encrypted(port_keys, throttle.port, heartbeat_ivl=1, heartbeat_timeout=60_000) as hostile:
             while not throttle.stopped.is_set():
                 for _ in range(200):
                     hostile.socket.send(HELLO)
@@ -126,13 +130,13 @@ def test_connections_that_break_while_heartbeats_wait(port):
 
 def test_consumers_that_never_read(node):
     """libzmq holds the ciphertext of each one's first response, after it has released the plain frame."""
-    with Encrypted(node.port) as client, contextlib.ExitStack() as stack:
+    with Encrypted(node.keys, node.port) as client, contextlib.ExitStack() as stack:
         client.create_topic("big", max_batch_bytes="4MB")
         client.produce("big", bytes(2_000_000))
         for _ in range(40):
             throttle = Throttle(node.port, down_bytes=2_000)
             stack.callback(throttle.close)
-            deaf = stack.enter_context(Encrypted(throttle.port))
+            deaf = stack.enter_context(Encrypted(node.keys, throttle.port))
             for _ in range(3):
                 deaf.send("fetch", topic="big", partition=0, offset=0)
         wait_until(lambda: node.metric("sedge_messages_received_total") >= 2 + 40 * 3, "all fetches are received")
@@ -147,11 +151,11 @@ def test_claimed_routing_ids_are_ignored(node):
     claims = [b"twin"] * 5 + [b"c" + number.to_bytes(8, "little") for number in range(1, 20)] + unseeded
     before = node.open_files()
     with contextlib.ExitStack() as stack:
-        clients = [stack.enter_context(Encrypted(node.port, identity=claim)) for claim in claims]
+        clients = [stack.enter_context(Encrypted(node.keys, node.port, identity=claim)) for claim in claims]
         for number, client in enumerate(clients):
             client.socket.send(msgpack.packb([1, "hello", number, {}]))
         assert [client.receive().correlation_id for client in clients] == list(range(len(clients)))
         for _ in range(30):
-            with Encrypted(node.port) as client:
+            with Encrypted(node.keys, node.port) as client:
                 client.request("hello")
     wait_until(lambda: node.open_files() <= before + 5, "the node closes them all")

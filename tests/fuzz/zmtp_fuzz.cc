@@ -6,7 +6,7 @@ using namespace sedge;
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
     const ByteView bytes = fuzz_bytes(data, size);
-    for (const node::FrameRules rules : {node::FrameRules{}, {.is_encrypted = true}, {.is_send_only = true}}) {
+    for (const node::FrameRules rules : {node::FrameRules{}, {.is_send_only = true}}) {
         node::FrameScanner at_once(rules), by_bytes(rules);
         const std::uint64_t finished_at_once = at_once.scan(bytes);
         std::uint64_t finished_by_bytes = 0;

@@ -10,6 +10,7 @@
 
 #include "node/core/base/options.h"
 #include "node/io/config/config_values.h"
+#include "node/io/config/socket_security.h"
 #include "node/io/os/log.h"
 #include "schema/status.h"
 
@@ -35,6 +36,10 @@ struct NodeConfig {
     std::size_t max_connections = 1024;
     std::optional<std::uint64_t> segment_bytes;  // default: by the size of the disk
     std::size_t read_threads = 1;
+    SocketSecurity security;
+    std::vector<CurveKey> admin_keys;
+    std::string mesh_secret_file, previous_mesh_secret_file;  // where the keys were read from
+    std::vector<std::string> admin_key_files;
     BrokerOptions broker;                   // budgets only; names and ids are filled in at the start
 
     HostPort http_address() const;

@@ -30,6 +30,8 @@ Examples:
     sedged --data /srv/sedge --listen 0.0.0.0:7701 --advertise edge1.local:7701
   Join the mesh of another node:
     sedged --data ./b --listen 10.0.0.2:7701 --name b --join 10.0.0.1:7701
+  Encrypt all connections and require keys (first: sedge security init keys):
+    sedged --data ./data --mesh-secret keys/mesh.key_secret --admin-key keys/admin.key
   Print the effective configuration and exit:
     sedged --config /etc/sedge/sedge.toml --check
 )";

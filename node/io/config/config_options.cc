@@ -9,6 +9,7 @@
 
 #include "node/core/membership/gossip_message.h"
 #include "node/core/log/topic_config_names.h"
+#include "node/io/config/security_options.h"
 #include "schema/closest_name.h"
 #include "schema/ipc_address.h"
 #include "schema/limits.h"
@@ -191,6 +192,12 @@ std::string show_join(const NodeConfig& config) {
     return out + "]";
 }
 
+std::string show_admin_keys(const NodeConfig& config) {
+    std::string out = "[";
+    for (const auto& path : config.admin_key_files) out += (out.size() > 1 ? ", " : "") + in_quotes(path);
+    return out + "]";
+}
+
 Status add_label(NodeConfig& config, std::string_view value) {
     const auto equals = value.find('=');
     if (equals == std::string_view::npos) return invalid_config(in_quotes(value) + " is not KEY=VALUE, for example site=oslo");
@@ -280,6 +287,16 @@ const std::array kOptions{
                  [](const N& c) { return in_quotes(c.name); }},
     ConfigOption{"labels", "--label", Kind::list, "KEY=VALUE", "what clients may choose nodes by, as site=oslo (repeatable)",
                  add_label, show_labels, [](N& c) { c.labels.clear(); }},
+    ConfigOption{"mesh_secret", "--mesh-secret", Kind::one, "FILE",
+                 "mesh.key_secret from `sedge security init`: encrypts all connections and requires keys (default: none)", set_mesh_secret,
+                 [](const N& c) { return in_quotes(c.mesh_secret_file); }},
+    ConfigOption{"admin_key", "--admin-key", Kind::list, "FILE", "admin.key, the public key of the user who may do everything (repeatable)",
+                 add_admin_key, show_admin_keys, clear_admin_keys},
+    ConfigOption{"allow_plain", "--allow-plain", Kind::flag, "", "also serve clients and nodes without keys, while a running mesh is being secured",
+                 set_allow_plain, [](const N& c) { return std::string(c.security.allows_plain ? "true" : "false"); }},
+    ConfigOption{"previous_mesh_secret", "--previous-mesh-secret", Kind::one, "FILE",
+                 "also serve clients and nodes with this mesh key, while it is being replaced (default: none)", set_previous_mesh_secret,
+                 [](const N& c) { return in_quotes(c.previous_mesh_secret_file); }},
     ConfigOption{"voters", "--voters", Kind::one, "1|3|5", "how many nodes are to vote, once there are as many; the same on every node",
                  set_voters, show_budget_count<&B::voters>},
     ConfigOption{"probe_interval", "--probe-interval", Kind::one, "DURATION", "how often another node is asked whether it lives",
@@ -413,7 +430,7 @@ std::optional<ConfigConflict> find_conflict(const NodeConfig& config) {
     if (collide(config.peer_address(), config.listen)) return ConfigConflict{{"peer_listen", "listen"}, kOwnPorts};
     if (config.http && collide(config.http_address(), config.listen)) return ConfigConflict{{"http_listen", "listen"}, kOwnPorts};
     if (config.http && collide(config.http_address(), config.peer_address())) return ConfigConflict{{"http_listen", "peer_listen"}, kOwnPorts};
-    return std::nullopt;
+    return find_security_conflict(config);
 }
 
 }  // namespace sedge::node

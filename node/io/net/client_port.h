@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <string>
 #include <vector>
 
 #include "node/core/broker.h"
@@ -38,6 +39,11 @@ class ClientPort {
     // The loop calls maintain() when one of these is readable, and at least once a second. They never change.
     virtual std::vector<int> event_fds() const = 0;
     virtual void maintain() = 0;
+
+    // Broker::access_version() has changed: the port closes the connections that may not stay.
+    virtual void on_access_changed() {}
+    // For the log; empty if it is not known.
+    virtual std::string address_of(const ConnectionId& /*client*/) { return {}; }
 };
 
 }  // namespace sedge::node

@@ -86,6 +86,20 @@ std::uint16_t local_port(int fd) {
     return ntohs(reinterpret_cast<const sockaddr_in*>(&bound)->sin_port);
 }
 
+bool is_loopback(const std::string& host) {
+    if (host == "*") return false;
+    addrinfo* found = nullptr;
+    if (::getaddrinfo(host.c_str(), nullptr, nullptr, &found) != 0) return false;
+    const std::unique_ptr<addrinfo, decltype(&::freeaddrinfo)> owner(found, &::freeaddrinfo);
+    for (const addrinfo* info = found; info != nullptr; info = info->ai_next) {
+        const bool is_local = info->ai_family == AF_INET
+                                  ? ntohl(reinterpret_cast<const sockaddr_in*>(info->ai_addr)->sin_addr.s_addr) >> 24 == IN_LOOPBACKNET
+                                  : IN6_IS_ADDR_LOOPBACK(&reinterpret_cast<const sockaddr_in6*>(info->ai_addr)->sin6_addr);
+        if (!is_local) return false;
+    }
+    return true;
+}
+
 bool hold_connections(int fd, bool held) {
     sock_filter drop_all{BPF_RET | BPF_K, 0, 0, 0};
     const sock_fprog program{1, &drop_all};

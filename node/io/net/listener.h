@@ -35,4 +35,7 @@ std::uint16_t local_port(int fd);
 // exist are left alone: unbinding the socket would close them all.
 bool hold_connections(int fd, bool held);
 
+// Whether only this machine can reach a listener on `host`, a name or an address. May block on a name.
+bool is_loopback(const std::string& host);
+
 }  // namespace sedge::node

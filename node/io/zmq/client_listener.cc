@@ -24,8 +24,13 @@ GatedSocketOptions router_options(const ClientListenerOptions& options) {
     socket.send_queue_messages = kSendQueueMessages;
     socket.handshake_timeout_ms = options.handshake_timeout_ms;
     socket.linger_ms = options.linger_ms;
-    socket.curve = options.curve;
+    socket.security = options.security;
     return socket;
+}
+
+Admission with_handler(Admission admission, ZapHandler& zap) {
+    admission.zap = &zap;
+    return admission;
 }
 
 std::size_t count_large_frames(const Send& answer) {
@@ -50,9 +55,10 @@ Result<std::unique_ptr<ClientListener>> ClientListener::open(NetworkThread& netw
 
 ClientListener::ClientListener(NetworkThread& network, const ClientListenerOptions& options, Listener listener)
     : address_(listener.address()),
-      is_encrypted_(options.curve.has_value()),
+      has_keys_(options.security.keys.has_value()),
       ledger_(options.replies),
-      router_(network, context_, zmq::socket_type::router, router_options(options)) {
+      router_(network, context_, zmq::socket_type::router, router_options(options),
+              with_handler(options.admission, zap_)) {
     router_.socket().set(zmq::sockopt::router_mandatory, true);
     router_.listen(std::move(listener));
 }
@@ -75,6 +81,7 @@ bool ClientListener::receive(Request& request) {
         if (received == Received::message) break;
         ++counts_.dropped_too_many_frames;
     }
+    request.from.principal = router_.sender_principal();
     if (!open_envelope(router_.sender(), message_, request.from)) reject_undecodable(request.from);
     request.message = &message_;
     request.bytes = message_.total_bytes();
@@ -107,7 +114,7 @@ bool ClientListener::send_frames(std::span<const std::string_view> address, Send
     // From here on the ROUTER takes the frames without waiting.
     for (const std::string_view frame : address.subspan(1))
         router_.socket().send(zmq::buffer(frame), zmq::send_flags::sndmore);
-    const std::size_t large_frames = is_encrypted_ ? count_large_frames(answer) : 0;
+    const std::size_t large_frames = has_keys_ ? count_large_frames(answer) : 0;
     if (large_frames != 0) router_.hold_until_sent(address.front(), large_frames, receipt);
     const bool share_header = receipt && (answer.body.empty() || answer.header.size() >= kSharedHeaderBytes);
     const bool sent =
@@ -127,7 +134,8 @@ bool ClientListener::send(Send&& answer, std::uint64_t now_ms) {
     if (address.size() <= kRoutingIdAndDelimiter)
         return book_and_send(answer.to, answer.reply_bytes, address, answer, now_ms);
     // A client can invent any number of envelopes, so all of them share the budget of their connection.
-    book_and_send(ConnectionId{std::string(address.front())}, 0, address, answer, now_ms);
+    book_and_send(ConnectionId{std::string(address.front()), answer.to.origin, answer.to.principal}, 0, address, answer,
+                  now_ms);
     return false;
 }
 
@@ -148,9 +156,8 @@ bool ClientListener::book_and_send(const ConnectionId& account, std::size_t repl
 
 bool ClientListener::has_input() { return !std::exchange(was_empty_, false) && router_.has_input(); }
 
-std::vector<int> ClientListener::event_fds() const {
-    const auto fds = router_.event_fds();
-    return {fds.begin(), fds.end()};
+std::string ClientListener::address_of(const ConnectionId& client) {
+    return router_.address_of(has_envelope(client) ? address_frames(client).front() : std::string_view(client.id));
 }
 
 void ClientListener::maintain() {

@@ -3,7 +3,6 @@
 
 #include <cstdint>
 #include <memory>
-#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -25,7 +24,8 @@ struct ClientListenerOptions {
     ReplyLedger::Limits replies;
     int handshake_timeout_ms = 5'000;
     int linger_ms = 2'000;  // at the end, for responses that are still queued
-    std::optional<CurveKeys> curve;
+    SocketSecurity security;
+    Admission admission;  // the listener sets `zap`
 };
 
 class ClientListener final : public ClientPort {
@@ -48,8 +48,10 @@ class ClientListener final : public ClientPort {
 
     int fd() const override { return router_.fd(); }
     bool has_input() override;
-    std::vector<int> event_fds() const override;
+    std::vector<int> event_fds() const override { return router_.event_fds(); }
     void maintain() override;
+    void on_access_changed() override { router_.reauthenticate(); }
+    std::string address_of(const ConnectionId& client) override;
 
     struct Statistics {
         std::uint64_t messages_received = 0, bytes_received = 0, answers_sent = 0, bytes_sent = 0;
@@ -57,7 +59,7 @@ class ClientListener final : public ClientPort {
         std::uint64_t dropped_unroutable = 0;       // answers to clients that are gone
         std::uint64_t dropped_unread = 0;           // answers to clients that do not read
         std::size_t unread_bytes = 0;
-        GateStatistics incoming = {};
+        PortStatistics incoming = {};
     };
     Statistics statistics() const;
 
@@ -70,9 +72,10 @@ class ClientListener final : public ClientPort {
     void reject_undecodable(const ConnectionId& from);
 
     const HostPort address_;
-    const bool is_encrypted_;
+    const bool has_keys_;
     ReplyLedger ledger_;
     zmq::context_t context_;
+    ZapHandler zap_{context_};
     ListeningSocket router_;
     SocketFile socket_file_;  // removed before the listener closes, when a successor could take the path
     ZmqInbound message_;

@@ -1,9 +1,15 @@
 // A DEALER or SUB that connects to one untrusted address through a gate, and reconnects by itself. Event loop only.
+//
+// Messages that are sent while it is not connected wait in libzmq's queue. A refused handshake drops that queue, and so
+// does every failed attempt of a socket with SocketSecurity::has_fallback().
 #pragma once
 
 #include <memory>
+#include <optional>
+#include <string>
 #include <string_view>
 
+#include "node/io/zmq/dial_plan.h"
 #include "node/io/zmq/gated_socket.h"
 #include "node/io/zmq/zmq_message.h"
 
@@ -22,11 +28,23 @@ class DialingSocket : public GatedSocket {
     bool update();
     // Whether the handshake has succeeded, as of the last update().
     bool is_connected() const { return is_connected_; }
+    DialRefusal refusal() const { return plan_.refusal(); }
 
     // Takes the next message. Receiving from socket() directly would not credit the gate.
     Received receive(ZmqInbound& message);
 
   private:
+    void connect();
+    void on_disconnected();
+    DialRefusal take_refusal();
+
+    const SocketSecurity security_;
+    const std::optional<CurveKey> server_key_;
+    DialPlan plan_;
+    std::string inner_endpoint_;
+    std::optional<Event> failure_;  // of the current connection; libzmq does not reconnect after it
+    std::uint64_t seen_hang_ups_in_greeting_ = 0;
+    std::uint64_t seen_hang_ups_after_hello_ = 0;
     bool is_connected_ = false;
 };
 

@@ -1,6 +1,7 @@
 #include "node/io/zmq/frame_scanner.h"
 
 #include <algorithm>
+#include <array>
 #include <cassert>
 #include <utility>
 
@@ -8,6 +9,8 @@ namespace sedge::node {
 namespace {
 
 constexpr std::string_view kNotZmtp = "the peer does not speak ZMTP 2 or 3";
+constexpr std::size_t kGreetingMechanismAt = 12;
+constexpr std::array<std::uint8_t, 5> kCurveName{'C', 'U', 'R', 'V', 'E'};
 
 }  // namespace
 
@@ -40,6 +43,9 @@ void FrameScanner::on_greeting(std::uint8_t byte) {
     constexpr std::size_t kSignatureEndAt = 9, kRevisionAt = 10, kVersion2Bytes = 12, kVersion3Bytes = 64;
     const std::size_t at = greeting_bytes_seen_++;
     if (at == kRevisionAt) is_version_2_ = byte == 1;
+    const bool continues_name = !is_encrypted_ && at == kGreetingMechanismAt + curve_name_bytes_seen_;
+    if (continues_name && byte == kCurveName.at(curve_name_bytes_seen_))
+        is_encrypted_ = ++curve_name_bytes_seen_ == kCurveName.size();
     if ((at == 0 && byte != 0xFF) || (at == kSignatureEndAt && (byte & 1) == 0) || (at == kRevisionAt && byte == 0)) {
         violation_ = kNotZmtp;
     } else if (greeting_bytes_seen_ == (is_version_2_ ? kVersion2Bytes : kVersion3Bytes)) {
@@ -52,8 +58,7 @@ void FrameScanner::on_flags(std::uint8_t byte) {
     state_ = State::size;
     size_bytes_left_ = (byte & kLong) != 0 ? 8 : 1;
     body_bytes_ = body_bytes_seen_ = 0;
-    if (handshake_frames_left_ > 0) {
-        --handshake_frames_left_;
+    if (++frames_begun_ <= handshake_frames()) {
         // A flag on ZMTP 2's identity frame would make libzmq treat the next frame as a part of it.
         if (is_version_2_ && byte != 0) violation_ = kNotZmtp;
     } else if ((byte & kCommand) != 0 && !rules_.is_send_only) {

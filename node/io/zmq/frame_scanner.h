@@ -2,7 +2,8 @@
 // memory libzmq needs for it. Stores and changes no bytes. Pure.
 //
 // CURVE (RFC 26) leaves each frame's size in the clear, but encrypts its flags. Every encrypted frame therefore looks
-// like a complete message here; ReceiveBudget corrects that.
+// like a complete message here; ReceiveBudget corrects that. The scanner takes the mechanism from the greeting, since
+// libzmq closes a connection whose greeting names another one than its own.
 #pragma once
 
 #include <cstddef>
@@ -26,7 +27,6 @@ constexpr std::uint64_t message_cost(std::uint64_t bytes, std::uint64_t frames) 
 
 struct FrameRules {
     std::uint64_t frame_bytes = limits::kMaxFrameBytes;  // before encryption
-    bool is_encrypted = false;
     // The socket does not consume what it receives: an XPUB keeps subscriptions, and nobody reads a DEALER that only
     // sends. All frames and commands then count as one message that never ends.
     bool is_send_only = false;
@@ -54,6 +54,14 @@ class FrameScanner {
     std::uint64_t missing_bytes() const { return state_ == State::body ? body_bytes_ - body_bytes_seen_ : 0; }
     // The number of complete frames of kLargeFrameBytes or more, before encryption.
     std::uint64_t large_frames() const { return large_frames_; }
+    bool is_encrypted() const { return is_encrypted_; }
+    bool is_in_greeting() const { return state_ == State::greeting && greeting_bytes_seen_ != 0; }
+    // The frames that have begun, and how many of them make the handshake.
+    std::uint64_t frames_begun() const { return frames_begun_; }
+    std::uint64_t handshake_frames() const { return is_encrypted_ ? 2 : 1; }
+    std::uint64_t frames_ended() const {
+        return frames_begun_ - (state_ == State::size || state_ == State::body ? 1 : 0);
+    }
     // Why the connection must be closed; empty if it has kept the rules. Nothing is scanned after a violation.
     std::string_view violation() const { return violation_; }
 
@@ -67,13 +75,15 @@ class FrameScanner {
     std::size_t on_body(ByteView bytes);  // returns how many of the bytes belong to the frame
     std::uint64_t end_frame();
     bool is_message_frame() const { return kind_ == Kind::part || kind_ == Kind::last_part; }
-    std::uint64_t overhead_bytes() const { return rules_.is_encrypted ? kCurveOverheadBytes : 0; }
+    std::uint64_t overhead_bytes() const { return is_encrypted_ ? kCurveOverheadBytes : 0; }
 
     FrameRules rules_;
     State state_ = State::greeting;
     Kind kind_ = Kind::handshake;
     bool is_version_2_ = false;
-    int handshake_frames_left_ = rules_.is_encrypted ? 2 : 1;
+    bool is_encrypted_ = false;
+    std::size_t curve_name_bytes_seen_ = 0;  // at their places in the greeting
+    std::uint64_t frames_begun_ = 0;
     int size_bytes_left_ = 0;
     std::size_t greeting_bytes_seen_ = 0;
     std::uint64_t body_bytes_ = 0;

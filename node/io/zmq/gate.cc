@@ -16,7 +16,6 @@ constexpr std::size_t kActivationLagMessages = 128;
 
 Gate::Gate(NetworkThread& network, const GateOptions& options)
     : network_(network),
-      frame_overhead_bytes_(options.limits.is_encrypted ? kCurveOverheadBytes : 0),
       messages_per_round_(2 * options.max_connections + kActivationLagMessages),
       mailbox_(std::make_shared<GateMailbox>()),
       port_(std::make_shared<GatePort>(network, options, mailbox_)) {}
@@ -41,14 +40,18 @@ std::optional<std::string> Gate::dial(std::string_view endpoint) {
     return inner_endpoint;
 }
 
+void Gate::delay_dial(std::chrono::milliseconds delay) {
+    network_.post([port = port_, delay] { port->delay_dial(delay); });
+}
+
 void Gate::stop_listening() {
     network_.call([this] { port_->stop_listening(); });
 }
 
-void Gate::on_taken(ConnectionNumber connection, std::uint64_t bytes, std::uint64_t frames) {
+void Gate::on_taken(ConnectionNumber connection, std::uint64_t bytes, std::uint64_t frames, bool is_encrypted) {
     if (connection != unreported_.connection) report_credit();
     unreported_.connection = connection;
-    unreported_.cost += message_cost(bytes + frames * frame_overhead_bytes_, frames);
+    unreported_.cost += message_cost(bytes + (is_encrypted ? frames * kCurveOverheadBytes : 0), frames);
     if (unreported_.cost >= kCreditBatchCost) report_credit();
     if (++messages_in_round_ >= messages_per_round_) end_round();
 }
@@ -67,6 +70,10 @@ void Gate::end_round() {
 
 void Gate::cut_off(ConnectionNumber connection, std::string_view reason) {
     network_.post([port = port_, connection, reason] { port->cut_off(connection, reason); });
+}
+
+void Gate::hang_up(ConnectionNumber connection) {
+    network_.post([port = port_, connection] { port->hang_up(connection); });
 }
 
 void Gate::exempt(ConnectionNumber connection) {

@@ -2,9 +2,10 @@
 //
 //     peer <--- TCP or ipc ---> gate (network thread) <--- unix socket ---> libzmq <---> event loop
 //
-// The gate passes bytes on unchanged and reads only frame headers, so CURVE and ZAP stay libzmq's business. It stops
-// reading from a peer that is too far ahead of the event loop, and disconnects a peer that breaks a limit
-// (receive_budget.h). This class is the event loop's handle; ListeningSocket and DialingSocket pair it with a socket.
+// The gate answers the greeting of a connection that it accepts (zmtp_greeter.h). After that it passes bytes on
+// unchanged and reads only frame headers, so CURVE and ZAP stay libzmq's business. It stops reading from a peer that is
+// too far ahead of the event loop, and disconnects a peer that breaks a limit (receive_budget.h). This class is the
+// event loop's handle; ListeningSocket and DialingSocket pair it with a socket.
 #pragma once
 
 #include <chrono>
@@ -38,6 +39,8 @@ class Gate {
     // Returns an endpoint for zmq_connect() that leads to `endpoint`, a TCP endpoint with a numeric host; nullopt if
     // it is not one. A gate dials one endpoint at most, and then does not listen.
     std::optional<std::string> dial(std::string_view endpoint);
+    // The next attempt to dial waits at least this long.
+    void delay_dial(std::chrono::milliseconds delay);
     // The listeners' addresses are free when this returns.
     void stop_listening();
     // Waits until libzmq has closed all connections and their last bytes are sent.
@@ -49,11 +52,13 @@ class Gate {
     std::vector<GateMailbox::Arrival> take_arrivals() { return mailbox_->take_arrivals(); }
 
     // The event loop has received a message, or has found the socket empty.
-    void on_taken(ConnectionNumber connection, std::uint64_t bytes, std::uint64_t frames);
+    void on_taken(ConnectionNumber connection, std::uint64_t bytes, std::uint64_t frames, bool is_encrypted);
     void on_drained() { end_round(); }
 
     // `reason` must be a literal.
     void cut_off(ConnectionNumber connection, std::string_view reason);
+    // The same, but it is not counted as a broken limit.
+    void hang_up(ConnectionNumber connection);
     // GateOptions::max_unsent_bytes no longer applies to the connection.
     void exempt(ConnectionNumber connection);
     // The connection was removed from the zmq socket.
@@ -69,7 +74,6 @@ class Gate {
     void end_round();
 
     NetworkThread& network_;
-    const std::uint64_t frame_overhead_bytes_;
     const std::size_t messages_per_round_;
     const std::shared_ptr<GateMailbox> mailbox_;
     std::shared_ptr<GatePort> port_;

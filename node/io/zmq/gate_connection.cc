@@ -3,6 +3,7 @@
 #include <linux/sockios.h>
 #include <sys/ioctl.h>
 
+#include <asio/read.hpp>
 #include <chrono>
 #include <limits>
 
@@ -23,8 +24,7 @@ GateConnection::GateConnection(Owner& owner, ConnectionNumber number, StreamSock
       input_(outer_, inner_, pumps, input_hooks()),
       output_(inner_, outer_, pumps, output_hooks()),
       close_timer_(outer_.get_executor()),
-      output_frames_(
-          {.frame_bytes = std::numeric_limits<std::uint32_t>::max(), .is_encrypted = options.limits.is_encrypted}) {
+      output_frames_({.frame_bytes = std::numeric_limits<std::uint32_t>::max()}) {
     output_.set_reads_ahead(options.max_unsent_bytes != 0);
     set_tcp_options(outer_, options.tcp);
 }
@@ -47,8 +47,7 @@ BytePump::Hooks GateConnection::output_hooks() {
     hooks.inspect = [this](ByteView bytes) {
         output_frames_.scan(bytes);
         release_receipts();
-        owner_.on_output();
-        return true;
+        return owner_.on_output(number_, output_frames_);
     };
     hooks.opaque_bytes = [this] { return output_frames_.opaque_bytes(); };
     hooks.count = [this](std::size_t size) {
@@ -60,10 +59,58 @@ BytePump::Hooks GateConnection::output_hooks() {
     return hooks;
 }
 
+void GateConnection::greet(const GateOptions& options) {
+    greeter_ = std::make_unique<ZmtpGreeter>(options.security);
+    close_timer_.expires_after(std::chrono::milliseconds(options.greeting_timeout_ms));
+    close_timer_.async_wait([self = shared_from_this()](asio::error_code error) {
+        const bool is_greeting = self->greeter_ && self->greeter_->missing_bytes() != 0;
+        if (!error && is_greeting) self->owner_.on_greeted(self->number_, std::nullopt);
+    });
+    asio::error_code ignored;
+    outer_.non_blocking(true, ignored);
+    continue_greeting(0);
+}
+
+// A new socket takes the 64 bytes of a greeting at once.
+void GateConnection::continue_greeting(std::size_t sent_bytes) {
+    const ByteView unsent = greeter_->output().subspan(sent_bytes);
+    asio::error_code ignored;
+    if (!unsent.empty()) outer_.write_some(asio::buffer(unsent.data(), unsent.size()), ignored);
+    if (greeter_->missing_bytes() == 0) return owner_.on_greeted(number_, greeter_->choice());
+    const auto received = std::make_shared<Buffer>(greeter_->missing_bytes());
+    const auto on_read = [self = shared_from_this(), received](asio::error_code error, std::size_t size) {
+        if (!self->greeter_) return;
+        if (error) return self->owner_.on_greeted(self->number_, std::nullopt);
+        const std::size_t sent_before = self->greeter_->output().size();
+        self->greeter_->on_input(ByteView(*received).first(size));
+        self->continue_greeting(sent_before);
+    };
+    outer_.async_read_some(asio::buffer(*received), on_read);
+}
+
 void GateConnection::attach(StreamSocket inner) {
     inner_ = std::move(inner);
+    if (!greeter_) return start_pumps();
+    hand_over_greeting(*std::exchange(greeter_, nullptr));
+}
+
+// A new unix socket takes the few bytes at once.
+void GateConnection::hand_over_greeting(const ZmtpGreeter& greeter) {
+    if (!outer_.is_open() || !owner_.on_input(number_, greeter.input())) return start_pumps();
+    asio::error_code ignored;
+    inner_.write_some(asio::buffer(greeter.input().data(), greeter.input().size()), ignored);
+    output_frames_.scan(greeter.output());
+    const auto duplicate = std::make_shared<Buffer>(greeter.output().size());
+    asio::async_read(inner_, asio::buffer(*duplicate),
+                     [self = shared_from_this(), duplicate](asio::error_code, std::size_t) {
+                         if (self->inner_.is_open()) self->start_pumps();
+                     });
+}
+
+void GateConnection::start_pumps() {
     input_.start(weak_from_this());
     output_.start(weak_from_this());
+    if (!outer_.is_open()) input_.finish();  // it was cut off before
 }
 
 // After an orderly close, a peer that is still sending could wait a minute before it notices.
@@ -97,6 +144,7 @@ void GateConnection::close() {
     input_.stop();
     output_.stop();
     close_timer_.cancel();
+    greeter_.reset();
     receipts_.clear();
     asio::error_code ignored;
     outer_.close(ignored);

@@ -9,11 +9,13 @@
 #include <cstdint>
 #include <deque>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 
 #include "node/io/net/byte_pump.h"
 #include "node/io/zmq/gate_options.h"
+#include "node/io/zmq/zmtp_greeter.h"
 
 namespace sedge::node {
 
@@ -22,13 +24,16 @@ class GateConnection : public std::enable_shared_from_this<GateConnection> {
     // The port. It is not called after close().
     class Owner {
       public:
+        // The end of greet(); nullopt if the peer has hung up or fallen silent. The owner must then close().
+        virtual void on_greeted(ConnectionNumber number, std::optional<Protection> protection) = 0;
         virtual std::size_t allowance(ConnectionNumber number) = 0;
         // False drops the bytes.
         virtual bool on_input(ConnectionNumber number, ByteView bytes) = 0;
         // See BytePump::Hooks.
         virtual std::size_t opaque_input_bytes(ConnectionNumber number) = 0;
         virtual bool on_opaque_input(ConnectionNumber number, std::size_t size) = 0;
-        virtual void on_output() = 0;
+        // False drops the bytes. `output` has scanned them.
+        virtual bool on_output(ConnectionNumber number, const FrameScanner& output) = 0;
         // libzmq has been sent all input that it will get.
         virtual void on_input_ended(ConnectionNumber number) = 0;
         // libzmq has closed the inner socket. The owner must close() the connection.
@@ -41,6 +46,8 @@ class GateConnection : public std::enable_shared_from_this<GateConnection> {
     GateConnection(Owner& owner, ConnectionNumber number, StreamSocket outer, PumpGroup& pumps,
                    const GateOptions& options);
 
+    // For an accepted connection, before attach(). `options` must live until close().
+    void greet(const GateOptions& options);
     // Starts relaying.
     void attach(StreamSocket inner);
     void resume() { input_.resume(); }
@@ -55,6 +62,8 @@ class GateConnection : public std::enable_shared_from_this<GateConnection> {
     // Keeps `receipt` until libzmq has written `large_frames` large frames to this connection in total.
     void hold(std::uint64_t large_frames, std::shared_ptr<void> receipt);
 
+    bool is_attached() const { return inner_.is_open(); }
+    const FrameScanner& output_frames() const { return output_frames_; }
     const std::string& address() const { return address_; }
     // What the gate has buffered for a peer that reads slowly; 0 if libzmq queues it instead.
     std::size_t unsent_bytes() const { return output_.reads_ahead() ? output_.backlog_bytes() : 0; }
@@ -65,6 +74,9 @@ class GateConnection : public std::enable_shared_from_this<GateConnection> {
   private:
     BytePump::Hooks input_hooks();
     BytePump::Hooks output_hooks();
+    void continue_greeting(std::size_t sent_bytes);
+    void hand_over_greeting(const ZmtpGreeter& greeter);
+    void start_pumps();
     void close_outer();
     void release_receipts();
 
@@ -76,7 +88,8 @@ class GateConnection : public std::enable_shared_from_this<GateConnection> {
     BytePump input_;
     BytePump output_;
     asio::steady_timer close_timer_;
-    FrameScanner output_frames_;  // finds large frames; output that it cannot follow is simply copied
+    std::unique_ptr<ZmtpGreeter> greeter_;  // from greet() until attach()
+    FrameScanner output_frames_;            // finds large frames; output that it cannot follow is simply copied
     std::deque<std::pair<std::uint64_t, std::shared_ptr<void>>> receipts_;
 };
 

@@ -2,6 +2,7 @@
 // listener by itself after a connection has broken. Network thread only, except for the constructor.
 #pragma once
 
+#include <algorithm>
 #include <asio/steady_timer.hpp>
 #include <chrono>
 #include <functional>
@@ -25,6 +26,7 @@ class GateDialer : public std::enable_shared_from_this<GateDialer> {
     GateDialer(asio::io_context& context, std::unique_ptr<InnerListener> listener, const Address& address);
 
     void start(Handler handler);
+    void delay_next(std::chrono::milliseconds delay) { backoff_ = std::max(backoff_, delay); }
     // The handler is not called again.
     void close();
 

@@ -5,31 +5,44 @@
 #include <chrono>
 #include <condition_variable>
 #include <cstdint>
+#include <memory>
 #include <mutex>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "node/io/config/socket_security.h"
 #include "node/io/zmq/receive_budget.h"
 
 namespace sedge::node {
 
+// What the ZAP handler has decided about an accepted CURVE connection. The gate lets no message pass in either
+// direction unless it is `admitted`, and no answer to the peer's key while it is `unchecked`.
+enum class AdmissionState : std::uint8_t { unchecked, refused, admitted };
+
 struct GateStatistics {
     std::size_t open = 0;
     std::uint64_t accepted = 0;
-    std::uint64_t handshakes_failed = 0;
-    std::uint64_t cut_off = 0;  // disconnected at a limit, or for breaking the protocol
-    bool is_holding = false;    // new connections have to wait
+    std::uint64_t greetings_failed = 0;  // accepted connections that ended before libzmq had them
+    std::uint64_t cut_off = 0;           // disconnected at a limit, or for breaking the protocol
+    bool is_holding = false;             // new connections have to wait
     std::string last_cut_off_address;
     std::string_view last_cut_off_reason;
+    std::string last_failed_greeting_address;
+    // Of a gate that dials: how often the peer has hung up in the middle of its greeting, or right after one for CURVE.
+    std::uint64_t hang_ups_in_greeting = 0;
+    std::uint64_t hang_ups_after_hello = 0;
 };
 
 class GateMailbox {
   public:
-    // A new connection, which waits until the zmq socket connects to `endpoint`.
+    // A new connection that has sent its greeting, and waits until the zmq socket connects to `endpoint`.
     struct Arrival {
         ConnectionNumber connection;
         std::string endpoint;
+        std::string address;  // the peer's, for the log
+        Protection protection;
+        std::shared_ptr<std::atomic<AdmissionState>> admission;
     };
     // The cost of messages that the event loop has taken from a connection.
     struct Credit {

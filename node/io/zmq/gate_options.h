@@ -3,6 +3,7 @@
 
 #include <cstddef>
 
+#include "node/io/config/socket_security.h"
 #include "node/io/net/tcp_options.h"
 #include "node/io/zmq/receive_budget.h"
 
@@ -12,6 +13,8 @@ struct GateOptions {
     std::size_t max_connections = 1024;  // further clients wait
     ReceiveBudget::Limits limits;
     TcpOptions tcp;
+    SocketSecurity security;
+    int greeting_timeout_ms = 5'000;
     // 0: a peer that does not read blocks its queue in libzmq, and the sender must bound that queue. Otherwise the
     // gate buffers this much for all peers together, and then disconnects the peer with the largest backlog.
     std::size_t max_unsent_bytes = 0;

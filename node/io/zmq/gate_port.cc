@@ -10,6 +10,10 @@ namespace sedge::node {
 namespace {
 
 constexpr std::chrono::milliseconds kGateProbeInterval{10};
+// While a port is full, a peer may hold up each step of its handshake for kStalledChecks of these intervals.
+constexpr std::chrono::milliseconds kEvictionInterval{100};
+constexpr int kStalledChecks = 5;
+constexpr std::string_view kNotAdmitted = "the ZAP handler has not admitted the peer";
 // A frame from the heap may reuse resident memory for its whole size; a mapped frame costs only the bytes received.
 constexpr std::uint64_t kMaxAnnouncedInHeapBytes = 24u << 20;
 
@@ -21,7 +25,8 @@ GatePort::GatePort(NetworkThread& network, const GateOptions& options, std::shar
       mailbox_(std::move(mailbox)),
       budget_(options.limits),
       pumps_{network.pump_buffers()},
-      probe_timer_(context_) {}
+      probe_timer_(context_),
+      eviction_timer_(context_) {}
 
 // --- Opening and closing ---
 
@@ -39,18 +44,31 @@ void GatePort::dial(std::shared_ptr<GateDialer> dialer) {
     });
 }
 
+void GatePort::delay_dial(std::chrono::milliseconds delay) {
+    if (dialer_) dialer_->delay_next(delay);
+}
+
 void GatePort::on_accepted(StreamSocket outer) {
-    auto listener = InnerListener::open(context_);
-    if (!listener) return;
-    const ConnectionNumber number = ++statistics_.accepted;
-    listener->start([this, number](StreamSocket inner) {
-        Entry& entry = entries_.at(number);
-        entry.listener.reset();
-        entry.connection->attach(std::move(inner));
+    add(++statistics_.accepted, std::move(outer)).connection->greet(options_);
+}
+
+void GatePort::on_greeted(ConnectionNumber number, std::optional<Protection> protection) {
+    Entry& entry = entries_.at(number);
+    if (protection) entry.listener = InnerListener::open(context_);
+    if (!protection || !entry.listener) {
+        ++statistics_.greetings_failed;
+        statistics_.last_failed_greeting_address = entry.connection->address();
+        return on_inner_closed(number);
+    }
+    entry.listener->start([this, number](StreamSocket inner) {
+        Entry& attached = entries_.at(number);
+        attached.listener.reset();
+        attached.connection->attach(std::move(inner));
     });
-    Entry& entry = add(number, std::move(outer));
-    entry.listener = std::move(listener);
-    mailbox_->add_arrival({number, entry.listener->endpoint()});
+    entry.stalled_checks = 0;
+    if (protection != Protection::plain) entry.admission = std::make_shared<std::atomic<AdmissionState>>();
+    mailbox_->add_arrival(
+        {number, entry.listener->endpoint(), entry.connection->address(), *protection, entry.admission});
 }
 
 GatePort::Entry& GatePort::add(ConnectionNumber number, StreamSocket outer) {
@@ -71,9 +89,23 @@ void GatePort::cut_off(ConnectionNumber number, std::string_view reason) {
     found->second.connection->cut_off();
 }
 
+void GatePort::hang_up(ConnectionNumber number) {
+    const auto found = entries_.find(number);
+    if (found != entries_.end() && !std::exchange(found->second.is_cut_off, true)) found->second.connection->cut_off();
+}
+
 // The unread messages of a connection are lost when it is removed from the zmq socket, so libzmq learns of its end
 // only after the event loop has taken them.
 void GatePort::on_input_ended(ConnectionNumber number) {
+    if (dialer_) {
+        const FrameScanner& input = budget_.scanner(number);
+        if (input.is_in_greeting()) {
+            ++statistics_.hang_ups_in_greeting;
+        } else if (input.is_encrypted() && input.frames_begun() == 0) {
+            ++statistics_.hang_ups_after_hello;
+        }
+        mailbox_->publish(statistics_);
+    }
     ending_.insert(number);
     settle();
 }
@@ -101,7 +133,7 @@ void GatePort::stop_listening() {
     for (const auto& acceptor : std::exchange(acceptors_, {})) acceptor->close();
     std::vector<ConnectionNumber> unattached;
     for (const auto& [number, entry] : entries_) {
-        if (entry.listener) unattached.push_back(number);
+        if (!entry.connection->is_attached()) unattached.push_back(number);
     }
     for (const ConnectionNumber number : unattached) on_inner_closed(number);
 }
@@ -111,6 +143,7 @@ void GatePort::close() {
     if (dialer_) std::exchange(dialer_, nullptr)->close();
     while (!entries_.empty()) on_inner_closed(entries_.begin()->first);
     probe_timer_.cancel();
+    eviction_timer_.cancel();
 }
 
 void GatePort::on_connections_changed() {
@@ -118,6 +151,40 @@ void GatePort::on_connections_changed() {
     statistics_.is_holding = entries_.size() >= options_.max_connections;
     for (const auto& acceptor : acceptors_) acceptor->set_paused(statistics_.is_holding);
     mailbox_->publish(statistics_);
+    schedule_eviction();
+}
+
+// --- Keeping half-open connections from filling the port ---
+
+void GatePort::schedule_eviction() {
+    if (!statistics_.is_holding || acceptors_.empty() || std::exchange(is_eviction_scheduled_, true)) return;
+    eviction_timer_.expires_after(kEvictionInterval);
+    eviction_timer_.async_wait([self = shared_from_this()](asio::error_code) { self->evict_stalled(); });
+}
+
+void GatePort::evict_stalled() {
+    is_eviction_scheduled_ = false;
+    std::vector<ConnectionNumber> stalled;
+    for (auto& [number, entry] : entries_) {
+        if (waits_for_peer(number, entry) && ++entry.stalled_checks >= kStalledChecks) stalled.push_back(number);
+    }
+    for (const ConnectionNumber number : stalled) {
+        if (entries_.at(number).connection->is_attached()) {
+            hang_up(number);
+        } else {
+            on_greeted(number, std::nullopt);
+        }
+    }
+    schedule_eviction();
+}
+
+// False if the handshake is complete, or if the node has the next move.
+bool GatePort::waits_for_peer(ConnectionNumber number, const Entry& entry) const {
+    if (!entry.connection->is_attached()) return !entry.listener;
+    if (entry.admission && *entry.admission == AdmissionState::refused) return true;
+    const FrameScanner& input = budget_.scanner(number);
+    return input.frames_ended() < input.handshake_frames() &&
+           input.frames_ended() <= entry.connection->output_frames().frames_begun();
 }
 
 // --- Input ---
@@ -144,8 +211,12 @@ bool GatePort::on_opaque_input(ConnectionNumber number, std::size_t size) {
 bool GatePort::after_input(ConnectionNumber number, const std::vector<ReceiveBudget::Rejection>& rejections) {
     for (const auto& rejection : rejections) cut_off(rejection.connection, rejection.reason);
     choose_frame_allocation();
-    if (options_.limits.is_encrypted) schedule_probes();
-    return !entries_.at(number).is_cut_off;
+    const Entry& entry = entries_.at(number);
+    const FrameScanner& input = budget_.scanner(number);
+    const bool has_message = input.frames_begun() > input.handshake_frames();
+    if (has_message && entry.admission && *entry.admission != AdmissionState::admitted) cut_off(number, kNotAdmitted);
+    if (has_message && input.is_encrypted()) schedule_probes();
+    return !entry.is_cut_off;
 }
 
 void GatePort::apply_credits() {
@@ -200,7 +271,7 @@ void GatePort::run_probes() {
             entry.probe.reset();
         }
         const std::uint64_t cost = budget_.queued_cost(number);
-        if (cost == 0) continue;
+        if (cost == 0 || !budget_.scanner(number).is_encrypted()) continue;
         if (!entry.probe && entry.connection->is_input_consumed()) entry.probe = Probe{cost, mailbox_->rounds()};
         if (entry.probe) mailbox_->wake_event_loop();
         schedule_probes();
@@ -211,7 +282,17 @@ void GatePort::run_probes() {
 
 // --- Output ---
 
-void GatePort::on_output() {
+// The second frame of a CURVE server is READY or ERROR.
+bool GatePort::on_output(ConnectionNumber number, const FrameScanner& output) {
+    Entry& entry = entries_.at(number);
+    entry.stalled_checks = 0;
+    if (entry.admission && output.frames_begun() > 1 && *entry.admission == AdmissionState::unchecked)
+        cut_off(number, kNotAdmitted);
+    limit_unsent();
+    return !entry.is_cut_off;
+}
+
+void GatePort::limit_unsent() {
     if (options_.max_unsent_bytes == 0 || pumps_.backlog_bytes <= options_.max_unsent_bytes) return;
     std::size_t total_bytes = 0;
     std::pair<std::size_t, ConnectionNumber> slowest;

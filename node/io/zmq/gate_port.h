@@ -23,6 +23,7 @@ class GatePort final : public GateConnection::Owner, public std::enable_shared_f
 
     void listen(std::shared_ptr<SocketAcceptor> acceptor);
     void dial(std::shared_ptr<GateDialer> dialer);
+    void delay_dial(std::chrono::milliseconds delay);
     // Closes the listeners, and the connections that libzmq has not attached to.
     void stop_listening();
     void close();
@@ -31,6 +32,7 @@ class GatePort final : public GateConnection::Owner, public std::enable_shared_f
     void settle();
     // These ignore a connection that has closed.
     void cut_off(ConnectionNumber number, std::string_view reason);
+    void hang_up(ConnectionNumber number);
     void exempt(ConnectionNumber number);
     void on_dropped(ConnectionNumber number);
     void hold(ConnectionNumber number, std::uint64_t large_frames, std::shared_ptr<void> receipt);
@@ -43,16 +45,19 @@ class GatePort final : public GateConnection::Owner, public std::enable_shared_f
     };
     struct Entry {
         std::shared_ptr<GateConnection> connection;
-        std::unique_ptr<InnerListener> listener = nullptr;  // until libzmq has connected
-        std::optional<Probe> probe = std::nullopt;          // until the event loop takes a message
+        std::unique_ptr<InnerListener> listener = nullptr;                 // until libzmq has connected
+        std::optional<Probe> probe = std::nullopt;                         // until the event loop takes a message
+        std::shared_ptr<std::atomic<AdmissionState>> admission = nullptr;  // of an accepted CURVE connection
+        int stalled_checks = 0;  // how often evict_stalled() has found that the handshake waits for the peer
         bool is_cut_off = false;
     };
 
+    void on_greeted(ConnectionNumber number, std::optional<Protection> protection) override;
     std::size_t allowance(ConnectionNumber number) override;
     bool on_input(ConnectionNumber number, ByteView bytes) override;
     std::size_t opaque_input_bytes(ConnectionNumber number) override { return budget_.opaque_bytes(number); }
     bool on_opaque_input(ConnectionNumber number, std::size_t size) override;
-    void on_output() override;
+    bool on_output(ConnectionNumber number, const FrameScanner& output) override;
     void on_input_ended(ConnectionNumber number) override;
     void on_inner_closed(ConnectionNumber number) override;
 
@@ -62,6 +67,10 @@ class GatePort final : public GateConnection::Owner, public std::enable_shared_f
     void apply_credits();
     void schedule_probes();
     void run_probes();
+    void schedule_eviction();
+    void evict_stalled();
+    bool waits_for_peer(ConnectionNumber number, const Entry& entry) const;
+    void limit_unsent();
     void on_connections_changed();
     void choose_frame_allocation();
 
@@ -78,6 +87,8 @@ class GatePort final : public GateConnection::Owner, public std::enable_shared_f
     std::vector<GateMailbox::Credit> credits_;
     asio::steady_timer probe_timer_;
     bool are_probes_scheduled_ = false;
+    asio::steady_timer eviction_timer_;
+    bool is_eviction_scheduled_ = false;
     std::optional<LargeBlocksMapped> large_blocks_mapped_;
     GateStatistics statistics_;
 };

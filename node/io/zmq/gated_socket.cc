@@ -1,5 +1,6 @@
 #include "node/io/zmq/gated_socket.h"
 
+#include <cerrno>
 #include <cstring>
 
 #include "node/io/os/process.h"
@@ -10,7 +11,8 @@ namespace {
 
 GateOptions gate_options_of(const GatedSocketOptions& options) {
     GateOptions gate = options.gate;
-    gate.limits.is_encrypted = options.curve.has_value();
+    gate.security = options.security;
+    gate.greeting_timeout_ms = options.handshake_timeout_ms;
     return gate;
 }
 
@@ -27,7 +29,6 @@ GatedSocket::GatedSocket(NetworkThread& network, zmq::context_t& context, zmq::s
     // The gate bounds the input. libzmq 4.3 can abort on a connection whose queue has reached a high-water mark.
     socket_.set(zmq::sockopt::rcvhwm, 0);
     socket_.set(zmq::sockopt::handshake_ivl, options.handshake_timeout_ms);
-    if (options.curve) socket_.set(zmq::sockopt::curve_secretkey, options.curve->secret_key);
     fd_ = socket_.get(zmq::sockopt::fd);
 
     // zmq::monitor_t has no descriptor to poll.
@@ -58,6 +59,12 @@ void GatedSocket::abandon() {
     linger_ = {};
     socket_.set(zmq::sockopt::linger, 0);
     close();
+}
+
+void GatedSocket::forget_endpoint(const std::string& endpoint) {
+    // After an orderly close, libzmq may have removed the endpoint already.
+    while (zmq_disconnect(socket_.handle(), endpoint.c_str()) != 0 && zmq_errno() == EINTR) {
+    }
 }
 
 bool GatedSocket::has_input() { return (socket_.get(zmq::sockopt::events) & ZMQ_POLLIN) != 0; }

@@ -8,17 +8,18 @@
 #include <string>
 #include <zmq.hpp>
 
-#include "node/io/zmq/curve_keys.h"
+#include "node/io/config/socket_security.h"
 #include "node/io/zmq/gate.h"
 
 namespace sedge::node {
 
 struct GatedSocketOptions {
-    GateOptions gate;             // `limits.is_encrypted` follows from `curve`
+    GateOptions gate;             // its `security` and `greeting_timeout_ms` are set from the fields below
     int send_queue_messages = 0;  // 0: no limit
     int handshake_timeout_ms = 5'000;
     int linger_ms = 0;  // how long queued messages may take to leave when the socket is closed
-    std::optional<CurveKeys> curve;
+    SocketSecurity security;
+    std::optional<CurveKey> server_key;  // for a DialingSocket with keys; by default its own public key
 };
 
 class GatedSocket {
@@ -49,7 +50,7 @@ class GatedSocket {
         std::string endpoint;
     };
 
-    // Throws zmq::error_t or std::system_error if the process is out of descriptors or a key is invalid.
+    // Throws zmq::error_t or std::system_error if the process is out of descriptors.
     GatedSocket(NetworkThread& network, zmq::context_t& context, zmq::socket_type type,
                 const GatedSocketOptions& options, int monitored_events);
     ~GatedSocket();
@@ -57,6 +58,8 @@ class GatedSocket {
     Gate& gate() { return gate_; }
     const Gate& gate() const { return gate_; }
     std::optional<Event> next_event();
+    // Removes a connection from the zmq socket, with its queues.
+    void forget_endpoint(const std::string& endpoint);
 
   private:
     Gate gate_;

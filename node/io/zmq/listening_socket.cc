@@ -1,9 +1,8 @@
 #include "node/io/zmq/listening_socket.h"
 
-#include <cassert>
+#include <algorithm>
 #include <cstring>
 #include <utility>
-#include <vector>
 
 #include "node/io/os/log.h"
 #include "node/io/os/wall_clock.h"
@@ -11,8 +10,8 @@
 namespace sedge::node {
 namespace {
 
-constexpr int kHandshakeFailures =
-    ZMQ_EVENT_HANDSHAKE_FAILED_NO_DETAIL | ZMQ_EVENT_HANDSHAKE_FAILED_PROTOCOL | ZMQ_EVENT_HANDSHAKE_FAILED_AUTH;
+constexpr int kHandshakeEvents =
+    ZMQ_EVENT_CONNECTED | ZMQ_EVENT_HANDSHAKE_SUCCEEDED | ZMQ_EVENT_HANDSHAKE_FAILED_PROTOCOL;
 constexpr int kConnectionEnds = ZMQ_EVENT_DISCONNECTED | ZMQ_EVENT_CLOSED;
 constexpr std::uint64_t kCutOffLogIntervalMs = 10'000;
 // libzmq reports no event when it has no descriptor for a connection.
@@ -37,11 +36,12 @@ ConnectionNumber connection_named(std::string_view routing_id) {
 }  // namespace
 
 ListeningSocket::ListeningSocket(NetworkThread& network, zmq::context_t& context, zmq::socket_type type,
-                                 const GatedSocketOptions& options)
-    : GatedSocket(network, context, type, options, ZMQ_EVENT_CONNECTED | kConnectionEnds | kHandshakeFailures),
-      is_router_(type == zmq::socket_type::router) {
+                                 const GatedSocketOptions& options, Admission admission)
+    : GatedSocket(network, context, type, options, kHandshakeEvents | kConnectionEnds),
+      is_router_(type == zmq::socket_type::router),
+      security_(options.security),
+      connections_(security_, std::move(admission)) {
     socket().set(zmq::sockopt::reconnect_ivl, -1);
-    if (options.curve) socket().set(zmq::sockopt::curve_server, true);
 }
 
 ListeningSocket::~ListeningSocket() { gate().stop_listening(); }
@@ -51,58 +51,66 @@ void ListeningSocket::listen(Listener listener) {
     gate().listen(std::move(listener));
 }
 
+std::vector<int> ListeningSocket::event_fds() const {
+    const auto own = GatedSocket::event_fds();
+    std::vector<int> fds(own.begin(), own.end());
+    if (connections_.zap() != nullptr) fds.push_back(connections_.zap()->fd());
+    return fds;
+}
+
 // Events come first. After a protocol error libzmq frees the connection's session but keeps a pointer to it under the
 // endpoint; disconnecting that endpoint later could end a newer session at the same address.
 void ListeningSocket::maintain() {
-    const auto arrivals = gate().take_arrivals();
+    auto arrivals = gate().take_arrivals();
     handle_events();
-    for (const auto& arrival : arrivals) attach(arrival);
+    for (auto& arrival : arrivals) attach(std::move(arrival));
+    if (connections_.zap() != nullptr) connections_.zap()->serve();
     const std::uint64_t now_ms = coarse_monotonic_ms();
-    if (now_ms >= next_sweep_ms_) detach_unconnected(now_ms);
-    if (now_ms >= next_log_ms_) log_cut_offs(now_ms);
+    if (now_ms >= next_sweep_ms_) {
+        next_sweep_ms_ = now_ms + kAttachTimeoutMs;
+        const std::uint64_t added_ms = now_ms - std::min(now_ms, kAttachTimeoutMs);
+        for (const ConnectionNumber connection : connections_.unconnected(added_ms)) detach(connection);
+    }
+    report(now_ms);
+}
+
+void ListeningSocket::reauthenticate() {
+    for (const ConnectionNumber connection : connections_.revoke_invalid()) gate().hang_up(connection);
 }
 
 void ListeningSocket::handle_events() {
     while (const auto event = next_event()) {
-        if ((event->kind & kHandshakeFailures) != 0) ++handshakes_failed_;
-        const auto found = by_endpoint_.find(event->endpoint);
-        if (found == by_endpoint_.end()) continue;
-        if (event->kind == ZMQ_EVENT_CONNECTED) attachments_.at(found->second).fd = event->value;
-        if ((event->kind & kConnectionEnds) != 0) detach(found->second);
+        auto* const connection = connections_.find_by_endpoint(event->endpoint);
+        if (connection == nullptr) continue;
+        connections_.on_event(*connection, event->kind, event->value);
+        if ((event->kind & kConnectionEnds) != 0) detach(connection->connection);
     }
 }
 
-void ListeningSocket::attach(const GateMailbox::Arrival& arrival) {
-    attachments_.emplace(arrival.connection, Attachment{arrival.endpoint, coarse_monotonic_ms()});
-    by_endpoint_.emplace(arrival.endpoint, arrival.connection);
-    if (is_router_) socket().set(zmq::sockopt::connect_routing_id, routing_id_of(arrival.connection));
-    socket().connect(arrival.endpoint);
+void ListeningSocket::attach(GateMailbox::Arrival arrival) {
+    const auto& connection = connections_.add(std::move(arrival), coarse_monotonic_ms());
+    if (is_router_) socket().set(zmq::sockopt::connect_routing_id, routing_id_of(connection.connection));
+    if (security_.keys) {
+        const auto keys = security_.keys_for(connection.protection);
+        if (keys) socket().set(zmq::sockopt::curve_secretkey, zmq::buffer(keys->secret_key));
+        socket().set(zmq::sockopt::curve_server, keys.has_value());  // false selects plain text
+        socket().set(zmq::sockopt::zap_domain, zmq::buffer(connections_.zap_domain(connection)));
+    }
+    socket().connect(connection.endpoint);
 }
 
 void ListeningSocket::detach(ConnectionNumber connection) {
-    const std::string endpoint = std::move(attachments_.at(connection).endpoint);
-    attachments_.erase(connection);
-    by_endpoint_.erase(endpoint);
-    try {
-        socket().disconnect(endpoint);
-    } catch (const zmq::error_t&) {
-        // After an orderly close, libzmq may have removed the endpoint already.
-    }
+    forget_endpoint(connections_.find(connection)->endpoint);
+    connections_.remove(connection);
     gate().on_dropped(connection);
 }
 
-void ListeningSocket::detach_unconnected(std::uint64_t now_ms) {
-    next_sweep_ms_ = now_ms + kAttachTimeoutMs;
-    std::vector<ConnectionNumber> expired;
-    for (const auto& [connection, attachment] : attachments_) {
-        if (attachment.fd < 0 && now_ms >= attachment.started_ms + kAttachTimeoutMs) expired.push_back(connection);
-    }
-    for (const ConnectionNumber connection : expired) detach(connection);
-}
-
-void ListeningSocket::log_cut_offs(std::uint64_t now_ms) {
+void ListeningSocket::report(std::uint64_t now_ms) {
     const GateStatistics now = gate().statistics();
-    if (now.cut_off == logged_cut_offs_) return;
+    const std::uint64_t failed = now.greetings_failed - std::exchange(counted_greetings_failed_, now.greetings_failed);
+    if (failed != 0) connections_.on_greetings_failed(failed, now.last_failed_greeting_address);
+    connections_.log_refusals(port_, now_ms);
+    if (now.cut_off == logged_cut_offs_ || now_ms < next_log_ms_) return;
     next_log_ms_ = now_ms + kCutOffLogIntervalMs;
     log_warning("hung_up", {{"connections", now.cut_off - std::exchange(logged_cut_offs_, now.cut_off)},
                             {"port", port_},
@@ -111,38 +119,47 @@ void ListeningSocket::log_cut_offs(std::uint64_t now_ms) {
 }
 
 Received ListeningSocket::receive(ZmqInbound& message) {
-    assert(is_router_);
     if (gate().has_news()) maintain();
-    if (!receive_frame(socket(), sender_)) {
-        gate().on_drained();
-        return Received::nothing;
+    while (true) {
+        const bool is_empty = is_router_ && !receive_frame(socket(), sender_);
+        const MessageSize size = is_empty ? MessageSize{} : receive_message(socket(), message);
+        if (size.frames == 0) {
+            gate().on_drained();
+            return Received::nothing;
+        }
+        const auto* const from = is_router_ ? connections_.find(connection_named(sender())) : source_of(message);
+        if (from == nullptr) continue;
+        gate().on_taken(from->connection, size.bytes, size.frames, from->is_encrypted());
+        if (!from->may_send()) continue;
+        sender_connection_ = from->connection;
+        sender_principal_ = from->identity.principal;
+        return size.frames == message.frames() ? Received::message : Received::too_many_frames;
     }
-    const MessageSize size = receive_message(socket(), message);
-    gate().on_taken(connection_named(sender()), size.bytes, size.frames);
-    return size.frames == message.frames() ? Received::message : Received::too_many_frames;
+}
+
+// A new connection may have the descriptor of a closed one. libzmq reports that before the first message.
+const ConnectionTable::Connection* ListeningSocket::source_of(const ZmqInbound& message) {
+    if (connections_.has_unconnected()) handle_events();
+    return connections_.find_by_fd(message.source_fd());
 }
 
 void ListeningSocket::hold_until_sent(std::string_view routing_id, std::size_t large_frames,
                                       std::shared_ptr<void> receipt) {
-    const auto found = attachments_.find(connection_named(routing_id));
-    if (found == attachments_.end()) return;
-    found->second.large_frames_sent += large_frames;
-    gate().hold(found->first, found->second.large_frames_sent, std::move(receipt));
+    auto* const connection = connections_.find(connection_named(routing_id));
+    if (connection == nullptr || !connection->is_encrypted()) return;
+    connection->large_frames_sent += large_frames;
+    gate().hold(connection->connection, connection->large_frames_sent, std::move(receipt));
+}
+
+std::string ListeningSocket::address_of(std::string_view routing_id) {
+    const auto* const connection = connections_.find(connection_named(routing_id));
+    return connection == nullptr ? "" : connection->address;
 }
 
 std::optional<ConnectionNumber> ListeningSocket::connection_of(const zmq::message_t& message) {
     handle_events();
-    const int fd = zmq_msg_get(message.handle(), ZMQ_SRCFD);
-    for (const auto& [connection, attachment] : attachments_) {
-        if (fd >= 0 && attachment.fd == fd) return connection;
-    }
-    return std::nullopt;
-}
-
-GateStatistics ListeningSocket::statistics() const {
-    GateStatistics now = gate().statistics();
-    now.handshakes_failed = handshakes_failed_;
-    return now;
+    const auto* const connection = connections_.find_by_fd(zmq_msg_get(message.handle(), ZMQ_SRCFD));
+    return connection == nullptr ? std::nullopt : std::optional(connection->connection);
 }
 
 }  // namespace sedge::node

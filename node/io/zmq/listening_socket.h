@@ -1,46 +1,61 @@
-// A ROUTER or XPUB that serves untrusted peers through a gate. Event loop only.
+// A zmq socket that serves untrusted peers through a gate. Event loop only.
 //
-// The gate owns the listening sockets. For each connection that it accepts, the zmq socket *connects* to the gate.
-// A ROUTER can name the connections that it makes (ZMQ_CONNECT_ROUTING_ID), and then ignores the routing id that the
-// peer claims, even inside a CURVE handshake. No peer can therefore take over another's responses, or claim the id
-// that libzmq would assign next, which makes libzmq abort.
+// The gate owns the listening sockets. For each connection that it accepts, the zmq socket *connects* to the gate, and
+// libzmq copies the socket's options at that moment. Each connection therefore has its own
+//  - mechanism and key, which the gate has chosen from the peer's greeting;
+//  - ZAP domain, by which the handler knows the connection;
+//  - routing id (ZMQ_CONNECT_ROUTING_ID). A ROUTER then ignores the id that the peer claims, even inside a CURVE
+//    handshake. No peer can take over another's responses, or claim the id that libzmq would assign next, which makes
+//    libzmq abort.
 #pragma once
 
 #include <cstdint>
-#include <map>
 #include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
+#include "node/io/zmq/connection_table.h"
 #include "node/io/zmq/gated_socket.h"
 #include "node/io/zmq/zmq_message.h"
 
 namespace sedge::node {
 
+struct PortStatistics : GateStatistics, ConnectionTable::Statistics {};
+
 class ListeningSocket : public GatedSocket {
   public:
     // Throws like GatedSocket's constructor.
     ListeningSocket(NetworkThread& network, zmq::context_t& context, zmq::socket_type type,
-                    const GatedSocketOptions& options);
+                    const GatedSocketOptions& options, Admission admission = {});
     ~ListeningSocket();
 
     // All listeners share the socket's limits.
     void listen(Listener listener);
 
-    // Attaches new connections and removes closed ones; no handshake starts without it. Call it when one of
+    // Readable when a connection has come or gone, or waits for the ZAP handler. They never change.
+    std::vector<int> event_fds() const;
+    // Attaches new connections and removes closed ones; no handshake ends without it. Call it when one of
     // event_fds() is readable, and at least once a second. Afterwards fd() may not report input that is waiting.
     void maintain();
+    // Closes the connections whose keys no longer authenticate as the same principal.
+    void reauthenticate();
 
-    // For a ROUTER: takes the next message, without its routing id. Calls maintain() when connections are waiting.
+    // For a ROUTER, PULL or SUB: takes the next message, without a routing id. Calls maintain() when connections are
+    // waiting.
     Received receive(ZmqInbound& message);
-    // The routing id of the last message received.
+    // Of the last message received. Only a ROUTER has a routing id.
     std::string_view sender() const { return sender_.to_string_view(); }
+    ConnectionNumber sender_connection() const { return sender_connection_; }
+    const Principal& sender_principal() const { return sender_principal_; }
 
-    // For a ROUTER under CURVE. libzmq frees a frame once it has encrypted it, and holds the ciphertext instead. This
-    // keeps `receipt` until the message just sent, with `large_frames` frames of FrameScanner::kLargeFrameBytes or
-    // more, has left libzmq. Must be called for each message with such frames.
+    // For a ROUTER with keys. Under CURVE libzmq frees a frame once it has encrypted it, and holds the ciphertext
+    // instead. This keeps `receipt` until the message just sent, with `large_frames` frames of
+    // FrameScanner::kLargeFrameBytes or more, has left libzmq. Must be called for each message with such frames.
     void hold_until_sent(std::string_view routing_id, std::size_t large_frames, std::shared_ptr<void> receipt);
+    // For a ROUTER: the peer's address, for the log; empty if the connection has closed.
+    std::string address_of(std::string_view routing_id);
 
     // For an XPUB: the connection that sent a subscription; nullopt if it has closed.
     std::optional<ConnectionNumber> connection_of(const zmq::message_t& message);
@@ -52,28 +67,23 @@ class ListeningSocket : public GatedSocket {
     // Exempts a trusted peer from GateOptions::max_unsent_bytes. The caller must then bound what it sends to the peer.
     void exempt(ConnectionNumber connection) { gate().exempt(connection); }
 
-    GateStatistics statistics() const;
+    PortStatistics statistics() const { return {gate().statistics(), connections_.statistics()}; }
 
   private:
-    struct Attachment {
-        std::string endpoint;
-        std::uint64_t started_ms = 0;
-        int fd = -1;  // libzmq's end of the inner socket; -1 until it has connected
-        std::uint64_t large_frames_sent = 0;
-    };
-
     void handle_events();
-    void attach(const GateMailbox::Arrival& arrival);
+    void attach(GateMailbox::Arrival arrival);
     void detach(ConnectionNumber connection);
-    void detach_unconnected(std::uint64_t now_ms);
-    void log_cut_offs(std::uint64_t now_ms);
+    const ConnectionTable::Connection* source_of(const ZmqInbound& message);
+    void report(std::uint64_t now_ms);
 
     const bool is_router_;
-    std::map<ConnectionNumber, Attachment> attachments_;
-    std::map<std::string, ConnectionNumber> by_endpoint_;
+    const SocketSecurity security_;
+    ConnectionTable connections_;
     zmq::message_t sender_;
+    ConnectionNumber sender_connection_ = 0;
+    Principal sender_principal_;
     std::uint16_t port_ = 0;
-    std::uint64_t handshakes_failed_ = 0;
+    std::uint64_t counted_greetings_failed_ = 0;
     std::uint64_t logged_cut_offs_ = 0;
     std::uint64_t next_log_ms_ = 0;
     std::uint64_t next_sweep_ms_ = 0;

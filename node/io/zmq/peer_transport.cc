@@ -15,11 +15,18 @@ constexpr int kQueueMessages = 20'000;  // the bytes are the real limit
 constexpr TcpOptions kPeerTcp{.keepalive_idle_s = 5, .keepalive_interval_s = 2, .keepalive_probes = 3, .user_timeout_ms = 30'000};
 constexpr std::size_t kMostMessageBytes = 5 * limits::kMaxFrameBytes;  // with a request that a client sent to the wrong node
 constexpr std::size_t kCountedBytes = 1024;  // smaller messages are bounded by their number
+constexpr std::uint64_t kRememberRefusalMs = 15'000;
 constexpr int kZmqSocketsPerLink = 4;  // the DEALER, the two ends of its monitor, and room for those that are closing
 
 PeerLane lane_of(const SendPeer& message) {
     if (message.is_probe) return PeerLane::probe;
     return message.is_bulk ? PeerLane::bulk : PeerLane::control;
+}
+
+std::size_t size_of(const SendPeer& message) {
+    std::size_t bytes = message.header.size();
+    for (const SharedBytes& each : message.body) bytes += each.size();
+    return bytes;
 }
 
 // Counts a message's bytes as waiting until zmq lets go of its frames.
@@ -54,7 +61,7 @@ PeerTransport::PeerTransport(NetworkThread& network, const PeerTransportOptions&
       options_(options),
       address_(listener.address()),
       context_(1, kZmqSocketsPerLink * static_cast<int>(options.max_links + limits::kMaxNodes)),
-      incoming_(network, context_, zmq::socket_type::router, socket_options()) {
+      incoming_(network, context_, zmq::socket_type::router, socket_options(), admission()) {
     incoming_.listen(std::move(listener));
     list_monitors();
 }
@@ -72,7 +79,7 @@ GatedSocketOptions PeerTransport::socket_options() const {
     socket.send_queue_messages = kQueueMessages;
     socket.handshake_timeout_ms = options_.handshake_timeout_ms;
     socket.linger_ms = options_.linger_ms;
-    socket.curve = options_.curve;
+    socket.security = options_.security;
     return socket;
 }
 
@@ -143,8 +150,7 @@ void PeerTransport::close_idlest() {
 }
 
 void PeerTransport::list_monitors() {
-    const auto incoming_fds = incoming_.event_fds();
-    monitor_fds_.assign(incoming_fds.begin(), incoming_fds.end());
+    monitor_fds_ = incoming_.event_fds();
     for (const auto& [address, link] : links_) monitor_fds_.push_back(link.dealer->monitor_fd());
 }
 
@@ -157,6 +163,9 @@ void PeerTransport::watch_links(std::uint64_t now_ms, const std::function<void(N
             ++counts_.connections_lost;
             if (at->first.second != PeerLane::bulk) lost(link.node);  // all break when a process ends
         }
+        if (link.dealer->is_connected() && std::exchange(link.held_bytes, 0) != 0) {
+            for (SendPeer& message : std::exchange(link.held, {})) send_now(link, std::move(message));
+        }
         if (now_ms < link.used_ms + options_.idle_ms && !is_stale(link, now_ms)) {
             ++at;
             continue;
@@ -165,6 +174,22 @@ void PeerTransport::watch_links(std::uint64_t now_ms, const std::function<void(N
         if (is_stale(link, now_ms)) names_.pass_over(at->first.first, link.endpoint);
         at = drop(at);
     }
+    note_refusals(now_ms);
+}
+
+std::vector<PeerTransport::RefusingPeer> PeerTransport::refusing_peers() const {
+    std::vector<RefusingPeer> peers;
+    for (const auto& [address, peer] : refusing_) peers.push_back(peer);
+    return peers;
+}
+
+// A refusal outlasts its link, which is renewed while it does not connect.
+void PeerTransport::note_refusals(std::uint64_t now_ms) {
+    for (const auto& [key, link] : links_) {
+        const DialRefusal refusal = link.dealer->refusal();
+        if (refusal != DialRefusal::none) refusing_.insert_or_assign(key.first, RefusingPeer{link.node, key.first, refusal, now_ms});
+    }
+    std::erase_if(refusing_, [&](const auto& each) { return now_ms >= each.second.seen_ms + kRememberRefusalMs || is_reached(each.first); });
 }
 
 // --- Sending ---
@@ -178,19 +203,25 @@ bool PeerTransport::is_reached(const std::string& address) const {
 }
 
 void PeerTransport::send(SendPeer&& message, std::uint64_t now_ms) {
-    std::size_t bytes = message.header.size();
-    for (const SharedBytes& each : message.body) bytes += each.size();
+    const std::size_t bytes = size_of(message);
     Link* link = link_to(message, now_ms);
     const std::size_t most = link != nullptr && is_reached(message.address) ? options_.max_waiting_bytes : options_.max_unconnected_bytes;
-    if (link == nullptr || link->waiting->load() + bytes > most) {
+    if (link == nullptr || link->waiting->load() + link->held_bytes + bytes > most || std::ssize(link->held) >= kQueueMessages) {
         ++counts_.dropped;
         if (link != nullptr && is_reached(message.address)) ++counts_.dropped_at_full_queue;
         return;
     }
+    if (link->dealer->is_connected() || !options_.security.has_fallback()) return send_now(*link, std::move(message));
+    link->held_bytes += bytes;
+    link->held.push_back(std::move(message));
+}
+
+void PeerTransport::send_now(Link& link, SendPeer&& message) {
+    const std::size_t bytes = size_of(message);
     std::shared_ptr<void> receipt;
-    if (bytes >= kCountedBytes) receipt = std::make_shared<Receipt>(link->waiting, bytes);
+    if (bytes >= kCountedBytes) receipt = std::make_shared<Receipt>(link.waiting, bytes);
     const bool share_header = receipt && message.body.empty();
-    if (!send_message(link->dealer->socket(), std::move(message.header), share_header, std::move(message.body), receipt)) {
+    if (!send_message(link.dealer->socket(), std::move(message.header), share_header, std::move(message.body), receipt)) {
         ++counts_.dropped;
         return;
     }

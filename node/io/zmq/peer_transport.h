@@ -6,6 +6,7 @@
 
 #include <atomic>
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
@@ -39,7 +40,7 @@ struct PeerTransportOptions {
     std::size_t max_incoming = kMaxIncomingPeers;
     int handshake_timeout_ms = 5'000;
     int linger_ms = 500;                              // at the end, so that a farewell gets out
-    std::optional<CurveKeys> curve;
+    SocketSecurity security;
 };
 
 class PeerTransport {
@@ -63,6 +64,15 @@ class PeerTransport {
     // what waits for them. Holds new connections off at the limit.
     void watch_links(std::uint64_t now_ms, const std::function<void(NodeId)>& lost);
 
+    // The peers that refuse this node's keys, or its lack of them.
+    struct RefusingPeer {
+        NodeId node;  // 0 while this node is joining
+        std::string address;
+        DialRefusal refusal = DialRefusal::none;
+        std::uint64_t seen_ms = 0;
+    };
+    std::vector<RefusingPeer> refusing_peers() const;
+
     int fd() const { return incoming_.fd(); }
     bool has_input() { return incoming_.has_input(); }
     // What to poll beside fd(): readable when a connection came or went. Changes with every new link.
@@ -75,7 +85,7 @@ class PeerTransport {
         std::uint64_t dropped_at_full_queue = 0;  // of those: to a connected peer
         std::uint64_t connections_lost = 0;
         std::size_t links = 0, connected = 0;
-        GateStatistics incoming = {};
+        PortStatistics incoming = {};
     };
     Statistics statistics() const;
 
@@ -83,6 +93,8 @@ class PeerTransport {
     NetworkThread& network() { return network_; }
     zmq::context_t& context() { return context_; }
     GatedSocketOptions socket_options() const;
+    // Admits only holders of the mesh's secret.
+    Admission admission() { return {.zap = &zap_}; }
 
   private:
     struct Link {
@@ -92,6 +104,9 @@ class PeerTransport {
         std::uint64_t unconnected_since_ms = 0;
         std::uint64_t used_ms = 0;
         std::shared_ptr<std::atomic<std::size_t>> waiting;  // bytes that zmq has not handed to the kernel
+        // With a fallback, the DEALER loses its queue at each attempt to connect, so messages wait here instead.
+        std::deque<SendPeer> held;
+        std::size_t held_bytes = 0;
     };
     using Links = std::map<std::pair<std::string, PeerLane>, Link>;  // by address and lane
 
@@ -100,6 +115,8 @@ class PeerTransport {
     Links::iterator drop(Links::iterator link);
     bool is_reached(const std::string& address) const;
     bool is_stale(const Link& link, std::uint64_t now_ms) const { return !link.dealer->is_connected() && now_ms >= link.unconnected_since_ms + options_.renew_ms; }
+    void send_now(Link& link, SendPeer&& message);
+    void note_refusals(std::uint64_t now_ms);
     void list_monitors();
     void close_idlest();
 
@@ -107,9 +124,11 @@ class PeerTransport {
     const PeerTransportOptions options_;
     const HostPort address_;
     zmq::context_t context_;
+    ZapHandler zap_{context_};
     ListeningSocket incoming_;
     PeerNames names_;
     Links links_;
+    std::map<std::string, RefusingPeer> refusing_;  // by address
     std::vector<int> monitor_fds_;
     Statistics counts_;
 };

@@ -63,6 +63,7 @@ class ReceiveBudget {
     [[nodiscard]] std::vector<Rejection> on_undelivered(ConnectionNumber number, std::uint64_t cost,
                                                         std::uint64_t now_ms);
 
+    const FrameScanner& scanner(ConnectionNumber number) const { return connections_.at(number).scanner; }
     std::uint64_t queued_cost(ConnectionNumber number) const { return connections_.at(number).queued_cost; }
     // The sum of FrameScanner::announced_bytes().
     std::uint64_t announced_bytes() const { return announced_bytes_; }

@@ -40,7 +40,8 @@ Result<std::unique_ptr<StreamPort>> StreamPort::open(PeerTransport& peers, const
 
 StreamPort::StreamPort(PeerTransport& peers, Listener listener, std::size_t max_connections)
     : address_(listener.address()),
-      xpub_(peers.network(), peers.context(), zmq::socket_type::xpub, stream_port_options(peers, max_connections)) {
+      xpub_(peers.network(), peers.context(), zmq::socket_type::xpub, stream_port_options(peers, max_connections),
+            peers.admission()) {
     // Otherwise a subscription is reported only if no other connection has the same one.
     xpub_.socket().set(zmq::sockopt::xpub_verbose, true);
     xpub_.listen(std::move(listener));
@@ -48,7 +49,7 @@ StreamPort::StreamPort(PeerTransport& peers, Listener listener, std::size_t max_
 
 void StreamPort::add_fds(std::vector<pollfd>& fds) const {
     fds.push_back({xpub_.fd(), POLLIN, 0});
-    for (const int fd : xpub_.event_fds()) fds.push_back({fd, POLLIN, 0});
+    for (const int fd : event_fds_) fds.push_back({fd, POLLIN, 0});
 }
 
 void StreamPort::publish(Publish&& publication) {

@@ -1,7 +1,8 @@
 // The stream port: the XPUB socket on which this node publishes records to its followers. Event loop only.
 //
-// Anybody may subscribe, and libzmq's high-water mark is off because it would drop a follower's publications. The core
-// bounds what is queued for a follower. All other subscribers are *strangers*, and have the limits below.
+// In a mesh without keys anybody may subscribe; with keys, only holders of the mesh's secret. libzmq's high-water mark
+// is off because it would drop a follower's publications. The core bounds what is queued for a follower. All other
+// subscribers are *strangers*, and have the limits below.
 #pragma once
 
 #include <poll.h>
@@ -42,12 +43,14 @@ class StreamPort {
     // Accepts connections and reads their subscriptions. Call it when one of the descriptors is readable.
     void maintain(const OnSubscription& on_subscription);
     void add_fds(std::vector<pollfd>& fds) const;
+    PortStatistics statistics() const { return xpub_.statistics(); }
 
   private:
     void on_notice(const zmq::message_t& notice, const OnSubscription& on_subscription);
 
     const HostPort address_;
     ListeningSocket xpub_;
+    const std::vector<int> event_fds_ = xpub_.event_fds();
     std::map<Buffer, ConnectionNumber> followers_;  // by ticket topic
     std::deque<ConnectionNumber> strangers_;        // oldest first; some may have closed
 };

@@ -33,6 +33,7 @@ class StreamTransport {
     bool needs_turn() { return std::exchange(has_told_core_, false) || subscriptions_.may_have_input(); }
     // Adds the stream's traffic to that of the peer port. A publication counts once.
     void count(PeerTransport::Statistics& statistics) const;
+    PortStatistics port_statistics() const { return port_ ? port_->statistics() : PortStatistics{}; }
     // For receiving.
     StreamSubscriptions& subscriptions() { return subscriptions_; }
 

@@ -22,7 +22,7 @@ struct ListenerWorld {
     ListenerWorld() {
         options.listen = {"127.0.0.1", 0};
         options.linger_ms = 0;
-        options.curve = test_keys(GENERATE(false, true));
+        options.security.keys = test_keys(GENERATE(false, true));
     }
     std::shared_ptr<ClientListener> open() const { return open_with_own_network<ClientListener>(options); }
 
@@ -64,7 +64,7 @@ Send answer_to(const ConnectionId& to, std::string_view header, const std::vecto
 
 TEST_CASE_METHOD(ListenerWorld, "a client with many large messages under way never waits for a queue that is empty", "[client_listener]") {
     const auto listener = open();
-    ZmqPeer peer(listener->address(), "", options.curve);
+    ZmqPeer peer(listener->address(), "", options.security.keys);
     const std::string large(64 << 10, 'x');
     ConnectionId from;
     InboundMessage* message = nullptr;
@@ -78,7 +78,7 @@ TEST_CASE_METHOD(ListenerWorld, "a client with many large messages under way nev
 
 TEST_CASE_METHOD(ListenerWorld, "a message arrives with its frames and is answered with bodies", "[client_listener]") {
     const auto listener = open();
-    ZmqPeer peer(listener->address(), "", options.curve);
+    ZmqPeer peer(listener->address(), "", options.security.keys);
     const std::string large(100'000, 'x');
     peer.send({"header", large, ""});
     ConnectionId from;
@@ -128,7 +128,7 @@ TEST_CASE_METHOD(ListenerWorld, "taken answers are reported, and so are those of
     std::size_t taken = 0;
     const auto count = [&](const ConnectionId&, std::size_t bytes) { taken += bytes; };
     {
-        ZmqPeer peer(listener->address(), "", options.curve);
+        ZmqPeer peer(listener->address(), "", options.security.keys);
         peer.send({"hello"});
         ConnectionId from;
         InboundMessage* message = nullptr;
@@ -150,7 +150,7 @@ TEST_CASE_METHOD(ListenerWorld, "taken answers are reported, and so are those of
 
 TEST_CASE_METHOD(ListenerWorld, "a message with too many frames is dropped whole", "[client_listener]") {
     const auto listener = open();
-    ZmqPeer peer(listener->address(), "", options.curve);
+    ZmqPeer peer(listener->address(), "", options.security.keys);
     peer.send(std::vector<std::string>(limits::kMaxFramesPerMessage + 1, "x"));
     peer.send(std::vector<std::string>(1'000, "x"));
     peer.send(std::vector<std::string>(limits::kMaxFramesPerMessage, "y"));
@@ -167,15 +167,15 @@ TEST_CASE_METHOD(ListenerWorld, "above the limit new clients wait, and existing 
     const auto listener = open();
     ConnectionId from;
     InboundMessage* message = nullptr;
-    ZmqPeer first(listener->address(), "", options.curve);
+    ZmqPeer first(listener->address(), "", options.security.keys);
     first.send({"1"});
     REQUIRE(receive(*listener, from, message));
-    auto second = std::make_unique<ZmqPeer>(listener->address(), "", options.curve);
+    auto second = std::make_unique<ZmqPeer>(listener->address(), "", options.security.keys);
     second->send({"2"});
     REQUIRE(receive(*listener, from, message));
     REQUIRE(wait_for(*listener, [&] { return listener->statistics().incoming.is_holding; }));
 
-    ZmqPeer third(listener->address(), "", options.curve);
+    ZmqPeer third(listener->address(), "", options.security.keys);
     third.send({"3"});
     first.send({"1 again"});
     REQUIRE(receive(*listener, from, message));
@@ -202,12 +202,12 @@ TEST_CASE_METHOD(ListenerWorld, "a client that stops in the handshake is dropped
 
 TEST_CASE_METHOD(ListenerWorld, "a second client with the same identity takes nobody's place", "[client_listener]") {
     const auto listener = open();
-    ZmqPeer owner(listener->address(), "me", options.curve);
+    ZmqPeer owner(listener->address(), "me", options.security.keys);
     owner.send({"owner"});
     ConnectionId from;
     InboundMessage* message = nullptr;
     REQUIRE(receive(*listener, from, message));
-    ZmqPeer twin(listener->address(), "me", options.curve);
+    ZmqPeer twin(listener->address(), "me", options.security.keys);
     twin.send({"twin"});
     ConnectionId other;
     REQUIRE(receive(*listener, other, message));
@@ -219,7 +219,7 @@ TEST_CASE_METHOD(ListenerWorld, "a second client with the same identity takes no
 
 TEST_CASE_METHOD(ListenerWorld, "a frame above the limit ends its connection only", "[client_listener]") {
     const auto listener = open();
-    ZmqPeer polite(listener->address(), "", options.curve), rude(listener->address(), "", options.curve);
+    ZmqPeer polite(listener->address(), "", options.security.keys), rude(listener->address(), "", options.security.keys);
     rude.send({std::string(limits::kMaxFrameBytes + 1, 'x')});
     CHECK(wait_for(*listener, [&] { return listener->statistics().incoming.accepted >= 3; }));  // it came again
     polite.send({"hello"});
@@ -231,7 +231,7 @@ TEST_CASE_METHOD(ListenerWorld, "a frame above the limit ends its connection onl
 
 TEST_CASE_METHOD(ListenerWorld, "a client of large messages does not stall one of small messages", "[client_listener]") {
     const auto listener = open();
-    ZmqPeer small(listener->address(), "", options.curve), large(listener->address(), "", options.curve);
+    ZmqPeer small(listener->address(), "", options.security.keys), large(listener->address(), "", options.security.keys);
     ConnectionId from;
     InboundMessage* message = nullptr;
     for (int round = 0; round < 3; ++round) {

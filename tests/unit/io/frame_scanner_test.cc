@@ -51,12 +51,11 @@ TEST_CASE("frames above their limits are rejected by their headers", "[frame_sca
 }
 
 TEST_CASE("CURVE has two handshake commands and larger frames", "[frame_scanner]") {
-    const FrameRules curve{.is_encrypted = true};
-    const std::string hello = zmtp::greeting(3) + zmtp::frame(200, zmtp::kCommand);
+    const std::string hello = zmtp::greeting_for("CURVE") + zmtp::frame(200, zmtp::kCommand);
     const std::string handshake = hello + zmtp::frame(300, zmtp::kCommand);
-    CHECK(violates(hello + zmtp::long_header(FrameScanner::kMaxCommandBytes + 1), curve));
-    CHECK_FALSE(violates(handshake + zmtp::long_header(limits::kMaxFrameBytes + kCurveOverheadBytes), curve));
-    CHECK(violates(handshake + zmtp::long_header(limits::kMaxFrameBytes + kCurveOverheadBytes + 1), curve));
+    CHECK(violates(hello + zmtp::long_header(FrameScanner::kMaxCommandBytes + 1)));
+    CHECK_FALSE(violates(handshake + zmtp::long_header(limits::kMaxFrameBytes + kCurveOverheadBytes)));
+    CHECK(violates(handshake + zmtp::long_header(limits::kMaxFrameBytes + kCurveOverheadBytes + 1)));
 }
 
 TEST_CASE("what libzmq would read as ZMTP 1 is rejected", "[frame_scanner]") {

@@ -22,7 +22,7 @@ namespace {
 
 struct GateWorld {
     GateWorld() {
-        options.curve = test_keys(GENERATE(false, true));
+        options.security.keys = test_keys(GENERATE(false, true));
         options.gate.limits.message_cost = message_cost(1u << 20, limits::kMaxFramesPerMessage);
         options.gate.limits.queued_cost = 256u << 10;
     }
@@ -31,7 +31,7 @@ struct GateWorld {
         auto listener = Listener::open({"127.0.0.1", 0}, 16);
         REQUIRE(listener.ok());
         address = listener->address();
-        gated.emplace(network, context, type, options);
+        gated.emplace(network, context, type, options, Admission{.zap = &zap});
         gated->listen(std::move(listener).value());
     }
 
@@ -50,11 +50,11 @@ struct GateWorld {
     zmq::socket_t remote(zmq::socket_type type, bool binds) {
         zmq::socket_t socket(remote_context, type);
         socket.set(zmq::sockopt::linger, 0);
-        if (options.curve) {
-            socket.set(zmq::sockopt::curve_secretkey, options.curve->secret_key);
-            socket.set(zmq::sockopt::curve_publickey, options.curve->public_key);
+        if (options.security.keys) {
+            socket.set(zmq::sockopt::curve_secretkey, zmq::buffer(options.security.keys->secret_key));
+            socket.set(zmq::sockopt::curve_publickey, zmq::buffer(options.security.keys->public_key));
             if (binds) socket.set(zmq::sockopt::curve_server, true);
-            if (!binds) socket.set(zmq::sockopt::curve_serverkey, options.curve->public_key);
+            if (!binds) socket.set(zmq::sockopt::curve_serverkey, zmq::buffer(options.security.keys->public_key));
         }
         return socket;
     }
@@ -64,6 +64,7 @@ struct GateWorld {
     GatedSocketOptions options;
     NetworkThread network;
     zmq::context_t context;
+    ZapHandler zap{context};
     zmq::context_t remote_context;
     std::optional<ListeningSocket> gated;
     HostPort address;
@@ -85,7 +86,7 @@ std::vector<std::string> random_frames() {
 
 TEST_CASE_METHOD(GateWorld, "a message larger than the queue passes, and one above the limit does not", "[gate]") {
     listen(zmq::socket_type::router);
-    ZmqPeer peer(address, "", options.curve);
+    ZmqPeer peer(address, "", options.security.keys);
     const std::string frame(100'000, 'x');
     peer.send(std::vector(10, frame));
     REQUIRE(receive());

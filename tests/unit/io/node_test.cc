@@ -18,7 +18,7 @@ namespace {
 class NodeOnThread {
   public:
     NodeOnThread(const std::string& name, const std::optional<CurveKeys>& keys, const NodeOnThread* member = nullptr)
-        : node_({config_of(name, member), keys, {}}) {
+        : node_({config_of(name, keys, member), {}}) {
         const Status status = node_.open();
         INFO(status.message);
         REQUIRE(status.ok());
@@ -37,13 +37,16 @@ class NodeOnThread {
     }
 
   private:
-    NodeConfig config_of(const std::string& name, const NodeOnThread* member) const {
+    NodeConfig config_of(const std::string& name, const std::optional<CurveKeys>& keys,
+                         const NodeOnThread* member) const {
         NodeConfig config;
         config.data_directory = directory_.path() + "/data";
         config.name = name;
         config.listen = {"127.0.0.1", 0};
         config.peer_listen = config.stream_listen = config.listen;
         config.http = false;
+        config.security.keys = keys;
+        if (keys) config.admin_keys = {keys->public_key};  // the test's clients use the same pair
         config.segment_bytes = 8u << 20;
         // A joining node looks for the member's peer port one above the address that it is given.
         if (member != nullptr) config.join = {{"127.0.0.1", static_cast<std::uint16_t>(member->peers_.port - 1)}};

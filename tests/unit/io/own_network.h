@@ -35,7 +35,8 @@ inline std::optional<CurveKeys> test_keys(bool is_encrypted) {
     std::array<char, 41> public_key{};
     std::array<char, 41> secret_key{};
     REQUIRE(zmq_curve_keypair(public_key.data(), secret_key.data()) == 0);
-    return CurveKeys{public_key.data(), secret_key.data()};
+    return CurveKeys{key_from_z85(public_key.data()).value_or(CurveKey{}),
+                     key_from_z85(secret_key.data()).value_or(CurveKey{})};
 }
 
 // Calls `step` until it returns true, or for 30 seconds. Waits on the socket's descriptors in between.

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "node/io/config/config_values.h"
-#include "node/io/zmq/curve_keys.h"
+#include "node/io/config/socket_security.h"
 
 namespace sedge::node {
 

@@ -22,6 +22,8 @@ inline std::string frame(std::size_t body_bytes, int flags = 0) {
 // Revision 1 is version 2.
 inline std::string greeting(char revision) { return "\xff" + std::string(8, '\0') + "\x7f" + revision + std::string(revision == 1 ? 1 : 53, '\0'); }
 
+inline std::string greeting_for(const std::string& mechanism) { return greeting(3).replace(12, mechanism.size(), mechanism); }
+
 inline std::string handshake(char revision = 3) { return greeting(revision) + (revision == 1 ? frame(0) : frame(41, kCommand)); }
 
 }  // namespace sedge::zmtp

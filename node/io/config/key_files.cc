@@ -1,0 +1,83 @@
+#include "node/io/config/key_files.h"
+
+#include <sys/stat.h>
+#include <zmq.h>
+
+#include <array>
+#include <cerrno>
+#include <cstdio>
+#include <cstring>
+#include <memory>
+#include <string_view>
+
+#include "node/io/config/config_values.h"
+#include "schema/certificate.h"
+
+namespace sedge::node {
+namespace {
+
+struct KeyFile {
+    Certificate certificate;
+    std::uint32_t mode = 0;
+};
+
+// Z85 has '/' and '.' too, so only the usual ending tells a path of 40 characters from a key.
+bool may_hold_key(std::string_view path) {
+    if (path.ends_with(".key") || path.ends_with(".key_secret")) return false;
+    return key_from_z85(path).has_value() || path.find("secret-key") != std::string_view::npos;
+}
+
+Status unreadable_key_file(const std::string& path, int error) {
+    if (may_hold_key(path)) return invalid_config("there is no such file; give the path of a key file, not the key");
+    const char* advice = error == ENOENT ? "; `sedge security init DIR` writes the key files" : "";
+    return invalid_config(path + ": cannot be read: " + std::strerror(error) + advice);
+}
+
+Result<KeyFile> read_key_file(const std::string& path) {
+    const std::unique_ptr<std::FILE, int (*)(std::FILE*)> file(std::fopen(path.c_str(), "rbe"), std::fclose);
+    struct stat facts {};
+    if (!file || ::fstat(::fileno(file.get()), &facts) != 0) return unreadable_key_file(path, errno);
+    if (S_ISDIR(facts.st_mode)) return invalid_config(path + ": is a directory; name the key file in it");
+    std::string bytes(kMaxCertificateBytes + 1, '\0');
+    bytes.resize(std::fread(bytes.data(), 1, bytes.size(), file.get()));
+    if (std::ferror(file.get()) != 0) return unreadable_key_file(path, errno);
+    const auto certificate = parse_certificate(bytes, path);
+    if (!certificate.ok()) return certificate.status();
+    return KeyFile{*certificate, facts.st_mode};
+}
+
+// systemd grants a service its credentials through an ACL, whose mask appears as the group's permission.
+std::uint32_t effective_mode(std::string_view path, std::uint32_t mode) {
+    return path.starts_with("/run/credentials/") ? mode & ~std::uint32_t{S_IRGRP} : mode;
+}
+
+bool is_key_pair(const CurveKeys& keys) {
+    std::array<char, kZ85KeyLength + 1> derived{};
+    return zmq_curve_public(derived.data(), to_z85(keys.secret_key).c_str()) == 0 &&
+           key_from_z85(derived.data()) == keys.public_key;
+}
+
+}  // namespace
+
+Result<CurveKeys> read_secret_file(const std::string& path) {
+    const auto file = read_key_file(path);
+    if (!file.ok()) return file.status();
+    const Certificate& certificate = file->certificate;
+    if (!certificate.secret_key)
+        return invalid_config(path + ": has only a public key; this option takes a secret file, NAME.key_secret");
+    if (auto status = check_secret_mode(effective_mode(path, file->mode), path); !status.ok()) return status;
+    const CurveKeys keys{certificate.public_key, *certificate.secret_key};
+    if (!is_key_pair(keys))
+        return invalid_config(path + ": its public key does not belong to its secret key; copy the file again");
+    return keys;
+}
+
+Result<CurveKey> read_public_file(const std::string& path) {
+    const auto file = read_key_file(path);
+    if (!file.ok()) return file.status();
+    if (file->certificate.secret_key)
+        return invalid_config(path + ": has a secret key; this option takes a public file, NAME.key");
+    return file->certificate.public_key;
+}
+
+}  // namespace sedge::node
