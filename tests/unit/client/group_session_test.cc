@@ -64,6 +64,15 @@ TEST_CASE("a member that was put out owns nothing, and joins under another name"
     CHECK(again->member != late->member);
 }
 
+TEST_CASE("a refused heartbeat is not repeated until the application has seen the refusal", "[group_session]") {
+    GroupSession member = session();
+    member.on_answer(1'000, *member.next(1'000), {ErrorCode::not_authorized, "no"}, {});
+    CHECK_FALSE(member.next(9'000));
+    CHECK(member.take_refusal().code == ErrorCode::not_authorized);
+    CHECK(member.take_refusal().ok());
+    CHECK(member.next(9'000));
+}
+
 TEST_CASE("a heartbeat that fails is sent again, and ends nothing by itself", "[group_session]") {
     GroupSession member = session();
     member.on_answer(1'000, *member.next(1'000), {}, told(1, 1));
