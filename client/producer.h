@@ -44,7 +44,7 @@ struct ProducerOptions {
     std::size_t batches_in_flight = 5;  // per partition, at most 5
     // Without it a record may be stored twice after a lost answer; then one batch is in flight, to keep the order.
     bool idempotent = true;                // not with Acks::none
-    std::shared_ptr<Partitioner> partitioner;  // null: make_key_hash_partitioner()
+    std::shared_ptr<Partitioner> partitioner{};  // null: make_key_hash_partitioner()
 };
 
 // Views only: the producer has copied what it needs when send() returns.
