@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <string>
+#include <string_view>
 #include <variant>
 #include <vector>
 
@@ -14,6 +15,9 @@ namespace sedge::node {
 
 using RegisterKey = std::string;
 using RegisterValue = Buffer;  // empty: never set
+
+// The keys of the users' registers begin so. Their updates revoke access, so they spread faster than others.
+inline constexpr std::string_view kUserRegisterPrefix = "user/";
 
 struct Prepare {
     RegisterKey key;

@@ -11,6 +11,9 @@ using namespace register_limits;
 
 namespace {
 
+constexpr std::size_t kSummaryHashBytes = sizeof(std::uint64_t);
+constexpr std::size_t kRelayNodes = 3;
+
 // Of an acceptor's record: two ballots beside them.
 std::uint64_t stored_bytes(const RegisterKey& key, const ChosenValue& chosen) {
     constexpr std::uint64_t kBallotsBytes = 64;
@@ -22,8 +25,12 @@ std::uint64_t stored_bytes(const RegisterKey& key, const ChosenValue& chosen) {
 void Registers::State::know(const RegisterKey& key, const ChosenValue& chosen) {
     const auto [at, is_new] = known.try_emplace(key);
     ChosenValue& now = at->second;
-    if (!is_new) known_digest.remove(as_bytes(key), {now.ballot.counter, now.ballot.proposer.value, now.ballot.nonce});
-    known_digest.add(as_bytes(key), {chosen.ballot.counter, chosen.ballot.proposer.value, chosen.ballot.nonce});
+    const auto update = [&, was_known = !is_new](SetDigest& digest) {
+        if (was_known) digest.remove(as_bytes(key), {now.ballot.counter, now.ballot.proposer.value, now.ballot.nonce});
+        digest.add(as_bytes(key), {chosen.ballot.counter, chosen.ballot.proposer.value, chosen.ballot.nonce});
+    };
+    update(known_digest);
+    if (key.starts_with(kUserRegisterPrefix)) update(users_digest);
     if (!now.value.empty()) known_bytes -= stored_bytes(key, now);
     known_bytes += stored_bytes(key, chosen);
     now = chosen;
@@ -38,6 +45,7 @@ bool Registers::State::learn(std::uint64_t now_ms, const RegisterKey& key, const
         return false;
     }
     const bool is_same_value = found != known.end() && found->second.value == chosen.value;
+    const bool changes_user = found != known.end() && !is_same_value && key.starts_with(kUserRegisterPrefix);
     if (found == known.end() && known.size() >= options.max_keys && key != kVotersKey) return false;
     know(key, chosen);
     counter = std::max(counter, chosen.ballot.counter);
@@ -51,7 +59,15 @@ bool Registers::State::learn(std::uint64_t now_ms, const RegisterKey& key, const
     // A read that chose the same value again is no news to anybody.
     if (tell && !is_same_value)
         for (const NodeId other : others) send_news(other, {{key, chosen}});
+    if (!tell && changes_user) relay(key, chosen);
     return true;
+}
+
+// The proposer may not reach every node, and a revocation must not wait for the periodic comparison. Each node passes the
+// update on to the nodes that follow it in the order of their ids.
+void Registers::State::relay(const RegisterKey& key, const ChosenValue& chosen) {
+    const auto first = static_cast<std::size_t>(std::ranges::count_if(others, [this](NodeId each) { return each < options.self; }));
+    for (std::size_t i = 0; i < std::min(kRelayNodes, others.size()); ++i) send_news(others[(first + i) % others.size()], {{key, chosen}});
 }
 
 void Registers::State::on_voters(std::uint64_t now_ms) {
@@ -98,16 +114,17 @@ void Registers::State::send_digest(NodeId to, const RegisterKey& first, const Re
     send(to, PeerKind::register_digest, std::move(payload));
 }
 
-void Registers::ask_for_news(NodeId whom) {
+void Registers::ask_for_news(NodeId whom) { state_->send_digests(whom, {}, {}); }
+
+void Registers::State::send_digests(NodeId to, RegisterKey first, const RegisterKey& last) {
     constexpr auto kPage = static_cast<std::ptrdiff_t>(kDigestKeys);
-    const auto& known = state_->known;
-    RegisterKey first;
-    for (auto last = known.begin(); std::distance(last, known.end()) > kPage;) {
-        std::advance(last, kPage - 1);
-        state_->send_digest(whom, first, last->first, true);
-        first = last->first;  // again, so that nothing lies between two pages
+    const auto end = last.empty() ? known.end() : known.upper_bound(last);
+    for (auto page_end = known.lower_bound(first); std::distance(page_end, end) > kPage;) {
+        std::advance(page_end, kPage - 1);
+        send_digest(to, first, page_end->first, true);
+        first = page_end->first;  // again, so that nothing lies between two pages
     }
-    state_->send_digest(whom, first, {}, true);
+    send_digest(to, first, last, true);
 }
 
 void Registers::State::on_digest(NodeId from, const RegisterDigest& digest) {
@@ -136,8 +153,21 @@ void Registers::State::tick_digest(std::uint64_t now_ms) {
     if (others.empty()) return;
     const NodeId to = others[random.below(others.size())];
     if (!sends_summaries) return send_next_digest(to);
-    const SharedBytes summary = encode_number(known_digest.value());
-    send(to, PeerKind::register_summary, Buffer(summary.view().begin(), summary.view().end()));
+    Buffer summary(users_digest.value() == 0 ? kSummaryHashBytes : 2 * kSummaryHashBytes);
+    store_le<std::uint64_t>(summary, 0, known_digest.value());
+    if (summary.size() > kSummaryHashBytes) store_le<std::uint64_t>(summary, kSummaryHashBytes, users_digest.value());
+    send(to, PeerKind::register_summary, std::move(summary));
+}
+
+// One summary leads to the comparison of one page, so a large mesh takes minutes to compare all. The users have a hash of their
+// own, and are all compared at once.
+bool Registers::State::on_summary(NodeId from, ByteView summary) {
+    if (summary.size() != kSummaryHashBytes && summary.size() != 2 * kSummaryHashBytes) return false;
+    if (load_le<std::uint64_t>(summary, 0) != known_digest.value()) send_next_digest(from);
+    const std::uint64_t users = summary.size() > kSummaryHashBytes ? load_le<std::uint64_t>(summary, kSummaryHashBytes) : 0;
+    const RegisterKey prefix(kUserRegisterPrefix);
+    if (users != users_digest.value()) send_digests(from, prefix, prefix + '\x7f');
+    return true;
 }
 
 void Registers::send_summaries() { state_->sends_summaries = true; }

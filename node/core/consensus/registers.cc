@@ -312,11 +312,7 @@ bool Registers::on_message(std::uint64_t now_ms, NodeId from, PeerKind kind, Byt
             if (digest) s.on_digest(from, *digest);
             return digest.has_value();
         }
-        case PeerKind::register_summary: {
-            const auto summary = decode_number(payload);
-            if (summary && *summary != s.known_digest.value()) s.send_next_digest(from);
-            return summary.has_value();
-        }
+        case PeerKind::register_summary: return s.on_summary(from, payload);
         case PeerKind::vote_request: {
             const auto request = decode_vote_request(payload);
             if (request) s.on_vote_request(from, *request);

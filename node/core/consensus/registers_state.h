@@ -76,6 +76,10 @@ struct Registers::State {
     void on_voters(std::uint64_t now_ms);
     void send_news(NodeId to, const RegisterNews& news);
     void send_digest(NodeId to, const RegisterKey& first, const RegisterKey& last, bool wants_answer);
+    // As many digests as the keys from `first` to `last` need. An empty `last` stands for the end.
+    void send_digests(NodeId to, RegisterKey first, const RegisterKey& last);
+    void relay(const RegisterKey& key, const ChosenValue& chosen);
+    bool on_summary(NodeId from, ByteView summary);
     void on_digest(NodeId from, const RegisterDigest& digest);
     void tick_digest(std::uint64_t now_ms);
     void send_next_digest(NodeId to);
@@ -118,6 +122,7 @@ struct Registers::State {
     std::map<RegisterKey, ChosenValue, std::less<>> known;
     std::uint64_t known_bytes = 0;  // as entries of the journal; only know() changes both
     SetDigest known_digest;         // of the keys and ballots in `known`
+    SetDigest users_digest;         // the same for the users' registers alone
     bool sends_summaries = false;
     std::vector<std::pair<RegisterKey, ChosenValue>> news;
     std::map<RegisterKey, std::deque<Job>, std::less<>> queued;

@@ -35,7 +35,7 @@ enum class PeerKind : std::uint8_t {
     clock = 13,            // the sender's wall clock in ms, see log_entries.h for the number
     log_question = 20,     // recover_messages.h: what is there of a partition?
     log_state = 21,        // recover_messages.h
-    register_summary = 30,    // the SetDigest of all register ballots that the sender knows, as a number; feature level 2
+    register_summary = 30,    // the SetDigest of all register ballots that the sender knows, as a number, and if there are users, that of theirs; feature level 2
     replica_heartbeat = 31,   // replica_heartbeats.h; feature level 2
     heartbeat_mismatch = 32,  // replica_heartbeats.h; feature level 2
     repair_request = 50,   // repair_messages.h; feature level 2
