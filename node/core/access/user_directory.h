@@ -1,40 +1,77 @@
-// Tells who holds a key and what a principal may do.
+// The users as this node knows them now: who holds a key, and what a principal may do.
+//
+// Updates of different users arrive in any order, so for a moment two users may seem to have one key. The key then
+// authenticates neither.
 #pragma once
 
-#include <algorithm>
+#include <cstdint>
+#include <map>
 #include <optional>
+#include <set>
+#include <string>
 #include <string_view>
+#include <unordered_map>
+#include <utility>
 
+#include "node/core/access/user_record.h"
 #include "node/core/base/options.h"
 #include "node/core/base/principal.h"
 
 namespace sedge::node {
 
+// What logs and messages call the principals that are not users. No user may have these names.
+inline constexpr std::string_view kAnonymousName = "anonymous", kNodePrincipalName = "node";
+
 class UserDirectory {
   public:
+    using Users = std::map<std::string, User, std::less<>>;
+
     explicit UserDirectory(const SecurityOptions& security) : security_(security) {}
 
-    std::optional<Principal> authenticate(const PublicKey& key) const {
-        if (std::ranges::count(security_.admin_keys, key) == 0) return std::nullopt;
-        return Principal{Principal::Kind::admin};
+    // Adds, replaces or (with nullopt) removes a user.
+    void update(std::string_view name, std::optional<User> user);
+    // Changes with each update that changes anything.
+    std::uint64_t version() const { return version_; }
+    // The principals that have lost their key or a permission since the last call.
+    std::set<Principal> take_revoked() { return std::exchange(revoked_, {}); }
+
+    const Users& all() const { return users_; }
+    // True if the key is the admin's or the mesh's.
+    bool is_reserved(const PublicKey& key) const;
+
+    std::optional<Principal> authenticate(const PublicKey& key) const;
+    bool is_valid(const Principal& principal) const;
+    // Empty for a user that is no longer valid.
+    std::string_view name_of(const Principal& principal) const;
+    Quota quota_of(const Principal& principal) const;
+
+    // True for the admin, and for every client of a node without keys.
+    bool is_superuser(const Principal& principal) const {
+        return principal.kind == Principal::Kind::admin ||
+               (principal.kind == Principal::Kind::anonymous && !security_.has_keys);
     }
-    bool is_valid(const Principal& principal) const {
-        if (principal.kind == Principal::Kind::anonymous) return !security_.has_keys || security_.allows_plain;
-        return principal.kind != Principal::Kind::user;
+    // True if the principal may do everything with all topics and groups.
+    bool is_unrestricted(const Principal& principal) const {
+        return is_superuser(principal) || (principal.kind == Principal::Kind::anonymous && security_.allows_plain);
     }
-    std::string_view name_of(const Principal& principal) const {
-        if (principal.kind == Principal::Kind::anonymous) return "anonymous";
-        if (principal.kind == Principal::Kind::node) return "node";
-        return principal.kind == Principal::Kind::admin ? kAdminName : "";
-    }
-    Quota quota_of(const Principal&) const { return {}; }
-    bool allows(const Principal& principal, Operation, ResourceKind, std::string_view) const {
-        return is_valid(principal);
-    }
-    std::uint64_t version() const { return 0; }
+    // Without an operation: true if the principal has any permission on the resource.
+    bool allows(const Principal& principal, std::optional<Operation> operation, ResourceKind resource,
+                std::string_view name) const;
 
   private:
+    using Entry = Users::value_type;
+
+    const Entry* find(const Principal& principal) const;
+    void index(const Entry& entry);
+    void unindex(const Entry& entry);
+
     const SecurityOptions& security_;
+    Users users_;
+    // The users that have a key.
+    std::multimap<PublicKey, const Entry*> by_key_;
+    std::unordered_map<std::uint64_t, const Entry*> by_credential_;  // looked up, never iterated
+    std::uint64_t version_ = 0;
+    std::set<Principal> revoked_;
 };
 
 }  // namespace sedge::node

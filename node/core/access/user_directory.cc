@@ -1,0 +1,95 @@
+#include "node/core/access/user_directory.h"
+
+#include <algorithm>
+
+#include "schema/request.h"
+
+namespace sedge::node {
+namespace {
+
+bool takes_access_away(const User& before, const std::optional<User>& after) {
+    return !after || after->credential != before.credential ||
+           !std::ranges::includes(after->permissions, before.permissions);
+}
+
+}  // namespace
+
+void UserDirectory::update(std::string_view name, std::optional<User> user) {
+    const auto known = users_.find(name);
+    if (known == users_.end() ? !user : user == known->second) return;
+    ++version_;
+    if (known != users_.end()) {
+        if (takes_access_away(known->second, user)) revoked_.insert({Principal::Kind::user, known->second.credential});
+        unindex(*known);
+        users_.erase(known);
+    }
+    if (user) index(*users_.emplace(name, std::move(*user)).first);
+}
+
+void UserDirectory::index(const Entry& entry) {
+    const User& user = entry.second;
+    if (user.key && by_credential_.emplace(user.credential, &entry).second) by_key_.emplace(*user.key, &entry);
+}
+
+void UserDirectory::unindex(const Entry& entry) {
+    const User& user = entry.second;
+    if (!user.key) return;
+    const auto [first, last] = by_key_.equal_range(*user.key);
+    const auto indexed = std::find_if(first, last, [&](const auto& each) { return each.second == &entry; });
+    if (indexed == last) return;
+    by_key_.erase(indexed);
+    by_credential_.erase(user.credential);
+}
+
+bool UserDirectory::is_reserved(const PublicKey& key) const {
+    return std::ranges::count(security_.admin_keys, key) + std::ranges::count(security_.mesh_keys, key) > 0;
+}
+
+std::optional<Principal> UserDirectory::authenticate(const PublicKey& key) const {
+    if (std::ranges::count(security_.admin_keys, key) > 0) return Principal{Principal::Kind::admin};
+    // A user may have got the mesh's key before the nodes had it.
+    if (is_reserved(key) || by_key_.count(key) != 1) return std::nullopt;
+    return Principal{Principal::Kind::user, by_key_.find(key)->second->second.credential};
+}
+
+const UserDirectory::Entry* UserDirectory::find(const Principal& principal) const {
+    if (principal.kind != Principal::Kind::user) return nullptr;
+    const auto found = by_credential_.find(principal.credential);
+    return found == by_credential_.end() ? nullptr : found->second;
+}
+
+bool UserDirectory::is_valid(const Principal& principal) const {
+    return is_unrestricted(principal) || principal.kind == Principal::Kind::node || find(principal) != nullptr;
+}
+
+std::string_view UserDirectory::name_of(const Principal& principal) const {
+    switch (principal.kind) {
+        case Principal::Kind::anonymous: return kAnonymousName;
+        case Principal::Kind::admin: return kAdminName;
+        case Principal::Kind::node: return kNodePrincipalName;
+        case Principal::Kind::user: break;
+    }
+    const Entry* entry = find(principal);
+    return entry == nullptr ? std::string_view() : entry->first;
+}
+
+Quota UserDirectory::quota_of(const Principal& principal) const {
+    const Entry* entry = find(principal);
+    return entry == nullptr ? Quota{} : entry->second.quota;
+}
+
+bool UserDirectory::allows(const Principal& principal, std::optional<Operation> operation, ResourceKind resource,
+                           std::string_view name) const {
+    if (is_unrestricted(principal)) return true;
+    // This topic holds the members and offsets of all groups.
+    if (resource == ResourceKind::topic && name == kGroupsTopic) return false;
+    if (principal.kind == Principal::Kind::node) return operation != Operation::manage;
+    const Entry* entry = find(principal);
+    return entry != nullptr && std::ranges::any_of(entry->second.permissions, [&](const Permission& granted) {
+               return granted.resource == resource &&
+                      (!operation || granted.operation == *operation || granted.operation == Operation::manage) &&
+                      pattern_matches(granted.pattern, name);
+           });
+}
+
+}  // namespace sedge::node

@@ -1,0 +1,40 @@
+// A validated request to change one user, and its effect on that user as a pure function.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "node/core/access/user_record.h"
+#include "schema/request.h"
+
+namespace sedge::node {
+
+struct UserEdit {
+    enum class Kind : std::uint8_t { add, alter, remove, add_permission, remove_permission };
+
+    Kind kind = Kind::add;
+    std::string user{};
+    // Of add and alter. An absent field is left as it is.
+    bool sets_key = false;
+    std::optional<PublicKey> key{};
+    std::optional<std::vector<ScramVerifier>> password{};
+    QuotaChange quota{};
+    // Of add_permission and remove_permission.
+    Permission permission{};
+};
+
+// Each returns bad_request if a field of the request is malformed.
+Result<UserEdit> user_edit_of(const AddUserRequest& request);
+Result<UserEdit> user_edit_of(const AlterUserRequest& request);
+Result<UserEdit> user_edit_of(const RemoveUserRequest& request);
+Result<UserEdit> user_edit_of(const AddPermissionRequest& request);
+Result<UserEdit> user_edit_of(const RemovePermissionRequest& request);
+
+// The user after the edit, where nullopt means that there is none. A new key gets `new_credential`.
+Result<std::optional<User>> apply_edit(const UserEdit& edit, const std::optional<User>& current,
+                                       std::uint64_t new_credential);
+
+Status unknown_user(std::string_view name);
+
+}  // namespace sedge::node

@@ -1,0 +1,127 @@
+#include "node/core/access/user_record.h"
+
+#include <algorithm>
+#include <cstring>
+
+#include "node/core/consensus/register_codec.h"
+#include "schema/access_codec.h"
+#include "schema/limits.h"
+#include "schema/z85.h"
+
+namespace sedge::node {
+namespace {
+
+constexpr std::string_view kKeyClaimPrefix = "user_key/";
+constexpr std::uint64_t kUserFormat = 1;
+constexpr std::uint32_t kRecordElements = 4, kUserElements = 5, kPermissionElements = 3, kClaimElements = 3;
+
+// The permissions are by far the largest part of a record.
+static_assert(2 * limits::kMaxPermissionsPerUser * limits::kMaxTopicNameBytes < register_limits::kMaxValueBytes);
+
+void write_stored_user(MsgpackWriter& writer, const User& user) {
+    writer.array(kUserElements);
+    user.key ? writer.bin(std::as_bytes(std::span(*user.key))) : writer.nil();
+    writer.uint(user.credential);
+    write_password(writer, user.password);
+    write_quota(writer, user.quota);
+    writer.array(static_cast<std::uint32_t>(user.permissions.size()));
+    for (const Permission& permission : user.permissions) {
+        writer.array(kPermissionElements);
+        writer.str(to_string(permission.operation));
+        writer.str(to_string(permission.resource));
+        writer.str(permission.pattern);
+    }
+}
+
+bool read_stored_key(MsgpackReader& reader, std::optional<PublicKey>& out) {
+    if (reader.nil()) return true;
+    const auto bytes = reader.bin();
+    if (!bytes || bytes->size() != sizeof(PublicKey)) return false;
+    std::memcpy(out.emplace().data(), bytes->data(), bytes->size());
+    return true;
+}
+
+bool read_stored_permissions(MsgpackReader& reader, std::vector<Permission>& out) {
+    std::uint32_t count = 0;
+    if (!reader.read_array(count) || count > limits::kMaxPermissionsPerUser) return false;
+    for (std::uint32_t i = 0; i < count; ++i) {
+        if (reader.array() != kPermissionElements) return false;
+        const auto operation = operation_from(reader.str().value_or(""));
+        const auto resource = resource_kind_from(reader.str().value_or(""));
+        const auto pattern = reader.str();
+        if (!operation || !resource || !pattern || !check_pattern(*pattern).ok()) return false;
+        out.push_back({*operation, *resource, std::string(*pattern)});
+    }
+    return std::ranges::adjacent_find(out, std::greater_equal<>()) == out.end();
+}
+
+bool read_stored_user(MsgpackReader& reader, User& out) {
+    std::uint32_t size = 0;
+    return reader.read_array(size) && size >= kUserElements && read_stored_key(reader, out.key) &&
+           reader.read_uint(out.credential) && out.key.has_value() == (out.credential != 0) &&
+           read_password(reader, out.password) && check_password(out.password).ok() && read_quota(reader, out.quota) &&
+           read_stored_permissions(reader, out.permissions) && reader.skip(size - kUserElements);
+}
+
+}  // namespace
+
+RegisterKey user_register(std::string_view name) { return RegisterKey(kUserRegisterPrefix).append(name); }
+
+RegisterKey key_claim_register(const PublicKey& key) { return RegisterKey(kKeyClaimPrefix).append(to_z85(key)); }
+
+std::optional<std::string_view> user_of_register(std::string_view key) {
+    if (!key.starts_with(kUserRegisterPrefix)) return std::nullopt;
+    key.remove_prefix(kUserRegisterPrefix.size());
+    return check_user_name(key).ok() ? std::optional(key) : std::nullopt;
+}
+
+RegisterValue encode_user_record(const UserRecord& record) {
+    RegisterValue value;
+    MsgpackWriter writer(value);
+    writer.array(kRecordElements);
+    writer.uint(kUserFormat);
+    writer.uint(record.revision);
+    writer.uint(record.change_id);
+    record.user ? write_stored_user(writer, *record.user) : writer.nil();
+    return value;
+}
+
+std::optional<UserRecord> decode_user_record(ByteView bytes) {
+    MsgpackReader reader(bytes);
+    UserRecord record;
+    std::uint32_t size = 0;
+    const bool is_valid = reader.read_array(size) && size >= kRecordElements && reader.uint() == kUserFormat &&
+                          reader.read_uint(record.revision) && reader.read_uint(record.change_id) &&
+                          (reader.nil() || read_stored_user(reader, record.user.emplace())) &&
+                          reader.skip(size - kRecordElements);
+    if (!is_valid) return std::nullopt;
+    return record;
+}
+
+RegisterValue encode_key_claim(const KeyClaim& claim) {
+    RegisterValue value;
+    MsgpackWriter writer(value);
+    writer.array(kClaimElements);
+    writer.uint(kUserFormat);
+    writer.str(claim.user);
+    writer.uint(claim.change_id);
+    return value;
+}
+
+std::optional<KeyClaim> decode_key_claim(ByteView bytes) {
+    MsgpackReader reader(bytes);
+    std::uint32_t size = 0;
+    std::string_view user;
+    std::uint64_t change_id = 0;
+    const bool is_valid = reader.read_array(size) && size >= kClaimElements && reader.uint() == kUserFormat &&
+                          reader.read_str(user) && check_user_name(user).ok() && reader.read_uint(change_id) &&
+                          reader.skip(size - kClaimElements);
+    if (!is_valid) return std::nullopt;
+    return KeyClaim{std::string(user), change_id};
+}
+
+UserInfo describe_user(std::string_view name, const User& user) {
+    return {std::string(name), user.key ? to_z85(*user.key) : "", !user.password.empty(), user.quota, user.permissions};
+}
+
+}  // namespace sedge::node

@@ -1,0 +1,53 @@
+// The registers that store users (docs/storage.md): one for each user name, and one for each key that a user has had.
+// Both need feature level 2.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "node/core/consensus/register_messages.h"
+#include "schema/access.h"
+
+namespace sedge::node {
+
+struct User {
+    std::optional<PublicKey> key{};
+    std::uint64_t credential = 0;  // see Principal; 0 without a key
+    std::vector<ScramVerifier> password{};
+    Quota quota{};
+    std::vector<Permission> permissions{};  // sorted, without duplicates
+    bool operator==(const User&) const = default;
+};
+
+// The value of a user's register. The default value stands for a register that was never written.
+struct UserRecord {
+    std::uint64_t revision = 0;   // counts the writes
+    std::uint64_t change_id = 0;  // random, so that a proposer recognises its own write
+    std::optional<User> user{};   // absent: removed, or never added
+    bool operator==(const UserRecord&) const = default;
+};
+
+// The value of a key's register: the only user that may have this key. See UserProposer.
+struct KeyClaim {
+    std::string user;
+    std::uint64_t change_id = 0;
+    bool operator==(const KeyClaim&) const = default;
+};
+
+RegisterKey user_register(std::string_view name);
+RegisterKey key_claim_register(const PublicKey& key);
+// The name in the key of a user's register; nullopt for any other register.
+std::optional<std::string_view> user_of_register(std::string_view key);
+
+RegisterValue encode_user_record(const UserRecord& record);
+RegisterValue encode_key_claim(const KeyClaim& claim);
+// nullopt if the bytes are empty or malformed. Elements that a later version appends are skipped.
+std::optional<UserRecord> decode_user_record(ByteView bytes);
+std::optional<KeyClaim> decode_key_claim(ByteView bytes);
+
+UserInfo describe_user(std::string_view name, const User& user);
+
+}  // namespace sedge::node
