@@ -62,5 +62,8 @@ inline constexpr std::uint64_t kVotersIntervalMs = 1'000;
 inline constexpr std::uint64_t kUnknownIsDeadMs = 10'000;  // this long after startup, an unknown node counts as dead
 inline constexpr std::size_t kMaxHeldVotes = 1'024;        // that wait for capacity on the disk
 inline constexpr std::size_t kMaxRegisterKeys = 200'000;
+// Each segment begins with a checkpoint of all partitions and all registers, those of deleted topics and users
+// included. Either may take a quarter of the segment.
+inline constexpr std::uint64_t kCheckpointShare = 4;
 
 }  // namespace sedge::node::mesh_limits

@@ -16,9 +16,7 @@ namespace {
 constexpr std::size_t kMaxDescriptionBytes =
     limits::kMaxTopicNameBytes + 512 + limits::kMaxNodes * (limits::kMaxNodeNameBytes + 2);
 
-// Each segment begins with a checkpoint of all partitions and all registers, those of deleted topics included. Either
-// may take a quarter of the segment.
-constexpr std::uint64_t kCheckpointShare = 4;
+using mesh_limits::kCheckpointShare;
 constexpr std::uint64_t kIdlePartitionCheckpointBytes = 640;
 
 std::size_t max_partitions(std::uint64_t segment_bytes) {

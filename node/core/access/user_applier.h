@@ -1,0 +1,44 @@
+// Keeps the UserDirectory equal to the users' registers, and has this node's acceptor store each value that it applies,
+// whether or not the node votes. A restarted node therefore knows its users before it reaches any peer, and takes no
+// older value from a peer that was away (see Registers::remember()).
+//
+// A voter's disk may also hold a value that was accepted but never chosen. So a restored value counts as unconfirmed
+// until the node learns the chosen one, and the node asks the voters if no peer reports it.
+#pragma once
+
+#include <cstdint>
+#include <set>
+
+#include "node/core/access/user_directory.h"
+#include "node/core/cluster/cluster.h"
+
+namespace sedge::node {
+
+class UserApplier {
+  public:
+    // Peers usually report the chosen values within this time.
+    static constexpr std::uint64_t kConfirmAfterMs = 5'000;
+    static constexpr std::size_t kMaxConfirming = 16;
+
+    UserApplier(UserDirectory& users, Cluster& cluster) : users_(users), cluster_(cluster) {}
+
+    // Restores the users from the acceptor's state.
+    void start(Now now);
+    // `key` is a user's register, and `value` is chosen.
+    void on_user_register(const RegisterKey& key, ByteView value);
+    void on_tick(Now now);
+    std::uint64_t next_tick_ms() const {
+        return unconfirmed_.empty() || confirming_ >= kMaxConfirming ? UINT64_MAX : confirm_from_ms_;
+    }
+
+  private:
+    void apply(const RegisterKey& key, ByteView value);
+
+    UserDirectory& users_;
+    Cluster& cluster_;
+    std::set<RegisterKey> unconfirmed_;  // without those that are being confirmed
+    std::size_t confirming_ = 0;
+    std::uint64_t confirm_from_ms_ = 0;
+};
+
+}  // namespace sedge::node

@@ -1,0 +1,120 @@
+#include "node/core/access/user_service.h"
+
+#include <utility>
+
+#include "node/core/base/errors.h"
+#include "node/core/base/mesh_limits.h"
+#include "schema/limits.h"
+
+namespace sedge::node {
+namespace {
+
+constexpr std::size_t kUserPageBytes = 1U << 20U;
+// A node that reaches no majority never finishes its startup, and then goes by the users that it has stored.
+constexpr std::uint64_t kLearnUsersMs = 3'000;
+
+// An upper bound for the user's size in a response.
+std::size_t listed_bytes(const User& user) {
+    constexpr std::size_t kUserBytes = 256, kPermissionBytes = 64;
+    std::size_t bytes = kUserBytes;
+    for (const Permission& permission : user.permissions) bytes += kPermissionBytes + permission.pattern.size();
+    return bytes;
+}
+
+}  // namespace
+
+UserService::UserService(const BrokerOptions& options, const Lifecycle& lifecycle, const UserDirectory& users,
+                         Responder& responder, WriteQueue& writes, const Cluster& cluster, const VoterManager& voters,
+                         UserProposer& proposer, LimitListener& limits)
+    : options_(options),
+      lifecycle_(lifecycle),
+      users_(users),
+      responder_(responder),
+      writes_(writes),
+      cluster_(cluster),
+      voters_(voters),
+      proposer_(proposer),
+      limits_(limits) {}
+
+void UserService::on_edit(Now now, const ConnectionId& from, std::uint64_t correlation_id, Result<UserEdit> edit) {
+    if (!edit.ok()) return responder_.reject(from, correlation_id, edit.status());
+    if (const std::optional<PublicKey>& key = edit->key; key && users_.is_reserved(*key)) {
+        return responder_.reject(
+            from, correlation_id,
+            {ErrorCode::invalid_config, "this is the key of the mesh or of its admin; a user needs a key of its own"});
+    }
+    Status status = check_mesh(now);
+    if (status.ok()) status = check_capacity(now, *edit);
+    if (!status.ok()) return responder_.reject(from, correlation_id, std::move(status));
+    proposer_.propose(now, from, correlation_id, std::move(edit).value());
+}
+
+Status UserService::check_mesh(Now now) const {
+    if (cluster_.feature_level() < kFeatureLevel2) {
+        for (const Member& each : cluster_.members()) {
+            // The facts of a member that this node has only heard of are still empty.
+            if (each.facts.version.empty() || feature_level_of(each) >= kFeatureLevel2) continue;
+            if (cluster_.is_replaced_by_namesake(each.id)) continue;
+            return {ErrorCode::invalid_config,
+                    "node '" + each.facts.name + "' is too old to store users; upgrade all nodes first"};
+        }
+    }
+    if (cluster_.has_majority(now)) return {};
+    return {ErrorCode::unconfirmed, "nothing was changed: " + voters_.advice_without_majority()};
+}
+
+// No limit stops a change that may take access away.
+Status UserService::check_capacity(Now now, const UserEdit& edit) {
+    const bool adds_user = edit.kind == UserEdit::Kind::add && !users_.all().contains(edit.user);
+    if (!adds_user && edit.kind != UserEdit::Kind::add_permission) return {};
+    Status status;
+    if (adds_user && users_.all().size() + proposer_.being_added() >= limits::kMaxUsers) {
+        status = {ErrorCode::invalid_config,
+                  "a mesh has at most " + std::to_string(limits::kMaxUsers) + " users; remove one first"};
+    } else if (cluster_.registers().is_full(cluster_.smallest_segment_bytes() / mesh_limits::kCheckpointShare)) {
+        status = {ErrorCode::invalid_config,
+                  "the space for users and topics is full; start the nodes with larger segments (--segment-bytes)"};
+    } else {
+        // On a full disk, the rest of the segment is kept for votes that matter more.
+        return writes_.ensure_capacity(now, kEmptyEntryBytes, RoomFor::records);
+    }
+    limits_.on_limit("users", status.message);
+    return status;
+}
+
+bool UserService::knows_users(Now now) const {
+    return cluster_.has_started() &&
+           (lifecycle_.knows_all_topics() || now.monotonic_ms >= lifecycle_.started_ms() + kLearnUsersMs);
+}
+
+void UserService::on_list(Now now, const ConnectionId& from, std::uint64_t correlation_id,
+                          const ListUsersRequest& request) {
+    const std::string_view only = users_.is_superuser(from.principal) ? request.user : users_.name_of(from.principal);
+    const auto found = users_.all().find(only);
+    if (found != users_.all().end()) {
+        ListUsersResponse response;
+        if (only > request.after) response.users.push_back(describe_user(only, found->second));
+        return responder_.respond(from, correlation_id, response);
+    }
+    if (!knows_users(now) && (!only.empty() || users_.all().empty())) {
+        return responder_.reject(
+            from, correlation_id,
+            {ErrorCode::not_leader, node_name(options_) + " may not know all users yet; try again"});
+    }
+    if (!only.empty()) return responder_.reject(from, correlation_id, unknown_user(only));
+    responder_.respond(from, correlation_id, page_after(request.after));
+}
+
+ListUsersResponse UserService::page_after(std::string_view after) const {
+    ListUsersResponse page;
+    std::size_t bytes = 0;
+    auto next = users_.all().upper_bound(after);
+    for (; next != users_.all().end() && bytes < kUserPageBytes; ++next) {
+        bytes += listed_bytes(next->second);
+        page.users.push_back(describe_user(next->first, next->second));
+    }
+    page.more = next != users_.all().end();
+    return page;
+}
+
+}  // namespace sedge::node

@@ -1,0 +1,40 @@
+// Serves the requests about users: lists them, and checks a change against the limits before UserProposer gets it.
+// The Authorizer has admitted these requests.
+#pragma once
+
+#include <cstdint>
+
+#include "node/core/access/user_proposer.h"
+#include "node/core/base/limit_listener.h"
+#include "node/core/cluster/voter_manager.h"
+
+namespace sedge::node {
+
+class UserService {
+  public:
+    UserService(const BrokerOptions& options, const Lifecycle& lifecycle, const UserDirectory& users,
+                Responder& responder, WriteQueue& writes, const Cluster& cluster, const VoterManager& voters,
+                UserProposer& proposer, LimitListener& limits);
+
+    void on_edit(Now now, const ConnectionId& from, std::uint64_t correlation_id, Result<UserEdit> edit);
+    void on_list(Now now, const ConnectionId& from, std::uint64_t correlation_id, const ListUsersRequest& request);
+    // False for the first moments after a start, when updates of users may still be on their way to this node.
+    bool knows_users(Now now) const;
+
+  private:
+    Status check_mesh(Now now) const;
+    Status check_capacity(Now now, const UserEdit& edit);
+    ListUsersResponse page_after(std::string_view after) const;
+
+    const BrokerOptions& options_;
+    const Lifecycle& lifecycle_;
+    const UserDirectory& users_;
+    Responder& responder_;
+    WriteQueue& writes_;
+    const Cluster& cluster_;
+    const VoterManager& voters_;
+    UserProposer& proposer_;
+    LimitListener& limits_;
+};
+
+}  // namespace sedge::node
