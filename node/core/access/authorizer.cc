@@ -1,0 +1,145 @@
+#include "node/core/access/authorizer.h"
+
+#include <utility>
+
+#include "node/core/base/overloaded.h"
+
+namespace sedge::node {
+namespace {
+
+// The first permission that a request needs and its sender lacks.
+class MissingPermission {
+  public:
+    using Missing = std::optional<Need>;
+
+    MissingPermission(const Authorizer& authorizer, const ConnectionId& from) : authorizer_(authorizer), from_(from) {}
+
+    Missing operator()(const ProduceRequest& request) const { return on_topic(Operation::write, request.topic); }
+    Missing operator()(const FetchRequest& request) const { return on_topic(Operation::read, request.topic); }
+    Missing operator()(const DescribeTopicRequest& request) const { return on_topic(request.operation, request.topic); }
+    // describe_topic shows the start and the end too. A producer with acks=0 asks for the end to pace itself.
+    Missing operator()(const ListOffsetsRequest& request) const {
+        const bool is_visible = authorizer_.may_see(from_, ResourceKind::topic, request.topic);
+        if (is_visible && request.at != ListOffsetsRequest::At::time) return std::nullopt;
+        return on_topic(Operation::read, request.topic);
+    }
+    Missing operator()(const OneOf<CreateTopicRequest, AlterTopicRequest, DeleteTopicRequest, RecoverTopicRequest> auto&
+                           request) const {
+        return on_topic(Operation::manage, request.topic);
+    }
+
+    Missing operator()(const GroupHeartbeatRequest& request) const {
+        if (const Missing missing = on_group(Operation::read, request.group)) return missing;
+        if (!request.topics) return std::nullopt;
+        for (const std::string_view topic : *request.topics) {
+            if (const Missing missing = on_topic(Operation::read, topic)) return missing;
+        }
+        return std::nullopt;
+    }
+    Missing operator()(const CommitOffsetsRequest& request) const {
+        if (!authorizer_.may_see(from_, ResourceKind::group, request.group)) {
+            return Need{Operation::read, ResourceKind::group, request.group};
+        }
+        for (const GroupOffset& each : request.offsets) {
+            if (const Missing missing = on_topic(Operation::read, each.topic)) return missing;
+        }
+        return std::nullopt;
+    }
+    Missing operator()(const DescribeGroupRequest& request) const { return on_group(std::nullopt, request.group); }
+    Missing operator()(const DeleteGroupRequest& request) const { return on_group(Operation::manage, request.group); }
+
+    // The responses to these show only what the sender may see.
+    Missing operator()(const OneOf<HelloRequest, MetadataRequest, ClusterInfoRequest, ClusterHealthRequest,
+                                   ListGroupsRequest> auto& /*request*/) const {
+        return std::nullopt;
+    }
+
+  private:
+    Missing unless_allowed(const Need& need) const { return authorizer_.allows(from_, need) ? Missing() : need; }
+    Missing on_topic(std::optional<Operation> operation, std::string_view name) const {
+        return unless_allowed({operation, ResourceKind::topic, name});
+    }
+    Missing on_group(std::optional<Operation> operation, std::string_view name) const {
+        return unless_allowed({operation, ResourceKind::group, name});
+    }
+
+    const Authorizer& authorizer_;
+    const ConnectionId& from_;
+};
+
+template <class Body>
+concept ChangesUser =
+    OneOf<Body, AddUserRequest, AlterUserRequest, RemoveUserRequest, AddPermissionRequest, RemovePermissionRequest>;
+
+}  // namespace
+
+// The sender is not a superuser. That includes other nodes, which never forward requests about users.
+bool Authorizer::admit_by_rule(const ConnectionId& from, const Request& request) {
+    const Principal& principal = from.principal;
+    if (from.is_client() && !users_.is_valid(principal)) return refuse(from, request, invalid_principal(principal));
+    return std::visit(
+        [&]<class Body>(const Body& body) {
+            if constexpr (ChangesUser<Body>) {
+                return refuse(from, request, needs_admin(principal));
+            } else if constexpr (std::is_same_v<Body, ListUsersRequest>) {
+                const bool lists_itself = principal.kind == Principal::Kind::user &&
+                                          (body.user.empty() || body.user == users_.name_of(principal));
+                return lists_itself || refuse(from, request, needs_admin(principal));
+            } else {
+                const std::optional<Need> missing = MissingPermission(*this, from)(body);
+                return !missing || refuse(from, request, lacks_permission(users_, principal, *missing));
+            }
+        },
+        request.body);
+}
+
+bool Authorizer::refuse(const ConnectionId& from, const Request& request, Status status) {
+    log_.on_refusal(from, api_name(request.body), status.message);
+    const auto* produce = std::get_if<ProduceRequest>(&request.body);
+    if (produce != nullptr && produce->acks == Acks::none) {
+        responder_.count_error(status.code);
+    } else {
+        responder_.reject(from, request.correlation_id, std::move(status));
+    }
+    return false;
+}
+
+Status Authorizer::recheck(const ConnectionId& from, std::string_view request, const Need& need) {
+    if (allows(from, need)) return {};
+    Status status = lacks_permission(users_, from.principal, need);
+    log_.on_refusal(from, request, status.message);
+    return status;
+}
+
+Status Authorizer::check_assignment(const ConnectionId& from, const GroupHeartbeatResponse& assignment) {
+    for (const OwnedPartition& each : assignment.partitions) {
+        Status status = recheck(from, "group_heartbeat", {Operation::read, ResourceKind::topic, each.topic});
+        if (!status.ok()) return status;
+    }
+    return {};
+}
+
+void Authorizer::filter_group_response(const ConnectionId& to, ResponseBody& response) {
+    if (!is_restricted(to)) return;
+    if (auto* list = std::get_if<ListGroupsResponse>(&response)) {
+        std::erase_if(list->groups,
+                      [&](const GroupSummary& each) { return !may_see(to, ResourceKind::group, each.group); });
+    } else if (auto* group = std::get_if<DescribeGroupResponse>(&response)) {
+        hide_topics(to, *group);
+    } else if (const auto* assignment = std::get_if<GroupHeartbeatResponse>(&response)) {
+        if (Status status = check_assignment(to, *assignment); !status.ok()) {
+            response = ErrorResponse{std::move(status), {}, {}, {}};
+        }
+    }
+}
+
+void Authorizer::hide_topics(const ConnectionId& to, DescribeGroupResponse& group) const {
+    const auto is_hidden = [&](const std::string& topic) { return !may_see(to, ResourceKind::topic, topic); };
+    std::erase_if(group.offsets, [&](const CommittedOffset& each) { return is_hidden(each.topic); });
+    for (GroupMemberInfo& member : group.members) {
+        std::erase_if(member.topics, is_hidden);
+        std::erase_if(member.partitions, [&](const auto& each) { return is_hidden(each.first); });
+    }
+}
+
+}  // namespace sedge::node

@@ -1,0 +1,56 @@
+// Decides what a client may do and see (PROTOCOL.md, "Permissions"). Only the node that the client is connected to
+// decides: it checks a request before it forwards it, and filters the response that comes back. A request that another
+// node has forwarded is trusted, because only holders of the mesh's secret reach the peer port.
+//
+// Every not_authorized that this class returns has been counted and logged.
+#pragma once
+
+#include <string_view>
+
+#include "node/core/access/access_log.h"
+#include "node/core/access/refusals.h"
+#include "node/core/peer/responder.h"
+#include "schema/request.h"
+
+namespace sedge::node {
+
+class Authorizer {
+  public:
+    Authorizer(const UserDirectory& users, Responder& responder, AccessLog& log)
+        : users_(users), responder_(responder), log_(log) {}
+
+    // Rejects the request if it returns false. A new type of request does not compile until it has a rule here.
+    bool admit(const ConnectionId& from, const Request& request) {
+        return (from.is_client() && users_.is_superuser(from.principal)) || admit_by_rule(from, request);
+    }
+
+    // True if permissions limit what the sender may do with topics and groups.
+    bool is_restricted(const ConnectionId& from) const {
+        return from.is_client() && !users_.is_unrestricted(from.principal);
+    }
+    bool allows(const ConnectionId& from, const Need& need) const {
+        return !is_restricted(from) || users_.allows(from.principal, need.operation, need.resource, need.name);
+    }
+    bool may_see(const ConnectionId& from, ResourceKind resource, std::string_view name) const {
+        return allows(from, {std::nullopt, resource, name});
+    }
+    Quota quota_of(const ConnectionId& from) const { return users_.quota_of(from.principal); }
+
+    // For a request that has waited, and whose permission may have been removed since. `request` is the API's name.
+    Status recheck(const ConnectionId& from, std::string_view request, const Need& need);
+    // A heartbeat names its topics only when the member joins, so the topics of its response are checked too.
+    Status check_assignment(const ConnectionId& from, const GroupHeartbeatResponse& assignment);
+    // Removes from the coordinator's response what the client may not see, or replaces the response by an error.
+    void filter_group_response(const ConnectionId& to, ResponseBody& response);
+
+  private:
+    bool admit_by_rule(const ConnectionId& from, const Request& request);
+    bool refuse(const ConnectionId& from, const Request& request, Status status);
+    void hide_topics(const ConnectionId& to, DescribeGroupResponse& group) const;
+
+    const UserDirectory& users_;
+    Responder& responder_;
+    AccessLog& log_;
+};
+
+}  // namespace sedge::node

@@ -1,0 +1,62 @@
+#include "node/core/access/refusals.h"
+
+#include <string>
+
+#include "schema/request.h"
+
+namespace sedge::node {
+namespace {
+
+const char* verb_of(std::optional<Operation> operation) {
+    if (!operation) return "use";
+    if (*operation == Operation::read) return "read";
+    return *operation == Operation::write ? "write to" : "manage";
+}
+
+// Requires a legal name. Legal names of users, topics and groups need no quotes in a shell.
+std::string allow_command(std::string_view user, Operation operation, const Need& need) {
+    std::string command = "sedge acl allow ";
+    command.append(user).append(" ").append(to_string(operation)).append(" --").append(to_string(need.resource));
+    return command.append(need.name.starts_with('-') ? "=" : " ").append(need.name);
+}
+
+}  // namespace
+
+Status lacks_permission(const UserDirectory& users, const Principal& principal, const Need& need) {
+    if (!users.is_valid(principal)) return invalid_principal(principal);
+    const std::string_view user = users.name_of(principal);
+    const bool is_user = principal.kind == Principal::Kind::user;
+    const bool is_legal = check_topic_name(need.name).ok();
+    std::string text = is_user ? "user '" + std::string(user) + "'" : "a gateway";
+    text.append(" may not ").append(verb_of(need.operation)).append(" ").append(to_string(need.resource));
+    text.append(" '").append(is_legal ? need.name : excerpt(need.name)).append("'");
+    if (!is_legal) {
+        // No command is suggested, because the command line would take a name such as "*" for a pattern.
+        text.append("; besides, ").append(check_topic_name(need.name).message);
+    } else if (!is_user || (need.resource == ResourceKind::topic && need.name == kGroupsTopic)) {
+        text.append("; only the admin may");
+    } else {
+        text.append("; the admin can allow it with `");
+        text.append(allow_command(user, need.operation.value_or(Operation::read), need)).append("`");
+        if (!need.operation && need.resource == ResourceKind::topic) {
+            text.append(" or `").append(allow_command(user, Operation::write, need)).append("`");
+        }
+    }
+    return {ErrorCode::not_authorized, std::move(text)};
+}
+
+Status invalid_principal(const Principal& principal) {
+    if (principal.kind == Principal::Kind::user) {
+        return {ErrorCode::not_authorized, "the user of this connection was removed, or its key was replaced"};
+    }
+    return {ErrorCode::not_authorized, "this node serves only clients with a key (--mesh-key and --identity)"};
+}
+
+Status needs_admin(const Principal& principal) {
+    const char* what = principal.kind == Principal::Kind::user ? "change users and permissions, or see other users"
+                                                               : "see or change users and permissions";
+    return {ErrorCode::not_authorized,
+            std::string("only the admin may ") + what + "; connect with --identity admin.key_secret"};
+}
+
+}  // namespace sedge::node

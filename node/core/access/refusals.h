@@ -1,0 +1,23 @@
+// The not_authorized errors. None depends on whether the topic or the group exists.
+#pragma once
+
+#include <optional>
+#include <string_view>
+
+#include "node/core/access/user_directory.h"
+
+namespace sedge::node {
+
+// A permission that a request needs.
+struct Need {
+    std::optional<Operation> operation;  // absent: any
+    ResourceKind resource = ResourceKind::topic;
+    std::string_view name;
+};
+
+// Names the command that would grant the permission, if there is one.
+Status lacks_permission(const UserDirectory& users, const Principal& principal, const Need& need);
+Status invalid_principal(const Principal& principal);
+Status needs_admin(const Principal& principal);
+
+}  // namespace sedge::node

@@ -1,0 +1,39 @@
+// What a node must remember of a request that it has forwarded for a client with limited permissions. The serving node
+// does not know the client, so the forwarding node filters the response and notices when a permission is removed.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "node/core/access/authorizer.h"
+
+namespace sedge::node {
+
+class ForwardedAccess {
+  public:
+    // nullopt if the request neither waits nor has a response that must be filtered.
+    static std::optional<ForwardedAccess> of(const RequestBody& request);
+
+    // not_authorized if the request may no longer wait.
+    Status recheck(Authorizer& authorizer, const ConnectionId& client) const;
+    // Of a heartbeat: a second one, which makes the coordinator respond to the first at once. Only that response tells
+    // which topics the member reads.
+    std::optional<RequestBody> wake_up_request() const;
+    // The response that the client may see; nullopt if `header` needs no filter.
+    std::optional<ResponseBody> filter(Authorizer& authorizer, const ConnectionId& client, ByteView header) const;
+
+  private:
+    enum class Kind : std::uint8_t { fetch, heartbeat, group_query };
+
+    ForwardedAccess(Kind kind, const RequestBody& request) : kind_(kind), request_index_(request.index()) {}
+
+    Kind kind_;
+    std::size_t request_index_;
+    std::string name_;  // the topic of a fetch, or the group of a heartbeat
+    std::string member_;
+    std::uint64_t epoch_ = 0;
+};
+
+}  // namespace sedge::node
