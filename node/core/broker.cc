@@ -40,6 +40,7 @@ void Broker::start(Now now, JournalRoom room) {
     p.clock.on_members_changed(now);
     p.fencing.start(now, remembered);
     p.applier.start(now);
+    p.user_applier.start(now);
     p.retention.start(now);
     p.integrity.start(now, p.replay.gaps());
     p.monitor.start(now);
@@ -118,6 +119,9 @@ void Broker::on_tick(Now now) {
     p.fencing.on_tick(now);
     p.forwarder.on_tick(now);
     p.proposer.on_tick(now);
+    p.user_applier.on_tick(now);
+    p.user_proposer.on_tick(now);
+    p.access_log.on_tick(now.monotonic_ms);
     p.recovery.on_tick(now);
     p.group_log.on_tick(now);
     p.health.on_tick(now);
@@ -134,7 +138,8 @@ std::uint64_t Broker::next_tick_ms() const {
                      p.stream.next_tick_ms(), p.replicas.next_tick_ms(), p.fencing.next_tick_ms(), p.forwarder.next_tick_ms(),
                      p.proposer.next_tick_ms(), p.topics.next_tick_ms(), p.recovery.next_tick_ms(),
                      p.group_log.next_tick_ms(), p.health.next_tick_ms(), p.integrity.next_tick_ms(),
-                     p.monitor.next_tick_ms(), p.fetch.next_tick_ms(), p.retention.next_tick_ms()});
+                     p.monitor.next_tick_ms(), p.fetch.next_tick_ms(), p.retention.next_tick_ms(),
+                     p.user_applier.next_tick_ms(), p.user_proposer.next_tick_ms(), p.access_log.next_tick_ms()});
 }
 
 // --- The end of a loop iteration ---
@@ -185,11 +190,21 @@ void Broker::settle_registers(Now now) {
     Parts& p = *parts_;
     for (int round = 0; round < kMaxRegisterRounds; ++round) {
         p.register_updates.apply_updates(now);
+        end_revoked_requests();
         p.cluster.run_continuations(now);
         p.replicas.resume_elections(now);
         p.topics.release_responses(now);
         if (!p.acceptor.has_output() || !p.acceptor.flush(now)) return;
     }
+}
+
+void Broker::end_revoked_requests() {
+    Parts& p = *parts_;
+    const std::set<Principal> revoked = p.users.take_revoked();
+    if (revoked.empty()) return;
+    p.fetch.on_revoked(revoked);
+    p.group_log.on_revoked();
+    p.forwarder.on_revoked(revoked);
 }
 
 // --- State ---
@@ -211,6 +226,8 @@ std::vector<HealthProblem> Broker::notes() const { return parts_->health_notes.a
 // --- Users ---
 
 std::optional<Principal> Broker::authenticate(const PublicKey& key) const { return parts_->users.authenticate(key); }
+
+bool Broker::knows_users(Now now) const { return parts_->user_service.knows_users(now); }
 
 bool Broker::is_valid(const Principal& principal) const { return parts_->users.is_valid(principal); }
 

@@ -98,6 +98,8 @@ class Broker {
     // --- Users, as this node knows them now ---
     // nullopt if the key is neither the admin's nor a user's.
     std::optional<Principal> authenticate(const PublicKey& key) const;
+    // False for up to 3 s after the start: a key that is unknown then may belong to a user whom this node has yet to learn of.
+    bool knows_users(Now now) const;
     // False once the user has been removed or its key replaced. The core then rejects the principal's requests.
     bool is_valid(const Principal& principal) const;
     // The user's name, or "admin", "anonymous" or "node". Empty for a user that is no longer valid.
@@ -127,6 +129,7 @@ class Broker {
     void add_mesh_metrics(std::vector<Metric>& out) const;
     void settle_membership(Now now);
     void settle_registers(Now now);
+    void end_revoked_requests();
 
     struct Parts;  // broker_parts.h
     std::unique_ptr<Parts> parts_;

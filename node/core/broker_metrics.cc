@@ -56,6 +56,7 @@ std::vector<Metric> Broker::metrics() const {
               "Partitions of the mesh with fewer living in-sync replicas than replicas",
               p.partition_health.under_replicated());
     p.integrity.add_metrics(out);
+    p.access_log.add_metrics(out);
     add_topic_bytes(p.catalogue, out);
     p.monitor.add_lag_metrics(out);
     add_mesh_metrics(out);

@@ -4,14 +4,12 @@
 // the listeners, which carry the few calls in the other direction.
 #pragma once
 
-#include "node/core/access/user_directory.h"
 #include "node/core/base/random.h"
 #include "node/core/broker.h"
 #include "node/core/cluster/feature_upgrade.h"
 #include "node/core/dispatch/peer_dispatcher.h"
 #include "node/core/dispatch/register_dispatcher.h"
 #include "node/core/dispatch/request_dispatcher.h"
-#include "node/core/health/health_notes.h"
 #include "node/core/replication/write_completion.h"
 #include "node/core/startup/checkpointer.h"
 #include "node/core/startup/journal_replay.h"
@@ -43,8 +41,6 @@ struct Broker::Parts {
     Tickets tickets{options.random_seed};
     Catalogue catalogue;
     PeerNotes notes;
-    UserDirectory users{options.security};
-    HealthNotes health_notes{options};
     EventLog events{effects.remarks};
 
     // --- The mesh, the network and the journal ---
@@ -59,6 +55,14 @@ struct Broker::Parts {
     FeatureUpgrade upgrade{options, lifecycle, cluster, effects.remarks};
     DiskHistory disks{options, cluster, writes};
     VoterManager voters{options, lifecycle, cluster, disks};
+
+    // --- Users and permissions ---
+    UserDirectory users{options.security};
+    AccessLog access_log{users, effects.remarks};
+    Authorizer authorizer{users, responder, access_log};
+    UserApplier user_applier{users, cluster};
+    UserProposer user_proposer{options, responder, writes, cluster, access_log};
+    UserService user_service{options, lifecycle, users, responder, writes, cluster, voters, user_proposer, events};
 
     // --- Logs ---
     RecordClock clock{options, lifecycle, catalogue, cluster, writes, effects.remarks};
@@ -89,16 +93,17 @@ struct Broker::Parts {
     RetentionEnforcer retention{options, catalogue, writes, clock, appender};
 
     // --- Requests ---
-    Forwarder forwarder{tickets, peers, responder, cluster};
+    Forwarder forwarder{tickets, peers, responder, cluster, authorizer};
     RequestRouter router{options, catalogue, responder, writes, cluster, directory, forwarder};
     ProduceService produce{options, lifecycle, catalogue, responder, writes, appender, replicas, router};
-    FetchService fetch{options, lifecycle, catalogue, responder, reads, replicas, integrity};
-    MetadataService metadata{options, lifecycle, catalogue, responder, cluster,
-                             fencing, directory, describer, forwarder, router};
+    FetchService fetch{options, lifecycle, catalogue, responder, reads, replicas, integrity, authorizer};
+    MetadataService metadata{options,   lifecycle, catalogue, responder, cluster,   fencing,
+                             directory, describer, forwarder, router,    authorizer};
     WriteCompletion completion{catalogue, acceptor, disks, replicas, fetch};
 
     // --- Consumer groups ---
-    GroupLog group_log{options, lifecycle, catalogue, responder, reads, writes, appender, replicas, integrity};
+    GroupLog group_log{options, lifecycle, catalogue, responder, reads,
+                       writes,  appender,  replicas,  integrity, authorizer};
     GroupService groups{options, lifecycle, catalogue, responder, cluster, topics, produce, group_log};
 
     // --- Health ---
@@ -108,12 +113,13 @@ struct Broker::Parts {
     PartitionHealth partition_health{options, catalogue, cluster, directory, describer};
     HealthReporter reporter{options, writes,    cluster, voters, incarnations, fencing,       replicas,
                             stream,  retention, topics,  groups, integrity,    member_health, partition_health};
-    HealthService health{options, lifecycle, responder, cluster, forwarder, reporter};
+    HealthNotes health_notes{options};
+    HealthService health{options, lifecycle, responder, cluster, forwarder, reporter, health_notes, authorizer};
 
     // --- Dispatch ---
-    RegisterDispatcher register_updates{cluster, fencing, replicas, applier};
-    RequestDispatcher requests{options, lifecycle, responder, recovery, topics, router,
-                               produce, fetch,     metadata,  groups,   health};
+    RegisterDispatcher register_updates{cluster, fencing, replicas, applier, user_applier};
+    RequestDispatcher requests{options, lifecycle, responder, recovery, topics,     router,      produce,
+                               fetch,   metadata,  groups,    health,   authorizer, user_service};
     PeerDispatcher peer_messages{options, lifecycle,    notes,     cluster, acceptor, gossiper,
                                  clock,   incarnations, fencing,   joins,   recovery, replicas,
                                  stream,  forwarder,    integrity, monitor, requests};

@@ -20,6 +20,8 @@ void RegisterDispatcher::apply_updates(Now now) {
             replicas_.on_partition_register(now, *partition, value);
         } else if (const auto node = node_of_life(key)) {
             fencing_.on_node_register(now, *node, value);
+        } else if (user_of_register(key)) {
+            users_.on_user_register(key, value);
         } else if (key == kFeatureLevelKey) {
             cluster_.on_feature_level(value);
         } else if (key == kVotersKey) {

@@ -1,6 +1,7 @@
 // Hands each register update to the part that its key concerns.
 #pragma once
 
+#include "node/core/access/user_applier.h"
 #include "node/core/cluster/cluster.h"
 #include "node/core/replication/replica_manager.h"
 #include "node/core/startup/startup_fencing.h"
@@ -10,8 +11,9 @@ namespace sedge::node {
 
 class RegisterDispatcher {
   public:
-    RegisterDispatcher(Cluster& cluster, StartupFencing& fencing, ReplicaManager& replicas, TopicApplier& topics)
-        : cluster_(cluster), fencing_(fencing), replicas_(replicas), topics_(topics) {}
+    RegisterDispatcher(Cluster& cluster, StartupFencing& fencing, ReplicaManager& replicas, TopicApplier& topics,
+                       UserApplier& users)
+        : cluster_(cluster), fencing_(fencing), replicas_(replicas), topics_(topics), users_(users) {}
 
     // Applies the newest known value of each updated register. An update that cannot be applied now stays queued.
     void apply_updates(Now now);
@@ -21,6 +23,7 @@ class RegisterDispatcher {
     StartupFencing& fencing_;
     ReplicaManager& replicas_;
     TopicApplier& topics_;
+    UserApplier& users_;
 };
 
 }  // namespace sedge::node

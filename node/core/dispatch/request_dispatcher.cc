@@ -8,7 +8,8 @@ namespace sedge::node {
 RequestDispatcher::RequestDispatcher(const BrokerOptions& options, const Lifecycle& lifecycle, Responder& responder,
                                      UncleanRecovery& recovery, TopicManager& topics, RequestRouter& router,
                                      ProduceService& produce, FetchService& fetch, MetadataService& metadata,
-                                     GroupService& groups, HealthService& health)
+                                     GroupService& groups, HealthService& health, Authorizer& authorizer,
+                                     UserService& users)
     : options_(options),
       lifecycle_(lifecycle),
       responder_(responder),
@@ -19,7 +20,9 @@ RequestDispatcher::RequestDispatcher(const BrokerOptions& options, const Lifecyc
       fetch_(fetch),
       metadata_(metadata),
       groups_(groups),
-      health_(health) {}
+      health_(health),
+      authorizer_(authorizer),
+      users_(users) {}
 
 void RequestDispatcher::on_request(Now now, const ConnectionId& from, InboundMessage& message) {
     if (message.frames() == 0) {
@@ -29,7 +32,8 @@ void RequestDispatcher::on_request(Now now, const ConnectionId& from, InboundMes
     const auto decoded = decode_request(message.bytes(0));
     if (const auto* error = std::get_if<RequestError>(&decoded)) return reject_undecodable(from, *error);
     const auto& request = std::get<Request>(decoded);
-    // A check of `from.principal` must come before this line, because a forwarded request does not carry the principal.
+    // This comes first, because a forwarded request does not carry the principal.
+    if (!authorizer_.admit(from, request)) return;
     if (router_.route_elsewhere(now, from, request, message)) return;
     serve(now, from, request, message);
 }
@@ -88,9 +92,12 @@ void RequestDispatcher::serve(Now now, const ConnectionId& from, const Request& 
                    [&](const RecoverTopicRequest& body) {
                        if (admit_admin(from, id)) recovery_.on_recover_topic(now, from, id, body);
                    },
-                   [&](const OneOf<AddUserRequest, AlterUserRequest, RemoveUserRequest, ListUsersRequest,
-                                   AddPermissionRequest, RemovePermissionRequest> auto&) {
-                       responder_.reject(from, id, {ErrorCode::unknown_api, "this node does not store users"});
+                   [&](const ListUsersRequest& body) {
+                       if (admit_other(from, id)) users_.on_list(now, from, id, body);
+                   },
+                   [&](const OneOf<AddUserRequest, AlterUserRequest, RemoveUserRequest, AddPermissionRequest,
+                                   RemovePermissionRequest> auto& body) {
+                       if (admit_admin(from, id)) users_.on_edit(now, from, id, user_edit_of(body));
                    },
                },
                request.body);

@@ -1,10 +1,12 @@
-// The one entry for requests, from this node's clients and from forwarding nodes alike. It decodes a request, lets the
-// router forward it, and otherwise hands it to its service. A new type of request does not compile until both the
-// router and this class name it.
+// The one entry for requests, from this node's clients and from forwarding nodes alike. It decodes a request, has it
+// authorized, lets the router forward it, and otherwise hands it to its service. A new type of request does not compile
+// until the authorizer, the router and this class name it.
 #pragma once
 
 #include <cstdint>
 
+#include "node/core/access/authorizer.h"
+#include "node/core/access/user_service.h"
 #include "node/core/groups/group_service.h"
 #include "node/core/health/health_service.h"
 #include "node/core/replication/unclean_recovery.h"
@@ -25,7 +27,8 @@ class RequestDispatcher {
 
     RequestDispatcher(const BrokerOptions& options, const Lifecycle& lifecycle, Responder& responder,
                       UncleanRecovery& recovery, TopicManager& topics, RequestRouter& router, ProduceService& produce,
-                      FetchService& fetch, MetadataService& metadata, GroupService& groups, HealthService& health);
+                      FetchService& fetch, MetadataService& metadata, GroupService& groups, HealthService& health,
+                      Authorizer& authorizer, UserService& users);
 
     void on_request(Now now, const ConnectionId& from, InboundMessage& message);
     const Counters& counters() const { return counters_; }
@@ -49,6 +52,8 @@ class RequestDispatcher {
     MetadataService& metadata_;
     GroupService& groups_;
     HealthService& health_;
+    Authorizer& authorizer_;
+    UserService& users_;
 
     Counters counters_;
 };

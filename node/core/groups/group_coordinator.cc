@@ -253,6 +253,17 @@ std::vector<GroupCoordinator::Asker> GroupCoordinator::take_waiting() {
     return askers;
 }
 
+std::vector<std::pair<GroupCoordinator::Asker, Status>> GroupCoordinator::reject_waiting(const WaitingCheck& check) {
+    std::vector<std::pair<Asker, Status>> rejected;
+    for (auto& [key, session] : sessions_) {
+        if (!session.waiting) continue;
+        const ConsumerGroup& group = groups_.find(key.first)->second;
+        Status status = check(session.waiting->from, key.first, told(group, group.members.by_id.find(key.second)->second));
+        if (!status.ok()) rejected.emplace_back(std::exchange(session.waiting, std::nullopt)->from, std::move(status));
+    }
+    return rejected;
+}
+
 // --- Offsets ---
 
 Status GroupCoordinator::commit(const Asker& from, const CommitOffsetsRequest& request) {

@@ -8,6 +8,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
@@ -76,6 +77,9 @@ class GroupCoordinator {
     }
     // Whose heartbeats wait: they have to ask the next coordinator.
     std::vector<Asker> take_waiting();
+    // Ends the waiting heartbeats for which `check` returns an error, and returns those errors. `check` gets the group and the member's assignment.
+    using WaitingCheck = std::function<Status(const Asker&, std::string_view, const GroupHeartbeatResponse&)>;
+    std::vector<std::pair<Asker, Status>> reject_waiting(const WaitingCheck& check);
 
     // A snapshot says everything that is known once more, a record at a time. Groups may change between them: together with the records of those
     // changes they can take the place of all earlier ones.

@@ -26,7 +26,7 @@ Partition& log_of(const Topic& topic) { return *topic.partitions.front(); }
 
 GroupLog::GroupLog(const BrokerOptions& options, const Lifecycle& lifecycle, Catalogue& catalogue, Responder& responder,
                    DiskReads& disk, WriteQueue& writes, LogAppender& appender, ReplicaManager& replicas,
-                   DamageListener& damage)
+                   DamageListener& damage, Authorizer& authorizer)
     : options_(options),
       lifecycle_(lifecycle),
       catalogue_(catalogue),
@@ -36,6 +36,7 @@ GroupLog::GroupLog(const BrokerOptions& options, const Lifecycle& lifecycle, Cat
       appender_(appender),
       replicas_(replicas),
       damage_(damage),
+      authorizer_(authorizer),
       responses_(responder) {}
 
 // --- Leadership ---
@@ -165,7 +166,10 @@ void GroupLog::carry_out(Now now, Topic& topic, GroupCoordinator::Output output)
     for (const GroupCoordinator::Record& record : output.records)
         if (appended.ok()) appended = append(now, topic, record, RoomFor::sharing);
     const std::uint64_t round = log.is_replicated() ? ReplicaManager::next_round(log) : 0;
-    for (GroupCoordinator::Reply& reply : output.replies) responses_.add(now, std::move(reply), log.end, round);
+    for (GroupCoordinator::Reply& reply : output.replies) {
+        authorizer_.filter_group_response(reply.to.from, reply.body);
+        responses_.add(now, std::move(reply), log.end, round);
+    }
     if (!appended.ok()) return discard_coordinator();
     if (log.is_replicated() && !output.replies.empty()) replicas_.renew_lease(now, log);
 }
@@ -174,6 +178,18 @@ Status GroupLog::append(Now now, Topic& topic, const GroupCoordinator::Record& r
     term_.bytes_since_snapshot += logged_bytes(record.group.size(), record.value.size());
     return appender_.append_record(now, topic, log_of(topic),
                                    {now.wall_ms, as_bytes(record.group), ByteView(record.value), nullptr}, purpose);
+}
+
+void GroupLog::on_revoked() {
+    if (!term_.is_loaded) return;
+    const auto check = [this](const GroupCoordinator::Asker& asker, std::string_view group,
+                              const GroupHeartbeatResponse& assignment) {
+        const Status status =
+            authorizer_.recheck(asker.from, "group_heartbeat", {Operation::read, ResourceKind::group, group});
+        return status.ok() ? authorizer_.check_assignment(asker.from, assignment) : status;
+    };
+    for (auto& [asker, status] : term_.coordinator->reject_waiting(check))
+        responder_.reject(asker.from, asker.correlation_id, std::move(status));
 }
 
 void GroupLog::release_responses(Now now) {

@@ -9,6 +9,7 @@
 #include <memory>
 #include <optional>
 
+#include "node/core/access/authorizer.h"
 #include "node/core/base/lifecycle.h"
 #include "node/core/groups/group_coordinator.h"
 #include "node/core/groups/group_responses.h"
@@ -24,12 +25,14 @@ class GroupLog final : public LeaseWaiter, private ReadOwner {
   public:
     GroupLog(const BrokerOptions& options, const Lifecycle& lifecycle, Catalogue& catalogue, Responder& responder,
              DiskReads& disk, WriteQueue& writes, LogAppender& appender, ReplicaManager& replicas,
-             DamageListener& damage);
+             DamageListener& damage, Authorizer& authorizer);
 
     // Starts or continues to load the coordinator, and returns true once it is loaded. This node must lead `topic`.
     bool load(Now now, Topic& topic);
     // Requires that load() has just returned true.
     void on_request(Now now, Topic& topic, const ConnectionId& from, const Request& request);
+    // Ends the waiting heartbeats whose clients may no longer read the group or an assigned topic.
+    void on_revoked();
     // Call it at the end of each loop iteration.
     void release_responses(Now now);
     void on_tick(Now now);
@@ -87,6 +90,7 @@ class GroupLog final : public LeaseWaiter, private ReadOwner {
     LogAppender& appender_;
     ReplicaManager& replicas_;
     DamageListener& damage_;
+    Authorizer& authorizer_;
 
     Term term_;
     GroupResponses responses_;

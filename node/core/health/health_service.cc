@@ -5,6 +5,7 @@
 
 #include "node/core/base/errors.h"
 #include "node/core/base/health_text.h"
+#include "node/core/health/visible_health.h"
 
 namespace sedge::node {
 
@@ -18,7 +19,13 @@ void HealthService::on_cluster_health(Now now, const ConnectionId& from, std::ui
     if (!from.is_client())
         std::erase_if(problems, [this](const HealthProblem& each) { return !is_node_local(each, options_.node_name); });
     const bool is_healthy = std::ranges::none_of(problems, needs_action);
-    responder_.respond(from, correlation_id, ClusterHealthResponse{is_healthy, std::move(problems)});
+    respond(from, correlation_id, {is_healthy, std::move(problems), notes_.all()});
+}
+
+void HealthService::respond(const ConnectionId& to, std::uint64_t correlation_id, ClusterHealthResponse health) {
+    const auto may_see = [&](std::string_view topic) { return authorizer_.may_see(to, ResourceKind::topic, topic); };
+    if (authorizer_.is_restricted(to)) health = visible_health(std::move(health), may_see);
+    responder_.respond(to, correlation_id, std::move(health));
 }
 
 bool HealthService::begin_survey(Now now) {
@@ -48,10 +55,11 @@ void HealthService::on_tick(Now now) {
     if (!silent_.empty()) repeat_requests(now);
     if (!survey_.is_complete()) return;
     const HealthSurvey done = std::exchange(survey_, {});
-    const ResponseBody response = done.merged(options_.node_name, reporter_.problems(now));
+    ClusterHealthResponse response = done.merged(options_.node_name, reporter_.problems(now));
+    response.notes = done.merged_notes(options_.node_name, notes_.all());
     for (const HealthSurvey::Client& client : done.clients()) {
         if (responder_.accounts().may_ask(client.from))
-            responder_.respond(client.from, client.correlation_id, response);
+            respond(client.from, client.correlation_id, response);
         else
             responder_.reject(client.from, client.correlation_id, unread_answers());
     }

@@ -8,6 +8,8 @@
 #include <cstdint>
 #include <vector>
 
+#include "node/core/access/authorizer.h"
+#include "node/core/health/health_notes.h"
 #include "node/core/health/health_reporter.h"
 #include "node/core/health/health_survey.h"
 #include "node/core/requests/forwarder.h"
@@ -20,13 +22,16 @@ class HealthService final : private QueryListener {
     static constexpr std::uint64_t kFirstWaitMs = 1'000, kSecondWaitMs = 4'000;
 
     HealthService(const BrokerOptions& options, const Lifecycle& lifecycle, Responder& responder,
-                  const Cluster& cluster, Forwarder& forwarder, const HealthReporter& reporter)
+                  const Cluster& cluster, Forwarder& forwarder, const HealthReporter& reporter,
+                  const HealthNotes& notes, const Authorizer& authorizer)
         : options_(options),
           lifecycle_(lifecycle),
           responder_(responder),
           cluster_(cluster),
           forwarder_(forwarder),
-          reporter_(reporter) {}
+          reporter_(reporter),
+          notes_(notes),
+          authorizer_(authorizer) {}
 
     void on_cluster_health(Now now, const ConnectionId& from, std::uint64_t correlation_id);
     // Repeats the requests that have timed out, and responds to the clients of a complete survey.
@@ -37,6 +42,7 @@ class HealthService final : private QueryListener {
     // False if there is no peer to survey.
     bool begin_survey(Now now);
     void repeat_requests(Now now);
+    void respond(const ConnectionId& to, std::uint64_t correlation_id, ClusterHealthResponse health);
     void on_query_response(std::uint64_t query, NodeId node, ByteView response) override;
 
     const BrokerOptions& options_;
@@ -45,6 +51,8 @@ class HealthService final : private QueryListener {
     const Cluster& cluster_;
     Forwarder& forwarder_;
     const HealthReporter& reporter_;
+    const HealthNotes& notes_;
+    const Authorizer& authorizer_;
 
     HealthSurvey survey_;  // running while it has clients
     std::uint64_t first_query_ = 0;

@@ -62,12 +62,24 @@ bool HealthSurvey::on_response(std::uint64_t ticket, NodeId peer, ByteView respo
     std::stable_partition(problems.begin(), problems.end(), needs_action);
     report.omitted = problems.size() - std::min(problems.size(), kMaxProblemsPerPeer);
     problems.resize(problems.size() - report.omitted);
-    for (HealthProblem& each : problems) {
-        name_its_node(each, name);
-        for (std::string* text : {&each.kind, &each.subject, &each.message}) limit_text(*text);
-    }
     report.problems = std::move(problems);
+    report.notes = std::move(health->notes);
+    report.notes.resize(std::min(report.notes.size(), kMaxNotesPerPeer));
+    for (std::vector<HealthProblem>* list : {&report.problems, &report.notes}) {
+        for (HealthProblem& each : *list) {
+            name_its_node(each, name);
+            for (std::string* text : {&each.kind, &each.subject, &each.message}) limit_text(*text);
+        }
+    }
     return true;
+}
+
+std::vector<HealthProblem> HealthSurvey::merged_notes(const std::string& own_name,
+                                                      std::vector<HealthProblem> own) const {
+    std::vector<HealthProblem> all = std::move(own);
+    for (HealthProblem& each : all) name_its_node(each, own_name);
+    for (const auto& [name, report] : by_peer_) all.insert(all.end(), report.notes.begin(), report.notes.end());
+    return all;
 }
 
 ClusterHealthResponse HealthSurvey::merged(const std::string& own_name, std::vector<HealthProblem> own) const {

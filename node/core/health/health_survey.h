@@ -19,7 +19,8 @@ class HealthSurvey {
   public:
     static constexpr std::size_t kMaxProblemsPerPeer = 50;
     static constexpr std::size_t kMaxPeerProblems = 500;  // of all peers together
-    static constexpr std::size_t kMaxTextBytes = 1024;    // of each text in a peer's problem
+    static constexpr std::size_t kMaxNotesPerPeer = 16;
+    static constexpr std::size_t kMaxTextBytes = 1024;  // of each text in a peer's problem
     static constexpr std::size_t kMaxClients = 1024;
 
     struct Client {
@@ -38,11 +39,13 @@ class HealthSurvey {
     bool is_complete() const { return !clients_.empty() && waiting_.empty(); }
     // This node's problems, then those of its peers. Each problem that belongs to one node names that node.
     ClusterHealthResponse merged(const std::string& own_name, std::vector<HealthProblem> own) const;
+    std::vector<HealthProblem> merged_notes(const std::string& own_name, std::vector<HealthProblem> own) const;
 
   private:
     struct PeerProblems {
         std::vector<HealthProblem> problems;
         std::size_t omitted = 0;
+        std::vector<HealthProblem> notes;
     };
 
     std::uint64_t ticket_ = 0;

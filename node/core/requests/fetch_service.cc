@@ -27,14 +27,16 @@ Offset readable_end(const Partition& partition, Offset from) {
 }  // namespace
 
 FetchService::FetchService(const BrokerOptions& options, const Lifecycle& lifecycle, Catalogue& catalogue,
-                           Responder& responder, DiskReads& disk, ReplicaManager& replicas, DamageListener& damage)
+                           Responder& responder, DiskReads& disk, ReplicaManager& replicas, DamageListener& damage,
+                           Authorizer& authorizer)
     : options_(options),
       lifecycle_(lifecycle),
       catalogue_(catalogue),
       responder_(responder),
       disk_(disk),
       replicas_(replicas),
-      damage_(damage) {}
+      damage_(damage),
+      authorizer_(authorizer) {}
 
 // --- Requests ---
 
@@ -106,6 +108,15 @@ Partition* FetchService::check_range(const PendingFetch& fetch) {
     return nullptr;
 }
 
+bool FetchService::is_still_allowed(const PendingFetch& fetch) {
+    const Topic* topic = authorizer_.is_restricted(fetch.from) ? catalogue_.find(fetch.partition.topic) : nullptr;
+    if (topic == nullptr) return true;
+    const Status status =
+        authorizer_.recheck(fetch.from, "fetch", {Operation::read, ResourceKind::topic, topic->description.name});
+    if (!status.ok()) reject(fetch, status);
+    return status.ok();
+}
+
 void FetchService::serve(PendingFetch fetch, bool may_wait) {
     Partition* partition = check_range(fetch);
     if (partition == nullptr) return;
@@ -155,6 +166,13 @@ void FetchService::expire_waiters(std::uint64_t until_ms) {
     }
 }
 
+void FetchService::on_revoked(const std::set<Principal>& principals) {
+    for (PendingFetch& fetch : waiters_.take_of(principals, catalogue_)) {
+        responder_.accounts().end_wait(fetch.from);
+        if (is_still_allowed(fetch)) serve(std::move(fetch), true);
+    }
+}
+
 void FetchService::on_topic_deleted(Topic& topic) {
     for (const auto& partition : topic.partitions) {
         for (const PendingFetch& fetch : waiters_.take(*partition)) {
@@ -193,7 +211,7 @@ void FetchService::start_queued_reads() {
 }
 
 bool FetchService::start(PendingFetch& fetch) {
-    const Partition* partition = check_range(fetch);
+    const Partition* partition = is_still_allowed(fetch) ? check_range(fetch) : nullptr;
     if (partition == nullptr) return false;
     const std::size_t allowance = responder_.accounts().allowance(fetch.from);
     if (allowance == 0) {
@@ -236,7 +254,7 @@ void FetchService::on_read(Now now, std::uint64_t read_id, ReadResult& result) {
 }
 
 void FetchService::finish(Now now, const PendingFetch& fetch, ReadResult& result) {
-    Partition* partition = check_range(fetch);
+    Partition* partition = is_still_allowed(fetch) ? check_range(fetch) : nullptr;
     if (partition == nullptr) return;
     if (result.outcome == ReadResult::Outcome::damaged) {
         if (partition->is_replicated()) return reject(fetch, replicas_.on_damaged_fetch(now, *partition, fetch.offset));

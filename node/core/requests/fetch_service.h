@@ -4,16 +4,18 @@
 // Invariants:
 //  - No response holds a record at or above the high watermark.
 //  - A request that waits, for records or for the disk, counts as waiting on its client's account until it ends.
-//  - A request is checked again when its read starts and when it ends, because its topic may be deleted and its log's
-//    start may move meanwhile.
+//  - A request is checked again when its read starts and when it ends, because meanwhile its topic may be deleted,
+//    its log's start may move, and its client may lose the permission.
 #pragma once
 
 #include <cstdint>
 #include <deque>
 #include <map>
+#include <set>
 #include <variant>
 #include <vector>
 
+#include "node/core/access/authorizer.h"
 #include "node/core/base/lifecycle.h"
 #include "node/core/journal/disk_reads.h"
 #include "node/core/log/plain_records.h"
@@ -33,13 +35,15 @@ class FetchService final : public HighWatermarkListener, public TopicListener, p
     };
 
     FetchService(const BrokerOptions& options, const Lifecycle& lifecycle, Catalogue& catalogue, Responder& responder,
-                 DiskReads& disk, ReplicaManager& replicas, DamageListener& damage);
+                 DiskReads& disk, ReplicaManager& replicas, DamageListener& damage, Authorizer& authorizer);
 
     void on_fetch(Now now, const ConnectionId& from, std::uint64_t correlation_id, const FetchRequest& request);
     void on_list_offsets(const ConnectionId& from, std::uint64_t correlation_id, const ListOffsetsRequest& request);
 
     void on_high_watermark(Now now, Partition& partition) override;
     void on_topic_deleted(Topic& topic) override;
+    // Ends the waiting fetches that these principals may no longer make.
+    void on_revoked(const std::set<Principal>& principals);
     void on_tick(Now now) { expire_waiters(now.monotonic_ms); }
     std::uint64_t next_tick_ms() const { return waiters_.next_deadline_ms().value_or(UINT64_MAX); }
     // Renews the budget for decompressing the records of plain fetches.
@@ -71,6 +75,8 @@ class FetchService final : public HighWatermarkListener, public TopicListener, p
     Partition* find_partition(const ConnectionId& from, std::uint64_t correlation_id, std::string_view topic_name,
                               PartitionIndex index);
     Partition* check_range(const PendingFetch& fetch);
+    // Rejects the fetch if it returns false.
+    bool is_still_allowed(const PendingFetch& fetch);
     // Responds, starts a disk read, or (if `may_wait`) lets the fetch wait for records.
     void serve(PendingFetch fetch, bool may_wait);
     void respond(const PendingFetch& fetch, const Partition& partition, std::vector<SharedBytes> batches);
@@ -96,6 +102,7 @@ class FetchService final : public HighWatermarkListener, public TopicListener, p
     DiskReads& disk_;
     ReplicaManager& replicas_;
     DamageListener& damage_;
+    Authorizer& authorizer_;
 
     FetchWaiters waiters_;
     std::deque<Read> queued_;

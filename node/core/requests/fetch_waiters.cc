@@ -43,6 +43,17 @@ std::vector<PendingFetch> FetchWaiters::take_expired(std::uint64_t now_ms, Catal
     return out;
 }
 
+std::vector<PendingFetch> FetchWaiters::take_of(const std::set<Principal>& principals, Catalogue& catalogue) {
+    std::vector<PendingFetch> out;
+    for (auto next = fetches_.begin(); next != fetches_.end();) {
+        const auto current = next++;
+        if (!principals.contains(current->second.from.principal)) continue;
+        out.push_back(remove(current->first));
+        if (Partition* partition = catalogue.find(out.back().partition)) --partition->waiting_count;
+    }
+    return out;
+}
+
 std::optional<std::uint64_t> FetchWaiters::next_deadline_ms() const {
     if (deadlines_.empty()) return std::nullopt;
     return deadlines_.begin()->first;

@@ -33,6 +33,8 @@ class FetchWaiters {
     std::vector<PendingFetch> take(Partition& partition);
     // Takes out those whose deadline has come, the earliest first.
     std::vector<PendingFetch> take_expired(std::uint64_t now_ms, Catalogue& catalogue);
+    // Takes out those of these principals.
+    std::vector<PendingFetch> take_of(const std::set<Principal>& principals, Catalogue& catalogue);
     std::optional<std::uint64_t> next_deadline_ms() const;
     std::size_t size() const { return fetches_.size(); }
 

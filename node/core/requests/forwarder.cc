@@ -20,7 +20,7 @@ bool Forwarder::has_capacity_for(std::size_t requests) const {
     return in_flight_.size() + requests <= mesh_limits::kMaxForwarded;
 }
 
-Status Forwarder::forward(Now now, const ConnectionId& from, std::uint64_t correlation_id, InboundMessage& message,
+Status Forwarder::forward(Now now, const ConnectionId& from, const Request& request, InboundMessage& message,
                           const Hop& hop) {
     const bool is_long_poll = hop.wait_ms > 0;
     assert(from.is_client());  // a request makes at most one hop
@@ -41,9 +41,16 @@ Status Forwarder::forward(Now now, const ConnectionId& from, std::uint64_t corre
         now.monotonic_ms + hop.wait_ms +
         cluster_.links().slowest_timeout_ms(mesh_limits::kForwardPatienceMs, RoundTrips::forwarded);
     const std::uint64_t ticket =
-        hop.expects_response ? track({hop.to, deadline_ms, from, correlation_id, is_long_poll}) : 0;
+        hop.expects_response
+            ? track({hop.to, deadline_ms, from, request.correlation_id, is_long_poll, access_of(from, request.body)})
+            : 0;
     send(hop.to, ticket, std::move(frames));
     return {};
+}
+
+std::unique_ptr<ForwardedAccess> Forwarder::access_of(const ConnectionId& from, const RequestBody& request) const {
+    auto access = authorizer_.is_restricted(from) ? ForwardedAccess::of(request) : std::nullopt;
+    return access ? std::make_unique<ForwardedAccess>(std::move(*access)) : nullptr;
 }
 
 std::uint64_t Forwarder::query(std::uint64_t deadline_ms, const std::vector<NodeId>& nodes,
@@ -88,7 +95,11 @@ void Forwarder::on_response(const PeerEnvelope& envelope, InboundMessage& messag
     const MutableBytes header = message.bytes(1);
     if (request.listener != nullptr) return request.listener->on_query_response(request.query, request.to, header);
 
-    Send response{request.from, Buffer(header.begin(), header.end()), {}, 0};
+    const auto filtered = request.access ? request.access->filter(authorizer_, request.from, header) : std::nullopt;
+    if (const auto* error = filtered ? std::get_if<ErrorResponse>(&*filtered) : nullptr)
+        return responder_.reject(request.from, request.correlation_id, error->status);
+    Send response = filtered ? Responder::encode(request.from, request.correlation_id, *filtered)
+                             : Send{request.from, Buffer(header.begin(), header.end()), {}, 0};
     std::size_t bytes = response.header.size();
     for (std::size_t i = 2; i < message.frames(); ++i) {
         response.body.push_back(message.share(i));
@@ -103,6 +114,22 @@ void Forwarder::on_response(const PeerEnvelope& envelope, InboundMessage& messag
 void Forwarder::on_node_down(Now now, NodeId node) {
     for (auto& [ticket, request] : in_flight_)
         if (request.to == node) request.deadline_ms = now.monotonic_ms;
+}
+
+void Forwarder::on_revoked(const std::set<Principal>& principals) {
+    for (auto next = in_flight_.begin(); next != in_flight_.end();) {
+        const auto current = next++;
+        const InFlight& request = current->second;
+        if (request.access == nullptr || !principals.contains(request.from.principal)) continue;
+        if (Status status = request.access->recheck(authorizer_, request.from); !status.ok()) {
+            const InFlight ended = untrack(current);
+            responder_.reject(ended.from, ended.correlation_id, std::move(status));
+        } else if (const auto wake_up = request.access->wake_up_request()) {
+            Buffer encoded;
+            encode_request(0, *wake_up, encoded);
+            send(request.to, 0, {SharedBytes::take(std::move(encoded))});
+        }
+    }
 }
 
 void Forwarder::on_tick(Now now) {

@@ -5,7 +5,9 @@
 
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <optional>
+#include <set>
 #include <vector>
 
 #include "node/core/base/inbound_message.h"
@@ -13,6 +15,7 @@
 #include "node/core/cluster/cluster.h"
 #include "node/core/peer/peer_sender.h"
 #include "node/core/peer/responder.h"
+#include "node/core/requests/forwarded_access.h"
 #include "schema/request.h"
 
 namespace sedge::node {
@@ -50,12 +53,11 @@ class Forwarder {
         bool expects_response = true;
     };
 
-    Forwarder(Tickets& tickets, PeerSender& peers, Responder& responder, const Cluster& cluster)
-        : tickets_(tickets), peers_(peers), responder_(responder), cluster_(cluster) {}
+    Forwarder(Tickets& tickets, PeerSender& peers, Responder& responder, const Cluster& cluster, Authorizer& authorizer)
+        : tickets_(tickets), peers_(peers), responder_(responder), cluster_(cluster), authorizer_(authorizer) {}
 
     // Forwards the message unchanged and relays the response to the client. After an error nothing was sent.
-    Status forward(Now now, const ConnectionId& from, std::uint64_t correlation_id, InboundMessage& message,
-                   const Hop& hop);
+    Status forward(Now now, const ConnectionId& from, const Request& request, InboundMessage& message, const Hop& hop);
     // Sends a request of this node to each of `nodes`, and returns the number of the query. `listener` gets one call
     // for each node, never from within this call.
     std::uint64_t query(std::uint64_t deadline_ms, const std::vector<NodeId>& nodes, std::uint64_t correlation_id,
@@ -65,6 +67,8 @@ class Forwarder {
     void on_response(const PeerEnvelope& envelope, InboundMessage& message);
     // The requests to that node fail at the next tick.
     void on_node_down(Now now, NodeId node);
+    // Ends the waiting requests that these principals may no longer make.
+    void on_revoked(const std::set<Principal>& principals);
     void on_tick(Now now);
     std::uint64_t next_tick_ms() const;
 
@@ -78,7 +82,8 @@ class Forwarder {
         // Of a client's request:
         ConnectionId from = {};
         std::uint64_t correlation_id = 0;
-        bool is_long_poll = false;  // counts as a waiting request on the client's account
+        bool is_long_poll = false;                          // counts as a waiting request on the client's account
+        std::unique_ptr<ForwardedAccess> access = nullptr;  // only if the client's permissions are limited
         // Of a query:
         QueryListener* listener = nullptr;
         std::uint64_t query = 0;
@@ -87,12 +92,14 @@ class Forwarder {
 
     std::uint64_t track(InFlight request);
     InFlight untrack(Requests::iterator request);
+    std::unique_ptr<ForwardedAccess> access_of(const ConnectionId& from, const RequestBody& request) const;
     void send(NodeId to, std::uint64_t ticket, std::vector<SharedBytes> frames);
 
     Tickets& tickets_;
     PeerSender& peers_;
     Responder& responder_;
     const Cluster& cluster_;
+    Authorizer& authorizer_;
 
     Requests in_flight_;  // by ticket
     std::size_t long_polls_ = 0;

@@ -30,24 +30,12 @@ std::size_t metadata_bytes(const TopicDescription& topic) {
            topic.partitions * (kFixedBytes + (2 * topic.replicas + 1) * (name_bytes + 2));
 }
 
-// Adds all names, or with `after` one page of those that follow it. True if more pages follow.
-bool list_topics(const Catalogue& catalogue, std::optional<std::string_view> after, std::set<std::string_view>& names) {
-    constexpr std::size_t kPageBytes = 2u << 20;
-    std::size_t bytes = 0;
-    for (auto at = catalogue.topics().upper_bound(after.value_or("")); at != catalogue.topics().end(); ++at) {
-        bytes += metadata_bytes(at->second->description);
-        if (after && !names.empty() && bytes > kPageBytes) return true;
-        names.insert(at->first);
-    }
-    return false;
-}
-
 }  // namespace
 
 MetadataService::MetadataService(const BrokerOptions& options, const Lifecycle& lifecycle, const Catalogue& catalogue,
                                  Responder& responder, const Cluster& cluster, const StartupFencing& fencing,
                                  const PartitionDirectory& directory, const TopicDescriber& describer,
-                                 Forwarder& forwarder, const RequestRouter& router)
+                                 Forwarder& forwarder, const RequestRouter& router, const Authorizer& authorizer)
     : options_(options),
       lifecycle_(lifecycle),
       catalogue_(catalogue),
@@ -57,21 +45,23 @@ MetadataService::MetadataService(const BrokerOptions& options, const Lifecycle& 
       directory_(directory),
       describer_(describer),
       forwarder_(forwarder),
-      router_(router) {}
+      router_(router),
+      authorizer_(authorizer) {}
 
 // --- The node and the mesh ---
 
 void MetadataService::on_hello(const ConnectionId& from, std::uint64_t correlation_id) {
-    responder_.respond(
-        from, correlation_id,
-        HelloResponse{limits::kProtocolVersion, limits::kProtocolVersion, options_.node_name, options_.mesh_id,
-                      options_.software, limits::kMaxFrameBytes, limits::kMaxBatchBytes});
+    const Quota quota = authorizer_.quota_of(from);
+    responder_.respond(from, correlation_id,
+                       HelloResponse{limits::kProtocolVersion, limits::kProtocolVersion, options_.node_name,
+                                     options_.mesh_id, options_.software, limits::kMaxFrameBytes,
+                                     limits::kMaxBatchBytes, quota.bytes_in, quota.bytes_out});
 }
 
 void MetadataService::on_cluster_info(const ConnectionId& from, std::uint64_t correlation_id) {
     const VoterSet& voters = cluster_.registers().voters();
     ClusterInfoResponse info{
-        options_.mesh_id, nodes(), voters.number, static_cast<std::uint32_t>(voters.voters.size()), {}};
+        options_.mesh_id, nodes(from), voters.number, static_cast<std::uint32_t>(voters.voters.size()), {}};
     const std::vector<Member> members = cluster_.members();
     for (const AcceptorId id : voters.next) {
         const auto owner =
@@ -81,7 +71,7 @@ void MetadataService::on_cluster_info(const ConnectionId& from, std::uint64_t co
     responder_.respond(from, correlation_id, info);
 }
 
-std::vector<NodeInfo> MetadataService::nodes() const {
+std::vector<NodeInfo> MetadataService::nodes(const ConnectionId& client) const {
     // Voters that an unfinished change adds do not count, because the mesh still needs a majority of the old ones.
     const std::vector<AcceptorId>& voters = cluster_.registers().voters().voters;
     std::vector<NodeInfo> out;
@@ -97,9 +87,10 @@ std::vector<NodeInfo> MetadataService::nodes() const {
         const bool votes =
             facts.acceptor != AcceptorId{} && std::binary_search(voters.begin(), voters.end(), facts.acceptor);
         out.push_back({facts.name, facts.client_address, member_state_text(state), facts.version, votes, facts.labels});
-        // These labels matter only to other nodes.
-        std::erase_if(out.back().labels, [](const auto& label) {
-            return label.first == kFeatureLevelLabel || label.first == kSegmentLabel;
+        // These labels matter only to other nodes. The label of damage names topics.
+        std::erase_if(out.back().labels, [&](const auto& label) {
+            return label.first == kFeatureLevelLabel || label.first == kSegmentLabel ||
+                   (label.first == kDamageLabel && authorizer_.is_restricted(client));
         });
     }
     return out;
@@ -107,13 +98,29 @@ std::vector<NodeInfo> MetadataService::nodes() const {
 
 // --- Topics ---
 
+// Adds all names that the client may see, or with `after` one page of those that follow it.
+// True if more pages follow.
+bool MetadataService::list_topics(const ConnectionId& client, std::optional<std::string_view> after,
+                                  std::set<std::string_view>& names) const {
+    constexpr std::size_t kPageBytes = 2u << 20;
+    std::size_t bytes = 0;
+    for (auto at = catalogue_.topics().upper_bound(after.value_or("")); at != catalogue_.topics().end(); ++at) {
+        if (!authorizer_.may_see(client, ResourceKind::topic, at->first)) continue;
+        bytes += metadata_bytes(at->second->description);
+        if (after && !names.empty() && bytes > kPageBytes) return true;
+        names.insert(at->first);
+    }
+    return false;
+}
+
 void MetadataService::on_metadata(const ConnectionId& from, std::uint64_t correlation_id,
                                   const MetadataRequest& request) {
-    MetadataResponse response{nodes(), {}, {}};
+    MetadataResponse response{nodes(from), {}, {}};
     std::set<std::string_view> names(request.topics.begin(), request.topics.end());
-    if (request.topics.empty()) response.more = list_topics(catalogue_, request.after, names);
+    if (request.topics.empty()) response.more = list_topics(from, request.after, names);
     for (const std::string_view name : names) {
-        if (const Topic* topic = catalogue_.find(name))
+        const Topic* topic = catalogue_.find(name);
+        if (topic != nullptr && authorizer_.may_see(from, ResourceKind::topic, name))
             response.topics.push_back(describer_.placement(*topic));
         else
             response.unknown.emplace_back(name);

@@ -6,8 +6,11 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
+#include <set>
 #include <vector>
 
+#include "node/core/access/authorizer.h"
 #include "node/core/base/lifecycle.h"
 #include "node/core/requests/forwarder.h"
 #include "node/core/requests/request_router.h"
@@ -21,7 +24,7 @@ class MetadataService final : private QueryListener {
     MetadataService(const BrokerOptions& options, const Lifecycle& lifecycle, const Catalogue& catalogue,
                     Responder& responder, const Cluster& cluster, const StartupFencing& fencing,
                     const PartitionDirectory& directory, const TopicDescriber& describer, Forwarder& forwarder,
-                    const RequestRouter& router);
+                    const RequestRouter& router, const Authorizer& authorizer);
 
     void on_hello(const ConnectionId& from, std::uint64_t correlation_id);
     void on_metadata(const ConnectionId& from, std::uint64_t correlation_id, const MetadataRequest& request);
@@ -44,7 +47,9 @@ class MetadataService final : private QueryListener {
         std::vector<LeaderLog> logs;
     };
 
-    std::vector<NodeInfo> nodes() const;
+    std::vector<NodeInfo> nodes(const ConnectionId& client) const;
+    bool list_topics(const ConnectionId& client, std::optional<std::string_view> after,
+                     std::set<std::string_view>& names) const;
     std::vector<NodeId> remote_leaders(const Topic& topic) const;
     void on_query_response(std::uint64_t query, NodeId node, ByteView response) override;
     void finish(const PendingDescription& description);
@@ -59,6 +64,7 @@ class MetadataService final : private QueryListener {
     const TopicDescriber& describer_;
     Forwarder& forwarder_;
     const RequestRouter& router_;
+    const Authorizer& authorizer_;
 
     std::map<std::uint64_t, PendingDescription> pending_;  // by query
 };

@@ -85,7 +85,7 @@ bool RequestRouter::route_elsewhere(Now now, const ConnectionId& from, const Req
         status = {ErrorCode::not_leader,
                   node_name(options_) + " does not lead " + partition_text(*topic, index) + "; ask again"};
     else
-        status = forwarder_.forward(now, from, request.correlation_id, message,
+        status = forwarder_.forward(now, from, request, message,
                                     {*leader, target->wait_ms, produce != nullptr, expects_response});
     if (!status.ok() && expects_response) responder_.reject(from, request.correlation_id, std::move(status));
     return true;
