@@ -1,6 +1,6 @@
 """Hands fetched records to the application, and records which of them it has finished. Never waits."""
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from typing import Any
 
 from .._wire.batches import Batch, decode_records
@@ -17,6 +17,7 @@ class Handout:
         self.deserializes = key is not None or value is not None
         self._inbox, self._key, self._value = inbox, key, value
         self._unfinished: list[Cursor] = []
+        self._decoding: tuple[Batch, Iterator[list[Record]]] | None = None
 
     def finish_handed(self) -> None:
         for cursor in self._unfinished:
@@ -27,7 +28,7 @@ class Handout:
     def next_cursor(self) -> Cursor | None:
         """A cursor with records to hand out. None if the inbox is empty, or has news, a gap or an error first."""
         inbox = self._inbox
-        if inbox.current.handed >= len(inbox.current.records) and not self._open_next_batch():
+        if inbox.current.handed >= len(inbox.current.records) and not self._open_next_piece():
             return None
         # In this order, a concurrent Inbox.interrupt() either resets the limit or is seen here.
         inbox.current.limit = len(inbox.current.records)
@@ -81,28 +82,30 @@ class Handout:
             raise error from cause
         return Record(topic, partition, offset, key, value, headers, timestamp_ms)
 
-    def _open_next_batch(self) -> bool:
+    def _open_next_piece(self) -> bool:
         inbox = self._inbox
-        while (item := inbox.peek()) and isinstance(item.content, Batch):
+        while (item := inbox.peek()) and isinstance(batch := item.content, Batch):
+            previous = item.progress.cursor
+            assert previous is not None
+            start = previous.handed_position()
+            if start.offset >= batch.end_offset:
+                self._decoding = None
+                inbox.pop()
+                continue
+            # If KeyboardInterrupt ends the decoder, the next call starts a new one at the same position.
+            decoding, self._decoding = self._decoding, None
+            if decoding is None or decoding[0] is not batch:
+                decoding = batch, decode_records(batch, *item.progress.partition, start.offset)
             try:
-                cursor = _decode(item.progress, item.content)
+                cursor = Cursor(next(decoding[1]), batch.epoch, start, previous.finished_position())
             except CorruptBatchError as error:
-                error.topic, error.partition, error.next_offset = *item.progress.partition, item.content.end_offset
+                error.topic, error.partition = item.progress.partition
+                error.next_offset = batch.end_offset
                 inbox.replace_first(error)
                 return False
             inbox.current.release_records()
             self._unfinished.append(inbox.current)
             item.progress.cursor = inbox.current = cursor
-            inbox.pop()
-            if cursor.records:
-                return True
+            self._decoding = decoding
+            return True
         return False
-
-
-def _decode(progress: Progress, batch: Batch) -> Cursor:
-    previous = progress.cursor
-    assert previous is not None
-    start = previous.handed_position()
-    records = decode_records(batch, *progress.partition)
-    del records[: max(0, start.offset - batch.base_offset)]
-    return Cursor(records, batch.epoch, start, previous.finished_position())

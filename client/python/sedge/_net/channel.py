@@ -78,7 +78,7 @@ class Channel:
         correlation_id = next(self._ids)
         self.used_at = monotonic()
         if not self.is_closed:
-            self._link.send(encode_request(api, correlation_id, fields) + body)
+            self._link.send(encode_request(api, correlation_id, fields), body)
         return correlation_id
 
     def close(self, cause: SedgeError) -> None:

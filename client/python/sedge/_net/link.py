@@ -31,6 +31,7 @@ _EVENT = struct.Struct("=HI")
 _UNACKNOWLEDGED_MS = 5_000
 _TOO_MANY_CONNECTIONS = 500  # a ZAP status
 _MESSAGES_PER_ITERATION = 256
+_OWN_FRAME_BYTES = 32 << 10  # below this size a copy is cheaper than a second frame
 
 
 class HandshakeAborted(AuthenticationError):
@@ -78,9 +79,12 @@ class Link:
             self._loop.add_reader(socket.fileno(), read)
             self._loop.call_soon(read)
 
-    def send(self, message: bytes) -> None:
+    def send(self, header: bytes, body: bytes) -> None:
         try:
-            self._socket.send(message, zmq.DONTWAIT)
+            if len(body) < _OWN_FRAME_BYTES:
+                self._socket.send(header + body, zmq.DONTWAIT)
+            else:
+                self._socket.send_multipart((header, body), zmq.DONTWAIT)
         except zmq.Again:
             pass  # the connection is gone, and the monitor is about to say why
         # ZeroMQ's descriptor is edge-triggered, and a send may consume the edge of an incoming message.

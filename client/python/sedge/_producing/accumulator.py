@@ -7,8 +7,10 @@ import math
 import threading
 from collections.abc import Callable
 from concurrent.futures import Future
-from time import monotonic, time
+from time import monotonic, time_ns
 from typing import Generic
+
+import msgpack
 
 from .._arguments import check_int
 from .._runtime.io_thread import IoThread
@@ -49,6 +51,7 @@ class Accumulator(Generic[FutureT]):
         self._io, self._options, self._future_type, self._wake = io, options, future_type, wake
         self._partitioner = options.partitioner
         self._lock = threading.RLock()
+        self._packer = msgpack.Packer()
         self._topics: dict[str, TopicQueues] = {}
         self._queues: dict[TopicPartition, PartitionQueue] = {}
         self._unfinished: dict[OutgoingBatch, None] = {}
@@ -78,7 +81,7 @@ class Accumulator(Generic[FutureT]):
             pairs, header_bytes = to_header_pairs(headers)
             size += header_bytes
         if timestamp_ms is None:
-            timestamp_ms = int(time() * 1000.0)
+            timestamp_ms = time_ns() // 1_000_000
         else:
             check_int("timestamp_ms", timestamp_ms, 0, _MAX_TIMESTAMP_MS)
         try:
@@ -137,7 +140,7 @@ class Accumulator(Generic[FutureT]):
 
     def _seal(self, queue: PartitionQueue, batch: OutgoingBatch) -> None:
         if batch.rows:  # KeyboardInterrupt in append() can leave a batch empty
-            batch.body = encode_rows(batch.rows, batch.base_timestamp_ms)
+            batch.body = encode_rows(self._packer, batch.rows, batch.base_timestamp_ms)
         batch.count, batch.send_at = len(batch.rows), 0.0
         queue.filling = None
         queue.sealed.append(batch)

@@ -18,6 +18,8 @@ _LEADER_PART = struct.Struct("<IIQQII")  # size, crc, base_offset, append_time_m
 _PRODUCER_PART = struct.Struct("<BBHIQIIQQ")  # version to max_timestamp_ms
 _LEADER_CRC_RANGE = slice(8, 28)
 _VERSION = 1
+# Few enough that decoding a piece does not trigger the garbage collector, which starts at 700 new objects.
+_RECORDS_PER_PIECE = 300
 _BYTES_OR_NONE = {bytes, type(None)}
 _new_tuple: Callable[..., Record] = tuple.__new__  # skips the Python code of a NamedTuple's constructor
 
@@ -31,7 +33,7 @@ Row = tuple[Any, ...]
 class Body(NamedTuple):
     """The records of a batch that is being sent."""
 
-    data: bytes
+    data: bytes | memoryview
     codec: int
     records: int
     base_timestamp_ms: int
@@ -49,10 +51,9 @@ class Batch(NamedTuple):
     body: memoryview
 
 
-def encode_rows(rows: Sequence[Row], base_timestamp_ms: int) -> Body:
+def encode_rows(packer: msgpack.Packer, rows: Sequence[Row], base_timestamp_ms: int) -> Body:
     # One call packs all rows as an array, whose own header is not part of the body.
-    packer = msgpack.Packer()
-    data = packer.pack(rows)[len(packer.pack_array_header(len(rows))) :]
+    data = memoryview(packer.pack(rows))[len(packer.pack_array_header(len(rows))) :]
     return Body(data, 0, len(rows), base_timestamp_ms, base_timestamp_ms + max(map(itemgetter(0), rows)))
 
 
@@ -83,40 +84,39 @@ def split_batches(frame: bytes) -> Iterator[Batch]:
         rest = rest[size:]
 
 
-def decode_records(batch: Batch, topic: str, partition: int) -> list[Record]:
-    """Raises CorruptBatchError. Works on whole columns, which keeps the loop over the records out of Python."""
-    rows = _decode_rows(batch)
-    try:
-        widths = set(map(len, rows))
-        if not widths <= {3, 4}:
-            raise ValueError("a record has the wrong number of elements")
-        deltas, keys, values = (list(map(itemgetter(column), rows)) for column in range(3))
-        if set(map(type, deltas)) != {int} or not {*map(type, keys), *map(type, values)} <= _BYTES_OR_NONE:
-            raise ValueError("a record has an element of the wrong type")
-        headers = map(_decode_headers, rows) if 4 in widths else repeat(())
-        offsets = range(batch.base_offset, batch.end_offset)
-        timestamps = map(add, deltas, repeat(batch.base_timestamp_ms))
-        columns = zip(repeat(topic), repeat(partition), offsets, keys, values, headers, timestamps)
-        return list(map(_new_tuple, repeat(Record), columns))
-    except (TypeError, ValueError, LookupError) as error:
-        raise CorruptBatchError(f"the batch at offset {batch.base_offset} has an invalid record: {error}") from error
-
-
-def _decode_rows(batch: Batch) -> list[Row]:
+def decode_records(batch: Batch, topic: str, partition: int, from_offset: int) -> Iterator[list[Record]]:
+    """Yields the records from that offset on, in pieces that are not empty. Raises CorruptBatchError."""
     data = decompress(batch.codec, batch.body)
-    count = batch.end_offset - batch.base_offset
     # raw=True, because a key or a value may be a msgpack str that is not UTF-8.
     unpacker = msgpack.Unpacker(
         raw=True, use_list=False, max_buffer_size=len(data) + 1, max_array_len=limits.RECORD_HEADERS, max_map_len=0
     )
-    try:
-        unpacker.feed(data)
-        rows = list(islice(unpacker, count))
-    except (ValueError, TypeError, OverflowError, msgpack.UnpackException) as error:
-        raise CorruptBatchError(f"the batch at offset {batch.base_offset} is not valid msgpack") from error
-    if len(rows) != count or unpacker.tell() != len(data):
-        raise CorruptBatchError(f"the batch at offset {batch.base_offset} does not hold exactly {count} records")
-    return rows
+    unpacker.feed(data)
+    for first in range(batch.base_offset, batch.end_offset, _RECORDS_PER_PIECE):
+        offsets = range(first, min(first + _RECORDS_PER_PIECE, batch.end_offset))
+        try:
+            records = _to_records(list(islice(unpacker, len(offsets))), batch, topic, partition, offsets)
+            if len(records) < len(offsets) or (offsets.stop == batch.end_offset and unpacker.tell() != len(data)):
+                raise ValueError("it has more or fewer records than its header says")
+        except (TypeError, ValueError, LookupError, OverflowError, msgpack.UnpackException) as error:
+            raise CorruptBatchError(f"the batch at offset {batch.base_offset} is invalid: {error}") from error
+        if from_offset < offsets.stop:
+            del records[: max(0, from_offset - first)]
+            yield records
+
+
+def _to_records(rows: list[Row], batch: Batch, topic: str, partition: int, offsets: range) -> list[Record]:
+    """Works on whole columns, which keeps the loop over the records out of Python."""
+    widths = set(map(len, rows))
+    if not widths <= {3, 4}:
+        raise ValueError("a record has the wrong number of elements")
+    deltas, keys, values = (list(map(itemgetter(column), rows)) for column in range(3))
+    if set(map(type, deltas)) != {int} or not {*map(type, keys), *map(type, values)} <= _BYTES_OR_NONE:
+        raise ValueError("a record has an element of the wrong type")
+    headers = map(_decode_headers, rows) if 4 in widths else repeat(())
+    timestamps = map(add, deltas, repeat(batch.base_timestamp_ms))
+    columns = zip(repeat(topic), repeat(partition), offsets, keys, values, headers, timestamps)
+    return list(map(_new_tuple, repeat(Record), columns))
 
 
 def _decode_headers(row: Row) -> tuple[tuple[str, bytes], ...]:

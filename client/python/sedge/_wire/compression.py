@@ -11,7 +11,7 @@ CODECS = {None: NONE, "none": NONE, "zstd": ZSTD, "lz4": LZ4}
 _ZSTD_LEVEL = 1
 
 
-def compress(codec: int, body: bytes) -> tuple[int, bytes]:
+def compress(codec: int, body: bytes | memoryview) -> tuple[int, bytes | memoryview]:
     """Returns the codec used and the result. A body that does not shrink stays as it is, so it still fits its topic."""
     if codec == NONE:
         return NONE, body
