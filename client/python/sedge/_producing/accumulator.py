@@ -4,7 +4,6 @@ A batch reserves its share of the buffer in growing steps, so that append() usua
 """
 
 import math
-import threading
 from collections.abc import Callable
 from concurrent.futures import Future
 from time import monotonic, time_ns
@@ -50,7 +49,7 @@ class Accumulator(Generic[FutureT]):
         self.failures = UnseenFailures()
         self._io, self._options, self._future_type, self._wake = io, options, future_type, wake
         self._partitioner = options.partitioner
-        self._lock = threading.RLock()
+        self._lock = io.lock
         self._packer = msgpack.Packer()
         self._topics: dict[str, TopicQueues] = {}
         self._queues: dict[TopicPartition, PartitionQueue] = {}

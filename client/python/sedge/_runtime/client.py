@@ -9,7 +9,7 @@ from .._arguments import check_seconds
 from .._net.addresses import parse_nodes
 from .._net.keys import KeyPath, load_keys
 from .._net.router import Router
-from .io_thread import IoThread, Service, is_io_thread
+from .io_thread import IoThread, Service
 from .waiting import AsyncioWaiter, Waiter
 
 T = TypeVar("T")
@@ -55,7 +55,7 @@ class Client:
         return await self._waiter.run(self._io, work)
 
     async def _stop_io(self, grace: float) -> None:
-        """If the caller is interrupted or cancelled, closing continues in the background."""
+        """If the caller is interrupted or cancelled, or cannot wait, closing continues in the background."""
         self._io.close(grace)
-        if not self._io.is_forked and not is_io_thread():
+        if not self._io.is_forked and not self._io.would_deadlock():
             await self._waiter.wait(self._io.ended)

@@ -42,7 +42,8 @@ class Service(Protocol):
 class IoThread:
     def __init__(self, name: str) -> None:
         self._name = name
-        self._lock = threading.RLock()  # reentrant for signal handlers and finalizers
+        self.lock = threading.RLock()
+        """Guards what the application shares with this thread. Reentrant for signal handlers and finalizers."""
         self._is_stopped = False
         self._is_closing = False
         self._close_by = math.inf
@@ -62,6 +63,14 @@ class IoThread:
     def is_open(self) -> bool:
         return not self._is_closing
 
+    def would_deadlock(self) -> bool:
+        """Whether the caller is a callback on an I/O thread, or a signal handler that interrupted the lock's holder."""
+        try:
+            threading.Condition(self.lock).notify()
+        except RuntimeError:  # the caller does not hold the lock
+            return is_io_thread()
+        return True
+
     def check_open(self) -> None:
         if self._is_closing:
             raise self.closed_error()
@@ -73,7 +82,7 @@ class IoThread:
 
     def submit(self, work: Coroutine[Any, Any, T]) -> Future[T]:
         """Runs a coroutine on the thread. The future is cancelled if the thread ends first."""
-        with self._lock:
+        with self.lock:
             if self._is_closing:
                 work.close()
                 raise self.closed_error()
@@ -81,7 +90,7 @@ class IoThread:
 
     def post(self, function: Callable[..., object], *arguments: object) -> None:
         """Calls a function on the thread, unless the thread has ended."""
-        with self._lock:
+        with self.lock:
             if not self._is_stopped:
                 self._loop.call_soon_threadsafe(function, *arguments)
 
@@ -89,7 +98,7 @@ class IoThread:
         """Gives the service `grace` seconds to finish, and returns at once. A later call can shorten that time."""
         if self.is_forked:
             return
-        with self._lock:
+        with self.lock:
             self._is_closing = True
             self._close_by = min(self._close_by, monotonic() + grace)
         self._service.disable()
@@ -112,7 +121,7 @@ class IoThread:
         await asyncio.sleep(0)  # a task that is cancelled before its first step skips its `finally` clauses
         while not finishing.done() and monotonic() < self._close_by:
             await self._changed.wait(self._close_by - monotonic())
-        with self._lock:
+        with self.lock:
             self._is_stopped = True
         await asyncio.sleep(0)  # runs what was posted until now
         while tasks := asyncio.all_tasks() - {asyncio.current_task()}:
@@ -123,7 +132,7 @@ class IoThread:
             cleanup()
 
     def _disown(self) -> None:
-        self._lock = threading.RLock()
+        self.lock = threading.RLock()
         self.is_forked = self._is_closing = self._is_stopped = True
         self._service.disable()
 

@@ -39,6 +39,9 @@ class Waiter(ABC):
 
     async def run(self, io: IoThread, work: Coroutine[Any, Any, T]) -> T:
         """Runs a coroutine on the I/O thread, and cancels it if the caller is interrupted or cancelled."""
+        if io.would_deadlock():
+            work.close()
+            raise RuntimeError("cannot wait for the mesh in a delivery callback, or in a signal handler during send()")
         future = io.submit(work)
         try:
             await self.wait(future)
