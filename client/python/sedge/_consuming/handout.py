@@ -7,7 +7,7 @@ from .._wire.batches import Batch, decode_records
 from ..errors import CorruptBatchError, DeserializationError, SedgeError
 from ..records import Gap, Record
 from .inbox import Inbox
-from .progress import Cursor, Position, Progress
+from .progress import Cursor, Position
 
 Deserializer = Callable[[bytes], Any]
 

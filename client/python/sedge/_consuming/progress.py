@@ -17,7 +17,7 @@ class Position(NamedTuple):
 
 
 class Cursor:
-    """Consecutive decoded records of one batch. The application's thread advances it, and the I/O thread only reads it."""
+    """Consecutive records of one batch. The application's thread advances it, and the I/O thread only reads it."""
 
     __slots__ = ("_before", "_epoch", "_first_offset", "_start", "finished", "handed", "limit", "records")
 

@@ -127,11 +127,10 @@ class Session:
             "group": self._group,
             "member": member,
             "epoch": epoch,
+            "topics": self._topics,  # every time, so that a member that may no longer read them loses its partitions
             "session_ms": self._session_ms,
             "max_wait_ms": int(wait * 1000),
         }
-        if epoch == 0:
-            fields["topics"] = self._topics
         response = await self._router.request("group_heartbeat", fields, timeout=max(self._interval, 1.0), hold=wait)
         assignment = decode_assignment(member, response.fields)
         has_changed = assignment.epoch != self.offered.epoch or not self.is_valid

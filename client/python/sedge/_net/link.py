@@ -28,6 +28,7 @@ _HANDSHAKE_FAILED = (
 )
 _EVENTS = zmq.EVENT_HANDSHAKE_SUCCEEDED | zmq.EVENT_DISCONNECTED | _CONNECT_FAILED | _HANDSHAKE_FAILED
 _EVENT = struct.Struct("=HI")
+_PROMPT_HANG_UP_S = 4.0  # a node that does not know its users yet lets the handshake time out after 5 seconds
 _UNACKNOWLEDGED_MS = 5_000
 _TOO_MANY_CONNECTIONS = 500  # a ZAP status
 _MESSAGES_PER_ITERATION = 256
@@ -52,6 +53,7 @@ class Link:
         self._endpoint, self._has_keys = endpoint, keys is not None
         self._on_message, self._on_lost = on_message, on_lost
         self._loop = asyncio.get_running_loop()
+        self._opened_at = self._loop.time()
         self._is_established = self._is_read_scheduled = False
         self._socket = context.socket(zmq.DEALER)
         self._monitor: zmq.Socket[bytes] | None = None
@@ -140,7 +142,7 @@ class Link:
             if self._has_keys:
                 return AuthenticationError(f"{name}: the node has no keys; connect without mesh_key= and identity=")
             return AuthenticationError(f"{name}: the node needs keys; pass mesh_key= and identity=")
-        if self._has_keys:
+        if self._has_keys and self._loop.time() < self._opened_at + _PROMPT_HANG_UP_S:
             return HandshakeAborted(f"{name}: the node hung up during the handshake; the mesh key is probably wrong")
         return UnreachableError(f"{name}: the handshake failed; is this the client port of a Sedge node?")
 
