@@ -1,0 +1,157 @@
+"""Consumer groups: what is committed when, and how partitions move."""
+
+import shutil
+import signal
+
+import pytest
+import sedge
+
+from harness import wait_until
+from support import PATIENCE_S, fill, numbers, start_python, take, values
+
+
+def committed(admin, group):
+    return {partition: offset for (_, partition), offset in admin.describe_group(group).offsets.items()}
+
+
+def settle(consumers, sizes, sink):
+    def has_settled():
+        for consumer in consumers:
+            sink.extend(consumer.poll(0))
+        return sorted(len(each.assignment()) for each in consumers) == sizes
+
+    wait_until(has_settled, "the group shares its partitions")
+
+
+def test_the_record_in_hand_is_not_committed(node, admin, topic):
+    fill(node.address, topic, numbers(1000))
+    with pytest.raises(ZeroDivisionError), sedge.Consumer(node.address, topic, group=topic) as consumer:
+        for record in consumer:
+            1 / (record.offset - 300)
+    assert committed(admin, topic) == {0: 300}
+
+    with sedge.Consumer(node.address, topic, group=topic, commit_every_ms=1) as consumer:
+        assert take(consumer, 5)[0].offset == 300
+        wait_until(lambda: committed(admin, topic) == {0: 304}, "the finished records are committed")
+        assert len(consumer.poll(PATIENCE_S, max_records=600)) > 0
+    assert committed(admin, topic) == {0: 305}
+
+    with sedge.Consumer(node.address, topic, group=topic) as consumer:
+        take(consumer, 5)
+        consumer.commit()
+    assert committed(admin, topic) == {0: 310}
+    assert admin.describe_group(topic).members == ()
+
+
+def test_manual_commits(node, admin, topic):
+    fill(node.address, topic, numbers(10))
+    with sedge.Consumer(node.address, topic, group=topic, auto_commit=False, commit_every_ms=1) as consumer:
+        take(consumer, 8)
+        assert committed(admin, topic) == {0: 0}
+        consumer.commit({(topic, 0): 5})
+        with pytest.raises(ValueError, match="not read that far"):
+            consumer.commit({(topic, 0): 9})
+        with pytest.raises(sedge.NotAssignedError):
+            consumer.commit({(topic, 1): 0})
+        assert committed(admin, topic) == {0: 5}
+        consumer.seek(topic, 0, 2)
+        consumer.commit()
+        take(consumer, 8)
+    assert committed(admin, topic) == {0: 2}
+
+
+def test_a_start_at_the_end_is_committed_at_once(node, admin, topic):
+    fill(node.address, topic, [b"before"])
+    sedge.Consumer(node.address, topic, group=topic, start="end", auto_commit=False).close()
+    fill(node.address, topic, [b"between"])
+    with sedge.Consumer(node.address, topic, group=topic, start="end") as consumer:
+        assert next(consumer).value == b"between"
+
+
+def test_members_that_come_and_go_see_each_record_once(node, wide_topic):
+    for partition in range(4):
+        fill(node.address, wide_topic, numbers(2000, 2000 * partition), partition=partition)
+    events, seen = [], []
+    callbacks = {
+        "on_assign": lambda added: events.append(("assign", len(added))),
+        "on_revoke": lambda revoked: events.append(("revoke", len(revoked))),
+    }
+    with sedge.Consumer(node.address, wide_topic, group=wide_topic, **callbacks) as first:
+        seen += take(first, 10)
+        with sedge.Consumer(node.address, wide_topic, group=wide_topic) as second:
+            settle([first, second], [2, 2], seen)
+            second.commit()
+        settle([first], [4], seen)
+        seen += take(first, 8000 - len(seen))
+        assert first.poll(0) == []
+    assert sorted(values(seen), key=int) == numbers(8000)
+    assert events == [("assign", 4), ("revoke", 2), ("assign", 2)]
+
+
+def test_a_slow_handler_stays_while_a_stopped_member_is_removed(node, admin, wide_topic, topic):
+    fill(node.address, wide_topic, numbers(3), partition=0)
+    fill(node.address, topic, numbers(3))
+    program = """
+        import sys, sedge
+        with sedge.Consumer(sys.argv[1], sys.argv[2], group=sys.argv[2], session_ms=3000) as consumer:
+            print(next(consumer).offset)
+            input()
+            try:
+                consumer.commit()
+            except sedge.UnknownMemberError:
+                print("removed")
+            print(next(consumer).offset)
+    """
+    with start_python(program, node.address, topic) as stopped:
+        try:
+            assert stopped.stdout.readline() == "0\n"
+            with sedge.Consumer(node.address, wide_topic, group=wide_topic, session_ms=2000) as slow:
+                next(slow)
+                members = admin.describe_group(wide_topic).members
+                stopped.send_signal(signal.SIGSTOP)
+                wait_until(lambda: not admin.describe_group(topic).members, "the longer session expires")
+                assert admin.describe_group(wide_topic).members == members
+                assert next(slow).offset == 1
+            stopped.send_signal(signal.SIGCONT)
+            wait_until(lambda: admin.describe_group(topic).members, "it joins again")
+            assert stopped.communicate("\n", PATIENCE_S)[0].split() == ["removed", "0"]
+        finally:
+            stopped.kill()
+
+
+def test_a_group_waits_for_its_topic_and_follows_a_new_one(node, admin, name):
+    with sedge.Consumer(node.address, name, group=name) as consumer:
+        for generation in (b"first", b"second"):
+            admin.create_topic(name)
+            fill(node.address, name, [generation] * 2)
+            assert values(take(consumer, 2)) == [generation] * 2
+            admin.delete_topic(name)
+
+
+def test_a_log_that_lost_its_end_is_noticed(new_node, tmp_path):
+    node = new_node("restored", options=["--segment-bytes", "16MB"]).start()
+    with sedge.Admin(node.address) as admin:
+        admin.create_topic("t", config={"durability": "os"})
+    fill(node.address, "t", numbers(5))
+    gaps = []
+    with (
+        sedge.Consumer(node.address, "t") as assigned,
+        sedge.Consumer(node.address, "t", group="g", on_gap=gaps.append, commit_every_ms=10**9) as member,
+    ):
+        node.stop()
+        shutil.copytree(node.data, tmp_path / "older")
+        fill(node.start().address, "t", [b"lost"] * 3)
+        for consumer in (assigned, member):
+            assert take(consumer, 8)[-1].value == b"lost"
+            consumer.pause()
+        node.kill()
+        shutil.rmtree(node.data)
+        shutil.move(tmp_path / "older", node.data)
+        node.start().kill()  # the lost records were written after one restart, so the new ones need two
+        fill(node.start().address, "t", [b"new"] * 6)
+        assigned.resume()
+        with pytest.raises(sedge.OffsetOutOfRangeError, match="truncated or replaced"):
+            assigned.poll(PATIENCE_S)
+        member.resume()
+        assert [(each.offset, each.value) for each in take(member, 6)] == [(5 + i, b"new") for i in range(6)]
+    assert [each[2:4] for each in gaps] == [(8, 5)]
