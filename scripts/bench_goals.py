@@ -48,4 +48,9 @@ GOALS = {
     "P11": Goal(0.5, 0.9),
     "P11 small": Goal(None, 0.9),
     "P12": Goal(2, 1, True),
+    "P14 publish": Goal(0.5, 2),
+    "P14 consume": Goal(0.5, 2),
+    "P14 keys": Goal(0.5, 2),
+    "P14 aio pub": Goal(0.5, 2),
+    "P14 aio con": Goal(0.5, 2),
 }

@@ -15,6 +15,7 @@ from bench_disk import new_file_mb_per_s
 from bench_goals import GOALS
 from bench_mesh import BenchMesh
 from bench_node import Node, Peak
+from bench_python import python_rows
 from end_cleanly import end_cleanly
 
 UNITS = {"KB": 10**3, "MB": 10**6, "GB": 10**9}
@@ -233,6 +234,10 @@ class Bench:
             mesh.create_topic("p12", MANY_PARTITIONS)
             self.add_ratio("P12", "sent by an idle node of three, 1,000 replicated partitions beside none", idle_bytes_per_s(mesh), without, " B/s")
 
+    def p14(self):
+        for row in python_rows(self.programs, self.directory, self.size, self.rounds):
+            self.add_ratio(*row, "/s")
+
     def print_table(self):
         heads = ("id", "work", "figure", "limit", "ratio", "floor", "aim", "reached")
         widths = [max(len(str(row[i])) for row in (heads, *self.rows)) for i in range(len(heads))]
@@ -252,7 +257,7 @@ def main():
     options = parser.parse_args()
     bench = Bench(options)
     rows = {"P1": bench.p1, "P2": bench.p2, "P3": bench.p3, "P4": bench.p4, "P5": bench.p5, "P6": bench.p6, "P7": bench.p7, "P8": bench.p8, "P9": bench.p9, "P10": bench.p10,
-            "P11": bench.p11, "P12": bench.p12}
+            "P11": bench.p11, "P12": bench.p12, "P14": bench.p14}
     wanted = [name.strip().upper() for name in options.only.split(",") if name.strip()] or list(rows)
     unknown = [name for name in wanted if name not in rows]
     if unknown:
