@@ -1,0 +1,23 @@
+# The examples in client/examples, against real nodes. scripts/test_languages runs test_languages.py.
+if(CMAKE_CXX_FLAGS_DEBUG MATCHES "sanitize" AND CMAKE_BUILD_TYPE STREQUAL "Debug")
+    return()
+endif()
+find_program(SEDGE_PYTHON python3 PATHS /usr/bin NO_DEFAULT_PATH REQUIRED)
+
+add_subdirectory(${PROJECT_SOURCE_DIR}/client/examples/cpp cpp)
+get_directory_property(examples DIRECTORY ${PROJECT_SOURCE_DIR}/client/examples/cpp BUILDSYSTEM_TARGETS)
+set_target_properties(${examples} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_RUNTIME_OUTPUT_DIRECTORY}/examples)
+foreach(example ${examples})
+    target_link_libraries(${example} PRIVATE sedge_options)
+    target_compile_options(${example} PRIVATE -O0)  # compiles faster
+endforeach()
+add_dependencies(cluster_programs ${examples})
+
+foreach(name libraries ship_log)
+    add_test(NAME examples.${name}
+             COMMAND ${SEDGE_PYTHON} -B -m pytest -q --tb=short -p no:cacheprovider
+                     --basetemp=${CMAKE_CURRENT_BINARY_DIR}/${name} test_${name}.py
+             WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
+    set_tests_properties(examples.${name} PROPERTIES TIMEOUT 600 LABELS cluster
+                         ENVIRONMENT "SEDGE_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY}")
+endforeach()
