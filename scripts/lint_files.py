@@ -24,7 +24,7 @@ def exempt_files() -> set[Path]:
 
 
 def files_below(folder: Path) -> list[Path]:
-    return [path for path in folder.rglob("*") if path.is_file()]
+    return [path for path in folder.rglob("*") if path.is_file() and "node_modules" not in path.parts]
 
 
 def is_shell_script(path: Path) -> bool:
