@@ -17,6 +17,7 @@ namespace {
 // Below this size a copy is cheaper than a second frame.
 constexpr std::size_t kCopyBelowBytes = 32u << 10;
 constexpr int kHandshakeMs = 5'000;
+constexpr int kHandshakeSlackMs = 500;  // the node's timer is not exact
 constexpr int kConnectMs = 5'000;
 constexpr int kKeepaliveIdleSeconds = 10;
 constexpr int kKeepaliveIntervalSeconds = 5;
@@ -101,7 +102,11 @@ void Link::on_event(const SocketMonitor::Event& event) {
         case ZMQ_EVENT_DISCONNECTED: lose("the connection was lost"); break;
         case ZMQ_EVENT_CLOSED:
         case ZMQ_EVENT_CONNECT_RETRIED: lose(why_refused(address_)); break;
-        case ZMQ_EVENT_HANDSHAKE_FAILED_NO_DETAIL: probe_.emplace(context_, zmq_endpoint_of(address_), ipv6_, has_keys_); break;
+        case ZMQ_EVENT_HANDSHAKE_FAILED_NO_DETAIL:
+            // A node refuses at once. It lets the handshake time out while it does not know its users yet.
+            if (std::chrono::steady_clock::now() - began_ >= std::chrono::milliseconds(kHandshakeMs - kHandshakeSlackMs)) return lose("it does not complete the handshake");
+            probe_.emplace(context_, zmq_endpoint_of(address_), ipv6_, has_keys_);
+            break;
         case ZMQ_EVENT_HANDSHAKE_FAILED_AUTH:
             return refuse(event.value == kZapUnknownIdentity ? Refusal::unknown_identity : Refusal::too_many_connections);
         default:

@@ -1,6 +1,7 @@
 // One DEALER socket to one node, and what its monitor tells about it. Internal; used on the connection's thread only.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -55,6 +56,7 @@ class Link {
     std::string address_;
     bool ipv6_;
     bool has_keys_;
+    std::chrono::steady_clock::time_point began_ = std::chrono::steady_clock::now();
     zmq::socket_t socket_;
     SocketMonitor monitor_;
     std::optional<GreetingProbe> probe_;  // after a hang-up in the handshake; the link counts as connecting meanwhile
