@@ -1,4 +1,4 @@
-"""The story of scripts/demo: telemetry of this machine, a mesh of three whose leader is killed and whose follower loses its disk, and
+"""The story of scripts/demo: telemetry of this machine, a secured mesh of three whose leader is killed and whose follower loses its disk, and
 an account of every record."""
 
 import json
@@ -70,7 +70,8 @@ class DemoNode:
         self.data = folder / name
         self.address = f"127.0.0.1:{free_base_port()}"
         self.command = [str(programs / "sedged"), "--data", str(self.data), "--listen", self.address, "--name", name,
-                        "--segment-bytes", "32MB"]
+                        "--segment-bytes", "32MB",
+                        "--mesh-secret", str(folder / "keys/mesh.key_secret"), "--admin-key", str(folder / "keys/admin.key")]
         for other in join:
             self.command += ["--join", other.address]
         self.log = folder / f"{name}.log"
@@ -99,10 +100,15 @@ class DemoMesh:
         first = DemoNode(programs, folder, "n1", [])
         self.nodes = [first, DemoNode(programs, folder, "n2", [first]), DemoNode(programs, folder, "n3", [first])]
         self.programs = programs
+        self.keys = folder / "keys"
 
-    def sedge(self, *arguments):
+    def sedge(self, *arguments, user="admin"):
         nodes = ",".join(node.address for node in self.nodes)
-        return [str(self.programs / "sedge"), "-n", nodes, "--timeout", "60s", *arguments]
+        keys = ["--mesh-key", str(self.keys / "mesh.key"), "--identity", str(self.keys / f"{user}.key_secret")]
+        return [str(self.programs / "sedge"), "-n", nodes, "--timeout", "60s", *keys, *arguments]
+
+    def do(self, *arguments):
+        subprocess.run(self.sedge(*arguments), check=True, stdout=subprocess.DEVNULL)
 
     def ask(self, *arguments):
         done = subprocess.run(self.sedge("--json", *arguments), capture_output=True, text=True, timeout=90, check=False)
@@ -116,10 +122,14 @@ class DemoMesh:
             time.sleep(0.1)
 
     def start(self):
+        self.do("security", "init", str(self.keys))
         for node in self.nodes:
             node.start()
         self.wait("three nodes vote", lambda: sum(node["voter"] for node in self.ask("cluster", "info").get("nodes", [])) == 3)
-        subprocess.run(self.sedge("topic", "create", TOPIC, "-p", "4", "-r", "3", "-c", "min_insync=2"), check=True, stdout=subprocess.DEVNULL)
+        for user, operation in (("sensor", "write"), ("analyst", "read")):
+            self.do("user", "add", user, "--out", str(self.keys))
+            self.do("acl", "allow", user, operation, "--topic", TOPIC)
+        self.do("topic", "create", TOPIC, "-p", "4", "-r", "3", "-c", "min_insync=2")
         self.wait_in_sync()
 
     def partitions(self):
@@ -142,7 +152,7 @@ class DemoMesh:
 def produce(mesh, errors):
     """Logs TICKS readings while nodes fail. Returns what was sent, per key, in order."""
     sent = defaultdict(list)
-    producer = subprocess.Popen(mesh.sedge("produce", TOPIC, "-K", ":"), stdin=subprocess.PIPE, stderr=errors)
+    producer = subprocess.Popen(mesh.sedge("produce", TOPIC, "-K", ":", user="sensor"), stdin=subprocess.PIPE, stderr=errors)
     victim = None
     try:
         for tick in range(TICKS):
@@ -184,7 +194,7 @@ def produce(mesh, errors):
 
 
 def consume(mesh):
-    done = subprocess.run(mesh.sedge("consume", TOPIC, "-e", "-f", "%p %k:%v\n"), capture_output=True, text=True, timeout=90, check=False)
+    done = subprocess.run(mesh.sedge("consume", TOPIC, "-e", "-f", "%p %k:%v\n", user="analyst"), capture_output=True, text=True, timeout=90, check=False)
     if done.returncode != 0:
         raise DemoFailed(f"sedge consume ended with {done.returncode}: {done.stderr}")
     found, partitions = defaultdict(list), defaultdict(int)
@@ -194,6 +204,14 @@ def consume(mesh):
         partitions[partition] += 1
         found[key].append(value)
     return found, partitions
+
+
+def refusal(mesh):
+    """What the sensor is told when it tries to read."""
+    done = subprocess.run(mesh.sedge("consume", TOPIC, "-e", user="sensor"), capture_output=True, text=True, timeout=90, check=False)
+    if done.stdout or "not_authorized" not in done.stderr:
+        raise DemoFailed(f"the sensor was not refused: {done.stderr}")
+    return done.stderr.strip()
 
 
 def compare(sent, found):
@@ -211,6 +229,7 @@ def tell(programs, folder):
     try:
         mesh.start()
         say(f"three nodes on {', '.join(node.address for node in mesh.nodes)}, their data in {folder}")
+        say("all connections are encrypted; the user 'sensor' may only write, and 'analyst' only read")
         say(f"logging /proc (cpu, memory, disks, network, load) every {TICK_S * 1000:.0f} ms into the topic '{TOPIC}': 4 partitions, 3 replicas")
         with open(errors_path, "wb") as errors:
             sent = produce(mesh, errors)
@@ -227,6 +246,7 @@ def tell(programs, folder):
         if differences:
             raise DemoFailed("records are missing, doubled or out of order")
         say("every record of every key is there once, in order")
+        say(f"the sensor tries to read, and is told: {refusal(mesh)}")
     except (DemoFailed, subprocess.SubprocessError):
         for path in [*(node.log for node in mesh.nodes), errors_path]:
             if path.exists():
