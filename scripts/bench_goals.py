@@ -48,6 +48,8 @@ GOALS = {
     "P11": Goal(0.5, 0.9),
     "P11 small": Goal(None, 0.9),
     "P12": Goal(2, 1, True),
+    "P13 P1": Goal(0.45, 0.85),
+    "P13 P4": Goal(0.45, 0.85),
     "P14 publish": Goal(0.5, 2),
     "P14 consume": Goal(0.5, 2),
     "P14 keys": Goal(0.5, 2),

@@ -24,6 +24,7 @@ class Node:
 
     def __init__(self, programs, parent, *options):
         self.programs, self.parent, self.options = Path(programs), parent, options
+        self.client_options = []
 
     def spawn(self):
         with open(self.directory / "log", "ab") as log:

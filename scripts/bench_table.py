@@ -16,6 +16,7 @@ from bench_goals import GOALS
 from bench_mesh import BenchMesh
 from bench_node import Node, Peak
 from bench_python import python_rows
+from bench_secured import secured_node
 from end_cleanly import end_cleanly
 
 UNITS = {"KB": 10**3, "MB": 10**6, "GB": 10**9}
@@ -53,7 +54,7 @@ class Bench:
 
     def sedge(self, *words, node=None):
         """Runs `sedge --json bench ...` and returns what it printed, a document a line."""
-        at = ["-n", node.address] if node else []
+        at = ["-n", node.address, *node.client_options] if node else []
         command = [self.programs / "sedge", *at, "--json", "bench", *map(str, words)]
         done = subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False)
         if done.returncode != 0:
@@ -234,6 +235,17 @@ class Bench:
             mesh.create_topic("p12", MANY_PARTITIONS)
             self.add_ratio("P12", "sent by an idle node of three, 1,000 replicated partitions beside none", idle_bytes_per_s(mesh), without, " B/s")
 
+    def p13(self):
+        with secured_node(self.programs, self.directory) as node:
+            self.warm_up(node)
+            got = self.measure("produce", "--per-request", "--records", max(2_000, self.size // BYTES_PER_REQUEST), node=node)
+        self.add("P13 P1", "P1 with CURVE, as a user with permissions", f"{got['records_per_s']:,.0f}/s",
+                 f"{got['limit']['records_per_s']:,.0f}/s", f"{got['ratio']:.2f}", got["ratio"])
+        with secured_node(self.programs, self.directory) as node:
+            got = self.measure("consume", "--size", self.size, node=node, times=SHORT_ROUNDS)
+        self.add("P13 P4", "P4 with CURVE, as a user with permissions", f"{got['mb_per_s']:,.0f} MB/s",
+                 f"{got['limit']['mb_per_s']:,.0f} MB/s", f"{got['ratio']:.2f}", got["ratio"])
+
     def p14(self):
         for row in python_rows(self.programs, self.directory, self.size, self.rounds):
             self.add_ratio(*row, "/s")
@@ -257,7 +269,7 @@ def main():
     options = parser.parse_args()
     bench = Bench(options)
     rows = {"P1": bench.p1, "P2": bench.p2, "P3": bench.p3, "P4": bench.p4, "P5": bench.p5, "P6": bench.p6, "P7": bench.p7, "P8": bench.p8, "P9": bench.p9, "P10": bench.p10,
-            "P11": bench.p11, "P12": bench.p12, "P14": bench.p14}
+            "P11": bench.p11, "P12": bench.p12, "P13": bench.p13, "P14": bench.p14}
     wanted = [name.strip().upper() for name in options.only.split(",") if name.strip()] or list(rows)
     unknown = [name for name in wanted if name not in rows]
     if unknown:
