@@ -73,7 +73,7 @@ std::string table_of_partitions(const Context& context, const std::vector<GroupL
 }
 
 Result<std::vector<PartitionIndex>> chosen_partitions(Admin& admin, const GroupArguments& arguments) {
-    const auto topic = admin.describe_topic(arguments.topic);
+    const auto topic = admin.describe_topic_for(Operation::read, arguments.topic);
     if (!topic.ok()) return with_suggestion(admin, topic.status(), arguments.topic);
     const std::size_t count = topic->partitions.size();
     if (arguments.partition && *arguments.partition >= count) return no_such_partition(*arguments.partition, count);
