@@ -1,4 +1,4 @@
-"""node/core is a pure state machine, and schema only turns bytes into meaning: no threads, clocks, files, sockets or unseeded randomness, no order by hash."""
+"""node/core and node/gateway are pure state machines, and schema only turns bytes into meaning: no threads, clocks, files, sockets or unseeded randomness, no order by hash."""
 
 import re
 
@@ -49,7 +49,7 @@ def declared_unordered(code):
 
 def main():
     complaints, checked = Complaints(), 0
-    sources = [path for path in files(".h", ".cc") if name_of(path).startswith(("node/core/", "schema/"))]
+    sources = [path for path in files(".h", ".cc") if name_of(path).startswith(("node/core/", "node/gateway/", "schema/"))]
     codes = {path: without_comments(path.read_text()) for path in sources}
     # A member is declared in the header and iterated in the source of the same name: its trailing underscore makes it a member.
     for path, code in codes.items():

@@ -1,6 +1,6 @@
-"""Which part may include which: schema nothing of ours; core schema; io core and schema; client schema, never node.
+"""Which part may include which: schema nothing of ours; core and gateway schema; io those three; client schema, never node.
 
-Within node/core and node/io, a folder includes only itself and the folders before it in LAYERS.
+Within node/core, node/gateway and node/io, a folder includes only itself and the folders before it in LAYERS.
 """
 
 import re
@@ -11,13 +11,15 @@ from common import Complaints, files, name_of, without_comments
 ALLOWED = {
     "schema": ("schema/",),
     "node/core": ("schema/", "node/core/"),
-    "node/io": ("schema/", "node/core/", "node/io/"),
+    "node/gateway": ("schema/", "node/gateway/"),
+    "node/io": ("schema/", "node/core/", "node/gateway/", "node/io/"),
     "node": ("schema/", "node/"),
     "client": ("schema/", "client/"),
 }
 LAYERS = {
     "node/core": "base peer journal membership consensus cluster access log startup replication topics requests groups health dispatch".split(),
-    "node/io": "os config storage net zmq http".split(),
+    "node/io": "os config storage net zmq http gateway".split(),
+    "node/gateway": "session zmq_plain".split(),
 }
 for part, layers in LAYERS.items():
     outside = tuple(prefix for prefix in ALLOWED[part] if prefix != part + "/")

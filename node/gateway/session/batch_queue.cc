@@ -1,0 +1,68 @@
+#include "node/gateway/session/batch_queue.h"
+
+#include <cassert>
+#include <iterator>
+
+namespace sedge::gateway {
+namespace {
+
+void visit_own_batch(ByteView batch, const std::function<void(const RecordView&)>& visit) {
+    [[maybe_unused]] const Status status = for_each_record(batch, [&](Offset, const RecordView& record) {
+        visit(record);
+        return true;
+    });
+    assert(status.ok());
+}
+
+}  // namespace
+
+std::size_t BatchQueue::packed_bytes(const RecordView& record) {
+    // msgpack's largest headers: two arrays, the timestamp, key and value; an array, a name and a value.
+    constexpr std::size_t kRecordOverheadBytes = 1 + 3 + 9 + 5 + 5, kHeaderOverheadBytes = 1 + 5 + 5;
+    std::size_t bytes = kRecordOverheadBytes;
+    if (record.key) bytes += record.key->size();
+    if (record.value) bytes += record.value->size();
+    for (const RecordHeader& each : record.headers)
+        bytes += kHeaderOverheadBytes + each.name.size() + each.value.size();
+    return bytes;
+}
+
+bool BatchQueue::add(const RecordView& record, std::size_t max_batch_bytes) {
+    const bool is_full = !open_.empty() && open_.size_bytes() + packed_bytes(record) > max_batch_bytes;
+    if (is_full) close();
+    open_.add(record.timestamp_ms, record.key, record.value, record.headers);
+    return is_full;
+}
+
+void BatchQueue::close() {
+    const std::uint32_t records = open_.count();
+    open_.set_producer(producer_, 0, 0);
+    closed_bytes_ += closed_.emplace_back(Batch{open_.finish(), records}).bytes.size();
+}
+
+const BatchQueue::Batch& BatchQueue::front() {
+    assert(!empty());
+    if (closed_.empty()) close();
+    return closed_.front();
+}
+
+void BatchQueue::pop() {
+    closed_bytes_ -= front().bytes.size();
+    closed_.pop_front();
+}
+
+void BatchQueue::split_front(std::size_t max_batch_bytes) {
+    BatchQueue parts(producer_);
+    visit_own_batch(front().bytes, [&](const RecordView& record) { parts.add(record, max_batch_bytes); });
+    parts.close();
+    pop();
+    closed_.insert(closed_.begin(), std::make_move_iterator(parts.closed_.begin()),
+                   std::make_move_iterator(parts.closed_.end()));
+    closed_bytes_ += parts.closed_bytes_;
+}
+
+void BatchQueue::drain(const std::function<void(const RecordView&)>& visit) {
+    for (; !empty(); pop()) visit_own_batch(front().bytes, visit);
+}
+
+}  // namespace sedge::gateway

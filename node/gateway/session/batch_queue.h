@@ -1,0 +1,47 @@
+// The records that wait to be stored in one partition, packed into batches. Pure.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <functional>
+
+#include "schema/record_batch.h"
+
+namespace sedge::gateway {
+
+class BatchQueue {
+  public:
+    struct Batch {
+        Buffer bytes;  // with the producer's id, but without its epoch and sequence
+        std::uint32_t records = 0;
+    };
+
+    explicit BatchQueue(ProducerId producer) : producer_(producer) {}
+
+    // No batch exceeds `max_batch_bytes`, except one that holds a single record. True if a batch became full.
+    bool add(const RecordView& record, std::size_t max_batch_bytes);
+    // The oldest batch, which takes no further records. Requires !empty().
+    const Batch& front();
+    void pop();
+    // Repacks the oldest batch into smaller ones.
+    void split_front(std::size_t max_batch_bytes);
+    // Visits all records in order and leaves the queue empty.
+    void drain(const std::function<void(const RecordView&)>& visit);
+
+    bool empty() const { return closed_.empty() && open_.empty(); }
+    std::size_t size_bytes() const { return closed_bytes_ + (open_.empty() ? 0 : open_.size_bytes()); }
+
+    // An upper bound for the size of a record inside a batch.
+    static std::size_t packed_bytes(const RecordView& record);
+
+  private:
+    void close();
+
+    ProducerId producer_;
+    std::deque<Batch> closed_;
+    std::size_t closed_bytes_ = 0;
+    BatchBuilder open_;
+};
+
+}  // namespace sedge::gateway

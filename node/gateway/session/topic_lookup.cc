@@ -1,0 +1,38 @@
+#include "node/gateway/session/topic_lookup.h"
+
+#include <utility>
+
+#include "schema/quantity.h"
+
+namespace sedge::gateway {
+
+TopicLookup::TopicLookup(RequestChannel& channel, std::string topic, OnLayout on_layout)
+    : topic_(std::move(topic)), on_layout_(std::move(on_layout)), call_(channel) {}
+
+std::uint64_t TopicLookup::poll(std::uint64_t now_ms) {
+    if (!is_wanted_ || call_.is_pending()) return kNeverMs;
+    if (now_ms < retry_.due_ms()) return retry_.due_ms();
+    call_.start(DescribeTopicRequest{topic_}, [this](const Reply& reply) { on_reply(reply); });
+    return kNeverMs;
+}
+
+void TopicLookup::on_reply(const Reply& reply) {
+    if (const ErrorResponse* error = reply.error()) {
+        if (error->status.code != ErrorCode::unknown_topic) {
+            return retry_.on_failure(reply.now_ms, error->status.message);
+        }
+        was_missing_ = true;
+        return retry_.on_failure(
+            reply.now_ms, "topic '" + topic_ + "' does not exist; create it with `sedge topic create " + topic_ + "`");
+    }
+    const TopicInfo& topic = std::get<TopicResponse>(reply.body).topic;
+    TopicLayout layout{topic.id, static_cast<std::uint32_t>(topic.partitions.size())};
+    for (const auto& [key, value] : topic.config) {
+        if (key == "max_batch_bytes") layout.max_batch_bytes = parse_size_bytes(value).value_or(layout.max_batch_bytes);
+    }
+    retry_.on_success();
+    is_wanted_ = false;
+    on_layout_(reply.now_ms, layout);
+}
+
+}  // namespace sedge::gateway
