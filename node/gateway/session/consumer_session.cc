@@ -1,0 +1,215 @@
+#include "node/gateway/session/consumer_session.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace sedge::gateway {
+namespace {
+
+// A partition that is behind gets a large response at once, so only a few such fetches run at a time.
+constexpr std::size_t kMaxCatchUpFetches = 4;
+constexpr std::uint32_t kCatchUpFetchBytes = 512U << 10;
+// Half of the fetches that a node lets wait for one client by default. More partitions take turns, with short polls.
+constexpr std::size_t kMaxLongPolls = 512;
+constexpr std::uint32_t kLongPollBytes = 16U << 10;
+constexpr std::uint32_t kLongPollMs = 5'000, kTakingTurnsPollMs = 200;
+
+}  // namespace
+
+ConsumerSession::ConsumerSession(RequestChannel& channel, Options options, OnTopic on_topic)
+    : channel_(channel),
+      options_(std::move(options)),
+      on_topic_(std::move(on_topic)),
+      lookup_(channel, options_.topic, [this](std::uint64_t, const TopicLayout& layout) { on_layout(layout); }) {}
+
+// --- Assignment ---
+
+void ConsumerSession::on_layout(const TopicLayout& layout) {
+    next_fetch_ms_ = 0;
+    if (layout.id == layout_.id && layout.partitions == layout_.partitions) return;
+    if (layout.id != layout_.id) partitions_.clear();
+    is_topic_new_ = lookup_.was_missing() || layout_.partitions != 0;
+    layout_ = layout;
+    on_topic_(layout);
+}
+
+void ConsumerSession::assign(PartitionIndex index, std::optional<ReadPosition> position) {
+    if (index.value >= layout_.partitions) return lookup_.refresh();
+    const auto [entry, is_new] = partitions_.try_emplace(index);
+    if (!is_new) return;
+    PartitionFetcher::Owner& owner = *this;
+    entry->second.fetcher.emplace(channel_, owner, options_.topic, PartitionId{layout_.id, index}, position,
+                                  is_topic_new_ ? StartAt::beginning : options_.start);
+    if (position) on_position(index, *position);
+    next_fetch_ms_ = 0;
+}
+
+void ConsumerSession::pause(PartitionIndex index) {
+    if (const auto found = partitions_.find(index); found != partitions_.end()) found->second.fetcher.reset();
+    next_fetch_ms_ = 0;
+}
+
+void ConsumerSession::unassign(PartitionIndex index) {
+    partitions_.erase(index);
+    next_fetch_ms_ = 0;
+    if (!partitions_.empty()) return;
+    while (!buffered_.empty()) pop_front();
+}
+
+std::vector<PartitionIndex> ConsumerSession::assignment() const {
+    std::vector<PartitionIndex> indexes;
+    indexes.reserve(partitions_.size());
+    for (const auto& [index, partition] : partitions_) indexes.push_back(index);
+    return indexes;
+}
+
+// --- Fetching ---
+
+std::uint64_t ConsumerSession::poll(std::uint64_t now_ms) {
+    if (now_ms >= next_fetch_ms_) next_fetch_ms_ = lookup_.is_refreshing() ? kNeverMs : send_due_fetches(now_ms);
+    return std::min(next_fetch_ms_, lookup_.poll(now_ms));
+}
+
+std::uint64_t ConsumerSession::send_due_fetches(std::uint64_t now_ms) {
+    std::size_t long_polls = 0;
+    std::size_t catch_ups = 0;
+    for (const auto& [index, partition] : partitions_) {
+        if (!partition.fetcher || !partition.fetcher->is_pending()) continue;
+        // A partition whose leader is silent must not keep the others from catching up.
+        if (!partition.fetcher->retry().stall()) ++(partition.fetcher->is_caught_up() ? long_polls : catch_ups);
+    }
+    const std::uint32_t wait_ms = partitions_.size() > kMaxLongPolls ? kTakingTurnsPollMs : kLongPollMs;
+    std::uint64_t next_ms = kNeverMs;
+    auto entry = partitions_.upper_bound(last_fetched_);
+    for (std::size_t visited = 0; visited < partitions_.size(); ++visited, ++entry) {
+        if (entry == partitions_.end()) entry = partitions_.begin();
+        auto& fetcher = entry->second.fetcher;
+        if (!fetcher || fetcher->is_pending()) continue;
+        if (now_ms < fetcher->retry().due_ms()) {
+            next_ms = std::min(next_ms, fetcher->retry().due_ms());
+            continue;
+        }
+        const bool has_capacity = buffered_bytes_ + catch_ups * kCatchUpFetchBytes < options_.max_buffered_bytes;
+        if (fetcher->is_caught_up() && has_capacity && long_polls < kMaxLongPolls) {
+            ++long_polls;
+            fetcher->fetch(kLongPollBytes, wait_ms);
+        } else if (!fetcher->is_caught_up() && (has_capacity || !fetcher->has_position()) &&
+                   catch_ups < kMaxCatchUpFetches) {
+            ++catch_ups;
+            fetcher->fetch(kCatchUpFetchBytes, 0);
+        } else {
+            continue;
+        }
+        last_fetched_ = entry->first;
+    }
+    return next_ms;
+}
+
+void ConsumerSession::on_position(PartitionIndex index, ReadPosition position) {
+    Partition& partition = partitions_.at(index);
+    partition.generation = ++last_generation_;
+    partition.handed_out = position;
+    partition.unacknowledged.clear();
+}
+
+bool ConsumerSession::on_batches(PartitionIndex index, Offset from, std::vector<FetchedBatch> batches) {
+    if (buffered_bytes_ >= options_.max_buffered_bytes) return false;
+    const RecordTicket first{index, from, partitions_.at(index).generation};
+    for (FetchedBatch& batch : batches) {
+        buffered_bytes_ += batch.bytes.size();
+        buffered_.push_back({first, std::move(batch)});
+    }
+    return true;
+}
+
+void ConsumerSession::on_discontinuity(std::string cause) {
+    ++counters_.discontinuities;
+    counters_.last_discontinuity = std::move(cause);
+}
+
+// --- Records ---
+
+const ConsumedRecord* ConsumerSession::next() {
+    for (; !buffered_.empty(); pop_front()) {
+        const RecordTicket& first = buffered_.front().first;
+        const auto found = partitions_.find(first.partition);
+        if (found == partitions_.end() || !found->second.fetcher || found->second.generation != first.generation) {
+            continue;
+        }
+        if (read_from_front(found->second)) return &current_;
+    }
+    return nullptr;
+}
+
+// False at the end of the batch. Only one batch at a time is decompressed.
+bool ConsumerSession::read_from_front(Partition& partition) {
+    const auto& [first, batch] = buffered_.front();
+    const auto skip_rest = [&, &ticket = first](const std::string& cause) {
+        on_discontinuity("skipped a batch at offset " + std::to_string(reader_offset_.value) + " of " + options_.topic +
+                         "/" + std::to_string(ticket.partition.value) + ": " + cause);
+        return false;
+    };
+    if (!reader_) {
+        reader_offset_ = batch.header.base_offset;
+        const auto body = batch_body(batch.header, batch.bytes.view(), decompressed_);
+        if (!body.ok()) return skip_rest(body.status().message);
+        reader_.emplace(*body);
+    }
+    while (reader_offset_ < batch.header.end_offset()) {
+        if (!read_record(*reader_, batch.header.base_timestamp_ms, current_.record)) {
+            return skip_rest("a record is malformed");
+        }
+        const Offset offset = std::exchange(reader_offset_, reader_offset_ + 1);
+        if (offset < first.offset) continue;
+        current_.ticket = {first.partition, offset, first.generation};
+        const ReadPosition before = partition.handed_out.value_or(ReadPosition{});
+        partition.handed_out = ReadPosition{offset + 1, batch.header.epoch};
+        partition.unacknowledged.emplace_hint(partition.unacknowledged.end(), offset,
+                                              before.next == offset ? before.last_epoch : Epoch{});
+        return true;
+    }
+    return false;
+}
+
+void ConsumerSession::pop_front() {
+    buffered_bytes_ -= buffered_.front().batch.bytes.size();
+    buffered_.pop_front();
+    reader_.reset();
+    if (buffered_.empty()) decompressed_ = Buffer();
+    next_fetch_ms_ = 0;
+}
+
+bool ConsumerSession::is_current(const RecordTicket& ticket) const {
+    const auto found = partitions_.find(ticket.partition);
+    return found != partitions_.end() && found->second.generation == ticket.generation;
+}
+
+void ConsumerSession::acknowledge(const RecordTicket& ticket) {
+    if (is_current(ticket)) partitions_.at(ticket.partition).unacknowledged.erase(ticket.offset);
+}
+
+std::optional<ConsumerSession::Progress> ConsumerSession::progress(PartitionIndex index) const {
+    const auto found = partitions_.find(index);
+    if (found == partitions_.end()) return std::nullopt;
+    const Partition& partition = found->second;
+    if (!partition.handed_out) return std::nullopt;
+    Progress progress{*partition.handed_out, partition.unacknowledged.size()};
+    if (!partition.unacknowledged.empty()) {
+        const auto& [offset, last_epoch] = *partition.unacknowledged.begin();
+        progress.acknowledged = {offset, last_epoch};
+    }
+    return progress;
+}
+
+std::optional<Stall> ConsumerSession::stall() const {
+    if (lookup_.stall()) return lookup_.stall();
+    std::optional<Stall> oldest;
+    // A full buffer suspends the retries, so an old failure says nothing about the partition now.
+    if (buffered_bytes_ >= options_.max_buffered_bytes) return oldest;
+    for (const auto& [index, partition] : partitions_) {
+        if (partition.fetcher) keep_oldest(oldest, partition.fetcher->retry().stall());
+    }
+    return oldest;
+}
+
+}  // namespace sedge::gateway

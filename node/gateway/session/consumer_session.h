@@ -1,0 +1,125 @@
+// Reads assigned partitions of one topic within a memory limit, and tracks which records were acknowledged. Pure.
+//
+// Invariants:
+//  - The records of a partition are handed out in order, and none is left out without a discontinuity being counted.
+//  - Every record below a partition's acknowledged position was acknowledged.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "node/gateway/session/partition_fetcher.h"
+#include "node/gateway/session/topic_lookup.h"
+#include "schema/msgpack.h"
+
+namespace sedge::gateway {
+
+// Identifies a record that was handed out.
+struct RecordTicket {
+    PartitionIndex partition;
+    Offset offset;
+    std::uint64_t generation = 0;  // changes when the partition is assigned or rewound
+};
+
+struct ConsumedRecord {
+    RecordTicket ticket;
+    RecordView record;
+};
+
+class ConsumerSession final : private PartitionFetcher::Owner {
+  public:
+    struct Options {
+        std::string topic;
+        // Where a partition without a position starts. A topic that is created while the session runs is always read
+        // from its beginning.
+        StartAt start = StartAt::end;
+        std::size_t max_buffered_bytes = 4U << 20;
+    };
+    struct Counters {
+        std::uint64_t discontinuities = 0;  // times that records were skipped, or a log had changed
+        std::string last_discontinuity;
+    };
+    struct Progress {
+        ReadPosition acknowledged;
+        std::size_t unacknowledged_records = 0;
+    };
+    // Called when the topic is found, grows or is recreated. After a recreation no partition is assigned.
+    using OnTopic = std::function<void(const TopicLayout&)>;
+
+    ConsumerSession(RequestChannel& channel, Options options, OnTopic on_topic);
+
+    // Ignores a partition that is assigned already, or that the topic does not have.
+    void assign(PartitionIndex partition, std::optional<ReadPosition> position);
+    // Stops fetching and handing out the partition's records. Acknowledgements still count.
+    void pause(PartitionIndex partition);
+    void unassign(PartitionIndex partition);
+    std::vector<PartitionIndex> assignment() const;
+
+    // nullptr if no record is buffered. The record is valid until the next call of any non-const method.
+    const ConsumedRecord* next();
+    // In any order. Every record that was handed out needs it, because the session keeps its ticket until then.
+    void acknowledge(const RecordTicket& ticket);
+    // False if the record's partition has been unassigned or rewound since.
+    bool is_current(const RecordTicket& ticket) const;
+    // nullopt if the partition is not assigned, or its start is not known yet.
+    std::optional<Progress> progress(PartitionIndex partition) const;
+
+    // Sends the fetches that are due. Call it after the methods above and after responses; returns when to call it at
+    // the latest.
+    std::uint64_t poll(std::uint64_t now_ms);
+
+    // Changes when a partition's position is set or rewound.
+    std::uint64_t generation() const { return last_generation_; }
+    const Counters& counters() const { return counters_; }
+    // The oldest request that is failing.
+    std::optional<Stall> stall() const;
+
+  private:
+    struct Partition {
+        std::optional<PartitionFetcher> fetcher;  // empty while paused
+        std::uint64_t generation = 0;
+        std::optional<ReadPosition> handed_out;
+        std::map<Offset, Epoch> unacknowledged;  // with the epoch of the preceding record
+    };
+    struct BufferedBatch {
+        RecordTicket first;  // the records before it are skipped
+        FetchedBatch batch;
+    };
+
+    void on_fetch_finished() override { next_fetch_ms_ = 0; }
+    void on_position(PartitionIndex partition, ReadPosition position) override;
+    bool on_batches(PartitionIndex partition, Offset from, std::vector<FetchedBatch> batches) override;
+    void on_discontinuity(std::string cause) override;
+    void on_topic_in_doubt() override { lookup_.refresh(); }
+
+    void on_layout(const TopicLayout& layout);
+    std::uint64_t send_due_fetches(std::uint64_t now_ms);
+    bool read_from_front(Partition& partition);
+    void pop_front();
+
+    RequestChannel& channel_;
+    const Options options_;
+    const OnTopic on_topic_;
+    TopicLookup lookup_;
+    TopicLayout layout_;
+    bool is_topic_new_ = false;
+    std::map<PartitionIndex, Partition> partitions_;
+    std::uint64_t last_generation_ = 0;
+    PartitionIndex last_fetched_;
+    std::uint64_t next_fetch_ms_ = kNeverMs;
+    std::deque<BufferedBatch> buffered_;
+    std::size_t buffered_bytes_ = 0;
+    std::optional<MsgpackReader> reader_;  // of the first buffered batch
+    Offset reader_offset_;
+    Buffer decompressed_;
+    ConsumedRecord current_;
+    Counters counters_;
+};
+
+}  // namespace sedge::gateway

@@ -1,0 +1,130 @@
+#include "node/gateway/session/partition_fetcher.h"
+
+#include <utility>
+
+namespace sedge::gateway {
+namespace {
+
+Result<std::vector<FetchedBatch>> verified_batches(const std::vector<SharedBytes>& frames) {
+    std::vector<FetchedBatch> batches;
+    for (const SharedBytes& frame : frames) {
+        for (std::size_t at = 0; at < frame.size(); at += batches.back().bytes.size()) {
+            const auto header = check_appended_batch(frame.view().subspan(at));
+            if (!header.ok()) return header.status();
+            batches.push_back({*header, frame.part(at, header->size_bytes)});
+        }
+    }
+    return batches;
+}
+
+}  // namespace
+
+PartitionFetcher::PartitionFetcher(RequestChannel& channel, Owner& owner, std::string_view topic, PartitionId partition,
+                                   std::optional<ReadPosition> position, StartAt start)
+    : owner_(owner), topic_(topic), partition_(partition), start_(start), call_(channel), position_(position) {}
+
+void PartitionFetcher::fetch(std::uint32_t max_bytes, std::uint32_t max_wait_ms) {
+    const auto handler = [this](const Reply& reply) { on_reply(reply); };
+    if (!position_) {
+        const auto at = start_ == StartAt::end ? ListOffsetsRequest::At::end : ListOffsetsRequest::At::start;
+        call_.start(ListOffsetsRequest{topic_, partition_.partition, at}, handler);
+    } else if (search_) {
+        call_.start(FetchRequest{topic_, partition_.partition, search_->probe(), 1, 0}, handler);
+    } else {
+        call_.start(FetchRequest{topic_, partition_.partition, position_->next, max_bytes, max_wait_ms}, handler);
+    }
+}
+
+void PartitionFetcher::on_reply(const Reply& reply) {
+    owner_.on_fetch_finished();
+    is_caught_up_ = false;
+    Status status;
+    if (const ErrorResponse* error = reply.error()) {
+        status = on_error(*error);
+    } else if (const auto* fetched = std::get_if<FetchResponse>(&reply.body)) {
+        status = on_fetched(*fetched, reply.frames);
+    } else {
+        position_ = ReadPosition{std::get<ListOffsetsResponse>(reply.body).offset};
+        owner_.on_position(partition_.partition, *position_);
+    }
+    if (search_ && search_->is_done()) finish_search();
+    if (status.ok()) return retry_.on_success();
+    if (status.code == ErrorCode::unknown_topic || status.code == ErrorCode::unknown_partition) {
+        owner_.on_topic_in_doubt();
+    }
+    retry_.on_failure(reply.now_ms, std::move(status.message));
+}
+
+// Returns the error unless the position could be moved past it.
+Status PartitionFetcher::on_error(const ErrorResponse& error) {
+    const bool is_out_of_range = error.status.code == ErrorCode::offset_out_of_range;
+    if (!position_ || !error.next_offset || (!is_out_of_range && error.status.code != ErrorCode::damaged)) {
+        return error.status;
+    }
+    // An error does not name the topic's id, so it may be about a recreated topic.
+    if (is_out_of_range) owner_.on_topic_in_doubt();
+    const Offset requested = search_ ? search_->probe() : position_->next;
+    const bool is_beyond_end = is_out_of_range && *error.next_offset <= requested;
+    if (search_) {
+        is_beyond_end ? search_->on_beyond_end() : search_->on_unreadable();
+    } else if (is_beyond_end) {
+        search_.emplace(*position_, *error.next_offset);
+    } else {
+        skip_to(*error.next_offset, is_out_of_range ? "they have expired" : "they are damaged or lost");
+    }
+    return {};
+}
+
+Status PartitionFetcher::on_fetched(const FetchResponse& response, const std::vector<SharedBytes>& frames) {
+    if (response.topic_id != partition_.topic && response.topic_id != TopicId{}) {
+        return {ErrorCode::unknown_topic, "topic '" + std::string(topic_) + "' was recreated"};
+    }
+    auto batches = verified_batches(frames);
+    if (!batches.ok()) return batches.status();
+    if (search_) return on_probe(response, *batches);
+    if (!batches->empty()) {
+        // Within one epoch, a log only grows.
+        if (position_->last_epoch != Epoch{} && batches->front().header.epoch != position_->last_epoch) {
+            search_.emplace(*position_, response.start);
+            return {};
+        }
+        const ReadPosition end{batches->back().header.end_offset(), batches->back().header.epoch};
+        if (!owner_.on_batches(partition_.partition, position_->next, std::move(*batches))) return {};
+        position_ = end;
+    }
+    is_caught_up_ = position_->next >= response.high_watermark;
+    return {};
+}
+
+Status PartitionFetcher::on_probe(const FetchResponse& response, const std::vector<FetchedBatch>& batches) {
+    if (!batches.empty()) {
+        search_->on_batch(batches.front().header);
+    } else if (search_->probe() >= response.end) {
+        search_->on_beyond_end();
+    } else {
+        return {ErrorCode::not_leader, "the leader of " + name() + " does not know its high watermark yet"};
+    }
+    return {};
+}
+
+void PartitionFetcher::finish_search() {
+    const Offset old = position_->next;
+    position_ = ReadPosition{std::exchange(search_, std::nullopt)->result()};
+    if (position_->next >= old) return;
+    owner_.on_position(partition_.partition, *position_);
+    owner_.on_discontinuity("the log of " + name() +
+                            " no longer has the records that were read; continuing at offset " +
+                            std::to_string(position_->next.value) + " instead of " + std::to_string(old.value));
+}
+
+void PartitionFetcher::skip_to(Offset next, std::string_view cause) {
+    owner_.on_discontinuity("skipped offsets " + std::to_string(position_->next.value) + " to " +
+                            std::to_string(next.value - 1) + " of " + name() + ": " + std::string(cause));
+    position_ = ReadPosition{next};
+}
+
+std::string PartitionFetcher::name() const {
+    return std::string(topic_) + "/" + std::to_string(partition_.partition.value);
+}
+
+}  // namespace sedge::gateway
