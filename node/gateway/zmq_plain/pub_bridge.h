@@ -1,0 +1,53 @@
+// Publishes the new records of a topic on a PUB socket.
+//
+// Each subscriber has its own queue, and misses the messages for which that has no capacity. The fastest subscriber
+// sets the pace during a burst, because the log can hold the burst; but only briefly, so that the records stay recent.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "node/gateway/session/consumer_session.h"
+#include "node/gateway/zmq_plain/bridge.h"
+
+namespace sedge::gateway {
+
+class PubBridge final : public Bridge {
+  public:
+    // For all subscribers together. A queue may take as much as all queues leave free, or kMinQueueBytes.
+    static constexpr std::size_t kMaxQueuedBytes = 16U << 20, kMinQueueBytes = 32U << 10;
+    // How long the bridge waits for subscribers that never empty their queue.
+    static constexpr std::uint64_t kMaxPacingMs = 2'000;
+
+    PubBridge(RequestChannel& channel, PeerSocket& socket, std::string topic);
+
+    std::uint64_t poll(std::uint64_t now_ms, std::uint64_t wall_ms) override;
+    void stop() override {}
+    bool has_stopped() const override { return true; }
+    BridgeStatus status() const override;
+
+  private:
+    struct Queue {
+        PeerId peer;
+        std::size_t bytes;
+    };
+
+    std::uint64_t publish_available(std::uint64_t now_ms);
+    void measure_queues();
+    bool has_capacity(const Queue& queue) const;
+    bool should_wait(std::uint64_t now_ms);
+    void publish(const OutgoingMessage& message);
+
+    PeerSocket& socket_;
+    ConsumerSession consumer_;
+    std::vector<Queue> queues_;
+    std::size_t queued_bytes_ = 0;
+    std::optional<std::uint64_t> pacing_since_ms_;
+    std::uint64_t published_records_ = 0;
+    std::uint64_t overflowed_messages_ = 0;
+};
+
+}  // namespace sedge::gateway

@@ -1,0 +1,60 @@
+// Distributes the records of a topic among the peers of a PUSH socket, as a member of a consumer group.
+//
+// Invariant: a record is acknowledged, and so can be committed, only after a peer's machine has received it. Until
+// then the bridge keeps the record, and gives it to another peer if the connection ends.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <optional>
+
+#include "node/gateway/session/group_session.h"
+#include "node/gateway/zmq_plain/bridge.h"
+
+namespace sedge::gateway {
+
+class PushBridge final : public Bridge {
+  public:
+    // For the undelivered messages of all peers. One peer's window may take as much as all windows leave free.
+    static constexpr std::size_t kMaxUndeliveredBytes = 8U << 20;
+    // The bridge leaves its group when it has had no peer for this long.
+    static constexpr std::uint64_t kIdleMs = 1'000;
+
+    PushBridge(RequestChannel& channel, PeerSocket& socket, GroupMembership::Options group, StartAt start);
+
+    std::uint64_t poll(std::uint64_t now_ms, std::uint64_t wall_ms) override;
+    void stop() override { group_.stop(); }
+    bool has_stopped() const override { return group_.has_stopped(); }
+    BridgeStatus status() const override;
+
+  private:
+    struct Parcel {
+        RecordTicket ticket;
+        OutgoingMessage message;
+    };
+    struct Window {
+        std::deque<Parcel> undelivered;
+        std::size_t bytes = 0;
+        std::uint64_t delivered_frames = 0;
+        bool is_ending = false;
+    };
+
+    void on_delivery(const Delivery& delivery);
+    std::uint64_t update_activity(std::uint64_t now_ms);
+    bool send_available(std::uint64_t now_ms);
+    std::optional<PeerId> choose_peer();
+    std::optional<Parcel> take_parcel(std::uint64_t now_ms);
+
+    PeerSocket& socket_;
+    GroupSession group_;
+    std::map<PeerId, Window> windows_;
+    std::size_t undelivered_bytes_ = 0;  // of all windows
+    std::deque<Parcel> returned_;        // from connections that have ended; these are sent first
+    PeerId last_peer_ = 0;
+    std::optional<std::uint64_t> idle_at_ms_ = 0;  // empty while there are peers
+    std::uint64_t delivered_records_ = 0;
+};
+
+}  // namespace sedge::gateway
