@@ -1,0 +1,150 @@
+#include "node/gateway/zmq_plain/pub_bridge.h"
+#include "node/gateway/zmq_plain/push_bridge.h"
+#include "tests/unit/gateway/bridged_mesh.h"
+
+namespace sedge::gateway {
+namespace {
+
+// The values that `peer` gets within a second.
+Frames take_values(BridgedMesh& world, BridgedMesh::Gateway& gateway, PeerId peer) {
+    for (int ms = 0; ms < 1'000; ++ms) {
+        world.step();
+        gateway.socket.deliver(peer);
+    }
+    Frames values;
+    for (const Frames& message : std::exchange(gateway.socket.delivered, {})) values.push_back(message.back());
+    return values;
+}
+
+TEST_CASE("PUB starts at the end, and at the beginning of a topic that is created later", "[output_bridges]") {
+    BridgedMesh world(1);
+    world.create_topic(2);
+    world.produce("k", "old");
+    auto& pub = world.add(SocketKind::pub);
+    const PeerId subscriber = pub.socket.connect();
+    CHECK(take_values(world, pub, subscriber).empty());
+    world.produce("k", "new");
+    CHECK(take_values(world, pub, subscriber) == Frames{"new"});
+    world.delete_topic();
+    world.create_topic(5);
+    for (const char* value : {"a", "b", "c"}) world.produce("k", value);
+    CHECK(take_values(world, pub, subscriber) == Frames{"a", "b", "c"});
+}
+
+TEST_CASE("a subscriber that does not read misses messages and delays no other", "[output_bridges]") {
+    BridgedMesh world(1);
+    world.create_topic(1);
+    auto& pub = world.add(SocketKind::pub);
+    const PeerId stalled = pub.socket.connect();
+    const PeerId fast = pub.socket.connect();
+    world.pass(50);
+    for (std::size_t i = 1; i <= 40; ++i) {
+        world.produce("k", std::string(512U << 10, 'x'));
+        REQUIRE(world.until([&] { return pub.socket.deliver(fast), pub.socket.delivered.size() == i; }, 10));
+    }
+    CHECK(pub.socket.queued_bytes(stalled) < PubBridge::kMaxQueuedBytes);
+    CHECK(pub.bridge->status().overflowed.count > 20);
+}
+
+TEST_CASE("PUB reads more partitions than may wait at a node", "[output_bridges]") {
+    BridgedMesh world(1);
+    world.create_topic(1'100);
+    auto& pub = world.add(SocketKind::pub);
+    const PeerId subscriber = pub.socket.connect();
+    world.pass(1'500);
+    for (int i = 0; i < 30; ++i) world.produce(std::to_string(i), "v");
+    CHECK(take_values(world, pub, subscriber).size() == 30);
+    CHECK(!pub.bridge->status().stall);
+}
+
+TEST_CASE("PUSH waits for a peer, and continues where its group has stopped", "[output_bridges]") {
+    const bool starts_at_end = GENERATE(false, true);
+    BridgedMesh world(1);
+    world.create_topic(1);
+    world.produce("k", "old");
+    auto& push = world.add(SocketKind::push, 0, "g", starts_at_end);
+    world.pass(1'000);
+    const auto group = std::get<DescribeGroupResponse>(world.ask(DescribeGroupRequest{"g"}));
+    CHECK(group.members.empty());
+    CHECK(group.offsets.size() == 1);
+    world.produce("k", "new");
+    CHECK(take_values(world, push, push.socket.connect()) == (starts_at_end ? Frames{"new"} : Frames{"old", "new"}));
+
+    world.produce("k", "undelivered");
+    world.pass(100);
+    world.stop(push);
+    CHECK(world.committed() == 2);
+    auto& next = world.add(SocketKind::push, 0, "g", starts_at_end);
+    CHECK(take_values(world, next, next.socket.connect()) == Frames{"undelivered"});
+}
+
+TEST_CASE("PUSH gives another peer what a broken connection had not delivered", "[output_bridges]") {
+    BridgedMesh world(1);
+    world.create_topic(1);
+    for (const char* value : {"a", "b", "c", "d"}) world.produce("k", value);
+    auto& push = world.add(SocketKind::push);
+    const PeerId stalled = push.socket.connect();
+    const PeerId working = push.socket.connect();
+    CHECK(take_values(world, push, working) == Frames{"b", "d"});
+    CHECK(world.committed() == 0);
+    push.socket.disconnect(stalled);
+    CHECK(take_values(world, push, working) == Frames{"a", "c"});
+    CHECK(world.committed() == 4);
+}
+
+TEST_CASE("PUSH follows a recreated topic from its beginning", "[output_bridges]") {
+    BridgedMesh world(1);
+    world.create_topic(1);
+    auto& push = world.add(SocketKind::push, 0, "g", true);
+    const PeerId worker = push.socket.connect();
+    world.pass(500);
+    for (const char* value : {"a", "b"}) world.produce("k", value);
+    CHECK(take_values(world, push, worker) == Frames{"a", "b"});
+    world.delete_topic();
+    world.create_topic(2);
+    for (const char* value : {"c", "d", "e"}) world.produce("k", value);
+    CHECK(take_values(world, push, worker) == Frames{"c", "d", "e"});
+    CHECK(world.committed() == 3);
+}
+
+TEST_CASE("PUSH sockets in one group share the partitions of the nodes that have peers", "[output_bridges]") {
+    BridgedMesh world(3);
+    world.create_topic(4);
+    auto& first = world.add(SocketKind::push, 0);
+    auto& second = world.add(SocketKind::push, 1);
+    const PeerId staying = first.socket.connect();
+    const PeerId leaving = second.socket.connect();
+    world.pass(3'000);
+    for (int i = 0; i < 20; ++i) world.produce(std::to_string(i), std::to_string(i));
+    const std::size_t of_first = take_values(world, first, staying).size();
+    const std::size_t of_second = take_values(world, second, leaving).size();
+    CHECK((of_first != 0 && of_second != 0 && of_first + of_second == 20));
+
+    second.socket.disconnect(leaving);
+    world.pass(PushBridge::kIdleMs);
+    for (int i = 0; i < 20; ++i) world.produce(std::to_string(i), "later");
+    CHECK(take_values(world, first, staying) == Frames(20, "later"));
+}
+
+TEST_CASE("PUSH rereads the offsets that a truncated log has given to other records", "[output_bridges]") {
+    const std::size_t new_records = GENERATE(1U, 5U);
+    BridgedMesh world(1);
+    world.create_topic(1);
+    for (const char* value : {"a", "b"}) world.produce("k", value);
+    const auto older_disk = world.mesh.copy_disk(0);
+    for (const char* value : {"lost", "lost", "lost"}) world.produce("k", value);
+    const Epoch epoch = std::get<TopicResponse>(world.ask(DescribeTopicRequest{kTopic})).topic.partitions[0].epoch;
+    world.mesh.kill(0);
+    world.mesh.put_back(0, older_disk);
+    world.mesh.start(0);
+    for (std::size_t i = 0; i < new_records; ++i) world.produce("k", "new");
+    world.ask(CommitOffsetsRequest{"g", "", 0, {{kTopic, PartitionIndex{0}, Offset{5}, epoch}}});
+
+    auto& push = world.add(SocketKind::push);
+    CHECK(take_values(world, push, push.socket.connect()) == Frames(new_records, "new"));
+    CHECK(push.bridge->status().discontinuities.count == 1);
+    CHECK(world.committed() == 2 + new_records);
+}
+
+}  // namespace
+}  // namespace sedge::gateway
