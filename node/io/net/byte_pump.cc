@@ -83,7 +83,9 @@ bool BytePump::splice(std::size_t max_bytes) {
 
 void BytePump::drain_pipe() {
     if (!pipe_) return;
+    const std::size_t piped_bytes = pipe_->size();
     if (!pipe_->drain(to_.native_handle())) return discard_output();
+    written_bytes_ += piped_bytes - pipe_->size();
     if (pipe_->size() != 0) return wait_for_output();
     group_.buffers.pipes.give_back(std::move(pipe_));
 }
@@ -134,6 +136,7 @@ std::size_t BytePump::write(ByteView bytes) {
     asio::error_code error;
     const std::size_t written = to_.write_some(asio::buffer(bytes.data(), bytes.size()), error);
     if (error && error != asio::error::would_block) discard_output();
+    written_bytes_ += written;
     return written;
 }
 

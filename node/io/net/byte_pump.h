@@ -55,6 +55,8 @@ class BytePump {
     void stop();
 
     std::size_t backlog_bytes() const { return backlog_bytes_ + (pipe_ ? pipe_->size() : 0); }
+    // In total, that the destination has accepted.
+    std::uint64_t written_bytes() const { return written_bytes_; }
 
   private:
     void wait_for_input();
@@ -76,6 +78,7 @@ class BytePump {
     std::deque<Buffer> backlog_;
     std::size_t front_written_bytes_ = 0;
     std::size_t backlog_bytes_ = 0;
+    std::uint64_t written_bytes_ = 0;
     std::unique_ptr<Pipe> pipe_;  // borrowed while it holds bytes; `backlog_` is then empty
     bool has_spliced_ = false;    // at the last read
     bool reads_ahead_ = false;

@@ -32,9 +32,9 @@ std::string remove_stale_socket(const sockaddr_un& address) {
 
 }  // namespace
 
-Result<Listener> SocketFile::listen(const std::string& path, int backlog) {
+Result<Listener> SocketFile::listen(const std::string& path, int backlog, const char* hint) {
     const auto failure = [&](const std::string& why) {
-        return Status{ErrorCode::invalid_config, "cannot listen on ipc://" + path + ": " + why + " (see --ipc-listen)"};
+        return Status{ErrorCode::invalid_config, "cannot listen on ipc://" + path + ": " + why + hint};
     };
     sockaddr_un address{AF_UNIX, {}};
     if (path.size() >= sizeof address.sun_path) return failure("the path is too long");

@@ -20,7 +20,7 @@ class SocketFile {
 
     // Call once. Creates the file with the permissions that the umask allows. Replaces a socket that nobody listens
     // on, as a killed process leaves it; anything else at `path` is an invalid_config with one clear line.
-    Result<Listener> listen(const std::string& path, int backlog);
+    Result<Listener> listen(const std::string& path, int backlog, const char* hint = " (see --ipc-listen)");
 
   private:
     std::string path_;  // empty until listen() has succeeded

@@ -61,7 +61,7 @@ void FrameScanner::on_flags(std::uint8_t byte) {
     if (++frames_begun_ <= handshake_frames()) {
         // A flag on ZMTP 2's identity frame would make libzmq treat the next frame as a part of it.
         if (is_version_2_ && byte != 0) violation_ = kNotZmtp;
-    } else if ((byte & kCommand) != 0 && !rules_.is_send_only) {
+    } else if ((byte & kCommand) != 0) {
         kind_ = Kind::command;
         if (is_version_2_) violation_ = kNotZmtp;
     } else {
@@ -85,7 +85,14 @@ std::size_t FrameScanner::on_body(ByteView bytes) {
     // CANCEL like messages.
     constexpr std::byte kLongestDiscardedName{5};
     if (kind_ == Kind::command && body_bytes_seen_ == 0 && bytes.front() > kLongestDiscardedName) {
-        violation_ = "the port takes no subscriptions";
+        if (!rules_.is_send_only) {
+            violation_ = "the port takes no subscriptions";
+        } else if (body_bytes_ > rules_.frame_bytes + overhead_bytes()) {
+            violation_ = "a frame is too large";
+        } else {
+            kind_ = Kind::part;
+            unfinished_cost_ += kFrameCostBytes;
+        }
     }
     const auto size = static_cast<std::size_t>(std::min<std::uint64_t>(missing_bytes(), bytes.size()));
     if (is_message_frame()) unfinished_cost_ += size;
@@ -96,6 +103,7 @@ std::size_t FrameScanner::on_body(ByteView bytes) {
 std::uint64_t FrameScanner::end_frame() {
     state_ = State::flags;
     if (body_bytes_ >= kLargeFrameBytes + overhead_bytes()) ++large_frames_;
+    if (is_message_frame()) ++message_frames_;
     return kind_ == Kind::last_part ? std::exchange(unfinished_cost_, 0) : 0;
 }
 

@@ -28,7 +28,7 @@ constexpr std::uint64_t message_cost(std::uint64_t bytes, std::uint64_t frames) 
 struct FrameRules {
     std::uint64_t frame_bytes = limits::kMaxFrameBytes;  // before encryption
     // The socket does not consume what it receives: an XPUB keeps subscriptions, and nobody reads a DEALER that only
-    // sends. All frames and commands then count as one message that never ends.
+    // sends. All frames, and the commands that libzmq keeps, then count as one message that never ends.
     bool is_send_only = false;
 };
 
@@ -54,6 +54,9 @@ class FrameScanner {
     std::uint64_t missing_bytes() const { return state_ == State::body ? body_bytes_ - body_bytes_seen_ : 0; }
     // The number of complete frames of kLargeFrameBytes or more, before encryption.
     std::uint64_t large_frames() const { return large_frames_; }
+    // The number of complete frames that are neither the handshake nor a command in plain text.
+    std::uint64_t message_frames() const { return message_frames_; }
+    bool is_version_2() const { return is_version_2_; }
     bool is_encrypted() const { return is_encrypted_; }
     bool is_in_greeting() const { return state_ == State::greeting && greeting_bytes_seen_ != 0; }
     // The frames that have begun, and how many of them make the handshake.
@@ -90,6 +93,7 @@ class FrameScanner {
     std::uint64_t body_bytes_seen_ = 0;
     std::uint64_t unfinished_cost_ = 0;
     std::uint64_t large_frames_ = 0;
+    std::uint64_t message_frames_ = 0;
     std::string_view violation_;
 };
 

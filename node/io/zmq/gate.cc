@@ -1,5 +1,8 @@
 #include "node/io/zmq/gate.h"
 
+#include <sys/socket.h>
+#include <unistd.h>
+
 #include <utility>
 
 #include "node/io/zmq/gate_port.h"
@@ -42,6 +45,21 @@ std::optional<std::string> Gate::dial(std::string_view endpoint) {
 
 void Gate::delay_dial(std::chrono::milliseconds delay) {
     network_.post([port = port_, delay] { port->delay_dial(delay); });
+}
+
+void Gate::adopt(int fd) {
+    int family = AF_UNSPEC;
+    socklen_t size = sizeof family;
+    ::getsockopt(fd, SOL_SOCKET, SO_DOMAIN, &family, &size);
+    const auto outer = std::make_shared<StreamSocket>(network_.context());
+    asio::error_code error;
+    outer->assign({family, 0}, fd, error);
+    if (error) return static_cast<void>(::close(fd));
+    network_.post([port = port_, outer] { port->adopt(std::move(*outer)); });
+}
+
+void Gate::end_output() {
+    network_.post([port = port_] { port->end_output(); });
 }
 
 void Gate::stop_listening() {

@@ -41,6 +41,10 @@ class Gate {
     std::optional<std::string> dial(std::string_view endpoint);
     // The next attempt to dial waits at least this long.
     void delay_dial(std::chrono::milliseconds delay);
+    // Takes over a connected socket, which becomes an arrival. The gate checks no key: its protection reads `plain`.
+    void adopt(int fd);
+    // Shuts down the sending side of every connection, which asks the peers to close.
+    void end_output();
     // The listeners' addresses are free when this returns.
     void stop_listening();
     // Waits until libzmq has closed all connections and their last bytes are sent.

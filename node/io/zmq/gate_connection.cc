@@ -32,7 +32,10 @@ GateConnection::GateConnection(Owner& owner, ConnectionNumber number, StreamSock
 BytePump::Hooks GateConnection::input_hooks() {
     BytePump::Hooks hooks;
     hooks.allowance = [this] { return owner_.allowance(number_); };
-    hooks.inspect = [this](ByteView bytes) { return owner_.on_input(number_, bytes); };
+    hooks.inspect = [this](ByteView bytes) {
+        if (meter_) meter_->on_input(bytes);
+        return owner_.on_input(number_, bytes);
+    };
     hooks.opaque_bytes = [this] { return owner_.opaque_input_bytes(number_); };
     hooks.count = [this](std::size_t size) { return owner_.on_opaque_input(number_, size); };
     hooks.ended = [this] {
@@ -45,11 +48,12 @@ BytePump::Hooks GateConnection::input_hooks() {
 BytePump::Hooks GateConnection::output_hooks() {
     BytePump::Hooks hooks;
     hooks.inspect = [this](ByteView bytes) {
+        if (meter_) meter_->on_output(bytes);
         output_frames_.scan(bytes);
         release_receipts();
         return owner_.on_output(number_, output_frames_);
     };
-    hooks.opaque_bytes = [this] { return output_frames_.opaque_bytes(); };
+    hooks.opaque_bytes = [this] { return meter_ ? 0 : output_frames_.opaque_bytes(); };
     hooks.count = [this](std::size_t size) {
         output_frames_.skip(size);
         release_receipts();
@@ -88,6 +92,12 @@ void GateConnection::continue_greeting(std::size_t sent_bytes) {
     outer_.async_read_some(asio::buffer(*received), on_read);
 }
 
+std::shared_ptr<const std::atomic<std::uint64_t>> GateConnection::measure_delivery(std::function<void()> on_progress) {
+    meter_ = std::make_shared<DeliveryMeter>(outer_, output_, std::move(on_progress));
+    if (greeter_) meter_->on_greetings(greeter_->input(), greeter_->output());
+    return meter_->delivered_frames();
+}
+
 void GateConnection::attach(StreamSocket inner) {
     inner_ = std::move(inner);
     if (!greeter_) return start_pumps();
@@ -122,9 +132,15 @@ void GateConnection::cut_off() {
 }
 
 void GateConnection::close_outer() {
+    if (meter_) meter_->stop();
     asio::error_code ignored;
     outer_.close(ignored);
     output_.discard_output();
+}
+
+void GateConnection::shut_down_outer() {
+    asio::error_code ignored;
+    outer_.shutdown(asio::socket_base::shutdown_send, ignored);
 }
 
 void GateConnection::shut_down_inner() {
@@ -141,6 +157,7 @@ void GateConnection::on_dropped() {
 }
 
 void GateConnection::close() {
+    if (meter_) meter_->stop();
     input_.stop();
     output_.stop();
     close_timer_.cancel();

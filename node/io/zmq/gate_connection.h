@@ -14,6 +14,7 @@
 #include <utility>
 
 #include "node/io/net/byte_pump.h"
+#include "node/io/zmq/delivery_meter.h"
 #include "node/io/zmq/gate_options.h"
 #include "node/io/zmq/zmtp_greeter.h"
 
@@ -48,11 +49,15 @@ class GateConnection : public std::enable_shared_from_this<GateConnection> {
 
     // For an accepted connection, before attach(). `options` must live until close().
     void greet(const GateOptions& options);
+    // Before attach(): starts a DeliveryMeter, and returns its count.
+    std::shared_ptr<const std::atomic<std::uint64_t>> measure_delivery(std::function<void()> on_progress);
     // Starts relaying.
     void attach(StreamSocket inner);
     void resume() { input_.resume(); }
     // Resets the outer socket.
     void cut_off();
+    // Tells the peer that nothing more will come. Its input is still read.
+    void shut_down_outer();
     // Tells libzmq that the peer is gone.
     void shut_down_inner();
     // libzmq has dropped the connection. The peer gets a moment to read the last bytes, such as an ERROR command.
@@ -89,7 +94,8 @@ class GateConnection : public std::enable_shared_from_this<GateConnection> {
     BytePump output_;
     asio::steady_timer close_timer_;
     std::unique_ptr<ZmtpGreeter> greeter_;  // from greet() until attach()
-    FrameScanner output_frames_;            // finds large frames; output that it cannot follow is simply copied
+    std::shared_ptr<DeliveryMeter> meter_;
+    FrameScanner output_frames_;  // finds large frames; output that it cannot follow is simply copied
     std::deque<std::pair<std::uint64_t, std::shared_ptr<void>>> receipts_;
 };
 

@@ -43,6 +43,11 @@ class GateMailbox {
         std::string address;  // the peer's, for the log
         Protection protection;
         std::shared_ptr<std::atomic<AdmissionState>> admission;
+        // With GateOptions::measures_delivery; see DeliveryMeter. has_news() becomes true when it grows. If the peer
+        // ends the connection, the count is final before libzmq notices.
+        std::shared_ptr<const std::atomic<std::uint64_t>> delivered_frames = nullptr;
+        // Set, with has_news(), when a peer has completed a handshake of ZMTP 2, for which libzmq has no event.
+        std::shared_ptr<const std::atomic<bool>> has_old_handshake = nullptr;
     };
     // The cost of messages that the event loop has taken from a connection.
     struct Credit {

@@ -18,6 +18,8 @@ struct GateOptions {
     // 0: a peer that does not read blocks its queue in libzmq, and the sender must bound that queue. Otherwise the
     // gate buffers this much for all peers together, and then disconnects the peer with the largest backlog.
     std::size_t max_unsent_bytes = 0;
+    // For a socket that only sends: see GateMailbox::Arrival::delivered_frames.
+    bool measures_delivery = false;
 };
 
 }  // namespace sedge::node

@@ -52,6 +52,16 @@ void GatePort::on_accepted(StreamSocket outer) {
     add(++statistics_.accepted, std::move(outer)).connection->greet(options_);
 }
 
+void GatePort::adopt(StreamSocket outer) {
+    const ConnectionNumber number = ++statistics_.accepted;
+    add(number, std::move(outer));
+    on_greeted(number, Protection::plain);
+}
+
+void GatePort::end_output() {
+    for (const auto& [number, entry] : entries_) entry.connection->shut_down_outer();
+}
+
 void GatePort::on_greeted(ConnectionNumber number, std::optional<Protection> protection) {
     Entry& entry = entries_.at(number);
     if (protection) entry.listener = InnerListener::open(context_);
@@ -67,8 +77,10 @@ void GatePort::on_greeted(ConnectionNumber number, std::optional<Protection> pro
     });
     entry.stalled_checks = 0;
     if (protection != Protection::plain) entry.admission = std::make_shared<std::atomic<AdmissionState>>();
+    const auto wake = [mailbox = mailbox_] { mailbox->wake_event_loop(); };
     mailbox_->add_arrival(
-        {number, entry.listener->endpoint(), entry.connection->address(), *protection, entry.admission});
+        {number, entry.listener->endpoint(), entry.connection->address(), *protection, entry.admission,
+         options_.measures_delivery ? entry.connection->measure_delivery(wake) : nullptr, entry.has_old_handshake});
 }
 
 GatePort::Entry& GatePort::add(ConnectionNumber number, StreamSocket outer) {
@@ -213,6 +225,8 @@ bool GatePort::after_input(ConnectionNumber number, const std::vector<ReceiveBud
     choose_frame_allocation();
     const Entry& entry = entries_.at(number);
     const FrameScanner& input = budget_.scanner(number);
+    if (input.is_version_2() && input.frames_ended() != 0 && !entry.has_old_handshake->exchange(true))
+        mailbox_->wake_event_loop();
     const bool has_message = input.frames_begun() > input.handshake_frames();
     if (has_message && entry.admission && *entry.admission != AdmissionState::admitted) cut_off(number, kNotAdmitted);
     if (has_message && input.is_encrypted()) schedule_probes();

@@ -22,6 +22,9 @@ class GatePort final : public GateConnection::Owner, public std::enable_shared_f
     GatePort(NetworkThread& network, const GateOptions& options, std::shared_ptr<GateMailbox> mailbox);
 
     void listen(std::shared_ptr<SocketAcceptor> acceptor);
+    // For a connection that this node has made. libzmq exchanges the greeting itself.
+    void adopt(StreamSocket outer);
+    void end_output();
     void dial(std::shared_ptr<GateDialer> dialer);
     void delay_dial(std::chrono::milliseconds delay);
     // Closes the listeners, and the connections that libzmq has not attached to.
@@ -50,6 +53,7 @@ class GatePort final : public GateConnection::Owner, public std::enable_shared_f
         std::shared_ptr<std::atomic<AdmissionState>> admission = nullptr;  // of an accepted CURVE connection
         int stalled_checks = 0;  // how often evict_stalled() has found that the handshake waits for the peer
         bool is_cut_off = false;
+        std::shared_ptr<std::atomic<bool>> has_old_handshake = std::make_shared<std::atomic<bool>>(false);
     };
 
     void on_greeted(ConnectionNumber number, std::optional<Protection> protection) override;

@@ -64,6 +64,14 @@ TEST_CASE("what libzmq would read as ZMTP 1 is rejected", "[frame_scanner]") {
     CHECK(violates(zmtp::greeting(0)));
 }
 
+TEST_CASE("heartbeats cost nothing on a socket that only sends", "[frame_scanner]") {
+    const std::string ping = std::string("\4\7\4PING") + std::string(2, '\0');
+    const FrameScanner publisher = scanner_after(zmtp::handshake() + ping + ping, {.is_send_only = true});
+    CHECK(publisher.violation().empty());
+    CHECK(publisher.unfinished_cost() == 0);
+    CHECK(publisher.message_frames() == 0);
+}
+
 TEST_CASE("subscriptions count on a socket that only sends, and are rejected elsewhere", "[frame_scanner]") {
     const std::string command = GENERATE("\4\12\11SUBSCRIBE", "\4\7\6CANCEL");
     CHECK(violates(zmtp::handshake() + command));
