@@ -11,6 +11,7 @@
 #include "node/io/config/config_file.h"
 #include "node/io/config/config_help.h"
 #include "node/io/config/config_options.h"
+#include "node/io/config/zmq_entries.h"
 #include "schema/closest_name.h"
 #include "schema/limits.h"
 #include "schema/printable.h"
@@ -157,7 +158,7 @@ std::string in_force(const Invocation& invocation, const std::map<std::string_vi
         if (origin != origins.end()) line += "  # " + printable(origin->second);
         out += line + "\n";
     }
-    return out;
+    return out + show_zmq_entries(invocation.config);
 }
 
 // Each option with where it was set, if it was, and its value; then the remedy.
@@ -214,6 +215,8 @@ Invocation read_invocation(const std::vector<std::string>& arguments, const Envi
     }
     if (const auto conflict = find_conflict(invocation.config))
         return usage_error(describe(*conflict, invocation.config, origins));
+    invocation.config.zmq_entries = std::move(file.zmq_entries);
+    if (auto status = check_zmq_entries(invocation.config); !status.ok()) return usage_error(status.message);
     if (invocation.action == Invocation::Action::check) invocation.output = in_force(invocation, origins);
     return invocation;
 }

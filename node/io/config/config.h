@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "node/core/base/options.h"
+#include "node/gateway/zmq_plain/entry.h"
 #include "node/io/config/config_values.h"
 #include "node/io/config/socket_security.h"
 #include "node/io/os/log.h"
@@ -40,6 +41,7 @@ struct NodeConfig {
     std::vector<CurveKey> admin_keys;
     std::string mesh_secret_file, previous_mesh_secret_file;  // where the keys were read from
     std::vector<std::string> admin_key_files;
+    std::vector<gateway::ZmqEntry> zmq_entries;
     BrokerOptions broker;                   // budgets only; names and ids are filled in at the start
 
     HostPort http_address() const;

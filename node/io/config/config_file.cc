@@ -10,6 +10,7 @@
 #include "node/io/config/config_options.h"
 #include "node/io/config/config_text.h"
 #include "node/io/config/toml_library.h"
+#include "node/io/config/zmq_tables.h"
 #include "schema/closest_name.h"
 
 namespace sedge::node {
@@ -30,7 +31,7 @@ std::optional<std::string> scalar_text(const toml::node& node) {
 }
 
 Status unknown_key(const std::string& where, std::string_view key) {
-    std::vector<std::string_view> known;
+    std::vector<std::string_view> known{kZmqInKey, kZmqOutKey};
     for (const auto& option : config_options()) known.push_back(option.key);
     std::string message = where + ": there is no option \"" + std::string(key) + "\"";
     const auto meant = closest_name(key, known);
@@ -62,6 +63,7 @@ Status read_list(const toml::node& node, const std::string& path, const std::str
 
 Status read_option(const toml::key& toml_key, const toml::node& node, const std::string& path, ConfigFile& out) {
     const std::string key(toml_key.str());
+    if (key == kZmqInKey || key == kZmqOutKey) return read_zmq_tables(key, node, path, out.zmq_entries);
     const ConfigOption* option = find_config_option(key);
     if (option == nullptr && node.is_table() && !node.as_table()->is_inline())
         return invalid_config(at_line(path, toml_key.source()) + ": there is no section [" + key + "]; options stand at the top of the file");

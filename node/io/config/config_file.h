@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "node/gateway/zmq_plain/entry.h"
 #include "schema/status.h"
 
 namespace sedge::node {
@@ -16,7 +17,9 @@ struct ConfigValue {
 };
 
 // By key; a key that is no list has one value.
-using ConfigFile = std::map<std::string, std::vector<ConfigValue>>;
+struct ConfigFile : std::map<std::string, std::vector<ConfigValue>> {
+    std::vector<gateway::ZmqEntry> zmq_entries;
+};
 
 // invalid_config with file, line and what would be right: unreadable, not TOML, an unknown key, a value of the wrong type.
 Result<ConfigFile> read_config_file(const std::string& path);

@@ -1,0 +1,109 @@
+#include "node/io/config/zmq_entries.h"
+
+#include <algorithm>
+#include <array>
+#include <utility>
+#include <vector>
+
+#include "node/io/config/entry_security.h"
+#include "schema/printable.h"
+
+namespace sedge::node {
+namespace {
+
+using gateway::SocketKind;
+using gateway::ZmqEndpoint;
+using gateway::ZmqEntry;
+
+bool endpoints_collide(const ZmqEndpoint& a, const ZmqEndpoint& b) {
+    if (a.is_ipc() || b.is_ipc()) return a.ipc_path == b.ipc_path;
+    const auto is_every_address = [](const std::string& host) {
+        return host == "*" || host == "0.0.0.0" || host == "::";
+    };
+    const auto numeric = [](const std::string& host) { return host == "localhost" ? "127.0.0.1" : host; };
+    return a.port == b.port &&
+           (numeric(a.host) == numeric(b.host) || is_every_address(a.host) || is_every_address(b.host));
+}
+
+// Each with the name of its user.
+std::vector<std::pair<ZmqEndpoint, std::string>> own_endpoints(const NodeConfig& config) {
+    std::vector<std::pair<ZmqEndpoint, std::string>> endpoints;
+    const auto add = [&](const HostPort& address, const char* name) {
+        endpoints.emplace_back(ZmqEndpoint{address.host, address.port, {}}, name);
+    };
+    add(config.listen, "the node's client port");
+    add(config.peer_address(), "the node's peer port");
+    add(config.stream_address(), "the node's stream port");
+    if (config.http) add(config.http_address(), "the node's HTTP port");
+    if (!config.ipc_listen.empty()) endpoints.emplace_back(ZmqEndpoint{{}, 0, config.ipc_listen}, "ipc_listen");
+    return endpoints;
+}
+
+std::string toml_string(std::string_view text) {
+    constexpr std::string_view kHex = "0123456789ABCDEF";
+    std::string quoted = "\"";
+    for (const char c : text) {
+        const auto byte = static_cast<unsigned char>(c);
+        if (byte < ' ' || c == '\x7f') {
+            quoted += {'\\', 'u', '0', '0', kHex[byte >> 4U], kHex[byte & 15U]};
+            continue;
+        }
+        if (c == '"' || c == '\\') quoted += '\\';
+        quoted += c;
+    }
+    return printable(quoted) + "\"";
+}
+
+std::string show_zmq_entry(const ZmqEntry& entry, const NodeConfig& config) {
+    std::string out = entry.is_input() ? "\n[[zmq_in]]" : "\n[[zmq_out]]";
+    out += "  # " + printable(entry.origin.substr(0, entry.origin.rfind(": [["))) + "\n";
+    const auto add = [&](std::string_view key, const std::string& value) { out.append(key) += " = " + value + "\n"; };
+    add("socket", toml_string(to_string(entry.socket)));
+    add(entry.binds ? "bind" : "connect", toml_string(to_string(entry.endpoint)));
+    add("topic", toml_string(entry.topic));
+    if (entry.binds) add("max_peers", std::to_string(entry.max_peers));
+    if (entry.socket == SocketKind::sub) {
+        std::string list;
+        for (const std::string& prefix : entry.subscribe) list += (list.empty() ? "" : ", ") + toml_string(prefix);
+        add("subscribe", "[" + list + "]");
+    }
+    if (entry.socket == SocketKind::push) {
+        add("group", toml_string(group_of(entry, config.name)));
+        add("start", toml_string(entry.starts_at_end ? "end" : "beginning"));
+    }
+    add("curve", entry.curve.value_or(config.security.keys.has_value()) ? "true" : "false");
+    if (!entry.server_key.empty()) add("server_key", toml_string(entry.server_key));
+    if (!entry.secret_key.empty()) add("secret_key", toml_string(entry.secret_key));
+    return out;
+}
+
+}  // namespace
+
+Status check_zmq_entries(const NodeConfig& config) {
+    auto bound = own_endpoints(config);
+    for (const ZmqEntry& entry : config.zmq_entries) {
+        const auto fail = [&](const std::string& cause) { return invalid_config(entry.origin + ": " + cause); };
+        if (const auto security = entry_security(entry, config.security); !security.ok()) {
+            return fail(security.status().message);
+        }
+        const ZmqEntry& first = *std::ranges::find_if(config.zmq_entries, [&](const ZmqEntry& other) {
+            return name_of(other) == name_of(entry) && other.topic == entry.topic;
+        });
+        if (&first != &entry) return fail("has the same socket, address and topic as " + first.origin);
+        if (!entry.binds) continue;
+        for (const auto& [endpoint, user] : bound) {
+            if (!endpoints_collide(endpoint, entry.endpoint)) continue;
+            return fail("cannot bind " + to_string(entry.endpoint) + ": the address is taken by " + user);
+        }
+        bound.emplace_back(entry.endpoint, entry.origin);
+    }
+    return {};
+}
+
+std::string show_zmq_entries(const NodeConfig& config) {
+    std::string out;
+    for (const ZmqEntry& entry : config.zmq_entries) out += show_zmq_entry(entry, config);
+    return out;
+}
+
+}  // namespace sedge::node

@@ -1,0 +1,16 @@
+// Checks and shows the [[zmq_in]] and [[zmq_out]] entries in the context of the whole configuration.
+#pragma once
+
+#include <string>
+
+#include "node/io/config/config.h"
+
+namespace sedge::node {
+
+// invalid_config, naming the entry, if it has the address of another entry or port of the node, or lacks a key.
+Status check_zmq_entries(const NodeConfig& config);
+
+// As TOML, with the defaults filled in, for --check.
+std::string show_zmq_entries(const NodeConfig& config);
+
+}  // namespace sedge::node
