@@ -1,0 +1,232 @@
+#include "node/io/gateway/plain_socket.h"
+
+#include <algorithm>
+#include <exception>
+#include <utility>
+
+#include "node/io/gateway/binding_source.h"
+#include "node/io/gateway/connecting_source.h"
+
+namespace sedge::node {
+namespace {
+
+// A message up to this size is received even if no topic can hold it, which saves the messages around it.
+constexpr std::uint64_t kMaxPlainMessageBytes = 32U << 20, kMaxPlainMessageFrames = 256;
+constexpr std::uint64_t kMaxPlainQueuedCost = 12U << 20;
+// All that a peer of a PUB or PUSH socket may ever send: subscriptions, and heartbeats under CURVE.
+constexpr std::uint64_t kMaxUpstreamFrames = 4'096, kMaxUpstreamBytes = 64U << 10, kMaxUpstreamFrameBytes = 512;
+// The gate expects every connection with input to be served within its round (Gate::on_taken).
+constexpr std::size_t kMessagesBetweenDispatches = 128;
+// libzmq reports no event when it has no descriptor for a connection.
+constexpr std::uint64_t kPlainAttachTimeoutMs = 10'000;
+// How long peers get to close their connections after finish().
+constexpr std::uint64_t kPeerCloseMs = 2'000;
+
+GateOptions plain_gate_options(const gateway::ZmqEntry& entry, const EntrySecurity& security) {
+    GateOptions gate;
+    gate.max_connections = entry.max_peers;
+    gate.security = security.server;
+    gate.greeting_timeout_ms = PlainConnection::kHandshakeTimeoutMs;
+    if (entry.is_input()) {
+        gate.limits.frame_bytes = kMaxPlainMessageBytes;
+        gate.limits.message_cost = message_cost(kMaxPlainMessageBytes, kMaxPlainMessageFrames);
+        gate.limits.queued_cost = kMaxPlainQueuedCost;
+        gate.limits.unfinished_cost = 2 * gate.limits.message_cost;
+        return gate;
+    }
+    gate.limits.is_send_only = true;
+    gate.limits.frame_bytes = kMaxUpstreamFrameBytes;
+    gate.limits.message_cost = message_cost(kMaxUpstreamBytes, kMaxUpstreamFrames);
+    gate.measures_delivery = entry.socket == gateway::SocketKind::push;
+    // Disconnecting a worker that is busy for long would discard the records in its kernel's buffer.
+    if (gate.measures_delivery) gate.tcp.user_timeout_ms = 0;
+    return gate;
+}
+
+}  // namespace
+
+PlainSocket::PlainSocket(const Shared& shared, const gateway::ZmqEntry& entry, const EntrySecurity& security)
+    : shared_(shared),
+      entry_(entry),
+      gate_(shared.network, plain_gate_options(entry, security)),
+      gate_watch_(shared.poller, gate_.fd(), [this] { has_news_ = true; }) {}
+
+Status PlainSocket::open(const EntrySecurity& security, Admission admission) {
+    if (!entry_.binds) {
+        source_ = std::make_unique<ConnectingSource>(gate_, shared_.poller, entry_, security.client,
+                                                     [this] { has_news_ = true; });
+        return {};
+    }
+    auto source = std::make_unique<BindingSource>(gate_, security.server, std::move(admission));
+    Status status = source->listen(entry_.endpoint);
+    source_ = std::move(source);
+    return status;
+}
+
+// --- Peers ---
+
+std::uint64_t PlainSocket::poll(std::uint64_t now_ms) {
+    now_ms_ = now_ms;
+    has_news_ = false;
+    for (const ConnectionNumber number : std::exchange(with_events_, {})) handle_events(number);
+    if (gate_.has_news()) {
+        for (const GateMailbox::Arrival& arrival : gate_.take_arrivals()) attach(arrival);
+        find_old_handshakes();
+    }
+    if (now_ms >= next_sweep_ms_) next_sweep_ms_ = sweep();
+    if (now_ms >= hang_up_ms_) {
+        hang_up_ms_ = gateway::kNeverMs;
+        for (const auto& [number, peer] : connections_) gate_.hang_up(number);
+    }
+    return std::min({source_->poll(now_ms), next_sweep_ms_, hang_up_ms_});
+}
+
+void PlainSocket::attach(const GateMailbox::Arrival& arrival) {
+    const ConnectionNumber number = arrival.connection;
+    Peer& peer = connections_[number];
+    peer.delivered_frames = arrival.delivered_frames;
+    peer.has_old_handshake = arrival.has_old_handshake;
+    peer.attached_ms = now_ms_;
+    next_sweep_ms_ = std::min(next_sweep_ms_, now_ms_ + kPlainAttachTimeoutMs);
+    PlainConnection::Hooks hooks;
+    hooks.on_input = [this, number] { mark_readable(number); };
+    hooks.on_event = [this, number] {
+        with_events_.insert(number);
+        has_news_ = true;
+    };
+    try {
+        peer.connection = std::make_unique<PlainConnection>(shared_.context, shared_.poller, entry_, std::move(hooks));
+        peer.is_encrypted = source_->on_arrival(arrival, peer.connection->socket());
+        peer.connection->socket().connect(arrival.endpoint);
+    } catch (const std::exception&) {
+        detach(number);  // the process is out of descriptors; the peer tries again
+    }
+}
+
+void PlainSocket::handle_events(ConnectionNumber number) {
+    const auto found = connections_.find(number);
+    if (found == connections_.end()) return;
+    Peer& peer = found->second;
+    while (const auto event = peer.connection->next_event()) {
+        const bool may_pass = source_->on_event(number, event->kind, event->value);
+        // The gate ends an input only after its last message was received.
+        if ((event->kind & (ZMQ_EVENT_DISCONNECTED | ZMQ_EVENT_CLOSED)) != 0) return detach(number);
+        peer.is_attached = true;
+        if (may_pass) establish(number, peer);
+    }
+}
+
+void PlainSocket::find_old_handshakes() {
+    for (auto& [number, peer] : connections_) {
+        if (peer.is_established || peer.is_encrypted || !peer.has_old_handshake->load()) continue;
+        if (source_->on_event(number, ZMQ_EVENT_HANDSHAKE_SUCCEEDED, 0)) establish(number, peer);
+    }
+}
+
+void PlainSocket::establish(ConnectionNumber number, Peer& peer) {
+    if (std::exchange(peer.is_established, true)) return;
+    established_.insert(std::ranges::upper_bound(established_, number), number);
+    // Asking for the events arms the socket's descriptor.
+    if ((peer.connection->socket().get(zmq::sockopt::events) & ZMQ_POLLIN) != 0) mark_readable(number);
+}
+
+void PlainSocket::detach(ConnectionNumber number) {
+    const auto removed = connections_.extract(number);
+    const auto& delivered_frames = removed.mapped().delivered_frames;
+    if (delivered_frames) final_deliveries_.push_back({number, delivered_frames->load(), true});
+    std::erase(established_, number);
+    std::erase(readable_, number);
+    source_->on_closed(number, now_ms_);
+    gate_.on_dropped(number);
+}
+
+std::uint64_t PlainSocket::sweep() {
+    std::vector<ConnectionNumber> expired;
+    std::uint64_t next_ms = gateway::kNeverMs;
+    for (const auto& [number, peer] : connections_) {
+        if (peer.is_attached) continue;
+        if (now_ms_ >= peer.attached_ms + kPlainAttachTimeoutMs) {
+            expired.push_back(number);
+        } else {
+            next_ms = now_ms_ + kPlainAttachTimeoutMs;
+        }
+    }
+    for (const ConnectionNumber number : expired) detach(number);
+    return next_ms;
+}
+
+void PlainSocket::reauthenticate() {
+    for (const ConnectionNumber number : source_->take_revoked()) {
+        connections_.at(number).is_revoked = true;
+        std::erase(established_, number);
+        gate_.hang_up(number);
+    }
+}
+
+PlainSocket::Statistics PlainSocket::statistics() const {
+    return {established_.size(), source_->failed_handshakes(), gate_.statistics(), source_->trouble()};
+}
+
+// --- Input ---
+
+// A message can arrive before the event of its handshake is handled.
+void PlainSocket::mark_readable(ConnectionNumber number) {
+    Peer& peer = connections_.at(number);
+    has_news_ = true;
+    if (peer.is_established && !std::exchange(peer.is_readable, true)) readable_.push_back(number);
+}
+
+std::optional<gateway::ReceivedMessage> PlainSocket::receive() {
+    while (true) {
+        bool has_seen_all = false;
+        if (readable_.empty() || ++received_since_dispatch_ >= kMessagesBetweenDispatches) {
+            received_since_dispatch_ = 0;
+            has_seen_all = shared_.poller.dispatch();
+            for (const ConnectionNumber number : std::exchange(with_events_, {})) handle_events(number);
+        }
+        if (readable_.empty()) {
+            message_.clear();
+            if (has_seen_all) gate_.on_drained();
+            return std::nullopt;
+        }
+        const ConnectionNumber number = readable_.front();
+        readable_.pop_front();
+        Peer& peer = connections_.at(number);
+        const MessageSize size = receive_message(peer.connection->socket(), message_);
+        peer.is_readable = size.frames != 0;
+        if (!peer.is_readable) continue;
+        readable_.push_back(number);
+        gate_.on_taken(number, size.bytes, size.frames, peer.is_encrypted);
+        if (peer.is_revoked) continue;
+        return gateway::ReceivedMessage{size.frames, message_.bytes(0), message_.bytes(message_.frames() - 1)};
+    }
+}
+
+// A libzmq peer closes its connection when it sees the end of ours, and keeps its queue for the next one.
+void PlainSocket::finish() {
+    is_finishing_ = true;
+    source_->stop();
+    gate_.end_output();
+    hang_up_ms_ = now_ms_ + kPeerCloseMs;
+}
+
+// --- Output ---
+
+bool PlainSocket::send(gateway::PeerId peer, const gateway::OutgoingMessage& message) {
+    return connections_.at(peer).connection->send(message);
+}
+
+std::size_t PlainSocket::queued_bytes(gateway::PeerId peer) const {
+    return connections_.at(peer).connection->queued_bytes();
+}
+
+std::vector<gateway::Delivery> PlainSocket::take_deliveries() {
+    std::vector<gateway::Delivery> deliveries = std::exchange(final_deliveries_, {});
+    for (auto& [number, peer] : connections_) {
+        const std::uint64_t frames = peer.delivered_frames->load();
+        if (std::exchange(peer.reported_frames, frames) != frames) deliveries.push_back({number, frames, false});
+    }
+    return deliveries;
+}
+
+}  // namespace sedge::node
