@@ -4,6 +4,7 @@
 
 #include "node/io/advertised_peer.h"
 #include "node/io/connection_limits.h"
+#include "node/io/gateway/zmq_plain_port.h"
 #include "node/io/http/metrics_text.h"
 #include "node/io/join.h"
 #include "node/io/os/allocator.h"
@@ -119,7 +120,7 @@ Status Node::open_directory() {
 }
 
 Status Node::open_ports() {
-    const ConnectionLimits limits = reserve_connections(config_.max_connections);
+    const ConnectionLimits limits = reserve_connections(config_.max_connections, max_peers_of(config_.zmq_entries));
     ClientListenerOptions client_options;
     client_options.listen = config_.listen;
     client_options.ipc_path = config_.ipc_listen;
@@ -139,6 +140,15 @@ Status Node::open_ports() {
     if (!peers.ok()) return peers.status();
     peers_ = std::move(peers).value();
     stream_ = std::make_unique<StreamTransport>(*peers_, config_.stream_address(), limits.subscribers);
+    return open_plain_port(limits.plain_share);
+}
+
+Status Node::open_plain_port(double share_of_peers) {
+    if (config_.zmq_entries.empty()) return {};
+    auto plain = ZmqPlainPort::open(
+        network_, {config_.zmq_entries, directory_->identity().node_name, config_.security, share_of_peers});
+    if (!plain.ok()) return plain.status();
+    plain_ = std::move(plain).value();
     return {};
 }
 
@@ -237,10 +247,14 @@ void Node::create_loop() {
         log_remark(remark);
         if (remark.is_last) hooks_.fatal(NodeHooks::Fatal::broker_failed);
     };
+    std::vector<ClientPort*> ports{clients_.get()};
+    if (plain_) {
+        plain_->attach(*broker_);
+        ports.push_back(plain_.get());
+    }
     const std::lock_guard lock(loop_mutex_);
-    loop_ = std::make_unique<EventLoop>(options, std::move(hooks), *broker_, *journal_,
-                                        std::vector<ClientPort*>{clients_.get()}, waker_, clock_, peers_.get(),
-                                        stream_.get());
+    loop_ = std::make_unique<EventLoop>(options, std::move(hooks), *broker_, *journal_, std::move(ports), waker_,
+                                        clock_, peers_.get(), stream_.get());
     if (is_stop_requested_.load()) loop_->request_stop();
 }
 
@@ -249,6 +263,8 @@ void Node::create_loop() {
 bool Node::run() {
     const bool is_clean = loop_->run();
     http_.reset();
+    if (plain_) plain_->report_stop();
+    plain_.reset();
     clients_.reset();
     stream_.reset();
     peers_.reset();
@@ -289,6 +305,7 @@ void Node::housekeeping(Now now) {
     transport_limits_.update(clients, peers, now.monotonic_ms);
     journal_->recheck_problems();
     report_key_mismatches();
+    if (plain_) plain_->report(now.monotonic_ms);
     auto problems = broker_->health(now);
     problem_log_.update(problems);
     if (http_) {
@@ -297,6 +314,7 @@ void Node::housekeeping(Now now) {
         metrics.insert(metrics.end(), more.begin(), more.end());
         add_security_metrics(
             {{"client", clients.incoming}, {"peer", peers.incoming}, {"stream", stream_->port_statistics()}}, metrics);
+        if (plain_) plain_->add_metrics(metrics);
         add_operator_metrics(problems, config_.data_directory, metrics);
         board_.publish({now.monotonic_ms, metrics_text(metrics), std::move(problems), is_stopping_});
     }

@@ -22,6 +22,8 @@
 
 namespace sedge::node {
 
+class ZmqPlainPort;
+
 // Called on the thread that runs the node, except for `fatal`.
 struct NodeHooks {
     enum class Fatal : std::uint8_t {
@@ -67,6 +69,7 @@ class Node {
     Status open_directory();
     Status open_ports();
     Admission client_admission();
+    Status open_plain_port(double share_of_peers);
     Status open_http();
     Status find_mesh(BrokerOptions& broker);
     Status open_journal(const BrokerOptions& broker);
@@ -90,6 +93,7 @@ class Node {
     std::unique_ptr<ClientListener> clients_;
     std::unique_ptr<PeerTransport> peers_;
     std::unique_ptr<StreamTransport> stream_;
+    std::unique_ptr<ZmqPlainPort> plain_;  // null without [[zmq_in]] and [[zmq_out]]
     std::unique_ptr<HttpServer> http_;
     std::mutex loop_mutex_;  // orders request_stop() with the creation of the loop
     std::unique_ptr<EventLoop> loop_;

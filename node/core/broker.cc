@@ -100,6 +100,10 @@ void Broker::on_key_mismatches(std::vector<KeyMismatch> mismatches) {
     parts_->notes.set_key_mismatches(std::move(mismatches));
 }
 
+void Broker::on_problems(std::string_view source, std::vector<HealthProblem> problems) {
+    parts_->reporter.on_shell_problems(source, std::move(problems));
+}
+
 void Broker::on_notes(std::string_view source, std::vector<HealthProblem> notes) {
     parts_->health_notes.replace(source, std::move(notes));
 }

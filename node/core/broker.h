@@ -72,6 +72,8 @@ class Broker {
     void on_storage_problems(std::vector<HealthProblem> problems);
     // The peers whose handshakes fail because of keys: replaces the list; shown in cluster_health.
     void on_key_mismatches(std::vector<KeyMismatch> mismatches);
+    // The problems of a gateway, for cluster_health. Replaces those that `source` has given before.
+    void on_problems(std::string_view source, std::vector<HealthProblem> problems);
     // The shell's notes for cluster_health. Replaces the notes that `source`, such as a gateway, has given before.
     void on_notes(std::string_view source, std::vector<HealthProblem> notes);
     // No new produce from here on (shutting_down); writes under way still complete. Waiting fetches are answered.

@@ -15,26 +15,40 @@ constexpr std::size_t kDescriptorsPerConnection = 3;
 constexpr std::size_t kDescriptorsPerLink = kDescriptorsPerConnection + 2 + 3;
 // Segments open for reading; libraries, HTTP and the journal; links and subscriptions to 50 peers.
 constexpr std::size_t kReservedDescriptors = 64 + 64 + 50 * (kPeerLanes + 1) * kDescriptorsPerLink;
+// A peer of a plain zmq socket also has three zmq sockets, and so counts as two connections.
+constexpr std::size_t kConnectionsPerPlainPeer = 2;
 constexpr std::size_t kMaxFromNodes = kMaxIncomingPeers + StreamPort::kMaxConnections;
 
 }  // namespace
 
-ConnectionLimits reserve_connections(std::size_t wanted_clients) {
-    const std::size_t wanted = kReservedDescriptors + kDescriptorsPerConnection * (wanted_clients + kMaxFromNodes);
+ConnectionLimits reserve_connections(std::size_t wanted_clients, std::size_t wanted_plain_peers) {
+    const std::size_t wanted_plain = kConnectionsPerPlainPeer * wanted_plain_peers;
+    const std::size_t wanted =
+        kReservedDescriptors + kDescriptorsPerConnection * (wanted_clients + wanted_plain + kMaxFromNodes);
     const std::size_t descriptors = reserve_descriptors(wanted);
     if (descriptors >= wanted) return {wanted_clients, kMaxIncomingPeers, StreamPort::kMaxConnections};
     const std::size_t connections =
         (descriptors - std::min(kReservedDescriptors, descriptors / 4)) / kDescriptorsPerConnection;
     const std::size_t from_nodes = std::min(kMaxFromNodes, connections / 4);
     const std::size_t peers = from_nodes * kMaxIncomingPeers / kMaxFromNodes;
-    const std::size_t clients = std::min(wanted_clients, connections - from_nodes);
+    const std::size_t rest = connections - from_nodes;
+    const std::size_t plain = std::min(wanted_plain, rest - std::min(wanted_clients, rest - rest / 2));
+    const std::size_t clients = std::min(wanted_clients, rest - plain);
+    if (plain < wanted_plain) {
+        log_info("fewer_peers", {{"max_peers", wanted_plain_peers},
+                                 {"allowed", plain / kConnectionsPerPlainPeer},
+                                 {"open_files", descriptors},
+                                 {"hint", "raise the limit of open files, or lower max_peers"}});
+    }
     if (clients < wanted_clients) {
         log_warning("fewer_connections", {{"max_connections", wanted_clients},
                                           {"allowed", clients},
                                           {"open_files", descriptors},
                                           {"hint", "raise the limit of open files"}});
     }
-    return {clients, peers, from_nodes - peers};
+    const double plain_share =
+        plain < wanted_plain ? static_cast<double>(plain) / static_cast<double>(wanted_plain) : 1;
+    return {clients, peers, from_nodes - peers, plain_share};
 }
 
 }  // namespace sedge::node

@@ -9,9 +9,10 @@ struct ConnectionLimits {
     std::size_t clients = 0;
     std::size_t peers = 0;        // incoming connections
     std::size_t subscribers = 0;  // on the stream port
+    double plain_share = 1;       // the part of the plain zmq sockets' peers that fits
 };
 
 // Raises the limit of open files if it can. Logs a warning if fewer than `wanted_clients` fit.
-ConnectionLimits reserve_connections(std::size_t wanted_clients);
+ConnectionLimits reserve_connections(std::size_t wanted_clients, std::size_t wanted_plain_peers = 0);
 
 }  // namespace sedge::node

@@ -65,6 +65,7 @@ bool EventLoop::run() {
 bool EventLoop::turn() {
     ++counts_.turns;
     now_ = clock_.now();
+    for (ClientPort* port : ports_) port->on_turn(now_);
     bool more_waits = receive();
     for (ClientPort* port : ports_) port->release_request();
     now_ = clock_.now();  // the process may have been stopped meanwhile, and what a leader may say depends on the time
@@ -72,6 +73,7 @@ bool EventLoop::turn() {
     more_waits = receive_stream() || more_waits;
     now_ = clock_.now();
     collect();
+    if (draining_ && !stopping_ && (now_.monotonic_ms >= drain_ends_ms_ || std::ranges::all_of(ports_, &ClientPort::is_drained))) begin_stop();
     tick();
     carry_out();
     if (const std::uint64_t version = broker_.access_version(); std::exchange(access_version_, version) != version)
@@ -156,7 +158,7 @@ void EventLoop::collect() {
     for (ClientPort* port : ports_) port->collect_taken(taken_);
     if (!waker_.take()) return;
     now_ = clock_.now();
-    if (stop_requested_.load() && !stopping_) begin_stop();
+    if (stop_requested_.load() && !draining_) begin_drain();
     auto done = journal_.collect();
     report_durable(done.durable_to);
     for (auto& read : done.reads) broker_.on_read(now_, read.read_id, std::move(read.result));
@@ -185,10 +187,16 @@ void EventLoop::look_aside() {
     peers_->watch_links(now_.monotonic_ms, [this](NodeId node) { broker_.on_peer_lost(now_, node); });
 }
 
+void EventLoop::begin_drain() {
+    draining_ = true;
+    drain_ends_ms_ = now_.monotonic_ms + options_.drain_limit_ms;
+    hooks_.stopping();
+    for (ClientPort* port : ports_) port->begin_drain();
+}
+
 void EventLoop::begin_stop() {
     stopping_ = true;
     stop_began_ms_ = now_.monotonic_ms;
-    hooks_.stopping();
     broker_.begin_shutdown(now_);
     carry_out();
 }
@@ -257,6 +265,7 @@ void EventLoop::carry_out() {
 
 int EventLoop::sleep_ms() {
     std::uint64_t until_ms = std::min(next_housekeeping_ms_, broker_.next_tick_ms());
+    for (const ClientPort* port : ports_) until_ms = std::min(until_ms, port->next_turn_ms());
     if (until_ms <= now_.monotonic_ms) return 0;
     const auto wait_ms = static_cast<int>(std::min<std::uint64_t>(until_ms - now_.monotonic_ms, options_.housekeeping_interval_ms));
     return broker_.wants_input() ? wait_ms : std::min(wait_ms, kRepliesTakenPollMs);

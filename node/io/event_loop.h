@@ -35,6 +35,7 @@ struct EventLoopOptions {
     // Between such commits, see busy_poll.h. Null: the loop always sleeps.
     BusyPoll* busy_poll = nullptr;
     std::uint64_t housekeeping_interval_ms = 1'000;
+    std::uint64_t drain_limit_ms = 5'000;  // see ClientPort::begin_drain()
     std::uint64_t shutdown_limit_ms = 30'000;
 };
 
@@ -80,6 +81,7 @@ class EventLoop {
     void report(Remark& remark);
     void sleep();
     int sleep_ms();
+    void begin_drain();
     void begin_stop();
 
     const EventLoopOptions options_;
@@ -109,7 +111,9 @@ class EventLoop {
     bool peers_are_silent_ = false;  // as the last poll said
     bool must_ask_peers_ = false;    // their descriptor may not report input
     std::uint64_t no_inline_before_ms_ = 0;
+    bool draining_ = false;
     bool stopping_ = false;
+    std::uint64_t drain_ends_ms_ = 0;
     std::uint64_t stop_began_ms_ = 0;
     std::uint64_t next_aside_ms_ = 0;
     std::uint64_t next_housekeeping_ms_ = 0;

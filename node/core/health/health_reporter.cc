@@ -32,6 +32,7 @@ std::vector<HealthProblem> HealthReporter::problems(Now now) const {
         all.push_back({std::string(kDiskFull), options_.node_name,
                        "no room for the next log segment: free space, lower retention or delete topics; reads go on"});
     retention_.add_problems(all);
+    for (const auto& [source, given] : of_shell_) all.insert(all.end(), given.begin(), given.end());
     if (!cluster_.has_started()) return all;
     topics_.add_problems(all);
     voters_.add_problems(now, all);

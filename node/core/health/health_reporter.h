@@ -2,6 +2,10 @@
 // own problems, which name their subject and say what to do; this class fixes their order.
 #pragma once
 
+#include <map>
+#include <string>
+#include <string_view>
+#include <utility>
 #include <vector>
 
 #include "node/core/cluster/voter_manager.h"
@@ -26,6 +30,10 @@ class HealthReporter {
                    const MemberHealth& members, const PartitionHealth& partitions);
 
     std::vector<HealthProblem> problems(Now now) const;
+    // Replaces the problems of one source in the shell.
+    void on_shell_problems(std::string_view source, std::vector<HealthProblem> problems) {
+        of_shell_[std::string(source)] = std::move(problems);
+    }
 
   private:
     const BrokerOptions& options_;
@@ -42,6 +50,7 @@ class HealthReporter {
     const LogIntegrity& integrity_;
     const MemberHealth& members_;
     const PartitionHealth& partitions_;
+    std::map<std::string, std::vector<HealthProblem>> of_shell_;
 };
 
 }  // namespace sedge::node

@@ -42,6 +42,12 @@ class ClientPort {
 
     // Broker::access_version() has changed: the port closes the connections that may not stay.
     virtual void on_access_changed() {}
+    // For a port that makes requests of its own. Called at the start of each loop iteration, and by next_turn_ms().
+    virtual void on_turn(Now /*now*/) {}
+    virtual std::uint64_t next_turn_ms() const { return UINT64_MAX; }
+    // The node is stopping. The broker serves as usual until every port is drained, or for a limited time.
+    virtual void begin_drain() {}
+    virtual bool is_drained() const { return true; }
     // For the log; empty if it is not known.
     virtual std::string address_of(const ConnectionId& /*client*/) { return {}; }
 };

@@ -1,0 +1,101 @@
+#include "node/io/gateway/entry_report.h"
+
+#include <utility>
+
+#include "node/io/os/log.h"
+
+namespace sedge::node {
+namespace {
+
+// Longer than a change of leader takes.
+constexpr std::uint64_t kEntryStuckAfterMs = 3'000;
+constexpr std::uint64_t kEntryLogIntervalMs = 10'000;
+
+void track_since(std::optional<std::uint64_t>& since_ms, bool holds, std::uint64_t now_ms) {
+    since_ms = holds ? since_ms.value_or(now_ms) : std::optional<std::uint64_t>();
+}
+
+}  // namespace
+
+EntryReport::EntryReport(const gateway::ZmqEntry& entry)
+    : entry_(entry),
+      name_(name_of(entry)),
+      peer_limit_reason_(name_ + " has " + std::to_string(entry.max_peers) + " connections; further peers wait"),
+      peer_limit_("max_peers", peer_limit_reason_) {}
+
+void EntryReport::update(std::uint64_t now_ms, gateway::BridgeStatus bridge, PlainSocket::Statistics socket) {
+    now_ms_ = now_ms;
+    bridge_ = std::move(bridge);
+    socket_ = std::move(socket);
+    track_since(without_peer_since_ms_, socket_.peers == 0, now_ms);
+    track_since(refused_since_ms_, socket_.trouble.is_refusal, now_ms);
+    log("zmq_malformed", bridge_.malformed, malformed_);
+    log("zmq_too_large", bridge_.oversized, oversized_);
+    log("zmq_slow_subscriber", bridge_.overflowed, overflowed_);
+    log("zmq_records_skipped", bridge_.discontinuities, discontinuities_);
+    const GateStatistics& gate = socket_.gate;
+    if (gate.is_holding) peer_limit_.reached(now_ms);
+    log("zmq_hung_up", {gate.cut_off, gate.last_cut_off_address + ": " + std::string(gate.last_cut_off_reason)},
+        cut_off_);
+}
+
+void EntryReport::lift_log_limits() {
+    for (LoggedCount* each : {&malformed_, &oversized_, &overflowed_, &discontinuities_, &cut_off_}) {
+        each->next_line_ms = 0;
+    }
+}
+
+void EntryReport::log(std::string_view event, const gateway::Incidents& incidents, LoggedCount& logged) const {
+    if (incidents.count == logged.count || now_ms_ < logged.next_line_ms) return;
+    log_warning(event, {{"socket", name_},
+                        {"topic", entry_.topic},
+                        {"count", incidents.count - logged.count},
+                        {"reason", incidents.last_cause}});
+    logged = {incidents.count, now_ms_ + kEntryLogIntervalMs};
+}
+
+bool EntryReport::has_lasted(std::optional<std::uint64_t> since_ms) const {
+    return since_ms && now_ms_ >= *since_ms + kEntryStuckAfterMs;
+}
+
+void EntryReport::add_health(std::vector<HealthProblem>& problems, std::vector<HealthProblem>& notes) const {
+    if (bridge_.stall && has_lasted(bridge_.stall->since_ms)) {
+        problems.push_back({"zmq_stuck", subject(), bridge_.stall->cause});
+    } else if (has_lasted(refused_since_ms_)) {
+        problems.push_back({"zmq_stuck", subject(), socket_.trouble.cause});
+    }
+    if (!has_lasted(without_peer_since_ms_) || refused_since_ms_) return;
+    if (!entry_.binds) {
+        notes.push_back({"zmq_no_peer", subject(), socket_.trouble.cause + "; the node keeps trying"});
+    } else if (entry_.socket == gateway::SocketKind::push) {
+        notes.push_back({"zmq_no_peer", subject(), "no PULL socket is connected, so the records wait in the topic"});
+    }
+}
+
+void EntryReport::add_metrics(std::vector<Metric>& metrics) const {
+    const auto add = [&](const char* name, const char* help, std::uint64_t value, const char* reason = nullptr) {
+        const bool is_counter = std::string_view(name).ends_with("_total");
+        Metric metric{name, help, is_counter, {{"socket", name_}, {"topic", entry_.topic}}, static_cast<double>(value)};
+        if (reason != nullptr) metric.labels.emplace_back("reason", reason);
+        metrics.push_back(std::move(metric));
+    };
+    const auto add_dropped = [&](const gateway::Incidents& incidents, const char* reason) {
+        add("sedge_zmq_dropped_total", "Messages that a plain socket has dropped", incidents.count, reason);
+    };
+    add("sedge_zmq_records_total", "Records that a plain socket has stored or sent", bridge_.records);
+    add("sedge_zmq_pending_records", "Records received but not stored yet, or sent but not delivered yet",
+        bridge_.pending_records);
+    add("sedge_zmq_peers", "Connected peers of a plain socket", socket_.peers);
+    add("sedge_zmq_handshakes_failed_total", "Failed handshakes of a plain socket", socket_.failed_handshakes);
+    add("sedge_zmq_cut_off_total", "Peers of a plain socket that were disconnected at a limit", socket_.gate.cut_off);
+    if (entry_.is_input()) {
+        add_dropped(bridge_.malformed, "malformed");
+        add_dropped(bridge_.oversized, "too_large");
+        return;
+    }
+    if (entry_.socket == gateway::SocketKind::pub) add_dropped(bridge_.overflowed, "slow_subscriber");
+    add("sedge_zmq_skips_total", "Times that a plain socket continued at another offset, because records were gone",
+        bridge_.discontinuities.count);
+}
+
+}  // namespace sedge::node

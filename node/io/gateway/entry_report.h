@@ -1,0 +1,53 @@
+// What an operator learns about one [[zmq_in]] or [[zmq_out]] entry: log lines, health and metrics. Event loop only.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "node/core/base/metric.h"
+#include "node/gateway/zmq_plain/bridge.h"
+#include "node/io/gateway/plain_socket.h"
+#include "node/io/os/limit_log.h"
+
+namespace sedge::node {
+
+class EntryReport {
+  public:
+    // `entry` must outlive the report.
+    explicit EntryReport(const gateway::ZmqEntry& entry);
+
+    // About once a second. Logs what has happened since, at a bounded rate.
+    void update(std::uint64_t now_ms, gateway::BridgeStatus bridge, PlainSocket::Statistics socket);
+    // The next update() logs everything that has not been logged.
+    void lift_log_limits();
+
+    // As of the last update().
+    void add_health(std::vector<HealthProblem>& problems, std::vector<HealthProblem>& notes) const;
+    void add_metrics(std::vector<Metric>& metrics) const;
+    std::string subject() const { return name_ + " (topic " + entry_.topic + ")"; }
+
+  private:
+    struct LoggedCount {
+        std::uint64_t count = 0;
+        std::uint64_t next_line_ms = 0;
+    };
+
+    void log(std::string_view event, const gateway::Incidents& incidents, LoggedCount& logged) const;
+    bool has_lasted(std::optional<std::uint64_t> since_ms) const;
+
+    const gateway::ZmqEntry& entry_;
+    const std::string name_;
+    const std::string peer_limit_reason_;
+    std::uint64_t now_ms_ = 0;
+    gateway::BridgeStatus bridge_;
+    PlainSocket::Statistics socket_;
+    std::optional<std::uint64_t> without_peer_since_ms_;
+    std::optional<std::uint64_t> refused_since_ms_;
+    LoggedCount malformed_, oversized_, overflowed_, discontinuities_, cut_off_;
+    LimitLog peer_limit_;
+};
+
+}  // namespace sedge::node
