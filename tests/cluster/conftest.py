@@ -7,6 +7,7 @@ import subprocess
 import pytest
 
 from harness import Keys, Nodes, PowerFs, SmallDisk, powerfs_missing
+from harness.plain import Sockets
 
 
 @pytest.fixture
@@ -26,6 +27,14 @@ def node(new_node):
 def keys(tmp_path):
     """For new_node(keys=keys) and Mesh(..., keys=keys)."""
     return Keys(tmp_path / "keys")
+
+
+@pytest.fixture
+def sockets():
+    """Plain zmq sockets."""
+    opened = Sockets()
+    yield opened
+    opened.close()
 
 
 @pytest.fixture
