@@ -1,4 +1,4 @@
-"""Plain sockets with CURVE: peers of a bound socket are users of the mesh, and a socket can connect to a CURVE server."""
+"""Plain sockets with CURVE: as a server for the users of the mesh, and as a client."""
 
 import zmq
 

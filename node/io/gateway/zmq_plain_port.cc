@@ -70,6 +70,7 @@ Admission ZmqPlainPort::admission_for(const gateway::ZmqEntry& config, bool node
         }
         return Identity{*principal, broker_->user_name(*principal)};
     };
+    admission.knows_all_keys = [this] { return broker_->knows_users(now_); };
     return admission;
 }
 
@@ -91,6 +92,7 @@ bool ZmqPlainPort::is_drained() const {
 // --- Running the bridges ---
 
 void ZmqPlainPort::on_turn(Now now) {
+    now_ = now;
     poller_.dispatch();
     for (const auto& entry : entries_) {
         if (!entry->socket.has_news() && now.monotonic_ms < entry->next_poll_ms) continue;

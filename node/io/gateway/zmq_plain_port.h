@@ -77,6 +77,7 @@ class ZmqPlainPort final : public ClientPort {
     std::optional<Poller::Watch> zap_watch_;  // the handler closes its descriptor with the last entry
     std::vector<HealthProblem> configuration_notes_;
     Broker* broker_ = nullptr;
+    Now now_;
     RequestMessage message_;
     std::size_t next_entry_ = 0;
 };
