@@ -1,11 +1,27 @@
 """[[zmq_out]]: programs with nothing but a SUB or PULL socket are fed from a topic."""
 
+import re
 import socket
+import subprocess
+import sys
+from pathlib import Path
 
 import zmq
 
 from harness import Client, Sedge, wait_until, zmtp
+from harness.node import PATIENCE_S
 from harness.plain import await_subscription, committed, configure, free_endpoint, metric, receive
+
+
+def test_the_example_of_the_manual(new_node, tmp_path):
+    page = (Path(__file__).parents[2] / "docs" / "zmq-sockets.md").read_text()
+    for port in (5555, 5556):
+        page = page.replace(f"tcp://127.0.0.1:{port}", free_endpoint())
+    entries, program = re.findall(r"```\w+\n(.*?)```", page, re.DOTALL)[:2]
+    (tmp_path / "sedge.toml").write_text(entries)
+    node = new_node(options=["--config", str(tmp_path / "sedge.toml")]).start()
+    Sedge(node).run("topic", "create", "readings")
+    assert subprocess.check_output([sys.executable, "-c", program], timeout=PATIENCE_S) == b"[b'boiler', b'71.5']\n"
 
 
 def test_pub_sends_new_records_of_all_partitions_as_frames(new_node, sockets):
