@@ -42,7 +42,7 @@ class EffectsFingerprint {
     void fold(const PartitionId& id) { fold_all(id.topic, id.partition); }
     void fold(const TopicId& id) { into_.add(std::as_bytes(std::span(id.bytes))); }
 
-    // A simulated node has one client port and no principals.
+    // A simulated node has one client port, and a client's id determines its principal.
     void fold(const node::ConnectionId& connection) { fold(connection.id); }
     void fold(const node::JournalEntry& entry) {
         const auto& [type, partition, base_offset, payload] = entry;
@@ -97,8 +97,9 @@ class EffectsFingerprint {
         fold(topic);
     }
     void fold(const node::Remark& remark) {
-        const auto& [event, reason, is_last, is_warning, fields] = remark;
+        const auto& [event, reason, is_last, is_warning, fields, client] = remark;
         fold_all(event, reason, is_last, is_warning, fields);
+        if (client) fold(*client);
     }
 
     Fingerprint& into_;
