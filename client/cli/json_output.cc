@@ -176,7 +176,7 @@ std::string json_of(const ClusterHealthResponse& health) {
     json["problems"] = Json::array();
     for (const auto& problem : health.problems)
         json["problems"].push_back(Json{{"kind", problem.kind}, {"subject", problem.subject}, {"message", problem.message}});
-    json["notes"] = Json::array();
+    // Without notes the document stays exactly as release 0.1 printed it.
     for (const auto& note : health.notes) json["notes"].push_back(Json{{"kind", note.kind}, {"subject", note.subject}, {"message", note.message}});
     return document(json);
 }
