@@ -68,7 +68,8 @@ int main(int argc, char** argv) {
         for (const auto& problem : requests.problems()) std::cerr << problem.status.message << '\n';
 
         const auto trouble = consumer.trouble();
-        if (!trouble.ok() && trouble.code != reported.code) std::cerr << trouble.message << '\n';
+        if (trouble.ok() || trouble == reported) continue;
+        std::cerr << trouble.message << '\n';
         reported = trouble;
     }
     const auto committed = consumer.commit();

@@ -48,7 +48,8 @@ int main(int argc, char** argv) {
 
         // The consumer retries by itself, and trouble() says what it is waiting for.
         const auto trouble = consumer.trouble();
-        if (!trouble.ok() && trouble.code != reported.code) std::cerr << trouble.message << '\n';
+        if (trouble.ok() || trouble == reported) continue;
+        std::cerr << trouble.message << '\n';
         reported = trouble;
     }
     const auto committed = consumer.commit();
