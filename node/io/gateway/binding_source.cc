@@ -26,7 +26,7 @@ bool BindingSource::on_arrival(const GateMailbox::Arrival& arrival, zmq::socket_
     if (!keys) return false;
     socket.set(zmq::sockopt::curve_secretkey, zmq::buffer(keys->secret_key));
     socket.set(zmq::sockopt::curve_server, true);
-    socket.set(zmq::sockopt::zap_domain, connections_.zap_domain(connection));
+    socket.set(zmq::sockopt::zap_domain, connections_.zap_domain(connection.connection));
     return true;
 }
 

@@ -16,7 +16,7 @@ Refusal refusal_for(const ConnectionTable::Connection& connection, int protocol_
 ConnectionTable::ConnectionTable(const SocketSecurity& security, Admission admission)
     : security_(security), admission_(std::move(admission)) {
     if (zap() == nullptr) return;
-    judge_ = zap()->add([this](ConnectionNumber number, const CurveKey& key) { return judge(number, key); });
+    judge_ = zap()->add([this](ConnectionNumber number, const auto& key) { return judge(number, key); });
 }
 
 ConnectionTable::~ConnectionTable() {
@@ -68,11 +68,6 @@ std::vector<ConnectionNumber> ConnectionTable::unconnected(std::uint64_t added_m
 
 // --- Handshakes ---
 
-// With a domain, libzmq would also ask about a plain connection, and reject ZMTP 2.
-std::string ConnectionTable::zap_domain(const Connection& connection) const {
-    return connection.is_encrypted() ? ZapHandler::domain_of(judge_, connection.connection) : "";
-}
-
 void ConnectionTable::on_event(Connection& connection, int kind, int value) {
     if (kind == ZMQ_EVENT_CONNECTED) {
         connection.fd = value;
@@ -90,11 +85,12 @@ void ConnectionTable::on_greetings_failed(std::uint64_t connections, const std::
     refusals_.add(Refusal::incomplete, {last_address}, connections);
 }
 
-ZapHandler::Verdict ConnectionTable::judge(ConnectionNumber number, const CurveKey& key) {
+ZapHandler::Verdict ConnectionTable::judge(ConnectionNumber number, const std::optional<CurveKey>& key) {
     using Verdict = ZapHandler::Verdict;
     Connection* const connection = find(number);
-    if (connection == nullptr || !connection->admission || connection->key) return Verdict::undecided;
-    const Verdict verdict = admit(*connection, key);
+    if (connection == nullptr || connection->key) return Verdict::undecided;
+    if (!connection->is_encrypted()) return security_.allows_plain ? Verdict::admitted : Verdict::unknown_key;
+    const Verdict verdict = key ? admit(*connection, *key) : Verdict::unknown_key;
     *connection->admission = verdict == Verdict::admitted ? AdmissionState::admitted : AdmissionState::refused;
     return verdict;
 }

@@ -55,7 +55,7 @@ class ConnectionTable {
 
     // nullptr if the socket has no keys.
     ZapHandler* zap() const { return security_.keys ? admission_.zap : nullptr; }
-    std::string zap_domain(const Connection& connection) const;
+    std::string zap_domain(ConnectionNumber number) const { return ZapHandler::domain_of(judge_, number); }
 
     // An event of libzmq's monitor.
     void on_event(Connection& connection, int kind, int value);
@@ -68,7 +68,7 @@ class ConnectionTable {
     Statistics statistics() const;
 
   private:
-    ZapHandler::Verdict judge(ConnectionNumber number, const CurveKey& key);
+    ZapHandler::Verdict judge(ConnectionNumber number, const std::optional<CurveKey>& key);
     ZapHandler::Verdict admit(Connection& connection, const CurveKey& key);
     std::optional<Identity> authenticate(const CurveKey& key) const;
     void refuse(Connection& connection, Refusal reason, const std::optional<CurveKey>& key = {});

@@ -94,7 +94,7 @@ void ListeningSocket::attach(GateMailbox::Arrival arrival) {
         const auto keys = security_.keys_for(connection.protection);
         if (keys) socket().set(zmq::sockopt::curve_secretkey, zmq::buffer(keys->secret_key));
         socket().set(zmq::sockopt::curve_server, keys.has_value());  // false selects plain text
-        socket().set(zmq::sockopt::zap_domain, zmq::buffer(connections_.zap_domain(connection)));
+        socket().set(zmq::sockopt::zap_domain, connections_.zap_domain(connection.connection));
     }
     socket().connect(connection.endpoint);
 }

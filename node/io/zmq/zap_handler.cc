@@ -83,11 +83,14 @@ void ZapHandler::serve() {
 
 ZapHandler::Verdict ZapHandler::decide(std::string_view domain, std::string_view mechanism,
                                        std::string_view credential) const {
-    CurveKey key{};
     const auto judge = judges_.find(leading_number(domain));
-    if (judge == judges_.end() || mechanism != "CURVE" || credential.size() != key.size()) return Verdict::unknown_key;
+    if (judge == judges_.end()) return Verdict::unknown_key;
+    const ConnectionNumber connection = leading_number(domain.substr(domain.find('/') + 1));
+    if (mechanism == "NULL") return judge->second(connection, std::nullopt);
+    CurveKey key{};
+    if (mechanism != "CURVE" || credential.size() != key.size()) return Verdict::unknown_key;
     std::ranges::copy(credential, key.begin());
-    return judge->second(leading_number(domain.substr(domain.find('/') + 1)), key);
+    return judge->second(connection, key);
 }
 
 }  // namespace sedge::node

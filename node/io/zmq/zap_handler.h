@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 #include <zmq.hpp>
 
@@ -22,7 +23,8 @@ class ZapHandler {
         over_quota,   // 500; libzmq would not tell the client of status 300
         undecided,    // 300: the client is disconnected without a reason, and tries again
     };
-    using Judge = std::function<Verdict(ConnectionNumber connection, const CurveKey& client_key)>;
+    // A plain connection has no key.
+    using Judge = std::function<Verdict(ConnectionNumber connection, const std::optional<CurveKey>& client_key)>;
     using JudgeId = std::uint64_t;
 
     // `context` must outlive the handler.

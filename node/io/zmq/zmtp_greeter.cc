@@ -17,7 +17,7 @@ constexpr std::byte kMinorVersion{1};
 constexpr std::size_t kWholeGreetingBytes = 64;
 constexpr std::size_t kHelloCommandBytes = 200;
 
-// Such a peer sends no mechanism: it speaks ZMTP 1 or 2, or another protocol.
+// Such a peer sends no mechanism: it speaks ZMTP 1 or 2, or another protocol. A socket with keys serves none of them.
 bool is_below_zmtp_3(ByteView start) {
     constexpr std::size_t kSignatureEndAt = 9;
     constexpr std::size_t kMajorVersionAt = 10;
@@ -62,7 +62,10 @@ void ZmtpGreeter::on_input(ByteView bytes) {
 void ZmtpGreeter::read_greeting() {
     constexpr std::size_t kMechanismAt = 12;
     constexpr std::size_t kShortFrameHeaderBytes = 2;
-    if (is_below_zmtp_3(input_)) return choose(security_.accepts_plain() ? Protection::plain : Protection::current_key);
+    if (is_below_zmtp_3(input_)) {
+        wanted_bytes_ = input_.size();
+        return;
+    }
     if (missing_bytes() != 0) return;
     const bool peer_has_curve = as_text(input_).substr(kMechanismAt).starts_with("CURVE\0"sv);
     if (!peer_has_curve && security_.accepts_plain()) choice_ = Protection::plain;
@@ -82,11 +85,6 @@ void ZmtpGreeter::read_hello() {
     const auto& previous = security_.previous_keys;
     if (previous && is_hello_for(input().last(kHelloCommandBytes), previous->secret_key))
         choice_ = Protection::previous_key;
-}
-
-void ZmtpGreeter::choose(Protection protection) {
-    choice_ = protection;
-    wanted_bytes_ = input_.size();
 }
 
 }  // namespace sedge::node

@@ -36,7 +36,6 @@ class ZmtpGreeter {
   private:
     void read_greeting();
     void read_hello();
-    void choose(Protection protection);
 
     const SocketSecurity& security_;
     Buffer input_;
