@@ -21,7 +21,7 @@ struct Admission {
     // nullopt refuses the key. It is asked again for open connections, so it must have no side effects.
     // If it is empty, only holders of the socket's own secret keys are admitted.
     std::function<std::optional<Identity>(const CurveKey& key)> authenticate = {};
-    // False while `authenticate` may not know all keys yet. A client with an unknown key then tries again.
+    // False while `authenticate` may not know all keys yet. The handshake of an unknown key then waits.
     std::function<bool()> knows_all_keys = [] { return true; };
     // A key was authenticated. False refuses the connection because its user has too many.
     std::function<bool(ConnectionNumber, const Principal&)> on_admit = [](auto, const auto&) { return true; };

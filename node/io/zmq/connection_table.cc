@@ -88,7 +88,7 @@ void ConnectionTable::on_greetings_failed(std::uint64_t connections, const std::
 ZapHandler::Verdict ConnectionTable::judge(ConnectionNumber number, const std::optional<CurveKey>& key) {
     using Verdict = ZapHandler::Verdict;
     Connection* const connection = find(number);
-    if (connection == nullptr || connection->key) return Verdict::undecided;
+    if (connection == nullptr || connection->key) return Verdict::unknown_key;
     if (!connection->is_encrypted()) return security_.allows_plain ? Verdict::admitted : Verdict::unknown_key;
     const Verdict verdict = key ? admit(*connection, *key) : Verdict::unknown_key;
     *connection->admission = verdict == Verdict::admitted ? AdmissionState::admitted : AdmissionState::refused;

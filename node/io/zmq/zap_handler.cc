@@ -1,6 +1,7 @@
 #include "node/io/zmq/zap_handler.h"
 
 #include <algorithm>
+#include <array>
 #include <charconv>
 #include <utility>
 
@@ -26,13 +27,8 @@ enum ZapFrame : std::uint8_t {
 };
 
 std::string_view zap_status(ZapHandler::Verdict verdict) {
-    switch (verdict) {
-        case ZapHandler::Verdict::admitted: return "200";
-        case ZapHandler::Verdict::undecided: return "300";
-        case ZapHandler::Verdict::over_quota: return "500";
-        case ZapHandler::Verdict::unknown_key: break;
-    }
-    return "400";
+    if (verdict == ZapHandler::Verdict::admitted) return "200";
+    return verdict == ZapHandler::Verdict::over_quota ? "500" : "400";
 }
 
 std::uint64_t leading_number(std::string_view text) {
@@ -61,6 +57,7 @@ void ZapHandler::remove(JudgeId judge) {
     zmq_unbind(socket_.handle(), kZapEndpoint);  // closing alone frees the endpoint only later
     socket_.close();
     fd_ = -1;
+    undecided_.clear();
 }
 
 std::string ZapHandler::domain_of(JudgeId judge, ConnectionNumber connection) {
@@ -68,28 +65,37 @@ std::string ZapHandler::domain_of(JudgeId judge, ConnectionNumber connection) {
 }
 
 void ZapHandler::serve() {
-    ZmqInbound request;
-    while (receive_message(socket_, request).frames != 0) {
-        const auto frame = [&](ZapFrame at) { return at < request.frames() ? as_text(request.bytes(at)) : ""; };
-        const Verdict verdict = decide(frame(zap_domain), frame(zap_mechanism), frame(zap_credential));
-        // The status text and the user id stay empty: the judge knows the connection.
-        for (const std::string_view part :
-             {frame(zap_sender), {}, frame(zap_version), frame(zap_request_id), zap_status(verdict), {}, {}}) {
-            socket_.send(zmq::buffer(part), zmq::send_flags::sndmore);
-        }
-        socket_.send(zmq::message_t(), zmq::send_flags::none);  // no metadata
+    std::erase_if(undecided_, [this](const Request& request) { return answer(request); });
+    for (zmq::message_t frame; receive_frame(socket_, frame);) {
+        Request request{frame.to_string()};
+        while (frame.more() && receive_frame(socket_, frame)) request.push_back(frame.to_string());
+        request.resize(zap_frames);
+        if (!answer(request)) undecided_.push_back(std::move(request));
     }
 }
 
-ZapHandler::Verdict ZapHandler::decide(std::string_view domain, std::string_view mechanism,
-                                       std::string_view credential) const {
+bool ZapHandler::answer(const Request& request) {
+    const Verdict verdict = decide(request);
+    if (verdict == Verdict::undecided) return false;
+    // The status text, the user id and the metadata stay empty: the judge knows the connection.
+    const std::array<std::string_view, 8> reply{
+        request[zap_sender], "", request[zap_version], request[zap_request_id], zap_status(verdict), "", "", ""};
+    for (const std::string_view& frame : reply) {
+        const auto more = &frame == &reply.back() ? zmq::send_flags::none : zmq::send_flags::sndmore;
+        socket_.send(zmq::buffer(frame), more | zmq::send_flags::dontwait);
+    }
+    return true;
+}
+
+ZapHandler::Verdict ZapHandler::decide(const Request& request) const {
+    const std::string_view domain = request[zap_domain];
     const auto judge = judges_.find(leading_number(domain));
     if (judge == judges_.end()) return Verdict::unknown_key;
     const ConnectionNumber connection = leading_number(domain.substr(domain.find('/') + 1));
-    if (mechanism == "NULL") return judge->second(connection, std::nullopt);
+    if (request[zap_mechanism] == "NULL") return judge->second(connection, std::nullopt);
     CurveKey key{};
-    if (mechanism != "CURVE" || credential.size() != key.size()) return Verdict::unknown_key;
-    std::ranges::copy(credential, key.begin());
+    if (request[zap_mechanism] != "CURVE" || request[zap_credential].size() != key.size()) return Verdict::unknown_key;
+    std::ranges::copy(request[zap_credential], key.begin());
     return judge->second(connection, key);
 }
 

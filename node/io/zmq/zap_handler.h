@@ -8,6 +8,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <vector>
 #include <zmq.hpp>
 
 #include "node/io/zmq/receive_budget.h"
@@ -21,7 +22,7 @@ class ZapHandler {
         admitted,     // status 200
         unknown_key,  // 400
         over_quota,   // 500; libzmq would not tell the client of status 300
-        undecided,    // 300: the client is disconnected without a reason, and tries again
+        undecided,    // no answer yet: each serve() asks again, until the connection has closed
     };
     // A plain connection has no key.
     using Judge = std::function<Verdict(ConnectionNumber connection, const std::optional<CurveKey>& client_key)>;
@@ -37,17 +38,22 @@ class ZapHandler {
     // The ZMQ_ZAP_DOMAIN that leads a connection's request to its judge.
     static std::string domain_of(JudgeId judge, ConnectionNumber connection);
 
-    // Call serve() when it is readable. It stays the same while any judge is left.
+    // Call serve() when it is readable, and at least once a second. It stays the same while any judge is left.
     int fd() const { return fd_; }
     void serve();
 
   private:
-    Verdict decide(std::string_view domain, std::string_view mechanism, std::string_view credential) const;
+    using Request = std::vector<std::string>;  // its frames
+
+    // False if the request is undecided.
+    bool answer(const Request& request);
+    Verdict decide(const Request& request) const;
 
     zmq::context_t& context_;
     zmq::socket_t socket_;
     int fd_ = -1;
     std::map<JudgeId, Judge> judges_;
+    std::vector<Request> undecided_;
     JudgeId last_judge_ = 0;
 };
 
