@@ -21,6 +21,7 @@ GatedSocketOptions router_options(const ClientListenerOptions& options) {
     GatedSocketOptions socket;
     socket.gate.max_connections = options.max_connections;
     socket.gate.limits.message_cost = message_cost(kMostRequestBytes, limits::kMaxFramesPerMessage);
+    socket.gate.credits_heartbeats = true;
     socket.send_queue_messages = kSendQueueMessages;
     socket.handshake_timeout_ms = options.handshake_timeout_ms;
     socket.linger_ms = options.linger_ms;
@@ -112,8 +113,11 @@ bool ClientListener::send_frames(std::span<const std::string_view> address, Send
                                  const std::shared_ptr<void>& receipt) {
     if (!send_routing_id(address.front())) return false;
     // From here on the ROUTER takes the frames without waiting.
-    for (const std::string_view frame : address.subspan(1))
+    for (const std::string_view frame : address.subspan(1)) {
+        // Headers and batches are longer.
+        if (has_keys_ && frame.size() == kPongBytes) router_.announce_lookalike(address.front());
         router_.socket().send(zmq::buffer(frame), zmq::send_flags::sndmore);
+    }
     const std::size_t large_frames = has_keys_ ? count_large_frames(answer) : 0;
     if (large_frames != 0) router_.hold_until_sent(address.front(), large_frames, receipt);
     const bool share_header = receipt && (answer.body.empty() || answer.header.size() >= kSharedHeaderBytes);

@@ -61,7 +61,7 @@ void FrameScanner::on_flags(std::uint8_t byte) {
     if (++frames_begun_ <= handshake_frames()) {
         // A flag on ZMTP 2's identity frame would make libzmq treat the next frame as a part of it.
         if (is_version_2_ && byte != 0) violation_ = kNotZmtp;
-    } else if ((byte & kCommand) != 0) {
+    } else if ((byte & kCommand) != 0 && !is_encrypted_) {
         kind_ = Kind::command;
         if (is_version_2_) violation_ = kNotZmtp;
     } else {
@@ -104,6 +104,7 @@ std::uint64_t FrameScanner::end_frame() {
     state_ = State::flags;
     if (body_bytes_ >= kLargeFrameBytes + overhead_bytes()) ++large_frames_;
     if (is_message_frame()) ++message_frames_;
+    if (is_encrypted_ && body_bytes_ == kPongBytes + kCurveOverheadBytes) ++pong_sized_frames_;
     return kind_ == Kind::last_part ? std::exchange(unfinished_cost_, 0) : 0;
 }
 

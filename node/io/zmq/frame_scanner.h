@@ -6,6 +6,7 @@
 // libzmq closes a connection whose greeting names another one than its own.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <string_view>
@@ -19,6 +20,10 @@ namespace sedge::node {
 inline constexpr std::uint64_t kFrameCostBytes = 8'704;
 // The command name, nonce, authenticator and flags that CURVE adds to each frame.
 inline constexpr std::uint64_t kCurveOverheadBytes = 33;
+
+// A heartbeat as libzmq sends it, and its answer, before encryption.
+inline constexpr std::uint64_t kPingBytes = 7;
+inline constexpr std::uint64_t kPongBytes = 5;
 
 // The memory that libzmq may need for a message: the unit of all receive limits.
 constexpr std::uint64_t message_cost(std::uint64_t bytes, std::uint64_t frames) {
@@ -44,6 +49,8 @@ class FrameScanner {
     std::uint64_t scan(ByteView bytes);
     // The same for bytes that the caller has not seen: at most opaque_bytes().
     std::uint64_t skip(std::size_t size);
+    // For FrameRules::is_send_only: libzmq has discarded frames of this cost.
+    void discount(std::uint64_t cost) { unfinished_cost_ -= std::min(cost, unfinished_cost_); }
     // How many of the next bytes do not matter to the scanner.
     std::uint64_t opaque_bytes() const { return is_message_frame() ? missing_bytes() : 0; }
 
@@ -57,6 +64,9 @@ class FrameScanner {
     // The number of complete frames that are neither the handshake nor a command in plain text.
     std::uint64_t message_frames() const { return message_frames_; }
     bool is_version_2() const { return is_version_2_; }
+    // Of encrypted frames: whether the latest has the size of a PING, and how many have had that of a PONG.
+    bool is_ping_sized() const { return is_encrypted_ && body_bytes_ == kPingBytes + kCurveOverheadBytes; }
+    std::uint64_t pong_sized_frames() const { return pong_sized_frames_; }
     bool is_encrypted() const { return is_encrypted_; }
     bool is_in_greeting() const { return state_ == State::greeting && greeting_bytes_seen_ != 0; }
     // The frames that have begun, and how many of them make the handshake.
@@ -94,6 +104,7 @@ class FrameScanner {
     std::uint64_t unfinished_cost_ = 0;
     std::uint64_t large_frames_ = 0;
     std::uint64_t message_frames_ = 0;
+    std::uint64_t pong_sized_frames_ = 0;
     std::string_view violation_;
 };
 

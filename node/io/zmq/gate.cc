@@ -98,6 +98,10 @@ void Gate::exempt(ConnectionNumber connection) {
     network_.post([port = port_, connection] { port->exempt(connection); });
 }
 
+void Gate::on_lookalike_sent(ConnectionNumber connection) {
+    network_.post([port = port_, connection] { port->on_lookalike_sent(connection); });
+}
+
 void Gate::on_dropped(ConnectionNumber connection) {
     network_.post([port = port_, connection] { port->on_dropped(connection); });
 }

@@ -65,6 +65,8 @@ class Gate {
     void hang_up(ConnectionNumber connection);
     // GateOptions::max_unsent_bytes no longer applies to the connection.
     void exempt(ConnectionNumber connection);
+    // See GateOptions::credits_heartbeats.
+    void on_lookalike_sent(ConnectionNumber connection);
     // The connection was removed from the zmq socket.
     void on_dropped(ConnectionNumber connection);
     // Keeps `receipt` until libzmq has written `large_frames` frames of FrameScanner::kLargeFrameBytes or more to an

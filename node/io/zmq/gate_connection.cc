@@ -177,6 +177,11 @@ void GateConnection::release_receipts() {
     while (!receipts_.empty() && receipts_.front().first <= output_frames_.large_frames()) receipts_.pop_front();
 }
 
+bool GateConnection::is_output_drained() {
+    asio::error_code error;
+    return inner_.available(error) == 0 && !error;
+}
+
 bool GateConnection::is_input_consumed() {
     int unread_bytes = 0;
     return input_.backlog_bytes() == 0 && ::ioctl(inner_.native_handle(), SIOCOUTQ, &unread_bytes) == 0 &&

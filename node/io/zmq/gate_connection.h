@@ -75,6 +75,8 @@ class GateConnection : public std::enable_shared_from_this<GateConnection> {
     void leave_output_to_libzmq() { output_.set_reads_ahead(false); }
     // Whether libzmq has read everything that the peer has sent so far.
     bool is_input_consumed();
+    // Whether the gate has read everything that libzmq has written so far.
+    bool is_output_drained();
 
   private:
     BytePump::Hooks input_hooks();

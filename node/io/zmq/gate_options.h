@@ -14,6 +14,9 @@ struct GateOptions {
     ReceiveBudget::Limits limits;
     TcpOptions tcp;
     SocketSecurity security;
+    // Under CURVE, heartbeats cost nothing (heartbeat_credit.h). The socket's owner must then report every frame of
+    // kPongBytes that it sends.
+    bool credits_heartbeats = false;
     int greeting_timeout_ms = 5'000;
     // 0: a peer that does not read blocks its queue in libzmq, and the sender must bound that queue. Otherwise the
     // gate buffers this much for all peers together, and then disconnects the peer with the largest backlog.

@@ -223,13 +223,15 @@ bool GatePort::on_opaque_input(ConnectionNumber number, std::size_t size) {
 bool GatePort::after_input(ConnectionNumber number, const std::vector<ReceiveBudget::Rejection>& rejections) {
     for (const auto& rejection : rejections) cut_off(rejection.connection, rejection.reason);
     choose_frame_allocation();
-    const Entry& entry = entries_.at(number);
+    Entry& entry = entries_.at(number);
     const FrameScanner& input = budget_.scanner(number);
     if (input.is_version_2() && input.frames_ended() != 0 && !entry.has_old_handshake->exchange(true))
         mailbox_->wake_event_loop();
     const bool has_message = input.frames_begun() > input.handshake_frames();
     if (has_message && entry.admission && *entry.admission != AdmissionState::admitted) cut_off(number, kNotAdmitted);
     if (has_message && input.is_encrypted()) schedule_probes();
+    if (input.is_ping_sized() && entry.heartbeats.is_paused() && entry.connection->is_output_drained())
+        entry.heartbeats.on_output_drained();
     return !entry.is_cut_off;
 }
 
@@ -237,7 +239,10 @@ void GatePort::apply_credits() {
     mailbox_->take_credits(credits_, !paused_.empty() || !ending_.empty());
     for (const auto& [number, cost] : credits_) {
         budget_.on_taken(number, cost);
-        if (const auto found = entries_.find(number); found != entries_.end()) found->second.probe.reset();
+        const auto found = entries_.find(number);
+        if (found == entries_.end()) continue;
+        found->second.probe.reset();
+        found->second.heartbeats.on_message_taken();
     }
 }
 
@@ -302,6 +307,8 @@ bool GatePort::on_output(ConnectionNumber number, const FrameScanner& output) {
     entry.stalled_checks = 0;
     if (entry.admission && output.frames_begun() > 1 && *entry.admission == AdmissionState::unchecked)
         cut_off(number, kNotAdmitted);
+    const std::uint64_t pings = entry.heartbeats.take(output.pong_sized_frames());
+    if (pings != 0 && options_.credits_heartbeats) budget_.on_heartbeats(number, pings);
     limit_unsent();
     return !entry.is_cut_off;
 }
@@ -320,6 +327,11 @@ void GatePort::limit_unsent() {
 void GatePort::exempt(ConnectionNumber number) {
     const auto found = entries_.find(number);
     if (found != entries_.end()) found->second.connection->leave_output_to_libzmq();
+}
+
+void GatePort::on_lookalike_sent(ConnectionNumber number) {
+    const auto found = entries_.find(number);
+    if (found != entries_.end()) found->second.heartbeats.on_lookalike_sent();
 }
 
 void GatePort::hold(ConnectionNumber number, std::uint64_t large_frames, std::shared_ptr<void> receipt) {

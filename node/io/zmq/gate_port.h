@@ -13,6 +13,7 @@
 #include "node/io/zmq/gate_connection.h"
 #include "node/io/zmq/gate_dialer.h"
 #include "node/io/zmq/gate_mailbox.h"
+#include "node/io/zmq/heartbeat_credit.h"
 
 namespace sedge::node {
 
@@ -37,6 +38,7 @@ class GatePort final : public GateConnection::Owner, public std::enable_shared_f
     void cut_off(ConnectionNumber number, std::string_view reason);
     void hang_up(ConnectionNumber number);
     void exempt(ConnectionNumber number);
+    void on_lookalike_sent(ConnectionNumber number);
     void on_dropped(ConnectionNumber number);
     void hold(ConnectionNumber number, std::uint64_t large_frames, std::shared_ptr<void> receipt);
 
@@ -52,6 +54,7 @@ class GatePort final : public GateConnection::Owner, public std::enable_shared_f
         std::optional<Probe> probe = std::nullopt;                         // until the event loop takes a message
         std::shared_ptr<std::atomic<AdmissionState>> admission = nullptr;  // of an accepted CURVE connection
         int stalled_checks = 0;  // how often evict_stalled() has found that the handshake waits for the peer
+        HeartbeatCredit heartbeats = {};
         bool is_cut_off = false;
         std::shared_ptr<std::atomic<bool>> has_old_handshake = std::make_shared<std::atomic<bool>>(false);
     };

@@ -151,6 +151,10 @@ void ListeningSocket::hold_until_sent(std::string_view routing_id, std::size_t l
     gate().hold(connection->connection, connection->large_frames_sent, std::move(receipt));
 }
 
+void ListeningSocket::announce_lookalike(std::string_view routing_id) {
+    gate().on_lookalike_sent(connection_named(routing_id));
+}
+
 std::string ListeningSocket::address_of(std::string_view routing_id) {
     const auto* const connection = connections_.find(connection_named(routing_id));
     return connection == nullptr ? "" : connection->address;

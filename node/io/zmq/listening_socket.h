@@ -54,6 +54,8 @@ class ListeningSocket : public GatedSocket {
     // instead. This keeps `receipt` until the message just sent, with `large_frames` frames of
     // FrameScanner::kLargeFrameBytes or more, has left libzmq. Must be called for each message with such frames.
     void hold_until_sent(std::string_view routing_id, std::size_t large_frames, std::shared_ptr<void> receipt);
+    // For a ROUTER with GateOptions::credits_heartbeats: call it before sending a frame of kPongBytes.
+    void announce_lookalike(std::string_view routing_id);
     // For a ROUTER: the peer's address, for the log; empty if the connection has closed.
     std::string address_of(std::string_view routing_id);
 

@@ -89,6 +89,17 @@ std::vector<ReceiveBudget::Rejection> ReceiveBudget::on_undelivered(ConnectionNu
     return enforce_limits(number, connection.undelivered_cost, now_ms);
 }
 
+void ReceiveBudget::on_heartbeats(ConnectionNumber number, std::uint64_t pings) {
+    Connection& connection = connections_.at(number);
+    const std::uint64_t cost = pings * message_cost(kPingBytes + kCurveOverheadBytes, 1);
+    const std::uint64_t undelivered = std::min(cost, connection.undelivered_cost);
+    unfinished_cost_ -= connection.unfinished_cost();
+    connection.undelivered_cost -= undelivered;
+    if (limits_.is_send_only) connection.scanner.discount(cost);
+    unfinished_cost_ += connection.unfinished_cost();
+    set_queued_cost(connection, connection.queued_cost - std::min(cost - undelivered, connection.queued_cost));
+}
+
 void ReceiveBudget::set_queued_cost(Connection& connection, std::uint64_t cost) {
     if (connection.queued_cost != 0) --connections_with_queue_;
     if (cost != 0) ++connections_with_queue_;

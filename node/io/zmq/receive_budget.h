@@ -63,6 +63,9 @@ class ReceiveBudget {
     [[nodiscard]] std::vector<Rejection> on_undelivered(ConnectionNumber number, std::uint64_t cost,
                                                         std::uint64_t now_ms);
 
+    // Under CURVE: libzmq has discarded so many of the frames as heartbeats.
+    void on_heartbeats(ConnectionNumber number, std::uint64_t pings);
+
     const FrameScanner& scanner(ConnectionNumber number) const { return connections_.at(number).scanner; }
     std::uint64_t queued_cost(ConnectionNumber number) const { return connections_.at(number).queued_cost; }
     // The sum of FrameScanner::announced_bytes().

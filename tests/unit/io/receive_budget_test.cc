@@ -88,6 +88,23 @@ TEST_CASE_METHOD(BudgetedSenders, "a delivered message clears the encrypted hear
     CHECK(rejected.empty());
 }
 
+TEST_CASE("answered heartbeats cost nothing, also on a socket that only sends", "[receive_budget]") {
+    ReceiveBudget budget({{.is_send_only = GENERATE(false, true)}, message_cost(1'000, 3)});
+    budget.on_opened(1);
+    const auto is_read = [&](const std::string& bytes) {
+        return budget.on_read(1, as_bytes(bytes), 0).empty() && budget.on_undelivered(1, UINT64_MAX, 0).empty();
+    };
+    const std::string ping = zmtp::frame(kPingBytes + kCurveOverheadBytes);
+    REQUIRE(is_read(zmtp::greeting_for("CURVE") + zmtp::frame(200) + zmtp::frame(300)));
+    for (int i = 0; i < 10; ++i) {
+        REQUIRE(is_read(ping));
+        budget.on_heartbeats(1, 1);
+    }
+    budget.on_heartbeats(1, 100);  // credit cannot be saved up
+    CHECK(is_read(ping + ping + ping));
+    CHECK_FALSE(is_read(ping));
+}
+
 TEST_CASE_METHOD(BudgetedSenders, "of too many unfinished messages the halted go first, then the smallest", "[receive_budget]") {
     const auto begin_message = [this](ConnectionNumber number, std::size_t bytes) {
         REQUIRE((open(number) && is_read(number, zmtp::frame(bytes, zmtp::kMore))));
