@@ -5,17 +5,11 @@ import shutil
 import msgpack
 import pytest
 import zmq
-import zmq.utils.monitor
 
 from harness import Client, Keys, Mesh, Nodes, wait_until
+from harness.handshakes import MISMATCH, PORTS, SUCCEEDED, UNKNOWN_KEY, handshake, handshake_at, is_hang_up
 from harness.node import PATIENCE_S
 from harness.stream import check_stream_carries_records
-
-PORTS = {"client": (0, zmq.DEALER), "peer": (1, zmq.DEALER), "stream": (2, zmq.SUB)}
-MISMATCH = (zmq.EVENT_HANDSHAKE_FAILED_PROTOCOL, zmq.PROTOCOL_ERROR_ZMTP_MECHANISM_MISMATCH)
-UNKNOWN_KEY = (zmq.EVENT_HANDSHAKE_FAILED_AUTH, 400)
-SUCCEEDED = (zmq.EVENT_HANDSHAKE_SUCCEEDED, 0)
-OUTCOMES = MISMATCH[0] | UNKNOWN_KEY[0] | SUCCEEDED[0] | zmq.EVENT_HANDSHAKE_FAILED_NO_DETAIL
 
 
 @pytest.fixture(scope="module")
@@ -26,25 +20,6 @@ def mesh(tmp_path_factory):
     made.nodes[0].options += ["--ipc-listen", str(folder / "s")]
     yield made.start()
     nodes.clean_up()
-
-
-def handshake(endpoint, keys, socket_type=zmq.DEALER):
-    """The outcome of one handshake, as the monitor's (event, value)."""
-    with zmq.Context() as context, context.socket(socket_type) as socket:
-        socket.linger, socket.reconnect_ivl = 0, 3_600_000
-        if keys:
-            keys.secure(socket)
-        with socket.get_monitor_socket(OUTCOMES) as monitor:
-            socket.connect(endpoint)
-            assert monitor.poll(PATIENCE_S * 1000)
-            event = zmq.utils.monitor.recv_monitor_message(monitor)
-            socket.disable_monitor()
-        return event["event"], event["value"]
-
-
-def handshake_at(node, port, keys):
-    distance, socket_type = PORTS[port]
-    return handshake(f"tcp://127.0.0.1:{node.port + distance}", keys, socket_type)
 
 
 def wait_refused(node, port, reason):
@@ -73,7 +48,7 @@ def test_each_port_admits_only_its_own_keys(mesh, tmp_path):
         assert handshake_at(node, port, stranger) == UNKNOWN_KEY
         assert handshake_at(node, port, misplaced) == UNKNOWN_KEY
         assert handshake_at(node, port, None) == MISMATCH
-        assert handshake_at(node, port, other_mesh)[0] == zmq.EVENT_HANDSHAKE_FAILED_NO_DETAIL
+        assert is_hang_up(handshake_at(node, port, other_mesh))
     for port in PORTS:
         for reason in ("unknown_key", "plain_text", "wrong_mesh_key"):
             wait_refused(node, port, reason)

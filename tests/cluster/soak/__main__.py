@@ -11,9 +11,9 @@ from pathlib import Path
 from end_cleanly import end_cleanly
 from harness import Nodes
 
-from . import distant, failover, growth, refill
+from . import distant, failover, growth, refill, secured
 
-WORK = {**failover.WORK, **refill.WORK, **growth.WORK, **distant.WORK}
+WORK = {**failover.WORK, **secured.WORK, **refill.WORK, **growth.WORK, **distant.WORK}
 
 
 def parse_size(text):
@@ -62,7 +62,7 @@ def main():
     if unknown:
         parser.error(f"no such work: {', '.join(unknown)}; there are {', '.join(WORK)}")
     work = options.work or list(WORK)
-    if "upgraded" in work:
+    if "upgraded" in work or "secured" in work:
         options.old = options.old or released_sedged()
         if not os.path.isfile(options.old) or not os.access(options.old, os.X_OK):
             parser.error(f"--old {options.old} is not a program")
