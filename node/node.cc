@@ -160,6 +160,7 @@ Admission Node::client_admission() {
         if (!principal) return std::nullopt;
         return Identity{*principal, broker_->user_name(*principal)};
     };
+    admission.knows_all_keys = [this] { return broker_->knows_users(clock_.now()); };
     return admission;
 }
 

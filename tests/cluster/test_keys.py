@@ -6,7 +6,7 @@ import msgpack
 import pytest
 import zmq
 
-from harness import Client, Keys, Mesh, Nodes, wait_until
+from harness import Client, Keys, Mesh, Nodes, RequestFailed, wait_until
 from harness.handshakes import MISMATCH, PORTS, SUCCEEDED, UNKNOWN_KEY, handshake, handshake_at, is_hang_up
 from harness.node import PATIENCE_S
 from harness.stream import check_stream_carries_records
@@ -74,6 +74,33 @@ def test_refusals_are_logged_at_a_bounded_rate(mesh):
     metric = 'sedge_connections_refused_total{port="client",reason="plain_text"}'
     wait_until(lambda: node.metric(metric) == 50, "all are counted")
     assert 1 <= node.log_path.read_text().count("reason=plain_text") < 10
+
+
+def test_the_idle_connection_of_a_removed_user_is_closed(mesh):
+    node, user = mesh.nodes[1], mesh.nodes[1].keys.as_user("leaver")
+    with Client(mesh.nodes[0]) as admin:
+        admin.request("add_user", user="leaver", public_key=user.identity.public.decode())
+        wait_until(lambda: handshake_at(node, "client", user) == SUCCEEDED, "the node knows the user")
+        with Client(node, keys=user) as client, client.socket.get_monitor_socket(zmq.EVENT_DISCONNECTED) as monitor:
+            with pytest.raises(RequestFailed, match="not_authorized"):
+                client.create_topic("forbidden")
+            admin.request("remove_user", user="leaver")
+            assert monitor.poll(PATIENCE_S * 1000)
+            client.socket.disable_monitor()
+    wait_refused(node, "client", "revoked")
+    for event in ("reason=revoked", "not_authorized"):
+        line = next(line for line in node.log_path.read_text().splitlines() if event in line)
+        assert "user=leaver" in line and "address=127.0.0.1:" in line
+
+
+def test_a_new_node_does_not_turn_away_a_user_that_it_has_yet_to_learn(new_node, keys):
+    first, user = new_node("first", options=["--name", "first"], keys=keys).start(), keys.as_user("early")
+    with Client(first) as admin:
+        admin.request("add_user", user="early", public_key=user.identity.public.decode())
+    second = new_node("second", options=["--name", "second", "--join", first.address], keys=keys)
+    with Client(second, keys=user) as client:  # after status 400 it would not connect again
+        second.spawn()
+        assert client.request("hello").fields["node"] == "second"
 
 
 def test_joining_with_other_keys_fails_and_names_the_cause(mesh, new_node, tmp_path):
