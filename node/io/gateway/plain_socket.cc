@@ -13,7 +13,7 @@ namespace {
 // A message up to this size is received even if no topic can hold it, which saves the messages around it.
 constexpr std::uint64_t kMaxPlainMessageBytes = 32U << 20, kMaxPlainMessageFrames = 256;
 constexpr std::uint64_t kMaxPlainQueuedCost = 12U << 20;
-// All that a peer of a PUB or PUSH socket may ever send: subscriptions, and heartbeats under CURVE.
+// All that a peer of a PUB or PUSH socket may ever send, which is only subscriptions.
 constexpr std::uint64_t kMaxUpstreamFrames = 4'096, kMaxUpstreamBytes = 64U << 10, kMaxUpstreamFrameBytes = 512;
 // The gate expects every connection with input to be served within its round (Gate::on_taken).
 constexpr std::size_t kMessagesBetweenDispatches = 128;
@@ -27,6 +27,7 @@ GateOptions plain_gate_options(const gateway::ZmqEntry& entry, const EntrySecuri
     gate.max_connections = entry.max_peers;
     gate.security = security.server;
     gate.greeting_timeout_ms = PlainConnection::kHandshakeTimeoutMs;
+    gate.credits_heartbeats = true;
     if (entry.is_input()) {
         gate.limits.frame_bytes = kMaxPlainMessageBytes;
         gate.limits.message_cost = message_cost(kMaxPlainMessageBytes, kMaxPlainMessageFrames);
@@ -213,7 +214,12 @@ void PlainSocket::finish() {
 // --- Output ---
 
 bool PlainSocket::send(gateway::PeerId peer, const gateway::OutgoingMessage& message) {
-    return connections_.at(peer).connection->send(message);
+    const Peer& to = connections_.at(peer);
+    if (to.is_encrypted) {
+        if (message.frames() == 2 && message.key().size() == kPongBytes) gate_.on_lookalike_sent(peer);
+        if (message.value().size() == kPongBytes) gate_.on_lookalike_sent(peer);
+    }
+    return to.connection->send(message);
 }
 
 std::size_t PlainSocket::queued_bytes(gateway::PeerId peer) const {
