@@ -60,6 +60,9 @@ class ConsumerSession final : private PartitionFetcher::Owner {
     void pause(PartitionIndex partition);
     void unassign(PartitionIndex partition);
     std::vector<PartitionIndex> assignment() const;
+    // Without assigned partitions the session does not notice by itself that the topic was recreated.
+    void refresh_topic() { lookup_.refresh(); }
+    bool is_refreshing_topic() const { return lookup_.is_refreshing(); }
 
     // nullptr if no record is buffered. The record is valid until the next call of any non-const method.
     const ConsumedRecord* next();

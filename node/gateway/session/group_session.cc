@@ -37,8 +37,11 @@ void GroupSession::acknowledge(const RecordTicket& ticket) {
 std::uint64_t GroupSession::poll(std::uint64_t now_ms) {
     if (!handover_) {
         if (wants_membership()) {
+            if (!membership_.is_joined()) consumer_.refresh_topic();
             membership_.join();
-            if (membership_.new_assignment() != nullptr) begin_handover(now_ms, false);
+            if (membership_.new_assignment() != nullptr && !consumer_.is_refreshing_topic()) {
+                begin_handover(now_ms, false);
+            }
         } else if (membership_.is_joined()) {
             begin_handover(now_ms, true);
         }

@@ -93,16 +93,20 @@ TEST_CASE("PUSH gives another peer what a broken connection had not delivered", 
 }
 
 TEST_CASE("PUSH follows a recreated topic from its beginning", "[output_bridges]") {
+    const bool is_idle_meanwhile = GENERATE(false, true);
     BridgedMesh world(1);
     world.create_topic(1);
     auto& push = world.add(SocketKind::push, 0, "g", true);
-    const PeerId worker = push.socket.connect();
+    PeerId worker = push.socket.connect();
     world.pass(500);
     for (const char* value : {"a", "b"}) world.produce("k", value);
     CHECK(take_values(world, push, worker) == Frames{"a", "b"});
+    if (is_idle_meanwhile) push.socket.disconnect(worker);
+    world.pass(2 * PushBridge::kIdleMs);
     world.delete_topic();
     world.create_topic(2);
     for (const char* value : {"c", "d", "e"}) world.produce("k", value);
+    if (is_idle_meanwhile) worker = push.socket.connect();
     CHECK(take_values(world, push, worker) == Frames{"c", "d", "e"});
     CHECK(world.committed() == 3);
 }
