@@ -1,5 +1,7 @@
 """Plain sockets with CURVE: as a server for the users of the mesh, and as a client."""
 
+import contextlib
+
 import zmq
 
 from harness import Client, Sedge, wait_until
@@ -28,7 +30,8 @@ def test_only_users_with_permission_pass_and_only_while_they_have_it(new_node, s
         client.produce("t", b"first")
         outsiders = []
         for pushing, pulling in ((None, None), (keys.as_user("stranger"),) * 2, (reader, writer)):
-            sockets.open(zmq.PUSH, into, keys=pushing, reconnect_ivl=-1).send(b"forbidden")
+            with contextlib.suppress(zmq.Again):  # it may have been refused already
+                sockets.open(zmq.PUSH, into, keys=pushing, reconnect_ivl=-1).send(b"forbidden", zmq.NOBLOCK)
             outsiders.append(sockets.open(zmq.PULL, out, keys=pulling, reconnect_ivl=-1))
         wait_until(lambda: refusals(node, "pull") == refusals(node, "push") == 3, "the outsiders are refused")
 

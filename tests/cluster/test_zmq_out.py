@@ -31,7 +31,7 @@ def test_pub_sends_new_records_of_all_partitions_as_frames(new_node, sockets):
         client.create_topic("t", partitions=4)
         filtered = sockets.open(zmq.SUB, bind=remote, subscribe=b"k1")
         await_subscription(client, filtered, key=b"k1")
-        everything = sockets.open(zmq.SUB, bound, subscribe=b"", heartbeat_ivl=1, heartbeat_timeout=60_000)
+        everything = sockets.open(zmq.SUB, bound, subscribe=b"")
         await_subscription(client, everything)
         messages = [[b"k%d" % i, b"v%d" % i] for i in range(10)]
         for key, value in messages:
