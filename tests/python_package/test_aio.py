@@ -124,6 +124,18 @@ def test_cancelling_a_worker_leaves_its_record_to_the_group(node, admin, topic):
     assert (group.members, group.offsets) == ((), {(topic, 0): 4})
 
 
+def test_an_iterator_survives_a_timeout_and_ends_with_close(node, topic):
+    async def main():
+        async with aio.Consumer(node.address, topic) as consumer:
+            iterator = aiter(consumer)
+            assert await cancel_after(anext(iterator), 10) is None
+            fill(node.address, topic, numbers(2))
+            assert (await anext(iterator)).offset == 0
+        assert await anext(iterator, "ended") == "ended"
+
+    run(main)
+
+
 def test_two_tasks_cannot_read_at_once(node, topic):
     async def main():
         async with aio.Consumer(node.address, topic) as consumer:

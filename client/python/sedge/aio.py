@@ -98,13 +98,22 @@ class Consumer(ConsumerBase):
         """Connects and finds the starting offsets. `async with` and the first read call it."""
         await self._start()
 
-    def __aiter__(self) -> AsyncIterator[Record]:
-        return self.records()
+    def __aiter__(self) -> Consumer:
+        # Not a generator, which would end for good when asyncio.wait_for() cancels one of its steps.
+        self._io.check_open()
+        return self
 
     async def __anext__(self) -> Record:
-        for record in await self._poll(None, 1):
-            return record
-        raise StopAsyncIteration
+        cursor = self._inbox.current
+        cursor.finished = index = cursor.handed
+        if index >= cursor.limit:
+            is_readable = self._io.is_open or self._io.is_forked
+            if not is_readable or (following := await self._next_cursor(math.inf)) is None:
+                raise StopAsyncIteration
+            cursor, index = following, following.handed
+        cursor.handed = index + 1
+        record = cursor.records[index]
+        return self._handout.deserialize(record) if self._handout.deserializes else record
 
     async def records(self, timeout: float | None = None) -> AsyncIterator[Record]:
         """Yields records until none has arrived for `timeout` seconds, or until the consumer is closed."""

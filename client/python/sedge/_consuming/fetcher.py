@@ -77,10 +77,7 @@ class Fetcher:
         generation = progress.generation
 
         def emit(content: Content) -> None:
-            if self._is_in_group and isinstance(content, UnknownTopicError):
-                log.warning("%s", content)  # the coordinator revokes the partition
-            else:
-                self._inbox.put(Item(progress, generation, content))
+            self._inbox.put(Item(progress, generation, content))
 
         if progress.cursor is None:
             try:
@@ -100,7 +97,9 @@ class Fetcher:
             try:
                 async with self._waiting_fetches:
                     return await resolve_start(self._router, partition, self._start)
-            except RetriableError as error:
+            except (RetriableError, UnknownTopicError) as error:
+                if isinstance(error, UnknownTopicError) and not self._is_in_group:
+                    raise
                 self.on_trouble(partition, error, monotonic() - began)
                 await backoff.pause(error)
 

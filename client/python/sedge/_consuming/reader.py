@@ -59,10 +59,10 @@ class PartitionReader:
         source: Source,
         progress: Progress,
         start: Position,
-        follows_new_log: bool,
+        is_in_group: bool,
         emit: Callable[[Content], None],
     ) -> None:
-        self._source, self._progress, self._follows_new_log, self._emit = source, progress, follows_new_log, emit
+        self._source, self._progress, self._is_in_group, self._emit = source, progress, is_in_group, emit
         self._partition = progress.partition
         self._position = start
         self._is_verified = self._is_caught_up = False
@@ -78,11 +78,11 @@ class PartitionReader:
             except SedgeError as error:
                 failures, failing_since = failures + 1, failing_since if failures else monotonic()
                 self._is_verified = False
+                self._progress.is_topic_deleted |= isinstance(error, UnknownTopicError)
                 if self._is_temporary(error, failures, monotonic() - failing_since):
                     self._source.on_trouble(self._partition, error, monotonic() - failing_since)
                     await backoff.pause(error)
                     continue
-                self._progress.is_topic_deleted = isinstance(error, UnknownTopicError)
                 error.topic, error.partition = self._partition
                 self._emit(error)
                 # A replica or an operator can repair records, and an admin can grant a permission.
@@ -92,7 +92,8 @@ class PartitionReader:
 
     def _is_temporary(self, error: SedgeError, failures: int, seconds: float) -> bool:
         if isinstance(error, UnknownTopicError):
-            return not self._progress.topic_id and seconds < NEW_TOPIC_GRACE_S
+            # If the topic is really gone, a group's coordinator revokes the partition.
+            return self._is_in_group or (not self._progress.topic_id and seconds < NEW_TOPIC_GRACE_S)
         if isinstance(error, CorruptBatchError):
             return failures < _CORRUPT_ATTEMPTS
         return isinstance(error, RetriableError)
@@ -104,7 +105,7 @@ class PartitionReader:
                 self._is_verified = True
             await self._fetch()
         except _Diverged as diverged:
-            if not self._follows_new_log:
+            if not self._is_in_group:
                 error = OffsetOutOfRangeError(
                     f"{self._partition} cannot continue at offset {self._position.offset}: "
                     + (_REPLACED if self._position.epoch else "the log ends before it")
@@ -179,7 +180,7 @@ class PartitionReader:
     def _check_topic(self, fetched: Fetched) -> Fetched:
         if self._progress.topic_id not in (b"", fetched.topic_id):
             raise UnknownTopicError(f"topic {self._partition.topic!r} was deleted and created again")
-        self._progress.topic_id = fetched.topic_id
+        self._progress.topic_id, self._progress.is_topic_deleted = fetched.topic_id, False
         return fetched
 
     def _jump(self, offset: int, reason: str) -> None:

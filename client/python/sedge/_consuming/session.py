@@ -101,6 +101,7 @@ class Session:
             except UnknownMemberError:
                 log.warning("group %r has removed this member, which joins again", self._group)
                 self._start_over()
+                await asyncio.sleep(_RETRY_S)
             except RetriableError as error:
                 self._failure = error
                 await asyncio.sleep(_RETRY_S)
