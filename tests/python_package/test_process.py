@@ -56,6 +56,49 @@ def test_ctrl_c_ends_a_wait(proxy, topic, statement):
     assert ("1 record for" in errors) == ("Producer" in statement)
 
 
+def test_an_application_may_continue_after_any_interrupt(node, topic):
+    program = """
+        import signal, sys, sedge
+        _, address, topic = sys.argv
+        is_armed = False
+
+        def interrupt(*_):
+            global is_armed
+            if is_armed:
+                is_armed = False
+                raise KeyboardInterrupt
+
+        producer = sedge.Producer(address, batch_bytes=3000, buffer_bytes=9000)
+        consumer = sedge.Consumer(address, topic, fetch_bytes=3000, buffer_bytes=9000)
+        futures, seen = {b"first": producer.send(topic, b"first")}, {}
+        signal.signal(signal.SIGALRM, interrupt)
+        signal.setitimer(signal.ITIMER_REAL, 0.0003, 0.0003)
+        for number in range(10_000):
+            try:
+                is_armed = True
+                futures[b"%d" % number] = producer.send(topic, b"%d" % number)
+                is_armed = False
+            except KeyboardInterrupt:
+                pass
+        last = producer.send(topic, b"last").result().offset
+        while last not in seen:
+            try:
+                is_armed = True
+                for record in consumer:
+                    seen[record.offset] = record.value
+                    if record.offset == last:
+                        break
+                is_armed = False
+            except KeyboardInterrupt:
+                pass
+        signal.setitimer(signal.ITIMER_REAL, 0)
+        assert list(seen) == list(range(last + 1)) and len(set(seen.values())) == len(seen)
+        assert all(seen[future.result().offset] == value for value, future in futures.items())
+    """
+    code, _, errors = run_python(program, node.address, topic)
+    assert code == 0, errors
+
+
 def test_a_signal_handler_may_close_clients(node, topic):
     fill(node.address, topic, [b"first"])
     program = """

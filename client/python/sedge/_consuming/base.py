@@ -2,13 +2,13 @@
 
 import math
 from collections.abc import Callable, Coroutine, Iterable, Mapping
-from concurrent.futures import Future
 from time import monotonic
 from typing import Any
 
 from .._arguments import check_callables, check_group, check_int, check_seconds, check_topic, wrong_type
 from .._net.keys import KeyPath
 from .._runtime.client import DEFAULT_NODES, DEFAULT_TIMEOUT_S, Client, Nodes
+from .._runtime.promise import Job
 from .._wire import limits
 from .._wire.messages import restate
 from ..errors import ClosedError, NotAssignedError, SedgeError
@@ -95,8 +95,8 @@ class ConsumerBase(Client):
         self._handout = Handout(self._inbox, key_deserializer, value_deserializer)
         self._on_assign, self._on_revoke, self._on_gap = on_assign, on_revoke, on_gap
         self._announced: dict[TopicPartition, Progress] = {}  # what the callbacks have reported as assigned
-        self._change: Future[None] | None = None
-        self._starting: Future[None] | None = None
+        self._change: Job[None] | None = None
+        self._starting: Job[None] | None = None
         self._is_reading = False
         self._inbox.has_news = True
         self._start_io(self._service)
@@ -221,11 +221,12 @@ class ConsumerBase(Client):
         if not await self._waiter.wait(change, timeout):
             return False
         self._change = None
-        if change.cancelled():
-            raise self._io.closed_error()
-        if change is self._starting and change.exception() is not None:
-            self._starting = None
-        change.result()
+        try:
+            self._io.result_of(change)
+        except SedgeError:
+            if change is self._starting:
+                self._starting = None  # the next call tries again
+            raise
         return True
 
     async def _make_change(self, work: Coroutine[Any, Any, None]) -> None:

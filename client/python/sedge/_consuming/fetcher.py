@@ -1,6 +1,7 @@
 """Runs a reader for each assigned partition, and limits their fetches together."""
 
 import asyncio
+import functools
 import math
 from collections.abc import Callable
 from time import monotonic
@@ -11,7 +12,7 @@ from .._wire.batches import split_batches
 from .._wire.messages import Response
 from ..errors import RetriableError, SedgeError, UnknownTopicError
 from ..records import Start, TopicPartition
-from .inbox import Content, Inbox, Item
+from .inbox import Inbox
 from .offsets import resolve_start
 from .progress import Cursor, Position, Progress
 from .reader import Fetched, PartitionReader
@@ -74,11 +75,7 @@ class Fetcher:
             reader.cancel()
 
     async def _read(self, progress: Progress) -> None:
-        generation = progress.generation
-
-        def emit(content: Content) -> None:
-            self._inbox.put(Item(progress, generation, content))
-
+        emit = functools.partial(self._inbox.put, progress, progress.generation)
         if progress.cursor is None:
             try:
                 progress.cursor = Cursor.at(Position(await self._find_start(progress.partition)))

@@ -1,12 +1,11 @@
 """Carries fetched batches from the I/O thread to the application, within a bounded size. Needs no lock."""
 
 from collections import deque
-from concurrent.futures import Future, InvalidStateError
-from contextlib import suppress
 from typing import NamedTuple
 
 from .._runtime.io_thread import IoThread
 from .._runtime.pacing import Signal
+from .._runtime.promise import Promise
 from .._wire.batches import Batch
 from ..errors import SedgeError
 from ..records import Gap
@@ -21,6 +20,8 @@ class Item(NamedTuple):
     progress: Progress
     generation: int
     content: Content
+    bytes_before: int
+    """The size of all items that were ever put before this one."""
 
 
 class Inbox:
@@ -31,38 +32,38 @@ class Inbox:
         """The application has to look at the consumer's state before it takes another record."""
         self._io, self._capacity_bytes = io, capacity_bytes
         self._items: deque[Item] = deque()
-        self._put_bytes = self._taken_bytes = 0  # each has one writing thread
+        self._put_bytes = 0
         self._is_space_wanted = False
         self._space = Signal()
-        self._arrival: Future[None] | None = None
+        self._arrival: Promise[None] = Promise()
 
     def interrupt(self) -> None:
         self.has_news = True
         self.current.limit = 0
-        if not self._io.is_forked:
-            self._notify()
+        self._arrival.fulfil(None)
+
+    def _queued_bytes(self) -> int:
+        try:
+            return self._put_bytes - self._items[0].bytes_before
+        except IndexError:
+            return 0
 
     # The I/O thread:
 
-    def put(self, item: Item) -> None:
-        self._put_bytes += _size(item.content)
-        self._items.append(item)
-        self._notify()
+    def put(self, progress: Progress, generation: int, content: Content) -> None:
+        self._items.append(Item(progress, generation, content, self._put_bytes))
+        self._put_bytes += _ITEM_BYTES + (len(content.body) if isinstance(content, Batch) else 0)
+        self._arrival.fulfil(None)
 
     async def wait_for_space(self) -> None:
-        while self._is_full():
+        while self._queued_bytes() >= self._capacity_bytes:
             self._is_space_wanted = True
-            if self._is_full():  # the application may have taken items before it saw the flag
+            if self._queued_bytes() >= self._capacity_bytes:  # items may have been taken before the flag was set
                 await self._space.wait()
 
-    def _is_full(self) -> bool:
-        return self._put_bytes - self._taken_bytes >= self._capacity_bytes
-
-    def _notify(self) -> None:
-        arrival = self._arrival
-        if arrival is not None and not arrival.done():
-            with suppress(InvalidStateError):
-                arrival.set_result(None)
+    def _on_space(self) -> None:
+        self._is_space_wanted = False
+        self._space.notify()
 
     # The application's thread:
 
@@ -76,26 +77,23 @@ class Inbox:
         return None
 
     def pop(self) -> None:
-        self._taken_bytes += _size(self._items.popleft().content)
-        if self._is_space_wanted and 2 * (self._put_bytes - self._taken_bytes) <= self._capacity_bytes:
-            self._is_space_wanted = False
-            self._io.post(self._space.notify)
+        self._items.popleft()
+        self._offer_space()
 
     def replace_first(self, error: SedgeError) -> None:
         """Reports the error instead of the oldest item. Its partition delivers nothing more until it is restarted."""
-        progress, _, content = self._items[0]
-        progress.generation += 1
-        self._taken_bytes += _size(content) - _size(error)
-        self._items[0] = Item(progress, progress.generation, error)
+        item = self._items[0]
+        item.progress.generation += 1
+        self._items[0] = item._replace(generation=item.progress.generation, content=error)
 
-    def watch(self, for_items: bool) -> Future[None]:
-        """A future that is done when there is news, or an item has arrived."""
-        arrival: Future[None] = Future()
-        self._arrival = arrival
+    def watch(self, for_items: bool) -> Promise[None]:
+        """Done when there is news, or an item has arrived."""
+        self._offer_space()  # in case KeyboardInterrupt cut pop() short
+        self._arrival = Promise()
         if self.has_news or (for_items and self._items):
-            self._notify()
-        return arrival
+            self._arrival.fulfil(None)
+        return self._arrival
 
-
-def _size(content: Content) -> int:
-    return _ITEM_BYTES + (len(content.body) if isinstance(content, Batch) else 0)
+    def _offer_space(self) -> None:
+        if self._is_space_wanted and 2 * self._queued_bytes() <= self._capacity_bytes:
+            self._io.post(self._on_space)

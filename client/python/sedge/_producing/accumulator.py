@@ -5,7 +5,6 @@ A batch reserves its share of the buffer in growing steps, so that append() usua
 
 import math
 from collections.abc import Callable
-from concurrent.futures import Future
 from time import monotonic, time_ns
 from typing import Generic
 
@@ -14,6 +13,7 @@ import msgpack
 from .._arguments import check_int
 from .._runtime.io_thread import IoThread
 from .._runtime.pacing import log
+from .._runtime.promise import Promise
 from .._wire.batches import Row, encode_rows
 from ..descriptions import TopicInfo
 from ..errors import RecordTooLargeError, SedgeError
@@ -37,7 +37,7 @@ class TopicNotDescribed(Exception):
 class BufferFull(Exception):
     """append() can be repeated when `space_freed` is done."""
 
-    def __init__(self, space_freed: Future[None]) -> None:
+    def __init__(self, space_freed: Promise[None]) -> None:
         self.space_freed = space_freed
 
 
@@ -55,7 +55,7 @@ class Accumulator(Generic[FutureT]):
         self._queues: dict[TopicPartition, PartitionQueue] = {}
         self._unfinished: dict[OutgoingBatch, None] = {}
         self._reserved_bytes = 0
-        self._space_freed: Future[None] | None = None
+        self._space_freed: Promise[None] | None = None
 
     def append(
         self,
@@ -123,7 +123,7 @@ class Accumulator(Generic[FutureT]):
         reserved, needed = (0, size) if batch is None else (batch.reserved_bytes, size - batch.free_bytes)
         available = self._options.buffer_bytes - self._reserved_bytes
         if needed > available and self._reserved_bytes > 0:
-            self._space_freed = self._space_freed or Future()
+            self._space_freed = self._space_freed or Promise()
             self.hurry_all()
             raise BufferFull(self._space_freed)
         if batch is None:
@@ -176,9 +176,10 @@ class Accumulator(Generic[FutureT]):
             return batches
 
     def _hurry(self, batch: OutgoingBatch) -> None:
-        if batch.send_at > 0:
+        if not batch.is_hurried:
             batch.send_at = 0.0
             self._io.post(self._wake, self._queues[batch.partition])
+            batch.is_hurried = True  # last, so that a wake-up lost to KeyboardInterrupt is repeated
 
     def on_awaited(self, batch: OutgoingBatch) -> None:
         if self._io.is_forked:
@@ -199,6 +200,7 @@ class Accumulator(Generic[FutureT]):
                 return None
             if batch is queue.filling:
                 self._seal(queue, batch)
+            batch.is_hurried = True
             return queue.sealed.popleft()
 
     def avoid(self, queue: PartitionQueue, seconds: float) -> None:
@@ -218,9 +220,9 @@ class Accumulator(Generic[FutureT]):
             outcome.outcome_unknown = batch.maybe_stored
             self.failures.add(batch, outcome)
             log.error("%s for %s failed: %s", count_records(batch.count), batch.partition, outcome)
-        batch.outcome.set_result(outcome)
+        batch.outcome.fulfil(outcome)
         if space_freed is not None:
-            space_freed.set_result(None)
+            space_freed.fulfil(None)
 
     def seal_all(self) -> list[OutgoingBatch]:
         """Empties all queues. Returns the unfinished batches, including those that were taken earlier."""

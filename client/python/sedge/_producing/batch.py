@@ -1,10 +1,10 @@
 """A batch from its first record until its outcome is known."""
 
 import math
-from concurrent.futures import Future
 from time import monotonic, time
 from typing import NamedTuple, Protocol
 
+from .._runtime.promise import Promise
 from .._wire.batches import Body, Row
 from ..errors import SedgeError
 from ..records import TopicPartition
@@ -31,8 +31,9 @@ class OutgoingBatch:
         self.owner = owner
         self.partition = partition
         self.send_at = now + linger
+        self.is_hurried = False
         self.deadline = now + delivery_timeout
-        self.outcome: Future[Stored | SedgeError] = Future()
+        self.outcome: Promise[Stored | SedgeError] = Promise()
 
         # While it fills:
         self.rows: list[Row] = []

@@ -27,17 +27,17 @@ class BaseDeliveryFuture:
         return f"<{type(self).__name__} for {self._batch.partition}, {'done' if self.done() else 'pending'}>"
 
     def done(self) -> bool:
-        return self._batch.outcome.done()
+        return self._batch.outcome.is_done
 
     def _error(self) -> SedgeError | None:
-        outcome = self._batch.outcome.result()
+        outcome = self._batch.outcome.value
         if not isinstance(outcome, SedgeError):
             return None
         self._batch.owner.on_failure_seen(self._batch, self._index)
         return restate(outcome)
 
     def _delivery(self) -> Delivery:
-        outcome = self._batch.outcome.result()
+        outcome = self._batch.outcome.value
         if isinstance(outcome, SedgeError):
             self._batch.owner.on_failure_seen(self._batch, self._index)
             raise restate(outcome)
@@ -62,7 +62,7 @@ class DeliveryFuture(BaseDeliveryFuture):
     def add_done_callback(self, callback: Callable[[DeliveryFuture], object]) -> None:
         """The callback runs on the producer's I/O thread, or at once if the future is done. It must not block."""
         check_callables(callback=callback)
-        self._batch.outcome.add_done_callback(lambda _: self._call(callback))
+        self._batch.outcome.when_done(lambda: self._call(callback))
 
     def _call(self, callback: Callable[[DeliveryFuture], object]) -> None:
         try:
@@ -104,7 +104,7 @@ class AsyncDeliveryFuture(BaseDeliveryFuture):
         """The callback runs on the caller's event loop."""
         check_callables(callback=callback)
         loop = asyncio.get_running_loop()
-        self._batch.outcome.add_done_callback(lambda _: post_to(loop, callback, self))
+        self._batch.outcome.when_done(lambda: post_to(loop, callback, self))
 
     def _check_done(self) -> None:
         if not self.done():

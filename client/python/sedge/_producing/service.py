@@ -35,10 +35,10 @@ class ProducerService(Generic[FutureT]):
         deadline, finished = monotonic() + timeout, Signal()
         batches = self.accumulator.hurry_all()
         for batch in batches:
-            batch.outcome.add_done_callback(finished.notify)
-            while not batch.outcome.done():
+            batch.outcome.when_done(finished.notify)
+            while not batch.outcome.is_done:
                 if monotonic() >= deadline:
-                    count = sum(each.count or len(each.rows) for each in batches if not each.outcome.done())
+                    count = sum(each.count or len(each.rows) for each in batches if not each.outcome.is_done)
                     error = TimedOutError(f"{count_records(count)} still pending after {timeout:g} s{self._why(batch)}")
                     error.outcome_unknown = True
                     raise error

@@ -13,12 +13,12 @@ import os
 import selectors
 import threading
 from collections.abc import Callable, Coroutine
-from concurrent.futures import Future
 from time import monotonic
 from typing import Any, Protocol, TypeVar
 
 from ..errors import ClosedError
 from .pacing import Signal, spawn
+from .promise import Job, Promise
 
 T = TypeVar("T")
 
@@ -49,14 +49,16 @@ class IoThread:
         self._close_by = math.inf
         self._changed = Signal()
         self.is_forked = False
-        self.ended: Future[None] = Future()
+        self.ended: Promise[None] = Promise()
 
     def start(self, service: Service, cleanups: list[Callable[[], None]]) -> None:
         """The cleanups run last on the thread, and free the sockets."""
         self._service, self._cleanups = service, cleanups
         # A forked child would share an epoll instance with its parent, and damage it when it drops the loop.
         self._loop = asyncio.SelectorEventLoop(getattr(selectors, "PollSelector", selectors.SelectSelector)())
-        threading.Thread(target=self._run, name=f"sedge-{self._name}", daemon=True).start()
+        self._loop.set_debug(False)  # `python -X dev` would record a stack trace for every callback
+        self._thread = threading.Thread(target=self._run, name=f"sedge-{self._name}", daemon=True)
+        self._thread.start()
         _running.add(self)
 
     @property
@@ -80,13 +82,21 @@ class IoThread:
             return ClosedError(f"this {self._name} was created before fork(); create a new one in the child process")
         return ClosedError(f"the {self._name} is closed")
 
-    def submit(self, work: Coroutine[Any, Any, T]) -> Future[T]:
-        """Runs a coroutine on the thread. The future is cancelled if the thread ends first."""
+    def submit(self, work: Coroutine[Any, Any, T]) -> Job[T]:
+        """Runs a coroutine on the thread. The job is cancelled if the thread ends first."""
         with self.lock:
             if self._is_closing:
                 work.close()
                 raise self.closed_error()
-            return asyncio.run_coroutine_threadsafe(work, self._loop)
+            job = Job(work)
+            self._loop.call_soon_threadsafe(job.start)
+            return job
+
+    def result_of(self, job: Job[T]) -> T:
+        """Requires a job that is done."""
+        if job.value.cancelled():
+            raise self.closed_error()
+        return job.value.result()
 
     def post(self, function: Callable[..., object], *arguments: object) -> None:
         """Calls a function on the thread, unless the thread has ended."""
@@ -111,7 +121,7 @@ class IoThread:
         finally:
             self._loop.close()
             _running.discard(self)
-            self.ended.set_result(None)
+            self.ended.fulfil(None)
 
     async def _serve(self) -> None:
         while not self._is_closing:
@@ -147,7 +157,7 @@ def _close_all() -> None:
     for thread in threads:
         thread.close(EXIT_GRACE_S)
     for thread in threads:
-        thread.ended.result()
+        thread._thread.join()
 
 
 def _disown_all() -> None:

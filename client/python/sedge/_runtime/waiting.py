@@ -5,19 +5,19 @@ never suspends, so run_blocking() can run it without an event loop.
 """
 
 import asyncio
-import concurrent.futures
 import contextlib
+import functools
 import inspect
 import math
 import threading
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Coroutine
-from concurrent.futures import Future
 from time import monotonic
 from typing import Any, TypeVar
 
 from .io_thread import IoThread, is_io_thread
 from .pacing import resolve, wait_for_future
+from .promise import Promise
 
 T = TypeVar("T")
 
@@ -26,8 +26,8 @@ _TIME_SLICE_S = 0.005
 
 class Waiter(ABC):
     @abstractmethod
-    async def wait(self, future: Future[Any], timeout: float = math.inf) -> bool:
-        """Returns whether the future is done. Never cancels it."""
+    async def wait(self, promise: Promise[Any], timeout: float = math.inf) -> bool:
+        """Returns whether the promise is done."""
 
     @abstractmethod
     async def share_loop(self) -> None:
@@ -42,20 +42,18 @@ class Waiter(ABC):
         if io.would_deadlock():
             work.close()
             raise RuntimeError("cannot wait for the mesh in a delivery callback, or in a signal handler during send()")
-        future = io.submit(work)
+        job = io.submit(work)
         try:
-            await self.wait(future)
+            await self.wait(job)
         except BaseException:
-            future.cancel()
+            io.post(job.cancel)
             raise
-        if future.cancelled():
-            raise io.closed_error()
-        return future.result()
+        return io.result_of(job)
 
 
 class BlockingWaiter(Waiter):
-    async def wait(self, future: Future[Any], timeout: float = math.inf) -> bool:
-        return block_on(future, timeout)
+    async def wait(self, promise: Promise[Any], timeout: float = math.inf) -> bool:
+        return block_on(promise, timeout)
 
     async def share_loop(self) -> None:
         pass
@@ -68,8 +66,8 @@ class AsyncioWaiter(Waiter):
     def __init__(self) -> None:
         self._share_at = 0.0
 
-    async def wait(self, future: Future[Any], timeout: float = math.inf) -> bool:
-        return await suspend_on(future, timeout)
+    async def wait(self, promise: Promise[Any], timeout: float = math.inf) -> bool:
+        return await suspend_on(promise, timeout)
 
     async def share_loop(self) -> None:
         if monotonic() >= self._share_at:
@@ -82,21 +80,33 @@ class AsyncioWaiter(Waiter):
             await result
 
 
-def block_on(future: Future[Any], timeout: float) -> bool:
-    if not future.done() and is_io_thread():
+def block_on(promise: Promise[Any], timeout: float) -> bool:
+    if promise.is_done:
+        return True
+    if is_io_thread():
         raise RuntimeError("a delivery callback must not wait for the mesh, because it runs on the I/O thread")
-    with contextlib.suppress(concurrent.futures.TimeoutError, concurrent.futures.CancelledError):
-        future.exception(None if timeout > threading.TIMEOUT_MAX else timeout)
-    return future.done()
+    gate = threading.Lock()
+    gate.acquire()
+    promise.when_done(gate.release)
+    try:
+        gate.acquire(timeout=-1 if timeout > threading.TIMEOUT_MAX else max(timeout, 0))
+    finally:
+        promise.forget(gate.release)
+    return promise.is_done
 
 
-async def suspend_on(future: Future[Any], timeout: float) -> bool:
-    if not future.done():
-        loop = asyncio.get_running_loop()
-        woken: asyncio.Future[None] = loop.create_future()
-        future.add_done_callback(lambda _: post_to(loop, resolve, woken))
+async def suspend_on(promise: Promise[Any], timeout: float) -> bool:
+    if promise.is_done:
+        return True
+    loop = asyncio.get_running_loop()
+    woken: asyncio.Future[None] = loop.create_future()
+    wake = functools.partial(post_to, loop, resolve, woken)
+    promise.when_done(wake)
+    try:
         await wait_for_future(woken, timeout)
-    return future.done()
+    finally:
+        promise.forget(wake)
+    return promise.is_done
 
 
 def post_to(loop: asyncio.AbstractEventLoop, function: Callable[[T], object], argument: T) -> None:
