@@ -34,22 +34,29 @@ def test_the_producer_connects_to_the_leaders(mesh):
         wait_until(goes_direct, "the first node gets only its own partitions")
 
 
-def test_each_node_is_killed_in_turn(mesh):
+def test_the_only_known_node_is_killed_and_then_the_next_leader(mesh):
     mesh.create_topic("killed", partitions=3)
-    with (
-        Load(mesh.nodes[0].address, "killed", 3) as load,
-        sedge.Admin(mesh.nodes[0].address, timeout=PATIENCE_S) as admin,
-    ):
+    first = mesh.nodes[0]
+    with Load(first.address, "killed", 3) as load, sedge.Admin(first.address, timeout=PATIENCE_S) as admin:
         admin.list_topics()
-        for node in mesh.nodes:
+        for victim in (lambda: first, lambda: mesh.leader("killed")):
             load.wait_for_progress()
+            node = victim()
             node.kill()
             load.wait_for_progress()
             assert "killed" in admin.list_topics()
             node.start()
             for topic, partition in (("killed", 0), ("killed", 1), ("killed", 2), ("__groups", 0)):
                 mesh.wait_in_sync(topic, 3, partition)
-        load.check(mesh.nodes[0].address)
+        load.check(first.address)
+
+
+def test_a_client_knows_the_other_nodes_after_its_first_response(mesh):
+    with TamperingProxy(mesh.nodes[0].address) as proxy:
+        admin = sedge.Admin(proxy.address, timeout=PATIENCE_S)
+        admin.cluster_info()
+    with admin:
+        assert len(admin.cluster_info().nodes) == 3
 
 
 def test_a_leader_that_falls_silent_is_left(mesh):

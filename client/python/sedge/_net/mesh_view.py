@@ -54,6 +54,11 @@ class MeshView:
     def on_use(self) -> None:
         self._is_used = True
 
+    def on_connected(self, channel: Channel) -> None:
+        if not self._nodes:
+            self._ask(channel)  # ahead of all other requests, so that the client never depends on one node after them
+        self.doubt()
+
     def doubt(self) -> None:
         self._is_doubted = True
         self._changed.notify()
@@ -82,13 +87,16 @@ class MeshView:
             return
         # Isolated nodes are asked in turn, to find the first that has rejoined the majority.
         channel = connected[0] if connected else min(talking, key=lambda each: (each is self._asked, each.used_at))
+        await asyncio.wait([self._ask(channel)], timeout=_ASK_ANOTHER_AFTER_S)
+
+    def _ask(self, channel: Channel) -> "asyncio.Future[Outcome]":
         self._asked = channel
         if self._leaders:
             pending = channel.request("metadata", {"topics": list(self._leaders)}, _TIMEOUT_S)
         else:
             pending = channel.request("cluster_info", {}, _TIMEOUT_S)
         pending.add_done_callback(functools.partial(self._on_response, channel))
-        await asyncio.wait([pending], timeout=_ASK_ANOTHER_AFTER_S)
+        return pending
 
     def _on_response(self, channel: Channel, pending: "asyncio.Future[Outcome]") -> None:
         outcome = pending.result()

@@ -29,10 +29,17 @@ _REFUSAL_GRACE_S = 1.0  # a user that was just added at one node takes a moment 
 
 
 class Pool:
-    def __init__(self, endpoints: list[str], keys: Keys | None, on_doubt: Callable[[], None]) -> None:
+    def __init__(
+        self,
+        endpoints: list[str],
+        keys: Keys | None,
+        on_connected: Callable[[Channel], None],
+        on_doubt: Callable[[], None],
+    ) -> None:
         self.addresses = AddressBook(endpoints)
         self.channels: dict[str, Channel] = {}
         self.on_doubt = on_doubt
+        self._on_connected = on_connected
         self._keys = keys
         self._context: zmq.Context[zmq.Socket[bytes]] = zmq.Context()
         self._mesh_id: str | None = None
@@ -139,8 +146,8 @@ class Pool:
         channel.node = node
         channel.quota_delay = min(_MAX_QUOTA_DELAY_S, _MAX_QUEUED_BYTES / min(rates)) if rates else 0.0
         address.on_connected(node)
-        self.channels.setdefault(node, channel)
-        self.on_doubt()
+        if self.channels.setdefault(node, channel) is channel:
+            self._on_connected(channel)
 
     def _on_connect_failed(self, address: Address, error: SedgeError) -> None:
         log.debug("cannot connect: %s", error)

@@ -37,7 +37,7 @@ class Router:
     def __init__(self, endpoints: list[str], keys: Keys | None, direct: bool, timeout: float) -> None:
         self.timeout = timeout
         self._direct = direct
-        self._pool = Pool(endpoints, keys, on_doubt=lambda: self._view.doubt())
+        self._pool = Pool(endpoints, keys, lambda channel: self._view.on_connected(channel), lambda: self._view.doubt())
         self._view: MeshView = MeshView(self._pool)
 
     def close(self) -> None:
