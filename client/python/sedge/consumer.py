@@ -74,7 +74,7 @@ class Consumer(ConsumerBase):
         run_blocking(self._set_paused(partitions, False))
 
     def close(self) -> None:
-        """Commits the finished records if auto_commit is on, and leaves the group. Takes at most about 4 seconds."""
+        """Commits the finished records if auto_commit is on, and leaves the group. Takes at most about 10 seconds."""
         run_blocking(self._stop_io(math.inf))
 
     def __enter__(self) -> Consumer:

@@ -16,7 +16,6 @@ from .fetcher import Fetcher
 from .progress import Position, Progress
 from .session import Assignment, Session
 
-_LAST_COMMIT_S = 2.0
 _COMMIT_STARTS_S = 0.2
 
 
@@ -50,13 +49,13 @@ class Member:
         await self.session.wait_until_joined(self._router.timeout)
         await self.apply(self.session.offered)
         await self._fetcher.wait_for_starts(self._router.timeout)
-        await self._commit_quietly(self._select_starts, _LAST_COMMIT_S)
+        await self._commit_quietly(self._select_starts, self.session.patience)
         for topic in sorted(set(self._options.topics) - {each.topic for each in self._fetcher.assigned}):
             spawn(self._warn_if_missing(topic))
 
     async def leave(self) -> None:
         if self._tasks:
-            await self._commit_quietly(self._select_automatic, _LAST_COMMIT_S)
+            await self._commit_quietly(self._select_automatic, self.session.patience)
             for task in self._tasks:
                 task.cancel()
             await self.session.leave()
@@ -69,7 +68,7 @@ class Member:
         """The application must not take records meanwhile."""
         revoked = set(self.revoked_by(assignment))
         if revoked and assignment.member == self.session.applied.member:
-            await self._commit_quietly(self._select_automatic, _LAST_COMMIT_S)
+            await self._commit_quietly(self._select_automatic, self.session.patience)
         for partition in revoked:
             progress = self._fetcher.assigned[partition]
             if (position := self._committer.remove(progress)) and not progress.is_topic_deleted:
@@ -97,7 +96,7 @@ class Member:
 
     async def _may_be_same_topic(self, topic: str, topic_id: bytes) -> bool:
         try:
-            response = await self._router.call("describe_topic", {"topic": topic}, timeout=_LAST_COMMIT_S)
+            response = await self._router.call("describe_topic", {"topic": topic}, timeout=self.session.patience)
             return decode_topic(response.fields.child("topic")).id == topic_id
         except SedgeError:
             return True  # the reader still compares epochs, whereas starting at "end" could skip records

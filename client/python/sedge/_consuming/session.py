@@ -22,7 +22,8 @@ _HEARTBEATS_PER_SESSION = 5  # a heartbeat may wait for one share and be late by
 _USABLE_SHARE = 0.95  # of the session timeout, because clocks drift
 _RETRY_S = 0.2
 _RETRY_REFUSED_S = 1.0
-_LEAVE_S = 2.0
+_PATIENCE_S = 5.0
+_PATIENCE_AFTER_FAILURE_S = 1.5
 
 # A session also expires while the machine sleeps.
 session_clock: Callable[[], float] = time.monotonic
@@ -79,6 +80,11 @@ class Session:
         """Whether this member certainly still owns the partitions of `applied`."""
         return self.offered.member == self.applied.member and session_clock() < self._valid_until
 
+    @property
+    def patience(self) -> float:
+        """The seconds for a request that the application waits for, but can do without."""
+        return _PATIENCE_S if self._failure is None else _PATIENCE_AFTER_FAILURE_S
+
     def mark_applied(self, assignment: Assignment) -> None:
         self.applied = assignment
         self.changed.notify()
@@ -118,7 +124,7 @@ class Session:
             return
         with contextlib.suppress(SedgeError):  # the session then expires by itself
             fields = {"group": self._group, "member": member, "leave": True}
-            await self._router.call("group_heartbeat", fields, timeout=_LEAVE_S)
+            await self._router.call("group_heartbeat", fields, timeout=self.patience)
 
     async def _heartbeat(self) -> None:
         member, sent_at = self.offered.member, session_clock()

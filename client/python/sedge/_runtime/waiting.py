@@ -22,6 +22,7 @@ from .promise import Promise
 T = TypeVar("T")
 
 _TIME_SLICE_S = 0.005
+_CHECK_SIGNALS_S = 0.5  # a signal that arrives just before a wait begins does not interrupt it
 
 
 class Waiter(ABC):
@@ -85,11 +86,12 @@ def block_on(promise: Promise[Any], timeout: float) -> bool:
         return True
     if is_io_thread():
         raise RuntimeError("a delivery callback must not wait for the mesh, because it runs on the I/O thread")
-    gate = threading.Lock()
+    deadline, gate = monotonic() + timeout, threading.Lock()
     gate.acquire()
     promise.when_done(gate.release)
     try:
-        gate.acquire(timeout=-1 if timeout > threading.TIMEOUT_MAX else max(timeout, 0))
+        while not promise.is_done and (remaining := deadline - monotonic()) > 0:
+            gate.acquire(timeout=min(remaining, _CHECK_SIGNALS_S))
     finally:
         promise.forget(gate.release)
     return promise.is_done
