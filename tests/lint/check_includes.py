@@ -18,7 +18,7 @@ ALLOWED = {
 }
 LAYERS = {
     "node/core": "base peer journal membership consensus cluster access log startup replication topics requests groups health dispatch".split(),
-    "node/io": "os config storage net zmq http gateway".split(),
+    "node/io": "os config storage net quota zmq http gateway".split(),
     "node/gateway": "session zmq_plain".split(),
 }
 for part, layers in LAYERS.items():
