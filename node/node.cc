@@ -146,7 +146,7 @@ Status Node::open_ports() {
 Status Node::open_plain_port(double share_of_peers) {
     if (config_.zmq_entries.empty()) return {};
     auto plain = ZmqPlainPort::open(
-        network_, {config_.zmq_entries, directory_->identity().node_name, config_.security, share_of_peers});
+        network_, {config_.zmq_entries, directory_->identity().node_name, config_.security, share_of_peers, &quotas_});
     if (!plain.ok()) return plain.status();
     plain_ = std::move(plain).value();
     return {};
@@ -161,7 +161,21 @@ Admission Node::client_admission() {
         return Identity{*principal, broker_->user_name(*principal)};
     };
     admission.knows_all_keys = [this] { return broker_->knows_users(clock_.now()); };
+    admission.quotas = &quotas_;
     return admission;
+}
+
+std::optional<UserQuotas::Profile> Node::quota_profile(const Principal& principal) const {
+    if (principal.kind != Principal::Kind::user || !broker_->is_valid(principal)) return std::nullopt;
+    return UserQuotas::Profile{broker_->user_name(principal), broker_->quota(principal)};
+}
+
+// Only a node with keys has users, and with them quotas.
+ClientPort* Node::pace_clients() {
+    if (!config_.security.keys) return clients_.get();
+    paced_clients_ = std::make_unique<FetchPacer>(
+        *clients_, [this](const Principal& principal) { return quotas_.bytes_out(principal); });
+    return paced_clients_.get();
 }
 
 Status Node::open_http() {
@@ -244,11 +258,12 @@ void Node::create_loop() {
         hooks_.stopping();
     };
     hooks.housekeeping = [this](Now now) { housekeeping(now); };
+    hooks.access_changed = [this] { quotas_.refresh(); };
     hooks.remark = [this](const Remark& remark) {
         log_remark(remark);
         if (remark.is_last) hooks_.fatal(NodeHooks::Fatal::broker_failed);
     };
-    std::vector<ClientPort*> ports{clients_.get()};
+    std::vector<ClientPort*> ports{pace_clients()};
     if (plain_) {
         plain_->attach(*broker_);
         ports.push_back(plain_.get());
@@ -266,6 +281,7 @@ bool Node::run() {
     http_.reset();
     if (plain_) plain_->report_stop();
     plain_.reset();
+    paced_clients_.reset();
     clients_.reset();
     stream_.reset();
     peers_.reset();
@@ -304,6 +320,7 @@ void Node::housekeeping(Now now) {
     auto peers = peers_->statistics();
     stream_->count(peers);
     transport_limits_.update(clients, peers, now.monotonic_ms);
+    quotas_.log_reached(now.monotonic_ms);
     journal_->recheck_problems();
     report_key_mismatches();
     if (plain_) plain_->report(now.monotonic_ms);
@@ -316,6 +333,7 @@ void Node::housekeeping(Now now) {
         add_security_metrics(
             {{"client", clients.incoming}, {"peer", peers.incoming}, {"stream", stream_->port_statistics()}}, metrics);
         if (plain_) plain_->add_metrics(metrics);
+        quotas_.add_metrics(metrics);
         add_operator_metrics(problems, config_.data_directory, metrics);
         board_.publish({now.monotonic_ms, metrics_text(metrics), std::move(problems), is_stopping_});
     }

@@ -16,6 +16,8 @@
 #include "node/io/http/http_server.h"
 #include "node/io/http/snapshot_board.h"
 #include "node/io/os/problem_log.h"
+#include "node/io/quota/fetch_pacer.h"
+#include "node/io/quota/user_quotas.h"
 #include "node/io/storage/data_directory.h"
 #include "node/io/transport_limits.h"
 #include "node/io/zmq/client_listener.h"
@@ -70,6 +72,8 @@ class Node {
     Status open_ports();
     Admission client_admission();
     Status open_plain_port(double share_of_peers);
+    std::optional<UserQuotas::Profile> quota_profile(const Principal& principal) const;
+    ClientPort* pace_clients();
     Status open_http();
     Status find_mesh(BrokerOptions& broker);
     Status open_journal(const BrokerOptions& broker);
@@ -90,7 +94,9 @@ class Node {
     std::unique_ptr<Broker> broker_;
     std::unique_ptr<Journal> journal_;
     NetworkThread network_;
+    UserQuotas quotas_{network_, [this](const Principal& principal) { return quota_profile(principal); }};
     std::unique_ptr<ClientListener> clients_;
+    std::unique_ptr<FetchPacer> paced_clients_;  // only on a node with keys
     std::unique_ptr<PeerTransport> peers_;
     std::unique_ptr<StreamTransport> stream_;
     std::unique_ptr<ZmqPlainPort> plain_;  // null without [[zmq_in]] and [[zmq_out]]

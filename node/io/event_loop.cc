@@ -76,8 +76,10 @@ bool EventLoop::turn() {
     if (draining_ && !stopping_ && (now_.monotonic_ms >= drain_ends_ms_ || std::ranges::all_of(ports_, &ClientPort::is_drained))) begin_stop();
     tick();
     carry_out();
-    if (const std::uint64_t version = broker_.access_version(); std::exchange(access_version_, version) != version)
+    if (const std::uint64_t version = broker_.access_version(); std::exchange(access_version_, version) != version) {
         for (ClientPort* port : ports_) port->on_access_changed();
+        hooks_.access_changed();
+    }
     if (now_.monotonic_ms >= next_aside_ms_) look_aside();
     return more_waits;
 }

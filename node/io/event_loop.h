@@ -44,6 +44,7 @@ struct EventLoopHooks {
     std::function<void()> ready = [] {};                // once: the broker answers and its first write is stored
     std::function<void()> stopping = [] {};             // once: a clean end has begun
     std::function<void(Now)> housekeeping = [](Now) {};  // each housekeeping_interval_ms
+    std::function<void()> access_changed = [] {};        // users, permissions or quotas; after the ports were told
     std::function<void(const Remark&)> remark = [](const Remark&) {};  // does not return from the last one
 };
 

@@ -8,7 +8,7 @@
 namespace sedge::node {
 
 BindingSource::BindingSource(Gate& gate, const SocketSecurity& security, Admission admission)
-    : gate_(gate), security_(security), connections_(security_, std::move(admission)) {}
+    : gate_(gate), security_(security), connections_(security_, gate_, std::move(admission)) {}
 
 Status BindingSource::listen(const gateway::ZmqEndpoint& endpoint) {
     constexpr int kBacklog = 128;

@@ -43,7 +43,9 @@ Status ZmqPlainPort::add(NetworkThread& network, gateway::ZmqEntry config, const
     config.max_peers = std::max<std::size_t>(1, static_cast<std::size_t>(allowed_peers));
 
     auto entry = std::make_unique<Entry>(PlainSocket::Shared{network, context_, poller_}, std::move(config), *security);
-    Status status = entry->socket.open(*security, admission_for(entry->config, options.security.keys.has_value()));
+    Admission admission = admission_for(entry->config, options.security.keys.has_value());
+    admission.quotas = options.quotas;
+    Status status = entry->socket.open(*security, std::move(admission));
     if (!status.ok()) return status;
     entry->bridge = make_bridge(entry->config, options.node_name, random_bits(), entry->channel, entry->socket);
     if (zap_.fd() >= 0 && !zap_watch_) zap_watch_.emplace(poller_, zap_.fd(), [this] { zap_.serve(); });

@@ -21,6 +21,7 @@ struct ZmqPlainOptions {
     SocketSecurity security;  // the node's
     // The part of each entry's max_peers for which the process has descriptors.
     double share_of_peers = 1;
+    UserQuotas* quotas = nullptr;  // for the peers that are users; must outlive the port
 };
 
 class ZmqPlainPort final : public ClientPort {

@@ -10,6 +10,8 @@
 
 namespace sedge::node {
 
+class UserQuotas;
+
 struct Identity {
     Principal principal;
     std::string user;  // for the log
@@ -23,10 +25,8 @@ struct Admission {
     std::function<std::optional<Identity>(const CurveKey& key)> authenticate = {};
     // False while `authenticate` may not know all keys yet. The handshake of an unknown key then waits.
     std::function<bool()> knows_all_keys = [] { return true; };
-    // A key was authenticated. False refuses the connection because its user has too many.
-    std::function<bool(ConnectionNumber, const Principal&)> on_admit = [](auto, const auto&) { return true; };
-    // A connection for which `on_admit` returned true has closed. Not called when the socket is destroyed.
-    std::function<void(ConnectionNumber, const Principal&)> on_close = [](auto, const auto&) {};
+    // Limits the connections and bytes of users, if it is set. It must outlive the socket.
+    UserQuotas* quotas = nullptr;
 };
 
 }  // namespace sedge::node

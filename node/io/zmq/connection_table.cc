@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "node/io/quota/user_quotas.h"
+
 namespace sedge::node {
 namespace {
 
@@ -13,8 +15,8 @@ Refusal refusal_for(const ConnectionTable::Connection& connection, int protocol_
 
 }  // namespace
 
-ConnectionTable::ConnectionTable(const SocketSecurity& security, Admission admission)
-    : security_(security), admission_(std::move(admission)) {
+ConnectionTable::ConnectionTable(const SocketSecurity& security, Gate& gate, Admission admission)
+    : security_(security), gate_(gate), admission_(std::move(admission)) {
     if (zap() == nullptr) return;
     judge_ = zap()->add([this](ConnectionNumber number, const auto& key) { return judge(number, key); });
 }
@@ -37,7 +39,6 @@ void ConnectionTable::remove(ConnectionNumber number) {
         ++handshakes_failed_;
         refuse(connection, Refusal::incomplete);
     }
-    if (connection.key) admission_.on_close(number, connection.identity.principal);
     if (find_by_fd(connection.fd) == &connection) by_fd_.erase(connection.fd);
     by_endpoint_.erase(connection.endpoint);
     connections_.erase(number);
@@ -104,12 +105,25 @@ ZapHandler::Verdict ConnectionTable::admit(Connection& connection, const CurveKe
         return Verdict::unknown_key;
     }
     connection.identity = *identity;
-    if (!admission_.on_admit(connection.connection, identity->principal)) {
+    if (!apply_quotas(connection)) {
         refuse(connection, Refusal::connection_quota, key);
         return Verdict::over_quota;
     }
     connection.key = key;
     return Verdict::admitted;
+}
+
+// False if the user has too many connections.
+bool ConnectionTable::apply_quotas(Connection& connection) {
+    if (admission_.quotas == nullptr) return true;
+    auto ticket = admission_.quotas->admit(connection.identity.principal, [this, &connection] {
+        refuse(connection, Refusal::connection_quota, connection.key);
+        gate_.cut_off(connection.connection, "its user's quota of connections was lowered");
+    });
+    if (!ticket) return false;
+    connection.quota_place = std::move(ticket->place);
+    if (ticket->throttles.in) gate_.throttle(connection.connection, std::move(ticket->throttles));
+    return true;
 }
 
 // CURVE proves that the peer has the secret half of `key`.

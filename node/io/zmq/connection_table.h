@@ -5,6 +5,7 @@
 #include <array>
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <unordered_map>
@@ -12,7 +13,7 @@
 
 #include "node/io/config/socket_security.h"
 #include "node/io/zmq/admission.h"
-#include "node/io/zmq/gate_mailbox.h"
+#include "node/io/zmq/gate.h"
 #include "node/io/zmq/refusals.h"
 
 namespace sedge::node {
@@ -25,7 +26,8 @@ class ConnectionTable {
         std::uint64_t large_frames_sent = 0;
         std::optional<CurveKey> key = {};  // once it is admitted
         Identity identity = {};
-        bool is_established = false;  // the handshake has succeeded
+        std::shared_ptr<void> quota_place = {};  // see UserQuotas::Ticket
+        bool is_established = false;             // the handshake has succeeded
         bool is_refused = false;
 
         bool is_encrypted() const { return protection != Protection::plain; }
@@ -37,8 +39,8 @@ class ConnectionTable {
         std::array<std::size_t, 3> established{};  // by Protection
     };
 
-    // `security` must outlive the table. Throws like ZapHandler::add().
-    ConnectionTable(const SocketSecurity& security, Admission admission);
+    // `security` and `gate` must outlive the table. Throws like ZapHandler::add().
+    ConnectionTable(const SocketSecurity& security, Gate& gate, Admission admission);
     ~ConnectionTable();
     ConnectionTable(const ConnectionTable&) = delete;
     ConnectionTable& operator=(const ConnectionTable&) = delete;
@@ -70,10 +72,12 @@ class ConnectionTable {
   private:
     ZapHandler::Verdict judge(ConnectionNumber number, const std::optional<CurveKey>& key);
     ZapHandler::Verdict admit(Connection& connection, const CurveKey& key);
+    bool apply_quotas(Connection& connection);
     std::optional<Identity> authenticate(const CurveKey& key) const;
     void refuse(Connection& connection, Refusal reason, const std::optional<CurveKey>& key = {});
 
     const SocketSecurity& security_;
+    Gate& gate_;
     const Admission admission_;
     ZapHandler::JudgeId judge_ = 0;
     std::unordered_map<ConnectionNumber, Connection> connections_;

@@ -102,6 +102,11 @@ void Gate::on_lookalike_sent(ConnectionNumber connection) {
     network_.post([port = port_, connection] { port->on_lookalike_sent(connection); });
 }
 
+void Gate::throttle(ConnectionNumber connection, UserThrottles throttles) {
+    network_.post(
+        [port = port_, connection, throttles = std::move(throttles)] { port->throttle(connection, throttles); });
+}
+
 void Gate::on_dropped(ConnectionNumber connection) {
     network_.post([port = port_, connection] { port->on_dropped(connection); });
 }

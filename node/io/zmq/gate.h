@@ -18,6 +18,7 @@
 
 #include "node/io/net/listener.h"
 #include "node/io/net/network_thread.h"
+#include "node/io/quota/user_throttles.h"
 #include "node/io/zmq/gate_mailbox.h"
 #include "node/io/zmq/gate_options.h"
 
@@ -67,6 +68,8 @@ class Gate {
     void exempt(ConnectionNumber connection);
     // See GateOptions::credits_heartbeats.
     void on_lookalike_sent(ConnectionNumber connection);
+    // The connection shares these byte rates from now on.
+    void throttle(ConnectionNumber connection, UserThrottles throttles);
     // The connection was removed from the zmq socket.
     void on_dropped(ConnectionNumber connection);
     // Keeps `receipt` until libzmq has written `large_frames` frames of FrameScanner::kLargeFrameBytes or more to an

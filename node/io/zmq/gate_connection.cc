@@ -31,13 +31,17 @@ GateConnection::GateConnection(Owner& owner, ConnectionNumber number, StreamSock
 
 BytePump::Hooks GateConnection::input_hooks() {
     BytePump::Hooks hooks;
-    hooks.allowance = [this] { return owner_.allowance(number_); };
+    hooks.allowance = [this] { return input_rate_.allowance(owner_.allowance(number_)); };
     hooks.inspect = [this](ByteView bytes) {
+        input_rate_.on_transferred(bytes.size());
         if (meter_) meter_->on_input(bytes);
         return owner_.on_input(number_, bytes);
     };
     hooks.opaque_bytes = [this] { return owner_.opaque_input_bytes(number_); };
-    hooks.count = [this](std::size_t size) { return owner_.on_opaque_input(number_, size); };
+    hooks.count = [this](std::size_t size) {
+        input_rate_.on_transferred(size);
+        return owner_.on_opaque_input(number_, size);
+    };
     hooks.ended = [this] {
         close_outer();
         owner_.on_input_ended(number_);
@@ -47,14 +51,17 @@ BytePump::Hooks GateConnection::input_hooks() {
 
 BytePump::Hooks GateConnection::output_hooks() {
     BytePump::Hooks hooks;
+    hooks.allowance = [this] { return output_rate_.allowance(SIZE_MAX); };
     hooks.inspect = [this](ByteView bytes) {
         if (meter_) meter_->on_output(bytes);
+        output_rate_.on_transferred(bytes.size());
         output_frames_.scan(bytes);
         release_receipts();
         return owner_.on_output(number_, output_frames_);
     };
     hooks.opaque_bytes = [this] { return meter_ ? 0 : output_frames_.opaque_bytes(); };
     hooks.count = [this](std::size_t size) {
+        output_rate_.on_transferred(size);
         output_frames_.skip(size);
         release_receipts();
         return true;
@@ -123,6 +130,12 @@ void GateConnection::start_pumps() {
     if (!outer_.is_open()) input_.finish();  // it was cut off before
 }
 
+void GateConnection::throttle(const UserThrottles& throttles) {
+    if (!outer_.is_open()) return;
+    input_rate_.attach(throttles.in, [this] { input_.resume(); });
+    output_rate_.attach(throttles.out, [this] { output_.resume(); });
+}
+
 // After an orderly close, a peer that is still sending could wait a minute before it notices.
 void GateConnection::cut_off() {
     asio::error_code ignored;
@@ -135,6 +148,8 @@ void GateConnection::close_outer() {
     if (meter_) meter_->stop();
     asio::error_code ignored;
     outer_.close(ignored);
+    input_rate_.detach();
+    output_rate_.detach();  // discarded bytes cost the user nothing
     output_.discard_output();
 }
 
@@ -160,6 +175,8 @@ void GateConnection::close() {
     if (meter_) meter_->stop();
     input_.stop();
     output_.stop();
+    input_rate_.detach();
+    output_rate_.detach();
     close_timer_.cancel();
     greeter_.reset();
     receipts_.clear();

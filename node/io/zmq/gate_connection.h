@@ -14,6 +14,8 @@
 #include <utility>
 
 #include "node/io/net/byte_pump.h"
+#include "node/io/quota/throttle.h"
+#include "node/io/quota/user_throttles.h"
 #include "node/io/zmq/delivery_meter.h"
 #include "node/io/zmq/gate_options.h"
 #include "node/io/zmq/zmtp_greeter.h"
@@ -54,6 +56,7 @@ class GateConnection : public std::enable_shared_from_this<GateConnection> {
     // Starts relaying.
     void attach(StreamSocket inner);
     void resume() { input_.resume(); }
+    void throttle(const UserThrottles& throttles);
     // Resets the outer socket.
     void cut_off();
     // Tells the peer that nothing more will come. Its input is still read.
@@ -94,6 +97,8 @@ class GateConnection : public std::enable_shared_from_this<GateConnection> {
     const std::string address_;
     BytePump input_;
     BytePump output_;
+    ThrottledFlow input_rate_;
+    ThrottledFlow output_rate_;
     asio::steady_timer close_timer_;
     std::unique_ptr<ZmtpGreeter> greeter_;  // from greet() until attach()
     std::shared_ptr<DeliveryMeter> meter_;

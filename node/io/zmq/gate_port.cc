@@ -334,6 +334,11 @@ void GatePort::on_lookalike_sent(ConnectionNumber number) {
     if (found != entries_.end()) found->second.heartbeats.on_lookalike_sent();
 }
 
+void GatePort::throttle(ConnectionNumber number, const UserThrottles& throttles) {
+    const auto found = entries_.find(number);
+    if (found != entries_.end()) found->second.connection->throttle(throttles);
+}
+
 void GatePort::hold(ConnectionNumber number, std::uint64_t large_frames, std::shared_ptr<void> receipt) {
     const auto found = entries_.find(number);
     if (found != entries_.end()) found->second.connection->hold(large_frames, std::move(receipt));

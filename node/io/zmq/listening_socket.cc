@@ -40,7 +40,7 @@ ListeningSocket::ListeningSocket(NetworkThread& network, zmq::context_t& context
     : GatedSocket(network, context, type, options, kHandshakeEvents | kConnectionEnds),
       is_router_(type == zmq::socket_type::router),
       security_(options.security),
-      connections_(security_, std::move(admission)) {
+      connections_(security_, gate(), std::move(admission)) {
     socket().set(zmq::sockopt::reconnect_ivl, -1);
 }
 
