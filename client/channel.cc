@@ -12,6 +12,16 @@ namespace {
 // A node that has said nothing for so long, though an answer is due, is quiet: others are asked what they know of it.
 constexpr std::uint64_t kQuietMs = 500;
 
+// A quota is shared with the user's other connections, of which this client knows nothing. It allows for this many
+// bytes of theirs. Sending a request again would only use up the quota a second time.
+constexpr std::uint64_t kQuotaBacklogBytes = 64U << 20;
+constexpr std::uint64_t kLongestQuotaDelayMs = 600'000;
+
+std::uint64_t quota_delay_ms(std::uint64_t bytes_per_second) {
+    if (bytes_per_second == 0) return 0;
+    return std::clamp<std::uint64_t>(kQuotaBacklogBytes * 1'000 / bytes_per_second, 1, kLongestQuotaDelayMs);
+}
+
 }  // namespace
 
 void fail_request(Connection::Callback& done, ErrorCode code, std::string message, bool maybe_done) {
@@ -36,6 +46,10 @@ Link::State Channel::update(std::uint64_t now_ms) {
 bool Channel::write(std::uint64_t now_ms, OutgoingRequest& request) {
     if (!link_.write(request.header, request.payload)) return false;
     used_ms_ = now_ms;
+    // Under a quota, even a caller that waits has to wait for the batches that were written before its request.
+    if (quota_delay_ms_ != 0 && written_.contains(newest_payload_id_)) request.is_strict = false;
+    if (!request.payload.empty()) newest_payload_id_ = request.id;
+    carries_records_ = carries_records_ || !request.payload.empty() || request.request_index == RequestBody(FetchRequest{}).index();
     if (request.done)
         written_.emplace(request.id, Written{request.request_index, now_ms, now_ms + request.held_ms + kQuietMs,
                                              std::min(now_ms + request.timeout_ms, request.ends_ms), request.is_strict, std::move(request.done)});
@@ -68,6 +82,8 @@ bool Channel::deliver(std::vector<zmq::message_t>& frames) {
     if (response.ok()) {
         reply.body = std::move(response->body);
         if (const auto* refused = std::get_if<ErrorResponse>(&reply.body)) reply.status = refused->status;
+        if (const auto* hello = std::get_if<HelloResponse>(&reply.body))
+            quota_delay_ms_ = std::max(quota_delay_ms(hello->bytes_in), quota_delay_ms(hello->bytes_out));
     } else {
         reply.status = response.status();
     }
@@ -86,7 +102,7 @@ bool Channel::deliver(std::vector<zmq::message_t>& frames) {
 // On a slow link a request may wait for longer than its time behind others, here and in the kernel. Sent again it would only add to them. It is lost if
 // nothing comes any more, or if what was written a whole time-out later has its answer already.
 bool Channel::is_on_its_way(const Written& request, std::uint64_t now_ms) const {
-    const auto timeout_ms = request.deadline_ms - request.written_ms;
+    const auto timeout_ms = request.deadline_ms - request.written_ms + extra_wait_ms();
     return !request.is_strict && now_ms < heard_ms_ + timeout_ms && newest_answered_ms_ < request.written_ms + timeout_ms;
 }
 
@@ -98,7 +114,7 @@ bool Channel::check_deadlines(std::uint64_t now_ms) {
         is_expected = is_expected || now_ms >= request.expected_ms;
         if (now_ms < request.deadline_ms || is_on_its_way(request, now_ms)) continue;
         overdue.push_back(id);
-        is_silent = is_silent || heard_ms_ < request.written_ms;
+        is_silent = is_silent || (heard_ms_ < request.written_ms && now_ms >= heard_ms_ + extra_wait_ms());
     }
     is_quiet_ = is_expected && now_ms >= heard_ms_ + kQuietMs;
     std::sort(overdue.begin(), overdue.end());

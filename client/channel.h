@@ -87,6 +87,7 @@ class Channel {
         Connection::Callback done;
     };
     bool is_on_its_way(const Written& request, std::uint64_t now_ms) const;
+    std::uint64_t extra_wait_ms() const { return carries_records_ ? quota_delay_ms_ : 0; }
     bool deliver(std::vector<zmq::message_t>& frames);
 
     Link link_;
@@ -94,6 +95,9 @@ class Channel {
     std::uint64_t used_ms_;      // something was written
     std::uint64_t heard_ms_ = 0; // an answer of any kind
     std::uint64_t newest_answered_ms_ = 0;  // when the newest request that has its answer was written
+    std::uint64_t quota_delay_ms_ = 0;      // how long the user's byte quota may delay a response
+    std::uint64_t newest_payload_id_ = 0;   // of a request with a batch
+    bool carries_records_ = false;          // it has been used to produce or to fetch
     bool is_quiet_ = false;
     bool has_answered_ = false;
     std::unordered_map<std::uint64_t, Written> written_;

@@ -33,7 +33,7 @@ constexpr const char* kNotZeroMq = "what listens there does not speak ZeroMQ";
 
 std::string zmq_endpoint_of(const std::string& address) { return is_ipc_address(address) ? address : "tcp://" + address; }
 
-void set_options(zmq::socket_t& socket) {
+void set_options(zmq::socket_t& socket, bool has_keys) {
     // No heartbeats: libzmq 4.3.4 can abort with them. Keepalive and the owner's deadlines find dead peers.
     socket.set(zmq::sockopt::linger, 0);
     socket.set(zmq::sockopt::reconnect_ivl, -1);
@@ -42,7 +42,8 @@ void set_options(zmq::socket_t& socket) {
     socket.set(zmq::sockopt::maxmsgsize, static_cast<std::int64_t>(limits::kMaxFrameBytes) + kCurveFrameOverheadBytes);
     socket.set(zmq::sockopt::sndhwm, 0);  // bounded by what owners have open
     socket.set(zmq::sockopt::rcvhwm, kReceiveHighWaterMark);
-    socket.set(zmq::sockopt::tcp_maxrt, kUnacknowledgedMs);
+    // Linux applies this limit to a closed window too, and a node closes the window of a user that exceeds its quota.
+    if (!has_keys) socket.set(zmq::sockopt::tcp_maxrt, kUnacknowledgedMs);
     socket.set(zmq::sockopt::tcp_keepalive, 1);
     socket.set(zmq::sockopt::tcp_keepalive_idle, kKeepaliveIdleSeconds);
     socket.set(zmq::sockopt::tcp_keepalive_intvl, kKeepaliveIntervalSeconds);
@@ -72,7 +73,7 @@ zmq::message_t share(const SharedBytes& payload) {
 Link::Link(zmq::context_t& context, const std::string& address, bool ipv6, const std::optional<ClientKeys>& keys)
     : context_(context), address_(address), ipv6_(ipv6), has_keys_(keys.has_value()), socket_(context, zmq::socket_type::dealer),
       monitor_(context, socket_, kMonitoredEvents) {
-    set_options(socket_);
+    set_options(socket_, keys.has_value());
     socket_.set(zmq::sockopt::ipv6, ipv6);
     if (keys) make_curve_client(socket_, *keys);
     try {

@@ -61,6 +61,7 @@ void PartitionSender::on_answer(std::uint64_t now_ms, std::uint64_t attempt, con
     if (attempt == 0 || found == in_flight_.end()) return;
     auto& batch = **found;
     batch.attempt = 0;
+    is_failing_ = !status.ok();
     if (status.ok()) {
         pause_ms_ = options_.retry_min_ms;
         const auto done = std::move(*found);
@@ -122,7 +123,7 @@ void PartitionSender::give_up(std::size_t index, const Status& status) {
 
 void PartitionSender::give_up_overdue(std::uint64_t now_ms) {
     for (std::size_t i = 0; i < in_flight_.size();) {
-        if (now_ms >= in_flight_[i]->deadline_ms)
+        if (now_ms >= deadline_ms(*in_flight_[i]))
             give_up(i, {ErrorCode::timed_out, "not acknowledged in time; the last failure was: " + last_failure_.message});
         else
             ++i;
@@ -138,7 +139,7 @@ std::uint64_t PartitionSender::work(std::uint64_t now_ms) {
     give_up_overdue(now_ms);
     if (now_ms < retry_at_ms_ && !in_flight_.empty()) {
         auto next = retry_at_ms_;
-        for (const auto& batch : in_flight_) next = std::min(next, batch->deadline_ms);
+        for (const auto& batch : in_flight_) next = std::min(next, deadline_ms(*batch));
         return next;
     }
     // What lies before a gap goes first, with the numbers that it has; only when it is settled are the others numbered anew.

@@ -10,6 +10,7 @@
 //    been stored under its old number: then it is given up too, because under a new one it might be stored twice.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <deque>
 #include <functional>
@@ -75,6 +76,12 @@ class PartitionSender {
     // Gives up everything.
     void abandon(const Status& status);
 
+    // Unless the latest attempt has failed, no batch of this partition is overdue before `until_ms`, whether sent or not.
+    void postpone_deadlines(std::uint64_t until_ms) {
+        if (!is_failing_) earliest_deadline_ms_ = until_ms;
+    }
+    std::uint64_t deadline_ms(const OutgoingBatch& batch) const { return std::max(batch.deadline_ms, earliest_deadline_ms_); }
+
     bool idle() const { return in_flight_.empty(); }
     // An answer is awaited: a batch that took another way now might overtake one that is under way.
     bool waits_for_answers() const;
@@ -98,6 +105,8 @@ class PartitionSender {
     bool recovering_ = false;     // wait for all answers, then send all again
     bool gap_ = false;            // what is numbered next follows a gap
     std::uint64_t retry_at_ms_ = 0;
+    std::uint64_t earliest_deadline_ms_ = 0;
+    bool is_failing_ = false;
     std::uint32_t pause_ms_ = 0;
     std::uint64_t retries_ = 0;
     Status last_failure_;

@@ -190,7 +190,9 @@ Status Producer::Impl::wait_for_room(Lock& lock, std::size_t bytes) {
     connection_.wake();
     lock.lock();
     const auto limit = std::chrono::milliseconds(options_.delivery_timeout_ms);
-    if (!changed_.wait_for(lock, limit, fits)) return {ErrorCode::timed_out, "the producer's buffer stayed full"};
+    // With keys the deadlines of the buffered batches may be postponed. They still end this wait.
+    while (!changed_.wait_for(lock, limit, fits))
+        if (!connection_.options().has_keys()) return {ErrorCode::timed_out, "the producer's buffer stayed full"};
     if (abandoning_) return {ErrorCode::shutting_down, "the producer is being closed"};
     return {};
 }

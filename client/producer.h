@@ -39,7 +39,7 @@ struct ProducerOptions {
     std::size_t buffer_bytes = 32u << 20;  // of records accepted and not yet reported
     enum class WhenFull : std::uint8_t { block, refuse } when_full = WhenFull::block;
     // From send() to the report, retries included. An attempt in flight is allowed to finish first: a batch abandoned early might still be
-    // stored, after later records.
+    // stored, after later records. With keys, where a quota may slow the producer down, it counts from the first failed attempt of a partition.
     std::uint32_t delivery_timeout_ms = 120'000;
     std::size_t batches_in_flight = 5;  // per partition, at most 5
     // Without it a record may be stored twice after a lost answer; then one batch is in flight, to keep the order.

@@ -45,6 +45,8 @@ bool Producer::Impl::choose_route(Partition& partition) {
 }
 
 std::uint64_t Producer::Impl::work_on(Partition& partition, std::uint64_t now_ms) {
+    // A quota can be set at any time, and the node then acknowledges slowly without saying why.
+    if (connection_.options().has_keys()) partition.sender->postpone_deadlines(now_ms + options_.delivery_timeout_ms);
     const bool may_send = choose_route(partition);
     auto next = partition.sender->work(now_ms);
     while (may_send && partition.sender->has_room()) {
@@ -78,11 +80,11 @@ void Producer::Impl::give_up_overdue(Partition& partition, std::uint64_t now_ms)
     std::vector<std::unique_ptr<OutgoingBatch>> overdue;
     {
         const Lock lock(mutex_);
-        while (!partition.complete.empty() && now_ms >= partition.complete.front()->deadline_ms) {
+        while (!partition.complete.empty() && now_ms >= partition.sender->deadline_ms(*partition.complete.front())) {
             overdue.push_back(std::move(partition.complete.front()));
             partition.complete.pop_front();
         }
-        if (partition.filling && partition.complete.empty() && now_ms >= partition.filling->deadline_ms)
+        if (partition.filling && partition.complete.empty() && now_ms >= partition.sender->deadline_ms(*partition.filling))
             overdue.push_back(close_filling(partition));
     }
     for (auto& batch : overdue) deliver(partition, *batch, {ErrorCode::timed_out, "could not be sent in time"}, nullptr);

@@ -124,7 +124,8 @@ bool Router::keep_up(Channel& channel) {
     channel.update(now_ms_);
     if (channel.is_connected() != was_connected) ++routes_version_;
     if (!was_connected && channel.is_connected()) attempt_ms_ = std::clamp(3 * (now_ms_ - channel.since_ms()), kAttemptMs, kMostAttemptMs);
-    if (!was_connected && channel.is_connected() && !channel.is_known) greet(channel);
+    // With keys, the response also tells the channel of the user's quotas.
+    if (!was_connected && channel.is_connected() && (!channel.is_known || options_.has_keys())) greet(channel);
     return !channel.is_lost() && (channel.is_ready() || now_ms_ < channel.since_ms() + attempt_ms_);
 }
 

@@ -155,7 +155,8 @@ class ProduceRun {
         if (!is_retriable(status.code)) return status;
         const auto give_up_at = std::chrono::steady_clock::now() + std::chrono::milliseconds(delivery_timeout_ms(context_));
         while (is_retriable(status.code) && stop_signals() == 0) {
-            if (std::chrono::steady_clock::now() >= give_up_at) return {status.code == ErrorCode::busy ? ErrorCode::timed_out : status.code, status.message};
+            const bool may_be_throttled = status.code == ErrorCode::busy && context_.keys && producer_.stats().buffered_bytes != 0;
+            if (!may_be_throttled && std::chrono::steady_clock::now() >= give_up_at) return {status.code == ErrorCode::busy ? ErrorCode::timed_out : status.code, status.message};
             print_acknowledgements();
             producer_.push();
             pollfd signals{stop_signal_fd(), POLLIN, 0};
