@@ -4,6 +4,7 @@ from pathlib import Path
 
 import zmq
 import zmq.auth
+import zmq.utils.z85
 
 
 class KeyPair:
@@ -17,6 +18,12 @@ class KeyPair:
             zmq.auth.create_certificates(folder, name)
             self.secret_file.chmod(0o600)
         self.public, self.secret = zmq.auth.load_certificate(self.secret_file)  # 40 bytes of Z85 each
+
+    def secret_forms(self):
+        """What a search for the secret key looks for: each half of it, as Z85, raw and in hex."""
+        raw = zmq.utils.z85.decode(self.secret)
+        forms = (self.secret, raw, raw.hex().encode())
+        return [half for form in forms for half in (form[: len(form) // 2], form[len(form) // 2 :])]
 
 
 class Keys:

@@ -1,5 +1,6 @@
 """A network of our own: each node, and this process as their client, in a namespace with one link to a switch; links can be cut."""
 
+import contextlib
 import ctypes
 import os
 import subprocess
@@ -58,6 +59,15 @@ class Net:
         libc = ctypes.CDLL(None, use_errno=True)
         if libc.setns(space, CLONE_NEWNET) != 0:
             raise OSError(ctypes.get_errno(), "setns")
+
+    @contextlib.contextmanager
+    def at_switch(self):
+        """A socket that is made meanwhile stays in the switch's namespace."""
+        self._enter(f"/run/netns/{self.switch}")
+        try:
+            yield
+        finally:
+            self._enter(f"/run/netns/{self.space(0)}")
 
     def place(self, node, place):
         """The node runs at this place from now on."""
