@@ -19,7 +19,7 @@ set(sanitized start_and_stop fault_20_hostile_frames)
 
 # scripts/test runs two integration tests at a time. These run alone: they need idle cores, saturate the cores or the
 # kernel's socket buffers, or use ports that free_base_port() has not reserved.
-set(alone busy_poll fault_19_slow_node fault_19_slow_replica fault_20_encrypted fault_20_raw_connections fault_20_storming_clients join wide_topic)
+set(alone busy_poll fault_19_slow_node fault_19_slow_replica fault_20_encrypted fault_20_raw_connections fault_20_refused_peers fault_20_storming_clients join wide_topic)
 
 file(GLOB stories CONFIGURE_DEPENDS test_*.py)
 foreach(story ${stories})

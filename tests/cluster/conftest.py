@@ -29,6 +29,12 @@ def keys(tmp_path):
     return Keys(tmp_path / "keys")
 
 
+@pytest.fixture(params=["plain", "curve"])
+def keys_or_none(request):
+    """Runs a test without keys, and again with them."""
+    return request.getfixturevalue("keys") if request.param == "curve" else None
+
+
 @pytest.fixture
 def sockets():
     """Plain zmq sockets."""

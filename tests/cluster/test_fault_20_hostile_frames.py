@@ -13,6 +13,11 @@ from harness.mutate import mutate
 
 
 @pytest.fixture
+def node(new_node, keys_or_none):
+    return new_node(keys=keys_or_none).start()
+
+
+@pytest.fixture
 def bystander(node):
     """A well-behaved client that must be served whatever others do; checked again at the end."""
     with Client(node) as client:

@@ -19,8 +19,8 @@ def identity_of(node):
     return dict(line.split(" ", 1) for line in lines)
 
 
-def test_forged_messages_of_every_kind(new_node):
-    mesh = Mesh(new_node, 3).start()
+def test_forged_messages_of_every_kind(new_node, keys_or_none):
+    mesh = Mesh(new_node, 3, keys=keys_or_none).start()
     target = mesh.nodes[0]
     mesh.create_topic("calm", min_insync="2")
     load = Load(target, "calm", window=8).start().wait_acknowledged(100)
@@ -32,6 +32,8 @@ def test_forged_messages_of_every_kind(new_node):
     hostile = context.socket(zmq.DEALER)
     hostile.setsockopt(zmq.LINGER, 0)
     hostile.setsockopt(zmq.SNDTIMEO, 60_000)
+    if keys_or_none:
+        keys_or_none.as_user("mesh").secure(hostile)
     hostile.connect(f"tcp://127.0.0.1:{target.port + 1}")
     for _ in range(MESSAGES):
         sender, payload = draw.choice([*others, draw.getrandbits(64) | 1]), draw.choice(payloads)

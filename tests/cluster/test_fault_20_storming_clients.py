@@ -1,10 +1,16 @@
 """FAULTS 20: too many clients, and clients that never read. Others are served, memory and file descriptors stay bounded."""
 
+import pytest
 import zmq
 
 from harness import Client, Load, check_nothing_lost, wait_until
 
 RECONNECTS = 10_000
+
+
+@pytest.fixture
+def node(new_node, keys_or_none):
+    return new_node(keys=keys_or_none).start()
 
 
 def test_ten_thousand_reconnects(node):
@@ -17,6 +23,8 @@ def test_ten_thousand_reconnects(node):
         for number in range(RECONNECTS):
             dealer = context.socket(zmq.DEALER)
             dealer.setsockopt(zmq.LINGER, 0)
+            if node.keys:
+                node.keys.secure(dealer)
             dealer.connect(f"tcp://{node.address}")
             if number % 10 == 0:
                 dealer.send(b"\x94\x01\xa5hello\x01\x80")
