@@ -153,12 +153,12 @@ class Node:
 class Nodes:
     """Nodes below one folder, which end together."""
 
-    def __init__(self, folder):
-        self.folder, self.made = Path(folder), []
+    def __init__(self, folder, keys=None):
+        self.folder, self.made, self.keys = Path(folder), [], keys
 
     def make(self, name="node", data=None, **more):
         """A Node with a data directory of its own, not started yet."""
-        node = Node(data or self.folder / name, **more)
+        node = Node(data or self.folder / name, **{"keys": self.keys, **more})
         node.log_path = self.folder / f"{name}.log"
         self.made.append(node)
         return node

@@ -9,7 +9,7 @@ import time
 from pathlib import Path
 
 from end_cleanly import end_cleanly
-from harness import Nodes
+from harness import Keys, Nodes
 
 from . import distant, failover, growth, refill, secured
 
@@ -27,7 +27,7 @@ def run(name, options):
     """Prints a line for each figure; true if all hold."""
     began = time.monotonic()
     with tempfile.TemporaryDirectory(prefix="sedge-soak-", dir=options.dir) as folder:
-        nodes = Nodes(folder)
+        nodes = Nodes(folder, Keys(Path(folder) / "keys") if options.keys else None)
         done = False
         try:
             rows = WORK[name](nodes, options)
@@ -56,12 +56,15 @@ def main():
     parser.add_argument("--nodes", type=int, default=30, help="how far the mesh grows (30)")
     parser.add_argument("--minutes", type=float, default=10, help="how long `distant` works over long links (10)")
     parser.add_argument("--old", help="an older build's sedged, for `upgraded` (default: scripts/build_release builds the released commit)")
+    parser.add_argument("--keys", action="store_true", help="secure the nodes and their clients with CURVE; leaves out `upgraded`")
     parser.add_argument("--dir", default=os.environ.get("SEDGE_SOAK_DIR", "."), type=Path, help="where the nodes keep their data meanwhile")
     options = parser.parse_args()
     unknown = [name for name in options.work if name not in WORK]
     if unknown:
         parser.error(f"no such work: {', '.join(unknown)}; there are {', '.join(WORK)}")
-    work = options.work or list(WORK)
+    if options.keys and "upgraded" in options.work:
+        parser.error("`upgraded` cannot run with --keys, because the released sedged has no keys")
+    work = options.work or [name for name in WORK if not (options.keys and name == "upgraded")]
     if "upgraded" in work or "secured" in work:
         options.old = options.old or released_sedged()
         if not os.path.isfile(options.old) or not os.access(options.old, os.X_OK):
