@@ -55,10 +55,10 @@ class ConsumerSession final : private PartitionFetcher::Owner {
     ConsumerSession(RequestChannel& channel, Options options, OnTopic on_topic);
 
     // Ignores a partition that is assigned already, or that the topic does not have.
-    void assign(PartitionIndex partition, std::optional<ReadPosition> position);
+    void assign(PartitionIndex index, std::optional<ReadPosition> position);
     // Stops fetching and handing out the partition's records. Acknowledgements still count.
-    void pause(PartitionIndex partition);
-    void unassign(PartitionIndex partition);
+    void pause(PartitionIndex index);
+    void unassign(PartitionIndex index);
     std::vector<PartitionIndex> assignment() const;
     // Without assigned partitions the session does not notice by itself that the topic was recreated.
     void refresh_topic() { lookup_.refresh(); }
@@ -71,7 +71,7 @@ class ConsumerSession final : private PartitionFetcher::Owner {
     // False if the record's partition has been unassigned or rewound since.
     bool is_current(const RecordTicket& ticket) const;
     // nullopt if the partition is not assigned, or its start is not known yet.
-    std::optional<Progress> progress(PartitionIndex partition) const;
+    std::optional<Progress> progress(PartitionIndex index) const;
 
     // Sends the fetches that are due. Call it after the methods above and after responses; returns when to call it at
     // the latest.
@@ -96,8 +96,8 @@ class ConsumerSession final : private PartitionFetcher::Owner {
     };
 
     void on_fetch_finished() override { next_fetch_ms_ = 0; }
-    void on_position(PartitionIndex partition, ReadPosition position) override;
-    bool on_batches(PartitionIndex partition, Offset from, std::vector<FetchedBatch> batches) override;
+    void on_position(PartitionIndex index, ReadPosition position) override;
+    bool on_batches(PartitionIndex index, Offset from, std::vector<FetchedBatch> batches) override;
     void on_discontinuity(std::string cause) override;
     void on_topic_in_doubt() override { lookup_.refresh(); }
 

@@ -131,8 +131,9 @@ TEST_CASE("the bridges keep their promises under faults", "[faults]") {
     const char* const wanted = std::getenv("SEDGE_GATEWAY_SEEDS");  // NOLINT(concurrency-mt-unsafe): one thread
     const std::uint64_t seeds = wanted == nullptr ? 6 : std::stoull(wanted);
     for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
-        CAPTURE(seed);
-        REQUIRE(FaultRun(seed, PlantedBug::none).run() == "");
+        const std::string violation = FaultRun(seed, PlantedBug::none).run();
+        CAPTURE(seed, violation);
+        REQUIRE(violation.empty());
     }
 }
 
