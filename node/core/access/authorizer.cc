@@ -114,7 +114,12 @@ Status Authorizer::recheck(const ConnectionId& from, std::string_view request, c
 Status Authorizer::check_assignment(const ConnectionId& from, const GroupHeartbeatResponse& assignment) {
     for (const OwnedPartition& each : assignment.partitions) {
         Status status = recheck(from, "group_heartbeat", {Operation::read, ResourceKind::topic, each.topic});
-        if (!status.ok()) return status;
+        if (status.ok()) continue;
+        // The heartbeat may be in the name of another user's member. Only the log then names the topic.
+        if (users_.is_valid(from.principal) && !users_.knows_topic(from.principal, each.topic)) {
+            status.message = "this member is assigned a topic that the user may not read";
+        }
+        return status;
     }
     return {};
 }

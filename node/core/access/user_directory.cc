@@ -12,6 +12,15 @@ bool takes_access_away(const User& before, const std::optional<User>& after) {
            !std::ranges::includes(after->permissions, before.permissions);
 }
 
+bool any_grants(const std::vector<Permission>& permissions, std::optional<Operation> operation, ResourceKind resource,
+                std::string_view name) {
+    return std::ranges::any_of(permissions, [&](const Permission& granted) {
+        return granted.resource == resource &&
+               (!operation || granted.operation == *operation || granted.operation == Operation::manage) &&
+               pattern_matches(granted.pattern, name);
+    });
+}
+
 }  // namespace
 
 void UserDirectory::update(std::string_view name, std::optional<User> user) {
@@ -19,7 +28,12 @@ void UserDirectory::update(std::string_view name, std::optional<User> user) {
     if (known == users_.end() ? !user : user == known->second) return;
     ++version_;
     if (known != users_.end()) {
-        if (takes_access_away(known->second, user)) revoked_.insert({Principal::Kind::user, known->second.credential});
+        const User& before = known->second;
+        if (takes_access_away(before, user)) {
+            revoked_.insert({Principal::Kind::user, before.credential});
+            former_permissions_[before.credential] = before.permissions;
+        }
+        if (!user || user->credential != before.credential) former_permissions_.erase(before.credential);
         unindex(*known);
         users_.erase(known);
     }
@@ -85,11 +99,13 @@ bool UserDirectory::allows(const Principal& principal, std::optional<Operation> 
     if (resource == ResourceKind::topic && name == kGroupsTopic) return false;
     if (principal.kind == Principal::Kind::node) return operation != Operation::manage;
     const Entry* entry = find(principal);
-    return entry != nullptr && std::ranges::any_of(entry->second.permissions, [&](const Permission& granted) {
-               return granted.resource == resource &&
-                      (!operation || granted.operation == *operation || granted.operation == Operation::manage) &&
-                      pattern_matches(granted.pattern, name);
-           });
+    return entry != nullptr && any_grants(entry->second.permissions, operation, resource, name);
+}
+
+bool UserDirectory::knows_topic(const Principal& principal, std::string_view name) const {
+    if (allows(principal, std::nullopt, ResourceKind::topic, name)) return true;
+    const auto former = former_permissions_.find(principal.credential);
+    return former != former_permissions_.end() && any_grants(former->second, std::nullopt, ResourceKind::topic, name);
 }
 
 }  // namespace sedge::node

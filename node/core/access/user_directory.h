@@ -12,6 +12,7 @@
 #include <string_view>
 #include <unordered_map>
 #include <utility>
+#include <vector>
 
 #include "node/core/access/user_record.h"
 #include "node/core/base/options.h"
@@ -57,6 +58,8 @@ class UserDirectory {
     // Without an operation: true if the principal has any permission on the resource.
     bool allows(const Principal& principal, std::optional<Operation> operation, ResourceKind resource,
                 std::string_view name) const;
+    // True if the user has a permission on the topic, or had one until its latest revocation.
+    bool knows_topic(const Principal& principal, std::string_view name) const;
 
   private:
     using Entry = Users::value_type;
@@ -69,7 +72,8 @@ class UserDirectory {
     Users users_;
     // The users that have a key.
     std::multimap<PublicKey, const Entry*> by_key_;
-    std::unordered_map<std::uint64_t, const Entry*> by_credential_;  // looked up, never iterated
+    std::unordered_map<std::uint64_t, const Entry*> by_credential_;        // looked up, never iterated
+    std::map<std::uint64_t, std::vector<Permission>> former_permissions_;  // by credential
     std::uint64_t version_ = 0;
     std::set<Principal> revoked_;
 };
