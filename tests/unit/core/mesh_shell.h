@@ -85,6 +85,8 @@ class MeshShell {
     std::map<std::size_t, std::uint32_t> feature_level;   // the same
     std::uint64_t isr_wait_ms = BrokerOptions().isr_wait_ms;  // of nodes that start from then on
     std::uint64_t replica_lag_ms = 1'000;                     // the same
+    SecurityOptions security;                                 // the same
+    Principal principal;                                      // of the requests that send() makes
     std::uint64_t admin_reserve_bytes = BrokerOptions().admin_reserve_bytes;  // the same
 
     void start(std::size_t i) {
@@ -113,6 +115,7 @@ class MeshShell {
         if (software.contains(i)) options.software = software[i];
         if (feature_level.contains(i)) options.feature_level = feature_level[i];
         options.isr_wait_ms = isr_wait_ms;
+        options.security = security;
         if (i > 0 || node.starts > 1 || wiped_founder)
             for (std::size_t other = 0; other < nodes_.size(); ++other)
                 if (other != i && runs(other) && nodes_[other].id != node.id) {
@@ -207,7 +210,7 @@ class MeshShell {
         header.insert(header.end(), payload.begin(), payload.end());
         asked_[id] = body.index();
         TestMessage message({std::move(header)});
-        broker(i).on_message(now_at(i), ConnectionId{"c"}, message);
+        broker(i).on_message(now_at(i), ConnectionId{"c", {}, principal}, message);
         return id;
     }
     std::optional<TestAnswer> take(std::uint64_t id) {
