@@ -3,6 +3,7 @@
 #include <fstream>
 #include <string>
 
+#include "node/core/access/user_record.h"
 #include "node/core/log/catalogue.h"
 #include "node/core/log/checkpoint.h"
 #include "node/core/membership/gossip_message.h"
@@ -49,6 +50,18 @@ Buffer sample_batch(Codec codec) {
     return builder.finish();
 }
 
+ScramVerifier sample_verifier() { return {ScramMechanism::sha256, 4096, Buffer(16), Buffer(32), Buffer(32)}; }
+
+node::User sample_user() {
+    return {PublicKey{1}, 7, {sample_verifier()}, {1, 2, 3}, {{Operation::read, ResourceKind::topic, "a*"}, {Operation::write, ResourceKind::group, "g"}}};
+}
+
+void add_users(const Corpus& corpus) {
+    corpus.add("users", "user", node::encode_user_record({2, 9, sample_user()}));
+    corpus.add("users", "removed", node::encode_user_record({3, 11, std::nullopt}));
+    corpus.add("users", "key_claim", node::encode_key_claim({"user", 9}));
+}
+
 void add_requests(const Corpus& corpus) {
     ProduceRequest plain{"topic", PartitionIndex{1}, Acks::leader, true, as_bytes("k"), as_bytes("v"), 77, {}};
     const RequestBody bodies[] = {HelloRequest{},
@@ -67,7 +80,13 @@ void add_requests(const Corpus& corpus) {
                                   CommitOffsetsRequest{"group", "member", 4, {{"topic", PartitionIndex{1}, Offset{5}}}, true},
                                   ListGroupsRequest{},
                                   DescribeGroupRequest{"group"},
-                                  DeleteGroupRequest{"group"}};
+                                  DeleteGroupRequest{"group"},
+                                  AddUserRequest{"user", "key", {{sample_verifier()}}, {1, 2, 3}},
+                                  AlterUserRequest{"user", ""},
+                                  RemoveUserRequest{"user"},
+                                  ListUsersRequest{"user", "after"},
+                                  AddPermissionRequest{"user", Operation::read, ResourceKind::topic, "a*"},
+                                  RemovePermissionRequest{"user", Operation::manage, ResourceKind::group, "g"}};
     for (const RequestBody& body : bodies) {
         Buffer frame;
         encode_request(12, body, frame);
@@ -95,6 +114,9 @@ void add_responses(const Corpus& corpus) {
         {"list_groups", ListGroupsResponse{{{"group", 1}}}},
         {"describe_group", DescribeGroupResponse{{{"member", {"topic"}, {{"topic", PartitionIndex{1}}}}}, {{"topic", PartitionIndex{1}, Offset{5}}}}},
         {"delete_group", DeleteGroupResponse{}},
+        {"user", UserResponse{node::describe_user("user", sample_user())}},
+        {"list_users", ListUsersResponse{{node::describe_user("user", sample_user())}, true}},
+        {"notes", ClusterHealthResponse{true, {}, {{"kind", "subject", "message"}}}},
         {"error", ErrorResponse{{ErrorCode::damaged, "message"}, Offset{7}, 1u, 1u}}};
     for (const auto& [name, body] : bodies) {
         Buffer frame;
@@ -201,5 +223,6 @@ int main(int argc, char** argv) {
     add_segment(corpus);
     add_peers(corpus);
     add_groups(corpus);
+    add_users(corpus);
     return 0;
 }

@@ -28,6 +28,17 @@ inline const Buffer& headers_map() {
     return map;
 }
 
+inline constexpr std::string_view kPublicKey = "0rJua1Qkhq2<B/W3(.>o4)}X@5=Zv(6:Xg-7!Ty/";
+
+inline ScramVerifier verifier() {
+    return {ScramMechanism::sha256, 16'384, Buffer(16, std::byte{0x5A}), Buffer(32, std::byte{1}), Buffer(32, std::byte{2})};
+}
+
+inline UserInfo user() {
+    return {"press-2", std::string(kPublicKey), true, {4, 1'000'000, 0},
+            {{Operation::read, ResourceKind::group, "alarms"}, {Operation::write, ResourceKind::topic, "plant.*"}}};
+}
+
 inline Named<RequestBody> requests() {
     const PartitionIndex third{3};
     ProduceRequest plain{"plant.line-1", third, Acks::leader, true, as_bytes("press"), as_bytes("21.5"), 1'700'000'000'123, ByteView(headers_map())};
@@ -63,6 +74,16 @@ inline Named<RequestBody> requests() {
         {"list_groups", ListGroupsRequest{}},
         {"describe_group", DescribeGroupRequest{"alarms"}},
         {"delete_group", DeleteGroupRequest{"alarms"}},
+        {"describe_topic, before writing", DescribeTopicRequest{"plant.line-1", Operation::write}},
+        {"add_user", AddUserRequest{"press-2", kPublicKey, {{verifier()}}, {4, 1'000'000, 1ull << 40}}},
+        {"alter_user, a quota", AlterUserRequest{.user = "press-2", .quota = {.bytes_out = 0}}},
+        {"alter_user, removes key and password", AlterUserRequest{"press-2", "", std::vector<ScramVerifier>{}}},
+        {"remove_user", RemoveUserRequest{"press-2"}},
+        {"list_users", ListUsersRequest{}},
+        {"list_users, one", ListUsersRequest{"press-2"}},
+        {"list_users, next page", ListUsersRequest{{}, "press-2"}},
+        {"add_permission", AddPermissionRequest{"press-2", Operation::write, ResourceKind::topic, "plant.*"}},
+        {"remove_permission", RemovePermissionRequest{"press-2", Operation::manage, ResourceKind::group, "alarms"}},
     };
 }
 
@@ -122,6 +143,15 @@ inline Named<SampleResponse> responses() {
         {"error", to(ProduceRequest{}, ErrorResponse{{ErrorCode::unknown_topic, "there is no topic 'x'"}, {}, {}, {}})},
         {"error, damaged", to(FetchRequest{}, ErrorResponse{{ErrorCode::damaged, "quarantined"}, Offset{900}, {}, {}})},
         {"error, unsupported_version", to(FetchRequest{}, ErrorResponse{{ErrorCode::unsupported_version, "version 9"}, {}, 1, 1})},
+        {"hello, with quotas", to(HelloRequest{}, HelloResponse{1, 1, "press-2", "5eed5eed", "sedge 0.2.0", 8'388'608, 4'194'304, 1'000, 2'000})},
+        {"cluster_health, with a note", to(ClusterHealthRequest{}, ClusterHealthResponse{true, {}, {{"no_keys", "press-2", "use keys"}}})},
+        {"add_user", to(AddUserRequest{}, UserResponse{{"press-2"}})},
+        {"alter_user", to(AlterUserRequest{}, UserResponse{user()})},
+        {"remove_user", to(RemoveUserRequest{}, RemoveUserResponse{})},
+        {"list_users", to(ListUsersRequest{}, ListUsersResponse{{{"oven"}, user()}, true})},
+        {"add_permission", to(AddPermissionRequest{}, UserResponse{user()})},
+        {"remove_permission, unchanged", to(RemovePermissionRequest{}, UserResponse{user(), false})},
+        {"error, not_authorized", to(FetchRequest{}, ErrorResponse{{ErrorCode::not_authorized, "user 'oven' may not read topic 't'"}, {}, {}, {}})},
     };
 }
 
