@@ -7,6 +7,8 @@ import tarfile
 import tempfile
 from pathlib import Path
 
+from zmq.utils import z85
+
 import interface
 from harness import Client, Mesh, Nodes, Sedge, wait_until
 from samples import CONTENTS_NAME, WRITER_HOSTS, WRITER_PORT, machine_text_in, read_contents, request
@@ -67,6 +69,22 @@ def write_groups(client):
     request(client, "group_heartbeat", group="archive", member="member-1", topics=["readings"], session_ms=1000)
 
 
+def write_users(node):
+    """A user with every field, one with none, a removed one, and a key that has changed hands."""
+    first_key, second_key = (z85.encode(bytes([number] * 32)).decode() for number in (1, 2))
+    verifier = {"mechanism": "SCRAM-SHA-256", "iterations": 4096, "salt": b"s" * 16}
+    verifier |= {"stored_key": b"a" * 32, "server_key": b"b" * 32}
+    quota = {"connections": 4, "bytes_in": 100_000, "bytes_out": 2**40}
+    with Client(node) as client:
+        request(client, "add_user", user="removed", public_key=first_key)
+        request(client, "remove_user", user="removed")
+        request(client, "add_user", user="bare")
+        request(client, "add_user", user="worker", public_key=second_key, password=[verifier], quota=quota)
+        request(client, "alter_user", user="worker", public_key=first_key)
+        for operation, resource, pattern in (("read", "group", "alarms"), ("manage", "topic", "read*")):
+            request(client, "add_permission", user="worker", operation=operation, resource=resource, pattern=pattern)
+
+
 def fill(mesh):
     """Returns every value that must be readable."""
     first, replicas = mesh.nodes[0], len(mesh.nodes)
@@ -104,13 +122,15 @@ def anonymous(member):
     return member
 
 
-def write_sample(sample, count, kill):
+def write_sample(sample, count, kill, users=False):
     with tempfile.TemporaryDirectory() as scratch:
         nodes = Nodes(scratch)
         try:
             mesh = start_mesh(nodes, count)
+            if users:
+                write_users(mesh.nodes[0])  # first, so that they pass through checkpoints and the cleaner
             values = fill(mesh)
-            contents = read_contents(mesh.nodes[0])
+            contents = read_contents(mesh.nodes[0], users)
             for node in mesh.nodes:
                 wait_until(lambda node=node: not node.metric("sedge_journal_non_lmdb_segments"), "the rewrites end")
             for node in mesh.nodes:
@@ -149,6 +169,8 @@ def main(folder):
         "mesh-killed.tar.xz": lambda path: write_sample(path, 3, kill=True),
         "interface.json": write_interface,
     }
+    if folder.name != "v1":
+        writers["node-with-users.tar.xz"] = lambda path: write_sample(path, 1, kill=True, users=True)
     for name, write in writers.items():
         existed = (folder / name).exists()
         if not existed:

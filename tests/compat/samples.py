@@ -59,8 +59,8 @@ def read_partition(client, topic, partition):
     return {"start": partition["start"], "end": offset, "replicas": sorted(partition["replicas"]), "records": records}
 
 
-def read_contents(node):
-    """Topics, settings, records and groups, in a form that JSON can hold. Bytes become Latin-1 text."""
+def read_contents(node, users=True):
+    """Topics, settings, records, groups and users, in a form that JSON can hold. Bytes become Latin-1 text."""
     with Client(node) as client:
         names = sorted(topic["name"] for topic in request(client, "metadata")["topics"] if topic["name"] != "__groups")
         topics = {}
@@ -75,6 +75,8 @@ def read_contents(node):
             "topics": topics,
             "groups": [[name, sorted(request(client, "describe_group", group=name)["offsets"])] for name in groups],
         }
+        if users:
+            contents["users"] = request(client, "list_users")["users"]
     return json.loads(json.dumps(contents, default=lambda data: data.decode("latin-1")))
 
 

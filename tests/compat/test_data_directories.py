@@ -1,4 +1,4 @@
-"""Data directories of earlier releases open with all their records, offsets, topic settings and groups."""
+"""Data directories of earlier releases open with all their records, offsets, topic settings, groups and users."""
 
 import contextlib
 import socket
@@ -23,6 +23,7 @@ BATCH_ENTRY = 1
 NAMES = ["node-stopped", "node-killed", "mesh-killed"]
 PATHS = [version / f"{name}.tar.xz" for version in VERSIONS for name in NAMES]
 PATHS.append(HERE / "v2" / "node-stopped-without-databases.tar.xz")
+PATHS += [version / "node-with-users.tar.xz" for version in VERSIONS[1:]]
 SAMPLES = [pytest.param(path, id=f"{path.parent.name}/{path.name.split('.')[0]}") for path in PATHS]
 
 
