@@ -111,7 +111,7 @@ void GatePort::hang_up(ConnectionNumber number) {
 void GatePort::on_input_ended(ConnectionNumber number) {
     if (dialer_) {
         const FrameScanner& input = budget_.scanner(number);
-        if (input.is_in_greeting()) {
+        if (input.is_in_greeting() && input.violation().empty()) {
             ++statistics_.hang_ups_in_greeting;
         } else if (input.is_encrypted() && input.frames_begun() == 0) {
             ++statistics_.hang_ups_after_hello;

@@ -183,6 +183,27 @@ TEST_CASE_METHOD(AdmissionWorld, "a dialing socket goes on after its key was ref
     CHECK(dealer->refusal() == DialRefusal::none);
 }
 
+TEST_CASE_METHOD(AdmissionWorld, "a server of another protocol is not taken for a node without keys", "[admission]") {
+    zmq::socket_t raw(remote_context, zmq::socket_type::stream);
+    raw.set(zmq::sockopt::linger, 0);
+    raw.bind("tcp://127.0.0.1:*");
+    const auto dealer =
+        DialingSocket::open(network, context, zmq::socket_type::dealer, options, raw.get(zmq::sockopt::last_endpoint));
+    REQUIRE(dealer);
+    std::set<std::string> connections;
+    REQUIRE(drive(*dealer, [&] {
+        dealer->update();
+        zmq::message_t id;
+        zmq::message_t data;
+        if (receive_frame(raw, id) && receive_frame(raw, data) && connections.insert(id.to_string()).second) {
+            raw.send(id, zmq::send_flags::sndmore);
+            raw.send(zmq::str_buffer("HTTP/1.1 400 Bad Request"));
+        }
+        return connections.size() > 4;
+    }));
+    CHECK(dealer->refusal() == DialRefusal::none);
+}
+
 TEST_CASE_METHOD(AdmissionWorld, "half-open connections give way when the port is full", "[admission]") {
     options.gate.max_connections = 2;
     options.handshake_timeout_ms = 3'600'000;
