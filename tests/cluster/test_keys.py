@@ -1,6 +1,7 @@
 """A node with keys serves only peers that have the right ones, and says why it refuses the others."""
 
 import shutil
+import tempfile
 
 import msgpack
 import pytest
@@ -17,9 +18,12 @@ def mesh(tmp_path_factory):
     folder = tmp_path_factory.mktemp("mesh")
     nodes = Nodes(folder)
     made = Mesh(nodes.make, 3, keys=Keys(folder / "keys"))
-    made.nodes[0].options += ["--ipc-listen", str(folder / "s")]
-    yield made.start()
-    nodes.clean_up()
+    with tempfile.TemporaryDirectory(prefix="sedge-", dir="/tmp") as short:  # a socket's path has 107 bytes at most
+        made.nodes[0].options += ["--ipc-listen", f"{short}/socket"]
+        try:
+            yield made.start()
+        finally:
+            nodes.clean_up()
 
 
 def wait_refused(node, port, reason):
@@ -169,6 +173,7 @@ def test_bad_key_options_name_their_cause_and_no_secret(new_node, keys):
         ({"mesh-secret": keys.folder, "admin-key": public}, "is a directory"),
         ({"mesh-secret": keys.folder / "none", "admin-key": public}, "No such file"),
         ({"mesh-secret": keys.mesh.secret.decode(), "admin-key": public}, "not the key"),
+        ({"mesh-secret": f'"{keys.mesh.secret.decode()}"\n', "admin-key": public}, "not the key"),
         ({"mesh-secret": text, "admin-key": public}, "not the key"),
         ({"mesh-secret": secret}, "add --admin-key"),
         ({"admin-key": public}, "add --mesh-secret"),

@@ -3,6 +3,7 @@
 #include <sys/stat.h>
 #include <zmq.h>
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <cstdio>
@@ -24,6 +25,9 @@ struct KeyFile {
 // Z85 has '/' and '.' too, so only the usual ending tells a path of 40 characters from a key.
 bool may_hold_key(std::string_view path) {
     if (path.ends_with(".key") || path.ends_with(".key_secret")) return false;
+    constexpr std::string_view kSurroundings = " \t\r\n\"'";
+    path.remove_prefix(std::min(path.find_first_not_of(kSurroundings), path.size()));
+    path = path.substr(0, path.find_last_not_of(kSurroundings) + 1);
     return key_from_z85(path).has_value() || path.find("secret-key") != std::string_view::npos;
 }
 
