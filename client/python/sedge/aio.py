@@ -7,7 +7,7 @@ A cancelled commit() or admin request may still take effect; a cancelled seek() 
 from __future__ import annotations
 
 import math
-from collections.abc import AsyncIterator, Mapping
+from collections.abc import AsyncIterator
 from types import TracebackType
 
 from ._admin.operations import AdminOperations
@@ -16,7 +16,7 @@ from ._consuming.base import DEFAULT_MAX_RECORDS, ConsumerBase, Pair
 from ._producing.base import MUST_WAIT, ProducerBase
 from ._producing.futures import AsyncDeliveryFuture
 from ._producing.record_parts import Headers
-from .records import Delivery, Record, Start, TopicPartition
+from .records import ByPartition, Delivery, Record, Start
 
 __all__ = ["Admin", "AsyncDeliveryFuture", "Consumer", "Producer"]
 
@@ -133,7 +133,7 @@ class Consumer(ConsumerBase):
         """See sedge.Consumer.poll."""
         return await self._poll(timeout, max_records)
 
-    async def commit(self, offsets: Mapping[TopicPartition, int] | None = None) -> None:
+    async def commit(self, offsets: ByPartition[int] | None = None) -> None:
         """See sedge.Consumer.commit."""
         await self._commit(offsets)
 

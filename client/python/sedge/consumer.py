@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator
 
 from ._arguments import check_seconds
 from ._consuming.base import DEFAULT_MAX_RECORDS, ConsumerBase, Pair
 from ._runtime.waiting import BlockingWaiter, run_blocking
-from .records import Record, Start, TopicPartition
+from .records import ByPartition, Record, Start
 
 
 class Consumer(ConsumerBase):
@@ -55,7 +55,7 @@ class Consumer(ConsumerBase):
         """Returns the records that have arrived, or waits for up to `timeout` seconds. Empty if there are none."""
         return run_blocking(self._poll(timeout, max_records))
 
-    def commit(self, offsets: Mapping[TopicPartition, int] | None = None) -> None:
+    def commit(self, offsets: ByPartition[int] | None = None) -> None:
         """Commits all records returned so far, or the given offsets, each of which names the next record to read.
 
         UnknownMemberError and NotAssignedError mean that another member has taken over, and gets these records again.

@@ -1,7 +1,8 @@
 """The values that producers and consumers return."""
 
+from collections.abc import Mapping
 from datetime import datetime
-from typing import Any, Literal, NamedTuple
+from typing import Any, Literal, NamedTuple, TypeVar
 
 Start = Literal["beginning", "end"] | int | datetime
 """A place in a partition. An int is an offset or, if negative, that many records before the end."""
@@ -13,6 +14,11 @@ class TopicPartition(NamedTuple):
 
     def __str__(self) -> str:
         return f"partition {self.partition} of topic {self.topic!r}"
+
+
+T = TypeVar("T")
+ByPartition = Mapping[TopicPartition, T] | Mapping[tuple[str, int], T]
+"""A dict whose keys are (topic, partition) pairs."""
 
 
 class Record(NamedTuple):

@@ -11,7 +11,7 @@ from .._net.router import Attempts
 from .._wire import limits
 from ..descriptions import ClusterHealth, ClusterInfo, GroupInfo, GroupSummary, RecoveredPartition, TopicInfo, UserInfo
 from ..errors import TopicExistsError, UnknownGroupError, UnknownTopicError, UnknownUserError
-from ..records import Start, TopicPartition
+from ..records import ByPartition, Start, TopicPartition
 from .base import AdminBase
 from .decoding import decode_cluster, decode_group, decode_health, decode_recovered, decode_topic, decode_user
 from .passwords import derive_verifiers
@@ -85,7 +85,7 @@ class AdminOperations(AdminBase):
     async def describe_group(self, group: str) -> GroupInfo:
         return decode_group(group, await self._call("describe_group", {"group": check_group(group)}))
 
-    async def seek_group(self, group: str, offsets: Mapping[TopicPartition, Start]) -> None:
+    async def seek_group(self, group: str, offsets: ByPartition[Start]) -> None:
         """Sets the committed offsets of a group that has no members."""
         check_group(group)
         if not isinstance(offsets, Mapping):

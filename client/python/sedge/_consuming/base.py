@@ -12,7 +12,7 @@ from .._runtime.promise import Job
 from .._wire import limits
 from .._wire.messages import restate
 from ..errors import ClosedError, NotAssignedError, SedgeError
-from ..records import Gap, Record, Start, TopicPartition
+from ..records import ByPartition, Gap, Record, Start, TopicPartition
 from .fetcher import Fetcher
 from .handout import Deserializer, Handout
 from .inbox import Inbox
@@ -35,7 +35,7 @@ class ConsumerBase(Client):
         *,
         group: str | None = None,
         start: Start = "beginning",
-        partitions: Iterable[Pair] | Mapping[TopicPartition, Start] = (),
+        partitions: Iterable[Pair] | ByPartition[Start] = (),
         auto_commit: bool = True,
         commit_every_ms: int = 5_000,
         session_ms: int = 10_000,
@@ -243,7 +243,7 @@ class ConsumerBase(Client):
         chosen = [self._progress_of(each) for each in partitions or self._fetcher.assigned]
         await self._make_change(self._service.set_paused(chosen, is_paused))
 
-    async def _commit(self, offsets: Mapping[TopicPartition, int] | None) -> None:
+    async def _commit(self, offsets: ByPartition[int] | None) -> None:
         if self._member is None:
             raise RuntimeError("only a consumer with group= can commit; without one, save positions() yourself")
         await self._start()
@@ -284,7 +284,7 @@ def _check_topics(topics: str | Iterable[str]) -> list[str]:
 
 
 def _check_partitions(
-    partitions: Iterable[Pair] | Mapping[TopicPartition, Start],
+    partitions: Iterable[Pair] | ByPartition[Start],
 ) -> dict[TopicPartition, Start | None]:
     if isinstance(partitions, Mapping):
         return {check_partition(pair): check_start("a partition's start", start) for pair, start in partitions.items()}
