@@ -5,9 +5,9 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 import sedge
 
-from harness import Sedge
+from harness import Sedge, wait_until
 from harness.keys import Keys
-from support import PATIENCE_S, take
+from support import PATIENCE_S, numbers, take, values
 
 
 def files(keys):
@@ -104,6 +104,30 @@ def test_refused_keys_are_explained_long_before_the_timeout(node, new_node, keys
 
     with ThreadPoolExecutor(len(cases)) as pool:
         list(pool.map(check, *zip(*cases, strict=True), timeout=PATIENCE_S))
+
+
+def test_a_connection_quota_is_named(node, admin, name, user):
+    admin.alter_user(name, max_connections=1)
+    with sedge.Admin(node.address, **user) as first, sedge.Admin(node.address, timeout=0.3, **user) as second:
+        first.list_topics()
+
+        def refusal():
+            with pytest.raises(sedge.UnreachableError) as caught:
+                second.list_topics()
+            return "quota" in str(caught.value)
+
+        wait_until(refusal, "the second client names the quota")
+
+
+def test_a_byte_quota_slows_records_but_does_not_fail_them(node, admin, topic, user):
+    admin.alter_user(topic, max_bytes_in=100_000, max_bytes_out=200_000)
+    admin.add_permission(topic, "manage", topic=topic)
+    sent = [value.ljust(1000) for value in numbers(300)]
+    with sedge.Producer(node.address, delivery_timeout_ms=500, **user) as producer:
+        for value in sent:
+            producer.send(topic, value)
+    with sedge.Consumer(node.address, topic, **user) as consumer:
+        assert values(take(consumer, len(sent))) == sent
 
 
 def test_key_files_from_the_command_line(node, keys, name, tmp_path):
