@@ -119,13 +119,25 @@ def test_a_slow_handler_stays_while_a_stopped_member_is_removed(node, admin, wid
             stopped.kill()
 
 
-def test_a_group_waits_for_its_topic_and_follows_a_new_one(node, admin, name):
-    with sedge.Consumer(node.address, name, group=name) as consumer:
+def test_a_group_waits_for_its_topic_and_reads_each_new_one_from_its_beginning(node, admin, name):
+    with sedge.Consumer(node.address, name, group=name, start="end") as consumer:
         for generation in (b"first", b"second"):
             admin.create_topic(name)
             fill(node.address, name, [generation] * 2)
             assert values(take(consumer, 2)) == [generation] * 2
             admin.delete_topic(name)
+
+
+def test_a_member_continues_after_a_node_briefly_did_not_know_its_topic(node, proxy, topic):
+    fill(node.address, topic, numbers(1))
+    with sedge.Consumer(proxy.address, topic, group=topic) as consumer:
+        take(consumer, 1)
+        errors = ["unknown_topic"]
+        proxy.on_request = lambda api, _: errors.pop() if api == "fetch" and errors else None
+        fill(node.address, topic, numbers(1))
+        wait_until(lambda: not errors, "a fetch is rejected")
+        fill(node.address, topic, numbers(1))
+        assert [each.offset for each in take(consumer, 2)] == [1, 2]
 
 
 def test_a_log_that_lost_its_end_is_noticed(new_node, tmp_path):

@@ -4,13 +4,14 @@ import asyncio
 import functools
 import math
 from collections.abc import Callable
+from datetime import datetime
 from time import monotonic
 
 from .._net.router import Router
 from .._runtime.pacing import Backoff, Signal, log, spawn
 from .._wire.batches import split_batches
 from .._wire.messages import Response
-from ..errors import RetriableError, SedgeError, UnknownTopicError
+from ..errors import DamagedError, OffsetOutOfRangeError, RetriableError, SedgeError, UnknownTopicError
 from ..records import Start, TopicPartition
 from .inbox import Inbox
 from .offsets import resolve_start
@@ -36,6 +37,7 @@ class Fetcher:
     def __init__(self, router: Router, inbox: Inbox, fetch_bytes: int, start: Start, is_in_group: bool) -> None:
         self.assigned: dict[TopicPartition, Progress] = {}
         """Replaced and never changed, so that any thread can read it."""
+        self.topic_ids_at_join: dict[str, bytes] = {}
         self.on_start_found: Callable[[Progress], None] = lambda _: None
         self._router, self._inbox, self._fetch_bytes, self._start = router, inbox, fetch_bytes, start
         self._is_in_group = is_in_group
@@ -93,12 +95,25 @@ class Fetcher:
         while True:
             try:
                 async with self._waiting_fetches:
-                    return await resolve_start(self._router, partition, self._start)
+                    return await self._resolve_start(partition)
             except (RetriableError, UnknownTopicError) as error:
                 if isinstance(error, UnknownTopicError) and not self._is_in_group:
                     raise
                 self.on_trouble(partition, error, monotonic() - began)
                 await backoff.pause(error)
+
+    async def _resolve_start(self, partition: TopicPartition) -> int:
+        offset = await resolve_start(self._router, partition, self._start)
+        if not self._is_in_group or self._start == "beginning" or isinstance(self._start, datetime):
+            return offset
+        try:
+            topic_id = (await self._request(partition, offset, 1, 0)).topic_id
+        except (DamagedError, OffsetOutOfRangeError):
+            return offset  # the reader reports it
+        if topic_id == self.topic_ids_at_join.get(partition.topic):
+            return offset
+        # All records of this topic are newer than the consumer, so "end" must not skip them.
+        return await resolve_start(self._router, partition, "beginning")
 
     async def fetch(self, partition: TopicPartition, offset: int, is_caught_up: bool) -> Fetched:
         async with self._waiting_fetches if is_caught_up else self._backlog_fetches:

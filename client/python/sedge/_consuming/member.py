@@ -1,7 +1,6 @@
 """A consumer's membership in a group: it applies assignments to the fetcher, and commits."""
 
 import asyncio
-import contextlib
 import math
 from collections.abc import Callable
 from dataclasses import dataclass
@@ -45,13 +44,12 @@ class Member:
 
     async def join(self) -> None:
         if not self._tasks:
+            await asyncio.gather(*map(self._note_topic_id, self._options.topics))
             self._tasks = [spawn(self.session.keep_alive()), spawn(self._commit_regularly())]
         await self.session.wait_until_joined(self._router.timeout)
         await self.apply(self.session.offered)
         await self._fetcher.wait_for_starts(self._router.timeout)
         await self._commit_quietly(self._select_starts, self.session.patience)
-        for topic in sorted(set(self._options.topics) - {each.topic for each in self._fetcher.assigned}):
-            spawn(self._warn_if_missing(topic))
 
     async def leave(self) -> None:
         if self._tasks:
@@ -101,12 +99,14 @@ class Member:
         except SedgeError:
             return True  # the reader still compares epochs, whereas starting at "end" could skip records
 
-    async def _warn_if_missing(self, topic: str) -> None:
-        with contextlib.suppress(SedgeError):
-            try:
-                await self._router.call("describe_topic", {"topic": topic}, expects_topic=True)
-            except UnknownTopicError:
-                log.warning("topic %r does not exist; group %r reads it once it does", topic, self._options.name)
+    async def _note_topic_id(self, topic: str) -> None:
+        try:
+            fields = {"topic": topic, "operation": "read"}
+            response = await self._router.call("describe_topic", fields, expects_topic=True)
+        except UnknownTopicError:
+            log.warning("topic %r does not exist; group %r reads it once it does", topic, self._options.name)
+        else:
+            self._fetcher.topic_ids_at_join[topic] = decode_topic(response.fields.child("topic")).id
 
     def _on_start_found(self, progress: Progress) -> None:
         assert progress.cursor is not None
