@@ -136,6 +136,28 @@ def test_an_iterator_survives_a_timeout_and_ends_with_close(node, topic):
     run(main)
 
 
+def test_a_cancelled_on_assign_is_called_again(node, topic):
+    fill(node.address, topic, numbers(1))
+
+    async def main():
+        calls, is_called = [], asyncio.Event()
+
+        async def on_assign(partitions):
+            calls.append(partitions)
+            if not is_called.is_set():
+                is_called.set()
+                await asyncio.Event().wait()
+
+        async with aio.Consumer(node.address, topic, group=topic, on_assign=on_assign) as consumer:
+            reading = asyncio.create_task(consumer.poll())
+            await is_called.wait()
+            assert await cancel_after(reading, 0) is None
+            assert len(await consumer.poll()) == 1
+        assert calls == [[(topic, 0)]] * 2
+
+    run(main)
+
+
 def test_two_tasks_cannot_read_at_once(node, topic):
     async def main():
         async with aio.Consumer(node.address, topic) as consumer:

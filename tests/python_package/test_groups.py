@@ -43,6 +43,38 @@ def test_the_record_in_hand_is_not_committed(node, admin, topic):
     assert admin.describe_group(topic).members == ()
 
 
+@pytest.mark.parametrize(
+    "read", [lambda consumer: consumer.poll(PATIENCE_S, 1000), next, lambda consumer: take(consumer, 1)]
+)
+def test_an_interrupted_read_hands_out_nothing(node, admin, topic, read):
+    fill(node.address, topic, numbers(700))
+    interrupts, seen = {b"0", b"650"}, []
+
+    def deserialize(value):
+        if value in interrupts:
+            interrupts.remove(value)
+            raise KeyboardInterrupt
+        return value
+
+    with sedge.Consumer(node.address, topic, group=topic, value_deserializer=deserialize) as consumer:
+        while len(seen) < 700:
+            try:
+                result = read(consumer)
+                seen += result if isinstance(result, list) else [result]
+            except KeyboardInterrupt:
+                consumer.commit()
+                assert committed(admin, topic) == {0: len(seen)}
+    assert values(seen) == numbers(700) and not interrupts
+
+
+def test_a_failed_record_can_be_retried_with_seek(node, topic):
+    fill(node.address, topic, numbers(3))
+    with sedge.Consumer(node.address, topic, group=topic) as consumer:
+        failed = take(consumer, 2)[-1]
+        consumer.seek(failed.topic, failed.partition, failed.offset)
+        assert values(take(consumer, 2)) == numbers(2, 1)
+
+
 def test_manual_commits(node, admin, topic):
     fill(node.address, topic, numbers(10))
     with sedge.Consumer(node.address, topic, group=topic, auto_commit=False, commit_every_ms=1) as consumer:

@@ -11,7 +11,7 @@ from collections.abc import AsyncIterator
 from types import TracebackType
 
 from ._admin.operations import AdminOperations
-from ._arguments import check_seconds
+from ._arguments import check_int, check_seconds
 from ._consuming.base import DEFAULT_MAX_RECORDS, ConsumerBase, Pair
 from ._producing.base import MUST_WAIT, ProducerBase
 from ._producing.futures import AsyncDeliveryFuture
@@ -111,9 +111,10 @@ class Consumer(ConsumerBase):
             if not is_readable or (following := await self._next_cursor(math.inf)) is None:
                 raise StopAsyncIteration
             cursor, index = following, following.handed
+        if self._handout.deserializes:
+            return self._handout.deserialize_next(cursor)
         cursor.handed = index + 1
-        record = cursor.records[index]
-        return self._handout.deserialize(record) if self._handout.deserializes else record
+        return cursor.records[index]
 
     async def records(self, timeout: float | None = None) -> AsyncIterator[Record]:
         """Yields records until none has arrived for `timeout` seconds, or until the consumer is closed."""
@@ -125,13 +126,17 @@ class Consumer(ConsumerBase):
                 return
             records = cursor.records
             while (index := cursor.handed) < cursor.limit:
-                cursor.handed = index + 1
-                yield handout.deserialize(records[index]) if handout.deserializes else records[index]
+                if handout.deserializes:
+                    yield handout.deserialize_next(cursor)
+                else:
+                    cursor.handed = index + 1
+                    yield records[index]
                 cursor.finished = cursor.handed
 
     async def poll(self, timeout: float | None = None, max_records: int = DEFAULT_MAX_RECORDS) -> list[Record]:
         """See sedge.Consumer.poll."""
-        return await self._poll(timeout, max_records)
+        check_int("max_records", max_records, 1)
+        return self._take(await self._next_cursor(check_seconds("timeout", timeout)), max_records)
 
     async def commit(self, offsets: ByPartition[int] | None = None) -> None:
         """See sedge.Consumer.commit."""

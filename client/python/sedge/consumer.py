@@ -5,7 +5,7 @@ from __future__ import annotations
 import math
 from collections.abc import Iterator
 
-from ._arguments import check_seconds
+from ._arguments import check_int, check_seconds
 from ._consuming.base import DEFAULT_MAX_RECORDS, ConsumerBase, Pair
 from ._runtime.waiting import BlockingWaiter, run_blocking
 from .records import ByPartition, Record, Start
@@ -18,8 +18,9 @@ class Consumer(ConsumerBase):
             for record in consumer:
                 print(record.key, record.value)
 
-    A record counts as finished, and can be committed, once the application asks for the next one or calls commit().
-    The record in hand when a loop ends by `break` or by an exception is therefore delivered to the group again.
+    A record counts as finished, and can be committed, once the application reads again or calls commit(). If a loop
+    ends by `break` or by an exception and the consumer is then closed, the group gets the record in hand again. A new
+    loop over the same consumer continues after that record, unless seek() goes back to it.
     """
 
     _waiter_type = BlockingWaiter
@@ -35,7 +36,9 @@ class Consumer(ConsumerBase):
         return self.records()
 
     def __next__(self) -> Record:
-        return next(self.records())
+        for record in self.poll(None, 1):
+            return record
+        raise StopIteration
 
     def records(self, timeout: float | None = None) -> Iterator[Record]:
         """Yields records until none has arrived for `timeout` seconds, or until the consumer is closed."""
@@ -47,13 +50,17 @@ class Consumer(ConsumerBase):
                 return
             records = cursor.records
             while (index := cursor.handed) < cursor.limit:
-                cursor.handed = index + 1
-                yield handout.deserialize(records[index]) if handout.deserializes else records[index]
+                if handout.deserializes:
+                    yield handout.deserialize_next(cursor)
+                else:
+                    cursor.handed = index + 1
+                    yield records[index]
                 cursor.finished = cursor.handed
 
     def poll(self, timeout: float | None = None, max_records: int = DEFAULT_MAX_RECORDS) -> list[Record]:
         """Returns the records that have arrived, or waits for up to `timeout` seconds. Empty if there are none."""
-        return run_blocking(self._poll(timeout, max_records))
+        check_int("max_records", max_records, 1)
+        return self._take(run_blocking(self._next_cursor(check_seconds("timeout", timeout))), max_records)
 
     def commit(self, offsets: ByPartition[int] | None = None) -> None:
         """Commits all records returned so far, or the given offsets, each of which names the next record to read.

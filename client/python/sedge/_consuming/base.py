@@ -1,17 +1,18 @@
 """The consumer on the application's side."""
 
+import asyncio
 import math
 from collections.abc import Callable, Coroutine, Iterable, Mapping
 from time import monotonic
 from typing import Any
 
-from .._arguments import check_callables, check_group, check_int, check_seconds, check_topic, wrong_type
+from .._arguments import check_callables, check_group, check_int, check_topic, wrong_type
 from .._net.keys import KeyPath
 from .._runtime.client import DEFAULT_NODES, DEFAULT_TIMEOUT_S, Client, Nodes
 from .._runtime.promise import Job
 from .._wire import limits
 from .._wire.messages import restate
-from ..errors import ClosedError, NotAssignedError, SedgeError
+from ..errors import ClosedError, DeserializationError, NotAssignedError, SedgeError
 from ..records import ByPartition, Gap, Record, Start, TopicPartition
 from .fetcher import Fetcher
 from .handout import Deserializer, Handout
@@ -134,10 +135,16 @@ class ConsumerBase(Client):
         self._begin_start()
         await self._finish_change()
 
-    async def _poll(self, timeout: float | None, max_records: int) -> list[Record]:
-        check_int("max_records", max_records, 1)
-        cursor = await self._next_cursor(check_seconds("timeout", timeout))
-        return [] if cursor is None else self._handout.take(cursor, max_records)
+    def _take(self, cursor: Cursor | None, max_records: int) -> list[Record]:
+        try:
+            return [] if cursor is None else self._handout.take(cursor, max_records)
+        except DeserializationError:
+            raise
+        except BaseException:  # such as KeyboardInterrupt: the application never gets what was taken so far
+            rewound = self._handout.take_back(self._fetcher.assigned.values())
+            if self._io.is_open:
+                self._begin_change(self._service.fetch_again(rewound))
+            raise
 
     async def _next_cursor(self, timeout: float) -> Cursor | None:
         """Marks the handed records as finished, and waits for more. None after the timeout, or after close()."""
@@ -191,7 +198,11 @@ class ConsumerBase(Client):
         previous, self._announced = self._announced, self._fetcher.assigned
         added = [each for each, progress in self._announced.items() if previous.get(each) is not progress]
         if added and self._on_assign is not None:
-            await self._waiter.call_back(self._on_assign, sorted(added))
+            try:
+                await self._waiter.call_back(self._on_assign, sorted(added))
+            except (asyncio.CancelledError, KeyboardInterrupt):
+                self._announced = previous  # the next read calls it again
+                raise
 
     async def _follow_group(self, member: Member) -> None:
         session = member.session

@@ -1,13 +1,13 @@
 """Hands fetched records to the application, and records which of them it has finished. Never waits."""
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from typing import Any
 
 from .._wire.batches import Batch, decode_records
 from ..errors import CorruptBatchError, DeserializationError, SedgeError
 from ..records import Gap, Record
 from .inbox import Inbox
-from .progress import Cursor, Position
+from .progress import Cursor, Position, Progress
 
 Deserializer = Callable[[bytes], Any]
 
@@ -53,22 +53,34 @@ class Handout:
         source: Cursor | None = cursor
         while source is not None:
             records = source.records[source.handed : source.handed + max_records - len(taken)]
-            if not self.deserializes:
+            if self.deserializes:
+                for _ in records:
+                    try:
+                        taken.append(self.deserialize_next(source, skips_failure=not taken))
+                    except DeserializationError:
+                        if taken:
+                            return taken
+                        raise
+            else:
                 taken += records
                 source.handed += len(records)
-            for record in records if self.deserializes else ():
-                try:
-                    taken.append(self.deserialize(record))
-                except DeserializationError:
-                    if taken:
-                        return taken
-                    source.handed += 1
-                    raise
-                source.handed += 1
             source = self.next_cursor() if len(taken) < max_records else None
         return taken
 
-    def deserialize(self, record: Record) -> Record:
+    def take_back(self, assigned: Iterable[Progress]) -> list[Progress]:
+        """Undoes an interrupted take(). Returns the partitions that have to be fetched again."""
+        rewound = []
+        for progress in assigned:
+            cursor = progress.cursor
+            if cursor is not None and cursor.handed_position() != cursor.finished_position():
+                cursor.release_records()
+                progress.cursor = Cursor.at(cursor.finished_position())
+                rewound.append(progress)
+        return rewound
+
+    def deserialize_next(self, cursor: Cursor, skips_failure: bool = True) -> Record:
+        """Hands out one record. KeyboardInterrupt in a deserializer leaves it for the next read."""
+        record = cursor.records[cursor.handed]
         topic, partition, offset, key, value, headers, timestamp_ms = record
         try:
             if self._key is not None and key is not None:
@@ -79,8 +91,12 @@ class Handout:
             place = f"offset {offset} in partition {partition} of topic {topic!r}"
             error = DeserializationError(f"cannot deserialize the record at {place}: {cause}")
             error.topic, error.partition, error.record = topic, partition, record
+            if skips_failure:
+                cursor.handed += 1
             raise error from cause
-        return Record(topic, partition, offset, key, value, headers, timestamp_ms)
+        record = Record(topic, partition, offset, key, value, headers, timestamp_ms)
+        cursor.handed += 1
+        return record
 
     def _open_next_piece(self) -> bool:
         inbox = self._inbox

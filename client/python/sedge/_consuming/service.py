@@ -46,6 +46,10 @@ class ConsumerService:
         progress.cursor, progress.topic_id = Cursor.at(Position(offset)), b""
         self._fetcher.restart(progress)
 
+    async def fetch_again(self, partitions: list[Progress]) -> None:
+        for progress in partitions:
+            self._fetcher.restart(progress)
+
     async def set_paused(self, partitions: list[Progress], is_paused: bool) -> None:
         for progress in partitions:
             if progress.is_paused != is_paused:
