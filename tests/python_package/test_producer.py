@@ -1,5 +1,6 @@
 """The blocking producer against one node, directly and through a proxy that loses and rejects requests."""
 
+import functools
 import itertools
 import random
 import threading
@@ -209,6 +210,22 @@ def test_a_topic_that_is_created_anew_takes_further_records(node, admin, topic):
         admin.create_topic(topic, partitions=2)
         assert producer.send(topic, b"new").result().offset == 0
         assert producer.send(topic, b"new", partition=1).result().partition == 1
+
+
+def test_a_callback_can_resend_records_that_a_lowered_limit_rejected(node, admin, topic):
+    def resend_if_failed(value, future):
+        if isinstance(future.exception(), sedge.RecordTooLargeError):
+            producer.send(topic, value)
+
+    sent = [value.ljust(100) for value in numbers(50)]
+    with sedge.Producer(node.address, linger_ms=HOUR_MS, delivery_timeout_ms=2 * HOUR_MS) as producer:
+        futures = [producer.send(topic, value) for value in sent]
+        for value, future in zip(sent, futures, strict=True):
+            future.add_done_callback(functools.partial(resend_if_failed, value))
+        admin.alter_topic(topic, {"max_batch_bytes": "1KB"})
+        producer.flush()
+    assert all(each.exception() for each in futures)
+    assert values(read_all(node.address, topic)) == sent
 
 
 def test_a_callback_may_send_but_not_wait(node, topic, caplog):

@@ -156,13 +156,9 @@ class Accumulator(Generic[FutureT]):
             queues = [self._queues.setdefault(each, PartitionQueue(each)) for each in partitions]
             self._topics[info.name] = TopicQueues(info, queues, self._options.batch_bytes)
 
-    def forget_topic(self, topic: str, older_than: float = 0.0) -> bool:
-        """Makes the next append() ask for a new description, if the known one has that age in seconds."""
+    def description_age(self, topic: str) -> float:
         queues = self._topics.get(topic)
-        is_outdated = queues is not None and monotonic() >= queues.described_at + older_than
-        if is_outdated:
-            self._topics.pop(topic, None)
-        return is_outdated
+        return math.inf if queues is None else monotonic() - queues.described_at
 
     def disable(self) -> None:
         self._topics = {}

@@ -107,9 +107,9 @@ class ProducerBase(Client, Generic[FutureT]):
             except BufferFull as full:
                 space_freed = full.space_freed
             except (RecordTooLargeError, UnknownPartitionError):
-                if not self._accumulator.forget_topic(topic, older_than=_DESCRIBE_AGAIN_AFTER_S):
+                if self._accumulator.description_age(topic) < _DESCRIBE_AGAIN_AFTER_S or self._io.would_deadlock():
                     raise
-                continue
+                space_freed = None
             if space_freed is None:
                 await self._run(self._service.describe(check_topic(topic)))
             elif monotonic() >= deadline or not await self._waiter.wait(space_freed, deadline - monotonic()):

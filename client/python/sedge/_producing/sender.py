@@ -12,6 +12,7 @@ These rules make retries safe:
 import asyncio
 import math
 from collections import deque
+from collections.abc import Awaitable, Callable
 from time import monotonic
 from typing import Any
 
@@ -48,12 +49,13 @@ class PartitionSender:
         queue: PartitionQueue,
         options: ProducerOptions,
         producer_id: int,
+        describe_again: Callable[[str], Awaitable[None]],
     ) -> None:
         """`producer_id` is 0 without idempotence."""
         self.last_error: SedgeError | None = None
         self._router, self._source, self._queue, self._options = router, source, queue, options
         self._partition = queue.partition
-        self._producer_id = producer_id
+        self._producer_id, self._describe_again = producer_id, describe_again
         self._window = limits.BATCHES_IN_FLIGHT if producer_id else 1
         self._epoch = self._next_sequence = self._next_number = 0
         self._unacknowledged: deque[OutgoingBatch] = deque()
@@ -167,7 +169,7 @@ class PartitionSender:
         self.last_error = error
         self._source.avoid(self._queue, _AVOID_AFTER_FAILURE_S)
         if not is_about_all:
-            self._on_rejected(error)
+            await self._on_rejected(error)
         elif not isinstance(error, RetriableError):
             self._give_up_older_than(math.inf, error)
         overdue = TimedOutError(f"not acknowledged within {self._options.delivery_timeout:g} s: {error}")
@@ -175,12 +177,12 @@ class PartitionSender:
         if (oldest := self._oldest()) and (isinstance(error, RetriableError) or self._unacknowledged):
             await self._backoff.pause(error, at_most=oldest.deadline - monotonic())
 
-    def _on_rejected(self, error: SedgeError) -> None:
+    async def _on_rejected(self, error: SedgeError) -> None:
         oldest = self._unacknowledged[0]
         is_topic_new = isinstance(error, UnknownTopicError) and monotonic() < oldest.first_sent_at + NEW_TOPIC_GRACE_S
         if isinstance(error, RetriableError) or is_topic_new:
             return
-        self._source.forget_topic(self._partition.topic)  # it may have been altered, or created anew
+        await self._describe_again(self._partition.topic)  # it may have been altered, or created anew
         if isinstance(error, OutOfOrderSequenceError) or (
             isinstance(error, UnknownProducerError) and not oldest.maybe_stored
         ):

@@ -1,5 +1,6 @@
 """The producer on its I/O thread."""
 
+import contextlib
 import secrets
 from time import monotonic
 from typing import Generic
@@ -8,7 +9,7 @@ from .._admin.decoding import decode_topic
 from .._net.router import Router
 from .._runtime.io_thread import IoThread
 from .._runtime.pacing import Signal
-from ..errors import ClosedError, TimedOutError
+from ..errors import ClosedError, SedgeError, TimedOutError
 from ..records import TopicPartition
 from .accumulator import Accumulator
 from .batch import OutgoingBatch
@@ -17,6 +18,8 @@ from .futures import FutureT
 from .options import ProducerOptions
 from .queues import PartitionQueue
 from .sender import PartitionSender
+
+_DESCRIBE_AGAIN_S = 2.0
 
 
 class ProducerService(Generic[FutureT]):
@@ -29,6 +32,12 @@ class ProducerService(Generic[FutureT]):
     async def describe(self, topic: str) -> None:
         response = await self._router.call("describe_topic", {"topic": topic, "operation": "write"}, expects_topic=True)
         self.accumulator.learn_topic(decode_topic(response.fields.child("topic")))
+
+    async def _describe_again(self, topic: str) -> None:
+        """The old description stays in use meanwhile, and if this fails."""
+        with contextlib.suppress(SedgeError):
+            response = await self._router.call("describe_topic", {"topic": topic}, timeout=_DESCRIBE_AGAIN_S)
+            self.accumulator.learn_topic(decode_topic(response.fields.child("topic")))
 
     async def flush(self, timeout: float) -> None:
         """Waits for the records accepted until now, and for their callbacks."""
@@ -64,6 +73,8 @@ class ProducerService(Generic[FutureT]):
 
     def _wake(self, queue: PartitionQueue) -> None:
         if queue.partition not in self._senders:
-            sender = PartitionSender(self._router, self.accumulator, queue, self._options, self._producer_id)
+            sender = PartitionSender(
+                self._router, self.accumulator, queue, self._options, self._producer_id, self._describe_again
+            )
             self._senders[queue.partition] = sender
         self._senders[queue.partition].wake()
