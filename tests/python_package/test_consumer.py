@@ -1,5 +1,6 @@
 """The blocking consumer without a group, against one node."""
 
+import collections
 import itertools
 import threading
 from concurrent.futures import ThreadPoolExecutor
@@ -145,6 +146,20 @@ def test_records_that_retention_removed_are_reported_as_a_gap(new_node):
     with sedge.Consumer(node.address, "t", start=2, on_gap=gaps.append) as consumer:
         assert next(consumer).offset == 5
     assert [each[:4] for each in gaps] == [("t", 0, 2, 5)]
+
+
+def test_the_buffer_stays_bounded_when_many_idle_partitions_get_records(node, admin, proxy, name):
+    partitions, fetches = 50, collections.Counter()
+    admin.create_topic(name, partitions)
+    proxy.on_request = lambda api, fields: fetches.update([fields["max_wait_ms"] > 0] if api == "fetch" else [])
+    with sedge.Consumer(proxy.address, name, buffer_bytes=100_000, fetch_bytes=50_000, timeout=PATIENCE_S) as consumer:
+        wait_until(lambda: fetches[True] >= partitions, "the fetches wait for records")
+        with sedge.Producer(node.address) as producer:
+            for partition in range(partitions):
+                producer.send(name, bytes(50_000), partition=partition)
+        for _ in range(partitions):
+            take(consumer, 1)
+            assert consumer._inbox._queued_bytes() < 300_000
 
 
 def test_more_partitions_than_open_fetches(node, admin, name):

@@ -42,7 +42,7 @@ class Fetcher:
         self._router, self._inbox, self._fetch_bytes, self._start = router, inbox, fetch_bytes, start
         self._is_in_group = is_in_group
         self._readers: dict[Progress, asyncio.Task[None]] = {}
-        self._backlog_fetches = asyncio.Semaphore(_BACKLOG_FETCHES)
+        self._backlog_fetches = asyncio.Semaphore(max(1, min(inbox.capacity_bytes // fetch_bytes, _BACKLOG_FETCHES)))
         self._waiting_fetches = asyncio.Semaphore(_WAITING_FETCHES)
         self._start_found = Signal()
         self._warned_at = -math.inf
@@ -116,10 +116,16 @@ class Fetcher:
         return await resolve_start(self._router, partition, "beginning")
 
     async def fetch(self, partition: TopicPartition, offset: int, is_caught_up: bool) -> Fetched:
-        async with self._waiting_fetches if is_caught_up else self._backlog_fetches:
+        if is_caught_up:
+            async with self._waiting_fetches:
+                await self._inbox.wait_for_space()
+                fetched = await self._request(partition, offset, self._fetch_bytes, _MAX_WAIT_MS)
+            if not (fetched.batches and self._inbox.is_full):
+                return fetched
+            # Many waiting fetches can return at once. Those that find no space are repeated as a backlog.
+            del fetched
+        async with self._backlog_fetches:
             await self._inbox.wait_for_space()
-            if is_caught_up:
-                return await self._request(partition, offset, self._fetch_bytes, _MAX_WAIT_MS)
             pending = asyncio.ensure_future(self._request(partition, offset, self._fetch_bytes, 0))
             try:
                 # A node that is silent must not keep the other nodes' partitions from their turn.

@@ -30,7 +30,7 @@ class Inbox:
         """The cursor from which the application takes records."""
         self.has_news = False
         """The application has to look at the consumer's state before it takes another record."""
-        self._io, self._capacity_bytes = io, capacity_bytes
+        self._io, self.capacity_bytes = io, capacity_bytes
         self._items: deque[Item] = deque()
         self._put_bytes = 0
         self._is_space_wanted = False
@@ -50,15 +50,19 @@ class Inbox:
 
     # The I/O thread:
 
+    @property
+    def is_full(self) -> bool:
+        return self._queued_bytes() >= self.capacity_bytes
+
     def put(self, progress: Progress, generation: int, content: Content) -> None:
         self._items.append(Item(progress, generation, content, self._put_bytes))
         self._put_bytes += _ITEM_BYTES + (len(content.body) if isinstance(content, Batch) else 0)
         self._arrival.fulfil(None)
 
     async def wait_for_space(self) -> None:
-        while self._queued_bytes() >= self._capacity_bytes:
+        while self.is_full:
             self._is_space_wanted = True
-            if self._queued_bytes() >= self._capacity_bytes:  # items may have been taken before the flag was set
+            if self.is_full:  # items may have been taken before the flag was set
                 await self._space.wait()
 
     def _on_space(self) -> None:
@@ -95,5 +99,5 @@ class Inbox:
         return self._arrival
 
     def _offer_space(self) -> None:
-        if self._is_space_wanted and 2 * self._queued_bytes() <= self._capacity_bytes:
+        if self._is_space_wanted and 2 * self._queued_bytes() <= self.capacity_bytes:
             self._io.post(self._on_space)
