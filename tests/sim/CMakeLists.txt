@@ -73,5 +73,9 @@ endforeach()
 add_test(NAME sim.old_disks COMMAND sedge-mesh-sim --scenario old_disks --seeds 40)
 set_tests_properties(sim.old_disks PROPERTIES TIMEOUT 600 LABELS "sim")
 
+# Users, keys and permissions.
+add_test(NAME sim.users COMMAND sedge-mesh-sim --scenario users --seeds 30)
+set_tests_properties(sim.users PROPERTIES TIMEOUT 600 LABELS "sim")
+
 # These run in scripts/test --long.
 set_property(TEST sim.mesh sim.mesh_long sim.mesh_planted_bugs sim.fault_08_damage_last APPEND PROPERTY LABELS long)

@@ -14,6 +14,7 @@ using node::EntryType;
 
 void MeshWorld::on_written(const node::JournalEntry& entry) {
     known_topics_.on_written(entry);
+    if (users_ && users_->on_written(entry)) check_feature_level("a user is stored");
     if (entry.type == EntryType::running_time) check_feature_level("running time is stored");
     if (entry.type != EntryType::log_start) return;
     last_per_partition_us_ = clock_.now_us();  // retention wakes a quiet partition, and its next heartbeat reports the start
@@ -27,6 +28,7 @@ void MeshWorld::on_written(const node::JournalEntry& entry) {
 
 void MeshWorld::on_stored(std::size_t index, const node::JournalEntry& entry) {
     ledger_.on_stored(index, entry);
+    if (users_ && entry.type == EntryType::acceptor_record) users_->check_keys();
     if (index == nodes_.size()) return;  // a copy, which is to do nothing
     known_topics_.on_stored(nodes_[index]->name(), nodes_[index]->id(), entry);
     if (entry.type == EntryType::topic_deleted) mark(clock_.now_us() < split_until_us_ ? "topics deleted while split" : "topics deleted");
@@ -180,7 +182,7 @@ bool MeshWorld::is_healthy(std::string& why) {
         for (const auto& metric : node->broker().metrics())
             if (metric.name == "sedge_register_changes" && metric.value > 0) return why = node->name() + " still changes registers", false;
     if (double_) return why = "two processes live as " + double_->name(), false;
-    return has_its_voters(why) && streams_deliver(why);
+    return has_its_voters(why) && streams_deliver(why) && (!users_ || knows_its_users(why));
 }
 
 bool MeshWorld::is_healthy(const MeshTopic& topic, std::string& why) const {

@@ -87,6 +87,7 @@ void MeshWorld::start(std::size_t index) {
     }
     note(node.name() + " starts as " + std::to_string(node.id()));
     mark("starts");
+    if (users_ && node.loses_promise) users_->on_old_disk(index);
     node.start(clock_.now(), known, settings_);
     stream_->on_start(index);
 }

@@ -86,6 +86,7 @@ void MeshWorld::put_back(std::size_t victim, const std::shared_ptr<const MeshBac
     begin_lie(victim, *backup);
     nodes_[victim]->put_back(*backup);
     known_topics_.on_old_disk(backup->id);
+    if (users_) users_->on_old_disk(victim);
     ledger_.on_wiped(victim);
     if (needs_peace) return bring_everybody_back();
     restart_later(victim);

@@ -136,7 +136,7 @@ std::optional<Buffer> MeshWorld::payload_with_bug(const node::PeerEnvelope& enve
         const SharedBytes time = node::encode_number(clock_.wall_ms() + static_cast<std::uint64_t>((*to)->clock_ahead_ms));
         payload.assign(time.view().begin(), time.view().end());
     } else {
-        return std::nullopt;
+        return payload_with_user_bug(envelope);
     }
     return payload;
 }

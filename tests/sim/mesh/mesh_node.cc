@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "node/core/access/user_record.h"
+#include "node/core/consensus/register_codec.h"
 #include "node/core/log/checkpoint.h"
 #include "schema/record_batch.h"
 #include "tests/sim/violation.h"
@@ -32,6 +34,12 @@ Buffer without_producers(ByteView checkpoint) {
     for (const auto& [name, topic] : catalogue.topics())
         for (const auto& partition : topic->partitions) partition->producers = node::ProducerTable();
     return node::encode_checkpoint(catalogue, node::has_running_time(checkpoint));
+}
+
+bool removes_user(const node::JournalEntry& entry) {
+    const auto vote = entry.type == EntryType::acceptor_record ? node::decode_acceptor_record(entry.payload.view()) : std::nullopt;
+    const auto record = vote && node::user_of_register(vote->key) ? node::decode_user_record(vote->value) : std::nullopt;
+    return record && !record->user;
 }
 
 }  // namespace
@@ -142,6 +150,7 @@ void MeshNode::restore() {
         const ByteView payload = entry.payload.view();
         if (entry.type == EntryType::acceptor_record && (left == 0 || left-- == 0)) return;
         if (bug_ == MeshBug::forget_acceptor && (entry.type == EntryType::acceptor_record || entry.type == EntryType::acceptor_fence)) return;
+        if (bug_ == MeshBug::forget_removals && removes_user(entry)) return;
         if (entry.type == EntryType::checkpoint) {
             const Buffer changed = bug_ == MeshBug::forget_producers ? without_producers(payload) : Buffer(payload.begin(), payload.end());
             return require(broker_->restore_checkpoint(changed).ok(), "a checkpoint is not understood");
@@ -238,7 +247,7 @@ bool MeshNode::turn(node::Now now, std::uint64_t now_us) {
         auto [client, frames] = std::move(client_inbox_.front());
         client_inbox_.pop_front();
         Message message(std::move(frames));
-        broker_->on_message(now, {client}, message);
+        broker_->on_message(now, {client, {}, bug_ == MeshBug::skip_authorization ? node::Principal{} : principal_of_client(client)}, message);
     }
     if (broker_->next_tick_ms() <= now.monotonic_ms) broker_->on_tick(now);
     carry_out(now, now_us);

@@ -22,6 +22,12 @@ using Frames = std::vector<Buffer>;
 
 inline constexpr std::uint64_t kMostLives = 1'000'000'000'000;  // of one node
 
+// The name of a client that has authenticated as a user. All other clients are anonymous, on nodes without keys.
+inline std::string client_of_user(std::uint64_t credential) { return "@" + std::to_string(credential); }
+inline node::Principal principal_of_client(const std::string& client) {
+    return client.starts_with('@') ? node::Principal{node::Principal::Kind::user, std::stoull(client.substr(1))} : node::Principal{};
+}
+
 // What the next start of any node goes by.
 struct MeshSettings {
     std::size_t nodes = 1;

@@ -108,6 +108,16 @@ std::span<const MeshScenario> scenarios() {
         {"wide_topic",
          "a wide topic gets its leaders, fails over and moves back while nodes take 4 ms a message: the other topics do not wait behind its votes",
          {}, 3, 3, 60'000, 86'400'000, true, {"failures detected over slow links", "elections", "leaders restored"}, false, SlowLinks{false, 20, 0, 1'000'000, 4'000, 2'000}, 300},
+        {.name = "users",
+         .about = "admins compete for users and keys while nodes and voters come and go: no key has two users, and no revoked one works again",
+         .faults = {{Fault::crash, 8}, {Fault::cut_links, 6}, {Fault::change_voters, 3}, {Fault::old_disk, 4}, {Fault::wipe, 2}, {Fault::blackout, 2},
+                    {Fault::lose_messages, 2}, {Fault::forget_promise, 2}, {Fault::pause, 2}, {Fault::slow_disk, 1}, {Fault::full_disk, 1},
+                    {Fault::split_three_ways, 1}},
+         .duration_ms = 12'000,
+         .keeps_topics = true,
+         .demands = {"changes of users acknowledged", "users removed", "keys refused to a second user", "restarts after a revocation",
+                     "fetches of users", "fetches refused", "waiting fetches revoked", "revocations timed", "voters changed", "old disks put back"},
+         .has_users = true},
     };
     return kAll;
 }

@@ -43,6 +43,7 @@ MeshWorld::MeshWorld(const MeshOptions& options)
     make_stream();
     make_topics();
     make_clients();
+    if (scenario_.has_users) make_user_clients();
     if (scenario_.slow_links) begin_slow_links();
 }
 
@@ -55,6 +56,7 @@ std::unique_ptr<MeshNode> MeshWorld::make_node(std::size_t index) {
     out.on_stored = [this, index](const node::JournalEntry& entry) { on_stored(index, entry); };
     out.on_effects = [this, index](const node::Effects& effects) {
         EffectsFingerprint(fingerprint_).add(effects);
+        if (users_) users_->check_responses(index, effects);
         if (links_) check_deaths(index, effects);
     };
     return std::make_unique<MeshNode>(index, random_.fork(), options_.bug, std::move(out));
@@ -128,12 +130,14 @@ void MeshWorld::step() {
     }
     clock_.advance_to(clock_.now_us() + 20);
     fingerprint_.add(clock_.now_us());
+    if (users_) users_->before_turn(node, node_at(node));
     if (!node_at(node).turn(clock_.now(), clock_.now_us())) {
         mark("failed syncs");
         end(node, true);
         return restart_later(node);
     }
     if (!node_at(node).last_words().empty()) return on_expelled(node);
+    if (users_) users_->after_turn(node, node_at(node));
     if (++turns_ % (4 + scenario_.wide_partitions) == 0) check_leaders(node_at(node));
     if (node < nodes_.size() && (forgets_promise_ || fails_with_successor_)) watch_stories(node);
 }
@@ -184,6 +188,7 @@ void MeshWorld::run() {
     }
     check_end();
     check_stream_costs();
+    if (users_) check_revocation();
     read_everything();
     check_idle_mesh();
     if (const std::string wrong = ledger_.check(); !wrong.empty()) violated(wrong);

@@ -23,6 +23,7 @@
 #include "tests/sim/mesh/mesh_stream.h"
 #include "tests/sim/mesh/mesh_topics.h"
 #include "tests/sim/mesh/register_ledger.h"
+#include "tests/sim/mesh/user_ledger.h"
 #include "tests/sim/random.h"
 #include "tests/sim/virtual_clock.h"
 
@@ -133,6 +134,12 @@ class MeshWorld {
     void observe_idle_traffic(node::PeerKind kind);
     void check_idle_mesh();
 
+    // --- Users (mesh_users.cc) ---
+    void make_user_clients();
+    bool knows_its_users(std::string& why) const;
+    void check_revocation();
+    std::optional<Buffer> payload_with_user_bug(const node::PeerEnvelope& envelope) const;
+
     // --- Checks (mesh_checks.cc) ---
     void on_written(const node::JournalEntry& entry);
     void on_stored(std::size_t index, const node::JournalEntry& entry);
@@ -169,6 +176,7 @@ class MeshWorld {
     MeshHistory history_;
     MeshCommitted committed_;
     GroupLedger group_;
+    std::unique_ptr<UserLedger> users_;  // only in a scenario with users
     std::map<std::string, std::uint64_t> told_epochs_;  // by client; for a planted bug
     ClientWorld client_world_;
     std::vector<MeshTopic> topics_;

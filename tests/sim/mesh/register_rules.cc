@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "node/core/access/user_record.h"
 #include "node/core/log/partition_register.h"
 #include "node/core/log/topic_register.h"
 
@@ -54,11 +55,18 @@ bool partition_may_follow(const RegisterValue& before, const RegisterValue& afte
            std::includes(last->isr.begin(), last->isr.end(), next->isr.begin(), next->isr.end());
 }
 
+// Each write builds on the one before it.
+bool user_may_follow(const RegisterValue& before, const RegisterValue& after) {
+    const auto next = decode_user_record(after);
+    return next && next->revision == decode_user_record(before).value_or(UserRecord{}).revision + 1;
+}
+
 }  // namespace
 
 bool may_follow(const RegisterKey& key, const RegisterValue& before, const RegisterValue& after) {
     if (key == kVotersKey) return voters_may_follow(before, after);
     if (is_topic_key(key)) return topic_may_follow(before, after);
+    if (user_of_register(key)) return user_may_follow(before, after);
     return !partition_of_register(key) || partition_may_follow(before, after);
 }
 

@@ -1,0 +1,75 @@
+// Users and permissions in a simulated mesh. UserLedger has the checks that run at every step.
+#include <algorithm>
+
+#include "tests/sim/mesh/mesh_world.h"
+#include "tests/sim/mesh/user_clients.h"
+#include "tests/sim/violation.h"
+
+namespace sedge::sim {
+namespace {
+
+constexpr std::uint64_t kRevokedWithinUs = 2'000'000;
+
+}  // namespace
+
+void MeshWorld::make_user_clients() {
+    users_ = std::make_unique<UserLedger>(ledger_, client_world_.mark);
+    for (const char* name : {"admin1", "admin2", "admin3"}) {
+        clients_.push_back(std::make_unique<UserAdmin>(name, random_.fork(), client_world_, *users_));
+    }
+    const auto log_end = [this] {
+        Offset end;
+        for (const auto& each : nodes_) {
+            if (!each->running()) continue;
+            for (const auto& view : each->broker().partitions()) {
+                if (view.topic == kUsersTopic && view.id.partition.value == 0) end = std::max(end, view.high_watermark);
+            }
+        }
+        return end;
+    };
+    clients_.push_back(std::make_unique<UserFetcher>(random_.fork(), client_world_, *users_, log_end));
+}
+
+bool MeshWorld::knows_its_users(std::string& why) const {
+    const auto stale = std::ranges::find_if(nodes_, [&](const auto& each) { return !users_->is_up_to_date(*each); });
+    if (stale != nodes_.end()) why = (*stale)->name() + " goes by other users than the voters";
+    return stale == nodes_.end();
+}
+
+// In the healed mesh, the removal of all users must reach every node in time.
+void MeshWorld::check_revocation() {
+    const auto exists = [this](std::string_view name) { return users_->chosen(name).user.has_value(); };
+    if (std::ranges::none_of(kUserNames, exists)) return;
+    for (const std::string_view name : kUserNames) {
+        Buffer header;
+        encode_request(1, RemoveUserRequest{name}, header);
+        send_to_node(random_.below(nodes_.size()), "last admin", std::move(header));
+    }
+    run_until(clock_.now_us() + kRevokedWithinUs);
+    require(std::ranges::none_of(kUserNames, exists), "a healthy mesh does not remove a user");
+    if (std::string why; !knows_its_users(why)) violated("2 s after a removal, " + why);
+    mark("revocations timed");
+}
+
+// --- Planted bugs ---
+
+std::optional<Buffer> MeshWorld::payload_with_user_bug(const node::PeerEnvelope& envelope) const {
+    Buffer payload;
+    if (options_.bug == MeshBug::withhold_users && envelope.kind == node::PeerKind::register_news) {
+        node::RegisterNews news = node::decode_register_news(envelope.payload).value_or(node::RegisterNews{});
+        std::erase_if(news, [](const auto& each) { return node::user_of_register(each.first).has_value(); });
+        node::encode_register_news(news, payload);
+        return payload;
+    }
+    if (options_.bug != MeshBug::ignore_key_claims || envelope.kind != node::PeerKind::register_reply) {
+        return std::nullopt;
+    }
+    auto answer = node::decode_acceptor_answer(envelope.payload);
+    auto* promised = answer ? std::get_if<node::Promised>(&answer->reply) : nullptr;
+    if (!answer || promised == nullptr || !node::decode_key_claim(promised->accepted_value)) return std::nullopt;
+    promised->accepted_value.clear();
+    node::encode_acceptor_answer(*answer, payload);
+    return payload;
+}
+
+}  // namespace sedge::sim
