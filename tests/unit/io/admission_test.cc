@@ -3,6 +3,7 @@
 #include <map>
 #include <set>
 
+#include "node/io/quota/user_quotas.h"
 #include "node/io/zmq/dialing_socket.h"
 #include "node/io/zmq/listening_socket.h"
 #include "tests/unit/io/own_network.h"
@@ -57,6 +58,9 @@ struct AdmissionWorld {
     bool receive() {
         return until([&] { return gated->receive(message) == Received::message; });
     }
+    std::size_t established() const {
+        return gated->statistics().established.at(static_cast<std::size_t>(Protection::current_key));
+    }
     bool until_refused(Refusal reason) {
         return until([&] { return gated->statistics().refused.at(static_cast<std::size_t>(reason)) == 1; });
     }
@@ -68,6 +72,7 @@ struct AdmissionWorld {
     GatedSocketOptions options;
     Admission admission;
     NetworkThread network;
+    UserQuotas one_connection_each{network, [](const Principal&) { return UserQuotas::Profile{"user", {1, 0, 0}}; }};
     zmq::context_t context;
     ZapHandler zap{context};
     zmq::context_t remote_context;
@@ -127,20 +132,17 @@ TEST_CASE_METHOD(AdmissionWorld, "without the ZAP handler no message goes out", 
 
 TEST_CASE_METHOD(AdmissionWorld, "a connection is closed when its key is removed or names another principal",
                  "[admission]") {
-    std::set<ConnectionNumber> open;
-    admission.on_admit = [&](ConnectionNumber number, const Principal&) { return open.insert(number).second; };
-    admission.on_close = [&](ConnectionNumber number, const Principal&) { CHECK(open.erase(number) == 1); };
     listen(zmq::socket_type::router);
     zmq::socket_t removed = client(zmq::socket_type::dealer, alice);
     zmq::socket_t kept = client(zmq::socket_type::dealer, bob);
     removed.send(zmq::str_buffer("queued before the removal"));
-    REQUIRE(until([&] { return open.size() == 2 && gated->has_input(); }));
+    REQUIRE(until([&] { return established() == 2 && gated->has_input(); }));
     users[alice.public_key] = 3;
     if (GENERATE(false, true)) users.erase(alice.public_key);
     gated->reauthenticate();
     CHECK(until([&] {
         REQUIRE(gated->receive(message) == Received::nothing);
-        return open.size() == 1;
+        return established() == 1;
     }));
     CHECK(until_refused(Refusal::revoked));
     kept.send(zmq::str_buffer("still here"));
@@ -148,12 +150,16 @@ TEST_CASE_METHOD(AdmissionWorld, "a connection is closed when its key is removed
 }
 
 TEST_CASE_METHOD(AdmissionWorld, "a user over its quota is refused", "[admission]") {
-    admission.on_admit = [](ConnectionNumber, const Principal&) { return false; };
-    admission.on_close = [](ConnectionNumber, const Principal&) { FAIL("the connection was never admitted"); };
+    admission.quotas = &one_connection_each;
     listen(zmq::socket_type::router);
+    zmq::socket_t first = client(zmq::socket_type::dealer, alice);
+    REQUIRE(until([&] { return established() == 1; }));
     const zmq::socket_t refused = client(zmq::socket_type::dealer, alice);
     CHECK(until_refused(Refusal::connection_quota));
-    CHECK(until([&] { return gated->statistics().handshakes_failed == 1; }));
+    first.close();
+    REQUIRE(until([&] { return established() == 0; }));
+    const zmq::socket_t successor = client(zmq::socket_type::dealer, alice);
+    CHECK(until([&] { return established() == 1; }));
 }
 
 TEST_CASE_METHOD(AdmissionWorld, "a key is not called unknown before all keys are known", "[admission]") {
