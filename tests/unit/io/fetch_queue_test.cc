@@ -106,7 +106,7 @@ TEST_CASE_METHOD(QueuedFetches, "every fetch is answered once, and little is uns
     std::map<std::uint64_t, int> answered;
     const auto take_any = [&random](auto& items) {
         std::swap(items[random() % items.size()], items.back());
-        const auto item = items.back();
+        auto item = items.back();
         items.pop_back();
         return item;
     };
