@@ -5,9 +5,9 @@ Times are asserted only as lower bounds, which no slow machine can break.
 
 import contextlib
 import os
-import subprocess
 import time
 
+import msgpack
 import pytest
 import zmq
 
@@ -146,35 +146,22 @@ def test_connection_quota(node, connect):
     oldest.request("hello")
 
 
-def test_the_command_outlasts_its_timeout(node, tmp_path):
-    """Each record takes four seconds, and a request may take three."""
-    value = b"x" * 500_000
-    writer, reader = add_user([node], "writer", bytes_in=100_000), add_user([node], "reader", bytes_out=100_000)
-    with Client(node) as admin:
-        admin.create_topic("written")
-        admin.create_topic("read")
-        admin.produce("read", value)
-    (tmp_path / "input").write_bytes(value + b"\n" + b"small\n" * 3)
-    pipes = {"stdout": subprocess.PIPE, "stderr": subprocess.PIPE}
-    consume = ("consume", "read", "--group", "g", "-o", "beginning", "--count", 1)
-    with (
-        Sedge(node, timeout="3s", keys=writer).spawn("produce", "written", tmp_path / "input", **pipes) as producer,
-        Sedge(node, timeout="3s", keys=reader).spawn(*consume, **pipes) as consumer,
-    ):
-        try:
-            assert consumer.communicate(timeout=PATIENCE_S)[0] == value + b"\n"
-            errors = producer.communicate(timeout=PATIENCE_S)[1]
-        finally:
-            producer.kill()
-            consumer.kill()
-    assert (producer.returncode, consumer.returncode) == (0, 0), errors
-    with Client(node) as admin:
-        assert [each for _, _, each in admin.fetch_all("written")] == [value, b"small", b"small", b"small"]
-    for user, direction in (("writer", "in"), ("reader", "out")):
-        metric = f'sedge_quota_bytes_total{{user="{user}",direction="{direction}"}}'
-        assert wait_until(lambda metric=metric: (got := node.metric(metric)) > len(value) and got, metric) < 1.2 * len(
-            value
-        )
+def test_clients_behind_a_proxy_lose_no_response(node, connect):
+    """Together the responses exceed what one connection may have unread."""
+    (proxy,) = connect(add_user([node], "proxy", bytes_out=10_000), 1)
+    request = msgpack.packb([1, "fetch", 1, {"topic": "big", "partition": 0, "offset": 0, "max_bytes": 1}])
+    envelopes = [f"client {number:02}".encode() for number in range(20)]
+    for envelope in envelopes:
+        proxy.socket.send_multipart([envelope, b"", request])
+    wait_throttled(node, "proxy", "out")
+    assert node.metric("sedge_dropped_unread_total") == 0
+    set_quota(node, "proxy", bytes_out=10_000_000)
+    answered = []
+    while len(answered) < len(envelopes) and proxy.socket.poll(PATIENCE_S * 1000):
+        envelope, _, _, batch = proxy.socket.recv_multipart()
+        assert RECORD in batch
+        answered.append(envelope)
+    assert sorted(answered) == envelopes
 
 
 def test_a_user_at_a_plain_socket_is_throttled_too(new_node, keys, sockets):

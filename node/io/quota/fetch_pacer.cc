@@ -55,7 +55,7 @@ bool FetchPacer::send(Send&& response, std::uint64_t now_ms) {
         return false;
     }
     if (port_.send(std::move(response), now_ms)) return true;
-    queue->on_taken(to, bytes);
+    queue->on_untracked(to, bytes, now_ms);
     return false;
 }
 

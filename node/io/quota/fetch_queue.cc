@@ -8,6 +8,8 @@ namespace {
 
 constexpr std::uint64_t kStallGraceMs = 500;
 constexpr std::uint64_t kStallMsPerSecondOfRate = 2'000;
+// Framing and small responses use the rate too. An estimate without them would let a backlog grow.
+constexpr std::size_t kOverheadDivisor = 16;
 
 }  // namespace
 
@@ -69,7 +71,22 @@ void FetchQueue::on_taken(const ConnectionId& to, std::size_t bytes) {
     forget_if_idle(entry);
 }
 
+void FetchQueue::on_untracked(const ConnectionId& to, std::size_t bytes, std::uint64_t now_ms) {
+    on_taken(to, bytes);
+    if (bytes <= kSmallResponseBytes) return;
+    untracked_bytes_ = untracked_bytes(now_ms) + bytes + bytes / kOverheadDivisor;
+    untracked_ms_ = now_ms;
+}
+
+std::size_t FetchQueue::untracked_bytes(std::uint64_t now_ms) const {
+    const std::uint64_t elapsed_ms = std::max(now_ms, untracked_ms_) - untracked_ms_;
+    const double sent_bytes = static_cast<double>(rate_) * static_cast<double>(elapsed_ms) / 1e3;
+    if (rate_ == 0 || sent_bytes >= static_cast<double>(untracked_bytes_)) return 0;
+    return untracked_bytes_ - static_cast<std::size_t>(sent_bytes);
+}
+
 std::optional<FetchQueue::Repeat> FetchQueue::next_repeat(std::uint64_t now_ms) {
+    if (untracked_bytes(now_ms) == 0) untracked_bytes_ = 0;
     if (turns_.empty() || (rate_ != 0 && used_window_bytes(now_ms) >= window_bytes())) return std::nullopt;
     const auto turn = std::ranges::find_if(
         turns_, [&](Connections::iterator each) { return rate_ == 0 || !each->second.is_stalled(now_ms); });
@@ -90,7 +107,7 @@ std::size_t FetchQueue::window_bytes() const {
 }
 
 std::size_t FetchQueue::used_window_bytes(std::uint64_t now_ms) const {
-    std::size_t bytes = 0;
+    std::size_t bytes = untracked_bytes(now_ms);
     for (const auto& [id, connection] : connections_) {
         bytes += connection.reserved_bytes + (connection.is_stalled(now_ms) ? 0 : connection.bulk_bytes);
     }

@@ -43,13 +43,16 @@ class FetchQueue {
                                    std::uint64_t now_ms);
     // Bytes of responses have left the node, or their connection has closed.
     void on_taken(const ConnectionId& to, std::size_t bytes);
+    // In place of on_taken(), for a response whose departure the port cannot report, such as one to a client behind a
+    // proxy. It stays in the window for the time that it should take.
+    void on_untracked(const ConnectionId& to, std::size_t bytes, std::uint64_t now_ms);
     // A fetch whose turn has come. The caller must pass it to the core, without calling on_fetch().
     std::optional<Repeat> next_repeat(std::uint64_t now_ms);
 
     bool has_waiting() const { return !turns_.empty(); }
     // The fetches that wait here or in the core.
     std::size_t size() const { return size_; }
-    bool is_empty() const { return connections_.empty(); }
+    bool is_empty() const { return connections_.empty() && untracked_bytes_ == 0; }
 
   private:
     struct Fetch {
@@ -72,12 +75,15 @@ class FetchQueue {
     void on_sent(Connection& connection, std::size_t bytes, std::uint64_t now_ms);
     std::size_t window_bytes() const;
     std::size_t used_window_bytes(std::uint64_t now_ms) const;
+    std::size_t untracked_bytes(std::uint64_t now_ms) const;
     void forget_if_idle(Connections::iterator connection);
 
     std::uint64_t rate_ = 0;
     Connections connections_;
     std::deque<Connections::iterator> turns_;  // the connections with waiting fetches
     std::size_t size_ = 0;
+    std::size_t untracked_bytes_ = 0;  // as of `untracked_ms_`
+    std::uint64_t untracked_ms_ = 0;
 };
 
 }  // namespace sedge::node

@@ -79,6 +79,20 @@ TEST_CASE_METHOD(QueuedFetches, "a connection that stops reading delays the othe
     CHECK(serve_next(200'000) == "deaf");
 }
 
+TEST_CASE_METHOD(QueuedFetches, "a response that nobody reports fills the window for its time", "[fetch_queue]") {
+    for (const char* envelope : {"a", "b"}) REQUIRE_FALSE(fetch(envelope, 1, 300'000));
+    REQUIRE(serve_next(300'000) == "a");
+    queue.on_untracked({"a"}, 300'000, now_ms);
+    now_ms += 1'900;
+    CHECK(serve_next(300'000).empty());
+    now_ms += 500;
+    CHECK(serve_next(300'000) == "b");
+    queue.on_untracked({"b"}, 300'000, now_ms);
+    now_ms += 5'000;
+    CHECK(serve_next(0).empty());
+    CHECK(queue.is_empty());
+}
+
 TEST_CASE_METHOD(QueuedFetches, "lifting the quota releases every fetch", "[fetch_queue]") {
     for (std::uint64_t id = 1; id <= 20; ++id) REQUIRE_FALSE(fetch("a", id, 1'000'000));
     queue.set_rate(0);
