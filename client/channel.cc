@@ -12,14 +12,14 @@ namespace {
 // A node that has said nothing for so long, though an answer is due, is quiet: others are asked what they know of it.
 constexpr std::uint64_t kQuietMs = 500;
 
-// A quota is shared with the user's other connections, of which this client knows nothing. It allows for this many
-// bytes of theirs. Sending a request again would only use up the quota a second time.
-constexpr std::uint64_t kQuotaBacklogBytes = 64U << 20;
+// The user's other connections share its quota, and this client knows nothing of them. It allows for so many busy
+// ones, because sending a request again would only use the quota a second time.
+constexpr std::uint64_t kSharingConnections = 32;
 constexpr std::uint64_t kLongestQuotaDelayMs = 600'000;
+constexpr std::size_t kUsualFetchResponseBytes = 256u << 10;  // a throttled fetch returns little more than one batch
 
-std::uint64_t quota_delay_ms(std::uint64_t bytes_per_second) {
-    if (bytes_per_second == 0) return 0;
-    return std::clamp<std::uint64_t>(kQuotaBacklogBytes * 1'000 / bytes_per_second, 1, kLongestQuotaDelayMs);
+std::uint64_t quota_delay_ms(std::uint64_t bytes, std::uint64_t bytes_per_second) {
+    return bytes_per_second == 0 ? 0 : std::min(kSharingConnections * bytes * 1'000 / bytes_per_second, kLongestQuotaDelayMs);
 }
 
 }  // namespace
@@ -47,12 +47,13 @@ bool Channel::write(std::uint64_t now_ms, OutgoingRequest& request) {
     if (!link_.write(request.header, request.payload)) return false;
     used_ms_ = now_ms;
     // Under a quota, even a caller that waits has to wait for the batches that were written before its request.
-    if (quota_delay_ms_ != 0 && written_.contains(newest_payload_id_)) request.is_strict = false;
+    if (bytes_in_ != 0 && written_.contains(newest_payload_id_)) request.is_strict = false;
     if (!request.payload.empty()) newest_payload_id_ = request.id;
-    carries_records_ = carries_records_ || !request.payload.empty() || request.request_index == RequestBody(FetchRequest{}).index();
+    unanswered_bytes_ += request.payload.size();
     if (request.done)
         written_.emplace(request.id, Written{request.request_index, now_ms, now_ms + request.held_ms + kQuietMs,
-                                             std::min(now_ms + request.timeout_ms, request.ends_ms), request.is_strict, std::move(request.done)});
+                                             std::min(now_ms + request.timeout_ms, request.ends_ms), request.is_strict,
+                                             std::exchange(unanswered_bytes_, 0), std::move(request.done)});
     return true;
 }
 
@@ -82,8 +83,7 @@ bool Channel::deliver(std::vector<zmq::message_t>& frames) {
     if (response.ok()) {
         reply.body = std::move(response->body);
         if (const auto* refused = std::get_if<ErrorResponse>(&reply.body)) reply.status = refused->status;
-        if (const auto* hello = std::get_if<HelloResponse>(&reply.body))
-            quota_delay_ms_ = std::max(quota_delay_ms(hello->bytes_in), quota_delay_ms(hello->bytes_out));
+        if (const auto* hello = std::get_if<HelloResponse>(&reply.body)) learn_quotas(*hello);
     } else {
         reply.status = response.status();
     }
@@ -99,23 +99,45 @@ bool Channel::deliver(std::vector<zmq::message_t>& frames) {
     return leader_moved;
 }
 
+void Channel::learn_quotas(const HelloResponse& hello) {
+    bytes_in_ = hello.bytes_in;
+    bytes_out_ = hello.bytes_out;
+    if (bytes_in_ != 0) link_.tolerate_closed_window();
+}
+
+// How long the user's quotas may keep the node silent: the time for the largest message that is under way.
+std::uint64_t Channel::longest_quota_delay_ms() const {
+    if (!has_quota()) return 0;
+    const std::size_t fetch_index = RequestBody(FetchRequest{}).index();
+    std::uint64_t delay_ms = 0;
+    for (const auto& [id, request] : written_) {
+        const std::size_t response_bytes = request.request_index == fetch_index ? kUsualFetchResponseBytes : 0;
+        delay_ms = std::max({delay_ms, quota_delay_ms(request.payload_bytes, bytes_in_), quota_delay_ms(response_bytes, bytes_out_)});
+    }
+    return delay_ms;
+}
+
 // On a slow link a request may wait for longer than its time behind others, here and in the kernel. Sent again it would only add to them. It is lost if
 // nothing comes any more, or if what was written a whole time-out later has its answer already.
-bool Channel::is_on_its_way(const Written& request, std::uint64_t now_ms) const {
-    const auto timeout_ms = request.deadline_ms - request.written_ms + extra_wait_ms();
-    return !request.is_strict && now_ms < heard_ms_ + timeout_ms && newest_answered_ms_ < request.written_ms + timeout_ms;
+bool Channel::is_on_its_way(const Written& request, std::uint64_t now_ms, std::uint64_t delay_ms) const {
+    const auto timeout_ms = request.deadline_ms - request.written_ms;
+    const auto overtaken_ms = timeout_ms + (bytes_out_ != 0 ? kLongestQuotaDelayMs : 0);  // throttled fetches wait their turn
+    const auto since_ms = delay_ms != 0 ? std::max(heard_ms_, request.written_ms) : heard_ms_;
+    return !request.is_strict && now_ms < since_ms + timeout_ms + delay_ms && newest_answered_ms_ < request.written_ms + overtaken_ms;
 }
 
 bool Channel::check_deadlines(std::uint64_t now_ms) {
     std::vector<std::uint64_t> overdue;
     bool is_silent = false;
     bool is_expected = false;
+    const std::uint64_t delay_ms = longest_quota_delay_ms();
     for (const auto& [id, request] : written_) {
         is_expected = is_expected || now_ms >= request.expected_ms;
-        if (now_ms < request.deadline_ms || is_on_its_way(request, now_ms)) continue;
+        if (now_ms < request.deadline_ms || is_on_its_way(request, now_ms, delay_ms)) continue;
         overdue.push_back(id);
-        is_silent = is_silent || (heard_ms_ < request.written_ms && now_ms >= heard_ms_ + extra_wait_ms());
+        is_silent = is_silent || (heard_ms_ < request.written_ms && now_ms >= heard_ms_ + delay_ms);
     }
+    is_late_ = is_expected;
     is_quiet_ = is_expected && now_ms >= heard_ms_ + kQuietMs;
     std::sort(overdue.begin(), overdue.end());
     for (const auto id : overdue) {

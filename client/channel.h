@@ -51,6 +51,7 @@ class Channel {
     // Its owner's: the name of the node that should be there, and whether it is known to be that.
     std::string node;
     bool is_known = false;
+    std::uint64_t greet_again_ms = 0;
 
     // False: the link is lost, and the request is still the caller's.
     bool write(std::uint64_t now_ms, OutgoingRequest& request);
@@ -66,6 +67,9 @@ class Channel {
     bool check_deadlines(std::uint64_t now_ms);
     // As of the last check_deadlines(): nothing was heard for a while, though something should have been.
     bool is_quiet() const { return is_quiet_; }
+    // The same, though other responses may have come.
+    bool is_late() const { return is_late_; }
+    bool has_quota() const { return bytes_in_ != 0 || bytes_out_ != 0; }
     bool has_answered() const { return has_answered_; }
     bool has_open() const { return !written_.empty(); }
     std::uint64_t used_ms() const { return used_ms_; }
@@ -84,10 +88,12 @@ class Channel {
         std::uint64_t expected_ms = 0;
         std::uint64_t deadline_ms = 0;
         bool is_strict = false;
+        std::size_t payload_bytes = 0;  // with those of the requests before it that get no response
         Connection::Callback done;
     };
-    bool is_on_its_way(const Written& request, std::uint64_t now_ms) const;
-    std::uint64_t extra_wait_ms() const { return carries_records_ ? quota_delay_ms_ : 0; }
+    bool is_on_its_way(const Written& request, std::uint64_t now_ms, std::uint64_t delay_ms) const;
+    void learn_quotas(const HelloResponse& hello);
+    std::uint64_t longest_quota_delay_ms() const;
     bool deliver(std::vector<zmq::message_t>& frames);
 
     Link link_;
@@ -95,9 +101,10 @@ class Channel {
     std::uint64_t used_ms_;      // something was written
     std::uint64_t heard_ms_ = 0; // an answer of any kind
     std::uint64_t newest_answered_ms_ = 0;  // when the newest request that has its answer was written
-    std::uint64_t quota_delay_ms_ = 0;      // how long the user's byte quota may delay a response
+    std::uint64_t bytes_in_ = 0, bytes_out_ = 0;  // the user's quotas, as of the last response to `hello`
     std::uint64_t newest_payload_id_ = 0;   // of a request with a batch
-    bool carries_records_ = false;          // it has been used to produce or to fetch
+    std::size_t unanswered_bytes_ = 0;      // of payloads since the last request that gets a response
+    bool is_late_ = false;
     bool is_quiet_ = false;
     bool has_answered_ = false;
     std::unordered_map<std::uint64_t, Written> written_;

@@ -34,8 +34,6 @@ struct ConnectOptions {
     std::string identity{};
     // Keys from elsewhere. If they are set, the two paths are ignored.
     std::optional<ClientKeys> keys{};
-
-    bool has_keys() const { return keys || !identity.empty(); }
 };
 
 // "host:port,tcp://host:port" as its parts, without "tcp://"; empty parts are left out.

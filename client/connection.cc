@@ -176,6 +176,7 @@ OutgoingRequest Connection::prepare(const RequestBody& request, std::uint32_t ti
 }
 
 void Connection::wake() { loop_->wake(); }
+bool Connection::has_quota() const { return loop_->router().has_quota(); }
 
 Connection::Route Connection::to_leader(std::string_view topic, PartitionIndex partition) { return loop_->router().to_leader(topic, partition); }
 Connection::Route Connection::to_nearest(std::string_view topic, PartitionIndex partition,

@@ -76,6 +76,8 @@ class Connection {
     std::vector<Reply> call_all_until(const std::vector<RequestBody>& requests, std::uint32_t timeout_ms, bool* retried_blindly = nullptr);
     // Makes the thread take another turn soon. Cheap when it is awake.
     void wake();
+    // A node that is connected now limits this user's byte rate.
+    bool has_quota() const;
 
     // --- On the connection's thread only ---
     // The best way to a partition's leader as far as is known now. The first question about a topic makes the connection learn of it.

@@ -1,5 +1,8 @@
 #include "client/link.h"
 
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <sys/socket.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -25,7 +28,7 @@ constexpr int kKeepaliveProbes = 3;
 // What the other side's kernel has not acknowledged for so long is lost, and the link with it: a cut cable, not a busy node.
 constexpr int kUnacknowledgedMs = 5'000;
 constexpr int kReceiveHighWaterMark = 1'000;
-constexpr int kMonitoredEvents = ZMQ_EVENT_HANDSHAKE_SUCCEEDED | ZMQ_EVENT_HANDSHAKE_FAILED_NO_DETAIL |
+constexpr int kMonitoredEvents = ZMQ_EVENT_CONNECTED | ZMQ_EVENT_HANDSHAKE_SUCCEEDED | ZMQ_EVENT_HANDSHAKE_FAILED_NO_DETAIL |
                                  ZMQ_EVENT_HANDSHAKE_FAILED_PROTOCOL | ZMQ_EVENT_HANDSHAKE_FAILED_AUTH |
                                  ZMQ_EVENT_CLOSED | ZMQ_EVENT_DISCONNECTED | ZMQ_EVENT_CONNECT_RETRIED;
 constexpr std::uint32_t kZapUnknownIdentity = 400;
@@ -33,7 +36,7 @@ constexpr const char* kNotZeroMq = "what listens there does not speak ZeroMQ";
 
 std::string zmq_endpoint_of(const std::string& address) { return is_ipc_address(address) ? address : "tcp://" + address; }
 
-void set_options(zmq::socket_t& socket, bool has_keys) {
+void set_options(zmq::socket_t& socket) {
     // No heartbeats: libzmq 4.3.4 can abort with them. Keepalive and the owner's deadlines find dead peers.
     socket.set(zmq::sockopt::linger, 0);
     socket.set(zmq::sockopt::reconnect_ivl, -1);
@@ -42,8 +45,7 @@ void set_options(zmq::socket_t& socket, bool has_keys) {
     socket.set(zmq::sockopt::maxmsgsize, static_cast<std::int64_t>(limits::kMaxFrameBytes) + kCurveFrameOverheadBytes);
     socket.set(zmq::sockopt::sndhwm, 0);  // bounded by what owners have open
     socket.set(zmq::sockopt::rcvhwm, kReceiveHighWaterMark);
-    // Linux applies this limit to a closed window too, and a node closes the window of a user that exceeds its quota.
-    if (!has_keys) socket.set(zmq::sockopt::tcp_maxrt, kUnacknowledgedMs);
+    socket.set(zmq::sockopt::tcp_maxrt, kUnacknowledgedMs);
     socket.set(zmq::sockopt::tcp_keepalive, 1);
     socket.set(zmq::sockopt::tcp_keepalive_idle, kKeepaliveIdleSeconds);
     socket.set(zmq::sockopt::tcp_keepalive_intvl, kKeepaliveIntervalSeconds);
@@ -73,7 +75,7 @@ zmq::message_t share(const SharedBytes& payload) {
 Link::Link(zmq::context_t& context, const std::string& address, bool ipv6, const std::optional<ClientKeys>& keys)
     : context_(context), address_(address), ipv6_(ipv6), has_keys_(keys.has_value()), socket_(context, zmq::socket_type::dealer),
       monitor_(context, socket_, kMonitoredEvents) {
-    set_options(socket_, keys.has_value());
+    set_options(socket_);
     socket_.set(zmq::sockopt::ipv6, ipv6);
     if (keys) make_curve_client(socket_, *keys);
     try {
@@ -99,6 +101,7 @@ Link::State Link::update() {
 
 void Link::on_event(const SocketMonitor::Event& event) {
     switch (event.kind) {
+        case ZMQ_EVENT_CONNECTED: fd_ = static_cast<int>(event.value); break;
         case ZMQ_EVENT_HANDSHAKE_SUCCEEDED: state_ = State::connected; break;
         case ZMQ_EVENT_DISCONNECTED: lose("the connection was lost"); break;
         case ZMQ_EVENT_CLOSED:
@@ -170,6 +173,16 @@ bool Link::read(std::vector<zmq::message_t>& frames) {
         return false;
     }
     return true;
+}
+
+// libzmq applies its options only when it connects. It may also have closed the descriptor a moment ago, so a socket
+// that lacks the link's setting is left alone.
+void Link::tolerate_closed_window() {
+    int timeout_ms = 0;
+    socklen_t size = sizeof timeout_ms;
+    if (update() != State::connected || ::getsockopt(fd_, IPPROTO_TCP, TCP_USER_TIMEOUT, &timeout_ms, &size) != 0) return;
+    const int system_default = 0;
+    if (timeout_ms == kUnacknowledgedMs) ::setsockopt(fd_, IPPROTO_TCP, TCP_USER_TIMEOUT, &system_default, sizeof system_default);
 }
 
 void Link::linger(int milliseconds) { socket_.set(zmq::sockopt::linger, milliseconds); }

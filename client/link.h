@@ -41,6 +41,8 @@ class Link {
     bool write(ByteView header, const SharedBytes& payload);
     // Takes one answer's frames if there is one.
     bool read(std::vector<zmq::message_t>& frames);
+    // Linux ends a link whose peer has not read for some seconds. This lifts that limit, for a node that throttles its input.
+    void tolerate_closed_window();
     // Unwritten requests get this long to leave when the link is destroyed; 0 until then.
     void linger(int milliseconds);
 
@@ -56,6 +58,7 @@ class Link {
     std::string address_;
     bool ipv6_;
     bool has_keys_;
+    int fd_ = -1;  // libzmq's, once it has connected
     std::chrono::steady_clock::time_point began_ = std::chrono::steady_clock::now();
     zmq::socket_t socket_;
     SocketMonitor monitor_;

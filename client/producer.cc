@@ -190,9 +190,9 @@ Status Producer::Impl::wait_for_room(Lock& lock, std::size_t bytes) {
     connection_.wake();
     lock.lock();
     const auto limit = std::chrono::milliseconds(options_.delivery_timeout_ms);
-    // With keys the deadlines of the buffered batches may be postponed. They still end this wait.
+    // Under a quota the deadlines of the buffered batches may be postponed. They still end this wait.
     while (!changed_.wait_for(lock, limit, fits))
-        if (!connection_.options().has_keys()) return {ErrorCode::timed_out, "the producer's buffer stayed full"};
+        if (!connection_.has_quota()) return {ErrorCode::timed_out, "the producer's buffer stayed full"};
     if (abandoning_) return {ErrorCode::shutting_down, "the producer is being closed"};
     return {};
 }
@@ -280,7 +280,9 @@ void Producer::Impl::abandon() {
 
 ProducerStats Producer::Impl::stats() const {
     const Lock lock(mutex_);
-    return stats_;
+    ProducerStats now = stats_;
+    now.has_quota = connection_.has_quota();
+    return now;
 }
 
 // --- The public face ---

@@ -39,7 +39,7 @@ struct ProducerOptions {
     std::size_t buffer_bytes = 32u << 20;  // of records accepted and not yet reported
     enum class WhenFull : std::uint8_t { block, refuse } when_full = WhenFull::block;
     // From send() to the report, retries included. An attempt in flight is allowed to finish first: a batch abandoned early might still be
-    // stored, after later records. With keys, where a quota may slow the producer down, it counts from the first failed attempt of a partition.
+    // stored, after later records. While a byte quota slows the producer down, it counts from the first failed attempt of a partition.
     std::uint32_t delivery_timeout_ms = 120'000;
     std::size_t batches_in_flight = 5;  // per partition, at most 5
     // Without it a record may be stored twice after a lost answer; then one batch is in flight, to keep the order.
@@ -78,6 +78,7 @@ struct ProducerStats {
     std::uint64_t batches_sent = 0;   // attempts
     std::uint64_t batches_retried = 0;
     std::size_t buffered_bytes = 0;
+    bool has_quota = false;           // a node limits this user's byte rate, so the buffer may stay full for long
 };
 
 // Thread-safe. Callbacks run one at a time, on a thread of the library: keep them short. Inside one, send() may be used, but it

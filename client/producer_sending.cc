@@ -45,8 +45,7 @@ bool Producer::Impl::choose_route(Partition& partition) {
 }
 
 std::uint64_t Producer::Impl::work_on(Partition& partition, std::uint64_t now_ms) {
-    // A quota can be set at any time, and the node then acknowledges slowly without saying why.
-    if (connection_.options().has_keys()) partition.sender->postpone_deadlines(now_ms + options_.delivery_timeout_ms);
+    if (connection_.has_quota()) partition.sender->postpone_deadlines(now_ms + options_.delivery_timeout_ms);
     const bool may_send = choose_route(partition);
     auto next = partition.sender->work(now_ms);
     while (may_send && partition.sender->has_room()) {

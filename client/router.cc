@@ -11,6 +11,7 @@ constexpr std::uint64_t kDeadlineScanMs = 20;
 constexpr std::uint64_t kIdlePollMs = 1'000;
 // From connect() to a link that can be used: at first, and at most where round trips take long.
 constexpr std::uint64_t kAttemptMs = 2'000, kMostAttemptMs = 9'000;
+constexpr std::uint64_t kGreetAgainMs = 5'000;  // at most so often a node that responds late is asked for the user's quotas
 constexpr int kLingerMs = 500;                  // for what was written just before the end
 constexpr std::size_t kMostDirect = 32;         // links beside home; whoever leads beyond them is reached through it
 constexpr std::uint64_t kIdleMs = 60'000;       // a direct link that nobody uses is closed
@@ -77,6 +78,8 @@ bool Router::turn(std::uint64_t now_ms) {
     }
     keep_home();
     keep_direct();
+    const auto has_quota = [](const auto& direct) { return direct.second->has_quota(); };
+    has_quota_.store((home_ && home_->has_quota()) || std::ranges::any_of(direct_, has_quota), std::memory_order_relaxed);
     if (now_ms >= ask_at_ms()) ask_mesh();
     return write_waiting(now_ms);
 }
@@ -125,7 +128,8 @@ bool Router::keep_up(Channel& channel) {
     if (channel.is_connected() != was_connected) ++routes_version_;
     if (!was_connected && channel.is_connected()) attempt_ms_ = std::clamp(3 * (now_ms_ - channel.since_ms()), kAttemptMs, kMostAttemptMs);
     // With keys, the response also tells the channel of the user's quotas.
-    if (!was_connected && channel.is_connected() && (!channel.is_known || options_.has_keys())) greet(channel);
+    if (!was_connected && channel.is_connected() && (!channel.is_known || *keys_)) greet(channel);
+    if (*keys_ && channel.is_ready() && channel.is_late() && now_ms_ >= channel.greet_again_ms) greet(channel);  // they may have changed
     return !channel.is_lost() && (channel.is_ready() || now_ms_ < channel.since_ms() + attempt_ms_);
 }
 
@@ -353,6 +357,7 @@ void Router::learn_nodes() {
 
 // Asks who is there. The answer comes while the channel is: it is the one that hands it over.
 void Router::greet(Channel& channel) {
+    channel.greet_again_ms = now_ms_ + kGreetAgainMs;
     ask(channel, HelloRequest{}, [this, &channel](Reply& reply) {
         if (const auto* hello = std::get_if<HelloResponse>(&reply.body)) on_greeted(channel, *hello);
     });

@@ -54,6 +54,7 @@ class Router {
     Connection::Route to_leader(std::string_view topic, PartitionIndex partition);
     Connection::Route to_nearest(std::string_view topic, PartitionIndex partition, const Labels& labels);
     std::uint64_t routes_version() const { return routes_version_; }
+    bool has_quota() const { return has_quota_.load(std::memory_order_relaxed); }
 
   private:
     using ChannelPtr = std::unique_ptr<Channel>;
@@ -101,6 +102,7 @@ class Router {
     std::string last_failure_;
     std::map<std::string, ChannelPtr, std::less<>> direct_;  // by address
 
+    std::atomic<bool> has_quota_{false};  // read by any thread
     std::uint64_t routes_version_ = 1;
     std::uint64_t routes_again_ms_ = UINT64_MAX;  // an address that failed may be tried again
     std::uint64_t next_scan_ms_ = 0;              // of deadlines

@@ -155,7 +155,7 @@ class ProduceRun {
         if (!is_retriable(status.code)) return status;
         const auto give_up_at = std::chrono::steady_clock::now() + std::chrono::milliseconds(delivery_timeout_ms(context_));
         while (is_retriable(status.code) && stop_signals() == 0) {
-            const bool may_be_throttled = status.code == ErrorCode::busy && context_.keys && producer_.stats().buffered_bytes != 0;
+            const bool may_be_throttled = status.code == ErrorCode::busy && producer_.stats().has_quota;
             if (!may_be_throttled && std::chrono::steady_clock::now() >= give_up_at) return {status.code == ErrorCode::busy ? ErrorCode::timed_out : status.code, status.message};
             print_acknowledgements();
             producer_.push();

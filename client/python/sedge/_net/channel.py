@@ -12,6 +12,11 @@ from .link import Link
 
 _QUIET_AFTER_S = 0.5
 _CHECK_EVERY_S = 0.1
+# The user's other connections share its quota. A timeout allows for so many busy ones, because a retry would only use
+# the quota a second time.
+_SHARING_CONNECTIONS = 32
+_MAX_QUOTA_DELAY_S = 600.0
+_USUAL_FETCH_RESPONSE_BYTES = 256 << 10  # a throttled fetch returns little more than one batch
 
 Connect = Callable[[Callable[[list[bytes]], None], Callable[[SedgeError], None]], Link]
 
@@ -28,6 +33,11 @@ class _Pending(NamedTuple):
     sent_at: float
     due_at: float
     timeout: float
+    quota_delay: float
+
+
+def _quota_delay(size: int, bytes_per_second: int) -> float:
+    return min(_SHARING_CONNECTIONS * size / bytes_per_second, _MAX_QUOTA_DELAY_S) if bytes_per_second else 0.0
 
 
 class Channel:
@@ -39,13 +49,13 @@ class Channel:
         self.is_isolated = False
         """The node sees no majority of the voters."""
         self.is_closed = False
-        self.quota_delay = 0.0
-        """How long the node may delay a request to enforce the user's quota. Added to each timeout."""
         self.used_at = monotonic()
         self._listener = listener
         self._loop = asyncio.get_running_loop()
         self._ids = itertools.count(1)
         self._pending: dict[int, _Pending] = {}
+        self._bytes_in = self._bytes_out = 0
+        self._unanswered_bytes = 0  # of bodies since the last request that gets a response
         self._heard_at = 0.0
         self._newest_answered_at = 0.0  # when the newest request that has its response was sent
         self._timer: asyncio.TimerHandle | None = None
@@ -58,6 +68,12 @@ class Channel:
     def is_idle(self) -> bool:
         return not self._pending
 
+    def set_quotas(self, bytes_in: int, bytes_out: int) -> None:
+        """The user's rates, as `hello` names them; 0 is no limit."""
+        self._bytes_in, self._bytes_out = bytes_in, bytes_out
+        if bytes_in and not self.is_closed:
+            self._link.tolerate_closed_window()
+
     def request(
         self, api: str, fields: Mapping[str, object], timeout: float, body: bytes = b"", hold: float = 0.0
     ) -> "asyncio.Future[Outcome]":
@@ -67,8 +83,11 @@ class Channel:
             outcome.set_result(UnreachableError(f"{self}: the connection was lost"))
             return outcome
         correlation_id = self.send(api, fields, body)
-        timeout += hold + self.quota_delay
-        self._pending[correlation_id] = _Pending(outcome, self.used_at, self.used_at + hold, timeout)
+        delay = _quota_delay(self._unanswered_bytes, self._bytes_in)
+        if api == "fetch":
+            delay = _quota_delay(_USUAL_FETCH_RESPONSE_BYTES, self._bytes_out)
+        self._unanswered_bytes = 0
+        self._pending[correlation_id] = _Pending(outcome, self.used_at, self.used_at + hold, timeout + hold, delay)
         if self._timer is None:
             self._timer = self._loop.call_later(_CHECK_EVERY_S, self._check_deadlines)
         return outcome
@@ -77,6 +96,7 @@ class Channel:
         """Sends without expecting a response. Returns the correlation id."""
         correlation_id = next(self._ids)
         self.used_at = monotonic()
+        self._unanswered_bytes += len(body)
         if not self.is_closed:
             self._link.send(encode_request(api, correlation_id, fields), body)
         return correlation_id
@@ -116,8 +136,9 @@ class Channel:
     def _check_deadlines(self) -> None:
         now = monotonic()
         self._link.read()  # if this process was suspended, responses may be waiting
+        delay = max((pending.quota_delay for pending in self._pending.values()), default=0.0)
         for correlation_id, pending in list(self._pending.items()):
-            if self._is_lost(pending, now):
+            if self._is_lost(pending, now, delay):
                 if self._heard_at < pending.sent_at:
                     self.close(UnreachableError(f"{self}: it does not respond"))
                     return
@@ -128,8 +149,10 @@ class Channel:
             self._listener.on_doubt()
         self._timer = self._loop.call_later(_CHECK_EVERY_S, self._check_deadlines) if self._pending else None
 
-    def _is_lost(self, pending: _Pending, now: float) -> bool:
+    def _is_lost(self, pending: _Pending, now: float, quota_delay: float) -> bool:
         # On a slow link a request can queue for longer than its timeout, and a retry would only lengthen the queue.
         # It is lost if nothing arrives any more, or if a much later request already has its response.
-        deadline = pending.sent_at + pending.timeout
-        return now >= deadline and (now >= self._heard_at + pending.timeout or self._newest_answered_at >= deadline)
+        timeout = pending.timeout + quota_delay
+        deadline = pending.sent_at + timeout
+        overtaken_at = deadline + (_MAX_QUOTA_DELAY_S if self._bytes_out else 0.0)  # throttled fetches wait their turn
+        return now >= deadline and (now >= self._heard_at + timeout or self._newest_answered_at >= overtaken_at)

@@ -1,7 +1,9 @@
 """One ZeroMQ connection to one node, driven by the event loop. A link never reconnects; the pool opens a new one."""
 
 import asyncio
+import contextlib
 import os
+import socket as tcp
 import struct
 from collections.abc import Callable
 
@@ -26,7 +28,9 @@ _CONNECT_FAILED = zmq.EVENT_CLOSED | zmq.EVENT_CONNECT_RETRIED
 _HANDSHAKE_FAILED = (
     zmq.EVENT_HANDSHAKE_FAILED_NO_DETAIL | zmq.EVENT_HANDSHAKE_FAILED_PROTOCOL | zmq.EVENT_HANDSHAKE_FAILED_AUTH
 )
-_EVENTS = zmq.EVENT_HANDSHAKE_SUCCEEDED | zmq.EVENT_DISCONNECTED | _CONNECT_FAILED | _HANDSHAKE_FAILED
+_EVENTS = (
+    zmq.EVENT_CONNECTED | zmq.EVENT_HANDSHAKE_SUCCEEDED | zmq.EVENT_DISCONNECTED | _CONNECT_FAILED | _HANDSHAKE_FAILED
+)
 _EVENT = struct.Struct("=HI")
 _PROMPT_HANG_UP_S = 4.0  # a node that does not know its users yet lets the handshake time out after 5 seconds
 _UNACKNOWLEDGED_MS = 5_000
@@ -58,6 +62,7 @@ class Link:
         self._socket = context.socket(zmq.DEALER)
         self._monitor: zmq.Socket[bytes] | None = None
         self._descriptors: list[int] = []
+        self._tcp_descriptor = -1  # libzmq's, once it has connected
         try:
             self._connect(keys, ipv6 or endpoint.startswith("tcp://["))
         except zmq.ZMQError:
@@ -67,10 +72,8 @@ class Link:
     def _connect(self, keys: Keys | None, ipv6: bool) -> None:
         for option, value in {**_SOCKET_OPTIONS, zmq.IPV6: int(ipv6)}.items():
             self._socket.set(option, value)
-        if keys is None:
-            # Linux also applies this limit to a closed window, which is how a node enforces a user's quota.
-            self._socket.set(zmq.TCP_MAXRT, _UNACKNOWLEDGED_MS)
-        else:
+        self._socket.set(zmq.TCP_MAXRT, _UNACKNOWLEDGED_MS)
+        if keys is not None:
             self._socket.set(zmq.CURVE_SERVERKEY, keys.mesh_key)
             self._socket.set(zmq.CURVE_PUBLICKEY, keys.public_key)
             self._socket.set(zmq.CURVE_SECRETKEY, keys.secret_key)
@@ -100,6 +103,19 @@ class Link:
             self._on_message(self._socket.recv_multipart(zmq.DONTWAIT))
         self._schedule_read()
 
+    def tolerate_closed_window(self) -> None:
+        """Linux applies TCP_MAXRT to a closed window too, which is how a node throttles its input. This lifts it.
+
+        libzmq applies its options only when it connects. It may also have closed the descriptor a moment ago, so a
+        socket that lacks the link's setting is left alone.
+        """
+        self._read_events()
+        if not hasattr(tcp, "TCP_USER_TIMEOUT"):
+            return
+        with contextlib.suppress(OSError), tcp.fromfd(self._tcp_descriptor, tcp.AF_INET, tcp.SOCK_STREAM) as copy:
+            if copy.getsockopt(tcp.IPPROTO_TCP, tcp.TCP_USER_TIMEOUT) == _UNACKNOWLEDGED_MS:
+                copy.setsockopt(tcp.IPPROTO_TCP, tcp.TCP_USER_TIMEOUT, 0)
+
     def close(self) -> None:
         if self._socket.closed:
             return
@@ -122,7 +138,9 @@ class Link:
                 event, value = _EVENT.unpack(self._monitor.recv_multipart(zmq.DONTWAIT)[0])
             except zmq.Again:
                 return
-            if event == zmq.EVENT_HANDSHAKE_SUCCEEDED:
+            if event == zmq.EVENT_CONNECTED:
+                self._tcp_descriptor = value
+            elif event == zmq.EVENT_HANDSHAKE_SUCCEEDED:
                 self._is_established = True
             else:
                 self.read()  # the responses that arrived before the end

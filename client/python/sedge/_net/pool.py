@@ -22,8 +22,6 @@ from .link import HandshakeAborted, Link
 _MAX_CHANNELS = 32
 _IDLE_S = 60.0
 _HELLO_TIMEOUT_S = 9.0
-_MAX_QUEUED_BYTES = 64 << 20  # that may wait for a user's quota ahead of a request
-_MAX_QUOTA_DELAY_S = 600.0
 _STAGGER_S = 0.25  # an address that drops packets delays the next one by this long
 _REFUSAL_GRACE_S = 1.0  # a user that was just added at one node takes a moment to reach the others
 
@@ -133,18 +131,18 @@ class Pool:
             raise hello
         try:
             node, mesh_id = hello.fields.get("node", str), hello.fields.get("mesh_id", str)
-            rates = [rate for name in ("bytes_in", "bytes_out") if (rate := hello.fields.get(name, int, 0))]
+            bytes_in, bytes_out = hello.fields.get("bytes_in", int, 0), hello.fields.get("bytes_out", int, 0)
         except ProtocolError as error:
             raise UnreachableError(f"{channel}: {error}") from error
         if address.is_given and not self.channels:
             self._mesh_id = mesh_id  # the application's addresses define the mesh, even if it was created anew
         if mesh_id != self._mesh_id or not (address.is_given or node == address.node):
             raise UnreachableError(f"{channel}: another node responds there")
+        channel.set_quotas(bytes_in, bytes_out)
         if channel.is_closed:
             raise UnreachableError(f"{channel}: the connection was lost")
         log.debug("connected to node %s at %s", node, channel)
         channel.node = node
-        channel.quota_delay = min(_MAX_QUOTA_DELAY_S, _MAX_QUEUED_BYTES / min(rates)) if rates else 0.0
         address.on_connected(node)
         if self.channels.setdefault(node, channel) is channel:
             self._on_connected(channel)
