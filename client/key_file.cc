@@ -15,14 +15,9 @@ namespace sedge {
 namespace {
 
 Status unreadable_key_file(const std::string& path, std::string_view role, int error) {
-    // The "path" may be a secret key, or the whole text of a key file, and must not be repeated.
-    if (error == ENOENT || error == ENAMETOOLONG) {
-        if (key_from_z85(path) && path.find(".key") == std::string::npos) {
-            return {ErrorCode::invalid_config, std::string(role) + " must be the path of a key file, not the key"};
-        }
-        if (path.find("-key =") != std::string::npos) {
-            return {ErrorCode::invalid_config, std::string(role) + " must be the path of a key file, not its text"};
-        }
+    if (may_be_pasted_key(path)) {
+        return {ErrorCode::invalid_config,
+                std::string(role) + " must be the path of an existing key file, not the key"};
     }
     return {ErrorCode::invalid_config,
             "cannot read " + std::string(role) + " " + printable(path) + ": " + std::generic_category().message(error)};

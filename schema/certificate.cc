@@ -130,6 +130,18 @@ std::string format_certificate(const Certificate& certificate, std::string_view 
     return text;
 }
 
+bool may_be_pasted_key(std::string_view path) {
+    // Z85 has '/' and '.' too, so only the usual ending tells a path of 40 characters from a key.
+    path = path.substr(0, path.find_last_not_of(" \t\r\n\"'") + 1);
+    if (path.ends_with(".key") || path.ends_with(".key_secret")) return false;
+    if (path.find("secret-key") != std::string_view::npos) return true;
+    while (!path.empty()) {
+        take_prefix(path, [](char c) { return !is_z85_character(c); });
+        if (key_from_z85(take_prefix(path, is_z85_character))) return true;
+    }
+    return false;
+}
+
 Status check_secret_mode(std::uint32_t mode, std::string_view file) {
     if ((mode & 0066U) == 0) return {};
     std::string octal;

@@ -38,6 +38,9 @@ Result<Certificate> parse_certificate(std::string_view bytes, std::string_view f
 // `name` becomes the metadata entry "name". It is left out unless it is printable and has no double quote.
 std::string format_certificate(const Certificate& certificate, std::string_view name);
 
+// True if what was given as the path of a key file may be a pasted key, or the file's text. No message may repeat it.
+bool may_be_pasted_key(std::string_view path);
+
 // Fails if `mode` (st_mode of a file with a secret key) lets the file's group or others read or write it.
 Status check_secret_mode(std::uint32_t mode, std::string_view file);
 

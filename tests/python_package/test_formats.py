@@ -248,6 +248,7 @@ def test_unusable_key_files(tmp_path):
         (tmp_path / "missing.key_secret", "No such file"),
         (tmp_path, "Is a directory"),
         (alice.secret.decode(), "not the key itself$"),
+        (f' "{alice.secret.decode()}"\n', "not the key itself$"),
     ):
         with pytest.raises(sedge.KeyFileError, match=message):
             sedge.Admin(mesh_key=mesh.public_file, identity=identity)

@@ -3,7 +3,6 @@
 #include <sys/stat.h>
 #include <zmq.h>
 
-#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <cstdio>
@@ -22,17 +21,9 @@ struct KeyFile {
     std::uint32_t mode = 0;
 };
 
-// Z85 has '/' and '.' too, so only the usual ending tells a path of 40 characters from a key.
-bool may_hold_key(std::string_view path) {
-    if (path.ends_with(".key") || path.ends_with(".key_secret")) return false;
-    constexpr std::string_view kSurroundings = " \t\r\n\"'";
-    path.remove_prefix(std::min(path.find_first_not_of(kSurroundings), path.size()));
-    path = path.substr(0, path.find_last_not_of(kSurroundings) + 1);
-    return key_from_z85(path).has_value() || path.find("secret-key") != std::string_view::npos;
-}
-
 Status unreadable_key_file(const std::string& path, int error) {
-    if (may_hold_key(path)) return invalid_config("there is no such file; give the path of a key file, not the key");
+    if (may_be_pasted_key(path))
+        return invalid_config("there is no such file; give the path of a key file, not the key");
     const char* advice = error == ENOENT ? "; `sedge security init DIR` writes the key files" : "";
     return invalid_config(path + ": cannot be read: " + std::strerror(error) + advice);
 }

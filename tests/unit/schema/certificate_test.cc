@@ -97,6 +97,16 @@ TEST_CASE("The error for a malformed key file names file, line and cause, and no
     }
 }
 
+TEST_CASE("A pasted key is told from a path, whatever surrounds it", "[certificate]") {
+    for (const std::string around : {"", " ", "\"", "'", "\r\n", "\xe2\x80\x9d"}) {
+        CHECK(may_be_pasted_key(std::string(around).append(kSecretZ85).append(around)));
+    }
+    CHECK(may_be_pasted_key(format_certificate(counting_certificate(), "a")));
+    CHECK_FALSE(may_be_pasted_key("/etc/sedge/identity"));
+    CHECK_FALSE(may_be_pasted_key(kSecretZ85.substr(4) + ".key"));
+    CHECK_FALSE(may_be_pasted_key(kSecretZ85.substr(4) + ".key_secret\r"));
+}
+
 TEST_CASE("A secret file that others can read is refused with the chmod to type", "[certificate]") {
     CHECK(check_secret_mode(0100600, "a").ok());
     CHECK(check_secret_mode(0100400, "a").ok());

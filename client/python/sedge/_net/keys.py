@@ -18,6 +18,8 @@ KeyPath = str | os.PathLike[str]
 _MAX_FILE_BYTES = 64 << 10
 _KEY_LINE = re.compile(r"\s*(public-key|secret-key)\s*=\s*(.*)")
 _KEY_VALUE = re.compile(r"""(["']?)([0-9a-zA-Z.\-:+=^!/*?&<>()\[\]{}@%$#]{40})\1(\s+#.*|\s*)""")
+_Z85_RUN = re.compile(r"[0-9a-zA-Z.\-:+=^!/*?&<>()\[\]{}@%$#]+")
+_KEY_LENGTH = 40
 
 
 @dataclass(frozen=True)
@@ -79,7 +81,9 @@ def _read_certificate(argument: str, path: KeyPath) -> dict[str, bytes]:
 
 
 def _looks_like_a_key(text: str) -> bool:
-    return "secret-key" in text or (_KEY_VALUE.fullmatch(text) is not None and ".key" not in text)
+    if text.rstrip(" \t\r\n\"'").endswith((".key", ".key_secret")):
+        return False
+    return "secret-key" in text or any(len(run) == _KEY_LENGTH for run in _Z85_RUN.findall(text))
 
 
 def parse_certificate(name: str, content: bytes) -> dict[str, bytes]:
