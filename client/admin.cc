@@ -62,7 +62,8 @@ class Admin::Impl {
         if (!is_maybe_changed) return answer;
         // The mesh accepts a repeated change, so user_exists shows that no attempt made it.
         if (!answer.ok()) return answer.status().code == ErrorCode::user_exists ? answer.status() : Status{ErrorCode::unconfirmed, answer.status().message};
-        answer->changed = true;  // perhaps by the attempt whose response was lost
+        // The attempt whose response was lost has probably made the change. But a mistyped removal must not pass for a revocation.
+        if (!std::holds_alternative<RemovePermissionRequest>(request)) answer->changed = true;
         return answer;
     }
 
@@ -241,8 +242,9 @@ Result<UserResponse> Admin::remove_permission(std::string_view user, const Permi
 Status Admin::remove_user(std::string_view name) {
     bool retried_blindly = false;
     const auto gone = impl_->ask<RemoveUserResponse>(RemoveUserRequest{name}, &retried_blindly);
-    if (gone.ok() || (retried_blindly && gone.status().code == ErrorCode::unknown_user)) return {};
-    return gone.status();
+    if (gone.ok()) return {};
+    if (!retried_blindly || gone.status().code != ErrorCode::unknown_user) return gone.status();
+    return {ErrorCode::unknown_user, gone.status().message + " (any more): either the name is wrong, or an attempt whose response was lost has removed it"};
 }
 
 Result<std::vector<UserInfo>> Admin::list_users() {

@@ -94,6 +94,7 @@ class Admin {
     Result<UserResponse> add_user(std::string_view name, const UserSettings& settings);
     Result<UserResponse> alter_user(std::string_view name, const UserSettings& settings);
     Result<UserResponse> add_permission(std::string_view user, const Permission& permission);
+    // `changed` is false, and remove_user() fails with unknown_user, also if an attempt whose response was lost has removed it.
     Result<UserResponse> remove_permission(std::string_view user, const Permission& permission);
     Status remove_user(std::string_view name);
     // By name, with their permissions. An ordinary user sees only itself.

@@ -6,8 +6,10 @@ import socket
 import stat
 import subprocess
 import threading
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 
+import msgpack
 import pytest
 import zmq
 import zmq.auth
@@ -17,6 +19,7 @@ from harness.node import BIN, PATIENCE_S, free_base_port
 
 KEY_FILES = ["admin.key", "admin.key_secret", "mesh.key", "mesh.key_secret"]
 AS_ADMIN = ("--mesh-key", "keys/mesh.key", "--identity", "keys/admin.key_secret")
+ALICE = {"name": "alice", "public_key": None, "has_password": True, "quota": {}, "permissions": []}
 
 
 @pytest.fixture
@@ -85,7 +88,8 @@ def test_unusable_key_files_are_usage_errors_that_show_no_secret(run, tmp_path):
         ("keys/mesh.key", "mixed", "are not a pair"),
         ("keys/mesh.key", "/dev/zero", "larger than 64 KiB"),
         ("keys/mesh.key", secret, "not the key"),
-        ("keys/mesh.key", text, "not its text"),
+        ("keys/mesh.key", text, "not the key"),
+        ("keys/mesh.key", f' "{secret}"\n', "not the key"),
     ):
         done = run("topic", "list", SEDGE_MESH_KEY=mesh_key, SEDGE_IDENTITY=identity)
         assert done.returncode == 2 and cause in done.stderr, done.stderr
@@ -110,6 +114,28 @@ def libzmq_server(secret_file=None):
             yield f"127.0.0.1:{router.bind_to_random_port('tcp://127.0.0.1')}"
         finally:
             authenticator.stop()
+
+
+@pytest.mark.parametrize(
+    ("words", "second_response"),
+    [
+        (["user", "remove", "alcie"], ["unknown_user", {"message": "there is no user 'alcie'"}]),
+        (["acl", "remove", "alice", "read", "--topic", "typo"], ["ok", {"user": ALICE, "changed": False}]),
+    ],
+)
+def test_repeated_removal_of_nothing_is_no_success(run, words, second_response):
+    responses = [["unconfirmed", {"message": "no majority in time"}], second_response]
+    with zmq.Context() as context, context.socket(zmq.ROUTER) as router, ThreadPoolExecutor() as pool:
+        router.rcvtimeo = PATIENCE_S * 1000
+        command = pool.submit(run, "-n", f"127.0.0.1:{router.bind_to_random_port('tcp://127.0.0.1')}", *words)
+        while responses:
+            peer, header = router.recv_multipart()
+            version, api, request_id, _ = msgpack.unpackb(header)
+            if api.startswith("remove_"):
+                router.send_multipart([peer, msgpack.packb([version, request_id, *responses.pop(0)])])
+        done = command.result()
+    assert done.returncode == 1 and "any more" in done.stderr and " list" in done.stderr, done.stderr
+    assert "removed" not in done.stdout
 
 
 def test_unconfirmed_add_keeps_the_key(run, tmp_path):

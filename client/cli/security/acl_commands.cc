@@ -72,7 +72,8 @@ int change_permissions(const Context& context, const AclArguments& arguments, bo
         all = {response->user, all.changed || response->changed};
         if (!allows && !response->changed) {
             // A mistyped pattern must not look like a revocation.
-            complain("there is no permission " + words + "; see `sedge acl list " + shell_word(arguments.user) + "`");
+            complain("there is no permission " + words + " (any more); see `sedge acl list " +
+                     shell_word(arguments.user) + "`");
             code = kRefused;
             continue;
         }
