@@ -410,6 +410,7 @@ void GroupConsumer::Impl::look_at_problems(const Records& records) {
         const ErrorCode code = each.status.code;
         if (!each.stopped || (code != ErrorCode::damaged && code != ErrorCode::corrupt_batch && code != ErrorCode::not_authorized)) continue;
         has_stopped_ = true;
+        if (code == ErrorCode::not_authorized) start_failure_ = each.status;  // for trouble(), until the next attempt
         start_again_ms_ = std::min(start_again_ms_, Connection::now_ms() + kLongestStartPauseMs);
     }
 }

@@ -48,7 +48,8 @@ void GroupSession::forget() {
 void GroupSession::on_answer(std::uint64_t now_ms, const Heartbeat& asked, const Status& status, const GroupHeartbeatResponse& told) {
     is_asking_ = false;
     if (asked.leaves) return;  // if it did not get through, the session ends by itself
-    failure_ = status;
+    // Only an accepted heartbeat ends a refusal: the member still reads nothing while it joins again.
+    const Status before = std::exchange(failure_, status);
     if (status.ok()) {
         owns_until_ms_ = asked.sent_ms + session_ms_ * kUsablePercent / 100;
         told_ = told;
@@ -61,7 +62,7 @@ void GroupSession::on_answer(std::uint64_t now_ms, const Heartbeat& asked, const
         next_ms_ = now_ms + kAgainAfterRefusalMs;
     }
     if (status.code != ErrorCode::unknown_member) return;
-    failure_ = {};
+    failure_ = before.code == ErrorCode::not_authorized ? before : Status{};
     forget();
 }
 

@@ -70,7 +70,12 @@ TEST_CASE("a refused heartbeat is not repeated until the application has seen th
     CHECK_FALSE(member.next(9'000));
     CHECK(member.take_refusal().code == ErrorCode::not_authorized);
     CHECK(member.take_refusal().ok());
-    CHECK(member.next(9'000));
+    const auto again = member.next(9'000);
+    REQUIRE(again);
+    member.on_answer(9'000, *again, {ErrorCode::unknown_member, ""}, {});
+    CHECK(member.failure().code == ErrorCode::not_authorized);
+    member.on_answer(9'000, *member.next(9'000), {}, told(1, 1));
+    CHECK(member.failure().ok());
 }
 
 TEST_CASE("a heartbeat that fails is sent again, and ends nothing by itself", "[group_session]") {
