@@ -68,6 +68,11 @@ std::string hint_for(const Context& context, const Status& status) {
     }
 }
 
+// The client finds most of these itself, without asking a node.
+bool is_about_input(ErrorCode code) {
+    return code == ErrorCode::bad_request || code == ErrorCode::record_too_large || code == ErrorCode::invalid_topic_name;
+}
+
 std::uint32_t look_for_nodes_ms(const std::vector<std::string>& nodes) {
     std::uint32_t all_ms = 0;
     for (const std::string& node : nodes)
@@ -138,7 +143,7 @@ int report_failure(const Context& context, std::string_view what, const Status& 
     text.append(" [").append(to_string(status.code));
     if (!node.empty()) {
         text.append(", node ").append(node);
-    } else {
+    } else if (!is_about_input(status.code)) {
         text.append(", tried");
         for (const auto& tried : context.nodes) text.append(" ").append(tried);
     }

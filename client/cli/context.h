@@ -35,7 +35,7 @@ struct Context {
 };
 
 // Prints "sedge: WHAT: MESSAGE [CODE, node ADDRESS]" and a hint on what to do, on stderr; returns the exit code that fits.
-// `node` may be empty: then the addresses that were tried are named instead.
+// `node` may be empty: then the addresses that were tried are named instead, unless the input was at fault.
 int report_failure(const Context& context, std::string_view what, const Status& status, std::string_view node = {});
 // For unknown_topic and unknown_group: adds the existing name that is closest to `name`, if one is close.
 Status with_suggestion(Admin& admin, Status status, const std::string& name);

@@ -7,7 +7,7 @@ from contextlib import contextmanager
 
 import pytest
 
-from harness import Keys, Mesh, Nodes, Sedge, wait_until
+from harness import Client, Keys, Mesh, Nodes, Sedge, wait_until
 from harness.node import PATIENCE_S
 
 NUMBERS = itertools.count()
@@ -140,6 +140,20 @@ def test_running_commands_stop_when_access_is_revoked(admin, user, name, revoked
         for process in (producer, consumer, member):
             message = process.stderr.read()
             assert b"not_authorized" in message and (cause in message or b"removed" in message), message
+
+
+def test_full_connection_quota_is_named(mesh, admin, name):
+    admin.run("user", "add", name, "--out", admin.keys.folder, "--max-connections", 1)
+    keys = admin.keys.as_user(name)
+    with Client(mesh.nodes[0], keys=keys) as holder:
+        holder.request("hello")
+        message = failure(Sedge(mesh.nodes[0], keys=keys, timeout="1s"), 3, "topic", "list")
+    assert "quota of connections" in message and "is sedged running" not in message
+
+
+def test_malformed_line_is_not_blamed_on_a_node(admin):
+    message = failure(admin, 5, "produce", "readings", "--input", "json", stdin=b"{\n")
+    assert "[bad_request]" in message and "tried" not in message
 
 
 def test_bench_runs_as_an_ordinary_user(admin, user, name, tmp_path):
