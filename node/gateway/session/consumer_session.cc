@@ -184,6 +184,10 @@ bool ConsumerSession::is_current(const RecordTicket& ticket) const {
     return found != partitions_.end() && found->second.generation == ticket.generation;
 }
 
+bool ConsumerSession::awaits_acknowledgement(const RecordTicket& ticket) const {
+    return is_current(ticket) && partitions_.at(ticket.partition).unacknowledged.contains(ticket.offset);
+}
+
 void ConsumerSession::acknowledge(const RecordTicket& ticket) {
     if (is_current(ticket)) partitions_.at(ticket.partition).unacknowledged.erase(ticket.offset);
 }

@@ -68,8 +68,8 @@ class ConsumerSession final : private PartitionFetcher::Owner {
     const ConsumedRecord* next();
     // In any order. Every record that was handed out needs it, because the session keeps its ticket until then.
     void acknowledge(const RecordTicket& ticket);
-    // False if the record's partition has been unassigned or rewound since.
-    bool is_current(const RecordTicket& ticket) const;
+    // False if the record was acknowledged, or its partition has been unassigned or rewound since.
+    bool awaits_acknowledgement(const RecordTicket& ticket) const;
     // nullopt if the partition is not assigned, or its start is not known yet.
     std::optional<Progress> progress(PartitionIndex index) const;
 
@@ -101,6 +101,7 @@ class ConsumerSession final : private PartitionFetcher::Owner {
     void on_discontinuity(std::string cause) override;
     void on_topic_in_doubt() override { lookup_.refresh(); }
 
+    bool is_current(const RecordTicket& ticket) const;
     void on_layout(const TopicLayout& layout);
     std::uint64_t send_due_fetches(std::uint64_t now_ms);
     bool read_from_front(Partition& partition);

@@ -32,7 +32,7 @@ class GroupSession {
         return membership_.is_valid(now_ms) ? consumer_.next() : nullptr;
     }
     void acknowledge(const RecordTicket& ticket);
-    bool is_current(const RecordTicket& ticket) const { return consumer_.is_current(ticket); }
+    bool awaits_acknowledgement(const RecordTicket& ticket) const { return consumer_.awaits_acknowledgement(ticket); }
     // Call it after the methods above and after responses; returns when to call it at the latest.
     std::uint64_t poll(std::uint64_t now_ms);
 

@@ -31,6 +31,7 @@ struct BridgeStatus {
     Incidents malformed;                // messages with more than two frames
     Incidents oversized;
     Incidents overflowed;       // messages that a slow subscriber did not get
+    Incidents stalled_peers;    // times that the undelivered records of a peer went to the others
     Incidents discontinuities;  // see ConsumerSession::Counters
     std::optional<Stall> stall;
 };

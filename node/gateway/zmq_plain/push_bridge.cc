@@ -2,21 +2,23 @@
 
 #include <algorithm>
 #include <iterator>
+#include <string>
 #include <utility>
 
 namespace sedge::gateway {
 
-PushBridge::PushBridge(RequestChannel& channel, PeerSocket& socket, GroupMembership::Options group, StartAt start)
-    : socket_(socket), group_(channel, std::move(group), start) {}
+PushBridge::PushBridge(RequestChannel& channel, PeerSocket& socket, GroupMembership::Options group, StartAt start,
+                       StallTimeouts timeouts)
+    : socket_(socket), timeouts_(timeouts), group_(channel, std::move(group), start) {}
 
 std::uint64_t PushBridge::poll(std::uint64_t now_ms, std::uint64_t /*wall_ms*/) {
-    for (const Delivery& delivery : socket_.take_deliveries()) on_delivery(delivery);
+    for (const Delivery& delivery : socket_.take_deliveries()) on_delivery(delivery, now_ms);
     const std::uint64_t idle_ms = update_activity(now_ms);
     const std::uint64_t send_ms = send_available(now_ms) ? now_ms : kNeverMs;
-    return std::min({idle_ms, send_ms, group_.poll(now_ms)});
+    return std::min({idle_ms, send_ms, reassign_stalled(now_ms), group_.poll(now_ms)});
 }
 
-void PushBridge::on_delivery(const Delivery& delivery) {
+void PushBridge::on_delivery(const Delivery& delivery, std::uint64_t now_ms) {
     const auto found = windows_.find(delivery.peer);
     if (found == windows_.end()) return;
     Window& window = found->second;
@@ -28,12 +30,48 @@ void PushBridge::on_delivery(const Delivery& delivery) {
         undelivered_bytes_ -= message.cost_bytes();
         group_.acknowledge(ticket);
         ++delivered_records_;
+        window.waiting_since_ms = now_ms;
     }
+    if (window.undelivered.empty()) window.is_reassigned = false;
     if (!delivery.is_final) return;
     undelivered_bytes_ -= window.bytes;
-    returned_.insert(returned_.begin(), std::make_move_iterator(window.undelivered.begin()),
-                     std::make_move_iterator(window.undelivered.end()));
+    if (!window.is_reassigned) {
+        returned_.insert(returned_.begin(), std::make_move_iterator(window.undelivered.begin()),
+                         std::make_move_iterator(window.undelivered.end()));
+    }
     windows_.erase(found);
+}
+
+// Reassigns one window at a time. Its peer stays connected, because a disconnect would discard the committed records
+// in its kernel's buffer. Returns when to call it again.
+std::uint64_t PushBridge::reassign_stalled(std::uint64_t now_ms) {
+    Window* oldest = nullptr;
+    for (auto& [peer, window] : windows_) {
+        if (window.undelivered.empty() || window.is_reassigned) continue;
+        if (oldest == nullptr || window.waiting_since_ms < oldest->waiting_since_ms) oldest = &window;
+    }
+    if (oldest == nullptr) return kNeverMs;
+    const std::uint64_t earliest_ms = oldest->waiting_since_ms + timeouts_.with_idle_peer_ms;
+    const std::uint64_t due_ms = now_ms < earliest_ms ? earliest_ms : reassignment_due_ms(*oldest);
+    if (now_ms < due_ms) return due_ms;
+    oldest->is_reassigned = true;
+    returned_.insert(returned_.begin(), oldest->undelivered.begin(), oldest->undelivered.end());
+    ++stalled_peers_.count;
+    stalled_peers_.last_cause =
+        "a peer has received nothing for " + std::to_string((now_ms - oldest->waiting_since_ms) / 1'000) +
+        " s, so the other peers get its " + std::to_string(oldest->undelivered.size()) + " undelivered records too";
+    return now_ms;
+}
+
+std::uint64_t PushBridge::reassignment_due_ms(const Window& stalled) const {
+    std::uint64_t due_ms = kNeverMs;
+    const std::uint64_t timeout_ms = stalled.waiting_since_ms + timeouts_.with_busy_peer_ms;
+    for (const auto& [peer, other] : windows_) {
+        if (other.is_ending || other.is_reassigned) continue;
+        if (other.undelivered.empty()) return stalled.waiting_since_ms + timeouts_.with_idle_peer_ms;
+        if (other.waiting_since_ms >= timeout_ms) due_ms = timeout_ms;
+    }
+    return due_ms;
 }
 
 // The grace period keeps a peer that reconnects from causing two rebalances.
@@ -61,6 +99,7 @@ bool PushBridge::send_available(std::uint64_t now_ms) {
             returned_.push_front(std::move(*parcel));
             continue;
         }
+        if (window.undelivered.empty()) window.waiting_since_ms = now_ms;
         bytes += parcel->message.size_bytes();
         window.bytes += parcel->message.cost_bytes();
         undelivered_bytes_ += parcel->message.cost_bytes();
@@ -76,9 +115,8 @@ std::optional<PeerId> PushBridge::choose_peer() {
     for (std::size_t i = 0; i < peers.size(); ++i) {
         const PeerId peer = peers[(first + i) % peers.size()];
         const Window& window = windows_[peer];
-        if (!window.is_ending && (window.bytes == 0 || window.bytes + undelivered_bytes_ < kMaxUndeliveredBytes)) {
-            return peer;
-        }
+        if (window.is_ending || window.is_reassigned) continue;
+        if (window.bytes == 0 || window.bytes + undelivered_bytes_ < kMaxUndeliveredBytes) return peer;
     }
     return std::nullopt;
 }
@@ -87,7 +125,7 @@ std::optional<PushBridge::Parcel> PushBridge::take_parcel(std::uint64_t now_ms) 
     while (!returned_.empty()) {
         Parcel parcel = std::move(returned_.front());
         returned_.pop_front();
-        if (group_.is_current(parcel.ticket)) return parcel;
+        if (group_.awaits_acknowledgement(parcel.ticket)) return parcel;
     }
     const ConsumedRecord* consumed = group_.next(now_ms);
     if (consumed == nullptr) return std::nullopt;
@@ -99,7 +137,14 @@ BridgeStatus PushBridge::status() const {
     status.records = delivered_records_;
     for (const auto& [peer, window] : windows_) status.pending_records += window.undelivered.size();
     status.discontinuities = {group_.counters().discontinuities, group_.counters().last_discontinuity};
+    status.stalled_peers = stalled_peers_;
     status.stall = group_.stall();
+    const auto holds_commit = [this](const Parcel& each) { return group_.awaits_acknowledgement(each.ticket); };
+    for (const auto& [peer, window] : windows_) {
+        if (std::ranges::none_of(window.undelivered, holds_commit)) continue;
+        keep_oldest(status.stall, Stall{window.waiting_since_ms,
+                                        "a peer is not reading, and the group cannot commit beyond its records"});
+    }
     return status;
 }
 

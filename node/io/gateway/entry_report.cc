@@ -32,6 +32,7 @@ void EntryReport::update(std::uint64_t now_ms, gateway::BridgeStatus bridge, Pla
     log("zmq_malformed", bridge_.malformed, malformed_);
     log("zmq_too_large", bridge_.oversized, oversized_);
     log("zmq_slow_subscriber", bridge_.overflowed, overflowed_);
+    log("zmq_stalled_peer", bridge_.stalled_peers, stalled_peers_);
     log("zmq_records_skipped", bridge_.discontinuities, discontinuities_);
     const GateStatistics& gate = socket_.gate;
     if (gate.is_holding) peer_limit_.reached(now_ms);
@@ -40,7 +41,7 @@ void EntryReport::update(std::uint64_t now_ms, gateway::BridgeStatus bridge, Pla
 }
 
 void EntryReport::lift_log_limits() {
-    for (LoggedCount* each : {&malformed_, &oversized_, &overflowed_, &discontinuities_, &cut_off_}) {
+    for (LoggedCount* each : {&malformed_, &oversized_, &overflowed_, &stalled_peers_, &discontinuities_, &cut_off_}) {
         each->next_line_ms = 0;
     }
 }

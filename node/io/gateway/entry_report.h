@@ -46,7 +46,7 @@ class EntryReport {
     PlainSocket::Statistics socket_;
     std::optional<std::uint64_t> without_peer_since_ms_;
     std::optional<std::uint64_t> refused_since_ms_;
-    LoggedCount malformed_, oversized_, overflowed_, discontinuities_, cut_off_;
+    LoggedCount malformed_, oversized_, overflowed_, stalled_peers_, discontinuities_, cut_off_;
     LimitLog peer_limit_;
 };
 

@@ -1,3 +1,5 @@
+#include <algorithm>
+
 #include "node/gateway/zmq_plain/pub_bridge.h"
 #include "node/gateway/zmq_plain/push_bridge.h"
 #include "tests/unit/gateway/bridged_mesh.h"
@@ -14,6 +16,15 @@ Frames take_values(BridgedMesh& world, BridgedMesh::Gateway& gateway, PeerId pee
     Frames values;
     for (const Frames& message : std::exchange(gateway.socket.delivered, {})) values.push_back(message.back());
     return values;
+}
+
+constexpr StallTimeouts kShortTimeouts{1'500, 4'000};
+
+BridgedMesh::Gateway& add_impatient_push(BridgedMesh& world) {
+    auto& push = world.add(SocketKind::push);
+    const GroupMembership::Options group{"g", "member", std::string(kTopic)};
+    push.bridge = std::make_unique<PushBridge>(push.channel, push.socket, group, StartAt::beginning, kShortTimeouts);
+    return push;
 }
 
 TEST_CASE("PUB starts at the end, and at the beginning of a topic that is created later", "[output_bridges]") {
@@ -90,6 +101,50 @@ TEST_CASE("PUSH gives another peer what a broken connection had not delivered", 
     push.socket.disconnect(stalled);
     CHECK(take_values(world, push, working) == Frames{"a", "c"});
     CHECK(world.committed() == 4);
+}
+
+TEST_CASE("PUSH reports a stalled peer, and gives its records to an idle one", "[output_bridges]") {
+    const bool resumes = GENERATE(false, true);
+    BridgedMesh world(1);
+    world.create_topic(1);
+    for (const char* value : {"a", "b", "c", "d"}) world.produce("k", value);
+    auto& push = add_impatient_push(world);
+    const PeerId stalled = push.socket.connect();
+    const PeerId working = push.socket.connect();
+    CHECK(take_values(world, push, working) == Frames{"b", "d"});
+    CHECK(push.bridge->status().stall);
+    CHECK(take_values(world, push, working) == Frames{"a", "c"});
+    CHECK(world.committed() == 4);
+    CHECK(!push.bridge->status().stall);
+    CHECK(push.bridge->status().stalled_peers.count == 1);
+
+    for (const char* value : {"e", "f"}) world.produce("k", value);
+    CHECK(take_values(world, push, working) == Frames{"e", "f"});
+    if (resumes) {
+        CHECK(take_values(world, push, stalled) == Frames{"a", "c"});
+        for (const char* value : {"g", "h"}) world.produce("k", value);
+        CHECK(take_values(world, push, stalled).size() == 1);
+    } else {
+        push.socket.disconnect(stalled);
+        CHECK(take_values(world, push, working).empty());
+    }
+}
+
+TEST_CASE("PUSH waits longer for a stalled peer while the others are busy", "[output_bridges]") {
+    BridgedMesh world(1);
+    world.create_topic(1);
+    for (int i = 0; i < 20; ++i) world.produce("k", "v");
+    auto& push = add_impatient_push(world);
+    push.socket.connect();
+    const PeerId slow = push.socket.connect();
+    for (int second = 1; second <= 5; ++second) {
+        world.pass(990);
+        push.socket.deliver(slow, 1);
+        world.step();
+        CHECK(push.bridge->status().stalled_peers.count == (second == 5 ? 1U : 0U));
+    }
+    take_values(world, push, slow);
+    CHECK(world.committed() == 20);
 }
 
 TEST_CASE("PUSH follows a recreated topic from its beginning", "[output_bridges]") {
