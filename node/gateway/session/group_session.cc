@@ -25,7 +25,8 @@ void GroupSession::on_topic() {
     has_committed_start_ = false;
     commit_call_.cancel();
     committed_.clear();
-    if (handover_ && !handover_->is_leave) finish_handover();
+    // The pending assignment may have the offsets of a deleted topic, so only the repeated one is adopted.
+    if (handover_ && !handover_->is_leave) release_partitions();
     membership_.repeat_assignment();
 }
 
@@ -85,7 +86,8 @@ bool GroupSession::is_handover_done(std::uint64_t now_ms) const {
     });
 }
 
-void GroupSession::finish_handover() {
+// Ends the handover.
+void GroupSession::release_partitions() {
     const Handover handover = *std::exchange(handover_, std::nullopt);
     if (!handover.partitions.empty()) {
         commit_call_.cancel();
@@ -96,7 +98,12 @@ void GroupSession::finish_handover() {
         consumer_.unassign(each);
         committed_.erase(each);
     }
-    if (handover.is_leave) return membership_.leave();
+}
+
+void GroupSession::finish_handover() {
+    const bool is_leave = handover_->is_leave;
+    release_partitions();
+    if (is_leave) return membership_.leave();
     for (const OwnedPartition& each : *membership_.new_assignment()) {
         consumer_.assign(each.partition, each.committed);
         if (each.committed) committed_.try_emplace(each.partition, *each.committed);

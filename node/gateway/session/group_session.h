@@ -53,6 +53,7 @@ class GroupSession {
     void begin_handover(std::uint64_t now_ms, bool is_leave);
     bool is_handover_done(std::uint64_t now_ms) const;
     void finish_handover();
+    void release_partitions();
     bool is_committed(PartitionIndex partition) const;
     std::uint64_t commit_if_due(std::uint64_t now_ms);
     void on_commit(const Reply& reply, const std::vector<GroupOffset>& offsets);

@@ -147,6 +147,41 @@ TEST_CASE("PUSH waits longer for a stalled peer while the others are busy", "[ou
     CHECK(world.committed() == 20);
 }
 
+TEST_CASE("PUSH drops the offsets of a topic that is recreated during a rebalance", "[output_bridges]") {
+    BridgedMesh world(3);
+    world.create_topic(2);
+    auto& first = world.add(SocketKind::push, 0);
+    const PeerId worker = first.socket.connect();
+    const auto produce = [&](int count, const char* value) {
+        for (int i = 0; i < count; ++i) world.produce(std::to_string(i), value);
+    };
+    world.pass(3'000);
+    produce(6, "old");
+    REQUIRE(take_values(world, first, worker).size() == 6);
+    produce(6, "undelivered");  // the handover waits for these
+    auto& second = world.add(SocketKind::push, 1);
+    const PeerId other = second.socket.connect();
+    REQUIRE(world.until(
+        [&] { return std::get<DescribeGroupResponse>(world.ask(DescribeGroupRequest{"g"})).members.size() == 2; }));
+    world.pass(100);
+    world.delete_topic();
+    world.pass(100);
+    Offset highest_fetched;
+    world.on_request = [&](const RequestBody& request, Buffer&) {
+        const auto* fetch = std::get_if<FetchRequest>(&request);
+        if (fetch != nullptr) highest_fetched = std::max(highest_fetched, fetch->offset);
+    };
+    world.create_topic(2);
+    world.pass(3'000);
+    CHECK(highest_fetched.value == 0);
+
+    produce(20, "new");
+    CHECK(std::ranges::count(take_values(world, first, worker), "new") +
+              std::ranges::count(take_values(world, second, other), "new") ==
+          20);
+    CHECK(world.committed() == 20);
+}
+
 TEST_CASE("PUSH follows a recreated topic from its beginning", "[output_bridges]") {
     const bool is_idle_meanwhile = GENERATE(false, true);
     BridgedMesh world(1);
