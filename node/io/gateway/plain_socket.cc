@@ -19,8 +19,6 @@ constexpr std::uint64_t kMaxUpstreamFrames = 4'096, kMaxUpstreamBytes = 64U << 1
 constexpr std::size_t kMessagesBetweenDispatches = 128;
 // libzmq reports no event when it has no descriptor for a connection.
 constexpr std::uint64_t kPlainAttachTimeoutMs = 10'000;
-// How long peers get to close their connections after finish().
-constexpr std::uint64_t kPeerCloseMs = 2'000;
 
 GateOptions plain_gate_options(const gateway::ZmqEntry& entry, const EntrySecurity& security) {
     GateOptions gate;
@@ -75,11 +73,7 @@ std::uint64_t PlainSocket::poll(std::uint64_t now_ms) {
         find_old_handshakes();
     }
     if (now_ms >= next_sweep_ms_) next_sweep_ms_ = sweep();
-    if (now_ms >= hang_up_ms_) {
-        hang_up_ms_ = gateway::kNeverMs;
-        for (const auto& [number, peer] : connections_) gate_.hang_up(number);
-    }
-    return std::min({source_->poll(now_ms), next_sweep_ms_, hang_up_ms_});
+    return std::min(source_->poll(now_ms), next_sweep_ms_);
 }
 
 void PlainSocket::attach(const GateMailbox::Arrival& arrival) {
@@ -203,12 +197,12 @@ std::optional<gateway::ReceivedMessage> PlainSocket::receive() {
     }
 }
 
-// A libzmq peer closes its connection when it sees the end of ours, and keeps its queue for the next one.
+// A libzmq peer closes its connection when it sees the end of ours, and keeps its queue for the next one. The node
+// does not hang up: a connection that stays open may hold messages that back-pressure or a quota has kept unread.
 void PlainSocket::finish() {
     is_finishing_ = true;
     source_->stop();
     gate_.end_output();
-    hang_up_ms_ = now_ms_ + kPeerCloseMs;
 }
 
 // --- Output ---

@@ -95,7 +95,6 @@ class PlainSocket final : public gateway::PeerSocket {
     std::size_t received_since_dispatch_ = 0;
     std::uint64_t now_ms_ = 0;
     std::uint64_t next_sweep_ms_ = gateway::kNeverMs;
-    std::uint64_t hang_up_ms_ = gateway::kNeverMs;
     bool has_news_ = false;
     bool is_finishing_ = false;
 };

@@ -157,13 +157,18 @@ void ZmqPlainPort::add_metrics(std::vector<Metric>& metrics) const {
 void ZmqPlainPort::report_stop() {
     for (const auto& entry : entries_) {
         const gateway::BridgeStatus status = entry->bridge->status();
+        const PlainSocket::Statistics socket = entry->socket.statistics();
         entry->report.lift_log_limits();
-        entry->report.update(0, status, entry->socket.statistics());
+        entry->report.update(0, status, socket);
         if (!entry->config.is_input() || entry->bridge->has_stopped()) continue;
+        const char* const reason = status.pending_records == 0
+                                       ? "a peer has not closed its connection, which may hold unread messages"
+                                       : "the stop took too long";
         log_error("zmq_not_stored", {{"socket", name_of(entry->config)},
                                      {"topic", entry->config.topic},
                                      {"unconfirmed_records", status.pending_records},
-                                     {"reason", status.stall ? status.stall->cause : "the stop took too long"}});
+                                     {"open_connections", socket.peers},
+                                     {"reason", status.stall ? status.stall->cause : reason}});
     }
 }
 
