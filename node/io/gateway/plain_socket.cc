@@ -19,6 +19,7 @@ constexpr std::uint64_t kMaxUpstreamFrames = 4'096, kMaxUpstreamBytes = 64U << 1
 constexpr std::size_t kMessagesBetweenDispatches = 128;
 // libzmq reports no event when it has no descriptor for a connection.
 constexpr std::uint64_t kPlainAttachTimeoutMs = 10'000;
+constexpr std::uint64_t kPlainSweepIntervalMs = 500;
 
 GateOptions plain_gate_options(const gateway::ZmqEntry& entry, const EntrySecurity& security) {
     GateOptions gate;
@@ -82,7 +83,7 @@ void PlainSocket::attach(const GateMailbox::Arrival& arrival) {
     peer.delivered_frames = arrival.delivered_frames;
     peer.has_old_handshake = arrival.has_old_handshake;
     peer.attached_ms = now_ms_;
-    next_sweep_ms_ = std::min(next_sweep_ms_, now_ms_ + kPlainAttachTimeoutMs);
+    next_sweep_ms_ = std::min(next_sweep_ms_, now_ms_ + kPlainSweepIntervalMs);
     PlainConnection::Hooks hooks;
     hooks.on_input = [this, number] { mark_readable(number); };
     hooks.on_event = [this, number] {
@@ -92,6 +93,8 @@ void PlainSocket::attach(const GateMailbox::Arrival& arrival) {
     try {
         peer.connection = std::make_unique<PlainConnection>(shared_.context, shared_.poller, entry_, std::move(hooks));
         peer.is_encrypted = source_->on_arrival(arrival, peer.connection->socket());
+        // libzmq 4.3.4 does not stop its handshake timer for a peer of ZMTP 2, so sweep() does the timer's job.
+        if (!peer.is_encrypted) peer.connection->socket().set(zmq::sockopt::handshake_ivl, 0);
         peer.connection->socket().connect(arrival.endpoint);
     } catch (const std::exception&) {
         detach(number);  // the process is out of descriptors; the peer tries again
@@ -139,11 +142,13 @@ std::uint64_t PlainSocket::sweep() {
     std::vector<ConnectionNumber> expired;
     std::uint64_t next_ms = gateway::kNeverMs;
     for (const auto& [number, peer] : connections_) {
-        if (peer.is_attached) continue;
-        if (now_ms_ >= peer.attached_ms + kPlainAttachTimeoutMs) {
+        if (peer.is_attached && (peer.is_established || peer.is_encrypted)) continue;
+        const std::uint64_t timeout_ms =
+            peer.is_attached ? std::uint64_t{PlainConnection::kHandshakeTimeoutMs} : kPlainAttachTimeoutMs;
+        if (now_ms_ >= peer.attached_ms + timeout_ms) {
             expired.push_back(number);
         } else {
-            next_ms = now_ms_ + kPlainAttachTimeoutMs;
+            next_ms = now_ms_ + kPlainSweepIntervalMs;
         }
     }
     for (const ConnectionNumber number : expired) detach(number);
