@@ -100,7 +100,7 @@ class Broker {
     // --- Users, as this node knows them now ---
     // nullopt if the key is neither the admin's nor a user's.
     std::optional<Principal> authenticate(const PublicKey& key) const;
-    // False for up to 3 s after the start: a key that is unknown then may belong to a user whom this node has yet to learn of.
+    // False for up to 3 s after the start: this node may have yet to learn that users were added or removed.
     bool knows_users(Now now) const;
     // False once the user has been removed or its key replaced. The core then rejects the principal's requests.
     bool is_valid(const Principal& principal) const;

@@ -10,7 +10,10 @@ namespace sedge::node {
 namespace {
 
 constexpr std::size_t kUserPageBytes = 1U << 20U;
-// A node that reaches no majority never finishes its startup, and then goes by the users that it has stored.
+// A node that reaches no majority never finishes its startup, and then goes by the users that it has stored. Users'
+// handshakes wait until then, so the time is below the 2 s for which the `sedge` command tries to connect.
+constexpr std::uint64_t kRefreshUsersMs = 1'500;
+// A node without users, such as a new one, could only refuse them, so it waits longer.
 constexpr std::uint64_t kLearnUsersMs = 3'000;
 
 // An upper bound for the user's size in a response.
@@ -83,8 +86,9 @@ Status UserService::check_capacity(Now now, const UserEdit& edit) {
 }
 
 bool UserService::knows_users(Now now) const {
-    return cluster_.has_started() &&
-           (lifecycle_.knows_all_topics() || now.monotonic_ms >= lifecycle_.started_ms() + kLearnUsersMs);
+    if (!cluster_.has_started()) return false;
+    const std::uint64_t wait_ms = users_.all().empty() ? kLearnUsersMs : kRefreshUsersMs;
+    return lifecycle_.knows_all_topics() || now.monotonic_ms >= lifecycle_.started_ms() + wait_ms;
 }
 
 void UserService::on_list(Now now, const ConnectionId& from, std::uint64_t correlation_id,

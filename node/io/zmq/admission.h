@@ -23,7 +23,7 @@ struct Admission {
     // nullopt refuses the key. It is asked again for open connections, so it must have no side effects.
     // If it is empty, only holders of the socket's own secret keys are admitted.
     std::function<std::optional<Identity>(const CurveKey& key)> authenticate = {};
-    // False while `authenticate` may not know all keys yet. The handshake of an unknown key then waits.
+    // False while `authenticate` may be out of date. The handshake of a user or of an unknown key then waits.
     std::function<bool()> knows_all_keys = [] { return true; };
     // Limits the connections and bytes of users, if it is set. It must outlive the socket.
     UserQuotas* quotas = nullptr;

@@ -99,7 +99,9 @@ ZapHandler::Verdict ConnectionTable::judge(ConnectionNumber number, const std::o
 ZapHandler::Verdict ConnectionTable::admit(Connection& connection, const CurveKey& key) {
     using Verdict = ZapHandler::Verdict;
     const auto identity = authenticate(key);
-    if (!identity && !admission_.knows_all_keys()) return Verdict::undecided;
+    // While the node was down, a user may have been added or removed.
+    const bool may_be_stale = !identity || identity->principal.kind == Principal::Kind::user;
+    if (may_be_stale && !admission_.knows_all_keys()) return Verdict::undecided;
     if (!identity) {
         refuse(connection, Refusal::unknown_key, key);
         return Verdict::unknown_key;

@@ -164,6 +164,20 @@ TEST_CASE("a node that restarts alone knows its users, and takes no stale update
     CHECK(mesh.until([&] { return mesh.nodes_that_accept(bob) == 0; }));
 }
 
+TEST_CASE("a restarted node says that it knows its users only after it has caught up", "[broker_users]") {
+    SecuredMesh mesh(3);
+    const Principal ann = mesh.add_user("ann");
+    mesh.add_user("bob");
+    mesh.kill(2);
+    mesh.administer(RemoveUserRequest{"ann"});
+    const bool is_partitioned = GENERATE(false, true);
+    if (is_partitioned) mesh.isolate(2);
+    mesh.start(2);
+    CHECK_FALSE(mesh.broker(2).knows_users(mesh.now));
+    CHECK(mesh.until([&] { return mesh.broker(2).knows_users(mesh.now); }, 1'500));
+    CHECK(mesh.broker(2).is_valid(ann) == is_partitioned);
+}
+
 TEST_CASE("a user that only a minority has stored does not stay after a restart", "[broker_users]") {
     SecuredMesh mesh(3);
     mesh.add_user("ann");

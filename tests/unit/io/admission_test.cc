@@ -175,6 +175,16 @@ TEST_CASE_METHOD(AdmissionWorld, "a key is not called unknown before all keys ar
     CHECK(gated->statistics().refused.at(static_cast<std::size_t>(Refusal::unknown_key)) == 0);
 }
 
+TEST_CASE_METHOD(AdmissionWorld, "a user is not admitted before all removals are known", "[admission]") {
+    int questions = 0;
+    admission.knows_all_keys = [&] { return ++questions > 1 && !users.contains(alice.public_key); };
+    listen(zmq::socket_type::router);
+    zmq::socket_t early = client(zmq::socket_type::dealer, alice);
+    REQUIRE(until([&] { return questions >= 2; }));
+    users.erase(alice.public_key);
+    CHECK(until_refused(Refusal::unknown_key));
+}
+
 TEST_CASE_METHOD(AdmissionWorld, "a dialing socket goes on after its key was refused", "[admission]") {
     users.erase(alice.public_key);
     listen(zmq::socket_type::router);
