@@ -87,10 +87,23 @@ bool Authorizer::admit_by_rule(const ConnectionId& from, const Request& request)
                 return lists_itself || refuse(from, request, needs_admin(principal));
             } else {
                 const std::optional<Need> missing = MissingPermission(*this, from)(body);
-                return !missing || refuse(from, request, lacks_permission(users_, principal, *missing));
+                if (missing) return refuse(from, request, lacks_permission(users_, principal, *missing));
+                if constexpr (std::is_same_v<Body, GroupHeartbeatRequest>) return admit_member(from, request, body);
+                return true;
             }
         },
         request.body);
+}
+
+bool Authorizer::admit_member(const ConnectionId& from, const Request& request,
+                              const GroupHeartbeatRequest& heartbeat) {
+    const auto topic = barred_.find(from.principal, heartbeat.group, heartbeat.member);
+    if (!topic) return true;
+    if (!heartbeat.leave && !allows(from, {Operation::read, ResourceKind::topic, *topic})) {
+        return refuse(from, request, forbidden_assignment(from.principal, *topic));
+    }
+    barred_.remove(from.principal, heartbeat.group, heartbeat.member);
+    return true;
 }
 
 bool Authorizer::refuse(const ConnectionId& from, const Request& request, Status status) {
@@ -111,17 +124,33 @@ Status Authorizer::recheck(const ConnectionId& from, std::string_view request, c
     return status;
 }
 
-Status Authorizer::check_assignment(const ConnectionId& from, const GroupHeartbeatResponse& assignment) {
+std::optional<std::string_view> Authorizer::forbidden_topic(const ConnectionId& from,
+                                                            const GroupHeartbeatResponse& assignment) const {
     for (const OwnedPartition& each : assignment.partitions) {
-        Status status = recheck(from, "group_heartbeat", {Operation::read, ResourceKind::topic, each.topic});
-        if (status.ok()) continue;
-        // The heartbeat may be in the name of another user's member. Only the log then names the topic.
-        if (users_.is_valid(from.principal) && !users_.knows_topic(from.principal, each.topic)) {
-            status.message = "this member is assigned a topic that the user may not read";
-        }
-        return status;
+        if (!allows(from, {Operation::read, ResourceKind::topic, each.topic})) return each.topic;
     }
-    return {};
+    return std::nullopt;
+}
+
+// The heartbeat may be in the name of another user's member, whose topic must not be revealed.
+Status Authorizer::forbidden_assignment(const Principal& principal, std::string_view topic) const {
+    if (users_.is_valid(principal) && !users_.knows_topic(principal, topic)) {
+        return {ErrorCode::not_authorized, "this member is assigned a topic that the user may not read"};
+    }
+    return lacks_permission(users_, principal, {Operation::read, ResourceKind::topic, topic});
+}
+
+Status Authorizer::check_assignment(const ConnectionId& from, const GroupHeartbeatResponse& assignment) {
+    const auto topic = forbidden_topic(from, assignment);
+    if (!topic) return {};
+    Status status = forbidden_assignment(from.principal, *topic);
+    log_.on_refusal(from, "group_heartbeat", status.message);
+    return status;
+}
+
+void Authorizer::bar_if_forbidden(const ConnectionId& from, std::string_view group, std::string_view member,
+                                  const GroupHeartbeatResponse& assignment) {
+    if (const auto topic = forbidden_topic(from, assignment)) barred_.add(from.principal, group, member, *topic);
 }
 
 void Authorizer::filter_group_response(const ConnectionId& to, ResponseBody& response) {

@@ -8,6 +8,7 @@
 #include <string_view>
 
 #include "node/core/access/access_log.h"
+#include "node/core/access/barred_members.h"
 #include "node/core/access/refusals.h"
 #include "node/core/peer/responder.h"
 #include "schema/request.h"
@@ -40,17 +41,26 @@ class Authorizer {
     Status recheck(const ConnectionId& from, std::string_view request, const Need& need);
     // A heartbeat names its topics only when the member joins, so the topics of its response are checked too.
     Status check_assignment(const ConnectionId& from, const GroupHeartbeatResponse& assignment);
+    // The coordinator on another node has renewed this member's session. If the client may not read the assignment, its
+    // further heartbeats for the member are refused, so that the session ends.
+    void bar_if_forbidden(const ConnectionId& from, std::string_view group, std::string_view member,
+                          const GroupHeartbeatResponse& assignment);
     // Removes from the coordinator's response what the client may not see, or replaces the response by an error.
     void filter_group_response(const ConnectionId& to, ResponseBody& response);
 
   private:
     bool admit_by_rule(const ConnectionId& from, const Request& request);
     bool refuse(const ConnectionId& from, const Request& request, Status status);
+    bool admit_member(const ConnectionId& from, const Request& request, const GroupHeartbeatRequest& heartbeat);
+    std::optional<std::string_view> forbidden_topic(const ConnectionId& from,
+                                                    const GroupHeartbeatResponse& assignment) const;
+    Status forbidden_assignment(const Principal& principal, std::string_view topic) const;
     void hide_topics(const ConnectionId& to, DescribeGroupResponse& group) const;
 
     const UserDirectory& users_;
     Responder& responder_;
     AccessLog& log_;
+    BarredMembers barred_;
 };
 
 }  // namespace sedge::node

@@ -253,6 +253,13 @@ std::vector<GroupCoordinator::Asker> GroupCoordinator::take_waiting() {
     return askers;
 }
 
+GroupHeartbeatResponse GroupCoordinator::assignment_of(std::string_view group, std::string_view member) const {
+    const auto found = groups_.find(group);
+    if (found == groups_.end()) return {};
+    const auto known = found->second.members.by_id.find(member);
+    return known == found->second.members.by_id.end() ? GroupHeartbeatResponse{} : told(found->second, known->second);
+}
+
 std::vector<std::pair<GroupCoordinator::Asker, Status>> GroupCoordinator::reject_waiting(const WaitingCheck& check) {
     std::vector<std::pair<Asker, Status>> rejected;
     for (auto& [key, session] : sessions_) {

@@ -77,6 +77,8 @@ class GroupCoordinator {
     }
     // Whose heartbeats wait: they have to ask the next coordinator.
     std::vector<Asker> take_waiting();
+    // Empty if there is no such member.
+    GroupHeartbeatResponse assignment_of(std::string_view group, std::string_view member) const;
     // Ends the waiting heartbeats for which `check` returns an error, and returns those errors. `check` gets the group and the member's assignment.
     using WaitingCheck = std::function<Status(const Asker&, std::string_view, const GroupHeartbeatResponse&)>;
     std::vector<std::pair<Asker, Status>> reject_waiting(const WaitingCheck& check);

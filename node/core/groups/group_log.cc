@@ -134,6 +134,13 @@ void GroupLog::replay(const std::vector<SharedBytes>& frames) {
 
 void GroupLog::on_request(Now now, Topic& topic, const ConnectionId& from, const Request& request) {
     assert(term_.is_loaded);
+    // A member that may not read its partitions must not renew its session, or it would keep them from the others.
+    const auto* heartbeat = std::get_if<GroupHeartbeatRequest>(&request.body);
+    if (heartbeat != nullptr && !heartbeat->leave && authorizer_.is_restricted(from)) {
+        Status status =
+            authorizer_.check_assignment(from, term_.coordinator->assignment_of(heartbeat->group, heartbeat->member));
+        if (!status.ok()) return responder_.reject(from, request.correlation_id, std::move(status));
+    }
     const RoomFor purpose =
         std::holds_alternative<CommitOffsetsRequest>(request.body) ? RoomFor::records : RoomFor::sharing;
     GroupRoom capacity = ensure_capacity(now, topic, purpose);

@@ -47,6 +47,9 @@ std::optional<ResponseBody> ForwardedAccess::filter(Authorizer& authorizer, cons
             {ErrorCode::timed_out, "the coordinator's response does not parse; try again"}, {}, {}, {}};
     }
     if (std::holds_alternative<ErrorResponse>(response->body)) return std::nullopt;
+    if (const auto* assignment = std::get_if<GroupHeartbeatResponse>(&response->body)) {
+        authorizer.bar_if_forbidden(client, name_, member_, *assignment);
+    }
     authorizer.filter_group_response(client, response->body);
     return std::move(response->body);
 }

@@ -301,6 +301,31 @@ TEST_CASE("a revocation ends a waiting heartbeat", "[broker_permissions]") {
     CHECK_THAT(message_of(mesh.await(heartbeat, 100)), Catch::EndsWith(" " + revoked.pattern + "`"));
 }
 
+TEST_CASE("a member that may not read its topic loses its session, and no other member does", "[broker_permissions]") {
+    const bool forwards = GENERATE(false, true);
+    PlantMesh mesh;
+    const Principal user = mesh.add_member();
+    const std::size_t at = mesh.node_for(kGroupsTopic, forwards);
+    const auto heartbeat = [&](const Principal& sender, std::string_view member) {
+        return MeshShell::error(mesh.ask_as(sender, at, GroupHeartbeatRequest{"alarms", member, 0, {}, 1'000}));
+    };
+    const GroupHeartbeatRequest join{"alarms", "revoked", 0, {{"plant.t"}}, 1'000};
+    REQUIRE(MeshShell::error(mesh.ask_as(user, at, join)) == ErrorCode::ok);
+    mesh.administer(GroupHeartbeatRequest{"alarms", "other", 0, {{"secret"}}, 1'000});
+    mesh.administer(RemovePermissionRequest{"c", Operation::read, ResourceKind::topic, "plant.t"}, at);
+    for (int round = 0; round < 8; ++round) {
+        CHECK(heartbeat(user, "revoked") != ErrorCode::ok);
+        CHECK(heartbeat(user, "other") == ErrorCode::not_authorized);
+        CHECK(heartbeat(kAdminPrincipal, "other") == ErrorCode::ok);
+        mesh.pass(200);
+    }
+    const auto members = body_of<DescribeGroupResponse>(mesh.ask(at, DescribeGroupRequest{"alarms"})).members;
+    REQUIRE(members.size() == 1);
+    CHECK(members[0].member == "other");
+    mesh.administer(AddPermissionRequest{"c", Operation::read, ResourceKind::topic, "plant.t"}, at);
+    CHECK(MeshShell::error(mesh.ask_as(user, at, join)) == ErrorCode::ok);
+}
+
 TEST_CASE("refusals are counted, also with acks=0, and logged within limits", "[broker_permissions]") {
     PlantMesh mesh;
     const Principal flooder = mesh.add_user("flooder");
