@@ -73,7 +73,7 @@ bool Partition::cut_off(Offset to, std::size_t& known_producers) {
     if (to < end) log->cut_records += end - to;
     end = std::min(end, to);
     high_watermark = std::min(high_watermark, end);
-    while (recent != nullptr && !recent->empty() && recent->back().base >= to) recent->pop_back();
+    while (recent != nullptr && !recent->empty() && recent->back()->base >= to) recent->pop_back();
     if (recent != nullptr && recent->empty()) recent.reset();
     return true;
 }
@@ -111,7 +111,7 @@ void Partition::give_up(Offset from, Offset to) {
     const auto behind = std::find_if(log->lost.begin(), log->lost.end(), [from](const ReplicaLog::Lost& lost) { return lost.from > from; });
     log->lost.insert(behind, {std::max(from, start), to});
     std::erase_if(log->damage, [&](const ReplicaLog::Damage& damage) { return damage.from < to && from < damage.to; });
-    if (recent != nullptr && recent->front().base < to) recent.reset();
+    if (recent != nullptr && recent->front()->base < to) recent.reset();
 }
 
 void Partition::on_watermark_stored(Offset to) {

@@ -51,8 +51,8 @@ struct Partition {
     ProducerTable producers;
     RetentionLog retention;
 
-    // The newest batches without gaps, oldest first, or null; see RecentCache.
-    std::unique_ptr<std::deque<RecentBatch>> recent;
+    // The newest batches without gaps, oldest first, or null. RecentCache owns them.
+    std::unique_ptr<std::deque<const RecentBatch*>> recent;
     // Where this turn's one-record requests are gathered; see Coalescer.
     std::uint32_t open_slot = kNoSlot;
     // The last turn that appended here, and where its write keeps the end that it makes.

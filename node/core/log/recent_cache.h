@@ -26,13 +26,13 @@ class RecentCache {
   private:
     struct Entry {
         PartitionId partition;
-        Offset base;
-        std::size_t cost_bytes;
+        RecentBatch batch;
     };
     void evict_oldest();
     Catalogue& catalogue_;
     const std::size_t budget_bytes_;
     std::size_t used_bytes_ = 0;
+    // Partitions point into this queue, so that an eviction reads memory in sequence however many partitions there are.
     std::deque<Entry> order_;
 };
 
