@@ -125,6 +125,12 @@ void BatchBuilder::set_producer(ProducerId id, std::uint32_t epoch, std::uint32_
     base_sequence_ = base_sequence;
 }
 
+void BatchBuilder::reuse(Buffer spent) {
+    assert(empty());
+    buffer_ = std::move(spent);
+    buffer_.clear();
+}
+
 void BatchBuilder::add(std::uint64_t timestamp_ms, std::optional<ByteView> key, std::optional<ByteView> value,
                        const std::vector<RecordHeader>& headers) {
     if (buffer_.empty()) buffer_.resize(kBatchHeaderBytes);

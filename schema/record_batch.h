@@ -117,6 +117,8 @@ class BatchBuilder {
 
     // Room for so many bytes in all, so that a batch of which the size is about known is not copied while it grows.
     void reserve(std::size_t size_bytes) { buffer_.reserve(size_bytes); }
+    // Builds the next batch in the memory of `spent`, such as an earlier result of finish(). Requires empty().
+    void reuse(Buffer spent);
 
     std::uint32_t count() const { return count_; }
     bool empty() const { return count_ == 0; }

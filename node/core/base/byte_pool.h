@@ -18,7 +18,7 @@ class BytePool {
     SharedBytes copy(ByteView bytes) {
         constexpr std::size_t kChunkBytes = 64u << 10;
         if (chunk_ == nullptr || kChunkBytes - used_ < bytes.size()) {
-            chunk_ = std::shared_ptr<std::byte[]>(std::make_unique<std::byte[]>(kChunkBytes));
+            chunk_ = std::shared_ptr<std::byte[]>(std::make_unique_for_overwrite<std::byte[]>(kChunkBytes));
             used_ = 0;
         }
         std::byte* const place = chunk_.get() + used_;

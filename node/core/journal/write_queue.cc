@@ -10,6 +10,7 @@ namespace sedge::node {
 namespace {
 
 constexpr std::size_t kMaxSpareBatches = 4;
+constexpr std::size_t kMaxReservedEntries = 1024;
 
 bool entry_needs_sync(EntryType type) {
     switch (type) {
@@ -161,12 +162,14 @@ void WriteQueue::submit(Now now) {
     open_.token = WriteToken{batch_number_};
     open_.submitted_ms = now.monotonic_ms;
     assert(submitted_.empty() || submitted_.back().token < open_.token);
+    const std::size_t entry_count = entries_.size();
     JournalWrite write{open_.token, needs_sync_ || !open_.milestones.empty(), rolls_, std::move(entries_)};
     segment_.on_write(write);
     writes_.push_back(std::move(write));
     submitted_bytes_ += open_.charged_bytes;
     submitted_.push_back(std::move(open_));
     open_next_batch();
+    entries_.reserve(std::min(entry_count, kMaxReservedEntries));
     if (is_nearly_full()) listener_->on_nearly_full(now);
 }
 

@@ -31,11 +31,11 @@ bool Coalescer::has_room(const Partition& partition, std::size_t record_bytes, s
     return builder.size_bytes() + record_bytes + kMaxDeltaBytes - 1 <= max_batch_bytes && builder.count() < limits::kMaxRecordsPerBatch;
 }
 
-Buffer Coalescer::finish(std::size_t slot) {
+// The slot's next batch will be about as large as its last.
+void Coalescer::prepare(std::size_t slot, Buffer spent, std::size_t size_bytes) {
     BatchBuilder& builder = slots_[slot].builder;
-    Buffer batch = builder.finish();
-    if (batch.size() <= (slot < kLargeSlots ? kKeptLargeBytes : kKeptBytes)) builder.reserve(batch.size());
-    return batch;
+    if (spent.capacity() <= kKeptBytes) builder.reuse(std::move(spent));
+    if (size_bytes <= (slot < kLargeSlots ? kKeptLargeBytes : kKeptBytes)) builder.reserve(size_bytes);
 }
 
 void Coalescer::add(Topic& topic, Partition& partition, const Record& record) {

@@ -35,18 +35,18 @@ class Coalescer {
 
     bool empty() const { return used_ == 0; }
 
-    // Calls append(topic, partition, Buffer batch) for an open batch, unstamped.
+    // Calls append(topic, partition, Buffer& batch) for an open batch, unstamped. `append` may move from it.
     template <class Append>
     void close(Partition& partition, Append&& append) {
         if (!is_open(partition)) return;
-        append(*slots_[partition.open_slot].topic, partition, finish(partition.open_slot));
+        finish(partition.open_slot, append);
     }
     // In the order in which the partitions were first written to in this turn.
     template <class Append>
     void close_all(Append&& append) {
         for (std::size_t i = 0; i < used_; ++i) {
             Slot& slot = slots_[i];
-            if (!slot.builder.empty()) append(*slot.topic, *slot.partition, finish(i));
+            if (!slot.builder.empty()) finish(i, append);
             slot.partition->open_slot = Partition::kNoSlot;
         }
         used_ = 0;
@@ -62,7 +62,14 @@ class Coalescer {
         Partition* partition = nullptr;
         BatchBuilder builder;
     };
-    Buffer finish(std::size_t slot);
+    template <class Append>
+    void finish(std::size_t slot, Append& append) {
+        Buffer batch = slots_[slot].builder.finish();
+        const std::size_t size_bytes = batch.size();
+        append(*slots_[slot].topic, *slots_[slot].partition, batch);
+        prepare(slot, std::move(batch), size_bytes);
+    }
+    void prepare(std::size_t slot, Buffer spent, std::size_t size_bytes);
 
     std::deque<Slot> slots_;
     std::size_t used_ = 0;

@@ -111,19 +111,17 @@ Status LogAppender::append_replica_batch(Now now, Topic& topic, Partition& parti
 }
 
 void LogAppender::flush(Now now) {
-    coalescer_.close_all([&](Topic& topic, Partition& partition, Buffer batch) {
-        append_coalesced(now, topic, partition, std::move(batch));
-    });
+    coalescer_.close_all(
+        [&](Topic& topic, Partition& partition, Buffer& batch) { append_coalesced(now, topic, partition, batch); });
 }
 
 void LogAppender::flush(Now now, Partition& partition) {
-    coalescer_.close(partition, [&](Topic& topic, Partition&, Buffer batch) {
-        append_coalesced(now, topic, partition, std::move(batch));
-    });
+    coalescer_.close(partition,
+                     [&](Topic& topic, Partition&, Buffer& batch) { append_coalesced(now, topic, partition, batch); });
 }
 
 // The records have their offsets already: they are the last ones below the partition's end.
-void LogAppender::append_coalesced(Now now, Topic& topic, Partition& partition, Buffer batch) {
+void LogAppender::append_coalesced(Now now, Topic& topic, Partition& partition, Buffer& batch) {
     const std::uint32_t count = read_batch_header(batch)->count;
     stamp_batch(batch, Offset{partition.end.value - count}, clock_.append_time_ms(now), append_epoch(partition));
     const auto header = read_batch_header(batch);

@@ -88,7 +88,7 @@ class LogAppender final : public RecordBuffer {
     const Counters& counters() const { return counters_; }
 
   private:
-    void append_coalesced(Now now, Topic& topic, Partition& partition, Buffer batch);
+    void append_coalesced(Now now, Topic& topic, Partition& partition, Buffer& batch);
     void append_batch(Topic& topic, Partition& partition, SharedBytes bytes, const BatchHeader& header);
     void store_watermark(Partition& partition);
 
