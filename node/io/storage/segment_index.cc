@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstring>
+#include <utility>
 
 #include "schema/crc32c.h"
 #include "schema/limits.h"
@@ -70,17 +71,20 @@ std::uint32_t block_crc(std::uint64_t nonce, ByteView counts, ByteView directory
 // --- SegmentIndexBuilder ---
 
 void SegmentIndexBuilder::add(const PartitionId& partition, const BatchHeader& batch, std::uint64_t entry_at, std::uint64_t stored_bytes) {
-    Part& part = part_spanning(partition, batch.base_offset, batch.end_offset());
+    Part& part = part_spanning(partition, batch.base_offset, batch.base_offset);
+    // These two spare a look at the last run, which among many partitions has left the processor's cache.
+    const bool overlaps = batch.base_offset < part.span.end;
+    const bool is_adjacent = std::exchange(part.stored_to, entry_at + stored_bytes) == entry_at;
     part.span.end = batch.end_offset();  // a log that was cut off and went on ends where it is now
     part.span.max_timestamp_ms = std::max(part.span.max_timestamp_ms, batch.max_timestamp_ms);
     part.span.bytes += stored_bytes;
     auto& runs = part.runs;
-    const bool follows = !runs.empty() && runs.back().end == batch.base_offset &&
+    const bool follows = is_adjacent && !runs.empty() && runs.back().end == batch.base_offset &&
                          runs.back().position + runs.back().bytes == entry_at && runs.back().bytes + stored_bytes <= kMaxRunBytes;
     if (!follows) {
         // A log that was cut off, or damage: what was stored last counts.
-        while (!runs.empty() && runs.back().base >= batch.base_offset) runs.pop_back();
-        if (!runs.empty()) runs.back().end = std::min(runs.back().end, batch.base_offset);
+        while (overlaps && !runs.empty() && runs.back().base >= batch.base_offset) runs.pop_back();
+        if (overlaps && !runs.empty()) runs.back().end = std::min(runs.back().end, batch.base_offset);
         // Not doubled: partitions that are written alike would all do so at once, and the index takes 10 MB as it is.
         if (runs.size() == runs.capacity()) runs.reserve(runs.size() + runs.size() / 4 + 1);
         runs.push_back({batch.base_offset, batch.end_offset(), entry_at, stored_bytes, batch.max_timestamp_ms});
@@ -110,6 +114,14 @@ SegmentIndexBuilder::Part& SegmentIndexBuilder::part_spanning(const PartitionId&
     part.span.first = std::min(part.span.first, base);
     part.span.end = std::max(part.span.end, end);
     return part;
+}
+
+std::vector<const SegmentIndexBuilder::Part*> SegmentIndexBuilder::sorted_parts() const {
+    std::vector<const Part*> sorted;
+    sorted.reserve(parts_.size());
+    for (const auto& [id, part] : parts_) sorted.push_back(&part);
+    std::sort(sorted.begin(), sorted.end(), [](const Part* a, const Part* b) { return a->span.partition < b->span.partition; });
+    return sorted;
 }
 
 const IndexSpan* SegmentIndexBuilder::find(const PartitionId& partition) const {
@@ -143,9 +155,9 @@ std::uint64_t SegmentIndexBuilder::block_bytes() const {
 Buffer SegmentIndexBuilder::encode_header_and_directory(std::uint64_t segment_nonce, bool has_databases) const {
     Buffer directory;
     std::uint64_t runs = 0;
-    for (const auto& [id, part] : parts_) {
-        append_span(directory, part.span, runs);
-        runs += part.runs.size();
+    for (const Part* part : sorted_parts()) {
+        append_span(directory, part->span, runs);
+        runs += part->runs.size();
     }
     Buffer counts;
     append_words(counts, parts_.size(), runs, has_databases ? kHasDatabasesFlag : 0);
@@ -159,8 +171,7 @@ Buffer SegmentIndexBuilder::encode_header_and_directory(std::uint64_t segment_no
 Buffer SegmentIndexBuilder::encode(std::uint64_t segment_nonce) const {
     Buffer out = encode_header_and_directory(segment_nonce, false);
     out.reserve(static_cast<std::size_t>(block_bytes()));
-    for (const auto& [id, part] : parts_)
-        for (const BatchRun& run : part.runs) append_run(out, run);
+    for_each_run([&out](const PartitionId&, const BatchRun& run) { append_run(out, run); });
     return out;
 }
 
@@ -168,8 +179,8 @@ int SegmentIndexBuilder::write(const File& file, std::uint64_t at, std::uint64_t
     const Buffer front = encode_header_and_directory(segment_nonce, has_databases);
     std::uint64_t piece_at = at + front.size();
     Buffer piece;
-    for (const auto& [id, part] : parts_) {
-        for (const BatchRun& run : part.runs) {
+    for (const Part* part : sorted_parts()) {
+        for (const BatchRun& run : part->runs) {
             append_run(piece, run);
             if (piece.size() < kWrittenAtOnceBytes) continue;
             if (const int error = file.write_at(piece_at, piece)) return error;

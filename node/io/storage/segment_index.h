@@ -10,9 +10,9 @@
 #pragma once
 
 #include <cstdint>
-#include <map>
 #include <memory>
 #include <optional>
+#include <unordered_map>
 #include <vector>
 
 #include "node/io/os/file.h"
@@ -67,8 +67,8 @@ class SegmentIndexBuilder {
     // Calls visit(partition, run) for all runs, ordered by partition and offset.
     template <class Visit>
     void for_each_run(Visit visit) const {
-        for (const auto& [id, part] : parts_)
-            for (const BatchRun& run : part.runs) visit(id, run);
+        for (const Part* part : sorted_parts())
+            for (const BatchRun& run : part->runs) visit(part->span.partition, run);
     }
     std::uint64_t block_bytes() const;
     // Writes the block at `at`, without ever holding all of it in memory, and does not sync. 0 or an errno value.
@@ -80,12 +80,17 @@ class SegmentIndexBuilder {
     struct Part {
         IndexSpan span;
         std::vector<BatchRun> runs;
+        std::uint64_t stored_to = 0;  // where the last batch that was added ends in the file
     };
+    struct PartitionHash {
+        std::size_t operator()(const PartitionId& id) const { return TopicIdHash{}(id.topic) + id.partition.value; }
+    };
+    std::vector<const Part*> sorted_parts() const;
     // The partition's, made or widened so that it spans these offsets.
     Part& part_spanning(const PartitionId& partition, Offset base, Offset end);
     Buffer encode_header_and_directory(std::uint64_t segment_nonce, bool has_databases) const;
 
-    std::map<PartitionId, Part> parts_;
+    std::unordered_map<PartitionId, Part, PartitionHash> parts_;
 };
 
 // The index of a sealed segment: a directory in memory, the runs on the disk (or in memory, if the disk had no room for them).
