@@ -18,7 +18,7 @@ std::size_t ClientAccounts::allowance(const ConnectionId& client) const {
 }
 
 bool ClientAccounts::may_ask(const ConnectionId& client) const {
-    return outstanding_of(client) < kFloorBytes || allowance(client) > 0;
+    return outstanding_bytes_ < kFloorBytes || outstanding_of(client) < kFloorBytes || allowance(client) > 0;
 }
 
 bool ClientAccounts::may_take(const ConnectionId& client, std::size_t bytes) const {

@@ -16,6 +16,14 @@ extern "C" void give_back(void*, void* hint) { const std::unique_ptr<Lent> owner
 
 MutableBytes view_of(zmq::message_t& message) { return {message.data<std::byte>(), message.size()}; }
 
+// Small messages lie one behind the other in libzmq's read buffer, which another processor has written.
+void prefetch_behind(const zmq::message_t& frame) {
+    constexpr std::uintptr_t kLineBytes = 64, kLines = 4;
+    const auto end = reinterpret_cast<std::uintptr_t>(frame.data()) + frame.size();
+    // NOLINTNEXTLINE(performance-no-int-to-ptr): the address may lie outside the buffer, and is never read
+    for (std::uintptr_t i = 1; i <= kLines; ++i) __builtin_prefetch(reinterpret_cast<const void*>(end + i * kLineBytes));
+}
+
 zmq::message_t lend(SharedBytes bytes, std::shared_ptr<void> keepalive) {
     const ByteView view = bytes.view();
     auto lent = std::make_unique<Lent>(Lent{std::move(bytes), std::move(keepalive)});
@@ -99,6 +107,7 @@ MessageSize receive_message(zmq::socket_t& socket, ZmqInbound& message) {
         more = frame.more();
         size.bytes += frame.size();
         ++size.frames;
+        prefetch_behind(frame);
         if (has_room) message.accept();
     }
     return size;
