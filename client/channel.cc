@@ -121,7 +121,8 @@ std::uint64_t Channel::longest_quota_delay_ms() const {
 // nothing comes any more, or if what was written a whole time-out later has its answer already.
 bool Channel::is_on_its_way(const Written& request, std::uint64_t now_ms, std::uint64_t delay_ms) const {
     const auto timeout_ms = request.deadline_ms - request.written_ms;
-    const auto overtaken_ms = timeout_ms + (bytes_out_ != 0 ? kLongestQuotaDelayMs : 0);  // throttled fetches wait their turn
+    // Throttled fetches wait their turn, and requests that queued behind a throttled batch are answered before it is stored.
+    const auto overtaken_ms = timeout_ms + (has_quota() ? kLongestQuotaDelayMs : 0);
     const auto since_ms = delay_ms != 0 ? std::max(heard_ms_, request.written_ms) : heard_ms_;
     return !request.is_strict && now_ms < since_ms + timeout_ms + delay_ms && newest_answered_ms_ < request.written_ms + overtaken_ms;
 }
