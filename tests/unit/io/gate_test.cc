@@ -43,7 +43,10 @@ struct GateWorld {
         });
     }
     bool receive() {
-        return drive(*gated, [&] { return gated->receive(message) == Received::message; });
+        return drive(*gated, [&] {
+            if (options.security.keys) zap.serve();  // as the event loop does when the handler's descriptor is readable
+            return gated->receive(message) == Received::message;
+        });
     }
 
     // A stock socket on the other side. Its address is in `address` if it binds.
