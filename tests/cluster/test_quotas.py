@@ -131,7 +131,7 @@ def test_connection_quota(node, connect):
         return node.metric('sedge_quota_connections{user="few"}')
 
     keys = add_user([node], "few", connections=3)
-    oldest, newer, newest = connect(keys, 3)
+    oldest, newer, newest = (connect(keys, 1)[0] for _ in range(3))  # concurrent handshakes end in any order
     refused = Sedge(node, timeout="3s", keys=keys).run("topic", "list", ok=False)
     assert refused.returncode == 3 and b"--max-connections" in refused.stderr
     wait_until(lambda: node.metric('sedge_quota_refused_connections_total{user="few"}') >= 1, "it is counted")
