@@ -50,16 +50,21 @@ TEST_CASE("an address that drops connection attempts does not block the next one
 }
 
 TEST_CASE("nobody there is unreachable, and says who was asked", "[connection]") {
-    test::FakeBroker gone;
-    gone.stop();
+    sockaddr_in address{AF_INET, 0, {htonl(INADDR_LOOPBACK)}, {}};
+    auto* generic = reinterpret_cast<sockaddr*>(&address);
+    socklen_t size = sizeof address;
+    const int holder = socket(AF_INET, SOCK_STREAM, 0);  // does not listen, and keeps other processes off the port
+    REQUIRE((bind(holder, generic, size) == 0 && getsockname(holder, generic, &size) == 0));
+    const std::string nobody = "127.0.0.1:" + std::to_string(ntohs(address.sin_port));
     ConnectOptions options;
-    options.nodes = {gone.address()};
+    options.nodes = {nobody};
     options.connect_timeout_ms = 100;
     Connection connection(options);
     const auto reply = connection.call(HelloRequest{});
     CHECK(reply.status.code == ErrorCode::unreachable);
     CHECK_FALSE(reply.maybe_done);
-    CHECK(reply.status.message.find(gone.address()) != std::string::npos);
+    CHECK(reply.status.message.find(nobody) != std::string::npos);
+    close(holder);
 }
 
 TEST_CASE("an address that is none is unreachable", "[connection]") {
