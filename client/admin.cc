@@ -67,7 +67,7 @@ class Admin::Impl {
         return answer;
     }
 
-    Result<Offset> ask_offset(const ListOffsetsRequest& request) {
+    Result<Offset> ask_offset(const RequestBody& request) {
         const auto answer = ask<ListOffsetsResponse>(request);
         if (!answer.ok()) return answer.status();
         return answer->offset;
@@ -198,16 +198,16 @@ Status Admin::delete_group(std::string_view group) {
 }
 
 Result<Offset> Admin::start_offset(std::string_view topic, PartitionIndex partition) {
-    return impl_->ask_offset({topic, partition, ListOffsetsRequest::At::start, 0});
+    return impl_->ask_offset(ListOffsetsRequest{topic, partition, ListOffsetsRequest::At::start, 0});
 }
 Result<Offset> Admin::end_offset(std::string_view topic, PartitionIndex partition) {
-    return impl_->ask_offset({topic, partition, ListOffsetsRequest::At::end, 0});
+    return impl_->ask_offset(ListOffsetsRequest{topic, partition, ListOffsetsRequest::At::end, 0});
 }
 Result<std::vector<Offset>> Admin::end_offsets(std::string_view topic, const std::vector<PartitionIndex>& partitions) {
     return offsets_at(topic, partitions, StartAt::end());
 }
 Result<Offset> Admin::offset_at(std::string_view topic, PartitionIndex partition, std::uint64_t unix_ms) {
-    return impl_->ask_offset({topic, partition, ListOffsetsRequest::At::time, unix_ms});
+    return impl_->ask_offset(ListOffsetsRequest{topic, partition, ListOffsetsRequest::At::time, unix_ms});
 }
 Result<std::vector<Offset>> Admin::offsets_at(std::string_view topic, const std::vector<PartitionIndex>& partitions, StartAt start) {
     std::vector<Offset> offsets;
@@ -265,6 +265,26 @@ Result<UserInfo> Admin::describe_user(std::string_view name) {
     if (page->users.empty() || page->users.front().name != name) return Status{ErrorCode::unknown_user, "there is no user '" + std::string(excerpt(name)) + "'"};
     return std::move(page->users.front());
 }
+
+Result<MovesResponse> Admin::move_partition(const MovePartitionRequest& move) { return impl_->ask<MovesResponse>(move); }
+Result<MovesResponse> Admin::rebalance(const RebalanceRequest& options) { return impl_->ask<MovesResponse>(options); }
+Result<MovesResponse> Admin::drain_node(const DrainNodeRequest& drain) { return impl_->ask<MovesResponse>(drain); }
+Result<MovesResponse> Admin::remove_node(const RemoveNodeRequest& removal) { return impl_->ask<MovesResponse>(removal); }
+Result<MovesResponse> Admin::list_moves() { return impl_->ask<MovesResponse>(ListMovesRequest{}); }
+Result<MovesResponse> Admin::cancel_moves(const CancelMovesRequest& which) { return impl_->ask<MovesResponse>(which); }
+
+Result<ForceQuorumResponse> Admin::force_quorum() { return impl_->ask<ForceQuorumResponse>(ForceQuorumRequest{true}); }
+
+Result<Offset> Admin::purge(std::string_view topic, PartitionIndex partition, std::optional<Offset> before) {
+    return impl_->ask_offset(PurgeRequest{topic, partition, before});
+}
+
+Status Admin::skip_offsets(std::string_view topic, PartitionIndex partition, Offset from, Offset to) {
+    const auto end = impl_->ask_offset(SkipOffsetsRequest{topic, partition, from, to});
+    return end.ok() ? Status{} : end.status();
+}
+
+Result<DiagnosticsResponse> Admin::diagnostics(std::string_view node) { return impl_->ask<DiagnosticsResponse>(DiagnosticsRequest{node}); }
 
 Result<ClusterInfoResponse> Admin::cluster_info() {
     auto answer = impl_->ask<ClusterInfoResponse>(ClusterInfoRequest{});

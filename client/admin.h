@@ -101,6 +101,23 @@ class Admin {
     Result<std::vector<UserInfo>> list_users();
     Result<UserInfo> describe_user(std::string_view name);
 
+    // These start moves and return at once; list_moves() shows their progress.
+    Result<MovesResponse> move_partition(const MovePartitionRequest& move);
+    Result<MovesResponse> rebalance(const RebalanceRequest& options = {});
+    Result<MovesResponse> drain_node(const DrainNodeRequest& drain);
+    Result<MovesResponse> remove_node(const RemoveNodeRequest& removal);
+    Result<MovesResponse> list_moves();
+    Result<MovesResponse> cancel_moves(const CancelMovesRequest& which = {});
+    // Lets the living voters go on without a majority that is gone for good. Acknowledged records may be lost.
+    Result<ForceQuorumResponse> force_quorum();
+
+    // Deletes the records below `before`, by default all that are committed, and returns the new start offset.
+    Result<Offset> purge(std::string_view topic, PartitionIndex partition, std::optional<Offset> before = std::nullopt);
+    // Moves the end offset from `from` to `to` without records.
+    Status skip_offsets(std::string_view topic, PartitionIndex partition, Offset from, Offset to);
+    // The configuration, metrics and recent log lines of a node; by default of the one that responds.
+    Result<DiagnosticsResponse> diagnostics(std::string_view node = {});
+
     // Nodes by name.
     Result<ClusterInfoResponse> cluster_info();
     Result<ClusterHealthResponse> cluster_health();

@@ -58,13 +58,14 @@ struct ScramVerifier {
     bool operator==(const ScramVerifier&) const = default;
 };
 
-// A user as responses show it. Verifiers never leave the mesh.
+// A user as responses show it.
 struct UserInfo {
     std::string name;
     std::string public_key{};  // Z85; empty if the user has no key
     bool has_password = false;
     Quota quota{};
     std::vector<Permission> permissions{};
+    std::vector<ScramVerifier> password{};  // only for list_users with `with_passwords`
     bool operator==(const UserInfo&) const = default;
 };
 

@@ -118,7 +118,11 @@ void write_password(MsgpackWriter& writer, const std::vector<ScramVerifier>& ver
 
 void write_user_info(MsgpackWriter& writer, const UserInfo& user) {
     FieldWriter fields{writer};
-    writer.map(5);
+    writer.map(user.password.empty() ? 5 : 6);
+    if (!user.password.empty()) {
+        writer.str("password");
+        write_password(writer, user.password);
+    }
     fields.field("name", user.name);
     writer.str("public_key");
     user.public_key.empty() ? writer.nil() : writer.str(user.public_key);
@@ -164,6 +168,7 @@ bool read_user_info(MsgpackReader& reader, UserInfo& out) {
         if (name == "public_key") return read_owned_text(reader, out.public_key);
         if (name == "quota") return read_quota(reader, out.quota);
         if (name == "permissions") return read_items(reader, kMaxPermissionsRead, out.permissions, read_permission);
+        if (name == "password") return read_password(reader, out.password);
         if (name != "has_password") return reader.skip();
         const auto flag = reader.boolean();
         out.has_password = flag.value_or(false);

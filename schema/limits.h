@@ -27,6 +27,7 @@ inline constexpr std::size_t kMaxPartitionsPerNode = 100'000;
 inline constexpr std::uint32_t kMaxReplicas = 7;
 inline constexpr std::size_t kMaxNodes = 256;                   // of one mesh
 inline constexpr std::size_t kMaxNodeNameBytes = 64;
+inline constexpr std::size_t kMaxListedMoves = 1'000;           // in one response
 inline constexpr std::size_t kMaxConfigValueBytes = 64;         // of a topic's configuration
 inline constexpr std::size_t kMaxFetchBytes = 4u << 20;         // bodies of one fetch answer; one batch always fits
 inline constexpr std::size_t kDefaultFetchBytes = 1u << 20;

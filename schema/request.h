@@ -20,6 +20,7 @@
 #include "schema/bytes.h"
 #include "schema/ids.h"
 #include "schema/limits.h"
+#include "schema/operations.h"
 #include "schema/status.h"
 
 namespace sedge {
@@ -170,6 +171,7 @@ struct RemoveUserRequest {
 struct ListUsersRequest {
     std::string_view user{};
     std::string_view after{};
+    bool with_passwords = false;  // for a backup; only the admin may ask for the verifiers
 };
 
 // "add_permission", "remove_permission"
@@ -191,7 +193,9 @@ using RequestBody =
                  DescribeTopicRequest, ProduceRequest, FetchRequest, ListOffsetsRequest, ClusterInfoRequest,
                  ClusterHealthRequest, RecoverTopicRequest, GroupHeartbeatRequest, CommitOffsetsRequest, ListGroupsRequest,
                  DescribeGroupRequest, DeleteGroupRequest, AddUserRequest, AlterUserRequest, RemoveUserRequest,
-                 ListUsersRequest, AddPermissionRequest, RemovePermissionRequest>;
+                 ListUsersRequest, AddPermissionRequest, RemovePermissionRequest, MovePartitionRequest, CancelMovesRequest,
+                 ListMovesRequest, RebalanceRequest, DrainNodeRequest, RemoveNodeRequest, ForceQuorumRequest, PurgeRequest,
+                 SkipOffsetsRequest, DiagnosticsRequest>;
 
 struct Request {
     std::uint64_t correlation_id = 0;

@@ -293,6 +293,7 @@ bool read_field(MsgpackReader& reader, FieldName name, RemoveUserRequest& reques
 bool read_field(MsgpackReader& reader, FieldName name, ListUsersRequest& request, Why& why) {
     if (name == "user") return read_string(reader, name, request.user, why);
     if (name == "after") return read_string(reader, name, request.after, why);
+    if (name == "with_passwords") return read_flag(reader, name, request.with_passwords, why);
     return skip_unknown(reader, name, why);
 }
 
@@ -306,6 +307,78 @@ bool read_field(MsgpackReader& reader, FieldName name, NamesPermission auto& req
         return resource || wrong_field(why, name, "\"topic\" or \"group\"");
     }
     return skip_unknown(reader, name, why);
+}
+
+bool read_node_names(MsgpackReader& reader, std::vector<std::string_view>& out, Why& why) {
+    static_assert(limits::kMaxReplicas == 7);
+    constexpr const char* kWanted = "an array of at most 7 node names";
+    std::uint32_t size = 0;
+    out.clear();
+    if (!reader.read_array(size) || size > limits::kMaxReplicas) return wrong_field(why, "to", kWanted);
+    for (std::uint32_t i = 0; i < size; ++i)
+        if (!reader.read_str(out.emplace_back())) return wrong_field(why, "to", kWanted);
+    return true;
+}
+
+bool read_field(MsgpackReader& reader, FieldName name, MovePartitionRequest& request, Why& why) {
+    if (name == "topic") return read_topic(reader, request.topic, why);
+    if (name == "partition") return read_u32(reader, name, request.partition.value, why);
+    if (name == "to") return read_node_names(reader, request.to, why);
+    if (name == "rate") return read_u64(reader, name, request.rate, why);
+    return skip_unknown(reader, name, why);
+}
+
+bool read_field(MsgpackReader& reader, FieldName name, CancelMovesRequest& request, Why& why) {
+    if (name == "topic") return read_topic(reader, request.of_topic.emplace(), why);
+    if (name == "partition") return read_u32(reader, name, request.partition.emplace().value, why);
+    return skip_unknown(reader, name, why);
+}
+
+bool read_field(MsgpackReader& reader, FieldName name, ListMovesRequest&, Why& why) { return skip_unknown(reader, name, why); }
+
+bool read_field(MsgpackReader& reader, FieldName name, RebalanceRequest& request, Why& why) {
+    if (name == "dry_run") return read_flag(reader, name, request.dry_run, why);
+    if (name == "rate") return read_u64(reader, name, request.rate, why);
+    return skip_unknown(reader, name, why);
+}
+
+bool read_field(MsgpackReader& reader, FieldName name, DrainNodeRequest& request, Why& why) {
+    if (name == "node") return read_string(reader, name, request.node, why);
+    if (name == "dry_run") return read_flag(reader, name, request.dry_run, why);
+    if (name == "undo") return read_flag(reader, name, request.undo, why);
+    if (name == "rate") return read_u64(reader, name, request.rate, why);
+    return skip_unknown(reader, name, why);
+}
+
+bool read_field(MsgpackReader& reader, FieldName name, RemoveNodeRequest& request, Why& why) {
+    if (name == "node") return read_string(reader, name, request.node, why);
+    if (name == "dry_run") return read_flag(reader, name, request.dry_run, why);
+    if (name == "accept_loss") return read_flag(reader, name, request.accept_loss, why);
+    if (name == "rate") return read_u64(reader, name, request.rate, why);
+    return skip_unknown(reader, name, why);
+}
+
+bool read_field(MsgpackReader& reader, FieldName name, ForceQuorumRequest& request, Why& why) {
+    return name == "accept_loss" ? read_flag(reader, name, request.accept_loss, why) : skip_unknown(reader, name, why);
+}
+
+bool read_field(MsgpackReader& reader, FieldName name, PurgeRequest& request, Why& why) {
+    if (name == "topic") return read_topic(reader, request.topic, why);
+    if (name == "partition") return read_u32(reader, name, request.partition.value, why);
+    if (name == "before") return read_u64(reader, name, request.before.emplace().value, why);
+    return skip_unknown(reader, name, why);
+}
+
+bool read_field(MsgpackReader& reader, FieldName name, SkipOffsetsRequest& request, Why& why) {
+    if (name == "topic") return read_topic(reader, request.topic, why);
+    if (name == "partition") return read_u32(reader, name, request.partition.value, why);
+    if (name == "from") return read_u64(reader, name, request.from.value, why);
+    if (name == "to") return read_u64(reader, name, request.to.value, why);
+    return skip_unknown(reader, name, why);
+}
+
+bool read_field(MsgpackReader& reader, FieldName name, DiagnosticsRequest& request, Why& why) {
+    return name == "node" ? read_string(reader, name, request.node, why) : skip_unknown(reader, name, why);
 }
 
 template <class Body>
@@ -332,6 +405,16 @@ template <>
 constexpr std::array<std::string_view, 1> kRequired<RemoveUserRequest>{"user"};
 template <NamesPermission Body>
 constexpr std::array<std::string_view, 4> kRequired<Body>{"user", "operation", "resource", "pattern"};
+template <>
+constexpr std::array<std::string_view, 2> kRequired<MovePartitionRequest>{"partition", "to"};
+template <>
+constexpr std::array<std::string_view, 1> kRequired<DrainNodeRequest>{"node"};
+template <>
+constexpr std::array<std::string_view, 1> kRequired<RemoveNodeRequest>{"node"};
+template <>
+constexpr std::array<std::string_view, 1> kRequired<PurgeRequest>{"partition"};
+template <>
+constexpr std::array<std::string_view, 3> kRequired<SkipOffsetsRequest>{"partition", "from", "to"};
 
 template <class Body>
 bool read_fields(MsgpackReader& reader, RequestBody& out, Why& why) {
@@ -398,6 +481,16 @@ constexpr Api kApis[] = {
     {"list_users", read_fields<ListUsersRequest>},
     {"add_permission", read_fields<AddPermissionRequest>},
     {"remove_permission", read_fields<RemovePermissionRequest>},
+    {"move_partition", read_fields<MovePartitionRequest>},
+    {"cancel_moves", read_fields<CancelMovesRequest>},
+    {"list_moves", read_fields<ListMovesRequest>},
+    {"rebalance", read_fields<RebalanceRequest>},
+    {"drain_node", read_fields<DrainNodeRequest>},
+    {"remove_node", read_fields<RemoveNodeRequest>},
+    {"force_quorum", read_fields<ForceQuorumRequest>},
+    {"purge", read_fields<PurgeRequest>},
+    {"skip_offsets", read_fields<SkipOffsetsRequest>},
+    {"diagnostics", read_fields<DiagnosticsRequest>},
 };
 
 constexpr const char* kShape = "a request is a msgpack array [version, api, correlation_id, fields]";

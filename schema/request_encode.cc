@@ -8,11 +8,13 @@ namespace sedge {
 namespace {
 
 // In the order of RequestBody.
-constexpr std::array<std::string_view, 23> kApiNames = {
+constexpr std::array<std::string_view, 33> kApiNames = {
     "hello",   "metadata", "create_topic", "alter_topic",  "delete_topic",  "describe_topic",
     "produce", "fetch",    "list_offsets", "cluster_info", "cluster_health", "recover_topic",
     "group_heartbeat", "commit_offsets", "list_groups", "describe_group", "delete_group",
-    "add_user", "alter_user", "remove_user", "list_users", "add_permission", "remove_permission"};
+    "add_user", "alter_user", "remove_user", "list_users", "add_permission", "remove_permission",
+    "move_partition", "cancel_moves", "list_moves", "rebalance", "drain_node", "remove_node", "force_quorum", "purge",
+    "skip_offsets", "diagnostics"};
 static_assert(kApiNames.size() == std::variant_size_v<RequestBody>);
 
 struct RequestFieldsWriter : FieldWriter {
@@ -141,12 +143,69 @@ struct RequestFieldsWriter : FieldWriter {
         field("user", request.user);
     }
     void operator()(const ListUsersRequest& request) {
-        writer.map(0u + !request.user.empty() + !request.after.empty());
+        writer.map(0u + !request.user.empty() + !request.after.empty() + request.with_passwords);
+        if (request.with_passwords) flag("with_passwords", true);
         if (!request.user.empty()) field("user", request.user);
         if (!request.after.empty()) field("after", request.after);
     }
     void operator()(const AddPermissionRequest& request) { permission_fields(request); }
     void operator()(const RemovePermissionRequest& request) { permission_fields(request); }
+
+    void operator()(const MovePartitionRequest& request) {
+        writer.map(4);
+        field("topic", request.topic);
+        field("partition", request.partition.value);
+        writer.str("to");
+        writer.array(static_cast<std::uint32_t>(request.to.size()));
+        for (const auto node : request.to) writer.str(node);
+        field("rate", request.rate);
+    }
+    void operator()(const CancelMovesRequest& request) {
+        writer.map(0u + request.of_topic.has_value() + request.partition.has_value());
+        if (request.of_topic) field("topic", *request.of_topic);
+        if (request.partition) field("partition", request.partition->value);
+    }
+    void operator()(const ListMovesRequest&) { writer.map(0); }
+    void operator()(const RebalanceRequest& request) {
+        writer.map(2);
+        flag("dry_run", request.dry_run);
+        field("rate", request.rate);
+    }
+    void operator()(const DrainNodeRequest& request) {
+        writer.map(4);
+        field("node", request.node);
+        flag("dry_run", request.dry_run);
+        flag("undo", request.undo);
+        field("rate", request.rate);
+    }
+    void operator()(const RemoveNodeRequest& request) {
+        writer.map(4);
+        field("node", request.node);
+        flag("dry_run", request.dry_run);
+        flag("accept_loss", request.accept_loss);
+        field("rate", request.rate);
+    }
+    void operator()(const ForceQuorumRequest& request) {
+        writer.map(1);
+        flag("accept_loss", request.accept_loss);
+    }
+    void operator()(const PurgeRequest& request) {
+        writer.map(2u + request.before.has_value());
+        field("topic", request.topic);
+        field("partition", request.partition.value);
+        if (request.before) field("before", request.before->value);
+    }
+    void operator()(const SkipOffsetsRequest& request) {
+        writer.map(4);
+        field("topic", request.topic);
+        field("partition", request.partition.value);
+        field("from", request.from.value);
+        field("to", request.to.value);
+    }
+    void operator()(const DiagnosticsRequest& request) {
+        writer.map(1);
+        field("node", request.node);
+    }
 
     void user_fields(const auto& request) {
         writer.map(2u + request.public_key.has_value() + request.password.has_value());

@@ -16,6 +16,7 @@
 #include "schema/access.h"
 #include "schema/bytes.h"
 #include "schema/ids.h"
+#include "schema/operations.h"
 #include "schema/status.h"
 
 namespace sedge {
@@ -38,6 +39,7 @@ struct NodeInfo {
     std::string version;
     bool voter = false;
     std::vector<std::pair<std::string, std::string>> labels;
+    std::string retiring{};  // "draining", "drained" or "removing"; empty if the node takes replicas
 };
 
 struct PartitionInfo {
@@ -51,6 +53,7 @@ struct PartitionInfo {
     Offset end;
     Offset high_watermark;
     std::uint64_t bytes = 0;
+    std::vector<std::string> moving_to{};  // during a move: the replicas that will remain. `replicas` lists the old and the new ones
 };
 
 struct TopicInfo {
@@ -203,7 +206,7 @@ using ResponseBody = std::variant<HelloResponse, MetadataResponse, TopicResponse
                                   FetchResponse, ListOffsetsResponse, ClusterInfoResponse, ClusterHealthResponse,
                                   RecoverTopicResponse, GroupHeartbeatResponse, CommitOffsetsResponse, ListGroupsResponse,
                                   DescribeGroupResponse, DeleteGroupResponse, ErrorResponse, UserResponse,
-                                  RemoveUserResponse, ListUsersResponse>;
+                                  RemoveUserResponse, ListUsersResponse, MovesResponse, ForceQuorumResponse, DiagnosticsResponse>;
 
 struct Response {
     std::uint64_t correlation_id = 0;

@@ -75,6 +75,7 @@ bool read_nodes(MsgpackReader& reader, std::vector<NodeInfo>& out) {
             if (name == "address") return read_text(reader, node.address);
             if (name == "state") return read_text(reader, node.state);
             if (name == "version") return read_text(reader, node.version);
+            if (name == "retiring") return read_text(reader, node.retiring);
             if (name == "voter") return read_flag(reader, node.voter);
             if (name == "labels") return read_pairs(reader, node.labels);
             return reader.skip();
@@ -93,6 +94,7 @@ bool read_partition(MsgpackReader& reader, PartitionInfo& info) {
         if (name == "leader") return read_leader(reader, info.leader);
         if (name == "epoch") return read_int(reader, info.epoch.value);
         if (name == "replicas") return read_names(reader, info.replicas);
+        if (name == "moving_to") return read_names(reader, info.moving_to);
         if (name == "isr") return read_names(reader, info.isr);
         if (name == "start") return read_offset(reader, info.start);
         if (name == "end") return read_offset(reader, info.end);
@@ -337,6 +339,46 @@ bool read_fields(MsgpackReader& reader, ListUsersResponse& response) {
     });
 }
 
+bool read_move(MsgpackReader& reader, MoveInfo& move) {
+    return read_map(reader, [&](std::string_view name) {
+        if (name == "topic") return read_text(reader, move.topic);
+        if (name == "partition") return read_int(reader, move.partition.value);
+        if (name == "from") return read_names(reader, move.from);
+        if (name == "to") return read_names(reader, move.to);
+        if (name == "state") return read_text(reader, move.state);
+        if (name == "bytes_copied") return read_int(reader, move.bytes_copied);
+        if (name == "bytes_total") return read_int(reader, move.bytes_total);
+        if (name == "reason") return read_text(reader, move.reason);
+        return reader.skip();
+    });
+}
+
+bool read_fields(MsgpackReader& reader, MovesResponse& response) {
+    return read_map(reader, [&](std::string_view name) {
+        if (name == "moves") return read_list(reader, response.moves, [&](MoveInfo& each) { return read_move(reader, each); });
+        if (name == "count") return read_int(reader, response.count);
+        if (name == "bytes_copied") return read_int(reader, response.bytes_copied);
+        if (name == "bytes_total") return read_int(reader, response.bytes_total);
+        return reader.skip();
+    });
+}
+
+bool read_fields(MsgpackReader& reader, ForceQuorumResponse& response) {
+    return read_map(reader, [&](std::string_view name) {
+        if (name == "voters") return read_names(reader, response.voters);
+        if (name == "fenced") return read_names(reader, response.fenced);
+        return reader.skip();
+    });
+}
+
+bool read_fields(MsgpackReader& reader, DiagnosticsResponse& response) {
+    return read_map(reader, [&](std::string_view name) {
+        if (name == "node") return read_text(reader, response.node);
+        if (name == "files") return read_pairs(reader, response.files);
+        return reader.skip();
+    });
+}
+
 bool read_fields(MsgpackReader& reader, ErrorResponse& response) {
     return read_map(reader, [&](std::string_view name) {
         if (name == "message") return read_text(reader, response.status.message);
@@ -353,7 +395,7 @@ bool read_as(MsgpackReader& reader, ResponseBody& out) {
 }
 
 // Which response each request gets, in the order of RequestBody.
-constexpr std::array<bool (*)(MsgpackReader&, ResponseBody&), 23> kReaders = {
+constexpr std::array<bool (*)(MsgpackReader&, ResponseBody&), 33> kReaders = {
     read_as<HelloResponse>,       read_as<MetadataResponse>,    read_as<TopicResponse>,
     read_as<TopicResponse>,       read_as<DeleteTopicResponse>, read_as<TopicResponse>,
     read_as<ProduceResponse>,     read_as<FetchResponse>,       read_as<ListOffsetsResponse>,
@@ -361,7 +403,10 @@ constexpr std::array<bool (*)(MsgpackReader&, ResponseBody&), 23> kReaders = {
     read_as<GroupHeartbeatResponse>, read_as<CommitOffsetsResponse>, read_as<ListGroupsResponse>,
     read_as<DescribeGroupResponse>, read_as<DeleteGroupResponse>, read_as<UserResponse>,
     read_as<UserResponse>,        read_as<RemoveUserResponse>,  read_as<ListUsersResponse>,
-    read_as<UserResponse>,        read_as<UserResponse>};
+    read_as<UserResponse>,        read_as<UserResponse>,        read_as<MovesResponse>,
+    read_as<MovesResponse>,       read_as<MovesResponse>,       read_as<MovesResponse>,
+    read_as<MovesResponse>,       read_as<MovesResponse>,       read_as<ForceQuorumResponse>,
+    read_as<ListOffsetsResponse>, read_as<ListOffsetsResponse>, read_as<DiagnosticsResponse>};
 
 // [version, correlation_id, ...: the reader then stands at the error's name.
 std::optional<std::uint64_t> read_front(MsgpackReader& reader) {

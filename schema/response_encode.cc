@@ -26,7 +26,8 @@ struct ResponseFieldsWriter : FieldWriter {
         writer.str("nodes");
         writer.array(size_of(list));
         for (const NodeInfo& node : list) {
-            writer.map(6);
+            writer.map(node.retiring.empty() ? 6 : 7);
+            if (!node.retiring.empty()) field("retiring", node.retiring);
             field("name", node.name);
             field("address", node.address);
             field("state", node.state);
@@ -50,7 +51,8 @@ struct ResponseFieldsWriter : FieldWriter {
     }
 
     void partition(const PartitionInfo& info) {
-        writer.map(9);
+        writer.map(info.moving_to.empty() ? 9 : 10);
+        if (!info.moving_to.empty()) names("moving_to", info.moving_to);
         field("partition", info.partition.value);
         writer.str("leader");
         if (info.leader)
@@ -240,6 +242,42 @@ struct ResponseFieldsWriter : FieldWriter {
         writer.str("users");
         writer.array(size_of(response.users));
         for (const UserInfo& each : response.users) write_user_info(writer, each);
+    }
+
+    void move(const MoveInfo& info) {
+        writer.map(8);
+        field("topic", info.topic);
+        field("partition", info.partition.value);
+        names("from", info.from);
+        names("to", info.to);
+        field("state", info.state);
+        field("bytes_copied", info.bytes_copied);
+        field("bytes_total", info.bytes_total);
+        field("reason", valid_utf8(info.reason));
+    }
+
+    void operator()(const MovesResponse& response) {
+        writer.map(4);
+        writer.str("moves");
+        writer.array(size_of(response.moves));
+        for (const MoveInfo& each : response.moves) move(each);
+        field("count", response.count);
+        field("bytes_copied", response.bytes_copied);
+        field("bytes_total", response.bytes_total);
+    }
+
+    void operator()(const ForceQuorumResponse& response) {
+        writer.map(2);
+        names("voters", response.voters);
+        names("fenced", response.fenced);
+    }
+
+    void operator()(const DiagnosticsResponse& response) {
+        writer.map(2);
+        field("node", response.node);
+        writer.str("files");
+        writer.map(size_of(response.files));
+        for (const auto& [name, text] : response.files) field(name, valid_utf8(text));
     }
 
     void operator()(const ErrorResponse& response) {

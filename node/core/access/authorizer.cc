@@ -7,6 +7,9 @@
 namespace sedge::node {
 namespace {
 
+// No topic has this name, so only the pattern "*" matches it.
+constexpr std::string_view kEveryTopic = "*";
+
 // The first permission that a request needs and its sender lacks.
 class MissingPermission {
   public:
@@ -26,6 +29,15 @@ class MissingPermission {
     Missing operator()(const OneOf<CreateTopicRequest, AlterTopicRequest, DeleteTopicRequest, RecoverTopicRequest> auto&
                            request) const {
         return on_topic(Operation::manage, request.topic);
+    }
+    Missing operator()(const OneOf<MovePartitionRequest, PurgeRequest, SkipOffsetsRequest> auto& request) const {
+        return on_topic(Operation::manage, request.topic);
+    }
+    Missing operator()(const CancelMovesRequest& request) const {
+        return on_topic(Operation::manage, request.of_topic.value_or(kEveryTopic));
+    }
+    Missing operator()(const OneOf<RebalanceRequest, DrainNodeRequest, RemoveNodeRequest> auto& /*request*/) const {
+        return on_topic(Operation::manage, kEveryTopic);
     }
 
     Missing operator()(const GroupHeartbeatRequest& request) const {
@@ -50,7 +62,7 @@ class MissingPermission {
 
     // The responses to these show only what the sender may see.
     Missing operator()(const OneOf<HelloRequest, MetadataRequest, ClusterInfoRequest, ClusterHealthRequest,
-                                   ListGroupsRequest> auto& /*request*/) const {
+                                   ListGroupsRequest, ListMovesRequest> auto& /*request*/) const {
         return std::nullopt;
     }
 
@@ -81,8 +93,10 @@ bool Authorizer::admit_by_rule(const ConnectionId& from, const Request& request)
         [&]<class Body>(const Body& body) {
             if constexpr (ChangesUser<Body>) {
                 return refuse(from, request, needs_admin(principal));
+            } else if constexpr (OneOf<Body, ForceQuorumRequest, DiagnosticsRequest>) {
+                return refuse(from, request, needs_admin_for(api_name(request.body)));
             } else if constexpr (std::is_same_v<Body, ListUsersRequest>) {
-                const bool lists_itself = principal.kind == Principal::Kind::user &&
+                const bool lists_itself = principal.kind == Principal::Kind::user && !body.with_passwords &&
                                           (body.user.empty() || body.user == users_.name_of(principal));
                 return lists_itself || refuse(from, request, needs_admin(principal));
             } else {

@@ -59,4 +59,9 @@ Status needs_admin(const Principal& principal) {
             std::string("only the admin may ") + what + "; connect with --identity admin.key_secret"};
 }
 
+Status needs_admin_for(std::string_view request) {
+    return {ErrorCode::not_authorized,
+            "only the admin may send " + std::string(request) + "; connect with --identity admin.key_secret"};
+}
+
 }  // namespace sedge::node

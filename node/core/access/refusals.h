@@ -19,5 +19,6 @@ struct Need {
 Status lacks_permission(const UserDirectory& users, const Principal& principal, const Need& need);
 Status invalid_principal(const Principal& principal);
 Status needs_admin(const Principal& principal);
+Status needs_admin_for(std::string_view request);
 
 }  // namespace sedge::node

@@ -54,6 +54,9 @@ struct BrokerOptions {
     std::uint64_t isr_wait_ms = 120'000;
     std::uint64_t restore_leader_ms = 10'000;  // a leader that is not the preferred one gives way to it after this time in sync
     std::uint64_t replace_voter_ms = 30'000;  // a voter that is dead for so long gives its vote to another node, if there is one
+    std::uint32_t default_replicas = 1;   // of a topic whose creator names no number
+    std::uint64_t move_bytes_per_second = 32u << 20;  // that this node sends for moves, unless a move names a rate
+    std::uint64_t rebuild_after_ms = UINT64_MAX;      // the replicas of a node that is dead for so long are rebuilt elsewhere
     std::size_t min_concurrent_elections = 32;  // see election_pacer.h
     std::size_t voters = 5;               // how many memories are to vote, once there are as many nodes: 1, 3 or 5
 
@@ -62,6 +65,8 @@ struct BrokerOptions {
     // A journal segment takes writes until their journal_cost() sum reaches this; then the core rolls it.
     std::uint64_t segment_bytes = 256ull << 20;
     std::uint64_t journal_page_bytes = 4096;  // of the file system's cache here, and so of the journal
+    std::uint64_t max_disk_bytes = 0;         // of the whole data directory; 0: only the disk bounds it
+    bool drops_oldest_when_full = false;      // else the node rejects new records
     // Kept free in each segment for what must get through on a full disk, see RoomFor.
     std::uint64_t admin_reserve_bytes = 512u << 10;
     // Records kept in memory so that consumers at the end never touch the disk; over all partitions.

@@ -92,6 +92,30 @@ void RequestDispatcher::serve(Now now, const ConnectionId& from, const Request& 
                    [&](const RecoverTopicRequest& body) {
                        if (admit_admin(from, id)) recovery_.on_recover_topic(now, from, id, body);
                    },
+                   [&](const OneOf<MovePartitionRequest, CancelMovesRequest, ListMovesRequest> auto&) {
+                       if (admit_admin(from, id))
+                           responder_.reject(from, id, {ErrorCode::unknown_api, "this node does not serve it"});
+                   },
+                   [&](const OneOf<RebalanceRequest, DrainNodeRequest, RemoveNodeRequest> auto&) {
+                       if (admit_admin(from, id))
+                           responder_.reject(from, id, {ErrorCode::unknown_api, "this node does not serve it"});
+                   },
+                   [&](const OneOf<ForceQuorumRequest> auto&) {
+                       if (admit_admin(from, id))
+                           responder_.reject(from, id, {ErrorCode::unknown_api, "this node does not serve it"});
+                   },
+                   [&](const OneOf<PurgeRequest> auto&) {
+                       if (admit_admin(from, id))
+                           responder_.reject(from, id, {ErrorCode::unknown_api, "this node does not serve it"});
+                   },
+                   [&](const OneOf<SkipOffsetsRequest> auto&) {
+                       if (admit_admin(from, id))
+                           responder_.reject(from, id, {ErrorCode::unknown_api, "this node does not serve it"});
+                   },
+                   [&](const OneOf<DiagnosticsRequest> auto&) {
+                       if (admit_admin(from, id))
+                           responder_.reject(from, id, {ErrorCode::unknown_api, "this node does not serve it"});
+                   },
                    [&](const ListUsersRequest& body) {
                        if (admit_other(from, id)) users_.on_list(now, from, id, body);
                    },

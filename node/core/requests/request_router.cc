@@ -32,6 +32,9 @@ std::optional<RouteTarget> route_target(const RequestBody& body) {
             [](const ListOffsetsRequest& list) -> Target {
                 return RouteTarget{list.topic, list.partition};
             },
+            [](const OneOf<PurgeRequest, SkipOffsetsRequest> auto& request) -> Target {
+                return RouteTarget{request.topic, request.partition};
+            },
             [](const GroupHeartbeatRequest& heartbeat) -> Target {
                 return RouteTarget{
                     kGroupsTopic, {}, std::min(heartbeat.max_wait_ms, longest_wait_ms(heartbeat.session_ms))};
@@ -41,7 +44,9 @@ std::optional<RouteTarget> route_target(const RequestBody& body) {
             [](const OneOf<HelloRequest, MetadataRequest, DescribeTopicRequest, ClusterInfoRequest,
                            ClusterHealthRequest, CreateTopicRequest, AlterTopicRequest, DeleteTopicRequest,
                            RecoverTopicRequest, AddUserRequest, AlterUserRequest, RemoveUserRequest, ListUsersRequest,
-                           AddPermissionRequest, RemovePermissionRequest> auto&) -> Target { return std::nullopt; },
+                           AddPermissionRequest, RemovePermissionRequest, MovePartitionRequest, CancelMovesRequest,
+                           ListMovesRequest, RebalanceRequest, DrainNodeRequest, RemoveNodeRequest, ForceQuorumRequest,
+                           DiagnosticsRequest> auto&) -> Target { return std::nullopt; },
         },
         body);
 }
