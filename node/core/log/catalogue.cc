@@ -1,5 +1,6 @@
 #include "node/core/log/catalogue.h"
 
+#include <cassert>
 #include <cstring>
 
 #include "schema/limits.h"
@@ -10,7 +11,8 @@ namespace sedge::node {
 
 void encode_topic(const TopicDescription& topic, Buffer& out) {
     MsgpackWriter writer(out);
-    writer.array(6);
+    const bool has_placement = topic.placement.version != 0;
+    writer.array(has_placement ? 7 : 6);
     writer.bin(std::as_bytes(std::span(topic.id.bytes)));
     writer.str(topic.name);
     writer.uint(topic.partitions);
@@ -23,6 +25,7 @@ void encode_topic(const TopicDescription& topic, Buffer& out) {
     }
     writer.array(static_cast<std::uint32_t>(topic.nodes.size()));
     for (const std::string& node : topic.nodes) writer.str(node);
+    if (has_placement) write_placement(writer, topic.placement);
 }
 
 namespace {
@@ -43,7 +46,7 @@ bool read_nodes(MsgpackReader& reader, std::vector<std::string>& nodes) {
 std::optional<TopicDescription> decode_topic(ByteView bytes) {
     MsgpackReader reader(bytes);
     const auto fields = reader.array();
-    if (fields != 5u && fields != 6u) return std::nullopt;
+    if (!fields || *fields < 5 || *fields > 7) return std::nullopt;
     TopicDescription topic;
     const auto id = reader.bin();
     if (!id || id->size() != topic.id.bytes.size()) return std::nullopt;
@@ -63,7 +66,8 @@ std::optional<TopicDescription> decode_topic(ByteView bytes) {
         const auto value = key ? reader.str() : std::nullopt;
         if (!value || !set_config(topic.config, *key, *value).ok()) return std::nullopt;
     }
-    if (fields == 6u && !read_nodes(reader, topic.nodes)) return std::nullopt;
+    if (*fields >= 6 && !read_nodes(reader, topic.nodes)) return std::nullopt;
+    if (*fields == 7 && !read_placement(reader, topic.partitions, topic.placement)) return std::nullopt;
     return reader.at_end() ? std::optional(std::move(topic)) : std::nullopt;
 }
 
@@ -97,15 +101,22 @@ Partition* Catalogue::find(const PartitionId& id) {
 
 Topic& Catalogue::add(TopicDescription description) {
     auto topic = std::make_unique<Topic>();
-    topic->description = std::move(description);
-    for (std::uint32_t i = 0; i < topic->description.partitions; ++i)
-        topic->partitions.push_back(std::make_unique<Partition>(PartitionId{topic->description.id, PartitionIndex{i}}));
-    partitions_ += topic->partitions.size();
+    alter(*topic, std::move(description));
     Topic& stored = *topic;
     by_id_[stored.description.id] = &stored;
     by_name_[stored.description.name] = std::move(topic);
-    ++changes_;
     return stored;
+}
+
+void Catalogue::alter(Topic& topic, TopicDescription description) {
+    const auto known = static_cast<std::uint32_t>(topic.partitions.size());
+    assert(description.partitions >= known);
+    if (description.partitions > known || description.placement.version != topic.description.placement.version)
+        ++changes_;
+    for (std::uint32_t i = known; i < description.partitions; ++i)
+        topic.partitions.push_back(std::make_unique<Partition>(PartitionId{description.id, PartitionIndex{i}}));
+    partitions_ += description.partitions - known;
+    topic.description = std::move(description);
 }
 
 void Catalogue::clear() {

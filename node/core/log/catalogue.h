@@ -11,6 +11,7 @@
 
 #include "node/core/log/partition.h"
 #include "node/core/log/topic_config.h"
+#include "node/core/log/topic_placement.h"
 #include "schema/bytes.h"
 #include "schema/ids.h"
 
@@ -24,6 +25,7 @@ struct TopicDescription {
     std::uint32_t replicas = 1;
     TopicConfig config;
     std::vector<std::string> nodes{};  // who keeps its records, see placement.h
+    TopicPlacement placement{};        // feature level 2
     bool operator==(const TopicDescription&) const = default;
 };
 
@@ -35,6 +37,8 @@ struct Topic {
     TopicDescription description;
     std::vector<std::unique_ptr<Partition>> partitions;
     bool is_local = true;  // this node alone keeps all of it
+    bool has_roles = false;  // this node keeps a replica of at least one partition that has a register
+    bool is_confirmed = false;  // a majority of the voters has reported its register since this start
     bool is_agreed = false;  // it was known to be chosen since this start: whatever else is known later is newer
     std::uint64_t is_new_until_ms = 0;  // monotonic; until then health does not expect leaders and full ISRs
 
@@ -58,12 +62,14 @@ class Catalogue {
     Partition* find(const PartitionId& id);
     // Requires that neither the name nor the id is there yet.
     Topic& add(TopicDescription description);
+    // Replaces the topic's description, and adds the partitions that are new. Requires that they do not get fewer.
+    void alter(Topic& topic, TopicDescription description);
     void remove(TopicId id);
     void clear();
 
     std::size_t size() const { return by_name_.size(); }
     std::size_t partitions() const { return partitions_; }
-    // Counts topics that came and went.
+    // Counts topics that came, went, grew or changed their placement.
     std::uint64_t changes() const { return changes_; }
     // In the order of names: the same on every run.
     const std::map<std::string, std::unique_ptr<Topic>, std::less<>>& topics() const { return by_name_; }

@@ -62,18 +62,56 @@ bool keeps_racks_apart(const std::vector<Place>& ring, std::size_t replicas) {
 
 }  // namespace
 
+std::uint32_t ring_replicas_of(const TopicDescription& topic) {
+    return topic.placement.ring_replicas != 0 ? topic.placement.ring_replicas : topic.replicas;
+}
+
+const PartitionPlacement* exception_of(const TopicDescription& topic, PartitionIndex partition) {
+    const auto found = topic.placement.exceptions.find(partition.value);
+    return found == topic.placement.exceptions.end() ? nullptr : &found->second;
+}
+
+const PartitionPlacement* move_of(const TopicDescription& topic, PartitionIndex partition) {
+    const PartitionPlacement* exception = exception_of(topic, partition);
+    return exception == nullptr || exception->target.empty() ? nullptr : exception;
+}
+
+bool has_register(const TopicDescription& topic, PartitionIndex partition) {
+    const PartitionPlacement* exception = exception_of(topic, partition);
+    return exception == nullptr ? ring_replicas_of(topic) > 1 : exception->has_register;
+}
+
+std::uint32_t placement_version(const TopicDescription& topic, PartitionIndex partition) {
+    const PartitionPlacement* exception = exception_of(topic, partition);
+    return exception == nullptr ? 0 : exception->version;
+}
+
 std::vector<std::string> replicas_of(const TopicDescription& topic, PartitionIndex partition) {
+    if (const PartitionPlacement* exception = exception_of(topic, partition)) return exception->holders;
     std::vector<std::string> out;
     const std::size_t nodes = topic.nodes.size();
-    for (std::size_t i = 0; i < std::min<std::size_t>(topic.replicas, nodes); ++i)
+    for (std::size_t i = 0; i < std::min<std::size_t>(ring_replicas_of(topic), nodes); ++i)
         out.push_back(topic.nodes[(partition.value + i) % nodes]);
     return out;
 }
 
+std::vector<std::string> target_of(const TopicDescription& topic, PartitionIndex partition) {
+    const PartitionPlacement* move = move_of(topic, partition);
+    return move == nullptr ? replicas_of(topic, partition) : move->target;
+}
+
+std::vector<std::string> source_of(const TopicDescription& topic, PartitionIndex partition) {
+    std::vector<std::string> nodes = replicas_of(topic, partition);
+    if (const PartitionPlacement* move = move_of(topic, partition)) nodes.resize(move->before);
+    return nodes;
+}
+
 bool keeps(const TopicDescription& topic, PartitionIndex partition, std::string_view node) {
+    if (const PartitionPlacement* exception = exception_of(topic, partition))
+        return std::ranges::find(exception->holders, node) != exception->holders.end();
     const std::size_t nodes = topic.nodes.size();
     if (nodes == 0) return true;
-    for (std::size_t i = 0; i < std::min<std::size_t>(topic.replicas, nodes); ++i)
+    for (std::size_t i = 0; i < std::min<std::size_t>(ring_replicas_of(topic), nodes); ++i)
         if (topic.nodes[(partition.value + i) % nodes] == node) return true;
     return false;
 }
@@ -83,14 +121,25 @@ NodeLoads loads_of(const Catalogue& catalogue) {
     for (const auto& [name, topic] : catalogue.topics()) {
         const TopicDescription& description = topic->description;
         const std::size_t places = description.nodes.size();
+        const std::size_t width = std::min<std::size_t>(ring_replicas_of(description), places);
         const auto led_from = [&](std::size_t place) {  // the partitions whose replicas begin there
             return description.partitions / places + (place < description.partitions % places ? 1 : 0);
         };
         for (std::size_t place = 0; place < places; ++place) {
             NodeLoad& load = loads[description.nodes[place]];
             load.leaders += led_from(place);
-            for (std::size_t before = 0; before < std::min<std::size_t>(description.replicas, places); ++before)
+            for (std::size_t before = 0; before < width; ++before)
                 load.replicas += led_from((place + places - before) % places);
+        }
+        for (const auto& [index, exception] : description.placement.exceptions) {
+            for (std::size_t i = 0; i < width; ++i) {
+                NodeLoad& load = loads[description.nodes[(index + i) % places]];
+                --load.replicas;
+                if (i == 0) --load.leaders;
+            }
+            const std::vector<std::string>& nodes = exception.target.empty() ? exception.holders : exception.target;
+            ++loads[nodes.front()].leaders;
+            for (const std::string& node : nodes) ++loads[node].replicas;
         }
     }
     return loads;

@@ -14,7 +14,8 @@ bool PartitionDirectory::keeps_here(const Topic& topic, PartitionIndex index) co
 }
 
 bool PartitionDirectory::leads_here(const Topic& topic, PartitionIndex index) const {
-    return topic.description.replicas < 2 ? keeps_here(topic, index) : is_led_here(topic.partitions[index.value].get());
+    return has_register(topic.description, index) ? is_led_here(topic.partitions[index.value].get())
+                                                  : keeps_here(topic, index);
 }
 
 bool PartitionDirectory::follows_closely(Now now, const Partition& partition) const {
@@ -27,7 +28,7 @@ bool PartitionDirectory::follows_closely(Now now, const Partition& partition) co
 }
 
 std::optional<NodeId> PartitionDirectory::leader_of(const Topic& topic, PartitionIndex index) const {
-    if (topic.description.replicas < 2) {
+    if (!has_register(topic.description, index)) {
         if (keeps_here(topic, index)) return options_.node_id;
         const auto names = replicas_of(topic.description, index);
         const Member* host = names.empty() ? nullptr : cluster_.member(names.front());
@@ -39,7 +40,7 @@ std::optional<NodeId> PartitionDirectory::leader_of(const Topic& topic, Partitio
 }
 
 std::optional<PartitionRegister> PartitionDirectory::chosen_register(const PartitionId& id) const {
-    if (const Topic* topic = catalogue_.find(id.topic)) {
+    if (const Topic* topic = catalogue_.find(id.topic); topic != nullptr && id.partition.value < topic->partitions.size()) {
         if (const ReplicaRole* role = topic->partitions[id.partition.value]->role.get()) return role->chosen;
     }
     const ChosenValue* known = cluster_.registers().known(partition_key(id));
@@ -48,7 +49,7 @@ std::optional<PartitionRegister> PartitionDirectory::chosen_register(const Parti
 
 std::string PartitionDirectory::advice_without_leader(const Topic& topic, const Partition& partition) const {
     const auto chosen = chosen_register(partition.id);
-    if (topic.description.replicas < 2 || !chosen) {
+    if (!has_register(topic.description, partition.id.partition) || !chosen) {
         return "no node that keeps it is alive, or too few voters are: start them";
     }
     std::string names;

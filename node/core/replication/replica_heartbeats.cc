@@ -18,7 +18,7 @@ void add_in_sync_replica(SetDigest& digest, const Partition& partition, LogId fo
 template <class Visit>
 void for_each_with_role(Catalogue& catalogue, const Visit& visit) {
     for (const auto& [name, topic] : catalogue.topics()) {
-        if (topic->description.replicas < 2) continue;
+        if (!topic->has_roles) continue;
         for (const auto& partition : topic->partitions) {
             if (partition->role != nullptr) visit(*partition, *partition->role);
         }

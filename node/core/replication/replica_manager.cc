@@ -41,16 +41,16 @@ ReplicaManager::ReplicaManager(const BrokerOptions& options, const Lifecycle& li
 // --- Topics ---
 
 void ReplicaManager::add_topic(Topic& topic) {
-    const auto is_kept = [&](const auto& partition) {
-        return keeps(topic.description, partition->id.partition, options_.node_name);
-    };
-    const bool is_replicated = topic.description.replicas > 1;
-    topic.is_local = !is_replicated && std::ranges::all_of(topic.partitions, is_kept);
-    if (!is_replicated) return;
+    topic.is_local = true;
+    topic.has_roles = false;
     for (const auto& partition : topic.partitions) {
-        if (is_kept(partition)) add_role(*partition);
+        const bool is_kept = keeps(topic.description, partition->id.partition, options_.node_name);
+        const bool is_elected = has_register(topic.description, partition->id.partition);
+        if (is_kept && is_elected && partition->role == nullptr) add_role(*partition);
+        topic.is_local = topic.is_local && is_kept && !is_elected;
+        topic.has_roles = topic.has_roles || partition->role != nullptr;
     }
-    if (partitions_ > 0) timer_.run_no_later_than(lifecycle_.started_ms());
+    if (topic.has_roles) timer_.run_no_later_than(lifecycle_.started_ms());
 }
 
 void ReplicaManager::add_role(Partition& partition) {
@@ -71,6 +71,7 @@ void ReplicaManager::add_role(Partition& partition) {
 }
 
 void ReplicaManager::on_topic_altered(Topic& topic) {
+    add_topic(topic);
     for (const auto& partition : topic.partitions) {
         if (partition->role == nullptr || !partition->role->leader) continue;
         partition->role->leader->replicas.set_min_insync(topic.description.config.min_insync);
@@ -260,7 +261,7 @@ void ReplicaManager::review_all(Now now) {
     leader_.begin_review(now);
     std::string damage_label;
     for (const auto& [name, topic] : catalogue_.topics()) {
-        if (topic->description.replicas < 2) continue;
+        if (!topic->has_roles) continue;
         for (const auto& partition : topic->partitions) {
             if (partition->role == nullptr) continue;
             if (was_paused && partition->role->leader) LeaderLease::on_pause(*partition->role->leader);

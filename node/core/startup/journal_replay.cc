@@ -109,10 +109,10 @@ Status JournalReplay::restore_topic_altered(const JournalEntry& entry, ByteView 
     if (!altered) return invalid_journal("the description of a topic does not parse");
     Topic* topic = catalogue_.find(entry.partition.topic);
     if (topic == nullptr || altered->id != topic->description.id || altered->name != topic->description.name ||
-        altered->partitions != topic->description.partitions) {
+        altered->partitions < topic->description.partitions) {
         return skip_gap();
     }
-    topic->description = std::move(*altered);
+    catalogue_.alter(*topic, std::move(*altered));
     return {};
 }
 

@@ -98,13 +98,17 @@ bool TopicApplier::alter(Now now, Topic& topic, const TopicDescription& descript
     assert(topic.description.id == description.id);
     topic.is_agreed = true;
     if (topic.description == description) return true;
+    if (description.partitions < topic.description.partitions) return true;  // a stale update
     SharedBytes payload = topic_entry_payload(description);
-    if (!writes_.ensure_capacity(now, SegmentBudget::entry_bytes(payload.size()), RoomFor::deletion).ok()) return false;
+    const std::uint64_t log_bytes = (description.partitions - topic.description.partitions) * kNumberEntryBytes;
+    if (!writes_.ensure_capacity(now, SegmentBudget::entry_bytes(payload.size()) + log_bytes, RoomFor::deletion).ok())
+        return false;
     // Buffered records were accepted under the old configuration, so they precede the change in the journal.
     appender_.flush(now);
     writes_.append({EntryType::topic_altered, {description.id, {}}, {}, std::move(payload)});
-    topic.description = description;
+    catalogue_.alter(topic, description);
     replicas_.on_topic_altered(topic);
+    replicas_.review_soon(now);
     return true;
 }
 
