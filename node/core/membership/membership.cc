@@ -2,6 +2,7 @@
 #include "node/core/membership/membership.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "schema/crc32c.h"
 #include "schema/limits.h"
@@ -74,7 +75,7 @@ void Membership::learn(std::uint64_t now_ms, const Member& news, NodeId teller) 
     if (news.id == self_id_) return refute(news, teller);
     const auto found = members_.find(news.id);
     if (found == members_.end()) {
-        if (members_.size() >= gossip_limits::kMaxMembers || is_settled(news)) return;
+        if (members_.size() >= gossip_limits::kMaxMembers || is_settled(news) || retirements_.is_removed(news.id)) return;
         Entry& entry = members_[news.id];
         entry.member = news;
         entry.since_ms = now_ms;
@@ -139,6 +140,20 @@ void Membership::update_facts(NodeFacts facts) {
     rumours_.add(self);
     for (const auto& [id, entry] : members_)
         if (id != self_id_ && entry.member.is_living()) send(id, {Ack{0}, {self}});
+}
+
+void Membership::set_retirements(Retirements retirements) {
+    retirements_ = std::move(retirements);
+    for (const RemovedNode& each : retirements_.removed) {
+        const auto found = members_.find(each.id);
+        if (found == members_.end() || each.id == self_id_) continue;
+        Change change{std::move(found->second.member), {}};
+        change.before = std::exchange(change.now.state, MemberState::left);
+        changes_.push_back(std::move(change));
+        members_.erase(found);
+        link_times_.forget(each.id);
+        std::erase_if(probes_, [&each](const auto& entry) { return entry.second.target == each.id; });
+    }
 }
 
 void Membership::outlive(const Member& earlier) {

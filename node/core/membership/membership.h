@@ -17,6 +17,7 @@
 #include "node/core/membership/gossip_message.h"
 #include "node/core/base/member.h"
 #include "node/core/base/random.h"
+#include "node/core/membership/retirements.h"
 #include "node/core/membership/rumours.h"
 #include "node/core/membership/suspicion.h"
 #include "node/core/peer/link_times.h"
@@ -52,6 +53,9 @@ class Membership {
     void on_silence(std::uint64_t now_ms, NodeId peer);
     // New facts about this node (labels, addresses): told to everybody at once, with a higher incarnation.
     void update_facts(NodeFacts facts);
+    // Takes the value of the register kRetirementsKey. Forgets the removed members, and ignores rumours of them from now on.
+    void set_retirements(Retirements retirements);
+    const Retirements& retirements() const { return retirements_; }
 
     std::vector<Outgoing> take_messages();
     std::vector<Change> take_changes();
@@ -120,6 +124,7 @@ class Membership {
     const MembershipOptions options_;
     Random random_;
     std::map<NodeId, Entry> members_;
+    Retirements retirements_;
     Rumours rumours_;
     LocalHealth health_;
     LinkTimes link_times_;

@@ -1,0 +1,48 @@
+#include "node/core/planning/mesh_layout.h"
+
+#include <set>
+#include <utility>
+
+#include "node/core/log/placement.h"
+#include "node/core/planning/eligible_nodes.h"
+
+namespace sedge::node {
+namespace {
+
+void add_members(const Membership& membership, const MeshSizes& sizes, Layout& layout) {
+    std::set<std::string> names;
+    for (const Member& each : membership.members()) names.insert(each.facts.name);
+    for (const std::string& name : names) {
+        const Member& member = *membership.find(name);
+        const auto capacity = sizes.capacity_bytes.find(name);
+        layout.add_node({name, std::string(label_of(member, "rack")),
+                         member.is_living() && stores_records(member) && !membership.retirements().find(name),
+                         !label_of(member, kDiskLabel).empty(),
+                         capacity == sizes.capacity_bytes.end() ? UINT64_MAX : capacity->second});
+    }
+}
+
+}  // namespace
+
+Layout layout_of(const Membership& membership, const Catalogue& catalogue, const MeshSizes& sizes) {
+    Layout layout;
+    add_members(membership, sizes, layout);
+    for (const auto& [name, topic] : catalogue.topics()) {
+        for (const auto& partition : topic->partitions) {
+            const PartitionIndex index = partition->id.partition;
+            const auto reported = sizes.partition_bytes.find(partition->id);
+            Layout::Part part{partition->id,
+                              {},
+                              reported == sizes.partition_bytes.end() ? partition->retention.bytes() : reported->second,
+                              is_moving(topic->description, index)};
+            for (const std::string& node : target_of(topic->description, index)) {
+                const auto known = layout.find_node(node);
+                part.replicas.push_back(known ? *known : layout.add_node({.name = node, .is_staying = false}));
+            }
+            if (!part.replicas.empty()) layout.add_partition(std::move(part));
+        }
+    }
+    return layout;
+}
+
+}  // namespace sedge::node

@@ -1,0 +1,23 @@
+// Builds the Layout of the mesh as this node knows it.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+
+#include "node/core/log/catalogue.h"
+#include "node/core/membership/membership.h"
+#include "node/core/planning/layout.h"
+
+namespace sedge::node {
+
+// What the nodes have reported of their disks.
+struct MeshSizes {
+    std::map<PartitionId, std::uint64_t> partition_bytes;              // absent: as large as this node's replica
+    std::map<std::string, std::uint64_t, std::less<>> capacity_bytes;  // by node; absent: unlimited
+};
+
+// The nodes are sorted by name, followed by those that hold replicas and are no members.
+Layout layout_of(const Membership& membership, const Catalogue& catalogue, const MeshSizes& sizes = {});
+
+}  // namespace sedge::node
