@@ -10,6 +10,7 @@
 #include "node/core/membership/gossip_message.h"
 #include "node/core/log/topic_config_names.h"
 #include "node/io/config/security_options.h"
+#include "node/io/storage/segment_size.h"
 #include "schema/closest_name.h"
 #include "schema/ipc_address.h"
 #include "schema/limits.h"
@@ -66,11 +67,17 @@ std::string show_flag(const NodeConfig& config) {
     return config.*Member ? "true" : "false";
 }
 
+// A budget beyond the address space of a 32-bit machine is no limit there.
+template <class Integer>
+void assign_clamped(Integer& field, std::uint64_t value) {
+    field = static_cast<Integer>(std::min<std::uint64_t>(value, std::numeric_limits<Integer>::max()));
+}
+
 template <auto Member, std::uint64_t least, std::uint64_t most>
 Status set_number(NodeConfig& config, std::string_view value) {
     const auto number = parse_number(value, least, most);
     if (!number.ok()) return number.status();
-    config.*Member = *number;
+    assign_clamped(config.*Member, *number);
     return {};
 }
 template <auto Member>
@@ -82,7 +89,7 @@ template <auto Member, std::uint64_t least, std::uint64_t most>
 Status set_budget_count(NodeConfig& config, std::string_view value) {
     const auto number = parse_number(value, least, most);
     if (!number.ok()) return number.status();
-    config.broker.*Member = *number;
+    assign_clamped(config.broker.*Member, *number);
     return {};
 }
 template <auto Member>
@@ -100,7 +107,7 @@ Status set_budget_bytes(NodeConfig& config, std::string_view value) {
     const auto bytes = parse_bytes(value);
     if (!bytes.ok()) return bytes.status();
     if (auto status = check_range(value, *bytes, least, most); !status.ok()) return status;
-    config.broker.*Member = *bytes;
+    assign_clamped(config.broker.*Member, *bytes);
     return {};
 }
 template <auto Member>
@@ -233,7 +240,7 @@ Status set_segment_bytes(NodeConfig& config, std::string_view value) {
     if (folded_name(value) == "auto") return {};
     const auto bytes = parse_bytes(value);
     if (!bytes.ok()) return bytes.status();
-    if (auto status = check_range(value, *bytes, kLeastSegmentBytes, 4096 * kMiB); !status.ok()) return status;
+    if (auto status = check_range(value, *bytes, kLeastSegmentBytes, kLargestSegmentBytes); !status.ok()) return status;
     config.segment_bytes = *bytes;
     return {};
 }

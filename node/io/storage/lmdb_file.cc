@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <array>
 #include <cassert>
+#include <cerrno>
 #include <cstring>
 #include <utility>
 
@@ -16,6 +17,10 @@ namespace {
 constexpr MDB_dbi kNamedDatabases = 3;
 // The map takes only address space. It leaves room for the named databases, whose size is not known in advance.
 constexpr std::uint64_t kMapMarginBytes = 64U << 20;
+// LMDB's page header is a page number of the machine's word size, then 8 bytes. Each value begins with enough zeros for
+// the caller's bytes to lie where they would on a 64-bit machine.
+using PageNumber = std::size_t;
+constexpr std::size_t kPaddingBytes = kLmdbPageHeaderBytes - (sizeof(PageNumber) + 8);
 
 Status lmdb_error(const char* what, int code) {
     return {ErrorCode::storage_failed, std::string(what) + ": " + mdb_strerror(code)};
@@ -36,7 +41,8 @@ Result<std::unique_ptr<LmdbFile>> LmdbFile::open(const std::string& path, std::u
     int code = mdb_env_create(&env);
     if (code != 0) return lmdb_error("cannot open a segment", code);
     std::unique_ptr<LmdbFile> file(new LmdbFile(env));
-    code = mdb_env_set_mapsize(env, round_up(2 * expected_bytes + kMapMarginBytes, lmdb_page_bytes()));
+    const std::uint64_t map_bytes = round_up(2 * expected_bytes + kMapMarginBytes, lmdb_page_bytes());
+    code = std::in_range<std::size_t>(map_bytes) ? mdb_env_set_mapsize(env, static_cast<std::size_t>(map_bytes)) : ENOMEM;
     if (code == 0) code = mdb_env_set_maxdbs(env, kNamedDatabases);
     if (code == 0) code = mdb_env_open(env, path.c_str(), kLmdbFlags, 0640);
     if (code == 0) code = file->begin();
@@ -64,19 +70,20 @@ Result<LmdbFile::Value> LmdbFile::append(std::uint64_t sequence, std::uint64_t s
     store_be(key_bytes, 0, sequence);
     MDB_val key = lmdb_view(key_bytes);
     // LMDB never stores a value of this size inside a tree page.
-    MDB_val value{std::max<std::uint64_t>(size_bytes, lmdb_page_bytes() - kLmdbPageHeaderBytes), nullptr};
+    const auto reserved = std::max(static_cast<std::size_t>(size_bytes), lmdb_page_bytes() - kLmdbPageHeaderBytes);
+    MDB_val value{kPaddingBytes + reserved, nullptr};
     int code = begin();
     if (code == 0) code = mdb_put(txn_, database_, &key, &value, MDB_APPEND | MDB_RESERVE);
     if (code != 0) return check("cannot append a commit", code);
 
     // LMDB's page header starts with the page number. lmdb_check.h verifies this at start-up.
-    auto* const bytes = static_cast<std::byte*>(value.mv_data);
-    std::uint64_t page_number = 0;
+    auto* const bytes = std::fill_n(static_cast<std::byte*>(value.mv_data), kPaddingBytes, std::byte{0});
+    PageNumber page_number = 0;
     std::memcpy(&page_number, bytes - kLmdbPageHeaderBytes, sizeof page_number);
-    const std::uint64_t position = page_number * lmdb_page_bytes() + kLmdbPageHeaderBytes;
+    const std::uint64_t position = std::uint64_t{page_number} * lmdb_page_bytes() + kLmdbPageHeaderBytes;
     // A small value may reuse a freed tree page, so it is not always the last one in the file.
     values_.insert(first_after(position), {position, sequence});
-    return Value{{bytes, value.mv_size}, position};
+    return Value{{bytes, reserved}, position};
 }
 
 Status LmdbFile::create_database(const char* name) {
@@ -106,13 +113,13 @@ LmdbFile::Place LmdbFile::place_of(std::uint64_t position) const {
     const auto next = first_after(position);
     assert(next != values_.begin());
     const Appended& value = *std::prev(next);
-    return {value.sequence, position - value.position};
+    return {value.sequence, kPaddingBytes + position - value.position};
 }
 
 std::uint64_t LmdbFile::end_of_pages() const {
     MDB_envinfo info{};
     mdb_env_info(env_, &info);
-    return (info.me_last_pgno + 1) * lmdb_page_bytes();
+    return (std::uint64_t{info.me_last_pgno} + 1) * lmdb_page_bytes();
 }
 
 int LmdbFile::descriptor() const {

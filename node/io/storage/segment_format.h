@@ -28,7 +28,7 @@
 
 namespace sedge::node {
 
-static_assert(sizeof(void*) == 8, "LMDB's page header is laid out otherwise on 32-bit machines");
+// As on a 64-bit machine. On a 32-bit machine the header has 12 bytes and LmdbFile pads it, so values lie at the same places.
 inline constexpr std::size_t kLmdbPageHeaderBytes = 16;
 inline constexpr std::size_t kLmdbMetaPages = 2;  // at the front of the file
 // LMDB's meta pages tell where the file's used part ends. So far beyond what they tell on the disk a synced value may end.

@@ -20,19 +20,36 @@ constexpr std::uint64_t kMaxValueBytes = std::uint64_t{1} << 32;
 
 constexpr std::uint32_t kLmdbMagic = 0xBEEFC0DE;
 constexpr std::uint32_t kRevokedLmdbMagic = 0x4C4E4753;  // "SGNL"
-constexpr std::size_t kLmdbMagicAt = 16;
+
+// Where the fields of a meta page lie. A segment may come from a machine with the other word size.
+struct MetaLayout {
+    std::size_t magic_at, page_bytes_at, last_page_at;
+    bool is_64_bit;
+};
+constexpr MetaLayout kMetaLayouts[] = {{16, 40, 136, true}, {12, 28, 84, false}};
+constexpr std::size_t kMetaBytes = 152;  // page header, then MDB_meta
+
+// Null if the bytes are no meta page.
+const MetaLayout* meta_layout_of(ByteView meta) {
+    if (meta.size() < kMetaBytes) return nullptr;
+    for (const MetaLayout& layout : kMetaLayouts) {
+        const auto magic = load_le<std::uint32_t>(meta, layout.magic_at);
+        if (magic == kLmdbMagic || magic == kRevokedLmdbMagic) return &layout;
+    }
+    return nullptr;
+}
 
 // Up to where LMDB has written, by the later of its two meta pages; 0 if the first cannot be believed. It only bounds a search.
 std::uint64_t lmdb_end(FileWindow& window, std::uint64_t file_bytes) {
-    constexpr std::size_t kPageBytesAt = 40, kLastPageAt = 136, kMetaBytes = 152;  // page header, then MDB_meta
     std::uint64_t end = 0, page_bytes = 0;
     for (std::size_t i = 0; i < kLmdbMetaPages; ++i) {
         const ByteView meta = window.peek(i * page_bytes, kMetaBytes);
-        const std::uint32_t magic = meta.empty() ? 0 : load_le<std::uint32_t>(meta, kLmdbMagicAt);
-        if (magic != kLmdbMagic && magic != kRevokedLmdbMagic) continue;
-        if (i == 0) page_bytes = load_le<std::uint32_t>(meta, kPageBytesAt);
+        const MetaLayout* layout = meta_layout_of(meta);
+        if (layout == nullptr) continue;
+        if (i == 0) page_bytes = load_le<std::uint32_t>(meta, layout->page_bytes_at);
         if (page_bytes == 0) return 0;
-        const auto last_page = load_le<std::uint64_t>(meta, kLastPageAt);
+        const std::uint64_t last_page =
+            layout->is_64_bit ? load_le<std::uint64_t>(meta, layout->last_page_at) : load_le<std::uint32_t>(meta, layout->last_page_at);
         if (last_page < file_bytes / page_bytes) end = std::max(end, (last_page + 1) * page_bytes);
     }
     return end;
@@ -112,10 +129,12 @@ std::uint64_t lmdb_used_bytes(const File& file) {
 }
 
 void revoke_lmdb_magic(const File& file) {
+    Buffer meta(kMetaBytes);
+    const MetaLayout* layout = file.read_at(0, meta) < 0 ? nullptr : meta_layout_of(meta);
+    if (layout == nullptr || load_le<std::uint32_t>(meta, layout->magic_at) != kLmdbMagic) return;
     Buffer magic(sizeof kLmdbMagic);
-    if (file.read_at(kLmdbMagicAt, magic) < 0 || load_le<std::uint32_t>(magic, 0) != kLmdbMagic) return;
     store_le(MutableBytes(magic), 0, kRevokedLmdbMagic);
-    (void)file.write_at(kLmdbMagicAt, magic);
+    (void)file.write_at(layout->magic_at, magic);
 }
 
 std::vector<Buffer> entry_payloads(const File& file, const std::vector<ScannedValue>& values, EntryType type) {

@@ -12,7 +12,7 @@ namespace {
 
 constexpr std::uint64_t kDiskParts = 100;
 constexpr std::uint64_t kUnitBytes = 1u << 20;
-constexpr std::uint64_t kLeastBytes = 16u << 20, kMostBytes = 256u << 20;
+constexpr std::uint64_t kLeastBytes = 16u << 20, kMostBytes = std::min<std::uint64_t>(256u << 20, kLargestSegmentBytes);
 static_assert(kLeastBytes / 2 > limits::kMaxBatchBytes + 4 * kJournalPageBytes, "half a segment is a checkpoint's: see SegmentBudget");
 
 }  // namespace

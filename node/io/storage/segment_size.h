@@ -9,6 +9,9 @@
 
 namespace sedge::node {
 
+// The node maps up to three segments three times over, and a 32-bit process has only 3 GB of address space.
+inline constexpr std::uint64_t kLargestSegmentBytes = std::uint64_t{sizeof(void*) < 8 ? 128 : 4096} << 20;
+
 // A hundredth of the file system, from 16 MB (which take the largest batch beside a checkpoint) to 256 MB (from where on larger ones gain
 // nothing).
 std::uint64_t segment_bytes_for(std::uint64_t disk_bytes);
