@@ -7,6 +7,7 @@
 
 #include "client/cli/stop_signal.h"
 #include "client/curve_client.h"
+#include "schema/to_size.h"
 
 namespace sedge::cli {
 namespace {
@@ -36,7 +37,7 @@ zmq::socket_t make_dealer(zmq::context_t& context, const std::string& endpoint, 
 }
 
 Result<Figures> drive(zmq::socket_t& socket, Load& load, std::uint64_t count, std::uint64_t depth) {
-    std::vector<std::uint64_t> sent_at(count);
+    std::vector<std::uint64_t> sent_at(to_size(count));
     Latencies latencies;
     latencies.reserve(count);
     std::uint64_t sent = 0, done = 0;
@@ -46,7 +47,7 @@ Result<Figures> drive(zmq::socket_t& socket, Load& load, std::uint64_t count, st
     while (done < count) {
         if (stop_signals() != 0) return Status{ErrorCode::timed_out, "stopped"};
         while (sent < count && sent - done < depth) {
-            sent_at[sent] = now;
+            sent_at[to_size(sent)] = now;
             load.send(socket, sent++);
         }
         // One answer is waited for; then all that are there already are taken before more is sent.
@@ -58,7 +59,7 @@ Result<Figures> drive(zmq::socket_t& socket, Load& load, std::uint64_t count, st
             const auto answer = load.answered(frame);
             if (!answer.ok()) return answer.status();
             if (answer->first + answer->count > sent) return Status{ErrorCode::bad_request, "an answer to something that was not asked"};
-            for (std::uint64_t i = answer->first; i < answer->first + answer->count; ++i) latencies.add(now - sent_at[i]);
+            for (std::uint64_t i = answer->first; i < answer->first + answer->count; ++i) latencies.add(now - sent_at[to_size(i)]);
             done += answer->count;
             received = socket.recv(frame, zmq::recv_flags::dontwait);
             if (received) now = clock_ns();

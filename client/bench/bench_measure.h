@@ -5,6 +5,8 @@
 #include <cstdint>
 #include <vector>
 
+#include "schema/to_size.h"
+
 namespace sedge::cli {
 
 // Nanoseconds of a clock that only goes forward.
@@ -30,7 +32,7 @@ struct Figures {
 // Collects how long single pieces of work took.
 class Latencies {
   public:
-    void reserve(std::uint64_t count) { ns_.reserve(count); }
+    void reserve(std::uint64_t count) { ns_.reserve(to_size(count)); }
     void add(std::uint64_t ns) { ns_.push_back(ns); }
     // Fills the percentiles of `figures`; leaves them 0 if nothing was added. Sorts what was collected.
     void summarise(Figures& figures);

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "client/cli/clocks.h"
+#include "schema/to_size.h"
 
 namespace sedge::cli {
 
@@ -26,7 +27,7 @@ void RecordOutput::write() {
 }
 
 void RecordOutput::write_up_to(std::uint64_t position) {
-    written_ += stream_.write_some(std::string_view(text_).substr(written_ - text_start_, position - written_));
+    written_ += stream_.write_some(std::string_view(text_).substr(to_size(written_ - text_start_), to_size(position - written_)));
     is_stream_full_ = written_ < position;
     if (unwritten_bytes() == 0) {
         text_.clear();
@@ -56,7 +57,7 @@ void RecordOutput::wait(int timeout_ms) {
 void RecordOutput::complete_record() {
     constexpr std::size_t kLastMessagesBytes = 8u << 10;  // standard error may be the same pipe
     const std::uint64_t end = record_boundary_from(written_);
-    if (is_stream_full_) stream_.enlarge(end - written_ + kLastMessagesBytes);
+    if (is_stream_full_) stream_.enlarge(to_size(end - written_) + kLastMessagesBytes);
     write_up_to(end);
 }
 
@@ -68,7 +69,7 @@ std::size_t RecordOutput::discard_unwritten(const std::set<Place>& places) {
         const std::uint64_t start = marks_.size() > 1 ? marks_[marks_.size() - 2].end : first_mark_start_;
         if (start < written_ || marks_.back().end <= written_) break;
         marks_.pop_back();
-        text_.resize(start - text_start_);
+        text_.resize(to_size(start - text_start_));
     }
     if (unwritten_bytes() == 0) is_stream_full_ = false;
     return count;

@@ -10,6 +10,7 @@
 #include "client/cli/output_stream.h"
 #include "client/cli/place.h"
 #include "client/cli/write_pacer.h"
+#include "schema/to_size.h"
 
 namespace sedge::cli {
 
@@ -32,7 +33,7 @@ class RecordOutput {
     // Before the program ends early: tries to complete a record that is partly written.
     void complete_record();
 
-    std::size_t unwritten_bytes() const { return text_start_ + text_.size() - written_; }
+    std::size_t unwritten_bytes() const { return to_size(text_start_ + text_.size() - written_); }
     bool is_all_read() const { return marks_.empty(); }
     // The next offset of each partition in which the reader has advanced since the last call.
     Offsets take_read();

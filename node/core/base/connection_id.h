@@ -66,7 +66,8 @@ struct ConnectionId {
 
 struct ConnectionIdHash {
     std::size_t operator()(const ConnectionId& connection) const {
-        return std::hash<std::string>{}(connection.id) ^ connection.origin.port.value ^ connection.origin.node.value;
+        return std::hash<std::string>{}(connection.id) ^
+               static_cast<std::size_t>(connection.origin.port.value ^ connection.origin.node.value);
     }
 };
 

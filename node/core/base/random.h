@@ -33,15 +33,18 @@ class Random {
     }
 
     // Evenly one of 0 .. bound-1. Requires bound > 0. The bias of the multiplication is below bound / 2^64.
-    std::uint64_t below(std::uint64_t bound) {
-        return static_cast<std::uint64_t>((static_cast<Wide>(next()) * bound) >> 64);
-    }
+    std::uint64_t below(std::uint64_t bound) { return upper_half_of_product(next(), bound); }
 
     // True in `percent` of 100 cases.
     bool chance(std::uint32_t percent) { return below(100) < percent; }
 
   private:
-    __extension__ using Wide = unsigned __int128;
+    // 32-bit machines have no 128-bit integers.
+    static std::uint64_t upper_half_of_product(std::uint64_t a, std::uint64_t b) {
+        const std::uint64_t a_low = a & UINT32_MAX, a_high = a >> 32, b_low = b & UINT32_MAX, b_high = b >> 32;
+        const std::uint64_t middle = a_high * b_low + (a_low * b_low >> 32);
+        return a_high * b_high + (middle >> 32) + ((a_low * b_high + (middle & UINT32_MAX)) >> 32);
+    }
     static std::uint64_t rotate(std::uint64_t word, int by) { return (word << by) | (word >> (64 - by)); }
     std::array<std::uint64_t, 4> state_{};
 };

@@ -4,6 +4,7 @@
 
 #include "node/core/base/log_entries.h"
 #include "node/core/consensus/registers_state.h"
+#include "schema/to_size.h"
 
 namespace sedge::node {
 
@@ -151,7 +152,7 @@ void Registers::State::on_digest(NodeId from, const RegisterDigest& digest) {
 void Registers::State::tick_digest(std::uint64_t now_ms) {
     next_digest_ms = now_ms + options.digest_interval_ms;
     if (others.empty()) return;
-    const NodeId to = others[random.below(others.size())];
+    const NodeId to = others[to_size(random.below(others.size()))];
     if (!sends_summaries) return send_next_digest(to);
     Buffer summary(users_digest.value() == 0 ? kSummaryHashBytes : 2 * kSummaryHashBytes);
     store_le<std::uint64_t>(summary, 0, known_digest.value());

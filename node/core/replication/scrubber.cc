@@ -5,6 +5,7 @@
 #include "node/core/base/frames.h"
 #include "node/core/log/replica_log.h"
 #include "node/core/log/replica_role.h"
+#include "schema/to_size.h"
 
 namespace sedge::node {
 namespace {
@@ -76,7 +77,7 @@ void Scrubber::begin_pass(std::uint64_t now_ms) {
     std::rotate(ranges.begin(), ranges.begin() + skipped, ranges.end());
     const Range first = ranges.front();
     const auto& pieces = catalogue_.find(first.partition)->retention.pieces();
-    const Offset middle = pieces.empty() ? first.from : pieces[random_.below(pieces.size())].base;
+    const Offset middle = pieces.empty() ? first.from : pieces[to_size(random_.below(pieces.size()))].base;
     if (middle <= first.from || middle >= first.to) return;
     ranges.front().from = middle;
     ranges.push_back({first.partition, first.from, middle});

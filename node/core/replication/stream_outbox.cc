@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "schema/limits.h"
+#include "schema/to_size.h"
 
 namespace sedge::node {
 
@@ -16,7 +17,7 @@ void StreamOutbox::add(SlotSet recipients, const Chunk& chunk, std::span<const S
                1 + message.frames.size() + frames.size() <= limits::kMaxFramesPerMessage &&
                message.body_bytes + bytes <= kMaxBodyBytes;
     };
-    std::size_t index = std::max(order, taken_) - taken_;
+    std::size_t index = to_size(std::max(order, taken_) - taken_);
     while (index < messages_.size() && !takes_chunk(messages_[index])) ++index;
     if (index == messages_.size()) messages_.push_back({recipients, {}, {}, 0});
     Message& message = messages_[index];

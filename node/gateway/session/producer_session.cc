@@ -21,7 +21,7 @@ ProducerSession::ProducerSession(RequestChannel& channel, Options options)
       options_(std::move(options)),
       lookup_(channel, options_.topic,
               [this](std::uint64_t now_ms, const TopicLayout& layout) { on_layout(now_ms, layout); }),
-      keyless_partition_(options_.producer_id.value) {}
+      keyless_partition_(static_cast<std::size_t>(options_.producer_id.value)) {}
 
 // --- Queueing ---
 

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "schema/quantity.h"
+#include "schema/to_size.h"
 
 namespace sedge::gateway {
 
@@ -28,7 +29,7 @@ void TopicLookup::on_reply(const Reply& reply) {
     const TopicInfo& topic = std::get<TopicResponse>(reply.body).topic;
     TopicLayout layout{topic.id, static_cast<std::uint32_t>(topic.partitions.size())};
     for (const auto& [key, value] : topic.config) {
-        if (key == "max_batch_bytes") layout.max_batch_bytes = parse_size_bytes(value).value_or(layout.max_batch_bytes);
+        if (key == "max_batch_bytes") layout.max_batch_bytes = to_size(parse_size_bytes(value).value_or(layout.max_batch_bytes));
     }
     retry_.on_success();
     is_wanted_ = false;

@@ -9,6 +9,7 @@
 #include "schema/closest_name.h"
 #include "schema/ipc_address.h"
 #include "schema/request.h"
+#include "schema/to_size.h"
 
 namespace sedge::node {
 namespace {
@@ -57,7 +58,7 @@ Status set_entry_start(ZmqEntry& entry, const std::string& text) {
 Status set_entry_max_peers(ZmqEntry& entry, const std::string& text) {
     const auto peers = parse_number(text, 1, gateway::kMaxZmqPeers);
     if (!peers.ok()) return peers.status();
-    entry.max_peers = *peers;
+    entry.max_peers = to_size(*peers);
     return {};
 }
 

@@ -105,7 +105,9 @@ std::optional<std::uint64_t> free_bytes(const File& file) {
 
 bool is_in_memory(const std::string& path) {
     struct statfs file_system {};
-    return ::statfs(path.c_str(), &file_system) == 0 && (file_system.f_type == TMPFS_MAGIC || file_system.f_type == RAMFS_MAGIC);
+    if (::statfs(path.c_str(), &file_system) != 0) return false;
+    const auto type = static_cast<std::uint32_t>(file_system.f_type);  // signed, and only 32 bits wide on some machines
+    return type == TMPFS_MAGIC || type == RAMFS_MAGIC;
 }
 
 bool means_full(int error) { return error == ENOSPC || error == EDQUOT || error == EFBIG; }

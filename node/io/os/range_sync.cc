@@ -8,6 +8,8 @@
 
 #include <cerrno>
 
+#include "schema/to_size.h"
+
 namespace sedge::node {
 namespace {
 
@@ -15,7 +17,7 @@ namespace {
 // FI_UPDATE_WRITE): a sync of just that would find nothing to do, and not flush.
 bool forgets_what_is_written_out(int descriptor) {
     struct statfs file_system {};
-    return ::fstatfs(descriptor, &file_system) == 0 && file_system.f_type == F2FS_SUPER_MAGIC;
+    return ::fstatfs(descriptor, &file_system) == 0 && static_cast<std::uint32_t>(file_system.f_type) == F2FS_SUPER_MAGIC;
 }
 
 }  // namespace
@@ -24,16 +26,16 @@ RangeSync::RangeSync(int descriptor, std::uint64_t file_bytes)
     : descriptor_(descriptor),
       file_bytes_(file_bytes),
       may_prepare_(!forgets_what_is_written_out(descriptor)),
-      map_(::mmap(nullptr, file_bytes, PROT_READ, MAP_SHARED, descriptor, 0)) {}
+      map_(::mmap(nullptr, to_size(file_bytes), PROT_READ, MAP_SHARED, descriptor, 0)) {}
 
 RangeSync::~RangeSync() {
-    if (map_ != MAP_FAILED) ::munmap(map_, file_bytes_);
+    if (map_ != MAP_FAILED) ::munmap(map_, to_size(file_bytes_));
 }
 
 int RangeSync::sync(std::uint64_t begin, std::uint64_t end) const {
     begin -= begin % static_cast<std::uint64_t>(::sysconf(_SC_PAGESIZE));
     const bool is_mapped = map_ != MAP_FAILED && end <= file_bytes_;
-    const int result = is_mapped ? ::msync(static_cast<char*>(map_) + begin, end - begin, MS_SYNC) : ::fdatasync(descriptor_);
+    const int result = is_mapped ? ::msync(static_cast<char*>(map_) + begin, to_size(end - begin), MS_SYNC) : ::fdatasync(descriptor_);
     return result == 0 ? 0 : errno;
 }
 

@@ -7,6 +7,8 @@
 #include <new>
 #include <utility>
 
+#include "schema/to_size.h"
+
 namespace sedge::node {
 
 namespace {
@@ -24,7 +26,7 @@ std::int64_t read_around_bad_sectors(const File& file, std::uint64_t at, Mutable
     if (whole >= 0 || errno != EIO) return whole;
     std::size_t done = 0;
     for (int refused = 0; done < out.size() && refused < kMostRefused;) {
-        const MutableBytes piece = out.subspan(done, std::min(kPieceBytes - (at + done) % kPieceBytes, out.size() - done));
+        const MutableBytes piece = out.subspan(done, std::min(to_size(kPieceBytes - (at + done) % kPieceBytes), out.size() - done));
         const bool is_read = file.read_at(at + done, piece) >= 0;
         refused = is_read ? 0 : refused + 1;
         if (!is_read) std::fill(piece.begin(), piece.end(), std::byte{0});

@@ -7,6 +7,7 @@
 #include "node/io/storage/batch_repair.h"
 #include "node/io/storage/batch_run_reader.h"
 #include "schema/record_batch.h"
+#include "schema/to_size.h"
 
 namespace sedge::node {
 namespace {
@@ -42,8 +43,8 @@ ReadResult JournalReader::read(const ReadRecords& request) try {
     if (locations.failed) return failed();
     std::size_t all_bytes = 0, largest_bytes = 0;
     for (const JournalCatalogue::Location& at : locations.found) {
-        all_bytes += at.run.bytes;
-        largest_bytes = std::max<std::size_t>(largest_bytes, at.run.bytes);
+        all_bytes += to_size(at.run.bytes);
+        largest_bytes = std::max(largest_bytes, to_size(at.run.bytes));
     }
     // Room for what is kept and for the run that is read behind it. All in one frame: a further one costs the sockets as much as 20 KB.
     BatchRunReader reader(std::min(all_bytes, request.max_bytes + largest_bytes));

@@ -9,6 +9,7 @@
 
 #include "node/io/os/log.h"
 #include "node/io/storage/segment_rebuild.h"
+#include "schema/to_size.h"
 
 namespace sedge::node {
 namespace {
@@ -104,7 +105,7 @@ SegmentRewriter::Outcome SegmentRewriter::copy_values(const File& source, std::v
         std::size_t count = 0;
         for (std::uint64_t piece_bytes = 0; count < rest.size() && piece_bytes < kRewrittenPieceBytes; ++count) {
             ScannedValue& value = rest[count];
-            bytes.resize(value.header.size_bytes);
+            bytes.resize(to_size(value.header.size_bytes));
             if (source.read_at(value.position, bytes) != std::ssize(bytes)) return Outcome::damaged;
             const auto position = builder.append(value.header.sequence, bytes);
             if (!position) return Outcome::failed;

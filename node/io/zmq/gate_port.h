@@ -14,6 +14,7 @@
 #include "node/io/zmq/gate_dialer.h"
 #include "node/io/zmq/gate_mailbox.h"
 #include "node/io/zmq/heartbeat_credit.h"
+#include "schema/to_size.h"
 
 namespace sedge::node {
 
@@ -63,7 +64,7 @@ class GatePort final : public GateConnection::Owner, public std::enable_shared_f
     void on_greeted(ConnectionNumber number, std::optional<Protection> protection) override;
     std::size_t allowance(ConnectionNumber number) override;
     bool on_input(ConnectionNumber number, ByteView bytes) override;
-    std::size_t opaque_input_bytes(ConnectionNumber number) override { return budget_.opaque_bytes(number); }
+    std::size_t opaque_input_bytes(ConnectionNumber number) override { return to_size(budget_.opaque_bytes(number)); }
     bool on_opaque_input(ConnectionNumber number, std::size_t size) override;
     bool on_output(ConnectionNumber number, const FrameScanner& output) override;
     void on_input_ended(ConnectionNumber number) override;

@@ -4,6 +4,8 @@
 #include <tuple>
 #include <utility>
 
+#include "schema/to_size.h"
+
 namespace sedge::node {
 namespace {
 
@@ -31,11 +33,11 @@ std::size_t ReceiveBudget::allowance(ConnectionNumber number, std::uint64_t now_
     if (connection.is_rejected) return 0;
     // The memory of rejected connections is not free yet.
     if (unfinished_cost_ > limits_.unfinished_cost && connection.unfinished_cost() > kSmallCost) return 0;
-    if (queued_cost_ < limits_.queued_cost) return missing_bytes + kReadAheadBytes;
+    if (queued_cost_ < limits_.queued_cost) return to_size(missing_bytes + kReadAheadBytes);
     // Half of the budget, divided among the connections with queued messages and one more.
     const std::uint64_t share = std::max(kSmallCost, limits_.queued_cost / 2 / (connections_with_queue_ + 1));
     if (connection.queued_cost + connection.scanner.unfinished_cost() < share) {
-        return std::min(missing_bytes + kReadAheadWhenFullBytes, kSmallCost);
+        return to_size(std::min(missing_bytes + kReadAheadWhenFullBytes, kSmallCost));
     }
     connection.progress_ms = now_ms;  // the node is the slow side
     return 0;
