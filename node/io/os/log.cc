@@ -1,11 +1,14 @@
 #include "node/io/os/log.h"
 
 #include <spdlog/pattern_formatter.h>
+#include <spdlog/sinks/base_sink.h>
 #include <spdlog/sinks/stdout_sinks.h>
 #include <spdlog/spdlog.h>
 
 #include <array>
+#include <deque>
 #include <memory>
+#include <mutex>
 
 #include "schema/printable.h"
 
@@ -26,9 +29,40 @@ constexpr std::array kLevels{
 
 const LevelName& entry_of(LogLevel level) { return kLevels[static_cast<std::size_t>(level)]; }
 
+// spdlog's own ring buffer counts lines instead of bytes, and takes its memory before the first line.
+class RecentLinesSink final : public spdlog::sinks::base_sink<std::mutex> {
+  public:
+    std::string text() {
+        const std::lock_guard lock(mutex_);
+        std::string all;
+        for (const std::string& line : lines_) all += line;
+        return all;
+    }
+
+  private:
+    static constexpr std::size_t kMaxBytes = 128u << 10;
+
+    void sink_it_(const spdlog::details::log_msg& message) override {
+        spdlog::memory_buf_t line;
+        formatter_->format(message, line);
+        bytes_ += lines_.emplace_back(line.data(), line.size()).size();
+        for (; bytes_ > kMaxBytes; lines_.pop_front()) bytes_ -= lines_.front().size();
+    }
+    void flush_() override {}
+
+    std::deque<std::string> lines_;
+    std::size_t bytes_ = 0;
+};
+
+const std::shared_ptr<RecentLinesSink>& recent_lines_sink() {
+    static const auto instance = std::make_shared<RecentLinesSink>();
+    return instance;
+}
+
 spdlog::logger& logger() {
     static const std::shared_ptr<spdlog::logger> instance = [] {
         auto made = std::make_shared<spdlog::logger>("sedged", std::make_shared<spdlog::sinks::stderr_sink_mt>());
+        made->sinks().push_back(recent_lines_sink());
         made->set_formatter(std::make_unique<spdlog::pattern_formatter>("%l %Y-%m-%dT%H:%M:%S.%eZ %v",
                                                                         spdlog::pattern_time_type::utc));
         made->flush_on(spdlog::level::debug);
@@ -64,6 +98,8 @@ std::optional<LogLevel> log_level_from(std::string_view name) {
 }
 
 void set_log_level(LogLevel level) { logger().set_level(entry_of(level).spdlog_level); }
+
+std::string recent_log_lines() { return recent_lines_sink()->text(); }
 
 std::string format_event(std::string_view event, std::initializer_list<LogField> fields) {
     std::string line(event);

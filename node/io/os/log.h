@@ -40,6 +40,9 @@ inline void log_error(std::string_view event, std::initializer_list<LogField> fi
     log_event(LogLevel::error, event, fields);
 }
 
+// The newest lines that this process has logged, oldest first; at most 128 KB.
+std::string recent_log_lines();
+
 // The text behind the time: `event key=value key="two words"`.
 std::string format_event(std::string_view event, std::initializer_list<LogField> fields);
 
