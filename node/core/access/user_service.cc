@@ -18,10 +18,17 @@ constexpr std::uint64_t kLearnUsersMs = 3'000;
 
 // An upper bound for the user's size in a response.
 std::size_t listed_bytes(const User& user) {
-    constexpr std::size_t kUserBytes = 256, kPermissionBytes = 64;
-    std::size_t bytes = kUserBytes;
+    constexpr std::size_t kUserBytes = 256, kVerifierBytes = 320, kPermissionBytes = 64;
+    std::size_t bytes = kUserBytes + kVerifierBytes * user.password.size();
     for (const Permission& permission : user.permissions) bytes += kPermissionBytes + permission.pattern.size();
     return bytes;
+}
+
+// The Authorizer admits `with_passwords` only from the admin.
+UserInfo listed_user(std::string_view name, const User& user, const ListUsersRequest& request) {
+    UserInfo info = describe_user(name, user);
+    if (request.with_passwords) info.password = user.password;
+    return info;
 }
 
 }  // namespace
@@ -97,25 +104,25 @@ void UserService::on_list(Now now, const ConnectionId& from, std::uint64_t corre
     const auto found = users_.all().find(only);
     if (found != users_.all().end()) {
         ListUsersResponse response;
-        if (only > request.after) response.users.push_back(describe_user(only, found->second));
+        if (only > request.after) response.users.push_back(listed_user(only, found->second, request));
         return responder_.respond(from, correlation_id, response);
     }
-    if (!knows_users(now) && (!only.empty() || users_.all().empty())) {
+    if (!knows_users(now) && (!only.empty() || users_.all().empty() || request.with_passwords)) {
         return responder_.reject(
             from, correlation_id,
             {ErrorCode::not_leader, node_name(options_) + " may not know all users yet; try again"});
     }
     if (!only.empty()) return responder_.reject(from, correlation_id, unknown_user(only));
-    responder_.respond(from, correlation_id, page_after(request.after));
+    responder_.respond(from, correlation_id, page_for(request));
 }
 
-ListUsersResponse UserService::page_after(std::string_view after) const {
+ListUsersResponse UserService::page_for(const ListUsersRequest& request) const {
     ListUsersResponse page;
     std::size_t bytes = 0;
-    auto next = users_.all().upper_bound(after);
+    auto next = users_.all().upper_bound(request.after);
     for (; next != users_.all().end() && bytes < kUserPageBytes; ++next) {
         bytes += listed_bytes(next->second);
-        page.users.push_back(describe_user(next->first, next->second));
+        page.users.push_back(listed_user(next->first, next->second, request));
     }
     page.more = next != users_.all().end();
     return page;

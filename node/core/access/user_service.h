@@ -24,7 +24,7 @@ class UserService {
   private:
     Status check_mesh(Now now) const;
     Status check_capacity(Now now, const UserEdit& edit);
-    ListUsersResponse page_after(std::string_view after) const;
+    ListUsersResponse page_for(const ListUsersRequest& request) const;
 
     const BrokerOptions& options_;
     const Lifecycle& lifecycle_;
