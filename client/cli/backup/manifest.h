@@ -1,0 +1,96 @@
+// What a backup holds, as values and as the bytes of its manifest (docs/backup.md, "Format").
+//
+// The manifest names no files. Their names follow from numbers, so no manifest can point outside its directory.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "client/admin.h"
+#include "schema/access.h"
+#include "schema/ids.h"
+
+namespace sedge::cli::backup {
+
+inline constexpr std::uint64_t kFormatVersion = 1;
+inline constexpr std::uint64_t kMaxManifestBytes = 256U << 20U;
+// The highest offset that a mesh can skip to.
+inline constexpr Offset kMaxOffset{1ULL << 52U};
+
+// Whole batches of one partition, as the mesh sent them. Bytes beyond `bytes` are left from an interrupted run.
+struct RecordFile {
+    std::uint64_t bytes = 0;
+    std::uint32_t crc = 0;
+    Offset end{};  // of its last batch
+    bool operator==(const RecordFile&) const = default;
+};
+
+// The offsets in [from, to) have no records.
+struct Gap {
+    Offset from;
+    Offset to;
+    bool operator==(const Gap&) const = default;
+};
+
+// The batches of the files and the gaps together cover [start, end) without overlap.
+struct PartitionCopy {
+    Offset start{};
+    Offset end{};
+    std::vector<RecordFile> files{};
+    std::vector<Gap> gaps{};
+    // Of the mesh's batch that ends at files.back().end. If it changes, the log was truncated.
+    Epoch last_epoch{};
+    std::uint32_t last_crc = 0;
+    std::map<std::string, Offset> groups{};  // committed offsets, at most `end`
+    bool operator==(const PartitionCopy&) const = default;
+
+    std::uint64_t records() const;
+    std::uint64_t bytes() const;
+    // Null if the offset is in no gap.
+    const Gap* gap_at(Offset offset) const;
+    // Moves the end to `to` without records. Before the first record, the start moves too.
+    void skip_to(Offset to);
+};
+
+enum class CopyState : std::uint8_t {
+    current,
+    deleted,   // the mesh no longer has a topic of this name
+    replaced,  // the topic was created again or its log was truncated, and a later copy has the name
+};
+std::string_view to_string(CopyState state);
+
+// One topic's history. A backup never overwrites records: if the mesh contradicts them, it begins another copy.
+struct TopicCopy {
+    std::string name;
+    TopicId id{};
+    std::uint32_t replicas = 1;
+    TopicConfig config{};
+    CopyState state = CopyState::current;
+    std::uint64_t finished_ms = 0;  // the start of the last run that copied all partitions; 0: none has
+    std::vector<PartitionCopy> partitions{};
+    bool operator==(const TopicCopy&) const = default;
+
+    std::uint64_t records() const;
+    std::uint64_t bytes() const;
+};
+
+struct Manifest {
+    std::string mesh_id;
+    std::vector<TopicCopy> copies{};  // only grows; people and file names count them from 1
+    std::vector<UserInfo> users{};
+    bool operator==(const Manifest&) const = default;
+};
+
+// One partition of one copy, both by index.
+struct PartitionPlace {
+    std::size_t copy = 0;
+    PartitionIndex partition{};
+};
+
+Buffer encode_manifest(const Manifest& manifest);
+// Checks the checksum and the invariants above. The message of a failure completes "the manifest ...".
+Result<Manifest> decode_manifest(ByteView bytes);
+
+}  // namespace sedge::cli::backup

@@ -1,0 +1,108 @@
+#include "client/cli/backup/mesh_calls.h"
+
+#include <algorithm>
+#include <thread>
+
+#include "client/cli/clocks.h"
+
+namespace sedge::cli::backup {
+namespace {
+
+constexpr std::uint32_t kFailoverPatienceMs = 60'000;
+// Once a request has used up its patience, the others get this much, or a dead node would cost a minute per partition.
+constexpr std::uint32_t kSpentPatienceMs = 3'000;
+// A node may learn of a new topic, of more partitions or of another max_batch_bytes a moment after the client.
+constexpr std::uint32_t kTopicSpreadMs = 5'000;
+constexpr std::uint32_t kFirstRetryPauseMs = 20, kLongestRetryPauseMs = 500;
+
+bool may_be_stale_topic(ErrorCode code) {
+    return code == ErrorCode::unknown_topic || code == ErrorCode::unknown_partition ||
+           code == ErrorCode::record_too_large;
+}
+
+}  // namespace
+
+std::uint32_t patience_ms(const Context& context) {
+    return context.timeout_given ? context.timeout_ms : kFailoverPatienceMs;
+}
+
+std::string PartitionAddress::text() const {
+    return "topic '" + topic + "', partition " + std::to_string(partition.value);
+}
+
+std::optional<Offset> next_offset_of(const Reply& reply) {
+    const auto* error = std::get_if<ErrorResponse>(&reply.body);
+    return error == nullptr ? std::nullopt : error->next_offset;
+}
+
+MeshCalls::MeshCalls(const Context& context)
+    : patience_ms_(patience_ms(context)), connection_(context.connect_options(), this) {}
+
+std::uint64_t MeshCalls::work(std::uint64_t /*now_ms*/) {
+    const std::lock_guard lock(mutex_);
+    for (const Attempt& each : std::exchange(queued_, {})) {
+        auto route =
+            each.to.topic.empty() ? Connection::Route{} : connection_.to_leader(each.to.topic, each.to.partition);
+        const auto done = [reply = each.reply](Reply& got) { reply->set_value(std::move(got)); };
+        connection_.send(each.request, each.payload, 0, done, std::move(route));
+    }
+    return UINT64_MAX;
+}
+
+Reply MeshCalls::attempt(const PartitionAddress& to, const RequestBody& request, const SharedBytes& payload) {
+    const auto reply = std::make_shared<std::promise<Reply>>();
+    auto result = reply->get_future();
+    {
+        const std::lock_guard lock(mutex_);
+        queued_.push_back({to, request, payload, reply});
+    }
+    connection_.wake();
+    return result.get();
+}
+
+Reply MeshCalls::call(const PartitionAddress& to, const RequestBody& request, const SharedBytes& payload) {
+    const auto* fetch = std::get_if<FetchRequest>(&request);
+    const std::uint64_t began_ms = monotonic_ms();
+    const std::uint32_t limit_ms = patience_ms_;
+    for (auto pause_ms = kFirstRetryPauseMs;; pause_ms = std::min(2 * pause_ms, kLongestRetryPauseMs)) {
+        Reply reply = attempt(to, request, payload);
+        // A fetch waits only for records that are known to be committed.
+        if (fetch != nullptr && fetch->max_wait_ms > 0 && reply.status.ok() && reply.frames.empty())
+            reply.status = {ErrorCode::not_leader, "the leader does not serve records that were committed before"};
+        const ErrorCode code = reply.status.code;
+        const std::uint64_t waited_ms = monotonic_ms() - began_ms;
+        const bool is_passing = is_retriable(code) || code == ErrorCode::unreachable;
+        if (!is_passing && (!may_be_stale_topic(code) || waited_ms >= kTopicSpreadMs)) return reply;
+        if (waited_ms >= limit_ms) {
+            patience_ms_ = std::min(limit_ms, kSpentPatienceMs);
+            return reply;
+        }
+        std::this_thread::sleep_for(std::chrono::milliseconds(pause_ms));
+    }
+}
+
+Result<Offset> MeshCalls::offset_of(const PartitionAddress& to, ListOffsetsRequest::At at) {
+    const Reply reply = call(to, ListOffsetsRequest{to.topic, to.partition, at, 0});
+    if (!reply.status.ok()) return reply.status;
+    return std::get<ListOffsetsResponse>(reply.body).offset;
+}
+
+Reply MeshCalls::fetch_batch(const PartitionAddress& to, Offset offset) {
+    return call(to, FetchRequest{to.topic, to.partition, offset, 1, kLongestRetryPauseMs});
+}
+
+Result<std::vector<UserInfo>> MeshCalls::users_with_passwords() {
+    std::vector<UserInfo> users;
+    for (bool has_more = true; has_more;) {
+        const std::string after = users.empty() ? std::string() : users.back().name;
+        Reply reply = call({}, ListUsersRequest{.after = after, .with_passwords = true});
+        if (reply.status.code == ErrorCode::unknown_api) break;
+        if (!reply.status.ok()) return reply.status;
+        auto& page = std::get<ListUsersResponse>(reply.body);
+        has_more = page.more && !page.users.empty() && page.users.back().name > after;
+        std::ranges::move(page.users, std::back_inserter(users));
+    }
+    return users;
+}
+
+}  // namespace sedge::cli::backup

@@ -1,0 +1,59 @@
+// Requests of a backup or a restore. They go to the partition's leader, and are repeated through a failover.
+#pragma once
+
+#include <atomic>
+#include <mutex>
+#include <vector>
+
+#include "client/cli/context.h"
+#include "client/connection.h"
+
+namespace sedge::cli::backup {
+
+// How long one request may go on failing: --timeout if it was given, else long enough for a failover.
+std::uint32_t patience_ms(const Context& context);
+
+struct PartitionAddress {
+    std::string topic;
+    PartitionIndex partition;
+
+    // "topic 'readings', partition 3"
+    std::string text() const;
+};
+
+// Thread-safe. Every request must be harmless to repeat.
+class MeshCalls final : private Connection::Worker {
+  public:
+    explicit MeshCalls(const Context& context);
+
+    // An empty topic: any node may serve the request.
+    Reply call(const PartitionAddress& to, const RequestBody& request, const SharedBytes& payload = {});
+    Result<Offset> offset_of(const PartitionAddress& to, ListOffsetsRequest::At at);
+    // The one batch that holds the offset. An empty response means that the offset is not committed yet, which a new
+    // leader may believe for a moment, so the request is then repeated.
+    Reply fetch_batch(const PartitionAddress& to, Offset offset);
+    // All users, with their password verifiers. A node that is too old to have users has none.
+    Result<std::vector<UserInfo>> users_with_passwords();
+
+  private:
+    struct Attempt {
+        const PartitionAddress& to;
+        const RequestBody& request;
+        SharedBytes payload;
+        std::shared_ptr<std::promise<Reply>> reply;
+    };
+
+    // Routes are known only on the connection's thread.
+    std::uint64_t work(std::uint64_t now_ms) override;
+    Reply attempt(const PartitionAddress& to, const RequestBody& request, const SharedBytes& payload);
+
+    std::atomic<std::uint32_t> patience_ms_;
+    std::mutex mutex_;
+    std::vector<Attempt> queued_;
+    Connection connection_;  // last, because its thread uses the members above
+};
+
+// The offset in an error response at which reading can go on.
+std::optional<Offset> next_offset_of(const Reply& reply);
+
+}  // namespace sedge::cli::backup

@@ -1,0 +1,148 @@
+#include "client/cli/backup/partition_backup.h"
+
+#include "client/cli/clocks.h"
+
+namespace sedge::cli::backup {
+namespace {
+
+constexpr std::uint64_t kSyncRecordsEveryMs = 2'000;
+constexpr std::uint32_t kWaitForCommittedMs = 500;
+
+}  // namespace
+
+PartitionBackup::PartitionBackup(const Surroundings& surroundings, PartitionAddress address, TopicId topic,
+                                 PartitionPlace place, PartitionCopy copy,
+                                 std::function<void(const PartitionCopy&)> publish)
+    : with_(surroundings),
+      address_(std::move(address)),
+      topic_(topic),
+      copy_(std::move(copy)),
+      publish_(std::move(publish)),
+      writer_(with_.directory, place, copy_) {}
+
+PartitionBackup::Outcome PartitionBackup::run() {
+    const Outcome outcome = copy_records().value_or(Outcome::finished);
+    commit();
+    return has_disk_failed_ ? Outcome::failed : outcome;
+}
+
+PartitionBackup::Stop PartitionBackup::copy_records() {
+    const auto until = with_.mesh.offset_of(address_, ListOffsetsRequest::At::end);
+    if (!until.ok()) return fail(until.status());
+    if (const Stop stop = check_last_batch()) return stop;
+    std::uint64_t synced_ms = monotonic_ms();
+    // Even without new records there is one fetch, which shows whether the log still reaches the end of the copy.
+    do {
+        if (const Stop stop = fetch_more(*until)) return stop;
+        if (monotonic_ms() >= synced_ms + kSyncRecordsEveryMs) {
+            commit();
+            synced_ms = monotonic_ms();
+        }
+        if (with_.work.is_cancelled()) return Outcome::failed;
+    } while (copy_.end < *until);
+    return std::nullopt;
+}
+
+PartitionBackup::Stop PartitionBackup::fetch_more(Offset until) {
+    const FetchRequest request{address_.topic, address_.partition, copy_.end, limits::kDefaultFetchBytes,
+                               copy_.end < until ? kWaitForCommittedMs : 0};
+    const Reply reply = with_.mesh.call(address_, request);
+    if (!reply.status.ok()) return on_error(reply, until);
+    const TopicId& served = std::get<FetchResponse>(reply.body).topic_id;
+    if (served != topic_ && served != TopicId{}) return Outcome::recreated;
+    const auto batches = batches_in(reply.frames);
+    if (!batches.ok()) return fail(batches.status());
+    // A log changes below its end only with a new epoch.
+    if (!batches->empty() && batches->front().header.epoch != copy_.last_epoch) {
+        if (const Stop stop = check_last_batch()) return stop;
+    }
+    for (const FetchedBatch& batch : *batches) {
+        if (const Stop stop = store(batch)) return stop;
+    }
+    return std::nullopt;
+}
+
+PartitionBackup::Stop PartitionBackup::on_error(const Reply& reply, Offset until) {
+    const std::optional<Offset> next = next_offset_of(reply);
+    const bool is_out_of_range = reply.status.code == ErrorCode::offset_out_of_range;
+    if (!next || (!is_out_of_range && reply.status.code != ErrorCode::damaged)) return fail(reply.status);
+    if (*next <= copy_.end) return is_out_of_range ? Stop(Outcome::truncated) : fail(reply.status);
+    if (*next > kMaxOffset || until > kMaxOffset)
+        return fail({ErrorCode::offset_out_of_range, "its offsets are too high for a backup"});
+    // A first backup begins wherever the log does.
+    const bool is_first_start = is_out_of_range && copy_.files.empty();
+    if (!is_first_start) {
+        with_.report.problem(address_.text() + ": " + offsets_text({copy_.end, *next}) +
+                             " are missing from the backup; " +
+                             (is_out_of_range ? "retention or a purge deleted them before they were copied"
+                                              : "they are damaged or lost in the mesh"));
+    }
+    copy_.skip_to(*next);
+    return std::nullopt;
+}
+
+PartitionBackup::Stop PartitionBackup::store(const FetchedBatch& batch) {
+    const BatchHeader& header = batch.header;
+    if (header.is_lost || header.base_offset > copy_.end || header.end_offset() <= copy_.end)
+        return fail({ErrorCode::corrupt_batch, "the node sent a batch for other offsets than the requested ones"});
+    Status status;
+    if (header.base_offset == copy_.end) {
+        status = writer_.append(batch.bytes);
+    } else {
+        // The log starts inside this batch, and the records that were purged must not return in a restore.
+        const Buffer whole(batch.bytes.begin(), batch.bytes.end());
+        const auto rest = repack({&whole, 1}, copy_.end, limits::kDefaultBatchBytes);
+        if (!rest.ok()) return fail(rest.status());
+        for (auto each = rest->begin(); each != rest->end() && status.ok(); ++each) status = writer_.append(*each);
+    }
+    if (!status.ok()) return fail_on_disk(status);
+    copy_.last_epoch = header.epoch;
+    copy_.last_crc = header.crc;
+    with_.work.add_done(batch.bytes.size());
+    return std::nullopt;
+}
+
+PartitionBackup::Stop PartitionBackup::check_last_batch() {
+    if (copy_.files.empty()) return std::nullopt;
+    const Offset end = copy_.files.back().end;
+    const Reply reply = with_.mesh.call(address_, FetchRequest{address_.topic, address_.partition, {end.value - 1}, 1});
+    // If the batch has expired or is damaged, nothing contradicts the copy. A shorter log fails the next fetch.
+    if (reply.status.code == ErrorCode::offset_out_of_range || reply.status.code == ErrorCode::damaged)
+        return std::nullopt;
+    if (!reply.status.ok()) return fail(reply.status);
+    const auto& response = std::get<FetchResponse>(reply.body);
+    if (response.topic_id != topic_ && response.topic_id != TopicId{}) return Outcome::recreated;
+    const auto batches = batches_in(reply.frames);
+    if (!batches.ok()) return fail(batches.status());
+    // The offset is not committed yet at a new leader. Its records come with a new epoch, or match the copy.
+    if (batches->empty()) return std::nullopt;
+    const BatchHeader& header = batches->front().header;
+    const bool is_same = header.end_offset() == end && header.epoch == copy_.last_epoch && header.crc == copy_.last_crc;
+    return is_same ? Stop() : Outcome::truncated;
+}
+
+PartitionBackup::Stop PartitionBackup::fail(const Status& status) {
+    if (status.code == ErrorCode::unknown_topic) return Outcome::deleted;
+    if (status.code == ErrorCode::unknown_partition) return Outcome::recreated;
+    with_.report.problem(address_.text() + " is copied only up to offset " + std::to_string(copy_.end.value), status);
+    if (status.code == ErrorCode::unreachable) with_.work.cancel();
+    return Outcome::failed;
+}
+
+PartitionBackup::Stop PartitionBackup::fail_on_disk(const Status& status) {
+    has_disk_failed_ = true;
+    with_.report.problem(status.message);
+    with_.work.cancel();
+    return Outcome::failed;
+}
+
+void PartitionBackup::commit() {
+    if (has_disk_failed_) return;
+    if (const Status status = writer_.sync(); status.ok()) {
+        publish_(copy_);
+    } else {
+        fail_on_disk(status);
+    }
+}
+
+}  // namespace sedge::cli::backup

@@ -1,0 +1,234 @@
+// `sedge restore`: checks everything, then restores topics, records, groups and users, in this order.
+//
+// The topics get their own settings last. Until then restoring_config() marks them, so a later run can continue.
+#include <algorithm>
+
+#include "client/cli/backup/partition_restore.h"
+#include "client/cli/backup/restore_plan.h"
+#include "client/cli/backup/verification.h"
+#include "client/commit_size.h"
+#include "schema/quantity.h"
+
+namespace sedge::cli::backup {
+namespace {
+
+constexpr std::uint64_t kMaxMergedBytes = 512U << 10U;
+
+// Retention deletes whole batches, so a merged one has to stay small beside the topic's limit.
+std::size_t merged_bytes_for(const TopicConfig& config) {
+    constexpr std::uint64_t kBatchesInRetention = 32;
+    const auto size_of = [&](std::string_view key) {
+        return parse_size_bytes(setting_of(config, key)).value_or(UINT64_MAX);
+    };
+    return static_cast<std::size_t>(
+        std::min({kMaxMergedBytes, size_of("max_batch_bytes"), size_of("retention_bytes") / kBatchesInRetention}));
+}
+
+class RestoreRun {
+  public:
+    RestoreRun(const Context& context, const Directory& directory, const Manifest& manifest, Admin& admin,
+               MeshCalls& mesh, Report& report, RestorePlan plan)
+        : context_(context),
+          directory_(directory),
+          manifest_(manifest),
+          admin_(admin),
+          mesh_(mesh),
+          report_(report),
+          plan_(std::move(plan)) {
+        std::erase_if(plan_.topics, [](const TopicPlan& topic) { return topic.stage == TopicPlan::Stage::finished; });
+    }
+
+    // Creates the topics, and marks them.
+    Status prepare_topics();
+    // Returns the bytes that it has sent.
+    std::uint64_t restore_records();
+    void restore_groups();
+    void restore_users();
+    void finish_topics();
+
+  private:
+    Status prepare(const TopicPlan& topic);
+    void check_ends(const PartitionRestore& partition);
+    Status commit(const std::string& group, const std::vector<CommittedOffset>& offsets);
+    Status restore_user(const UserInfo& user);
+
+    const Context& context_;
+    const Directory& directory_;
+    const Manifest& manifest_;
+    Admin& admin_;
+    MeshCalls& mesh_;
+    Report& report_;
+    RestorePlan plan_;
+};
+
+Status RestoreRun::prepare_topics() {
+    std::vector<Status> statuses(plan_.topics.size());
+    ParallelWork work(context_, "creating", "topics");
+    work.run(statuses.size(), [&](std::size_t i) {
+        statuses[i] = prepare(plan_.topics[i]);
+        if (statuses[i].ok()) return;
+        statuses[i].message = "topic '" + manifest_.copies[plan_.topics[i].copy].name + "': " + statuses[i].message;
+        work.cancel();
+    });
+    const auto failed = std::ranges::find_if_not(statuses, &Status::ok);
+    return failed == statuses.end() ? Status{} : *failed;
+}
+
+// The topic first gets its own settings, so that the mesh rejects wrong ones before any record is sent.
+Status RestoreRun::prepare(const TopicPlan& topic) {
+    if (topic.stage == TopicPlan::Stage::begun) return {};
+    const TopicCopy& copy = manifest_.copies[topic.copy];
+    const auto partitions = static_cast<std::uint32_t>(copy.partitions.size());
+    const auto made = topic.stage == TopicPlan::Stage::missing
+                          ? admin_.create_topic({copy.name, partitions, topic.replicas, topic.config})
+                          : admin_.alter_topic(copy.name, topic.config);
+    if (!made.ok()) return made.status();
+    const auto marked = admin_.alter_topic(copy.name, restoring_config(manifest_, topic.copy));
+    return marked.ok() ? Status{} : marked.status();
+}
+
+std::uint64_t RestoreRun::restore_records() {
+    std::vector<std::size_t> copies;
+    std::map<std::size_t, std::size_t> merged_bytes;
+    std::uint64_t total_bytes = 0;
+    for (const TopicPlan& topic : plan_.topics) {
+        copies.push_back(topic.copy);
+        merged_bytes[topic.copy] = merged_bytes_for(topic.config);
+        total_bytes += manifest_.copies[topic.copy].bytes();
+    }
+    const std::vector<PartitionPlace> places = places_of(manifest_, copies);
+    ParallelWork work(context_, "restoring", "partitions", total_bytes);
+    work.run(places.size(), [&](std::size_t i) {
+        PartitionRestore partition(mesh_, directory_, manifest_, places[i]);
+        Status status = partition.run(work, merged_bytes.at(places[i].copy), patience_ms(context_));
+        if (status.ok()) return check_ends(partition);
+        if (status.code == ErrorCode::topic_exists) status.message += "; stop that client, and delete the topic";
+        report_.problem(partition.address().text() + " is not restored", status);
+        if (status.code == ErrorCode::unreachable || status.code == ErrorCode::disk_full) work.cancel();
+    });
+    return work.done_bytes();
+}
+
+void RestoreRun::check_ends(const PartitionRestore& partition) {
+    const PartitionCopy& copy = partition.copy();
+    const std::string subject = partition.address().text();
+    const Reply reply = mesh_.call(
+        partition.address(), FetchRequest{partition.address().topic, partition.address().partition, copy.start, 1});
+    if (reply.status.code == ErrorCode::offset_out_of_range && next_offset_of(reply) > copy.start) {
+        report_.problem(subject + ": the mesh has already deleted the restored " +
+                        offsets_text({copy.start, next_offset_of(reply).value_or(copy.end)}) +
+                        "; give its nodes more disk space, and delete the topic");
+    } else if (!reply.status.ok()) {
+        report_.problem(subject + " cannot be read back", reply.status);
+    } else if (std::get<FetchResponse>(reply.body).end > copy.end) {
+        report_.note(subject + ": another client has written after the restored records");
+    }
+}
+
+void RestoreRun::restore_groups() {
+    for (const TopicPlan& topic : plan_.topics) {
+        const TopicCopy& copy = manifest_.copies[topic.copy];
+        for (const auto& [group, offsets] : group_offsets_of(copy)) {
+            if (const Status status = commit(group, offsets); !status.ok())
+                report_.problem("the offsets of group '" + group + "' in topic '" + copy.name + "' are not set",
+                                status);
+        }
+    }
+}
+
+// Without `rewind`, a repeated restore cannot move back a group that has read on.
+Status RestoreRun::commit(const std::string& group, const std::vector<CommittedOffset>& offsets) {
+    CommitOffsetsRequest request;
+    request.group = group;
+    for (const CommittedOffset& each : offsets) {
+        request.offsets.push_back({each.topic, each.partition, each.offset});
+        if (&each != &offsets.back() && request.offsets.size() < most_offsets_per_commit(each.topic)) continue;
+        if (Status status = mesh_.call({}, request).status; !status.ok()) return status;
+        request.offsets.clear();
+    }
+    return {};
+}
+
+void RestoreRun::restore_users() {
+    ParallelWork work(context_, "adding", "users");
+    work.run(plan_.users.size(), [&](std::size_t i) {
+        const Status status = restore_user(plan_.users[i]);
+        if (status.ok()) return;
+        report_.problem("user '" + plan_.users[i].name + "' is not restored", status);
+        if (status.code != ErrorCode::invalid_config) work.cancel();
+    });
+}
+
+// Adding a user that exists with the same settings succeeds.
+Status RestoreRun::restore_user(const UserInfo& user) {
+    UserSettings settings{.quota = {user.quota.connections, user.quota.bytes_in, user.quota.bytes_out}};
+    if (!user.public_key.empty()) settings.public_key = user.public_key;
+    if (!user.password.empty()) settings.password = user.password;
+    auto result = admin_.add_user(user.name, settings);
+    for (auto each = user.permissions.begin(); each != user.permissions.end() && result.ok(); ++each)
+        result = admin_.add_permission(user.name, *each);
+    return result.ok() ? Status{} : result.status();
+}
+
+void RestoreRun::finish_topics() {
+    ParallelWork work(context_, "configuring", "topics");
+    work.run(plan_.topics.size(), [&](std::size_t i) {
+        const std::string& name = manifest_.copies[plan_.topics[i].copy].name;
+        const auto altered = admin_.alter_topic(name, plan_.topics[i].config);
+        if (altered.ok()) return;
+        report_.problem("topic '" + name + "' does not have its own settings yet", altered.status());
+        work.cancel();
+    });
+}
+
+// A refusal that the checks have made up needs no node's address and no hint.
+int refuse_restore(const Context& context, const Admin& admin, const Status& status) {
+    const bool is_from_checks = status.code == ErrorCode::invalid_config || status.code == ErrorCode::topic_exists ||
+                                status.code == ErrorCode::damaged;
+    return is_from_checks ? refuse("restore", status)
+                          : report_failure(context, "cannot restore", status, admin.last_node());
+}
+
+}  // namespace
+
+int restore(const Context& context, const Arguments& arguments) {
+    Directory directory;
+    const auto manifest = directory.open(arguments.directory, Directory::Access::read);
+    if (!manifest.ok()) return refuse("restore", manifest.status());
+    Report report;
+    const auto copies = select_copies(*manifest, arguments, report);
+    if (!copies.ok()) return refuse("restore", copies.status());
+
+    Admin admin(context.connect_options(), patience_ms(context));
+    const auto cluster = admin.cluster_info();
+    if (!cluster.ok()) return refuse_restore(context, admin, cluster.status());
+    MeshCalls mesh(context);
+    RestorePlanner planner(arguments, directory, *manifest, admin, mesh, report);
+    auto plan = planner.plan(*copies, *cluster);
+    if (!plan.ok()) return refuse_restore(context, admin, plan.status());
+    const Verification verified = verify_copies(context, directory, *manifest, *copies);
+    for (const std::string& line : verified.damage) refuse("restore", {ErrorCode::damaged, line});
+    if (!verified.damage.empty()) return kRefused;
+    for (const TopicPlan& topic : plan->topics) {
+        const Status status = planner.check_retention(topic, verified.largest_batch_bytes.at(topic.copy));
+        if (!status.ok()) return refuse("restore", status);
+        for (std::string& line : gap_notes(manifest->copies[topic.copy])) report.note(std::move(line));
+    }
+
+    Summary summary{"restored", arguments.directory, *copies, plan->users.size()};
+    RestoreRun run(context, directory, *manifest, admin, mesh, report, std::move(plan).value());
+    if (const Status status = run.prepare_topics(); !status.ok()) return refuse_restore(context, admin, status);
+    summary.copied_bytes = run.restore_records();
+    if (!report.has_problems() && !arguments.skips_groups) run.restore_groups();
+    if (!report.has_problems()) run.restore_users();
+    if (!report.has_problems()) run.finish_topics();
+    if (report.has_problems()) report.problem("the restore is unfinished; run the same command again to continue it");
+    Manifest shown = *manifest;
+    if (arguments.skips_groups) {
+        for (const PartitionPlace& place : places_of(shown, *copies))
+            shown.copies[place.copy].partitions[place.partition.value].groups.clear();
+    }
+    return report.print(context, shown, summary, kLeftUndone);
+}
+
+}  // namespace sedge::cli::backup

@@ -1,0 +1,275 @@
+#include "client/cli/backup/restore_plan.h"
+
+#include <algorithm>
+#include <set>
+
+#include "client/cli/backup/partition_restore.h"
+#include "client/cli/backup/patterns.h"
+#include "client/cli/parse.h"
+#include "schema/crc32c.h"
+#include "schema/quantity.h"
+
+namespace sedge::cli::backup {
+namespace {
+
+using Stage = TopicPlan::Stage;
+
+Status conflict(std::string why) { return {ErrorCode::invalid_config, std::move(why)}; }
+
+std::string topic_text(const TopicCopy& copy) { return "topic '" + copy.name + "'"; }
+
+bool takes_replicas(const NodeInfo& node) {
+    const auto is_witness = [](const auto& label) {
+        return label.first == "witness" && !label.second.empty() && label.second != "false";
+    };
+    return node.state == "alive" && node.retiring.empty() && std::ranges::none_of(node.labels, is_witness);
+}
+
+bool is_marked(const TopicInfo& existing, const Manifest& manifest, std::size_t copy) {
+    return setting_of(existing.config, "retention_bytes") ==
+           setting_of(restoring_config(manifest, copy), "retention_bytes");
+}
+
+bool is_overridden(const Arguments& arguments, std::string_view key) {
+    return std::ranges::any_of(arguments.config, [&](const std::string& setting) {
+        return trimmed(setting.substr(0, setting.find('='))) == key;
+    });
+}
+
+}  // namespace
+
+TopicConfig restoring_config(const Manifest& manifest, std::size_t copy) {
+    // Odd, so that a node shows the number as it is.
+    constexpr std::uint64_t kMarkBytes = 1'000'000'000'000'000'001;
+    const std::uint64_t tag =
+        crc32c(std::as_bytes(std::span(manifest.copies[copy].id.bytes)), static_cast<std::uint32_t>(copy));
+    return {{"retention", "-1"},
+            {"retention_bytes", std::to_string(kMarkBytes + 2 * tag)},
+            {"max_batch_bytes", std::to_string(limits::kMaxBatchBytes)},
+            {"durability", "fsync"}};
+}
+
+std::string setting_of(const TopicConfig& config, std::string_view key) {
+    const auto found = std::ranges::find(config, key, &TopicConfig::value_type::first);
+    return found == config.end() ? std::string() : found->second;
+}
+
+std::map<std::string, std::vector<CommittedOffset>> group_offsets_of(const TopicCopy& copy) {
+    std::map<std::string, std::vector<CommittedOffset>> groups;
+    for (std::uint32_t index = 0; index < copy.partitions.size(); ++index) {
+        for (const auto& [group, offset] : copy.partitions[index].groups)
+            groups[group].push_back({copy.name, {index}, offset});
+    }
+    return groups;
+}
+
+Result<std::vector<std::size_t>> select_copies(const Manifest& manifest, const Arguments& arguments, Report& report) {
+    std::map<std::string, std::size_t> selected;
+    for (const std::size_t number : arguments.copies) {
+        if (number == 0 || number > manifest.copies.size())
+            return conflict("the backup has no copy " + std::to_string(number) +
+                            "; `sedge backup --verify` lists them");
+        const TopicCopy& copy = manifest.copies[number - 1];
+        if (selected.emplace(copy.name, number - 1).first->second != number - 1)
+            return conflict("--copy names two copies of " + topic_text(copy));
+    }
+    std::vector<std::string> names;
+    for (std::size_t index = 0; index < manifest.copies.size(); ++index) {
+        const TopicCopy& copy = manifest.copies[index];
+        if (copy.state == CopyState::replaced) continue;
+        names.push_back(copy.name);
+        if (arguments.topics.empty() ? !arguments.copies.empty() : !matches_any(arguments.topics, copy.name)) continue;
+        if (copy.state == CopyState::current || std::ranges::count(arguments.topics, copy.name) != 0) {
+            selected.emplace(copy.name, index);
+        } else if (!selected.contains(copy.name)) {
+            report.note(topic_text(copy) + " had been deleted, and is left out; `--topic " + copy.name +
+                        "` restores it");
+        }
+    }
+    if (Status status = check_patterns(arguments.topics, names, "the backup"); !status.ok()) return status;
+    std::vector<std::size_t> copies;
+    for (const auto& [name, index] : selected) {
+        if (manifest.copies[index].finished_ms == 0 && !arguments.accepts_unfinished) {
+            return conflict("the backup of topic '" + name +
+                            "' is unfinished; run `sedge backup` again, or restore what it has with --unfinished");
+        }
+        copies.push_back(index);
+    }
+    return copies;
+}
+
+Result<RestorePlan> RestorePlanner::plan(const std::vector<std::size_t>& copies, const ClusterInfoResponse& cluster) {
+    for (const NodeInfo& node : cluster.nodes) {
+        // Release 0.1 would ignore the offset that a produce request names.
+        if (node.state != "left" && node.version.starts_with("sedge 0.1."))
+            return conflict("node '" + node.name + "' is too old for a restore; upgrade all nodes first");
+    }
+    const auto nodes = static_cast<std::uint32_t>(std::ranges::count_if(cluster.nodes, takes_replicas));
+    auto topics = plan_topics(copies, nodes);
+    if (!topics.ok()) return topics.status();
+    if (Status status = arguments_.skips_groups ? Status{} : check_groups(*topics); !status.ok()) return status;
+    auto users = plan_users();
+    if (!users.ok()) return users.status();
+    return RestorePlan{std::move(topics).value(), std::move(users).value()};
+}
+
+// --- Topics ---
+
+Result<std::vector<TopicPlan>> RestorePlanner::plan_topics(const std::vector<std::size_t>& copies,
+                                                           std::uint32_t nodes) {
+    // Asking for the permission here keeps a restore from stopping halfway for the lack of it.
+    std::vector<std::optional<TopicInfo>> existing;
+    bool is_resumed = false;
+    for (const std::size_t copy : copies) {
+        auto described = admin_.describe_topic_for(Operation::manage, manifest_.copies[copy].name);
+        if (!described.ok() && described.status().code != ErrorCode::unknown_topic) return described.status();
+        is_resumed = is_resumed || (described.ok() && is_marked(*described, manifest_, copy));
+        existing.push_back(described.ok() ? std::optional(std::move(described).value()) : std::nullopt);
+    }
+    std::vector<TopicPlan> topics;
+    for (const std::optional<TopicInfo>& there : existing) {
+        TopicPlan& topic = topics.emplace_back(TopicPlan{copies[topics.size()]});
+        Status status = there ? find_stage(topic, *there, is_resumed) : choose_replicas(topic, nodes);
+        if (status.ok()) status = choose_config(topic);
+        if (!status.ok()) return status;
+    }
+    return topics;
+}
+
+Status RestorePlanner::find_stage(TopicPlan& topic, const TopicInfo& existing, bool is_resumed) {
+    const TopicCopy& copy = manifest_.copies[topic.copy];
+    const std::string advice = "; delete it with `sedge topic delete " + copy.name + "`, or choose others with --topic";
+    const auto has_records = [](const PartitionInfo& partition) { return partition.start < partition.end; };
+    const Status occupied{ErrorCode::topic_exists, topic_text(copy) + " already has records" + advice};
+    topic.stage = is_marked(existing, manifest_, topic.copy)              ? Stage::begun
+                  : std::ranges::any_of(existing.partitions, has_records) ? Stage::finished
+                                                                          : Stage::empty;
+    if (topic.stage == Stage::finished && !is_resumed) return occupied;
+    if (existing.partitions.size() != copy.partitions.size()) {
+        return conflict(topic_text(copy) + " exists with " + counted(existing.partitions.size(), "partition") +
+                        ", but has " + std::to_string(copy.partitions.size()) + " in the backup" + advice);
+    }
+    const PartitionInfo& first = existing.partitions.front();
+    topic.replicas = static_cast<std::uint32_t>((first.moving_to.empty() ? first.replicas : first.moving_to).size());
+
+    // A description may have stale offsets if a leader is slow, so the leaders have the last word.
+    for (std::uint32_t index = 0; index < copy.partitions.size(); ++index) {
+        PartitionRestore partition(mesh_, directory_, manifest_, {topic.copy, {index}});
+        if (topic.stage == Stage::empty) {
+            const auto start = mesh_.offset_of(partition.address(), ListOffsetsRequest::At::start);
+            const auto end = start.ok() ? mesh_.offset_of(partition.address(), ListOffsetsRequest::At::end) : start;
+            if (!end.ok()) return end.status();
+            if (*start < *end) return occupied;
+            if (*end <= partition.copy().start) continue;
+            return {ErrorCode::topic_exists, partition.address().text() + " has used the offsets below " +
+                                                 std::to_string(end->value) + " already" + advice};
+        }
+        const auto position = partition.locate();
+        if (!position.ok() && position.status().code != ErrorCode::topic_exists) return position.status();
+        if (topic.stage == Stage::finished && (!position.ok() || *position != partition.copy().end)) return occupied;
+        if (!position.ok())
+            return {ErrorCode::topic_exists, partition.address().text() + ": " + position.status().message + advice};
+    }
+    return {};
+}
+
+Status RestorePlanner::choose_replicas(TopicPlan& topic, std::uint32_t nodes) {
+    const TopicCopy& copy = manifest_.copies[topic.copy];
+    topic.replicas = arguments_.replicas.value_or(std::clamp(nodes, 1U, copy.replicas));
+    if (topic.replicas > nodes) {
+        return conflict(topic_text(copy) + " cannot have " + counted(topic.replicas, "replica") + ": the mesh has " +
+                        counted(nodes, "node") + " to hold them");
+    }
+    if (!arguments_.replicas && topic.replicas < copy.replicas) {
+        report_.note(topic_text(copy) + " gets " + counted(topic.replicas, "replica") + " instead of " +
+                     std::to_string(copy.replicas) + ", because the mesh has no more nodes for it");
+    }
+    return {};
+}
+
+Status RestorePlanner::choose_config(TopicPlan& topic) {
+    const TopicCopy& copy = manifest_.copies[topic.copy];
+    std::map<std::string, std::string> config(copy.config.begin(), copy.config.end());
+    if (parse_whole_number(setting_of(copy.config, "min_insync")) > topic.replicas &&
+        !is_overridden(arguments_, "min_insync")) {
+        config["min_insync"] = std::to_string(topic.replicas);
+        report_.note(topic_text(copy) + " gets min_insync=" + config["min_insync"] + ", the number of its replicas");
+    }
+    for (const std::string& setting : arguments_.config) {
+        const std::size_t equals = setting.find('=');
+        const auto found = config.find(std::string(trimmed(setting.substr(0, equals))));
+        if (equals == std::string::npos || found == config.end()) {
+            std::vector<std::string> keys;
+            for (const auto& [key, value] : copy.config) keys.push_back(key);
+            return conflict("-c " + setting + ": wanted KEY=VALUE, with one of the keys " + join(keys, ", "));
+        }
+        found->second = trimmed(setting.substr(equals + 1));
+    }
+    topic.config.assign(config.begin(), config.end());
+    return {};
+}
+
+Status RestorePlanner::check_retention(const TopicPlan& topic, std::uint64_t largest_batch_bytes) const {
+    // A partition that is at its limit holds a little more, because retention deletes whole ranges of batches.
+    constexpr std::uint64_t kSlackShare = 8, kSlackBytes = 16U << 10U;
+    const std::string setting = setting_of(topic.config, "retention_bytes");
+    const auto limit = parse_size_bytes(setting);
+    if (!limit || topic.stage == Stage::finished || is_overridden(arguments_, "retention_bytes")) return {};
+    const TopicCopy& copy = manifest_.copies[topic.copy];
+    for (const PartitionCopy& partition : copy.partitions) {
+        const std::uint64_t excess = partition.bytes() - std::min(partition.bytes(), *limit);
+        if (excess <= *limit / kSlackShare + 2 * largest_batch_bytes + kSlackBytes) continue;
+        return conflict(topic_text(copy) + " has retention_bytes=" + setting + ", but a partition in the backup has " +
+                        human_bytes(partition.bytes()) + ", so the mesh would delete the oldest records at once; add " +
+                        "`-c retention_bytes=-1` to keep them, or `-c retention_bytes=" + setting + "` to accept that");
+    }
+    return {};
+}
+
+// --- Groups and users ---
+
+// Only a group without members takes offsets from outside.
+Status RestorePlanner::check_groups(const std::vector<TopicPlan>& topics) {
+    std::set<std::string> restored;
+    for (const TopicPlan& topic : topics) {
+        if (topic.stage == Stage::finished) continue;
+        for (const auto& [group, offsets] : group_offsets_of(manifest_.copies[topic.copy])) restored.insert(group);
+    }
+    const std::vector<std::string> names(restored.begin(), restored.end());
+    const auto described = admin_.describe_groups(names);
+    for (std::size_t i = 0; i < names.size(); ++i) {
+        const std::string advice = "; --no-groups leaves out the groups' offsets";
+        if (!described[i].ok() && described[i].status().code != ErrorCode::unknown_group)
+            return {described[i].status().code, described[i].status().message + advice};
+        if (described[i].ok() && !described[i]->members.empty())
+            return conflict("group '" + names[i] + "' has members, which have to stop first" + advice);
+    }
+    return {};
+}
+
+Result<std::vector<UserInfo>> RestorePlanner::plan_users() {
+    if (!arguments_.includes_users() || manifest_.users.empty()) return std::vector<UserInfo>();
+    const std::string advice = "; --no-users leaves out the users";
+    const auto existing = mesh_.users_with_passwords();
+    if (!existing.ok()) return Status{existing.status().code, existing.status().message + advice};
+    std::map<std::string_view, const UserInfo*> by_name, by_key;
+    for (const UserInfo& user : *existing) by_name[user.name] = by_key[user.public_key] = &user;
+
+    std::vector<UserInfo> users = manifest_.users;
+    for (UserInfo& user : users) {
+        const auto owner = user.public_key.empty() ? by_key.end() : by_key.find(user.public_key);
+        if (owner != by_key.end() && owner->second->name != user.name)
+            return conflict("the key of user '" + user.name + "' belongs to '" + owner->second->name + "' now" +
+                            advice);
+        const auto found = by_name.find(user.name);
+        if (found == by_name.end()) continue;
+        const UserInfo& there = *found->second;
+        if (there.public_key != user.public_key || there.password != user.password || there.quota != user.quota)
+            return conflict("user '" + user.name + "' exists with another key, password or quota" + advice);
+        std::erase_if(user.permissions,
+                      [&](const Permission& each) { return std::ranges::count(there.permissions, each) != 0; });
+    }
+    return users;
+}
+
+}  // namespace sedge::cli::backup
