@@ -326,7 +326,7 @@ void Node::housekeeping(Now now) {
     if (plain_) plain_->report(now.monotonic_ms);
     auto problems = broker_->health(now);
     problem_log_.update(problems);
-    if (http_) {
+    if (http_ || broker_->wants_diagnostics()) {
         auto metrics = broker_->metrics();
         const auto more = shell_metrics(clients, peers, loop_->statistics(), journal_->statistics());
         metrics.insert(metrics.end(), more.begin(), more.end());
@@ -335,7 +335,11 @@ void Node::housekeeping(Now now) {
         if (plain_) plain_->add_metrics(metrics);
         quotas_.add_metrics(metrics);
         add_operator_metrics(problems, config_.data_directory, metrics);
-        board_.publish({now.monotonic_ms, metrics_text(metrics), std::move(problems), is_stopping_});
+        std::string text = metrics_text(metrics);
+        if (broker_->wants_diagnostics()) {
+            if (auto files = diagnostics_.collect(text)) broker_->on_diagnostics(std::move(*files));
+        }
+        board_.publish({now.monotonic_ms, std::move(text), std::move(problems), is_stopping_});
     }
     trim_if_quiet(clients.bytes_received + clients.bytes_sent + peers.bytes_received + peers.bytes_sent,
                   now.monotonic_ms);

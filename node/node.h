@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "node/io/config/config.h"
+#include "node/io/diagnostics/diagnostics.h"
 #include "node/io/event_loop.h"
 #include "node/io/http/http_server.h"
 #include "node/io/http/snapshot_board.h"
@@ -89,6 +90,7 @@ class Node {
     Waker waker_;
     SnapshotBoard board_;
     ProblemLog problem_log_;
+    Diagnostics diagnostics_{config_};
     TransportLimits transport_limits_;
     std::unique_ptr<DataDirectory> directory_;  // its lock covers everything below
     std::unique_ptr<Broker> broker_;

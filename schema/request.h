@@ -84,6 +84,8 @@ struct ProduceRequest {
     std::optional<ByteView> value;
     std::optional<std::uint64_t> timestamp_ms;
     std::optional<ByteView> headers;          // msgpack: map of str to bin, as it stands in the frame
+    // With a batch: it is appended only if this is the partition's end offset.
+    std::optional<Offset> at_offset{};
 };
 
 // "fetch": batches from `offset` on. A long poll: answers at once if there is a record, else within max_wait_ms.

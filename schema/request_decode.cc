@@ -179,6 +179,7 @@ bool read_field(MsgpackReader& reader, FieldName name, ProduceRequest& request, 
     if (name == "merge") return read_flag(reader, name, request.merge_answers, why);
     if (name == "timestamp_ms") return read_u64(reader, name, request.timestamp_ms.emplace(), why);
     if (name == "headers") return read_headers(reader, request.headers, why);
+    if (name == "at_offset") return read_u64(reader, name, request.at_offset.emplace().value, why);
     return skip_unknown(reader, name, why);
 }
 

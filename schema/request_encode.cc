@@ -61,11 +61,12 @@ struct RequestFieldsWriter : FieldWriter {
     void operator()(const ProduceRequest& request) {
         const bool has_acks = request.acks != Acks::all;
         writer.map(1u + request.partition.has_value() + has_acks + request.merge_answers + request.key.has_value() + request.value.has_value() +
-                   request.timestamp_ms.has_value() + request.headers.has_value());
+                   request.timestamp_ms.has_value() + request.headers.has_value() + request.at_offset.has_value());
         field("topic", request.topic);
         if (request.partition) field("partition", request.partition->value);
         if (has_acks) field("acks", request.acks == Acks::none ? 0u : 1u);
         if (request.merge_answers) flag("merge", true);
+        if (request.at_offset) field("at_offset", request.at_offset->value);
         if (request.key) blob("key", *request.key);
         if (request.timestamp_ms) field("timestamp_ms", *request.timestamp_ms);
         if (request.headers) {

@@ -9,9 +9,11 @@
 #include <cstdlib>
 
 #include "client/bench/bench.h"
+#include "client/cli/backup/commands.h"
 #include "client/cli/commands.h"
 #include "client/cli/complaint.h"
 #include "client/cli/context.h"
+#include "client/cli/debug/commands.h"
 #include "client/cli/help_text.h"
 #include "client/cli/parse.h"
 #include "client/cli/security/commands.h"
@@ -107,6 +109,8 @@ int run(int argc, char** argv) {
     add_group_commands(app, context);
     add_cluster_commands(app, context);
     add_security_commands(app, context);
+    backup::add_backup_commands(app, context);
+    debug::add_debug_commands(app, context);
     add_bench_commands(app, context);
     app.footer("\nExit codes: 0 done, 1 refused by the mesh, 2 wrong usage, 3 no node reachable, 4 timed out, 5 partly done.\n"
                "\nExample: sedge topic create readings -p 4");  // after the commands: they would inherit it

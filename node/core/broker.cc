@@ -57,6 +57,12 @@ void Broker::begin_shutdown(Now now) {
 
 // --- Events ---
 
+bool Broker::wants_diagnostics() const { return parts_->diagnostics.has_waiting(); }
+
+void Broker::on_diagnostics(std::vector<std::pair<std::string, std::string>> files) {
+    parts_->diagnostics.on_texts(std::move(files));
+}
+
 void Broker::on_message(Now now, const ConnectionId& from, InboundMessage& message) {
     parts_->requests.on_request(now, from, message);
 }

@@ -76,6 +76,8 @@ class Broker {
     void on_problems(std::string_view source, std::vector<HealthProblem> problems);
     // The shell's notes for cluster_health. Replaces the notes that `source`, such as a gateway, has given before.
     void on_notes(std::string_view source, std::vector<HealthProblem> notes);
+    // The texts, by file name, for the `diagnostics` requests that wait while wants_diagnostics().
+    void on_diagnostics(std::vector<std::pair<std::string, std::string>> files);
     // No new produce from here on (shutting_down); writes under way still complete. Waiting fetches are answered.
     void begin_shutdown(Now now);
 
@@ -86,6 +88,7 @@ class Broker {
     void take_probes(Now now, std::vector<SendPeer>& out);
     // False: do not read clients until it is true again; what has been read may still be given to on_message.
     bool wants_input() const;
+    bool wants_diagnostics() const;
     // True when nothing accepted waits for the disk.
     bool is_idle() const;
     // When on_tick() has something to do next; monotonic.

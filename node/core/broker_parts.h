@@ -95,7 +95,7 @@ struct Broker::Parts {
     // --- Requests ---
     Forwarder forwarder{tickets, peers, responder, cluster, authorizer};
     RequestRouter router{options, catalogue, responder, writes, cluster, directory, forwarder};
-    ProduceService produce{options, lifecycle, catalogue, responder, writes, appender, replicas, router};
+    ProduceService produce{options, lifecycle, catalogue, responder, writes, appender, replicas, router, cluster};
     FetchService fetch{options, lifecycle, catalogue, responder, reads, replicas, integrity, authorizer};
     MetadataService metadata{options,   lifecycle, catalogue, responder, cluster,   fencing,
                              directory, describer, forwarder, router,    authorizer};
@@ -115,11 +115,12 @@ struct Broker::Parts {
                             stream,  retention, topics,  groups, integrity,    member_health, partition_health};
     HealthNotes health_notes{options};
     HealthService health{options, lifecycle, responder, cluster, forwarder, reporter, health_notes, authorizer};
+    DiagnosticsService diagnostics{options, responder, cluster, forwarder};
 
     // --- Dispatch ---
     RegisterDispatcher register_updates{cluster, fencing, replicas, applier, user_applier};
-    RequestDispatcher requests{options, lifecycle, responder, recovery, topics,     router,      produce,
-                               fetch,   metadata,  groups,    health,   authorizer, user_service};
+    RequestDispatcher requests{options, lifecycle, responder, recovery, topics,     router,       produce,
+                               fetch,   metadata,  groups,    health,   authorizer, user_service, diagnostics};
     PeerDispatcher peer_messages{options, lifecycle,    notes,     cluster, acceptor, gossiper,
                                  clock,   incarnations, fencing,   joins,   recovery, replicas,
                                  stream,  forwarder,    integrity, monitor, requests};

@@ -94,6 +94,8 @@ bool Authorizer::admit_by_rule(const ConnectionId& from, const Request& request)
             if constexpr (ChangesUser<Body>) {
                 return refuse(from, request, needs_admin(principal));
             } else if constexpr (OneOf<Body, ForceQuorumRequest, DiagnosticsRequest>) {
+                // The node that forwards a request for diagnostics has authorized it.
+                if (std::is_same_v<Body, DiagnosticsRequest> && !from.is_client()) return true;
                 return refuse(from, request, needs_admin_for(api_name(request.body)));
             } else if constexpr (std::is_same_v<Body, ListUsersRequest>) {
                 const bool lists_itself = principal.kind == Principal::Kind::user && !body.with_passwords &&

@@ -9,7 +9,7 @@ RequestDispatcher::RequestDispatcher(const BrokerOptions& options, const Lifecyc
                                      UncleanRecovery& recovery, TopicManager& topics, RequestRouter& router,
                                      ProduceService& produce, FetchService& fetch, MetadataService& metadata,
                                      GroupService& groups, HealthService& health, Authorizer& authorizer,
-                                     UserService& users)
+                                     UserService& users, DiagnosticsService& diagnostics)
     : options_(options),
       lifecycle_(lifecycle),
       responder_(responder),
@@ -22,7 +22,8 @@ RequestDispatcher::RequestDispatcher(const BrokerOptions& options, const Lifecyc
       groups_(groups),
       health_(health),
       authorizer_(authorizer),
-      users_(users) {}
+      users_(users),
+      diagnostics_(diagnostics) {}
 
 void RequestDispatcher::on_request(Now now, const ConnectionId& from, InboundMessage& message) {
     if (message.frames() == 0) {
@@ -108,13 +109,11 @@ void RequestDispatcher::serve(Now now, const ConnectionId& from, const Request& 
                        if (admit_admin(from, id))
                            responder_.reject(from, id, {ErrorCode::unknown_api, "this node does not serve it"});
                    },
-                   [&](const OneOf<SkipOffsetsRequest> auto&) {
-                       if (admit_admin(from, id))
-                           responder_.reject(from, id, {ErrorCode::unknown_api, "this node does not serve it"});
+                   [&](const SkipOffsetsRequest& body) {
+                       if (admit_admin(from, id)) produce_.on_skip_offsets(now, from, id, body);
                    },
-                   [&](const OneOf<DiagnosticsRequest> auto&) {
-                       if (admit_admin(from, id))
-                           responder_.reject(from, id, {ErrorCode::unknown_api, "this node does not serve it"});
+                   [&](const DiagnosticsRequest&) {
+                       if (admit_admin(from, id)) diagnostics_.on_request(now, from, request, message);
                    },
                    [&](const ListUsersRequest& body) {
                        if (admit_other(from, id)) users_.on_list(now, from, id, body);

@@ -8,6 +8,7 @@
 #include "node/core/access/authorizer.h"
 #include "node/core/access/user_service.h"
 #include "node/core/groups/group_service.h"
+#include "node/core/health/diagnostics_service.h"
 #include "node/core/health/health_service.h"
 #include "node/core/replication/unclean_recovery.h"
 #include "node/core/requests/fetch_service.h"
@@ -28,7 +29,7 @@ class RequestDispatcher {
     RequestDispatcher(const BrokerOptions& options, const Lifecycle& lifecycle, Responder& responder,
                       UncleanRecovery& recovery, TopicManager& topics, RequestRouter& router, ProduceService& produce,
                       FetchService& fetch, MetadataService& metadata, GroupService& groups, HealthService& health,
-                      Authorizer& authorizer, UserService& users);
+                      Authorizer& authorizer, UserService& users, DiagnosticsService& diagnostics);
 
     void on_request(Now now, const ConnectionId& from, InboundMessage& message);
     const Counters& counters() const { return counters_; }
@@ -54,6 +55,7 @@ class RequestDispatcher {
     HealthService& health_;
     Authorizer& authorizer_;
     UserService& users_;
+    DiagnosticsService& diagnostics_;
 
     Counters counters_;
 };

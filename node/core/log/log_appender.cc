@@ -137,11 +137,11 @@ void LogAppender::append_batch(Topic& topic, Partition& partition, SharedBytes b
     assert(partition.high_watermark <= header.base_offset);
     recent_.add(partition, header.base_offset, header.end_offset(), bytes);
     ++counters_.batches;
-    counters_.records += header.count;
+    counters_.records += header.is_lost ? 0 : header.count;
     counters_.bytes += header.size_bytes;
     report_when_durable(partition);
     writes_.append_records({EntryType::batch, partition.id, header.base_offset, std::move(bytes)},
-                           topic.description.config.sync);
+                           topic.description.config.sync || header.is_lost);
     if (partition.role == nullptr) return;
     listener_->on_replicated_append(partition);
     if (is_watermark_overdue(partition) && writes_.fits(kEmptyEntryBytes, RoomFor::upkeep)) store_watermark(partition);
@@ -208,7 +208,7 @@ void LogAppender::store_epoch(Partition& partition) {
 void LogAppender::append_lost(Partition& partition, Offset to) {
     if (partition.end >= to) return;
     Buffer batch = make_lost_batch(static_cast<std::uint32_t>(std::min<std::uint64_t>(to - partition.end, UINT32_MAX)));
-    stamp_batch(batch, partition.end, kNoAppendTime, partition.role->epoch);
+    stamp_batch(batch, partition.end, kNoAppendTime, append_epoch(partition));
     const auto header = read_batch_header(batch);
     writes_.reserve_records(SegmentBudget::entry_bytes(batch.size()), 0);
     append_batch(*catalogue_.find(partition.id.topic), partition, SharedBytes::take(std::move(batch)), *header);

@@ -6,6 +6,7 @@
 #include "node/core/base/errors.h"
 #include "node/core/base/frames.h"
 #include "node/core/log/recent_cache.h"
+#include "node/core/requests/offset_gaps.h"
 
 namespace sedge::node {
 namespace {
@@ -17,6 +18,11 @@ Status disk_read_failed() { return {ErrorCode::storage_failed, "the disk did not
 
 std::string records_text(Offset from, Offset end) {
     return "the records from offset " + std::to_string(from.value) + " to " + std::to_string(end.value - 1);
+}
+
+Status lost_records(Offset from, Offset end) {
+    return {ErrorCode::damaged, records_text(from, end) +
+                                    " are lost: every replica that had them is gone, or a restored backup lacked them"};
 }
 
 // A response ends at the high watermark, or before that at the next lost records.
@@ -88,10 +94,7 @@ Partition* FetchService::check_range(const PendingFetch& fetch) {
         return nullptr;
     }
     if (const auto next = partition->lost_until(fetch.offset); next && fetch.offset < partition->high_watermark) {
-        reject(
-            fetch,
-            {ErrorCode::damaged, records_text(fetch.offset, *next) + " are lost: every replica that had them is gone"},
-            next);
+        reject(fetch, lost_records(fetch.offset, *next), next);
         return nullptr;
     }
     if (fetch.offset >= partition->start && fetch.offset <= partition->end) return partition;
@@ -135,6 +138,7 @@ void FetchService::serve(PendingFetch fetch, bool may_wait) {
 }
 
 void FetchService::respond(const PendingFetch& fetch, const Partition& partition, std::vector<SharedBytes> batches) {
+    if (const auto next = cut_at_gap(batches)) return reject(fetch, lost_records(fetch.offset, *next), next);
     FetchResponse response{partition.start, partition.end, partition.high_watermark, {}, partition.id.topic};
     if (fetch.plain) {
         const Status status = plain_records_.read(batches, fetch.offset, fetch.max_bytes, response.records);

@@ -5,6 +5,8 @@
 
 #include "node/core/base/errors.h"
 #include "node/core/base/frames.h"
+#include "node/core/log/lost_batches.h"
+#include "node/core/requests/offset_gaps.h"
 #include "node/core/topics/internal_topics.h"
 #include "schema/msgpack.h"
 
@@ -37,6 +39,11 @@ Status too_large_for_segment(const BrokerOptions& options) {
             "the record or batch is larger than half a log segment of " + node_name(options)};
 }
 
+Status ends_elsewhere(const Partition& partition, Offset expected) {
+    return {ErrorCode::offset_out_of_range, "the partition ends at offset " + std::to_string(partition.end.value) +
+                                                ", not at " + std::to_string(expected.value) + "; nothing was stored"};
+}
+
 // The checks that do not depend on the partition's state. They parse every record, so that no consumer meets a
 // malformed one.
 Result<BatchHeader> check_client_batch(ByteView bytes, const Topic& topic) {
@@ -62,7 +69,7 @@ Result<BatchHeader> check_client_batch(ByteView bytes, const Topic& topic) {
 
 ProduceService::ProduceService(const BrokerOptions& options, const Lifecycle& lifecycle, Catalogue& catalogue,
                                Responder& responder, WriteQueue& writes, LogAppender& appender,
-                               ReplicaManager& replicas, const RequestRouter& router)
+                               ReplicaManager& replicas, const RequestRouter& router, const Cluster& cluster)
     : options_(options),
       lifecycle_(lifecycle),
       catalogue_(catalogue),
@@ -70,7 +77,8 @@ ProduceService::ProduceService(const BrokerOptions& options, const Lifecycle& li
       writes_(writes),
       appender_(appender),
       replicas_(replicas),
-      router_(router) {}
+      router_(router),
+      cluster_(cluster) {}
 
 void ProduceService::on_produce(Now now, const ConnectionId& from, const Request& request, InboundMessage& message) {
     ++counters_.requests;
@@ -106,6 +114,7 @@ Status ProduceService::produce(const Call& call, InboundMessage& message, std::s
     if (message.frames() > kMaxRequestFrames || (body_follows_header && body_has_frame))
         return {ErrorCode::bad_request, "a request has one body: behind the header, or in the second frame"};
     if (!body_follows_header && !body_has_frame) {
+        if (request.at_offset) return {ErrorCode::bad_request, "'at_offset' needs a batch as the body"};
         if (request.value || request.key) return produce_record(call, *topic);
         return {ErrorCode::bad_request, "there is no record: send a batch as the body, or key and value in the header"};
     }
@@ -143,11 +152,8 @@ Status ProduceService::produce_batch(const Call& call, Topic& topic, InboundMess
     if (Status status = replicas_.admit(call.now, topic, partition, call.request.acks); !status.ok()) return status;
     if (header->producer_id != ProducerId{}) {
         std::optional<ProducerTable::Batch> original;
-        if (Status status = partition.producers.check(*header, original); !status.ok()) {
-            if (!partition.is_replicated() || call.request.acks == Acks::none) return status;
-            replicas_.reject_as_leader(partition, call.from, call.correlation_id, std::move(status), std::nullopt);
-            return {};
-        }
+        if (Status status = partition.producers.check(*header, original); !status.ok())
+            return reject_by_log(call, partition, std::move(status));
         if (original) {
             // The acknowledgement waits as long as the original's: for the newest write, which is no earlier than the
             // one that holds the original.
@@ -156,6 +162,8 @@ Status ProduceService::produce_batch(const Call& call, Topic& topic, InboundMess
             return {};
         }
     }
+    if (const auto& expected = call.request.at_offset; expected && *expected != partition.end)
+        return reject_by_log(call, partition, ends_elsewhere(partition, *expected));
     if (!writes_.segment().is_storable(bytes.size())) return too_large_for_segment(options_);
     const auto appended = appender_.append_client_batch(call.now, topic, partition, message, frame, at);
     if (!appended.ok()) return appended.status();
@@ -163,9 +171,51 @@ Status ProduceService::produce_batch(const Call& call, Topic& topic, InboundMess
     return {};
 }
 
+void ProduceService::on_skip_offsets(Now now, const ConnectionId& from, std::uint64_t correlation_id,
+                                     const SkipOffsetsRequest& request) {
+    const ProduceRequest with_acks_all;
+    if (Status status = skip({now, from, correlation_id, with_acks_all}, request); !status.ok())
+        responder_.reject(from, correlation_id, std::move(status));
+}
+
+Status ProduceService::skip(const Call& call, const SkipOffsetsRequest& request) {
+    if (Status status = check_skip(request); !status.ok()) return status;
+    if (Status status = admit(call.from); !status.ok()) return status;
+    Topic* topic = catalogue_.find(request.topic);
+    if (topic == nullptr) return no_topic(request.topic);
+    if (is_internal_topic(request.topic)) return internal_topic_error();
+    Partition* partition = topic->partition(request.partition);
+    if (partition == nullptr) return no_partition(topic->description.name, topic->partitions.size());
+    if (cluster_.feature_level() < kFeatureLevel2) {
+        if (lowest_feature_level(cluster_.members()) >= kFeatureLevel2)
+            return {ErrorCode::busy, "the mesh is about to raise its feature level; try again"};
+        return {ErrorCode::invalid_config, "a node of the mesh is too old to skip offsets; upgrade all nodes first"};
+    }
+    if (Status status = replicas_.admit(call.now, *topic, *partition, Acks::all); !status.ok()) return status;
+    // A repeated request finds the end at `to`. Its response waits as long as the first one's.
+    const bool is_repeated = partition->end == request.to;
+    if (!is_repeated) {
+        if (partition->end != request.from)
+            return reject_by_log(call, *partition, ends_elsewhere(*partition, request.from));
+        Status status = check_gap_count(*partition, cluster_.smallest_segment_bytes(), catalogue_.partitions());
+        if (status.ok()) status = writes_.ensure_capacity(call.now, kLostBatchEntryBytes, RoomFor::records);
+        if (!status.ok()) return status;
+        appender_.flush(call.now, *partition);
+        appender_.append_lost(*partition, request.to);
+    }
+    acknowledge(call, *topic, *partition, request.to, request.to, is_repeated);
+    return {};
+}
+
+Status ProduceService::reject_by_log(const Call& call, Partition& partition, Status status) {
+    if (!partition.is_replicated() || call.request.acks == Acks::none) return status;
+    replicas_.reject_as_leader(partition, call.from, call.correlation_id, std::move(status), std::nullopt);
+    return {};
+}
+
 void ProduceService::acknowledge(const Call& call, const Topic& topic, Partition& partition, Offset base, Offset end,
                                  bool is_duplicate) {
-    assert(base < end && end <= partition.end);
+    assert(base <= end && end <= partition.end);
     if (call.request.acks == Acks::none) return;
     // The copies that are sure to survive a power cut once this node's write is stored.
     const std::uint32_t durable_copies = topic.description.config.sync ? 1 : 0;

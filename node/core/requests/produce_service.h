@@ -1,4 +1,5 @@
 // Serves produce requests for partitions that this node leads: single records in the header, and clients' batches.
+// skip_offsets appends a batch too (offset_gaps.h), and is acknowledged like one with acks=all.
 //
 // This class never acknowledges by itself. WriteQueue holds the acknowledgement for an unreplicated log until the write
 // is durable, and ReplicaManager the one for a replicated log until `acks` is satisfied.
@@ -21,10 +22,13 @@ class ProduceService {
     };
 
     ProduceService(const BrokerOptions& options, const Lifecycle& lifecycle, Catalogue& catalogue, Responder& responder,
-                   WriteQueue& writes, LogAppender& appender, ReplicaManager& replicas, const RequestRouter& router);
+                   WriteQueue& writes, LogAppender& appender, ReplicaManager& replicas, const RequestRouter& router,
+                   const Cluster& cluster);
 
     // Requires that the request is a ProduceRequest which the router has left to this node.
     void on_produce(Now now, const ConnectionId& from, const Request& request, InboundMessage& message);
+    void on_skip_offsets(Now now, const ConnectionId& from, std::uint64_t correlation_id,
+                         const SkipOffsetsRequest& request);
     // Checks whether this node takes any writes from the client now.
     Status admit(const ConnectionId& from) const;
 
@@ -39,10 +43,13 @@ class ProduceService {
         const ProduceRequest& request;
     };
 
-    // After an error, these three have neither appended nor responded.
+    // After an error, these four have neither appended nor responded.
     Status produce(const Call& call, InboundMessage& message, std::size_t header_bytes);
     Status produce_record(const Call& call, Topic& topic);
     Status produce_batch(const Call& call, Topic& topic, InboundMessage& message, std::size_t frame, std::size_t at);
+    Status skip(const Call& call, const SkipOffsetsRequest& request);
+    // For an error that rests on the state of the log, about which a replaced leader would be wrong.
+    Status reject_by_log(const Call& call, Partition& partition, Status status);
     // Acknowledges the records in [base, end).
     void acknowledge(const Call& call, const Topic& topic, Partition& partition, Offset base, Offset end,
                      bool is_duplicate);
@@ -55,6 +62,7 @@ class ProduceService {
     LogAppender& appender_;
     ReplicaManager& replicas_;
     const RequestRouter& router_;
+    const Cluster& cluster_;
 
     std::vector<RecordHeader> headers_;  // of the record at hand; a member so that its memory is reused
     Counters counters_;
