@@ -1,0 +1,89 @@
+// The list of topics, and the page of one topic.
+
+import { get, getList } from "./api.js";
+import { html, update } from "./dom.js";
+import * as format from "./format.js";
+import { sum } from "./history.js";
+import { plot, sparkline } from "./plot.js";
+import { address, badge, bar, filteredList, link, listLimit, table } from "./widgets.js";
+
+/** @typedef {import("./history.js").History} History */
+
+/** @param {object[]} partitions */
+function stateBadge(partitions) {
+  if (partitions.some((each) => !each.leader)) return badge("bad", "no leader");
+  if (partitions.some((each) => each.moving_to)) return badge("plain", "moving");
+  if (partitions.some((each) => each.isr.length < each.replicas.length)) return badge("warn", "out of sync");
+  return badge("good", "in sync");
+}
+
+/** @param {object} topic */
+function recordCount({ partitions }) {
+  const isKnown = partitions.every((each) => each.high_watermark != null);
+  return isKnown ? sum(partitions.map((each) => each.high_watermark - each.start)) : null;
+}
+
+/** @param {History} history @param {object[]} topics @param {boolean} isFiltered */
+function topicTable(history, topics, isFiltered) {
+  const largest = Math.max(0, ...topics.map((topic) => topic.bytes ?? 0));
+  const replicas = ({ partitions: [first] }) => (first.moving_to ?? first.replicas).length;
+  const rates = ({ topic }) => [sparkline(history.series(`rate:${topic}`)), format.rate(history.latest(`rate:${topic}`))];
+  return table("Topics", [
+    { title: "Topic", cell: (topic) => link("topics", topic.topic) },
+    { title: "State", cell: (topic) => stateBadge(topic.partitions) },
+    { title: "Partitions", numeric: true, optional: true, cell: (topic) => format.count(topic.partitions.length) },
+    { title: "Replicas", numeric: true, optional: true, cell: replicas },
+    { title: "Records", numeric: true, optional: true, cell: (topic) => format.count(recordCount(topic)) },
+    { title: "Written", numeric: true, cell: rates },
+    { title: "Size", numeric: true, cell: (topic) => [bar("Size", topic.bytes, largest), format.bytes(topic.bytes)] },
+  ], topics, isFiltered ? "No topic matches." : ["There are no topics. ", html("code", {}, "sedge topic create NAME"), " makes one."]);
+}
+
+/** @param {History} history @returns {import("./main.js").Page} */
+export function topicsPage(history) {
+  const plots = html("div", { class: "plots" });
+  const list = filteredList("Find a topic", (topic) => topic.topic, (...shown) => topicTable(history, ...shown));
+  const footer = html("div");
+  async function refresh() {
+    const { items, more } = await getList("topics", "topic");
+    history.addTopics(items);
+    update(plots,
+      plot("Records written", history.series("rate"), format.rate),
+      plot("Size of all topics", history.series("bytes"), format.bytes));
+    list.show(items);
+    update(footer, listLimit("topics", more));
+  }
+  return { title: "Topics", element: html("div", {}, plots, list.element, footer), refresh };
+}
+
+const PARTITION_COLUMNS = [
+  { title: "Partition", numeric: true, cell: (each) => each.partition },
+  { title: "State", cell: (each) => stateBadge([each]) },
+  { title: "Leader", cell: (each) => each.leader ?? "–" },
+  { title: "Replicas", optional: true, cell: (each) => [each.replicas.join(", "), each.moving_to && ` → ${each.moving_to.join(", ")}`] },
+  { title: "In sync", optional: true, cell: (each) => each.isr.join(", ") },
+  { title: "Start", numeric: true, optional: true, cell: (each) => format.count(each.start) },
+  { title: "End", numeric: true, cell: (each) => format.count(each.high_watermark) },
+  { title: "Size", numeric: true, optional: true, cell: (each) => format.bytes(each.bytes) },
+];
+
+const CONFIG_COLUMNS = [{ title: "Key", cell: ([key]) => key }, { title: "Value", cell: ([, value]) => value }];
+
+/** @param {History} history @param {string} name @returns {import("./main.js").Page} */
+export function topicPage(history, name) {
+  const element = html("div");
+  async function refresh() {
+    const topic = await get(["topics", name]);
+    history.addTopic(topic);
+    update(element,
+      html("p", {}, html("a", { class: "button", href: address("topics", name, "records") }, "Browse records")),
+      html("div", { class: "plots" },
+        plot("Records written", history.series(`rate:${name}`), format.rate),
+        plot("Size of one copy", history.series(`bytes:${name}`), format.bytes)),
+      html("h2", {}, "Partitions"),
+      table("Partitions", PARTITION_COLUMNS, topic.partitions),
+      html("h2", {}, "Configuration"),
+      table("Configuration", CONFIG_COLUMNS, Object.entries(topic.config)));
+  }
+  return { title: `Topic ${name}`, element, refresh };
+}
