@@ -55,6 +55,11 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
     # g++ 12 sees overflows and broken bounds in std::vector's own copies at -O2 that are not there (GCC bugs 105329, 105651).
     target_compile_options(sedge_options INTERFACE -Wno-stringop-overflow -Wno-array-bounds -Wno-restrict)
 endif()
+if(CMAKE_SIZEOF_VOID_P EQUAL 4)
+    # Disks, files and inode numbers exceed 32 bits. The note about an ABI change in g++ 7 does not concern us.
+    target_compile_definitions(sedge_options INTERFACE _FILE_OFFSET_BITS=64)
+    target_compile_options(sedge_options INTERFACE -Wno-psabi)
+endif()
 
 add_subdirectory(schema)
 if(SEDGE_PROGRAMS)

@@ -1,3 +1,11 @@
+# Debian's catch2 package has its main() only for the machine that builds.
+set(catch_main Catch2::Catch2WithMain)
+if(CMAKE_CROSSCOMPILING)
+    set(catch_main catch_main)
+    add_library(catch_main STATIC catch_main.cc)
+    target_compile_options(catch_main PRIVATE -O0)
+endif()
+
 # One executable a part of the tree; each Catch2 test file is one ctest: unit.<part>.<file without _test>.
 function(sedge_unit_tests part)
     file(GLOB sources CONFIGURE_DEPENDS ${part}/*_test.cc)
@@ -6,7 +14,7 @@ function(sedge_unit_tests part)
         return()
     endif()
     add_executable(unit_${part} ${sources} ${helpers})
-    target_link_libraries(unit_${part} PRIVATE sedge_options Catch2::Catch2WithMain ${ARGN})
+    target_link_libraries(unit_${part} PRIVATE sedge_options ${catch_main} ${ARGN})
     # Compiles in half the time; what is tested is optimized as always.
     target_compile_options(unit_${part} PRIVATE -O0)
     foreach(source ${sources})
