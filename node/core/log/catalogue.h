@@ -38,9 +38,12 @@ struct Topic {
     std::vector<std::unique_ptr<Partition>> partitions;
     bool is_local = true;  // this node alone keeps all of it
     bool has_roles = false;  // this node keeps a replica of at least one partition that has a register
-    bool is_confirmed = false;  // a majority of the voters has reported its register since this start
+    // Whether a majority of the voters has reported its register since this start.
+    enum class Confirmation : std::uint8_t { none, requested, done };
+    Confirmation confirmation = Confirmation::none;
     bool is_agreed = false;  // it was known to be chosen since this start: whatever else is known later is newer
     std::uint64_t is_new_until_ms = 0;  // monotonic; until then health does not expect leaders and full ISRs
+    std::uint64_t is_moving_until_ms = 0;  // likewise for the leaders of its moving partitions
 
     RetentionPolicy retention() const { return {description.config.retention_ms, description.config.retention_bytes}; }
     Partition* partition(PartitionIndex index) {

@@ -84,7 +84,7 @@ void write_partition(MsgpackWriter& writer, const Partition& partition, bool wit
     write_uints(writer, {partition.start.value, partition.end.value, partition.last_epoch.value, log == nullptr ? kNoLogId : log->id.value});
     write_retention(writer, partition.retention, with_running_time);
     write_producers(writer, partition.producers);
-    if (log != nullptr) write_log(writer, *log, partition.high_watermark);
+    if (log != nullptr) write_log(writer, *log, std::max(partition.high_watermark, log->stored_watermark));
 }
 
 // Reads integers one after the other; false as soon as one is none, or does not fit.
@@ -227,6 +227,26 @@ bool read_topic(MsgpackReader& reader, Catalogue& catalogue, bool with_running_t
 Status damaged(const char* what) { return {ErrorCode::storage_failed, std::string("checkpoint: ") + what}; }
 
 }  // namespace
+
+Buffer encode_producers_below(const ProducerTable& table, Offset end) {
+    ProducerTable older;
+    for (ProducerTable::Producer producer : table.producers()) {
+        while (producer.known > 0 && producer.batches().back().base_offset >= end) --producer.known;
+        // The clock stands at the newest of them, because the batches that follow advance it again.
+        if (older.restore(producer)) older.restore_clock({producer.last_used_ms, 0});
+    }
+    Buffer out;
+    MsgpackWriter writer(out);
+    if (older.size() > 0) write_producers(writer, older);
+    return out;
+}
+
+std::optional<ProducerTable> decode_producers(ByteView bytes) {
+    MsgpackReader reader(bytes);
+    ProducerTable table;
+    if (!read_producers(reader, table) || !reader.at_end() || table.size() == 0) return std::nullopt;
+    return table;
+}
 
 bool has_running_time(ByteView checkpoint) { return load_le<std::uint16_t>(checkpoint, kVersionAt) == kVersionWithRunningTime; }
 

@@ -20,6 +20,10 @@ Buffer encode_checkpoint(const Catalogue& catalogue, bool with_running_time = tr
 // Of a checkpoint that decodes.
 bool has_running_time(ByteView checkpoint);
 
+// What the batches below `end` have left in the table, in the checkpoint's form of `producers`. Empty if that is nothing.
+Buffer encode_producers_below(const ProducerTable& table, Offset end);
+std::optional<ProducerTable> decode_producers(ByteView bytes);
+
 // Fills an empty catalogue. storage_failed if the bytes are no checkpoint; then the catalogue is empty.
 // Without replicas the high watermarks are set to the ends: what a checkpoint covers is stored.
 Status decode_checkpoint(ByteView bytes, Catalogue& catalogue);

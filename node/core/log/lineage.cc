@@ -5,6 +5,15 @@
 
 namespace sedge::node {
 
+Lineage Lineage::of_unreplicated(Offset start, Offset end, Epoch last_epoch) {
+    Lineage lineage;
+    if (start >= end) return lineage;
+    const Offset last{end.value - 1};
+    if (start < last) lineage.on_append(Epoch{}, start);
+    lineage.on_append(last_epoch, last);
+    return lineage;
+}
+
 void Lineage::on_append(Epoch epoch, Offset offset) {
     if (!steps_.empty() && steps_.back().epoch == epoch) return;
     assert(steps_.empty() || (steps_.back().epoch < epoch && steps_.back().first < offset));
@@ -64,6 +73,14 @@ Offset common_end(const Lineage& mine, Offset my_end, const Lineage& theirs, Off
     }
     // No epoch in common: they share at most what lies below both their first steps, and nothing says that it is the same.
     return Offset{0};
+}
+
+Offset common_end_with_leader(const Lineage& follower, Offset follower_end, const Lineage& leader, Offset leader_end) {
+    const auto steps = leader.steps();
+    const bool was_unreplicated = !steps.empty() && steps.front().epoch == Epoch{};
+    if (was_unreplicated && (steps.size() == 1 || follower.last_epoch() < steps[1].epoch))
+        return std::min(follower_end, end_of(steps, 0, leader_end));
+    return common_end(follower, follower_end, leader, leader_end);
 }
 
 }  // namespace sedge::node

@@ -20,6 +20,10 @@ class Lineage {
         bool operator==(const Step&) const = default;
     };
 
+    // The lineage of a log that was written without replicas, and so without one. Only the epoch of its last record is known: a step of
+    // epoch 0 stands for all before it.
+    static Lineage of_unreplicated(Offset start, Offset end, Epoch last_epoch);
+
     // A batch of `epoch` was appended at `offset`. Requires epochs and offsets that never go back.
     void on_append(Epoch epoch, Offset offset);
     // Everything from `end` on was cut off.
@@ -45,5 +49,7 @@ class Lineage {
 // The end of what two logs share: `mine` up to `my_end`, `theirs` up to `their_end`. They share an epoch's records because one
 // leader wrote them, once (an offset is never assigned twice within an epoch).
 Offset common_end(const Lineage& mine, Offset my_end, const Lineage& theirs, Offset their_end);
+// The same, also for a follower that has copied a part of what the leader wrote without replicas.
+Offset common_end_with_leader(const Lineage& follower, Offset follower_end, const Lineage& leader, Offset leader_end);
 
 }  // namespace sedge::node

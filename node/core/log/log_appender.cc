@@ -6,6 +6,7 @@
 
 #include "node/core/base/log_entries.h"
 #include "node/core/base/mesh_limits.h"
+#include "node/core/log/checkpoint.h"
 #include "node/core/log/replica_log.h"
 #include "node/core/log/replica_role.h"
 #include "schema/request.h"
@@ -95,7 +96,7 @@ Result<BatchHeader> LogAppender::append_client_batch(Now now, Topic& topic, Part
 Status LogAppender::append_replica_batch(Now now, Topic& topic, Partition& partition, const SharedBytes& frame,
                                          std::size_t at, const BatchHeader& header) {
     assert(partition.role->follower && header.base_offset == partition.end);
-    assert(partition.last_epoch <= header.epoch && header.epoch <= partition.role->epoch);
+    assert((partition.last_epoch <= header.epoch || header.is_lost) && header.epoch <= partition.role->epoch);
     // The follower may use the same reserve as the leader did.
     const RoomFor purpose = topic.description.name == kGroupsTopic ? RoomFor::sharing : RoomFor::records;
     const std::size_t size = header.size_bytes;
@@ -151,14 +152,14 @@ void LogAppender::report_when_durable(Partition& partition) {
     const Epoch epoch = partition.role == nullptr ? Epoch{} : partition.role->epoch;
     if (partition.last_turn == writes_.batch_number()) {
         WrittenEnd& written = writes_.end_at(partition.turn_slot);
-        assert(written.partition == partition.id && written.epoch <= epoch);
-        if (written.epoch == epoch) {
+        assert(written.partition == partition.id && (written.epoch <= epoch || written.life != partition.life));
+        if (written.epoch == epoch && written.life == partition.life) {
             written.end = partition.end;
             return;
         }
     }
     partition.last_turn = writes_.batch_number();
-    partition.turn_slot = writes_.add_end({partition.id, partition.end, epoch});
+    partition.turn_slot = writes_.add_end({partition.id, partition.end, epoch, partition.life});
 }
 
 // --- Other changes of a log ---
@@ -186,6 +187,27 @@ void LogAppender::begin_log(Partition& partition, Offset at) {
     if (!writes_.segment().is_open()) return;
     writes_.append({EntryType::log_made, partition.id, at, encode_number(id.value)});
     report_when_durable(partition);
+}
+
+bool LogAppender::copy_producers(Partition& partition, ByteView bytes) {
+    if (!replay_producers(partition, bytes)) return false;
+    writes_.append({EntryType::producers_copied, partition.id, {}, SharedBytes::copy_of(bytes)});
+    return true;
+}
+
+void LogAppender::adopt_log(Partition& partition) {
+    assert(!coalescer_.is_open(partition) && partition.log == nullptr);
+    partition.adopt_log(LogId{random_.next()});
+    if (!writes_.segment().is_open()) return;
+    writes_.append({EntryType::log_adopted, partition.id, {}, encode_number(partition.log->id.value)});
+    report_when_durable(partition);
+}
+
+void LogAppender::drop_log(Partition& partition) {
+    assert(!coalescer_.is_open(partition) && partition.role == nullptr);
+    replay_log_made(partition, LogId{}, Offset{});
+    writes_.append({EntryType::log_made, partition.id, {}, encode_number(0)});
+    writes_.release_when_durable({partition.id, Offset{UINT64_MAX}});
 }
 
 bool LogAppender::truncate(Partition& partition, Offset to) {
@@ -257,7 +279,16 @@ void LogAppender::replay_batch(const Topic& topic, Partition& partition, const B
 }
 
 void LogAppender::replay_log_made(Partition& partition, LogId id, Offset at) {
+    if (id == LogId{}) return partition.drop_log(known_producers_);
     partition.begin_log(id, at, known_producers_);
+}
+
+bool LogAppender::replay_producers(Partition& partition, ByteView bytes) {
+    auto table = decode_producers(bytes);
+    if (!table) return false;
+    known_producers_ = known_producers_ - partition.producers.size() + table->size();
+    partition.producers = std::move(*table);
+    return true;
 }
 
 bool LogAppender::replay_truncation(Partition& partition, Offset to) { return partition.cut_off(to, known_producers_); }

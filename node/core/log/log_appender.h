@@ -60,6 +60,12 @@ class LogAppender final : public RecordBuffer {
     // Replaces the partition's log by an empty one with a new id. Before the first segment is open, the first
     // checkpoint stores the log.
     void begin_log(Partition& partition, Offset at);
+    // Gives the empty log that has just begun the producers of the records before it. False if `bytes` do not decode.
+    bool copy_producers(Partition& partition, ByteView bytes);
+    // Makes a log without replicas a replicated one, with all its records. Stored like begin_log().
+    void adopt_log(Partition& partition);
+    // Deletes the log of a partition that has moved away, and releases its records once the write is durable.
+    void drop_log(Partition& partition);
     // False if the records from `to` on are committed.
     bool truncate(Partition& partition, Offset to);
     // Stores the epoch of the partition's role.
@@ -77,6 +83,7 @@ class LogAppender final : public RecordBuffer {
     void on_checkpoint_restored();
     void replay_batch(const Topic& topic, Partition& partition, const BatchHeader& header);
     void replay_log_made(Partition& partition, LogId id, Offset at);
+    bool replay_producers(Partition& partition, ByteView bytes);
     bool replay_truncation(Partition& partition, Offset to);
     void replay_topic_deletion(const Topic& topic);
 

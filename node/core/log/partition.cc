@@ -18,15 +18,17 @@ bool Partition::is_learning_high_watermark() const {
 
 void Partition::on_append(const BatchHeader& batch, const RetentionPolicy& policy, const ProducerLimits& limits,
                           std::size_t& known_producers, std::uint64_t running_ms) {
+    // A leader does not know the epoch of lost records that were written without replicas.
+    const Epoch epoch = batch.is_lost ? std::max(batch.epoch, last_epoch) : batch.epoch;
     if (log != nullptr) {
-        log->lineage.on_append(batch.epoch, batch.base_offset);
+        log->lineage.on_append(epoch, batch.base_offset);
         const ProducerTable::Producer* known = batch.producer_id == ProducerId{} ? nullptr : producers.find(batch.producer_id);
         log->undo.push_back({batch.base_offset, batch.size_bytes, last_epoch, batch.producer_id,
                              known == nullptr ? std::nullopt : std::optional(*known), producers.clock()});
         if (batch.is_lost) log->lost.push_back({batch.base_offset, batch.end_offset()});
     }
     end = std::max(end, batch.end_offset());
-    last_epoch = batch.epoch;
+    last_epoch = epoch;
     retention.on_append(batch.base_offset, batch.size_bytes, batch.append_time_ms, policy, running_ms);
     if (batch.producer_id == ProducerId{}) return;
     // When the node remembers too many in all, each partition makes room for a newcomer from its own, or new ones would remember nobody.
@@ -90,6 +92,20 @@ void Partition::begin_log(LogId log_id, Offset at, std::size_t& known_producers)
     recent.reset();
     last_epoch = {};
     start = end = high_watermark = at;
+}
+
+void Partition::adopt_log(LogId log_id) {
+    log = std::make_unique<ReplicaLog>();
+    log->id = log_id;
+    log->lineage = Lineage::of_unreplicated(start, end, last_epoch);
+    log->stored_watermark = end;
+    ++life;
+}
+
+void Partition::drop_log(std::size_t& known_producers) {
+    begin_log({}, Offset{}, known_producers);
+    log.reset();
+    ++life;
 }
 
 std::optional<Offset> Partition::lost_until(Offset offset) const {

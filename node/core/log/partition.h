@@ -48,6 +48,8 @@ struct Partition {
     Offset end;  // records of the turn that are not in a batch yet included
     Offset high_watermark;
     Epoch last_epoch;
+    std::uint16_t life = 0;     // changes when a move converts or drops the log; see WrittenEnd
+    bool is_elsewhere = false;  // only other nodes keep the partition
     ProducerTable producers;
     RetentionLog retention;
 
@@ -83,6 +85,10 @@ struct Partition {
     bool cut_off(Offset to, std::size_t& known_producers);
     // An empty log begins at `at`, as `id`; all that was is gone.
     void begin_log(LogId id, Offset at, std::size_t& known_producers);
+    // The log, which had no replicas, becomes the replicated log `id`. All its records count as committed.
+    void adopt_log(LogId id);
+    // The partition has moved away: nothing of it remains here.
+    void drop_log(std::size_t& known_producers);
     // The end of the records that are lost at `offset`, if any are; and where, from `offset` on, the next lost ones begin: at `end` at most.
     std::optional<Offset> lost_until(Offset offset) const;
     Offset next_lost(Offset offset) const;

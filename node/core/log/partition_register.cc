@@ -1,6 +1,7 @@
 #include "node/core/log/partition_register.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "schema/msgpack.h"
 
@@ -21,7 +22,7 @@ bool PartitionRegister::in_sync(const Replica& replica) const {
 
 void encode_partition_register(const PartitionRegister& value, Buffer& out) {
     MsgpackWriter writer(out);
-    writer.array(value.is_unclean ? 6 : 5);
+    writer.array(value.placement != 0 ? 7 : value.is_unclean ? 6 : 5);
     writer.uint(value.epoch.value);
     writer.uint(value.leader.value);
     writer.uint(value.leader_nonce);
@@ -35,13 +36,14 @@ void encode_partition_register(const PartitionRegister& value, Buffer& out) {
         writer.uint(replica.node.value);
         writer.uint(replica.log.value);
     }
-    if (value.is_unclean) writer.boolean(true);
+    if (value.is_unclean || value.placement != 0) writer.boolean(value.is_unclean);
+    if (value.placement != 0) writer.uint(value.placement);
 }
 
 std::optional<PartitionRegister> decode_partition_register(ByteView bytes) {
     MsgpackReader reader(bytes);
     const auto fields = reader.array();
-    if (fields != 5u && fields != 6u) return std::nullopt;
+    if (!fields || *fields < 5 || *fields > 7) return std::nullopt;
     const auto epoch = reader.uint();
     const auto leader = reader.uint();
     const auto nonce = reader.uint();
@@ -60,16 +62,30 @@ std::optional<PartitionRegister> decode_partition_register(ByteView bytes) {
             value.isr.push_back({NodeId{*node}, LogId{*log}});
     }
     if (value.isr.empty()) return std::nullopt;
-    value.is_unclean = fields == 6u;
-    if (value.is_unclean && reader.boolean() != true) return std::nullopt;
+    const auto is_unclean = fields == 5u ? false : reader.boolean();
+    if (!is_unclean || (fields == 6u && !*is_unclean)) return std::nullopt;
+    value.is_unclean = *is_unclean;
+    if (fields == 7u) {
+        const std::uint64_t placement = reader.uint().value_or(0);
+        if (placement == 0 || placement > UINT32_MAX) return std::nullopt;
+        value.placement = static_cast<std::uint32_t>(placement);
+    }
     const bool sorted_once = std::adjacent_find(value.isr.begin(), value.isr.end(), std::greater_equal<>()) == value.isr.end();
     return sorted_once && reader.at_end() ? std::optional(std::move(value)) : std::nullopt;
 }
 
 std::optional<PartitionRegister> found_partition(const std::optional<PartitionRegister>& current, Replica leader,
-                                                 std::uint64_t nonce) {
+                                                 std::uint64_t nonce, Epoch after) {
     if (current) return std::nullopt;
-    return PartitionRegister{Epoch{1}, leader.node, nonce, false, {leader}};
+    return PartitionRegister{Epoch{after.value + 1}, leader.node, nonce, false, {leader}};
+}
+
+std::optional<PartitionRegister> restart_partition(const std::optional<PartitionRegister>& current, Replica leader, std::uint64_t nonce,
+                                                   Epoch after, std::uint32_t abandoned_at) {
+    if (current && current->placement >= abandoned_at) return std::nullopt;
+    auto next = found_partition(std::nullopt, leader, nonce, current ? std::max(after, current->epoch) : after);
+    next->placement = abandoned_at;
+    return next;
 }
 
 std::optional<PartitionRegister> take_over(const PartitionRegister& current, Replica candidate, std::uint64_t nonce,
@@ -77,7 +93,8 @@ std::optional<PartitionRegister> take_over(const PartitionRegister& current, Rep
     if (!current.in_sync(candidate)) return std::nullopt;
     const bool own_restart = current.leader == candidate.node && current.leader_nonce != nonce;
     if (!current.resigned && !own_restart && !is_dead(current.leader)) return std::nullopt;
-    PartitionRegister next{Epoch{current.epoch.value + 1}, candidate.node, nonce, false, {}, current.begins_at, current.is_unclean};
+    PartitionRegister next{Epoch{current.epoch.value + 1}, candidate.node, nonce, false, {}, current.begins_at, current.is_unclean,
+                           current.placement};
     for (const Replica& replica : current.isr)
         if (replica.node == candidate.node ? replica == candidate : keeps_isr || !is_dead(replica.node)) next.isr.push_back(replica);
     return next;
@@ -117,6 +134,16 @@ std::optional<PartitionRegister> resign(const PartitionRegister& current, Epoch 
     return next;
 }
 
+std::optional<PartitionRegister> switch_replicas(const PartitionRegister& current, std::vector<Replica> staying, std::uint32_t version,
+                                                 std::size_t replicas) {
+    if (current.resigned || current.placement >= version || std::ranges::count(staying, current.leader, &Replica::node) == 0) return std::nullopt;
+    PartitionRegister next = current;
+    next.isr = std::move(staying);
+    next.placement = version;
+    if (next.isr.size() >= replicas) next.is_unclean = false;
+    return next;
+}
+
 std::optional<PartitionRegister> begun(const PartitionRegister& current, Epoch epoch, std::uint64_t nonce) {
     if (!leads(current, epoch, nonce) || !current.begins_at) return std::nullopt;
     PartitionRegister next = current;
@@ -128,7 +155,8 @@ std::optional<PartitionRegister> recover(const PartitionRegister& current, const
                                          bool marks_unclean) {
     if (current != lost) return std::nullopt;
     constexpr std::uint64_t kNoStart = 0;
-    return PartitionRegister{Epoch{lost.epoch.value + 1}, best.node, kNoStart, true, {best}, begins_at, lost.is_unclean || marks_unclean};
+    return PartitionRegister{Epoch{lost.epoch.value + 1}, best.node, kNoStart, true, {best}, begins_at, lost.is_unclean || marks_unclean,
+                             lost.placement};
 }
 
 }  // namespace sedge::node

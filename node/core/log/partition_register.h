@@ -38,6 +38,8 @@ struct PartitionRegister {
     // A leader began although a log that it could not see may have held committed records. Set until every replica is in sync again: a
     // follower that truncates meanwhile may be giving up such records. Feature level 2.
     bool is_unclean = false;
+    // The PartitionPlacement::version of the last move that has switched the ISR. It never falls. Feature level 2.
+    std::uint32_t placement = 0;
     bool operator==(const PartitionRegister&) const = default;
 
     bool in_sync(const Replica& replica) const;
@@ -48,9 +50,12 @@ std::optional<PartitionRegister> decode_partition_register(ByteView bytes);
 
 // Each answers the value to choose, or nullopt when the change is not allowed (any more) or has happened already.
 
-// The first leader of a new partition, alone in the ISR until the others have caught up.
+// The first leader of a new partition, alone in the ISR until the others have caught up. `after`: the last epoch of a log that had no replicas.
 std::optional<PartitionRegister> found_partition(const std::optional<PartitionRegister>& current, Replica leader,
-                                                 std::uint64_t nonce);
+                                                 std::uint64_t nonce, Epoch after = {});
+// `leader` begins a partition anew whose records were given up by the placement of version `abandoned_at`. `after`: its log's newest epoch.
+std::optional<PartitionRegister> restart_partition(const std::optional<PartitionRegister>& current, Replica leader, std::uint64_t nonce,
+                                                   Epoch after, std::uint32_t abandoned_at);
 // `candidate` takes over: its log must be in the ISR, and `is_dead` must call the leader dead, or the leader resigned, or it is
 // the candidate's own node after a restart. The ISR loses the dead, unless the candidate may need their logs (`keeps_isr`).
 std::optional<PartitionRegister> take_over(const PartitionRegister& current, Replica candidate, std::uint64_t nonce,
@@ -63,6 +68,9 @@ std::optional<PartitionRegister> add_to_isr(const PartitionRegister& current, Ep
 std::optional<PartitionRegister> remove_from_isr(const PartitionRegister& current, Epoch epoch, std::uint64_t nonce,
                                                  Replica replica);
 std::optional<PartitionRegister> resign(const PartitionRegister& current, Epoch epoch, std::uint64_t nonce);
+// The leader ends the move of this version: only `staying`, which includes it, remains in the ISR. `replicas`: the size of the target.
+std::optional<PartitionRegister> switch_replicas(const PartitionRegister& current, std::vector<Replica> staying, std::uint32_t version,
+                                                 std::size_t replicas);
 // The leader's log holds something, if only a note of the loss, up to `begins_at`.
 std::optional<PartitionRegister> begun(const PartitionRegister& current, Epoch epoch, std::uint64_t nonce);
 

@@ -70,13 +70,29 @@ void finish_move(TopicDescription& topic, PartitionIndex partition, std::uint32_
 
 void abandon_partition(TopicDescription& topic, PartitionIndex partition, const std::vector<std::string>& to) {
     assert(partition.value < topic.partitions && is_replica_list(to));
-    const PartitionPlacement was = placement_now(topic, partition);
-    PartitionPlacement next{.holders = to, .version = was.version, .has_register = was.has_register || to.size() > 1};
-    if (next.has_register) {
-        next.target = to;
-        next.before = static_cast<std::uint32_t>(to.size());
-        next.abandoned_at = was.version + 1;
+    const std::uint32_t version = placement_version(topic, partition);
+    store_exception(topic, partition,
+                    {.holders = to,
+                     .target = to,
+                     .before = static_cast<std::uint32_t>(to.size()),
+                     .version = version,
+                     .abandoned_at = version + 1,
+                     .has_register = true});
+}
+
+void repair_placement(TopicDescription& topic, PartitionIndex partition, std::uint32_t switched_at,
+                      const std::vector<std::string>& in_sync) {
+    if (partition.value >= topic.partitions || placement_version(topic, partition) >= switched_at) return;
+    PartitionPlacement next = placement_now(topic, partition);
+    if (next.target.empty()) {
+        next.target = next.holders;
+        next.before = static_cast<std::uint32_t>(next.holders.size());
     }
+    for (const std::string& name : in_sync)
+        if (!name.empty() && std::ranges::count(next.holders, name) == 0) next.holders.push_back(name);
+    if (next.holders.size() > kMaxHolders) return;
+    next.version = switched_at;
+    next.has_register = true;
     store_exception(topic, partition, std::move(next));
 }
 

@@ -51,18 +51,24 @@ bool read(MsgpackReader& reader, Follow& follow) {
 }
 
 bool read(MsgpackReader& reader, Chunk& chunk) {
-    if (reader.array() != 11u) return false;
+    const auto fields = reader.array();
+    if (fields != 11u && fields != 12u) return false;
     if (!read(reader, chunk.partition) || !read(reader, chunk.epoch.value) || !read(reader, chunk.base.value) ||
         !read(reader, chunk.previous_epoch.value) || !read(reader, chunk.start.value) || !read(reader, chunk.end.value) ||
         !read(reader, chunk.high_watermark.value) || !read(reader, chunk.frames) || !read(reader, chunk.round))
         return false;
-    return reader.nil() || read(reader, chunk.lineage.emplace());
+    if (!reader.nil() && !read(reader, chunk.lineage.emplace())) return false;
+    if (fields == 11u) return true;
+    const ByteView producers = reader.bin().value_or(ByteView());
+    chunk.producers.assign(producers.begin(), producers.end());
+    return !producers.empty();
 }
 
 bool read(MsgpackReader& reader, Progress& progress) {
-    return reader.array() == 7u && read(reader, progress.partition) && read(reader, progress.epoch.value) &&
+    const auto fields = reader.array();
+    return (fields == 7u || fields == 8u) && read(reader, progress.partition) && read(reader, progress.epoch.value) &&
            read(reader, progress.log.value) && read(reader, progress.end.value) && read(reader, progress.received.value) &&
-           read(reader, progress.round);
+           read(reader, progress.round) && (fields == 7u || (read(reader, progress.placement) && progress.placement != 0));
 }
 
 template <class Message>
@@ -93,7 +99,7 @@ void encode_chunks(const std::vector<Chunk>& chunks, Buffer& out) {
     MsgpackWriter writer(out);
     writer.array(static_cast<std::uint32_t>(chunks.size()));
     for (const Chunk& chunk : chunks) {
-        writer.array(11);
+        writer.array(chunk.producers.empty() ? 11 : 12);
         write(writer, chunk.partition);
         write_uints(writer, {chunk.epoch.value, chunk.base.value, chunk.previous_epoch.value, chunk.start.value, chunk.end.value,
                              chunk.high_watermark.value, chunk.frames, chunk.round});
@@ -101,6 +107,7 @@ void encode_chunks(const std::vector<Chunk>& chunks, Buffer& out) {
             write(writer, *chunk.lineage);
         else
             writer.nil();
+        if (!chunk.producers.empty()) writer.bin(chunk.producers);
     }
 }
 
@@ -108,9 +115,10 @@ void encode_progress(const std::vector<Progress>& progress, Buffer& out) {
     MsgpackWriter writer(out);
     writer.array(static_cast<std::uint32_t>(progress.size()));
     for (const Progress& each : progress) {
-        writer.array(7);
+        writer.array(each.placement == 0 ? 7 : 8);
         write(writer, each.partition);
         write_uints(writer, {each.epoch.value, each.log.value, each.end.value, each.received.value, each.round});
+        if (each.placement != 0) writer.uint(each.placement);
     }
 }
 

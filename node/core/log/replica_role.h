@@ -60,6 +60,8 @@ struct FollowerCursor {
     Offset end_then;           // when the log ended there
     std::uint64_t asked_by = 0;  // the start of its node that asked for it
     bool has_answered = false;   // it has reported progress since then
+    std::uint32_t placement = 0;  // the newest that it has reported with this log
+    bool is_throttled = false;    // a move's throttle refused it the last time
     std::uint64_t heard_ms = 0;
     std::uint64_t round = 0;   // the newest one that it has answered
     struct Sent {
@@ -80,6 +82,13 @@ struct FollowerCursor {
     std::optional<Announced> announced;
 };
 
+// When a move last made progress; see move_driver.h.
+struct MoveWatch {
+    std::uint32_t version = 0;
+    Offset slowest;
+    std::uint64_t progress_ms = 0;
+};
+
 struct LeaderRole {
     explicit LeaderRole(LeaderReplicas known) : replicas(std::move(known)) {}
 
@@ -95,6 +104,10 @@ struct LeaderRole {
     std::uint64_t round_before_pause = 0;  // the newest one when this node was paused last
     std::uint64_t gives_way_since_ms = 0;  // another is to take over, see leadership_transfer.h; 0: not
     bool hands_back = false;               // and that is the preferred leader, who can wait
+    bool makes_way = false;                // or a node of a move's target, which cannot
+    bool owes_handover = false;            // a move has ended, so the preferred leader need not wait
+    std::uint64_t next_way_ms = 0;         // a transfer for a move is not repeated before
+    MoveWatch move;
     bool has_resigned = false;             // it asked for that: from then on others may lead at any time
 };
 
@@ -134,6 +147,8 @@ struct ReplicaRole {
     bool was_unclean = false;                 // like PartitionRegister::is_unclean, where the feature level does not allow that mark
     std::optional<LeaderRole> leader;
     std::optional<FollowerRole> follower;
+    std::uint32_t placement = 0;              // PartitionPlacement::version, as this node knows it
+    bool is_moving = false;
     bool is_queued = false;                   // has records to stream
 
     bool leads() const { return leader.has_value() && epoch_durable; }

@@ -50,7 +50,8 @@ bool DamageTracker::may_get_copy(Now now, const Partition& partition, const Repl
     if (has_living_copy(now, leader, damage)) return true;
     const auto followers =
         std::ranges::count_if(leader.cursors, [&](const auto& each) { return !cluster_.is_gone(now, each.first); });
-    const std::size_t replicas = catalogue_.find(partition.id.topic)->description.replicas;
+    const std::size_t replicas =
+        replicas_of(catalogue_.find(partition.id.topic)->description, partition.id.partition).size();
     return static_cast<std::size_t>(followers) + 1 < replicas &&
            now.monotonic_ms < std::max(damage.since_ms, partition.role->since_ms) + mesh_limits::kReplicaBackMs;
 }

@@ -4,7 +4,7 @@
 #include <cassert>
 #include <string>
 
-#include "node/core/log/placement.h"
+#include "node/core/replication/moves/move_rules.h"
 #include "node/core/replication/own_replica.h"
 
 namespace sedge::node {
@@ -14,7 +14,7 @@ namespace {
 constexpr std::uint64_t kCandidateStaggerMs = 50;
 
 std::uint64_t rank_among_replicas(const Topic& topic, const Partition& partition, const std::string& node) {
-    const auto names = replicas_of(topic.description, partition.id.partition);
+    const auto names = candidates_of(topic.description, partition.id.partition);
     return static_cast<std::uint64_t>(std::ranges::find(names, node) - names.begin());
 }
 
@@ -40,6 +40,11 @@ void Election::review(Now now, const Topic& topic, Partition& partition) {
     ReplicaRole& role = *partition.role;
     assert(!(role.leader && role.follower) && role.epoch <= partition.log->seen_epoch);
     if (!roles_.has_journal() || cluster_.registers().voters().number == 0 || !lifecycle_.may_replicate()) return;
+    const PartitionPlacement* move = role.is_moving ? move_of(topic.description, partition.id.partition) : nullptr;
+    if (move != nullptr && move->abandoned_at > (role.chosen ? role.chosen->placement : 0)) {
+        if (may_propose(now, role)) restart_abandoned(now, topic, partition, move->abandoned_at);
+        if (!role.chosen) return;
+    }
     if (!role.chosen) {
         if (may_propose(now, role)) find_first_leader(now, topic, partition);
         return;
@@ -72,10 +77,14 @@ void Election::review(Now now, const Topic& topic, Partition& partition) {
 
 // --- The first leader ---
 
-// No value of the register is known. If it has none, the partition has never been led and is empty everywhere.
+// No value of the register is known. If it has none, the partition has never been led and is empty everywhere, or it
+// had no replicas until its first move. Then only the node that holds its records may lead first.
 void Election::find_first_leader(Now now, const Topic& topic, Partition& partition) {
     ReplicaRole& role = *partition.role;
-    const bool is_first = is_first_living_replica(topic, partition);
+    const PartitionPlacement* move = move_of(topic.description, partition.id.partition);
+    const bool is_first_move = move != nullptr && move->is_first_move;
+    const bool is_first =
+        is_first_move ? move->holders.front() == options_.node_name : is_first_living_replica(topic, partition);
     // A read raises the ballot and would abort the first replica's proposal, so the others wait for the register
     // update.
     if (partition.log->seen_epoch == Epoch{} && !is_first) {
@@ -100,14 +109,27 @@ void Election::find_first_leader(Now now, const Topic& topic, Partition& partiti
         role.was_read = false;
         return;
     }
-    proposer_.propose(now, partition,
-                      [self = own_replica(options_, partition), nonce = options_.start_nonce](const auto& current) {
-                          return found_partition(current, self, nonce);
-                      });
+    const Replica self = own_replica(options_, partition);
+    const Epoch after = is_first_move ? std::max(partition.last_epoch, options_.epoch) : Epoch{};
+    proposer_.propose(now, partition, [self, after, nonce = options_.start_nonce](const auto& current) {
+        return found_partition(current, self, nonce, after);
+    });
+}
+
+// An operator has given up the ISR's logs, so the first living node of the new placement leads with what it has.
+void Election::restart_abandoned(Now now, const Topic& topic, Partition& partition, std::uint32_t abandoned_at) {
+    ReplicaRole& role = *partition.role;
+    if (!role.epoch_durable || !is_first_living_replica(topic, partition) || !proposer_.admit(partition)) return;
+    role.next_try_ms = now.monotonic_ms + mesh_limits::kAskAgainMs;
+    const Replica self = own_replica(options_, partition);
+    const Epoch after = std::max(partition.last_epoch, partition.log->seen_epoch);
+    proposer_.propose(now, partition, [self, after, abandoned_at, nonce = options_.start_nonce](const auto& current) {
+        return restart_partition(current, self, nonce, after, abandoned_at);
+    });
 }
 
 bool Election::is_first_living_replica(const Topic& topic, const Partition& partition) const {
-    for (const std::string& name : replicas_of(topic.description, partition.id.partition)) {
+    for (const std::string& name : candidates_of(topic.description, partition.id.partition)) {
         if (name == options_.node_name) return true;
         const Member* other = cluster_.member(name);
         if (other != nullptr && other->state == MemberState::alive) return false;
@@ -126,7 +148,7 @@ std::vector<NodeId> Election::earlier_candidates(const Topic& topic, const Parti
         return !chosen || (node != chosen->leader && std::ranges::count(chosen->isr, node, &Replica::node) > 0);
     };
     std::vector<NodeId> earlier;
-    for (const std::string& name : replicas_of(topic.description, partition.id.partition)) {
+    for (const std::string& name : candidates_of(topic.description, partition.id.partition)) {
         if (name == options_.node_name && !comes_last) break;
         const Member* other = cluster_.member(name);
         if (other != nullptr && other->is_living() && may_lead(other->id)) earlier.push_back(other->id);
@@ -148,8 +170,8 @@ std::uint64_t Election::stagger_ms(const Topic& topic, const Partition& partitio
         wait_ms += scaled_timeout_ms(0, std::max(cluster_.links().round_trip_ms(each), quorum_ms), RoundTrips::retry);
     }
     const bool was_leader = partition.role->chosen->leader == options_.node_id;
-    const std::uint64_t rank =
-        was_leader ? topic.description.replicas : rank_among_replicas(topic, partition, options_.node_name);
+    const std::uint64_t rank = was_leader ? replicas_of(topic.description, partition.id.partition).size()
+                                          : rank_among_replicas(topic, partition, options_.node_name);
     return std::max(wait_ms, rank * kCandidateStaggerMs);
 }
 

@@ -22,6 +22,7 @@ class Election {
 
   private:
     void find_first_leader(Now now, const Topic& topic, Partition& partition);
+    void restart_abandoned(Now now, const Topic& topic, Partition& partition, std::uint32_t abandoned_at);
     bool is_first_living_replica(const Topic& topic, const Partition& partition) const;
     std::vector<NodeId> earlier_candidates(const Topic& topic, const Partition& partition) const;
     bool is_any_electing(Now now, const std::vector<NodeId>& nodes, std::uint64_t within_ms) const;

@@ -80,7 +80,7 @@ void Follower::report_progress(Now now, Partition& partition) {
     const std::uint64_t round = role.is_asking ? 0 : role.follower->round;
     if (round != 0) role.promised_until_ms = now.monotonic_ms + mesh_limits::kPromiseMs;
     outbox_.add_progress(role.chosen->leader, {partition.id, role.epoch, partition.log->id, role.follower->durable_end,
-                                               partition.end, round});
+                                               partition.end, round, role.placement});
 }
 
 void Follower::on_log_durable(Now now, Partition& partition, Offset end) {
@@ -129,7 +129,7 @@ bool Follower::on_history(Now now, Partition& partition, const Chunk& chunk, con
     // The leader's retention passed this log's end while the two were partitioned.
     if (follower.rejoined && chunk.start > partition.end) {
         follower.accepted = follower.rejoined = false;
-        begin_log(now, partition, chunk.start);
+        begin_log(now, partition, chunk);
         return false;
     }
     // After rejoining, this log is a prefix of the leader's for the whole epoch. A late response to an earlier request
@@ -151,15 +151,19 @@ bool Follower::rejoin(Now now, Partition& partition, const Chunk& chunk) {
     if (must_wait_for_refill(partition)) return false;
     const ReplicaLog& log = *partition.log;
     const bool is_empty = log.lineage.steps().empty();
-    const Offset shared = is_empty ? chunk.end : common_end(log.lineage, partition.end, *chunk.lineage, chunk.end);
+    const Offset shared =
+        is_empty ? chunk.end : common_end_with_leader(log.lineage, partition.end, *chunk.lineage, chunk.end);
     // The chunk begins earlier if this log has a part of a range that the leader has declared lost.
     const Offset common = std::min({shared, partition.end, chunk.base});
     // Records that the leader's retention has passed are not worth a copy.
     if (!is_set_aside(partition, std::max({common, partition.start, chunk.start}))) return false;
     // Retention has passed the common end, or the leader's history lacks records that were committed here.
     const bool cannot_continue = common < std::max({chunk.start, partition.start, partition.high_watermark});
-    if (log.is_damaged || cannot_continue || (is_empty && chunk.base != partition.end)) {
-        begin_log(now, partition, chunk.start);
+    // The producers are stored together with a new log id, so that no log joins the ISR without them.
+    const bool lacks_producers = is_empty && !chunk.producers.empty() && partition.producers.size() == 0 &&
+                                 !partition.role->chosen->in_sync(own_replica(options_, partition));
+    if (log.is_damaged || cannot_continue || lacks_producers || (is_empty && chunk.base != partition.end)) {
+        begin_log(now, partition, chunk);
         return false;
     }
     if (common < partition.end) {
@@ -209,9 +213,13 @@ void Follower::on_read(Now now, std::uint64_t read_id, ReadResult& result) {
 
 // Once the new log is durable, the follower requests records under its new id. A log is neither replaced nor truncated
 // while this node proposes to lead with it, because the register would then count the shortened log as in sync.
-void Follower::begin_log(Now now, Partition& partition, Offset at) {
-    if (partition.role->is_asking || !writes_.ensure_capacity(now, kNumberEntryBytes, RoomFor::upkeep).ok()) return;
+void Follower::begin_log(Now now, Partition& partition, const Chunk& chunk) {
+    const Offset at = chunk.start;
+    const std::uint64_t producer_bytes = chunk.producers.empty() ? 0 : journal_entry_bytes(chunk.producers.size());
+    if (partition.role->is_asking) return;
+    if (!writes_.ensure_capacity(now, kNumberEntryBytes + producer_bytes, RoomFor::upkeep).ok()) return;
     appender_.begin_log(partition, at);
+    if (producer_bytes > 0) appender_.copy_producers(partition, chunk.producers);
     writes_.release_when_durable({partition.id, at});
     partition.role->follower->durable_end = at;
     ++counters_.logs_made;
@@ -260,7 +268,8 @@ bool Follower::store_frame(Now now, Topic& topic, Partition& partition, const Sh
         const auto header = check_appended_batch(frame.view().subspan(at));
         if (!header.ok() || header->base_offset > partition.end || header->epoch > partition.role->epoch) return false;
         if (header->end_offset() > partition.end) {
-            if (header->base_offset < partition.end || header->epoch < partition.last_epoch) return false;
+            if (header->base_offset < partition.end) return false;
+            if (header->epoch < partition.last_epoch && !(header->is_lost && header->epoch == Epoch{})) return false;
             if (!appender_.append_replica_batch(now, topic, partition, frame, at, *header).ok()) return false;
         } else if (header->is_lost) {
             if (!declare_lost(now, partition, *header, frame.view().subspan(at, header->size_bytes))) return false;

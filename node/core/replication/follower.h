@@ -48,7 +48,7 @@ class Follower final : private ReadOwner {
     bool rejoin(Now now, Partition& partition, const Chunk& chunk);
     bool is_set_aside(Partition& partition, Offset from);
     void on_read(Now now, std::uint64_t read_id, ReadResult& result) override;
-    void begin_log(Now now, Partition& partition, Offset at);
+    void begin_log(Now now, Partition& partition, const Chunk& chunk);
     void store_chunk(Now now, Partition& partition, const Chunk& chunk, const std::vector<SharedBytes>& frames);
     bool store_frame(Now now, Topic& topic, Partition& partition, const SharedBytes& frame);
     bool declare_lost(Now now, Partition& partition, const BatchHeader& lost, ByteView bytes);

@@ -2,6 +2,8 @@
 
 #include <cassert>
 
+#include "node/core/replication/moves/move_rules.h"
+
 namespace sedge::node {
 namespace {
 
@@ -47,6 +49,16 @@ std::uint64_t IsrManager::max_lag_ms(const PartitionRegister& chosen) const {
     return isr_timeout_ms(cluster_, chosen, options_.replica_lag_ms, RoundTrips::failure);
 }
 
+// A follower with an older description may yet learn of a placement without it, and delete its log.
+bool IsrManager::may_join(const TopicDescription& topic, const Partition& partition, NodeId node) const {
+    const ReplicaRole& role = *partition.role;
+    const std::uint32_t switched_at = role.leader->replicas.chosen().placement;
+    if (role.placement == 0 && switched_at == 0) return true;
+    const auto cursor = role.leader->cursors.find(node);
+    return cursor != role.leader->cursors.end() && cursor->second.placement >= role.placement &&
+           standing_of(topic, partition.id.partition, switched_at, cluster_.name_of(node)) != Standing::outsider;
+}
+
 void IsrManager::shrink(Now now, Partition& partition, Replica replica) {
     LeaderReplicas& replicas = partition.role->leader->replicas;
     const auto change = [epoch = replicas.chosen().epoch, nonce = replicas.chosen().leader_nonce,
@@ -70,13 +82,15 @@ void IsrManager::expand(Now now, Partition& partition, Replica replica) {
         return replicas.forget(replica);
     }
     if (!cluster_.can_store(replica.node)) return replicas.forget(replica);
+    const TopicDescription& topic = catalogue_.find(partition.id.topic)->description;
+    if (!may_join(topic, partition, replica.node)) return replicas.forget(replica);
     const Epoch epoch = replicas.chosen().epoch;
     const std::uint64_t nonce = replicas.chosen().leader_nonce;
     const auto next = add_to_isr(replicas.chosen(), epoch, nonce, replica);
     if (!next || !proposer_.admit(partition)) return;
     ++counters_.isr_grows;
     replicas.on_isr_proposed(next->isr);
-    const std::size_t all = catalogue_.find(partition.id.topic)->description.replicas;
+    const std::size_t all = target_of(topic, partition.id.partition).size();
     if (next->isr.size() >= all) partition.role->was_unclean = false;
     proposer_.propose(now, partition, [epoch, nonce, all, replica](const auto& current) {
         return current ? add_to_isr(*current, epoch, nonce, replica, all) : std::nullopt;

@@ -22,6 +22,7 @@ class IsrManager {
   private:
     std::optional<Replica> replica_to_remove(Now now, const LeaderRole& leader) const;
     std::uint64_t max_lag_ms(const PartitionRegister& chosen) const;
+    bool may_join(const TopicDescription& topic, const Partition& partition, NodeId node) const;
     void shrink(Now now, Partition& partition, Replica replica);
     void expand(Now now, Partition& partition, Replica replica);
 

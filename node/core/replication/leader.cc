@@ -7,7 +7,9 @@
 
 #include "node/core/base/errors.h"
 #include "node/core/base/frames.h"
+#include "node/core/log/checkpoint.h"
 #include "node/core/log/lost_batches.h"
+#include "node/core/log/placement.h"
 
 namespace sedge::node {
 namespace {
@@ -17,7 +19,7 @@ Offset rejoin_offset(const Partition& partition, const Follow& follow) {
     // A log without records conflicts with no other.
     const Offset common = follow.lineage.steps().empty()
                               ? follow.end
-                              : common_end(partition.log->lineage, partition.end, follow.lineage, follow.end);
+                              : common_end_with_leader(follow.lineage, follow.end, partition.log->lineage, partition.end);
     return std::clamp(common, partition.start, partition.end);
 }
 
@@ -58,7 +60,8 @@ Status Leader::admit(Now now, const Topic& topic, const Partition& partition, Ac
     if (acks == Acks::all && !leader.replicas.enough_in_sync()) {
         return {ErrorCode::not_enough_replicas,
                 std::to_string(leader.replicas.chosen().isr.size()) + " of " +
-                    std::to_string(topic.description.replicas) + " replicas are in sync, and min_insync is " +
+                    std::to_string(target_of(topic.description, partition.id.partition).size()) +
+                    " replicas are in sync, and min_insync is " +
                     std::to_string(topic.description.config.min_insync) + "; nothing was stored"};
     }
     if (uncommitted_batches_ >= options_.max_uncommitted_batches && cannot_commit(now, partition)) {
@@ -95,7 +98,7 @@ void Leader::on_follow(Now now, Partition& partition, NodeId from, std::uint64_t
     if (has_waited && is_same_request && !cursor.in_flight.empty() && !cursor.has_answered &&
         partition.log->lost.empty()) {
         const Offset next = std::exchange(cursor.next, common);
-        stream_.send_history(from, partition, cursor, {});
+        stream_.send_history(from, partition, cursor, {}, producers_for(partition, follow));
         cursor.next = next;
         return;
     }
@@ -111,8 +114,14 @@ void Leader::on_follow(Now now, Partition& partition, NodeId from, std::uint64_t
     std::vector<SharedBytes> lost = lost_batches_below(partition, fresh.next);
     fresh.acknowledged = fresh.next;
     cursor = std::move(fresh);
-    stream_.send_history(from, partition, cursor, std::move(lost));
+    stream_.send_history(from, partition, cursor, std::move(lost), producers_for(partition, follow));
     stream_.queue(partition);
+}
+
+// An empty log begins at the leader's start offset, so it cannot learn from the records who produced before it.
+Buffer Leader::producers_for(const Partition& partition, const Follow& follow) const {
+    if (!follow.lineage.steps().empty() || cluster_.feature_level() < kFeatureLevel2) return {};
+    return encode_producers_below(partition.producers, partition.start);
 }
 
 void Leader::on_progress(Now now, Partition& partition, NodeId from, const Progress& progress) {
@@ -127,6 +136,7 @@ void Leader::on_progress(Now now, Partition& partition, NodeId from, const Progr
     if (cursor.log != progress.log) return stream_.drop_follower(now, from, partition);
     cursor.heard_ms = now.monotonic_ms;
     cursor.has_answered = true;
+    cursor.placement = std::max(cursor.placement, progress.placement);
     cursor.round = std::max(cursor.round, progress.round);
     stream_.on_acknowledged(now, from, partition, cursor, progress.end);
     leader.replicas.on_follower_durable(now.monotonic_ms, {from, progress.log}, progress.end);
@@ -163,7 +173,7 @@ void Leader::advance_high_watermark(Now now, Partition& partition) {
 // --- The periodic review ---
 
 void Leader::begin_review(Now now) {
-    stream_.begin_review();
+    stream_.begin_review(now);
     uncommitted_batches_ = 0;
     lacks_majority_ = !cluster_.has_majority(now);
 }

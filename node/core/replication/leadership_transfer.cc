@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cassert>
 #include <string>
+#include <utility>
 
 #include "node/core/base/mesh_limits.h"
 #include "node/core/log/placement.h"
@@ -12,6 +13,8 @@ namespace {
 
 // However long the links are, the node must leave before the event loop's limit for a shutdown.
 constexpr std::uint64_t kMaxShutdownTransferMs = 20'000;
+// A move needs its transfer, so it waits longer than kHandBackMs for slow disks, and tries again sooner.
+constexpr std::uint64_t kMakeWayMs = 400, kMakeWayAgainMs = 2'000;
 
 }  // namespace
 
@@ -82,15 +85,15 @@ void LeadershipTransfer::review(Now now, Partition& partition) {
     LeaderRole& leader = *partition.role->leader;
     const auto cancel = [&leader] {
         leader.gives_way_since_ms = 0;
-        leader.hands_back = false;
+        leader.hands_back = leader.makes_way = false;
     };
     const bool is_forced = !cluster_.can_store(options_.node_id) && has_successor(now, leader.replicas.chosen());
     if (!is_forced && !leader.hands_back) return cancel();
     if (leader.gives_way_since_ms == 0) leader.gives_way_since_ms = now.monotonic_ms;
     if (!successors_have_all(now, partition)) {
-        const std::uint64_t patience_ms =
-            isr_timeout_ms(cluster_, leader.replicas.chosen(),
-                           is_forced ? mesh_limits::kDrainMs : mesh_limits::kHandBackMs, RoundTrips::retry);
+        const std::uint64_t optional_ms = leader.makes_way ? kMakeWayMs : mesh_limits::kHandBackMs;
+        const std::uint64_t patience_ms = isr_timeout_ms(
+            cluster_, leader.replicas.chosen(), is_forced ? mesh_limits::kDrainMs : optional_ms, RoundTrips::retry);
         if (now.monotonic_ms < leader.gives_way_since_ms + patience_ms) return;
         if (!is_forced) return cancel();  // restore_preferred() tries again later
     }
@@ -102,17 +105,32 @@ void LeadershipTransfer::review(Now now, Partition& partition) {
 void LeadershipTransfer::restore_preferred(Now now, const Topic& topic, Partition& partition) {
     ReplicaRole& role = *partition.role;
     if (role.is_asking || role.leader->gives_way_since_ms != 0 || lifecycle_.is_shutting_down()) return;
-    if (now.monotonic_ms < role.since_ms + options_.restore_leader_ms) return;
+    if (role.is_moving) return;
+    if (!role.leader->owes_handover && now.monotonic_ms < role.since_ms + options_.restore_leader_ms) return;
     const auto names = replicas_of(topic.description, partition.id.partition);
+    const bool owed_handover = std::exchange(role.leader->owes_handover, false);
     if (names.empty() || names.front() == options_.node_name) return;
     const Member* preferred = cluster_.member(names.front());
     if (preferred == nullptr || preferred->state != MemberState::alive || !cluster_.can_store(preferred->id)) return;
     if (std::ranges::count(role.leader->replicas.chosen().isr, preferred->id, &Replica::node) == 0) return;
     const std::uint64_t timeout_ms =
         cluster_.links().timeout_ms(preferred->id, mesh_limits::kDrainMs, RoundTrips::failure);
-    if (!proposer_.pacer().admit_handover(now.monotonic_ms, partition.id, timeout_ms)) return;
+    if (!proposer_.pacer().admit_handover(now.monotonic_ms, partition.id, timeout_ms)) {
+        role.leader->owes_handover = owed_handover;
+        return;
+    }
     role.since_ms = now.monotonic_ms;  // a failed transfer is not repeated at once
     role.leader->hands_back = true;
+    review(now, partition);
+}
+
+void LeadershipTransfer::give_way(Now now, Partition& partition) {
+    LeaderRole& leader = *partition.role->leader;
+    if (now.monotonic_ms < leader.next_way_ms || lifecycle_.is_shutting_down()) return;
+    const std::uint64_t timeout_ms = cluster_.links().slowest_timeout_ms(mesh_limits::kDrainMs, RoundTrips::failure);
+    if (!proposer_.pacer().admit_handover(now.monotonic_ms, partition.id, timeout_ms)) return;
+    leader.next_way_ms = now.monotonic_ms + kMakeWayAgainMs;
+    leader.hands_back = leader.makes_way = true;
     review(now, partition);
 }
 

@@ -33,6 +33,8 @@ class LeadershipTransfer {
     void review(Now now, Partition& partition);
     // Begins a transfer to the preferred leader some time after a failover, so that leaders stay spread.
     void restore_preferred(Now now, const Topic& topic, Partition& partition);
+    // Begins a transfer because the partition moves away from this node.
+    void give_way(Now now, Partition& partition);
     // A follower has acknowledged records. A transfer that waited for them goes on at once, because clients wait.
     void on_progress(Now now, Partition& partition);
     // The partition's turn to propose has come; see PartitionProposer::admit().

@@ -10,11 +10,13 @@ namespace sedge::node {
 namespace {
 
 // True if `bytes` are intact batches of the request's epoch that cover the start of its range without a gap.
+// Epoch 0 stands for any epoch from before the log had replicas; see Lineage::of_unreplicated().
 bool are_requested_batches(ByteView bytes, const RepairRequest& request) {
     Offset next = request.from;
     while (!bytes.empty()) {
         const auto header = check_appended_batch(bytes);
-        if (!header.ok() || header->is_lost || header->epoch != request.epoch) return false;
+        if (!header.ok() || header->is_lost) return false;
+        if (header->epoch != request.epoch && request.epoch != Epoch{}) return false;
         if (header->base_offset > next || header->end_offset() <= next) return false;
         next = header->end_offset();
         bytes = bytes.subspan(header->size_bytes);
@@ -59,11 +61,11 @@ void LogRepair::on_tick(std::uint64_t now_ms) {
     }
     std::erase_if(damaged_, [this](const PartitionId& id) {
         const Partition* partition = catalogue_.find(id);
-        return partition == nullptr || partition->log->damage.empty();
+        return partition == nullptr || partition->log == nullptr || partition->log->damage.empty();
     });
     std::erase_if(checks_, [this](const auto& each) {
         const Partition* partition = catalogue_.find(each.first);
-        return partition == nullptr || partition->log->id != each.second.log ||
+        return partition == nullptr || partition->log == nullptr || partition->log->id != each.second.log ||
                partition->role->epoch != each.second.epoch;
     });
     const auto may_begin = [this](const PartitionId& id) {
@@ -195,7 +197,7 @@ bool LogRepair::on_read(std::uint64_t now_ms, std::uint64_t read_id, const ReadR
 
 ReplicaLog::Damage* LogRepair::damage_of(const Job& job) {
     Partition* partition = catalogue_.find(job.request.partition);
-    if (partition == nullptr || partition->log->id != job.log) return nullptr;
+    if (partition == nullptr || partition->log == nullptr || partition->log->id != job.log) return nullptr;
     if (partition->log->lineage.epoch_of(job.request.from).value_or(Epoch{}) != job.request.epoch) return nullptr;
     auto& all = partition->log->damage;
     const auto found = std::ranges::find(all, job.request.from, &ReplicaLog::Damage::from);

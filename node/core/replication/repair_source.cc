@@ -23,8 +23,10 @@ void RepairSource::copy(NodeId from, RepairRequest request, const Partition& par
     const Offset durable_end = role.leader ? role.leader->replicas.own_end() : role.follower->durable_end;
     const Offset end = std::min({request.to, std::max(durable_end, partition.high_watermark),
                                  partition.next_lost(request.from), partition.log->lineage.epoch_end(request.from)});
-    const bool has_them = request.from >= partition.start && request.from < end &&
-                          partition.log->lineage.epoch_of(request.from) == request.epoch;
+    // Epoch 0 stands for the records from before the log had replicas, which are the same in all logs.
+    const auto epoch = partition.log->lineage.epoch_of(request.from);
+    const bool is_same_history = epoch == request.epoch || epoch == Epoch{} || request.epoch == Epoch{};
+    const bool has_them = request.from >= partition.start && request.from < end && is_same_history;
     if (!has_them) return reply(from, {request.ticket, false, request.to});
     request.to = end;
     read(from, request, partition);
@@ -60,7 +62,8 @@ bool RepairSource::on_read(Now now, std::uint64_t read_id, ReadResult& result) {
     reads_.erase(found);
     const RepairRequest& request = read.request;
     Partition* partition = catalogue_.find(request.partition);
-    if (partition == nullptr || partition->log->id != read.log || partition->role->epoch != read.role_epoch ||
+    if (partition == nullptr || partition->role == nullptr) return true;
+    if (partition->log->id != read.log || partition->role->epoch != read.role_epoch ||
         request.from < partition->start || result.outcome == ReadResult::Outcome::failed)
         return true;
 

@@ -12,6 +12,7 @@ struct ReplicaCounters {
     std::uint64_t truncations = 0, logs_made = 0, gaps = 0;
     std::uint64_t replica_reads = 0, replicated_bytes = 0;
     std::uint64_t streamed_bytes = 0;  // the part of `replicated_bytes` that took the stream
+    std::uint64_t switches = 0, moved_bytes = 0, logs_dropped = 0;
     std::uint64_t merged_responses = 0;
 };
 

@@ -19,6 +19,7 @@ ReplicaManager::ReplicaManager(const BrokerOptions& options, const Lifecycle& li
       lifecycle_(lifecycle),
       catalogue_(catalogue),
       cluster_(cluster),
+      writes_(writes),
       appender_(appender),
       disks_(disks),
       recovery_(recovery),
@@ -27,7 +28,8 @@ ReplicaManager::ReplicaManager(const BrokerOptions& options, const Lifecycle& li
       proposer_(options, catalogue, cluster, *this),
       transfer_(options, lifecycle, catalogue, cluster, writes, proposer_, counters_),
       damage_(options, catalogue, cluster, transfer_, listeners_),
-      stream_(catalogue, cluster, reads, catch_up_, outbox_, publisher, damage_, listeners_, counters_),
+      stream_(options, catalogue, cluster, reads, catch_up_, throttle_, outbox_, publisher, damage_, listeners_,
+              counters_),
       heartbeats_(options, catalogue, cluster, peers, stream_),
       lease_(options, timer_, stream_),
       delayed_(options, catalogue, cluster, responder, proposer_, lease_, listeners_, counters_),
@@ -36,7 +38,8 @@ ReplicaManager::ReplicaManager(const BrokerOptions& options, const Lifecycle& li
       follower_(options, catalogue, cluster, reads, writes, appender, catch_up_, outbox_, listeners_, counters_),
       comparer_(options, catalogue, cluster, peers, proposer_, counters_),
       roles_(options, writes, appender, delayed_),
-      election_(options, lifecycle, cluster, timer_, proposer_, transfer_, leader_, comparer_, roles_, counters_) {}
+      election_(options, lifecycle, cluster, timer_, proposer_, transfer_, leader_, comparer_, roles_, counters_),
+      moves_(options, catalogue, cluster, proposer_, transfer_, throttle_, counters_) {}
 
 // --- Topics ---
 
@@ -44,16 +47,22 @@ void ReplicaManager::add_topic(Topic& topic) {
     topic.is_local = true;
     topic.has_roles = false;
     for (const auto& partition : topic.partitions) {
-        const bool is_kept = keeps(topic.description, partition->id.partition, options_.node_name);
-        const bool is_elected = has_register(topic.description, partition->id.partition);
-        if (is_kept && is_elected && partition->role == nullptr) add_role(*partition);
+        const PartitionIndex index = partition->id.partition;
+        const bool is_kept = keeps(topic.description, index, options_.node_name);
+        const bool is_elected = has_register(topic.description, index);
+        const std::uint32_t version = placement_version(topic.description, index);
+        partition->is_elsewhere = !is_kept;
         topic.is_local = topic.is_local && is_kept && !is_elected;
-        topic.has_roles = topic.has_roles || partition->role != nullptr;
+        if (is_kept && is_elected && partition->role == nullptr) add_role(*partition, version > 0);
+        if (partition->role == nullptr) continue;
+        partition->role->placement = version;
+        partition->role->is_moving = is_moving(topic.description, index);
+        topic.has_roles = true;
     }
     if (topic.has_roles) timer_.run_no_later_than(lifecycle_.started_ms());
 }
 
-void ReplicaManager::add_role(Partition& partition) {
+void ReplicaManager::add_role(Partition& partition, bool has_moved) {
     assert(partition.role == nullptr);
     partition.role = std::make_unique<ReplicaRole>();
     ReplicaRole& role = *partition.role;
@@ -65,17 +74,38 @@ void ReplicaManager::add_role(Partition& partition) {
     }
     role.epoch_durable = partition.log != nullptr;
     if (role.epoch_durable) return;
-    // The topic is new, or the entry of its log was lost in a crash. No peer hears of the log before it is durable.
+    // The replica is new, or the entry of its log was lost in a crash. No peer hears of the log before it is durable.
     role.comparison.trust();
+    if (has_moved && partition.end > Offset{}) return appender_.adopt_log(partition);
     appender_.begin_log(partition, Offset{});
+    // An earlier log of the partition may have been dropped here, which released all offsets.
+    if (has_moved && writes_.segment().is_open()) writes_.release_when_durable({partition.id, Offset{}});
 }
 
-void ReplicaManager::on_topic_altered(Topic& topic) {
+void ReplicaManager::on_topic_altered(Now now, Topic& topic, const std::vector<PartitionIndex>& dropped) {
+    for (const PartitionIndex index : dropped) drop_replica(now, *topic.partition(index));
     add_topic(topic);
     for (const auto& partition : topic.partitions) {
         if (partition->role == nullptr || !partition->role->leader) continue;
-        partition->role->leader->replicas.set_min_insync(topic.description.config.min_insync);
+        LeaderRole& leader = *partition->role->leader;
+        leader.replicas.set_min_insync(topic.description.config.min_insync);
+        if (partition->role->placement == 0) continue;
+        for (auto at = leader.cursors.begin(); at != leader.cursors.end();) {
+            const auto& [node, cursor] = *at++;
+            if (keeps(topic.description, partition->id.partition, cluster_.name_of(node))) continue;
+            leader.replicas.forget({node, cursor.log});
+            stream_.drop_follower(now, node, *partition);
+        }
     }
+}
+
+void ReplicaManager::drop_replica(Now now, Partition& partition) {
+    remove_partition(partition);
+    partition.role.reset();
+    partition.is_elsewhere = true;
+    appender_.drop_log(partition);
+    ++counters_.logs_dropped;
+    listeners_.high_watermark->on_high_watermark(now, partition);  // sends the waiting fetches to the leader
 }
 
 void ReplicaManager::remove_partition(Partition& partition) {
@@ -89,7 +119,10 @@ void ReplicaManager::remove_partition(Partition& partition) {
 
 void ReplicaManager::on_partition_register(Now now, const PartitionId& id, ByteView value) {
     Partition* partition = catalogue_.find(id);
-    if (partition == nullptr || partition->role == nullptr) return;
+    if (partition == nullptr) return;
+    if (Topic& topic = *catalogue_.find(id.topic); is_moving(topic.description, id.partition))
+        topic.is_moving_until_ms = now.monotonic_ms + mesh_limits::kSilenceMs;
+    if (partition->role == nullptr) return;
     auto chosen = decode_partition_register(value);
     if (!chosen) return;
     ReplicaRole& role = *partition->role;
@@ -214,7 +247,9 @@ bool ReplicaManager::on_log_state(Now now, const PeerEnvelope& envelope) {
 // --- The journal ---
 
 void ReplicaManager::on_replicated_append(Partition& partition) {
-    if (partition.role->leader && !partition.role->leader->cursors.empty()) stream_.queue(partition);
+    if (!partition.role->leader || partition.role->leader->cursors.empty()) return;
+    if (partition.role->is_moving) stream_.on_produced(partition);
+    stream_.queue(partition);
 }
 
 void ReplicaManager::on_log_durable(Now now, Partition& partition, const WrittenEnd& written) {
@@ -268,6 +303,7 @@ void ReplicaManager::review_all(Now now) {
             review(now, *topic, *partition, damage_label);
         }
     }
+    moves_.end_review(now);
     heartbeats_.tick(now);
     cluster_.set_own_label(kDamageLabel, std::move(damage_label));
 }
@@ -279,6 +315,7 @@ void ReplicaManager::review(Now now, const Topic& topic, Partition& partition, s
         leader_.review(now, partition);
         damage_.review(now, topic, partition, damage_label);
         transfer_.review(now, partition);
+        moves_.review(now, topic, partition);
         transfer_.restore_preferred(now, topic, partition);
     } else if (partition.role->follower) {
         follower_.review(now, partition);

@@ -14,6 +14,7 @@
 #include "node/core/replication/election.h"
 #include "node/core/replication/follower.h"
 #include "node/core/replication/leader.h"
+#include "node/core/replication/moves/move_driver.h"
 #include "node/core/replication/replica_heartbeats.h"
 #include "node/core/replication/unclean_recovery.h"
 #include "node/core/startup/startup_fencing.h"
@@ -32,7 +33,9 @@ class ReplicaManager final : public AppendListener, public AdmissionListener, pr
     // Sets Topic::is_local, and gives the replicated partitions that this node keeps their logs and roles. The caller
     // has ensured capacity for one entry of 8 bytes for each partition.
     void add_topic(Topic& topic);
-    void on_topic_altered(Topic& topic);
+    // Also drops the logs of `dropped`, which have moved away. The caller has ensured capacity for one such entry for
+    // each partition that this node gains, converts or drops.
+    void on_topic_altered(Now now, Topic& topic, const std::vector<PartitionIndex>& dropped);
     // Rejects the delayed responses of a partition whose topic is about to be deleted.
     void remove_partition(Partition& partition);
     // Applies an update of a partition's register.
@@ -97,6 +100,7 @@ class ReplicaManager final : public AppendListener, public AdmissionListener, pr
 
     // --- Health and metrics ---
     void add_election_problems(Now now, std::vector<HealthProblem>& all) const { comparer_.add_problems(now, all); }
+    const MoveDriver& moves() const { return moves_; }
     void add_disk_problems(std::vector<HealthProblem>& all) const { transfer_.add_disk_problems(all); }
     void add_damage_problems(std::vector<HealthProblem>& all) const { damage_.add_problems(all); }
     std::size_t waiting_elections() const { return proposer_.pacer().waiting(); }
@@ -104,7 +108,8 @@ class ReplicaManager final : public AppendListener, public AdmissionListener, pr
 
   private:
     void on_proposal_finished(Now now, Partition& partition, const RegisterValue& value) override;
-    void add_role(Partition& partition);
+    void add_role(Partition& partition, bool has_moved);
+    void drop_replica(Now now, Partition& partition);
     void on_follow(Now now, NodeId from, const Follow& follow);
     void review_role(Now now, Partition& partition);
     void review_all(Now now);
@@ -115,6 +120,7 @@ class ReplicaManager final : public AppendListener, public AdmissionListener, pr
     const Lifecycle& lifecycle_;
     Catalogue& catalogue_;
     Cluster& cluster_;
+    WriteQueue& writes_;
     LogAppender& appender_;
     DiskHistory& disks_;
     UncleanRecovery& recovery_;
@@ -127,6 +133,7 @@ class ReplicaManager final : public AppendListener, public AdmissionListener, pr
     // Each part uses only those before it.
     RoleTimer timer_;
     CatchUp catch_up_;
+    MoveThrottle throttle_;
     ReplicaOutbox outbox_;
     PartitionProposer proposer_;
     LeadershipTransfer transfer_;
@@ -141,6 +148,7 @@ class ReplicaManager final : public AppendListener, public AdmissionListener, pr
     LogComparer comparer_;
     RoleSwitch roles_;
     Election election_;
+    MoveDriver moves_;
 };
 
 }  // namespace sedge::node

@@ -35,7 +35,8 @@ void ReplicaOutbox::add_chunk(NodeId follower, Chunk chunk, std::vector<SharedBy
     // A message arrives only as a whole, and a large one takes long on a slow link.
     if (bytes > 0 && queued_[follower].chunk_bytes + bytes > mesh_limits::kPeerMessageBytes) flush();
     Queued& queued = queued_[follower];
-    queued.chunk_bytes += bytes + (chunk.lineage ? chunk.lineage->steps().size() * kEncodedStepBytes : 0);
+    queued.chunk_bytes +=
+        bytes + chunk.producers.size() + (chunk.lineage ? chunk.lineage->steps().size() * kEncodedStepBytes : 0);
     std::ranges::move(frames, std::back_inserter(queued.frames));
     queued.chunks.push_back(std::move(chunk));
     if (queued.chunk_bytes >= mesh_limits::kPeerMessageBytes ||

@@ -9,6 +9,7 @@
 #include "node/core/log/lost_batches.h"
 #include "node/core/log/recent_cache.h"
 #include "node/core/replication/lane_choice.h"
+#include "node/core/replication/moves/move_rules.h"
 #include "node/core/replication/own_replica.h"
 
 namespace sedge::node {
@@ -53,13 +54,16 @@ void rewind_cursor(FollowerCursor& cursor) {
 
 }  // namespace
 
-ReplicaStream::ReplicaStream(Catalogue& catalogue, const Cluster& cluster, DiskReads& reads, CatchUp& catch_up,
+ReplicaStream::ReplicaStream(const BrokerOptions& options, Catalogue& catalogue, const Cluster& cluster,
+                             DiskReads& reads, CatchUp& catch_up, MoveThrottle& throttle,
                              ReplicaOutbox& outbox, StreamPublisher& publisher, DamageTracker& damage,
                              const ReplicaListeners& listeners, ReplicaCounters& counters)
-    : catalogue_(catalogue),
+    : options_(options),
+      catalogue_(catalogue),
       cluster_(cluster),
       disk_(reads),
       catch_up_(catch_up),
+      throttle_(throttle),
       outbox_(outbox),
       publisher_(publisher),
       damage_(damage),
@@ -108,7 +112,7 @@ void ReplicaStream::send_new_records(Now now, Partition& partition) {
         if (!cluster_.can_store(node) && !is_in_isr(partition, node, cursor)) continue;
         // If retention has passed the cursor, the follower begins a new log.
         cursor.next = std::max(cursor.next, partition.start);
-        ready_.push_back({node, &cursor});
+        if (const auto recipient = recipient_for(partition, node, cursor)) ready_.push_back(*recipient);
     }
     const auto position = [](const Recipient& each) { return std::pair(each.cursor->next, each.node); };
     for (;;) {
@@ -118,7 +122,8 @@ void ReplicaStream::send_new_records(Now now, Partition& partition) {
         const Offset from = ready_.front().cursor->next;
         const auto ahead = std::ranges::find_if(ready_, [&](const auto& each) { return each.cursor->next > from; });
         const std::span<const Recipient> behind(ready_.begin(), ahead);
-        if (send_from_memory(behind, partition, ahead == ready_.end() ? partition.end : ahead->cursor->next)) continue;
+        const Offset until = ahead == ready_.end() ? partition.end : ahead->cursor->next;
+        if (send_from_memory(now, behind, partition, until)) continue;
         for (const Recipient& each : behind) request_read(now, partition, each);
         ready_.erase(ready_.begin(), ahead);
     }
@@ -128,6 +133,7 @@ void ReplicaStream::send_new_records(Now now, Partition& partition) {
 bool ReplicaStream::prepare(Now now, const Partition& partition, const Recipient& recipient) {
     FollowerCursor& cursor = *recipient.cursor;
     if (cursor.reading || cursor.next >= partition.end || !has_window(recipient.node, partition, cursor)) return false;
+    if (allowance(now, partition, recipient) == 0) return false;
     const bool is_live = is_in_isr(partition, recipient.node, cursor) && publisher_.is_open(recipient.node);
     const auto lane = lane_for_records(cursor, is_live, now.monotonic_ms);
     if (lane) cursor.lane = *lane;
@@ -135,16 +141,19 @@ bool ReplicaStream::prepare(Now now, const Partition& partition, const Recipient
 }
 
 // Sends one chunk to followers at the same offset. False if its records are no longer in memory.
-bool ReplicaStream::send_from_memory(std::span<const Recipient> recipients, Partition& partition, Offset until) {
+bool ReplicaStream::send_from_memory(Now now, std::span<const Recipient> recipients, Partition& partition,
+                                     Offset until) {
     const Offset from = recipients.front().cursor->next;
     if (const auto lost_to = partition.lost_until(from)) {
         send_shared(recipients, partition, *lost_to, lost_batches(partition, from, *lost_to));
         return true;
     }
+    std::size_t max_bytes = mesh_limits::kChunkBytes;
+    for (const Recipient& each : recipients) max_bytes = std::min(max_bytes, allowance(now, partition, each));
     Offset end;
-    auto frames =
-        RecentCache::read(partition, from, std::min(until, partition.next_lost(from)), mesh_limits::kChunkBytes, &end);
+    auto frames = RecentCache::read(partition, from, std::min(until, partition.next_lost(from)), max_bytes, &end);
     if (frames.empty()) return false;
+    for (const Recipient& each : recipients) charge(now, partition, each, frames);
     send_shared(recipients, partition, end, std::move(frames));
     return true;
 }
@@ -158,8 +167,11 @@ void ReplicaStream::request_read(Now now, const Partition& partition, const Reci
 }
 
 void ReplicaStream::send_history(NodeId node, Partition& partition, FollowerCursor& cursor,
-                                 std::vector<SharedBytes> lost) {
-    send_chunk(node, partition, cursor, cursor.next, std::move(lost), true);
+                                 std::vector<SharedBytes> lost, Buffer producers) {
+    cursor.lane = current_lane(cursor);
+    assert(cursor.lane == Lane::peer);
+    const Recipient recipient{node, &cursor};
+    send_shared({&recipient, 1}, partition, cursor.next, std::move(lost), true, std::move(producers));
 }
 
 void ReplicaStream::send_heartbeats(Partition& partition) {
@@ -172,24 +184,24 @@ void ReplicaStream::send_heartbeat(NodeId node, Partition& partition, FollowerCu
 
 // For a chunk that cannot wait for a change of lanes.
 void ReplicaStream::send_chunk(NodeId node, Partition& partition, FollowerCursor& cursor, Offset end,
-                               std::vector<SharedBytes> frames, bool with_history) {
+                               std::vector<SharedBytes> frames) {
     cursor.lane = current_lane(cursor);
-    assert(!with_history || cursor.lane == Lane::peer);
     const Recipient recipient{node, &cursor};
-    send_shared({&recipient, 1}, partition, end, std::move(frames), with_history);
+    send_shared({&recipient, 1}, partition, end, std::move(frames));
 }
 
 // The chunk begins where all the cursors stand, takes each cursor's lane, and moves the cursors to `end`.
 void ReplicaStream::send_shared(std::span<const Recipient> recipients, Partition& partition, Offset end,
-                                std::vector<SharedBytes> frames, bool with_history) {
+                                std::vector<SharedBytes> frames, bool with_history, Buffer producers) {
     const Offset base = recipients.front().cursor->next;
     assert(partition.role->leader && base <= end);
     frames = join_frames(std::move(frames), ReplicaOutbox::kMaxChunkFrames);
     std::size_t bytes = 0;
     for (const SharedBytes& frame : frames) bytes += frame.size();
-    const Chunk chunk = chunk_header(partition, base, frames.size(), with_history);
+    Chunk chunk = chunk_header(partition, base, frames.size(), with_history);
+    chunk.producers = std::move(producers);
     subscribers_.clear();
-    for (const auto& [node, cursor] : recipients) {
+    for (const auto& [node, cursor, rate] : recipients) {
         assert(cursor->next == base);
         if (bytes > 0) {
             windows_[node].bytes += bytes;
@@ -207,6 +219,48 @@ void ReplicaStream::send_shared(std::span<const Recipient> recipients, Partition
     publisher_.publish(subscribers_, chunk, frames, partition.role->leader->stream_order);
     counters_.replicated_bytes += bytes * recipients.size();
     counters_.streamed_bytes += bytes * subscribers_.size();
+}
+
+// --- Moves ---
+
+// nullopt if the follower is to get no records, because the partition moves away from it.
+std::optional<ReplicaStream::Recipient> ReplicaStream::recipient_for(const Partition& partition, NodeId node,
+                                                                     FollowerCursor& cursor) const {
+    const LeaderReplicas& replicas = partition.role->leader->replicas;
+    if (!partition.role->is_moving) return Recipient{node, &cursor};
+    bool is_awaited = false;
+    replicas.for_each_in_sync([&](const Replica& each) { is_awaited = is_awaited || each == Replica{node, cursor.log}; });
+    if (is_awaited) return Recipient{node, &cursor};
+    const TopicDescription& topic = catalogue_.find(partition.id.topic)->description;
+    switch (standing_of(topic, partition.id.partition, replicas.chosen().placement, cluster_.name_of(node))) {
+        case Standing::replica: return Recipient{node, &cursor};
+        case Standing::outsider: return std::nullopt;
+        case Standing::newcomer: break;
+    }
+    const std::uint64_t rate = move_of(topic, partition.id.partition)->rate;
+    return Recipient{node, &cursor, rate != 0 ? rate : options_.move_bytes_per_second};
+}
+
+std::size_t ReplicaStream::allowance(Now now, const Partition& partition, const Recipient& recipient) {
+    if (!recipient.rate) return mesh_limits::kChunkBytes;
+    const std::size_t bytes = throttle_.allowance(now.monotonic_ms, {recipient.node, partition.id}, *recipient.rate,
+                                                  partition.retention.bytes());
+    recipient.cursor->is_throttled = bytes == 0;
+    return bytes;
+}
+
+void ReplicaStream::charge(Now now, const Partition& partition, const Recipient& recipient,
+                           const std::vector<SharedBytes>& frames) {
+    if (!recipient.rate) return;
+    std::uint64_t bytes = 0;
+    for (const SharedBytes& frame : frames) bytes += frame.size();
+    throttle_.on_sent(now.monotonic_ms, {recipient.node, partition.id}, *recipient.rate, bytes);
+    counters_.moved_bytes += bytes;
+}
+
+void ReplicaStream::on_produced(const Partition& partition) {
+    for (const auto& [node, cursor] : partition.role->leader->cursors)
+        throttle_.on_produced({node, partition.id}, partition.log->undo.back().size_bytes);
 }
 
 // --- Flow control ---
@@ -263,6 +317,9 @@ bool ReplicaStream::begin_read(Now now, const CatchUp::Follower& follower) {
     // Beyond the durable end the journal finds nothing, or records that were truncated earlier.
     const Offset end = std::min(partition->role->leader->replicas.own_end(), partition->next_lost(cursor->next));
     if (cursor->reading || cursor->next >= end || partition->lost_until(cursor->next)) return false;
+    const auto recipient = recipient_for(*partition, follower.node, *cursor);
+    const std::size_t allowed_bytes = recipient ? allowance(now, *partition, *recipient) : 0;
+    if (allowed_bytes == 0) return false;
     // The follower gains if, since the last read, it got at least twice as many records as the log did.
     const bool gains =
         2 * (partition->end - cursor->end_then) <= cursor->next - std::min(cursor->next, cursor->read_from);
@@ -270,7 +327,7 @@ bool ReplicaStream::begin_read(Now now, const CatchUp::Follower& follower) {
     cursor->read_from = cursor->next;
     cursor->end_then = partition->end;
     cursor->reading = true;
-    const std::size_t max_bytes = catch_up_.piece_bytes(now.monotonic_ms, follower);
+    const std::size_t max_bytes = std::min(catch_up_.piece_bytes(now.monotonic_ms, follower), allowed_bytes);
     const std::uint64_t id = disk_.start(ReadRecords{0, partition->id, cursor->next, end, max_bytes}, *this);
     reads_.emplace(id, Read{follower, partition->role->epoch, cursor->next});
     ++counters_.replica_reads;
@@ -305,6 +362,8 @@ bool ReplicaStream::send_read(Now now, const Read& read, ReadResult& result) {
     }
     if (result.outcome != ReadResult::Outcome::found || result.batches.empty()) return false;
     const Offset end = end_of_batches(cursor->next, result.batches);
+    if (const auto recipient = recipient_for(*partition, read.follower.node, *cursor))
+        charge(now, *partition, *recipient, result.batches);
     send_chunk(read.follower.node, *partition, *cursor, end, std::move(result.batches));
     queue(*partition);
     return true;
@@ -312,7 +371,8 @@ bool ReplicaStream::send_read(Now now, const Read& read, ReadResult& result) {
 
 // --- The periodic review ---
 
-void ReplicaStream::begin_review() {
+void ReplicaStream::begin_review(Now now) {
+    throttle_.begin_review(now.monotonic_ms);
     for (auto& [node, window] : windows_) window.bytes = 0;
 }
 
@@ -333,6 +393,7 @@ void ReplicaStream::review(Now now, Partition& partition) {
             cursor.heard_ms = now.monotonic_ms;
         }
         windows_[node].bytes += cursor.in_flight_bytes;
+        if (partition.role->is_moving && !is_in_isr(partition, node, cursor)) throttle_.renew({node, partition.id});
         if (cursor.next < partition.end && !cursor.reading) queue(partition);
         if (cursor.told_watermark < partition.high_watermark) send_heartbeat(node, partition, cursor);
     }

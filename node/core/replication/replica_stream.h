@@ -11,6 +11,7 @@
 #include "node/core/journal/disk_reads.h"
 #include "node/core/replication/catch_up.h"
 #include "node/core/replication/damage_tracker.h"
+#include "node/core/replication/moves/move_throttle.h"
 #include "node/core/replication/replica_outbox.h"
 #include "node/core/replication/stream_publisher.h"
 
@@ -18,7 +19,8 @@ namespace sedge::node {
 
 class ReplicaStream final : private ReadOwner {
   public:
-    ReplicaStream(Catalogue& catalogue, const Cluster& cluster, DiskReads& reads, CatchUp& catch_up,
+    ReplicaStream(const BrokerOptions& options, Catalogue& catalogue, const Cluster& cluster, DiskReads& reads,
+                  CatchUp& catch_up, MoveThrottle& throttle,
                   ReplicaOutbox& outbox, StreamPublisher& publisher, DamageTracker& damage,
                   const ReplicaListeners& listeners, ReplicaCounters& counters);
 
@@ -29,7 +31,10 @@ class ReplicaStream final : private ReadOwner {
 
     // --- For a partition that this node leads ---
     // Responds to a Follow with the leader epoch history. `lost`: batches of lost records below the cursor.
-    void send_history(NodeId node, Partition& partition, FollowerCursor& cursor, std::vector<SharedBytes> lost);
+    void send_history(NodeId node, Partition& partition, FollowerCursor& cursor, std::vector<SharedBytes> lost,
+                      Buffer producers);
+    // Lets the copies of a move keep pace with the batch that was just appended.
+    void on_produced(const Partition& partition);
     // Sends every follower a chunk without records, which carries the high watermark and the current round.
     void send_heartbeats(Partition& partition);
     void send_heartbeat(NodeId node, Partition& partition, FollowerCursor& cursor);
@@ -38,7 +43,7 @@ class ReplicaStream final : private ReadOwner {
     void drop_follower(Now now, NodeId node, Partition& partition);
 
     // --- The periodic review: begin_review() once, then review() for each partition that this node leads ---
-    void begin_review();
+    void begin_review(Now now);
     // Forgets dead followers, resends what seems lost, and reports a new high watermark.
     void review(Now now, Partition& partition);
 
@@ -57,12 +62,16 @@ class ReplicaStream final : private ReadOwner {
     struct Recipient {
         NodeId node;
         FollowerCursor* cursor = nullptr;
+        std::optional<std::uint64_t> rate = std::nullopt;  // of a move's copy
     };
 
     void resend_from_stream(NodeId node);
     void send_new_records(Now now, Partition& partition);
     bool prepare(Now now, const Partition& partition, const Recipient& recipient);
-    bool send_from_memory(std::span<const Recipient> recipients, Partition& partition, Offset until);
+    std::optional<Recipient> recipient_for(const Partition& partition, NodeId node, FollowerCursor& cursor) const;
+    std::size_t allowance(Now now, const Partition& partition, const Recipient& recipient);
+    void charge(Now now, const Partition& partition, const Recipient& recipient, const std::vector<SharedBytes>& frames);
+    bool send_from_memory(Now now, std::span<const Recipient> recipients, Partition& partition, Offset until);
     void request_read(Now now, const Partition& partition, const Recipient& recipient);
     bool has_window(NodeId node, const Partition& partition, FollowerCursor& cursor);
     void release_window(NodeId node, std::size_t bytes);
@@ -70,14 +79,16 @@ class ReplicaStream final : private ReadOwner {
     void on_read(Now now, std::uint64_t read_id, ReadResult& result) override;
     bool send_read(Now now, const Read& read, ReadResult& result);
     void send_chunk(NodeId node, Partition& partition, FollowerCursor& cursor, Offset end,
-                    std::vector<SharedBytes> frames, bool with_history = false);
+                    std::vector<SharedBytes> frames);
     void send_shared(std::span<const Recipient> recipients, Partition& partition, Offset end,
-                     std::vector<SharedBytes> frames, bool with_history = false);
+                     std::vector<SharedBytes> frames, bool with_history = false, Buffer producers = {});
 
+    const BrokerOptions& options_;
     Catalogue& catalogue_;
     const Cluster& cluster_;
     DiskReads& disk_;
     CatchUp& catch_up_;
+    MoveThrottle& throttle_;
     ReplicaOutbox& outbox_;
     StreamPublisher& publisher_;
     DamageTracker& damage_;

@@ -9,6 +9,7 @@
 #include "node/core/base/mesh_limits.h"
 #include "node/core/log/placement.h"
 #include "node/core/log/topic_register.h"
+#include "node/core/replication/moves/move_rules.h"
 #include "node/core/replication/own_replica.h"
 #include "node/core/replication/partition_proposer.h"
 
@@ -36,7 +37,8 @@ Status UncleanRecovery::check(Now now, const Topic* topic, const RecoverTopicReq
     if (!request.accept_loss) {
         return {ErrorCode::bad_request, "this gives up acknowledged records: 'accept_loss' must be true"};
     }
-    if (topic->description.replicas < 2) {
+    const auto is_elected = [topic](const auto& each) { return has_register(topic->description, each->id.partition); };
+    if (std::ranges::none_of(topic->partitions, is_elected)) {
         return {ErrorCode::invalid_config, "the topic has one replica: there is nothing to recover from"};
     }
     if (!cluster_.has_majority(now)) {
@@ -117,12 +119,20 @@ void UncleanRecovery::request_logs(Now now, const PartitionId& id, const Registe
     recovery.lost = partition_register_in(value);
     // A partition that has never been led has lost nothing.
     if (topic == nullptr || !recovery.lost) return finish(id, {});
+    if (!has_register(topic->description, id.partition))
+        return finish(id, {ErrorCode::busy, "the partition has just begun to move; try again"});
+    if (placement_version(topic->description, id.partition) < recovery.lost->placement)
+        return finish(id, {ErrorCode::busy, "the partition has just moved; try again"});
     recovery.decide_ms =
         now.monotonic_ms + cluster_.links().slowest_timeout_ms(mesh_limits::kAskForLogsMs, RoundTrips::stall);
     Buffer question;
     encode_log_question(id, question);
     for (const Member& each : cluster_.members()) {
-        if (!each.is_living() || !keeps(topic->description, id.partition, each.facts.name)) continue;
+        // After a switch the other holders may delete their logs at any time.
+        const Standing standing = standing_of(topic->description, id.partition, recovery.lost->placement, each.facts.name);
+        const bool is_in_isr = std::ranges::count(recovery.lost->isr, each.id, &Replica::node) > 0 &&
+                               keeps(topic->description, id.partition, each.facts.name);
+        if (!each.is_living() || (standing == Standing::outsider && !is_in_isr)) continue;
         if (each.id == options_.node_id) {
             recovery.logs[each.id] = state_of(*topic->partitions[id.partition.value]);
         } else {

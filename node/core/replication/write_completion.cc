@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <cassert>
 
+#include "node/core/log/replica_log.h"
+
 namespace sedge::node {
 
 WriteCompletion::WriteCompletion(Catalogue& catalogue, AcceptorStore& acceptor, DiskHistory& disks,
@@ -12,6 +14,12 @@ WriteCompletion::WriteCompletion(Catalogue& catalogue, AcceptorStore& acceptor, 
 void WriteCompletion::on_log_durable(Now now, const WrittenEnd& written) {
     Partition* partition = catalogue_.find(written.partition);
     if (partition == nullptr) return;
+    if (written.life != partition->life) {
+        // The records that a log had when it was adopted are committed once they are durable.
+        const Offset adopted_end = partition->log == nullptr ? Offset{} : partition->log->stored_watermark;
+        partition->high_watermark = std::max(partition->high_watermark, std::min(written.end, adopted_end));
+        return;
+    }
     if (partition->role != nullptr) return replicas_.on_log_durable(now, *partition, written);
     assert(written.end <= partition->end);
     partition->high_watermark = std::max(partition->high_watermark, written.end);

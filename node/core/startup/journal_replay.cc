@@ -6,6 +6,7 @@
 
 #include "node/core/base/log_entries.h"
 #include "node/core/log/checkpoint.h"
+#include "node/core/log/placement.h"
 #include "node/core/log/replica_log.h"
 #include "node/core/log/topic_register.h"
 
@@ -50,7 +51,9 @@ Status JournalReplay::restore_entry(const JournalEntry& entry, ByteView payload)
         case EntryType::topic_altered: return restore_topic_altered(entry, payload);
         case EntryType::topic_deleted: return restore_topic_deleted(entry);
         case EntryType::log_start: return restore_log_start(entry);
+        case EntryType::log_adopted: return restore_log_adopted(entry, payload);
         case EntryType::log_made:
+        case EntryType::producers_copied:
         case EntryType::truncated:
         case EntryType::epoch_seen:
         case EntryType::watermark:
@@ -130,6 +133,15 @@ Status JournalReplay::restore_log_start(const JournalEntry& entry) {
     return {};
 }
 
+Status JournalReplay::restore_log_adopted(const JournalEntry& entry, ByteView payload) {
+    Partition* partition = catalogue_.find(entry.partition);
+    if (partition == nullptr || partition->log != nullptr) return skip_gap();
+    const auto id = decode_number(payload);
+    if (!id) return invalid_journal("the id of a log");
+    partition->adopt_log(LogId{*id});
+    return {};
+}
+
 // The entries that only a replicated log has.
 Status JournalReplay::restore_replica_entry(const JournalEntry& entry, ByteView payload) {
     Partition* partition = catalogue_.find(entry.partition);
@@ -138,6 +150,8 @@ Status JournalReplay::restore_replica_entry(const JournalEntry& entry, ByteView 
     if (entry.type == EntryType::log_made) {
         if (!number) return invalid_journal("the id of a log");
         appender_.replay_log_made(*partition, LogId{*number}, entry.base_offset);
+    } else if (entry.type == EntryType::producers_copied) {
+        if (!appender_.replay_producers(*partition, payload)) return invalid_journal("the producers of a log");
     } else if (entry.type == EntryType::truncated) {
         if (!appender_.replay_truncation(*partition, entry.base_offset)) {
             return invalid_journal("committed records are cut off");
@@ -169,6 +183,8 @@ void JournalReplay::restore_lost(const PartitionId& id, Offset end) {
     if (catalogue_.find(id.topic) == nullptr) restore_lost_topic(id.topic);
     Partition* partition = catalogue_.find(id);
     if (partition == nullptr || end <= partition->end) return;
+    const TopicDescription& topic = catalogue_.find(id.topic)->description;
+    if (placement_version(topic, id.partition) > 0 && !keeps(topic, id.partition, options_.node_name)) return;
     ++gaps_;
     partition->end = partition->high_watermark = end;
     // Committed records may be missing, so the log no longer counts as in sync (docs/replication.md).
@@ -180,7 +196,7 @@ void JournalReplay::restore_lost(const PartitionId& id, Offset end) {
 void JournalReplay::restore_lost_topic(TopicId id) {
     for (const auto& [key, record] : cluster_.registers().memory()) {
         const auto value = is_topic_key(key) ? decode_topic_register(record.value) : std::nullopt;
-        if (!value || value->deleted || value->topic.id != id || value->topic.replicas > 1) continue;
+        if (!value || value->deleted || value->topic.id != id || ring_replicas_of(value->topic) > 1) continue;
         if (catalogue_.find(value->topic.name) != nullptr) continue;
         catalogue_.add(value->topic);
         return;

@@ -1,6 +1,10 @@
 #include "node/core/topics/topic_applier.h"
 
 #include <cassert>
+#include <utility>
+
+#include "node/core/base/mesh_limits.h"
+#include "node/core/log/placement.h"
 
 namespace sedge::node {
 namespace {
@@ -36,7 +40,12 @@ void TopicApplier::start(Now now) {
 bool TopicApplier::on_topic_register(Now now, const RegisterKey& key, const RegisterValue& value) {
     const auto agreed = decode_topic_register(value);
     if (!agreed) return true;
-    const Topic* known = catalogue_.find(agreed->topic.name);
+    Topic* known = catalogue_.find(agreed->topic.name);
+    if (known != nullptr && !ends_topic(*agreed, *known) && needs_confirmation(*known, agreed->topic)) {
+        if (std::exchange(known->confirmation, Topic::Confirmation::requested) == Topic::Confirmation::none)
+            confirm_deletion(now, key);
+        return true;
+    }
     if (known != nullptr && ends_topic(*agreed, *known) && !known->is_agreed && !has_stored_register(key, *known)) {
         const bool has_capacity = writes_.ensure_capacity(now, SegmentBudget::entry_bytes(0), RoomFor::deletion).ok();
         if (!has_capacity || cluster_.registers().is_changing(key)) return false;
@@ -56,13 +65,47 @@ bool TopicApplier::has_stored_register(const RegisterKey& key, const Topic& topi
     return value && value->topic.id == topic.description.id;
 }
 
-// The update may be stale, and deleting a topic deletes its records. So a majority of the voters must confirm it.
+std::vector<PartitionIndex> TopicApplier::dropped_here(const Topic& topic, const TopicDescription& next) const {
+    std::vector<PartitionIndex> dropped;
+    if (next.placement == topic.description.placement) return dropped;
+    for (PartitionIndex index; index.value < topic.description.partitions; ++index.value) {
+        if (keeps(topic.description, index, options_.node_name) && !keeps(next, index, options_.node_name))
+            dropped.push_back(index);
+    }
+    return dropped;
+}
+
+// An earlier incarnation may have known a newer placement, in which this node keeps the partition again. One read is
+// enough, because what an incarnation knows of a register only moves forward.
+bool TopicApplier::needs_confirmation(const Topic& topic, const TopicDescription& next) const {
+    if (topic.confirmation == Topic::Confirmation::done) return false;
+    return next.placement.version < topic.description.placement.version || !dropped_here(topic, next).empty();
+}
+
+// One entry for each log that this node begins, converts or drops.
+std::uint64_t TopicApplier::log_entry_bytes(const TopicDescription* before, const TopicDescription& next) const {
+    std::uint64_t bytes = 0;
+    for (PartitionIndex index; index.value < next.partitions; ++index.value) {
+        const auto state_in = [&](const TopicDescription* topic) {
+            const bool is_kept =
+                topic != nullptr && index.value < topic->partitions && keeps(*topic, index, options_.node_name);
+            return std::pair(is_kept, is_kept && has_register(*topic, index));
+        };
+        const auto was = state_in(before), will_be = state_in(&next);
+        if (was != will_be && (was.first || will_be.second)) bytes += kNumberEntryBytes;
+    }
+    return bytes;
+}
+
+// The update may be stale, and deleting a topic or a replica deletes its records. So a majority of the voters must
+// confirm it.
 void TopicApplier::confirm_deletion(Now now, const RegisterKey& key) {
     cluster_.read_register(now, key, [this, key](Now later, const RegisterValue&) {
         const ChosenValue* known = cluster_.registers().known(key);
         const auto agreed =
             known == nullptr || known->value.empty() ? std::nullopt : decode_topic_register(known->value);
         if (!agreed) return;
+        if (Topic* topic = catalogue_.find(agreed->topic.id)) topic->confirmation = Topic::Confirmation::done;
         if (apply(later, *agreed))
             cluster_.registers().remember(key);
         else
@@ -80,8 +123,7 @@ bool TopicApplier::apply(Now now, const TopicRegister& value) {
 bool TopicApplier::create(Now now, const TopicDescription& description) {
     assert(catalogue_.find(description.name) == nullptr);
     SharedBytes payload = topic_entry_payload(description);
-    const std::uint64_t log_bytes =
-        description.replicas > 1 ? description.partitions * SegmentBudget::entry_bytes(sizeof(LogId)) : 0;
+    const std::uint64_t log_bytes = log_entry_bytes(nullptr, description);
     if (!writes_.ensure_capacity(now, SegmentBudget::entry_bytes(payload.size()) + log_bytes, RoomFor::upkeep).ok())
         return false;
     writes_.append({EntryType::topic_created, {description.id, {}}, {}, std::move(payload)});
@@ -100,14 +142,17 @@ bool TopicApplier::alter(Now now, Topic& topic, const TopicDescription& descript
     if (topic.description == description) return true;
     if (description.partitions < topic.description.partitions) return true;  // a stale update
     SharedBytes payload = topic_entry_payload(description);
-    const std::uint64_t log_bytes = (description.partitions - topic.description.partitions) * kNumberEntryBytes;
+    const std::uint64_t log_bytes = log_entry_bytes(&topic.description, description);
     if (!writes_.ensure_capacity(now, SegmentBudget::entry_bytes(payload.size()) + log_bytes, RoomFor::deletion).ok())
         return false;
     // Buffered records were accepted under the old configuration, so they precede the change in the journal.
     appender_.flush(now);
     writes_.append({EntryType::topic_altered, {description.id, {}}, {}, std::move(payload)});
+    const std::vector<PartitionIndex> dropped = dropped_here(topic, description);
+    for (TopicListener* listener : listeners_) listener->on_topic_altered(now, topic, description);
+    topic.is_moving_until_ms = now.monotonic_ms + mesh_limits::kSilenceMs;
     catalogue_.alter(topic, description);
-    replicas_.on_topic_altered(topic);
+    replicas_.on_topic_altered(now, topic, dropped);
     replicas_.review_soon(now);
     return true;
 }

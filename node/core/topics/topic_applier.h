@@ -17,9 +17,10 @@ namespace sedge::node {
 
 class TopicApplier {
   public:
-    TopicApplier(Catalogue& catalogue, WriteQueue& writes, Cluster& cluster, LogAppender& appender,
-                 StartupFencing& fencing, ReplicaManager& replicas)
-        : catalogue_(catalogue),
+    TopicApplier(const BrokerOptions& options, Catalogue& catalogue, WriteQueue& writes, Cluster& cluster,
+                 LogAppender& appender, StartupFencing& fencing, ReplicaManager& replicas)
+        : options_(options),
+          catalogue_(catalogue),
           writes_(writes),
           cluster_(cluster),
           appender_(appender),
@@ -36,6 +37,9 @@ class TopicApplier {
 
   private:
     bool has_stored_register(const RegisterKey& key, const Topic& topic) const;
+    std::vector<PartitionIndex> dropped_here(const Topic& topic, const TopicDescription& next) const;
+    bool needs_confirmation(const Topic& topic, const TopicDescription& next) const;
+    std::uint64_t log_entry_bytes(const TopicDescription* before, const TopicDescription& next) const;
     void confirm_deletion(Now now, const RegisterKey& key);
     // These four return false if the disk has no capacity.
     bool apply(Now now, const TopicRegister& value);
@@ -43,6 +47,7 @@ class TopicApplier {
     bool alter(Now now, Topic& topic, const TopicDescription& description);
     bool remove(Now now, Topic& topic);
 
+    const BrokerOptions& options_;
     Catalogue& catalogue_;
     WriteQueue& writes_;
     Cluster& cluster_;

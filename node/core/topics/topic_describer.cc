@@ -10,6 +10,7 @@ PartitionInfo TopicDescriber::placement(const Topic& topic, const Partition& par
     const PartitionIndex index = partition.id.partition;
     PartitionInfo info{index, std::nullopt, options_.epoch, replicas_of(topic.description, index), {}, {}, {}, {}, 0};
     if (info.replicas.empty()) info.replicas = {options_.node_name};
+    if (is_moving(topic.description, index)) info.moving_to = target_of(topic.description, index);
     if (!has_register(topic.description, index)) {
         const Member* host = cluster_.member(info.replicas.front());
         if (host != nullptr && host->is_living()) info.leader = info.replicas.front();

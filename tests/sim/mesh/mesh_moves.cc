@@ -1,0 +1,107 @@
+// Connects the mover and the checks of placement to the world.
+#include <algorithm>
+
+#include "node/core/base/log_entries.h"
+#include "node/core/groups/group_records.h"
+#include "node/core/log/replica_messages.h"
+#include "schema/record_batch.h"
+#include "tests/sim/mesh/mesh_mover.h"
+#include "tests/sim/mesh/mesh_world.h"
+#include "tests/sim/violation.h"
+
+namespace sedge::sim {
+namespace {
+
+// The mover draws its own random numbers, so the worlds without it stay as they are.
+constexpr std::uint64_t kMoverSeed = 0x6d6f7665;
+
+}  // namespace
+
+// A third of the mixed worlds has one.
+void MeshWorld::make_mover() {
+    if (!scenario_.has_moves && (&scenario_ != &mixed_scenario() || options_.seed % 3 != 0)) return;
+    std::vector<std::string> names;
+    for (const MeshTopic& topic : topics_) names.push_back(topic.name);
+    if (scenario_.has_group) names.emplace_back(kGroupsTopic);
+    const auto is_damaged = [this](const PartitionId& partition) {
+        return std::ranges::any_of(nodes_, [&](const auto& node) { return node->disk().is_damaged(partition); });
+    };
+    auto mover =
+        std::make_unique<MeshMover>(Random(options_.seed ^ kMoverSeed), client_world_, placement_, names, is_damaged);
+    mover_ = mover.get();
+    clients_.push_back(std::move(mover));
+    known_topics_.expect_moves();
+    client_world_.copies_producers = nodes_.front()->feature_level >= node::kFeatureLevel2;
+}
+
+bool MeshWorld::may_move(const PartitionId& partition) const {
+    return placement_.may_be_moving(partition) || (mover_ != nullptr && mover_->may_move(partition, clock_.now_us()));
+}
+
+// A disk from before a partition's first move would serve it alone again until it hears of the move (docs/moves.md).
+bool MeshWorld::may_lose_sole_partition(std::size_t index) const {
+    if (!known_topics_.expects_moves()) return false;
+    if (!nodes_[index]->running()) return true;
+    return std::ranges::any_of(nodes_[index]->broker().partitions(), [&](const auto& view) {
+        return view.is_kept && (view.log == 0 || nodes_[index]->disk().has_unsynced(node::EntryType::log_adopted));
+    });
+}
+
+void MeshWorld::check_move_entry(std::size_t index, const node::JournalEntry& entry) {
+    using node::EntryType;
+    if (entry.type == EntryType::log_adopted) mark("lone logs replicated");
+    if (entry.type == EntryType::producers_copied) {
+        check_feature_level("producers are copied");
+        mark("producers copied");
+    }
+    if (entry.type == EntryType::topic_altered || entry.type == EntryType::topic_created) {
+        const auto topic = node::decode_topic(entry.payload.view());
+        require(topic.has_value(), "the description of a topic does not parse");
+        if (topic->placement.version != 0) check_feature_level("a placement is stored");
+        placement_.on_description(*topic);
+    }
+    if (entry.type != EntryType::log_made || node::decode_number(entry.payload.view()) != 0u) return;
+    mark("replicas dropped");
+    note(node_at(index).name() + " drops " + short_name(entry.partition));
+    placement_.check_drop(node_at(index).name(), entry.partition, node_at(index).disk().log_id(entry.partition));
+}
+
+void MeshWorld::check_switches() {
+    const std::uint64_t switches =
+        placement_.check_switches([this](const PartitionId& partition, const node::Replica& replica) {
+            if (incomplete_logs_.contains(replica.log.value) || (lie_ && lie_->logs.contains(replica.log.value)))
+                return;
+            const std::uint64_t committed = committed_.end_of(partition);
+            if (committed == 0 || history_.has_expired(partition, committed - 1)) return;
+            for (const auto& node : nodes_) {
+                if (node->id() != replica.node.value || node->disk().log_id(partition) != replica.log.value) continue;
+                const MeshLog& log = node->disk().log(partition);
+                if (log.empty() || read_batch_header(log.rbegin()->second.view())->end_offset().value < committed)
+                    violated(short_name(partition) + " switches to " + node->name() + ", which has not caught up");
+            }
+        });
+    if (switches > 0) mark(calm_ ? "moves switched after the faults" : "moves switched", switches);
+}
+
+// A new replica seems to its leader to have all that is committed.
+std::optional<Buffer> MeshWorld::payload_with_move_bug(const node::PeerEnvelope& envelope) const {
+    if (options_.bug != MeshBug::switch_before_catch_up || envelope.kind != node::PeerKind::progress)
+        return std::nullopt;
+    auto reports = node::decode_progress(envelope.payload);
+    for (const auto& node : nodes_) {
+        if (!node->running()) continue;
+        for (const auto& view : node->broker().partitions()) {
+            for (node::Progress& each : *reports) {
+                const bool is_in_sync =
+                    std::ranges::count(view.isr, std::pair(envelope.from.value, each.log.value)) > 0;
+                if (view.leads && view.id == each.partition && !is_in_sync && placement_.may_be_moving(view.id))
+                    each.end = view.end;
+            }
+        }
+    }
+    Buffer payload;
+    node::encode_progress(*reports, payload);
+    return payload;
+}
+
+}  // namespace sedge::sim
