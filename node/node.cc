@@ -74,7 +74,10 @@ ReplyLedger::Limits reply_limits(const BrokerOptions& broker) {
 // What the journal must keep: everything else in it belongs to deleted topics or has expired.
 std::vector<ReleaseRecords> live_partitions(const Broker& broker) {
     std::vector<ReleaseRecords> live;
-    for (const auto& partition : broker.partitions()) live.push_back({partition.id, partition.start});
+    for (const auto& partition : broker.partitions()) {
+        const bool has_moved_away = partition.placement > 0 && !partition.is_kept && partition.end == Offset{};
+        live.push_back({partition.id, has_moved_away ? Offset{UINT64_MAX} : partition.start});
+    }
     return live;
 }
 

@@ -253,6 +253,8 @@ std::uint64_t Broker::access_version() const { return parts_->users.version(); }
 
 // --- For tests ---
 
+const Catalogue& Broker::catalogue() const { return parts_->catalogue; }
+
 std::vector<Broker::PartitionView> Broker::partitions() const {
     std::vector<PartitionView> out;
     partitions(out);
@@ -270,6 +272,7 @@ void Broker::partitions(std::vector<PartitionView>& out) const {
             view->end = partition->end;
             view->high_watermark = partition->high_watermark;
             view->is_kept = parts_->directory.keeps_here(*topic, partition->id.partition);
+            view->placement = placement_version(topic->description, partition->id.partition);
             const ReplicaRole* role = partition->role.get();
             view->leads = partition->is_leader();
             view->epoch = role == nullptr ? Epoch{} : role->epoch;

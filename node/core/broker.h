@@ -25,6 +25,8 @@
 
 namespace sedge::node {
 
+class Catalogue;
+
 class Broker {
   public:
     explicit Broker(BrokerOptions options);
@@ -121,12 +123,14 @@ class Broker {
         std::string topic;
         Offset start, end, high_watermark;
         bool is_kept = false;      // by this node
+        std::uint32_t placement = 0;  // its version; 0: the partition has never moved
         // Of a partition that has replicas:
         bool leads = false;        // it may append now
         Epoch epoch;
         std::uint64_t log = 0;     // the id of its log
         std::vector<std::pair<std::uint64_t, std::uint64_t>> isr;  // (node, log) as this node knows it
     };
+    const Catalogue& catalogue() const;
     std::vector<PartitionView> partitions() const;
     void partitions(std::vector<PartitionView>& out) const;  // the same, into the memory of an earlier answer
 

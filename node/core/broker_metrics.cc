@@ -94,6 +94,7 @@ void Broker::add_mesh_metrics(std::vector<Metric>& out) const {
         out.push_back({"sedge_replicated_lane_bytes_total", "Bytes of records sent to followers, by lane", true, {{"lane", lane}}, static_cast<double>(bytes)});
     }
     p.stream.publisher().add_metrics(out);
+    p.move_reporter.add_metrics(out);
     add_gauge(out, "sedge_register_changes", "Changes of registers under way", p.cluster.registers().changes());
     add_gauge(out, "sedge_elections_waiting", "Partitions that wait for their turn to change leader or ISR",
               p.replicas.waiting_elections());

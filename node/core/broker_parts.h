@@ -13,6 +13,7 @@
 #include "node/core/replication/write_completion.h"
 #include "node/core/startup/checkpointer.h"
 #include "node/core/startup/journal_replay.h"
+#include "node/core/topics/move_reporter.h"
 
 namespace sedge::node {
 
@@ -28,6 +29,7 @@ struct Broker::Parts {
         applier.add_listener(monitor);
         applier.add_listener(integrity);
         applier.add_listener(fetch);
+        applier.add_listener(move_reporter);
     }
     // The parts refer to each other.
     Parts(const Parts&) = delete;
@@ -86,10 +88,11 @@ struct Broker::Parts {
     LogIntegrity integrity{options, lifecycle, catalogue, peers, reads, cluster, directory, replicas, events};
 
     // --- Topics ---
-    TopicApplier applier{catalogue, writes, cluster, appender, fencing, replicas};
+    TopicApplier applier{options, catalogue, writes, cluster, appender, fencing, replicas};
     TopicDescriber describer{options, cluster, directory};
     TopicProposer proposer{responder, cluster, voters};
     TopicManager topics{options, catalogue, random, responder, writes, cluster, directory, describer, proposer, events};
+    MoveReporter move_reporter{catalogue, replicas.counters(), effects.remarks};
     RetentionEnforcer retention{options, catalogue, writes, clock, appender};
 
     // --- Requests ---
@@ -99,6 +102,7 @@ struct Broker::Parts {
     FetchService fetch{options, lifecycle, catalogue, responder, reads, replicas, integrity, authorizer};
     MetadataService metadata{options,   lifecycle, catalogue, responder, cluster,   fencing,
                              directory, describer, forwarder, router,    authorizer};
+    MoveService moves{catalogue, responder, cluster, proposer, replicas.moves(), forwarder, router, authorizer};
     WriteCompletion completion{catalogue, acceptor, disks, replicas, fetch};
 
     // --- Consumer groups ---
@@ -119,7 +123,7 @@ struct Broker::Parts {
 
     // --- Dispatch ---
     RegisterDispatcher register_updates{cluster, fencing, replicas, applier, user_applier};
-    RequestDispatcher requests{options, lifecycle, responder, recovery, topics,     router,       produce,
+    RequestDispatcher requests{options, lifecycle, responder, recovery, topics,     moves,        router,     produce,
                                fetch,   metadata,  groups,    health,   authorizer, user_service, diagnostics};
     PeerDispatcher peer_messages{options, lifecycle,    notes,     cluster, acceptor, gossiper,
                                  clock,   incarnations, fencing,   joins,   recovery, replicas,

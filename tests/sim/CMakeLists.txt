@@ -73,6 +73,11 @@ endforeach()
 add_test(NAME sim.old_disks COMMAND sedge-mesh-sim --scenario old_disks --seeds 40)
 set_tests_properties(sim.old_disks PROPERTIES TIMEOUT 600 LABELS "sim")
 
+# Partitions that move.
+add_test(NAME sim.moves COMMAND sedge-mesh-sim --scenario moves --seeds 30)
+add_test(NAME sim.moving_groups COMMAND sedge-mesh-sim --scenario moving_groups --seeds 10)
+set_tests_properties(sim.moves sim.moving_groups PROPERTIES TIMEOUT 600 LABELS "sim")
+
 # Users, keys and permissions.
 add_test(NAME sim.users COMMAND sedge-mesh-sim --scenario users --seeds 30)
 set_tests_properties(sim.users PROPERTIES TIMEOUT 600 LABELS "sim")

@@ -26,11 +26,13 @@ enum class EntryType : std::uint8_t {
     log_start = 5,      // base_offset: the partition's records below it are dead; payload: none
     checkpoint = 6,     // payload: the whole state at this point of the stream, see checkpoint.h; first in every segment
     // Of a partition that has replicas; payloads are in log_entries.h:
-    log_made = 7,       // base_offset: an empty log begins here, all records that came before are dead; payload: its log id
+    log_made = 7,       // base_offset: an empty log begins here, all records that came before are dead; payload: its log id, or 0 if it has moved away
     truncated = 8,      // base_offset: the partition's records from it on are cut off; what is appended later takes their place
     epoch_seen = 9,     // payload: an epoch; nothing is done in it before this is durable
     watermark = 10,     // base_offset: the high watermark, at least
     records_lost = 15,  // payload: the batch that stands for lost records (make_lost_batch); what is stored at its offsets is read no more
+    log_adopted = 19,   // payload: the id with which a log that had no replicas becomes a replicated one. Feature level 2
+    producers_copied = 20,  // payload: the idempotent producers from before an empty log's start, see checkpoint.h. Feature level 2
     // Of the node; the journal does not look into them:
     acceptor_made = 11,    // payload: the id of the memory that votes; what an earlier one promised is gone
     acceptor_record = 12,  // payload: one register's promise and value, see acceptor.h

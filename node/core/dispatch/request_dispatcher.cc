@@ -6,7 +6,8 @@
 namespace sedge::node {
 
 RequestDispatcher::RequestDispatcher(const BrokerOptions& options, const Lifecycle& lifecycle, Responder& responder,
-                                     UncleanRecovery& recovery, TopicManager& topics, RequestRouter& router,
+                                     UncleanRecovery& recovery, TopicManager& topics, MoveService& moves,
+                                     RequestRouter& router,
                                      ProduceService& produce, FetchService& fetch, MetadataService& metadata,
                                      GroupService& groups, HealthService& health, Authorizer& authorizer,
                                      UserService& users, DiagnosticsService& diagnostics)
@@ -15,6 +16,7 @@ RequestDispatcher::RequestDispatcher(const BrokerOptions& options, const Lifecyc
       responder_(responder),
       recovery_(recovery),
       topics_(topics),
+      moves_(moves),
       router_(router),
       produce_(produce),
       fetch_(fetch),
@@ -93,9 +95,8 @@ void RequestDispatcher::serve(Now now, const ConnectionId& from, const Request& 
                    [&](const RecoverTopicRequest& body) {
                        if (admit_admin(from, id)) recovery_.on_recover_topic(now, from, id, body);
                    },
-                   [&](const OneOf<MovePartitionRequest, CancelMovesRequest, ListMovesRequest> auto&) {
-                       if (admit_admin(from, id))
-                           responder_.reject(from, id, {ErrorCode::unknown_api, "this node does not serve it"});
+                   [&](const OneOf<MovePartitionRequest, CancelMovesRequest, ListMovesRequest> auto& body) {
+                       if (admit_admin(from, id)) moves_.on_request(now, from, id, body);
                    },
                    [&](const OneOf<RebalanceRequest, DrainNodeRequest, RemoveNodeRequest> auto&) {
                        if (admit_admin(from, id))

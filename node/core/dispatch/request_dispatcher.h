@@ -15,6 +15,7 @@
 #include "node/core/requests/metadata_service.h"
 #include "node/core/requests/produce_service.h"
 #include "node/core/requests/request_router.h"
+#include "node/core/topics/move_service.h"
 #include "node/core/topics/topic_manager.h"
 
 namespace sedge::node {
@@ -27,7 +28,8 @@ class RequestDispatcher {
     };
 
     RequestDispatcher(const BrokerOptions& options, const Lifecycle& lifecycle, Responder& responder,
-                      UncleanRecovery& recovery, TopicManager& topics, RequestRouter& router, ProduceService& produce,
+                      UncleanRecovery& recovery, TopicManager& topics, MoveService& moves,
+                      RequestRouter& router, ProduceService& produce,
                       FetchService& fetch, MetadataService& metadata, GroupService& groups, HealthService& health,
                       Authorizer& authorizer, UserService& users, DiagnosticsService& diagnostics);
 
@@ -47,6 +49,7 @@ class RequestDispatcher {
     Responder& responder_;
     UncleanRecovery& recovery_;
     TopicManager& topics_;
+    MoveService& moves_;
     RequestRouter& router_;
     ProduceService& produce_;
     FetchService& fetch_;

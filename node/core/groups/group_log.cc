@@ -44,8 +44,8 @@ GroupLog::GroupLog(const BrokerOptions& options, const Lifecycle& lifecycle, Cat
 Partition* GroupLog::check_leadership() {
     assert(has_coordinator());
     Partition* log = catalogue_.find(term_.log);
-    if (log != nullptr && term_.epoch == appender_.append_epoch(*log) && (!log->is_replicated() || log->is_leader()))
-        return log;
+    const bool leads = log != nullptr && (log->is_replicated() ? log->is_leader() : !log->is_elsewhere);
+    if (leads && term_.epoch == appender_.append_epoch(*log)) return log;
     discard_coordinator();
     return nullptr;
 }

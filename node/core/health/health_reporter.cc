@@ -42,6 +42,7 @@ std::vector<HealthProblem> HealthReporter::problems(Now now) const {
     members_.add_problems(now, all);
     replicas_.add_disk_problems(all);
     replicas_.add_damage_problems(all);
+    replicas_.moves().add_problems(now, all);
     partitions_.add_problems(now, all);
     groups_.add_problems(all);
     stream_.publisher().add_problems(now.monotonic_ms, all);

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "node/core/base/peer_codec_parts.h"
+#include "node/core/log/placement.h"
 #include "schema/msgpack.h"
 
 namespace sedge::node {
@@ -83,7 +84,7 @@ void LogEnds::on_message(std::uint64_t now_ms, NodeId from, const LogEndsMessage
         // Reports of an old and a new leader may cross, and committed offsets only grow.
         // A log without replicas has one leader, and begins again at 0 if that node's disk is replaced.
         LogEnd& known = received_.try_emplace(each.partition, each).first->second;
-        if (catalogue_.find(each.partition.topic)->description.replicas < 2) known = each;
+        if (!has_register(catalogue_.find(each.partition.topic)->description, each.partition.partition)) known = each;
         known.start = std::max(known.start, each.start);
         known.high_watermark = std::max(known.high_watermark, each.high_watermark);
     }

@@ -4,6 +4,7 @@
 #include <set>
 
 #include "node/core/base/health_text.h"
+#include "node/core/log/placement.h"
 #include "node/core/log/replica_log.h"
 #include "node/core/log/replica_role.h"
 
@@ -19,6 +20,11 @@ void add_lost_records(const std::string& subject, const Partition& partition, st
             {std::string(kRecordsLost), subject,
              "offsets " + std::to_string(lost.from.value) + " to " + std::to_string(lost.to.value - 1) +
                  " were lost with every replica that had them; this note goes when retention has passed them"});
+}
+
+// A move is no problem: its new replicas need not be in sync yet, nor its old ones any more.
+std::size_t expected_in_sync(const TopicDescription& topic, PartitionIndex partition) {
+    return std::min(source_of(topic, partition).size(), target_of(topic, partition).size());
 }
 
 double records_above(const Partition& partition, Offset offset) {
@@ -44,11 +50,17 @@ void PartitionHealth::add_problems(Now now, std::vector<HealthProblem>& all) con
             const bool is_forming =
                 now.monotonic_ms < topic->is_new_until_ms && info.epoch <= Epoch{1} && partition->end == Offset{};
             if (is_forming && has_majority && std::ranges::all_of(info.replicas, is_living)) continue;
+            // A move elects a leader or two, which takes a moment.
+            const bool is_changing_leader = !info.leader && !info.moving_to.empty() && has_majority &&
+                                            now.monotonic_ms < topic->is_moving_until_ms &&
+                                            std::ranges::all_of(info.replicas, is_living);
+            if (is_changing_leader) continue;
             const std::string subject = partition_name(*topic, info.partition);
             // A dead node stays in the ISR until a majority agrees to remove it.
             const auto in_sync = static_cast<std::size_t>(std::ranges::count_if(info.isr, is_living));
+            const std::size_t expected = expected_in_sync(topic->description, info.partition);
             const std::string count =
-                std::to_string(in_sync) + " of " + std::to_string(info.replicas.size()) + " replicas are in sync";
+                std::to_string(in_sync) + " of " + std::to_string(expected) + " replicas are in sync";
             if (!info.leader)
                 all.push_back({"partition_without_leader", subject,
                                has_majority ? directory_.advice_without_leader(*topic, *partition)
@@ -58,7 +70,7 @@ void PartitionHealth::add_problems(Now now, std::vector<HealthProblem>& all) con
                     {"too_few_in_sync", subject,
                      count + " and min_insync is " + std::to_string(min_insync) +
                          ": producers with acks=all are refused until the others are back and have caught up"});
-            else if (in_sync < info.replicas.size() && degraded.size() < kMaxPartitionProblems)
+            else if (in_sync < expected && degraded.size() < kMaxPartitionProblems)
                 degraded.push_back({"replicas_not_in_sync", subject, count + "; the others are down or catch up"});
             add_lost_records(subject, *partition, all);
         }
@@ -72,14 +84,17 @@ std::size_t PartitionHealth::under_replicated() const {
     if (!cluster_.has_started()) return 0;
     std::size_t count = 0;
     for (const auto& [name, topic] : catalogue_.topics()) {
-        if (topic->description.replicas < 2) continue;
+        if (topic->is_local) continue;
         for (const auto& partition : topic->partitions) {
+            const PartitionIndex index = partition->id.partition;
+            if (!has_register(topic->description, index)) continue;
             const bool is_damaged_here = partition->log != nullptr && !partition->log->damage.empty();
             const auto is_intact = [&](const Replica& each) {
                 return cluster_.is_alive(each.node) && !(is_damaged_here && each.node == options_.node_id);
             };
             const auto chosen = directory_.chosen_register(partition->id);
-            if (!chosen || std::cmp_less(std::ranges::count_if(chosen->isr, is_intact), topic->description.replicas))
+            if (!chosen || std::cmp_less(std::ranges::count_if(chosen->isr, is_intact),
+                                         expected_in_sync(topic->description, index)))
                 ++count;
         }
     }

@@ -94,7 +94,7 @@ void StorageHealth::verify_replicated_logs() {
 void StorageHealth::check_files() {
     std::erase_if(overflowed_, [this](const PartitionId& id) {
         const Partition* partition = catalogue_.find(id);
-        if (partition == nullptr) return true;
+        if (partition == nullptr || partition->log == nullptr) return true;
         if (!partition->log->damage.empty() || scrubber_.is_verifying(id)) return false;
         scrubber_.verify(*partition);
         return true;
@@ -113,6 +113,7 @@ void StorageHealth::check_files() {
 }
 
 bool StorageHealth::may_be_damaged(const Partition& partition) const {
+    if (partition.is_elsewhere) return false;
     if (scrubber_.is_verifying(partition.id)) return true;
     if (partition.log != nullptr) return partition.log->is_damaged || !partition.log->damage.empty();
     const auto found = damaged_to_.find(partition.id);

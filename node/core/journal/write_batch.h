@@ -17,6 +17,7 @@ struct WrittenEnd {
     PartitionId partition;
     Offset end;
     Epoch epoch;  // of the partition's role; 0 without replicas
+    std::uint16_t life = 0;  // Partition::life; an end of another life says nothing about the present log
 };
 
 // A change of the node's own state that takes effect only once its write is synced.

@@ -28,6 +28,8 @@ bool entry_needs_sync(EntryType type) {
         case EntryType::topic_created:
         case EntryType::topic_altered:
         case EntryType::log_made:
+        case EntryType::log_adopted:
+        case EntryType::producers_copied:
         case EntryType::truncated:
         case EntryType::epoch_seen:
         case EntryType::records_lost:

@@ -16,6 +16,10 @@ constexpr std::size_t kMaxDiskReadBytes = 1u << 20;
 
 Status disk_read_failed() { return {ErrorCode::storage_failed, "the disk did not answer; try again"}; }
 
+Status moved_away(const BrokerOptions& options) {
+    return {ErrorCode::not_leader, "the partition has moved away from " + node_name(options) + "; try again"};
+}
+
 std::string records_text(Offset from, Offset end) {
     return "the records from offset " + std::to_string(from.value) + " to " + std::to_string(end.value - 1);
 }
@@ -91,6 +95,10 @@ Partition* FetchService::check_range(const PendingFetch& fetch) {
     Partition* partition = catalogue_.find(fetch.partition);
     if (partition == nullptr) {
         reject(fetch, topic_deleted());
+        return nullptr;
+    }
+    if (partition->is_elsewhere) {
+        reject(fetch, moved_away(options_));
         return nullptr;
     }
     if (const auto next = partition->lost_until(fetch.offset); next && fetch.offset < partition->high_watermark) {
@@ -276,6 +284,7 @@ void FetchService::finish(Now now, const PendingFetch& fetch, ReadResult& result
 void FetchService::finish(Now /*now*/, const TimeLookup& lookup, const ReadResult& result) {
     const Partition* partition = catalogue_.find(lookup.partition);
     if (partition == nullptr) return reject(lookup, topic_deleted());
+    if (partition->is_elsewhere) return reject(lookup, moved_away(options_));
     if (result.outcome == ReadResult::Outcome::failed) return reject(lookup, disk_read_failed());
     const Offset found = result.outcome == ReadResult::Outcome::damaged ? result.next_offset : result.offset;
     // The record has expired during the read, and the next one that is late enough need not be at the new start.

@@ -7,6 +7,7 @@
 #include "node/core/base/errors.h"
 #include "node/core/base/feature_level.h"
 #include "node/core/base/mesh_limits.h"
+#include "node/core/log/placement.h"
 
 namespace sedge::node {
 namespace {
@@ -26,8 +27,11 @@ std::size_t metadata_bytes(const TopicDescription& topic) {
     constexpr std::size_t kFixedBytes = 100;
     std::size_t name_bytes = topic.nodes.empty() ? limits::kMaxNodeNameBytes : 0;
     for (const std::string& node : topic.nodes) name_bytes = std::max(name_bytes, node.size());
-    return kFixedBytes + topic.name.size() +
-           topic.partitions * (kFixedBytes + (2 * topic.replicas + 1) * (name_bytes + 2));
+    std::size_t bytes = kFixedBytes + topic.name.size() +
+                        topic.partitions * (kFixedBytes + (2 * ring_replicas_of(topic) + 1) * (name_bytes + 2));
+    for (const auto& [index, exception] : topic.placement.exceptions)
+        for (const std::string& node : exception.holders) bytes += 4 * (node.size() + 2);
+    return bytes;
 }
 
 }  // namespace

@@ -19,6 +19,8 @@ void apply_to_log(const JournalEntry& entry, TopicTable::Log& log) {
         if (batch->is_lost) log.lost.emplace_back(batch->base_offset, batch->end_offset());
     } else if (entry.type == EntryType::log_made) {
         log = {offset, offset, offset, true, {}};
+    } else if (entry.type == EntryType::log_adopted) {
+        log.is_replicated = true;
     } else if (entry.type == EntryType::log_start) {
         log.start = std::max(log.start, std::min(offset, log.end));
         std::erase_if(log.lost, [&](const auto& range) { return range.second <= log.start; });

@@ -28,6 +28,7 @@ void MeshWorld::on_written(const node::JournalEntry& entry) {
 
 void MeshWorld::on_stored(std::size_t index, const node::JournalEntry& entry) {
     ledger_.on_stored(index, entry);
+    check_switches();
     if (users_ && entry.type == EntryType::acceptor_record) users_->check_keys();
     if (index == nodes_.size()) return;  // a copy, which is to do nothing
     known_topics_.on_stored(nodes_[index]->name(), nodes_[index]->id(), entry);
@@ -180,7 +181,8 @@ bool MeshWorld::is_healthy(std::string& why) {
     // What a client asked for and did not wait for may still be done.
     for (const auto& node : nodes_)
         for (const auto& metric : node->broker().metrics())
-            if (metric.name == "sedge_register_changes" && metric.value > 0) return why = node->name() + " still changes registers", false;
+            if ((metric.name == "sedge_register_changes" || metric.name == "sedge_moving_partitions") && metric.value > 0)
+                return why = node->name() + " has " + metric.name, false;
     if (double_) return why = "two processes live as " + double_->name(), false;
     return has_its_voters(why) && streams_deliver(why) && (!users_ || knows_its_users(why));
 }
@@ -189,14 +191,20 @@ bool MeshWorld::is_healthy(const MeshTopic& topic, std::string& why) const {
     std::map<std::uint32_t, std::size_t> led;
     std::map<std::uint32_t, std::uint64_t> ends;
     why = "topic " + topic.name;
+    const auto agreed = placement_.description(topic.name);
+    if (!agreed) return why += " does not exist", false;
     for (const auto& node : nodes_) {
         const auto views = node->broker().partitions();
         if (std::none_of(views.begin(), views.end(), [&](const auto& view) { return view.topic == topic.name; }))
             return why += " is not known to " + node->name(), false;
         for (const auto& view : views) {
             if (view.topic != topic.name) continue;
-            if (view.leads) ++led[view.id.partition.value];
-            if (view.leads && view.isr.size() != topic.replicas) return why += " has replicas out of sync", false;
+            const PartitionIndex index = view.id.partition;
+            if (node::is_moving(*agreed, index)) return why += "/" + std::to_string(index.value) + " still moves", false;
+            if (view.placement != node::placement_version(*agreed, index)) return why += " has an old placement on " + node->name(), false;
+            if (view.leads) ++led[index.value];
+            if (view.leads && view.isr.size() != node::replicas_of(*agreed, index).size()) return why += " has replicas out of sync", false;
+            if (!view.is_kept && !node->disk().log(view.id).empty()) return why += " takes room on " + node->name() + ", which it has left", false;
             if (!view.is_kept) continue;
             if (node->disk().is_damaged(view.id)) return why += " stays damaged on " + node->name(), false;
             const auto [at, is_new] = ends.emplace(view.id.partition.value, view.end.value);
@@ -204,8 +212,8 @@ bool MeshWorld::is_healthy(const MeshTopic& topic, std::string& why) const {
             if (view.high_watermark != view.end) return why += " has uncommitted records", false;
         }
     }
-    for (std::uint32_t partition = 0; partition < topic.partitions && topic.replicas > 1; ++partition)
-        if (led[partition] != 1) return why += "/" + std::to_string(partition) + " has " + std::to_string(led[partition]) + " leaders", false;
+    for (std::uint32_t partition = 0; partition < topic.partitions; ++partition)
+        if (node::has_register(*agreed, PartitionIndex{partition}) && led[partition] != 1) return why += "/" + std::to_string(partition) + " has " + std::to_string(led[partition]) + " leaders", false;
     return true;
 }
 
@@ -246,7 +254,8 @@ void MeshWorld::check_end() {
             for (const auto& node : nodes_)
                 for (const auto& view : node->broker().partitions())
                     if (view.id == place && view.is_kept) logs.push_back(&node->disk().log(place)), start = std::max(start, view.start.value);
-            require(logs.size() == topic.replicas, "a partition is not kept by as many nodes as it has replicas");
+            const std::size_t replicas = node::replicas_of(*placement_.description(topic.name), place.partition).size();
+            require(logs.size() == replicas, "a partition is not kept by as many nodes as it has replicas");
             history_.check_log(place, *logs.front(), leading_epochs(topic.name, partition)[id]);
             for (const MeshLog* log : logs) require(same_bytes(*log, *logs.front(), start), "replicas differ");
         }
@@ -259,7 +268,7 @@ std::string MeshWorld::view_of_all() {
         out += "\n    " + node->name() + (node->running() ? "" : " (down)");
         if (!node->running()) continue;
         for (const auto& view : node->broker().partitions()) {
-            out += " | " + view.topic + " " + short_name(view.id) + (view.leads ? " LEADS" : "") + " epoch " + std::to_string(view.epoch.value) + " hw " +
+            out += " | " + view.topic + " " + short_name(view.id) + (view.leads ? " LEADS" : "") + " placement " + std::to_string(view.placement) + " epoch " + std::to_string(view.epoch.value) + " hw " +
                    std::to_string(view.high_watermark.value) + " end " + std::to_string(view.end.value) + " isr";
             for (const auto& [id, log] : view.isr) out += " " + std::to_string(id);
         }

@@ -114,7 +114,7 @@ void MeshProducer::on_refused(std::uint64_t now_us, const Status& status) {
     // goes on in a new epoch, with new records.
     const bool forgot = status.code == ErrorCode::out_of_order_sequence || status.code == ErrorCode::unknown_producer;
     const bool is_another = world_.topics->may_be_another(topic_.name);
-    const bool may_forget = !acks_all_ || topic_.expires() || is_another || world_.topics->may_be_gone(topic_) || world_.history->has_given_up();
+    const bool may_forget = !acks_all_ || (topic_.expires() && !world_.copies_producers) || is_another || world_.topics->may_be_gone(topic_) || world_.history->has_given_up();
     if (!forgot || !may_forget) violated(name_ + " is refused: " + status.message);
     if (acks_all_ && is_another) world_.mark("producers met another topic");
     ++epoch_;

@@ -20,6 +20,7 @@ struct ClientWorld {
     std::function<void(std::size_t node, const std::string& client, Buffer header)> send;
     std::size_t nodes = 1;
     bool producers_rest = false;  // now and then, for so long that their partitions go quiet
+    bool copies_producers = false;  // a log that begins after retention must know the producers from before
     std::function<void(const std::string&)> note;
     MeshHistory* history = nullptr;
     const MeshTopics* topics = nullptr;

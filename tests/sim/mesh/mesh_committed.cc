@@ -39,6 +39,11 @@ void MeshCommitted::check(const MeshNode& node, const node::Broker::PartitionVie
     if (view.leads && view.epoch == newest) check_leader(node, view, seen);
 }
 
+std::uint64_t MeshCommitted::end_of(const PartitionId& partition) const {
+    const auto found = committed_.find(partition);
+    return found == committed_.end() || found->second.empty() ? 0 : found->second.rbegin()->second.end;
+}
+
 void MeshCommitted::given_up(const PartitionId& partition, ByteView lost_batch) {
     const std::uint64_t from = read_batch_header(lost_batch)->base_offset.value;
     const Batch lost = batch_of(lost_batch);

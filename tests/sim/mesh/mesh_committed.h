@@ -16,6 +16,8 @@ class MeshCommitted {
     // Of a partition that the node keeps. Throws Violation.
     void check(const MeshNode& node, const node::Broker::PartitionView& view);
     // A user has accepted that these records are lost, and a leader has stored so. Whoever still has them gives them up before it leads.
+    // The end of what any node was seen to have committed.
+    std::uint64_t end_of(const PartitionId& partition) const;
     void given_up(const PartitionId& partition, ByteView lost_batch);
 
   private:

@@ -47,6 +47,7 @@ void MeshDisk::apply(const node::JournalEntry& entry, Logs& logs) {
             logs.starts.erase(entry.partition);
             logs.ids[entry.partition] = node::decode_number(entry.payload.view()).value_or(0);
             return;
+        case EntryType::log_adopted: logs.ids[entry.partition] = node::decode_number(entry.payload.view()).value_or(0); return;
         case EntryType::checkpoint: {  // logs may have got new ids
             node::Catalogue catalogue;
             if (!node::decode_checkpoint(entry.payload.view(), catalogue).ok()) return;

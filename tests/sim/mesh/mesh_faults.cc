@@ -63,8 +63,8 @@ void MeshWorld::inject(Fault fault) {
         case Fault::power_beside_paused: return power_beside_paused(victim);
         case Fault::forget_promise: return forget_promise(victim);
         case Fault::fail_twice: return fail_twice();
-        case Fault::old_disk: return take_backup(victim);
-        case Fault::copied_disk: return start_double(victim);
+        case Fault::old_disk: return may_lose_sole_partition(victim) ? void() : take_backup(victim);
+        case Fault::copied_disk: return may_lose_sole_partition(victim) ? void() : start_double(victim);
     }
 }
 

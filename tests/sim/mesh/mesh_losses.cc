@@ -39,9 +39,10 @@ bool MeshWorld::survives_loss_of(std::size_t victim) const {
         if (!id) continue;
         for (std::uint32_t index = 0; index < topic.partitions; ++index) {
             const PartitionId partition{*id, PartitionIndex{index}};
-            // Its only copy.
-            if (topic.replicas == 1 && nodes_[victim]->disk().has_held_records(partition)) return false;
-            if (topic.replicas > 1 && !is_kept_elsewhere(partition, victim)) return false;
+            // A partition with one replica has no register until its first move.
+            const auto possible = ledger_.possible(node::partition_key(partition));
+            const bool is_sole = topic.replicas == 1 && std::ranges::all_of(possible, &node::RegisterValue::empty);
+            if (is_sole ? nodes_[victim]->disk().has_held_records(partition) : !is_kept_elsewhere(partition, victim)) return false;
             // What is damaged on another disk may be whole on this one alone.
             const auto is_damaged = [&](const auto& node) { return node != nodes_[victim] && node->disk().is_damaged(partition); };
             if (std::ranges::any_of(nodes_, is_damaged)) return false;
@@ -95,12 +96,12 @@ void MeshWorld::flip_bits() {
     MeshDisk& disk = nodes_[victim]->disk();
     for (const MeshTopic& topic : topics_) {
         const auto id = known_topics_.id_of(topic.name);
-        if (!id || topic.replicas == 1 || topic.expires() || !random_.one_in(2)) continue;
+        if (!id || (topic.replicas == 1 && !known_topics_.expects_moves()) || topic.expires() || !random_.one_in(2)) continue;
         const PartitionId partition{*id, PartitionIndex{static_cast<std::uint32_t>(random_.below(topic.partitions))}};
         const MeshLog& log = disk.log(partition);
         if (log.empty()) continue;
         const std::uint64_t batch = std::next(log.begin(), static_cast<std::ptrdiff_t>(random_.below(log.size())))->first;
-        if (!is_kept_elsewhere(partition, victim, batch) || !disk.damage(partition, batch)) continue;
+        if (may_move(partition) || !is_kept_elsewhere(partition, victim, batch) || !disk.damage(partition, batch)) continue;
         mark("flipped bits");
         note("a bit flips on " + nodes_[victim]->name() + " at " + std::to_string(batch) + " of " + short_name(partition));
     }

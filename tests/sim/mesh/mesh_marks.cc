@@ -63,6 +63,11 @@ constexpr std::array kRare{
     MeshMark{"successors lost at once", "two failovers in a row leave one history"},
     MeshMark{"clocks hours apart", "what a wall clock says decides nothing but times and retention"},
     MeshMark{"pauses", "a leader that slept is not one any more"},
+    MeshMark{"moves switched", "the ISR changes its nodes while anything may fail"},
+    MeshMark{"moves cancelled", "a cancel and a switch may cross"},
+    MeshMark{"replicas dropped", "a node deletes a log, and may get the partition back"},
+    MeshMark{"lone logs replicated", "a log without replicas gets a register with all its records"},
+    MeshMark{"producers copied", "a log that begins after retention knows the producers from before"},
     MeshMark{"clean stops", "leadership is handed over first"},
 };
 

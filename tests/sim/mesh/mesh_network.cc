@@ -161,6 +161,8 @@ Frames MeshWorld::with_bug(Frames frames) const {
         node::encode_progress(*progress, payload);
     } else if (auto other = payload_with_bug(*envelope)) {
         payload = std::move(*other);
+    } else if (auto hasty = payload_with_move_bug(*envelope)) {
+        payload = std::move(*hasty);
     } else {
         return frames;
     }

@@ -4,8 +4,10 @@
 #include <utility>
 
 #include "node/core/access/user_record.h"
+#include "node/core/base/log_entries.h"
 #include "node/core/consensus/register_codec.h"
 #include "node/core/log/checkpoint.h"
+#include "node/core/log/placement.h"
 #include "schema/record_batch.h"
 #include "tests/sim/violation.h"
 #include "tests/sim/virtual_clock.h"
@@ -40,6 +42,15 @@ bool removes_user(const node::JournalEntry& entry) {
     const auto vote = entry.type == EntryType::acceptor_record ? node::decode_acceptor_record(entry.payload.view()) : std::nullopt;
     const auto record = vote && node::user_of_register(vote->key) ? node::decode_user_record(vote->value) : std::nullopt;
     return record && !record->user;
+}
+
+void drop_leaving_replicas(const std::string& name, node::JournalWrite& write) {
+    const auto altered = std::ranges::find(write.entries, EntryType::topic_altered, &node::JournalEntry::type);
+    const auto topic = altered == write.entries.end() ? std::nullopt : node::decode_topic(altered->payload.view());
+    for (PartitionIndex index; topic && index.value < topic->partitions; ++index.value) {
+        if (node::keeps(*topic, index, name) && std::ranges::count(node::target_of(*topic, index), name) == 0)
+            write.entries.push_back({EntryType::log_made, {topic->id, index}, {}, node::encode_number(0)});
+    }
 }
 
 }  // namespace
@@ -291,6 +302,7 @@ void MeshNode::carry_out_write(node::Now now, std::uint64_t now_us, node::Journa
     const auto forget = [&](EntryType type) { std::erase_if(write.entries, [type](const auto& entry) { return entry.type == type; }); };
     if (bug_ == MeshBug::forget_truncation) forget(EntryType::truncated);
     if (bug_ == MeshBug::forget_deletion) forget(EntryType::topic_deleted);
+    if (bug_ == MeshBug::drop_old_replica_early) drop_leaving_replicas(name_, write);
     for (const node::JournalEntry& entry : write.entries) outbound_.on_written(entry);
     disk_.write(std::move(write), next_sync_us(now_us));
     if (rolls && room_.is_last) has_last_segment_ = false;
@@ -322,7 +334,7 @@ void MeshNode::carry_out(node::Now now, std::uint64_t now_us) {
         }
         for (node::StreamEffect& effect : effects.stream) outbound_.to_stream(std::move(effect));
         for (const node::ReleaseRecords& release : effects.releases)
-            if (release.below == Offset{UINT64_MAX}) deleted_.insert(release.partition.topic);
+            if (release.below == Offset{UINT64_MAX} && broker_->catalogue().find(release.partition.topic) == nullptr) deleted_.insert(release.partition.topic);
         effects.clear();
     }
 }

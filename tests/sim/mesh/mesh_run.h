@@ -44,6 +44,8 @@ enum class MeshBug : std::uint8_t {
     ignore_key_claims,        // a proposer does not hear that a key has an owner
     withhold_users,           // nodes do not pass on updates of users
     skip_authorization,       // a user's connection passes for the admin's
+    drop_old_replica_early,   // a node deletes its log as soon as it learns that the partition moves away
+    switch_before_catch_up,   // a leader takes the new replica of a move for complete
 };
 
 struct MeshBugName {

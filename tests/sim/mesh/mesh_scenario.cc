@@ -118,6 +118,23 @@ std::span<const MeshScenario> scenarios() {
          .demands = {"changes of users acknowledged", "users removed", "keys refused to a second user", "restarts after a revocation",
                      "fetches of users", "fetches refused", "waiting fetches revoked", "revocations timed", "voters changed", "old disks put back"},
          .has_users = true},
+        {.name = "moves",
+         .about = "partitions move, grow, shrink and move back under all faults: no record is lost, and no move costs a copy",
+         .faults = mixed_scenario().faults,
+         .least_nodes = 2,
+         .duration_ms = 15'000,
+         .demands = {"moves switched", "moves cancelled", "moves listed in part", "replicas dropped", "lone logs replicated"},
+         .has_moves = true},
+        {.name = "moving_groups",
+         .about = "the coordinator's log moves while a group reads and nodes fail: no partition has two owners, no commit is lost",
+         .faults = {{Fault::crash, 8}, {Fault::pause, 4}, {Fault::cut_links, 4}, {Fault::lose_messages, 2}, {Fault::stop_cleanly, 2}, {Fault::blackout, 1}},
+         .least_nodes = 2,
+         .most_nodes = 5,
+         .duration_ms = 15'000,
+         .keeps_topics = true,
+         .demands = {"moves switched", "partitions handed over", "snapshots of groups"},
+         .has_group = true,
+         .has_moves = true},
     };
     return kAll;
 }

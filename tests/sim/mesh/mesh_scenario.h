@@ -59,6 +59,7 @@ struct MeshScenario {
     std::optional<SlowLinks> slow_links = {};          // see mesh_slow_links.cc
     std::uint32_t wide_partitions = 0;                 // of one more topic, which has no clients
     bool has_users = false;                            // see user_ledger.h
+    bool has_moves = false;                            // see mesh_mover.h
 };
 
 // Then the peer lane is as reliable as TCP, and the faults must not cost a follower its place in the ISR.

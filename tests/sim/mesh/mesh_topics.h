@@ -50,7 +50,10 @@ class MeshTopics {
     bool may_be_another(const std::string& name) const { return made(name).size() > 1; }
     // The only copy of a topic that was deleted, or the only one in sync, may be gone with its disk, and its clients may not have heard yet that the
     // topic is gone.
-    bool may_be_gone(const MeshTopic& topic) const { return !exists(topic.name) || (topic.replicas == 1 && may_be_another(topic.name)); }
+    bool may_be_gone(const MeshTopic& topic) const { return !exists(topic.name) || ((topic.replicas == 1 || expects_moves_) && may_be_another(topic.name)); }
+    // Partitions move in this run, so any of them may have one replica at times.
+    void expect_moves() { expects_moves_ = true; }
+    bool expects_moves() const { return expects_moves_; }
     std::uint64_t deletions() const { return deletions_; }
 
   private:
@@ -65,6 +68,7 @@ class MeshTopics {
     mutable std::uint64_t choices_seen_ = 0;
     std::set<std::pair<std::uint64_t, TopicId>> deleted_;  // by whom
     std::uint64_t deletions_ = 0;
+    bool expects_moves_ = false;
 };
 
 }  // namespace sedge::sim

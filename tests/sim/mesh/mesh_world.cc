@@ -43,6 +43,7 @@ MeshWorld::MeshWorld(const MeshOptions& options)
     make_stream();
     make_topics();
     make_clients();
+    make_mover();
     if (scenario_.has_users) make_user_clients();
     if (scenario_.slow_links) begin_slow_links();
 }
@@ -52,7 +53,10 @@ std::unique_ptr<MeshNode> MeshWorld::make_node(std::size_t index) {
     out.to_peer = [this, index](std::size_t to, Frames frames) { send_to_peer(index, to, std::move(frames)); };
     out.to_stream = [this, index](node::StreamEffect effect) { stream_->carry_out(index, std::move(effect)); };
     out.to_client = [this, index](const std::string& client, Buffer header, Buffer body) { send_to_client(index, client, std::move(header), std::move(body)); };
-    out.on_written = [this](const node::JournalEntry& entry) { on_written(entry); };
+    out.on_written = [this, index](const node::JournalEntry& entry) {
+        on_written(entry);
+        check_move_entry(index, entry);
+    };
     out.on_stored = [this, index](const node::JournalEntry& entry) { on_stored(index, entry); };
     out.on_effects = [this, index](const node::Effects& effects) {
         EffectsFingerprint(fingerprint_).add(effects);

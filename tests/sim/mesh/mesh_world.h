@@ -19,6 +19,7 @@
 #include "tests/sim/mesh/mesh_committed.h"
 #include "tests/sim/mesh/mesh_history.h"
 #include "tests/sim/mesh/mesh_node.h"
+#include "tests/sim/mesh/mesh_placement.h"
 #include "tests/sim/mesh/mesh_run.h"
 #include "tests/sim/mesh/mesh_stream.h"
 #include "tests/sim/mesh/mesh_topics.h"
@@ -28,6 +29,8 @@
 #include "tests/sim/virtual_clock.h"
 
 namespace sedge::sim {
+
+class MeshMover;
 
 class MeshWorld {
   public:
@@ -140,6 +143,14 @@ class MeshWorld {
     void check_revocation();
     std::optional<Buffer> payload_with_user_bug(const node::PeerEnvelope& envelope) const;
 
+    // --- Moves (mesh_moves.cc) ---
+    void make_mover();
+    bool may_move(const PartitionId& partition) const;
+    bool may_lose_sole_partition(std::size_t index) const;
+    void check_move_entry(std::size_t index, const node::JournalEntry& entry);
+    void check_switches();
+    std::optional<Buffer> payload_with_move_bug(const node::PeerEnvelope& envelope) const;
+
     // --- Checks (mesh_checks.cc) ---
     void on_written(const node::JournalEntry& entry);
     void on_stored(std::size_t index, const node::JournalEntry& entry);
@@ -173,6 +184,8 @@ class MeshWorld {
 
     RegisterLedger ledger_;
     MeshTopics known_topics_;
+    MeshPlacement placement_{ledger_, known_topics_};
+    const MeshMover* mover_ = nullptr;  // one of the clients, as long as faults are injected
     MeshHistory history_;
     MeshCommitted committed_;
     GroupLedger group_;

@@ -17,6 +17,8 @@ bool topic_may_follow(const RegisterValue& before, const RegisterValue& after) {
     if (!next) return false;
     const auto last = before.empty() ? std::nullopt : decode_topic_register(before);
     if (!last || last->deleted) return !next->deleted && (!last || last->topic.id != next->topic.id);  // a deleted topic stays deleted
+    const TopicPlacement& was = last->topic.placement;
+    if (next->topic.placement != was && next->topic.placement.version <= was.version) return false;
     return last->topic.id == next->topic.id && (!next->deleted || last->topic == next->topic);
 }
 
@@ -30,9 +32,13 @@ bool voters_may_follow(const RegisterValue& before, const RegisterValue& after) 
     return next->changing() && next->voters == last->voters;
 }
 
-// The leader of an epoch changes one log of the ISR, or resigns.
+// The leader of an epoch changes one log of the ISR, switches for a move, or resigns.
 bool same_epoch_may_follow(const PartitionRegister& last, const PartitionRegister& next) {
     if (next.leader != last.leader || next.leader_nonce != last.leader_nonce || last.resigned) return false;
+    if (next.placement != last.placement) {
+        return next.placement > last.placement && std::ranges::includes(last.isr, next.isr) &&
+               std::ranges::count(next.isr, next.leader, &Replica::node) == 1;
+    }
     if (next.resigned || (last.begins_at && !next.begins_at)) return next.isr == last.isr;
     std::vector<Replica> added, removed;
     std::set_difference(next.isr.begin(), next.isr.end(), last.isr.begin(), last.isr.end(), std::back_inserter(added));
@@ -46,8 +52,11 @@ bool partition_may_follow(const RegisterValue& before, const RegisterValue& afte
     const auto last = before.empty() ? std::nullopt : decode_partition_register(before);
     const auto next = decode_partition_register(after);
     if (!next) return false;
-    if (!last) return next->epoch == Epoch{1} && next->isr.size() == 1 && next->isr.front().node == next->leader;
+    // A log that had no replicas founds the register above its own epochs.
+    const bool leads_alone = next->isr.size() == 1 && next->isr.front().node == next->leader;
+    if (!last) return next->epoch >= Epoch{1} && leads_alone;
     if (next->epoch == last->epoch) return same_epoch_may_follow(*last, *next);
+    if (next->placement != last->placement) return next->placement > last->placement && next->epoch > last->epoch && leads_alone;  // abandoned
     // Only a log that is in sync takes over, and it brings nobody in.
     const auto is_leaders = [&](const Replica& each) { return each.node == next->leader; };
     const bool gives_up_damage = next->resigned && next->begins_at;  // a damaged log goes on, when a user says so
