@@ -42,9 +42,26 @@ struct GroupMembers {
     bool operator==(const GroupMembers&) const = default;
 };
 
+using PartitionCounts = std::map<TopicId, std::uint32_t>;
+
 struct ConsumerGroup {
     GroupMembers members;
     std::map<PartitionId, ReadPosition> committed;
+    // How many partitions each topic had when the group began to read it. All records of a partition that was added
+    // later are new to the group, so it starts there at offset 0, even if its members would start at the end.
+    PartitionCounts first_partitions;
+
+    bool has_commits_in(TopicId topic) const {
+        const auto first = committed.lower_bound(PartitionId{topic, PartitionIndex{0}});
+        return first != committed.end() && first->first.topic == topic;
+    }
+    // nullopt: the member chooses where to start.
+    std::optional<ReadPosition> resume_position(const PartitionId& partition) const {
+        if (const auto found = committed.find(partition); found != committed.end()) return found->second;
+        const auto first = first_partitions.find(partition.topic);
+        const bool is_added = first != first_partitions.end() && partition.partition.value >= first->second;
+        return is_added ? std::optional(ReadPosition{}) : std::nullopt;
+    }
 };
 
 struct TopicPartitions {

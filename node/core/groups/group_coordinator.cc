@@ -240,8 +240,7 @@ GroupHeartbeatResponse GroupCoordinator::told(const ConsumerGroup& group, const 
     for (const auto& [id, since] : member.assigned) {
         std::string topic = name_of(id);
         if (topic.empty()) continue;  // it has just been deleted: the next tick takes it back
-        OwnedPartition& owned = response.partitions.emplace_back(OwnedPartition{std::move(topic), id.partition, {}});
-        if (const auto committed = group.committed.find(id); committed != group.committed.end()) owned.committed = committed->second;
+        response.partitions.push_back({std::move(topic), id.partition, group.resume_position(id)});
     }
     return response;
 }
@@ -283,6 +282,7 @@ Status GroupCoordinator::commit(const Asker& from, const CommitOffsetsRequest& r
     if (request.member.empty() && !group.members.by_id.empty()) return in_use(request.group);
 
     std::map<PartitionId, ReadPosition> changes;
+    PartitionCounts first_partitions;  // stored with the first commit in each topic
     std::size_t more = 0;
     for (const GroupOffset& each : request.offsets) {
         const auto topic = find_topic(each.topic);
@@ -301,12 +301,15 @@ Status GroupCoordinator::commit(const Asker& from, const CommitOffsetsRequest& r
         const auto [change, is_new] = changes.try_emplace(id, position);
         if (position.next > change->second.next) change->second = position;  // a partition may be named twice
         if (is_first && is_new) ++more;
+        if (!is_first || group.has_commits_in(id.topic)) continue;
+        const auto noted = group.first_partitions.find(id.topic);
+        first_partitions[id.topic] = noted != group.first_partitions.end() ? noted->second : topic->partitions;
     }
     if (!changes.empty()) {
         if (found == groups_.end() && groups_.size() >= limits_.groups) return too_much("groups");
         if (more > 0 && committed_ + more > limits_.offsets) return too_much("committed offsets");
         const std::size_t before = group.committed.size();
-        Buffer value = encode_offsets_record(std::vector<std::pair<PartitionId, ReadPosition>>(changes.begin(), changes.end()));
+        Buffer value = encode_offsets_record(std::vector<std::pair<PartitionId, ReadPosition>>(changes.begin(), changes.end()), first_partitions);
         if (value.size() > room_.record_bytes) return room_.refusal;
         apply_group_record(groups_, request.group, value);
         committed_ += groups_.find(request.group)->second.committed.size() - before;
@@ -333,7 +336,12 @@ Status GroupCoordinator::describe(const Asker& from, const DescribeGroupRequest&
         for (const auto& [partition, since] : member.assigned)
             if (std::string topic = name_of(partition); !topic.empty()) info.partitions.emplace_back(std::move(topic), partition.partition);
     }
-    for (const auto& [id, position] : group->second.committed)
+    auto offsets = group->second.committed;
+    for (const auto& [id, first] : group->second.first_partitions) {  // the group starts at 0 in partitions added since
+        const Topic* topic = topics_.find(id);
+        for (std::uint32_t i = first; topic != nullptr && i < topic->description.partitions; ++i) offsets.try_emplace({id, PartitionIndex{i}});
+    }
+    for (const auto& [id, position] : offsets)
         if (std::string topic = name_of(id); !topic.empty()) response.offsets.push_back({std::move(topic), id.partition, position.next});
     out_.replies.push_back({from, std::move(response)});
     return {};
@@ -386,7 +394,7 @@ void GroupCoordinator::look_at_sessions(std::uint64_t now_ms) {
     }
 }
 
-// Topics came or went: what there is to share out is another. Some groups at a time.
+// Topics came, grew or went: what there is to share out is another. Some groups at a time.
 void GroupCoordinator::follow_topics(std::uint64_t now_ms) {
     if (follow_from_.empty()) {
         topics_followed_ = topics_.changes();
@@ -415,6 +423,7 @@ void GroupCoordinator::forget_deleted_topics() {
     forget_ms_ = UINT64_MAX;
     for (auto group = groups_.begin(); group != groups_.end();) {
         committed_ -= std::erase_if(group->second.committed, [&](const auto& each) { return topics_.find(each.first.topic) == nullptr; });
+        std::erase_if(group->second.first_partitions, [&](const auto& each) { return topics_.find(each.first) == nullptr; });
         const bool is_empty = group->second.committed.empty() && group->second.members.by_id.empty();
         group = is_empty ? groups_.erase(group) : std::next(group);
     }
@@ -433,7 +442,10 @@ std::optional<GroupCoordinator::Record> GroupCoordinator::next_of_snapshot(Snaps
         if (offsets.empty()) continue;
         cursor.committed = offsets.back().first;
         ++cursor.committed->partition.value;
-        return Record{name, encode_offsets_record(offsets)};
+        PartitionCounts first_partitions;
+        for (const auto& [id, position] : offsets)
+            if (const auto noted = group.first_partitions.find(id.topic); noted != group.first_partitions.end()) first_partitions.insert(*noted);
+        return Record{name, encode_offsets_record(offsets, first_partitions)};
     }
     return std::nullopt;
 }

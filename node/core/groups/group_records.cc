@@ -87,6 +87,35 @@ std::optional<std::vector<std::pair<PartitionId, ReadPosition>>> read_offsets(Ms
     return offsets;
 }
 
+// A count is written as the id of the first partition that the topic did not have.
+std::optional<PartitionCounts> read_partition_counts(MsgpackReader& reader) {
+    PartitionCounts counts;
+    const auto size = reader.array();
+    if (!size) return std::nullopt;
+    for (std::uint32_t i = 0; i < *size; ++i) {
+        PartitionId end;
+        std::uint32_t fields = 0;
+        if (!reader.read_array(fields) || fields < 2 || !read(reader, end) || !reader.skip(fields - 2)) return std::nullopt;
+        counts[end.topic] = end.partition.value;
+    }
+    return counts;
+}
+
+void count_partition(PartitionCounts& counts, const PartitionId& id) {
+    counts[id.topic] = std::max(counts[id.topic], id.partition.value + 1);
+}
+
+// The first assignment of a topic covers all its partitions. Topics without a reader or a commit are forgotten.
+void note_assigned_topics(ConsumerGroup& group) {
+    PartitionCounts assigned;
+    for (const auto& [id, member] : group.members.by_id)
+        for (const GroupMember::Partitions* held : {&member.assigned, &member.letting_go})
+            for (const auto& [partition, since] : *held) count_partition(assigned, partition);
+    std::erase_if(group.first_partitions,
+                  [&](const auto& each) { return !assigned.contains(each.first) && !group.has_commits_in(each.first); });
+    group.first_partitions.merge(assigned);
+}
+
 }  // namespace
 
 Buffer encode_members_record(const GroupMembers& members) {
@@ -120,10 +149,11 @@ std::size_t largest_members_record(GroupMembers members) {
     return encode_members_record(members).size();
 }
 
-Buffer encode_offsets_record(std::span<const std::pair<PartitionId, ReadPosition>> offsets) {
+Buffer encode_offsets_record(std::span<const std::pair<PartitionId, ReadPosition>> offsets,
+                             const PartitionCounts& first_partitions) {
     Buffer out;
     MsgpackWriter writer(out);
-    writer.array(2);
+    writer.array(first_partitions.empty() ? 2 : 3);
     writer.uint(static_cast<std::uint64_t>(Kind::offsets));
     writer.array(static_cast<std::uint32_t>(offsets.size()));
     for (const auto& [id, position] : offsets) {
@@ -131,6 +161,12 @@ Buffer encode_offsets_record(std::span<const std::pair<PartitionId, ReadPosition
         write(writer, id);
         writer.uint(position.next.value);
         writer.uint(position.last_epoch.value);
+    }
+    if (first_partitions.empty()) return out;
+    writer.array(static_cast<std::uint32_t>(first_partitions.size()));
+    for (const auto& [topic, count] : first_partitions) {
+        writer.array(2);
+        write(writer, PartitionId{topic, PartitionIndex{count}});
     }
     return out;
 }
@@ -157,13 +193,21 @@ bool apply_group_record(ConsumerGroups& groups, std::string_view name, ByteView 
             auto members = *fields >= 3 ? read_members(reader) : std::nullopt;
             if (!members) return false;
             group_of().members = std::move(*members);
+            note_assigned_topics(group_of());
             break;
         }
         case Kind::offsets: {
             const auto offsets = *fields >= 2 ? read_offsets(reader) : std::nullopt;
-            if (!offsets) return false;
+            const auto counts = offsets && *fields >= 3 ? read_partition_counts(reader) : PartitionCounts{};
+            if (!offsets || !counts) return false;
             ConsumerGroup& group = group_of();
-            for (const auto& [id, position] : *offsets) group.committed.insert_or_assign(id, position);
+            for (const auto& [topic, count] : *counts) group.first_partitions[topic] = count;
+            PartitionCounts guessed;  // release 0.1 wrote no counts
+            for (const auto& [id, position] : *offsets) {
+                group.committed.insert_or_assign(id, position);
+                if (!group.first_partitions.contains(id.topic)) count_partition(guessed, id);
+            }
+            group.first_partitions.merge(guessed);
             break;
         }
         case Kind::deleted:

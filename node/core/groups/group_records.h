@@ -19,8 +19,9 @@ using ConsumerGroups = std::map<std::string, ConsumerGroup, std::less<>>;
 Buffer encode_members_record(const GroupMembers& members);
 // The record's size once its epochs have grown.
 std::size_t largest_members_record(GroupMembers members);
-// Each replaces what was committed of its partition.
-Buffer encode_offsets_record(std::span<const std::pair<PartitionId, ReadPosition>> offsets);
+// Each replaces what was committed of its partition, and each count the group's `first_partitions` of its topic.
+Buffer encode_offsets_record(std::span<const std::pair<PartitionId, ReadPosition>> offsets,
+                             const PartitionCounts& first_partitions = {});
 Buffer encode_group_deleted();
 
 // Does to `groups` what the record says. A group that has neither members nor offsets is not there. False: the value is no such record, and

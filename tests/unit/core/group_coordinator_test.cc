@@ -114,6 +114,34 @@ TEST_CASE("a coordinator that has not heard of a topic yet keeps what is committ
     CHECK(told.partitions.front().committed == ReadPosition{Offset{7}});
 }
 
+TEST_CASE("a group starts at offset 0 in partitions that were added after it began to read", "[group_coordinator]") {
+    const bool fails_over = GENERATE(false, true);
+    Coordinating node;
+    Topic& topic = node.topics.add(described("t", 2));
+    SECTION("with a member that never commits") { node.told(joins("a", {"t"})); }
+    SECTION("with a member that first commits afterwards") {
+        const auto epoch = node.told(joins("a", {"t"})).epoch;
+        node.topics.alter(topic, described("t", 3));
+        REQUIRE(node.error_of(commits("a", epoch, {{"t", {}, Offset{7}}})) == ErrorCode::ok);
+    }
+    SECTION("without members") { REQUIRE(node.error_of(commits("", 0, {{"t", {}, Offset{7}}})) == ErrorCode::ok); }
+    node.topics.alter(topic, described("t", 4));
+    if (fails_over) node.fail_over();
+    node.pass(100);
+
+    const auto told = node.told(joins("a", {"t"}));
+    REQUIRE(told.partitions.size() == 4);
+    CHECK(told.partitions[1].committed == std::nullopt);
+    CHECK(told.partitions[2].committed == ReadPosition{});
+    CHECK(told.partitions[3].committed == ReadPosition{});
+    for (const OwnedPartition& each : node.told(joins("b", {"t"}, "later")).partitions) CHECK(each.committed == std::nullopt);
+
+    ConsumerGroups restored;
+    GroupCoordinator::SnapshotCursor cursor;
+    while (const auto record = node.coordinator->next_of_snapshot(cursor)) REQUIRE(apply_group_record(restored, record->group, record->value));
+    if (!restored.at("g").committed.empty()) CHECK(restored.at("g").first_partitions.at(topic.description.id) == 2);
+}
+
 TEST_CASE("the offsets of a deleted topic are forgotten in the end", "[group_coordinator]") {
     GroupLimits limits = kRoomy;
     limits.offsets = 1;
