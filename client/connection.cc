@@ -185,6 +185,7 @@ Connection::Route Connection::to_nearest(std::string_view topic, PartitionIndex 
 }
 void Connection::want(std::string_view topic) { loop_->router().want(topic); }
 bool Connection::is_missing(std::string_view topic) const { return loop_->router().is_missing(topic); }
+TopicShape Connection::shape_of(std::string_view topic) { return loop_->router().shape_of(topic); }
 std::uint64_t Connection::routes_version() const { return loop_->router().routes_version(); }
 
 void Connection::ask(const RequestBody& request, std::uint32_t timeout_ms, std::uint64_t ends_ms, std::promise<Reply>& answer) {

@@ -17,6 +17,7 @@
 #include <vector>
 
 #include "client/connect_options.h"
+#include "client/topic_shape.h"
 #include "schema/bytes.h"
 #include "schema/request.h"
 #include "schema/response.h"
@@ -88,6 +89,8 @@ class Connection {
     void want(std::string_view topic);
     // The mesh has no such topic, as far as is known now. Of those that it was made to learn of.
     bool is_missing(std::string_view topic) const;
+    // The same for its id and number of partitions. The first question makes the connection learn of the topic.
+    TopicShape shape_of(std::string_view topic);
     // Another one than before: the best ways, or the topics that there are, may have changed.
     std::uint64_t routes_version() const;
 

@@ -60,6 +60,7 @@ class Consumer::Impl final : public Connection::Worker {
 
     Status assign(const std::vector<Assignment>& assignments, std::uint32_t timeout_ms);
     Status assign_topic(std::string_view topic, StartAt start, std::uint32_t timeout_ms);
+    void follow_topic(std::string_view topic);
     Batches poll_batches(std::uint32_t timeout_ms);
     bool has_more() const;
     std::optional<StartAt> resume_point(std::string_view topic, PartitionIndex partition) const;
@@ -95,6 +96,7 @@ class Consumer::Impl final : public Connection::Worker {
 
     const Partition* find(std::string_view topic, PartitionIndex index) const;  // under the lock
     bool may_fetch(Lane lane) const { return !is_full() && window_.has_capacity(lane, partitions_.size()); }
+    void add_new_partitions();  // under the lock
     void fetch_from(const PartitionPtr& partition, Lane lane, std::uint64_t now_ms);
     void fetch(const PartitionPtr& partition, const PartitionReader::Fetch& fetch, Lane lane, std::uint64_t now_ms);
     void on_answer(const PartitionPtr& partition, std::uint64_t id, bool any_replica, Lane lane, Reply& reply, std::size_t expected_bytes);
@@ -112,6 +114,8 @@ class Consumer::Impl final : public Connection::Worker {
     std::condition_variable arrived_;
     std::vector<PartitionPtr> partitions_;
     std::map<std::pair<std::string_view, std::uint32_t>, const Partition*> by_name_;  // points into partitions_
+    std::map<std::string, const Partition*, std::less<>> followed_;  // each topic's highest partition
+    std::uint64_t followed_routes_ = 0;  // the routes_version() in which they were last compared
     std::size_t troubled_count_ = 0;
     FetchWindow window_;
     std::deque<PartitionPtr> active_;  // while sweeping: partitions that have just returned records
@@ -140,6 +144,7 @@ Status Consumer::Impl::assign(const std::vector<Assignment>& assignments, std::u
         const std::lock_guard lock(mutex_);
         for (const auto& partition : partitions_) partition->dropped = true;
         by_name_.clear();
+        followed_.clear();
         partitions_ = std::move(partitions);
         for (const auto& partition : partitions_) by_name_.try_emplace({*partition->topic, partition->index.value}, partition.get());
         troubled_count_ = 0;
@@ -160,7 +165,37 @@ Status Consumer::Impl::assign_topic(std::string_view topic, StartAt start, std::
     if (answer == nullptr) return {ErrorCode::bad_request, "the node's description of the topic makes no sense"};
     std::vector<Assignment> assignments;
     for (const auto& partition : answer->topic.partitions) assignments.push_back({std::string(topic), partition.partition, start});
-    return assign(assignments, timeout_ms);
+    Status status = assign(assignments, timeout_ms);
+    if (status.ok()) follow_topic(topic);
+    return status;
+}
+
+void Consumer::Impl::follow_topic(std::string_view topic) {
+    {
+        const std::lock_guard lock(mutex_);
+        const auto after = by_name_.upper_bound({topic, UINT32_MAX});
+        if (after == by_name_.begin() || std::prev(after)->first.first != topic) return;
+        followed_.insert_or_assign(std::string(topic), std::prev(after)->second);
+        followed_routes_ = 0;
+    }
+    connection_.wake();
+}
+
+void Consumer::Impl::add_new_partitions() {
+    if (std::exchange(followed_routes_, connection_.routes_version()) == connection_.routes_version()) return;
+    for (auto& [name, highest] : followed_) {
+        const TopicShape shape = connection_.shape_of(name);
+        const TopicId read_id = highest->reader.topic_id();
+        if (read_id != TopicId{} && read_id != shape.id) continue;  // another topic has the name now
+        while (highest->index.value + 1 < shape.partitions) {
+            const PartitionIndex index{highest->index.value + 1};
+            PartitionReader reader(ReadPosition{}, options_.follows_new_log, shape.id);
+            partitions_.push_back(std::make_shared<Partition>(Partition{highest->topic, index, std::move(reader), {}, false, 0}));
+            highest = partitions_.back().get();
+            by_name_.try_emplace({*highest->topic, index.value}, highest);
+            look_ = true;
+        }
+    }
 }
 
 std::uint32_t Consumer::Impl::fetch_bytes() const {
@@ -171,6 +206,7 @@ std::uint32_t Consumer::Impl::fetch_bytes() const {
 
 std::uint64_t Consumer::Impl::work(std::uint64_t now_ms) {
     const std::lock_guard lock(mutex_);
+    add_new_partitions();
     if (!look_ && now_ms < look_at_ms_) return look_at_ms_;
     look_ = false;
     look_at_ms_ = kNever;
@@ -232,6 +268,8 @@ void Consumer::Impl::on_answer(const PartitionPtr& partition, std::uint64_t id, 
     if (partition->dropped) return;
     expected_bytes_ -= expected_bytes;
     if (answer_bytes != 0) partition->answer_bytes = answer_bytes;
+    const bool may_be_new = partition->reader.next_offset() == Offset{} && (partition->trouble.ok() || now < partition->trouble_since_ms + kNewPartitionGraceMs);
+    if (answer.status.code == ErrorCode::unknown_partition && may_be_new) answer.status.code = ErrorCode::not_leader;
     if (any_replica && !answer.status.ok()) partition->leader_until_ms = now + kLeaderInsteadMs;
     if (!asked_too_much) set_trouble(*partition, answer.status, now);
     PartitionReader::Output output;
@@ -338,6 +376,7 @@ Status Consumer::assign(const std::vector<Assignment>& assignments, std::uint32_
 Status Consumer::assign_topic(std::string_view topic, StartAt start, std::uint32_t timeout_ms) {
     return impl_->assign_topic(topic, start, timeout_ms);
 }
+void Consumer::follow_topic(std::string_view topic) { impl_->follow_topic(topic); }
 Batches Consumer::poll_batches(std::uint32_t timeout_ms) { return impl_->poll_batches(timeout_ms); }
 bool Consumer::has_more() const { return impl_->has_more(); }
 std::optional<Offset> Consumer::position(std::string_view topic, PartitionIndex partition) const {

@@ -130,8 +130,11 @@ class Consumer {
 
     // Reads these partitions from now on, and no others. Asks the mesh where they begin; on a failure nothing is assigned.
     Status assign(const std::vector<Assignment>& assignments, std::uint32_t timeout_ms = 10'000);
-    // assign() of all partitions of a topic.
+    // assign() of all partitions of a topic, and follow_topic().
     Status assign_topic(std::string_view topic, StartAt start, std::uint32_t timeout_ms = 10'000);
+    // Until the next assign(), also reads the topic's partitions beyond the highest assigned one, each from its first record. Partitions
+    // that are added to the topic are noticed within seconds. Does nothing if no partition of the topic is assigned.
+    void follow_topic(std::string_view topic);
 
     // Waits up to `timeout_ms` for records; what is there already comes at once. Empty when there were none.
     Records poll(std::uint32_t timeout_ms);

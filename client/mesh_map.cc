@@ -27,11 +27,14 @@ void MeshMap::learn(const MetadataResponse& metadata) {
     }
     sees_majority_ = voters == 0 || 2 * (voters - down) > voters;
     topics_.clear();
+    partition_count_ = 0;
     missing_ = {metadata.unknown.begin(), metadata.unknown.end()};
     is_complete_ = missing_.empty();
     for (const auto& topic : metadata.topics) {
         if (!wanted_.contains(topic.name)) continue;
-        auto& partitions = topics_[topic.name];
+        auto& [id, partitions] = topics_[topic.name];
+        id = topic.id;
+        partition_count_ += topic.partitions.size();
         for (const auto& partition : topic.partitions) {
             auto& replicas = partitions.emplace_back();
             if (partition.leader) replicas.leader = place_of(*partition.leader);
@@ -57,7 +60,13 @@ const MeshMap::Node* MeshMap::find(std::string_view name) const {
 
 const MeshMap::Replicas* MeshMap::replicas_of(std::string_view topic, PartitionIndex partition) const {
     const auto found = topics_.find(topic);
-    return found == topics_.end() || partition.value >= found->second.size() ? nullptr : &found->second[partition.value];
+    return found == topics_.end() || partition.value >= found->second.partitions.size() ? nullptr : &found->second.partitions[partition.value];
+}
+
+TopicShape MeshMap::shape_of(std::string_view topic) const {
+    const auto found = topics_.find(topic);
+    if (found == topics_.end()) return {};
+    return {found->second.id, static_cast<std::uint32_t>(found->second.partitions.size())};
 }
 
 const MeshMap::Node* MeshMap::leader(std::string_view topic, PartitionIndex partition) const {

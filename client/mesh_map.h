@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "client/topic_shape.h"
 #include "schema/ids.h"
 #include "schema/response.h"
 
@@ -33,6 +34,10 @@ class MeshMap {
     void learn(const MetadataResponse& metadata);
     // A wanted topic that the mesh does not have.
     bool is_missing(std::string_view topic) const { return missing_.contains(topic); }
+    // No partitions: the topic is not known.
+    TopicShape shape_of(std::string_view topic) const;
+    // Of all wanted topics.
+    std::size_t partition_count() const { return partition_count_; }
     // Every partition of every topic that is wanted has a leader.
     bool is_complete() const { return is_complete_; }
 
@@ -53,12 +58,17 @@ class MeshMap {
         std::size_t leader = kNobody;      // in nodes_
         std::vector<std::size_t> in_sync;  // in the order of placement, which differs from partition to partition
     };
+    struct Topic {
+        TopicId id;
+        std::vector<Replicas> partitions;
+    };
     std::size_t place_of(std::string_view name) const;
     const Replicas* replicas_of(std::string_view topic, PartitionIndex partition) const;
 
     std::set<std::string, std::less<>> wanted_, missing_;
     std::vector<Node> nodes_;
-    std::map<std::string, std::vector<Replicas>, std::less<>> topics_;  // by partition
+    std::map<std::string, Topic, std::less<>> topics_;
+    std::size_t partition_count_ = 0;
     bool is_complete_ = false;
     bool sees_majority_ = true;
 };

@@ -21,6 +21,7 @@ constexpr std::size_t kRecordFramingBytes = 32;
 constexpr std::uint64_t kStuckAfterMs = 100;
 // What a topic does not take is not asked about more often.
 constexpr std::uint64_t kLookUpAgainMs = 30'000;
+constexpr std::uint64_t kLookForPartitionAgainMs = 1'000;
 // So long it is believed that a partition has no leader, without trying it.
 constexpr std::uint64_t kLeaderlessMs = 1'000;
 // By one record. The next one goes on from there.
@@ -71,8 +72,7 @@ Status Producer::Impl::send(const ProducerRecord& record, DeliveryCallback done)
     const auto payload = payload_bytes(record);
     auto status = check(topic, record, payload);
     // The topic may take more by now.
-    const bool may_have_changed = status.code == ErrorCode::record_too_large || status.code == ErrorCode::unknown_partition;
-    if (may_have_changed && !on_own_thread() && Connection::now_ms() >= topic.looked_up_ms + kLookUpAgainMs && look_up(lock, topic.name).ok())
+    if (!status.ok() && !on_own_thread() && may_look_up_after(topic, status) && look_up(lock, topic.name).ok())
         status = check(topic, record, payload);
     if (!status.ok()) return status;
     const auto bytes = payload + kRecordOverheadBytes;
@@ -84,6 +84,14 @@ Status Producer::Impl::send(const ProducerRecord& record, DeliveryCallback done)
     lock.unlock();
     if (wake) connection_.wake();
     return {};
+}
+
+bool Producer::Impl::may_look_up_after(Topic& topic, const Status& refusal) {
+    const std::uint64_t now_ms = Connection::now_ms();
+    if (refusal.code == ErrorCode::record_too_large) return now_ms >= topic.looked_up_ms + kLookUpAgainMs;
+    if (refusal.code != ErrorCode::unknown_partition || now_ms < topic.look_for_partition_ms) return false;
+    topic.look_for_partition_ms = now_ms + kLookForPartitionAgainMs;
+    return true;
 }
 
 // Without a key any partition will do: one that takes nothing now, since its leader is away, is passed over.
@@ -149,14 +157,23 @@ Status Producer::Impl::look_up(Lock& lock, const std::string& name) {
     const auto most = max_batch_bytes_of(answer->topic);
     topic.batch_bytes = std::min(options_.batch_bytes, most);
     topic.max_record_bytes = most - kBatchHeaderBytes - kRecordFramingBytes;
-    topic.partition_count = static_cast<std::uint32_t>(answer->topic.partitions.size());
+    set_shape(topic, {answer->topic.id, static_cast<std::uint32_t>(answer->topic.partitions.size())});
     topic.stale = false;
     topic.looked_up_ms = Connection::now_ms();
-    while (topic.partitions.size() < topic.partition_count)
-        topic.partitions.push_back(make_partition(topic, static_cast<std::uint32_t>(topic.partitions.size())));
-    for (std::size_t i = 0; i < topic.partition_count; ++i)
+    for (std::size_t i = 0; i < answer->topic.partitions.size(); ++i)
         topic.partitions[i]->leaderless_until_ms = answer->topic.partitions[i].leader ? 0 : topic.looked_up_ms + kLeaderlessMs;
     return {};
+}
+
+// A topic only grows, so a lower count is that of a node that is behind. Keys must not change their partitions back.
+void Producer::Impl::set_shape(Topic& topic, TopicShape shape) {
+    const bool is_known = topic.partition_count != 0 && topic.id == shape.id;
+    topic.id = shape.id;
+    topic.partition_count = is_known ? std::max(topic.partition_count, shape.partitions) : shape.partitions;
+    while (topic.partitions.size() < topic.partition_count) {
+        topic.partitions.push_back(make_partition(topic, static_cast<std::uint32_t>(topic.partitions.size())));
+        if (is_known) topic.partitions.back()->is_new_until_ms = Connection::now_ms() + kNewPartitionGraceMs;
+    }
 }
 
 std::unique_ptr<Producer::Impl::Partition> Producer::Impl::make_partition(const Topic& topic, std::uint32_t index) {

@@ -47,6 +47,7 @@ class Producer::Impl final : public Connection::Worker {
         std::size_t last_bytes = 0, last_count = 0;           // of the batch before it: the next one will be about as large
         std::deque<std::unique_ptr<OutgoingBatch>> complete;  // under the lock
         std::uint64_t leaderless_until_ms = 0;                // as far as the last look-up counts; under the lock
+        std::uint64_t is_new_until_ms = 0;                    // added to the topic; some nodes may not know it until then
         bool listed = false;                                  // in active_, under the lock
         // The connection's thread's.
         std::unique_ptr<PartitionSender> sender;
@@ -55,11 +56,13 @@ class Producer::Impl final : public Connection::Worker {
     };
     struct Topic {
         std::string name;
+        TopicId id;
         std::size_t batch_bytes = 0;
         std::size_t max_record_bytes = 0;
         std::uint32_t partition_count = 0;
         bool stale = false;  // look it up again before the next record
         std::uint64_t looked_up_ms = 0;
+        std::uint64_t look_for_partition_ms = 0;  // a record for a partition beyond the count causes no look-up before
         std::vector<std::unique_ptr<Partition>> partitions;
     };
     using Lock = std::unique_lock<std::mutex>;
@@ -70,6 +73,7 @@ class Producer::Impl final : public Connection::Worker {
     Result<Topic*> find_topic(Lock& lock, std::string_view name);
     Status look_up(Lock& lock, const std::string& name);
     std::unique_ptr<Partition> make_partition(const Topic& topic, std::uint32_t index);
+    static bool may_look_up_after(Topic& topic, const Status& refusal);
     PartitionIndex choose(const Topic& topic, std::optional<ByteView> key);
     static bool is_stuck(const Partition& partition);
     static Status check(const Topic& topic, const ProducerRecord& record, std::size_t payload);  // `payload`: its bytes
@@ -79,8 +83,10 @@ class Producer::Impl final : public Connection::Worker {
     void let_go(const Lock& held);
     // Under the lock, on either thread.
     std::unique_ptr<OutgoingBatch> close_filling(Partition& partition);
+    void set_shape(Topic& topic, TopicShape shape);
 
     // --- The connection's thread (producer_sending.cc) ---
+    void follow_growth();  // under the lock
     std::uint64_t work_on(Partition& partition, std::uint64_t now_ms);
     bool choose_route(Partition& partition);
     std::unique_ptr<OutgoingBatch> take_ready(Partition& partition, std::uint64_t now_ms, std::uint64_t& next_ms);
@@ -106,6 +112,8 @@ class Producer::Impl final : public Connection::Worker {
     bool abandoning_ = false;
 
     std::vector<Partition*> working_;  // the connection's thread's copy of active_
+    std::uint64_t followed_routes_ = 0;  // the routes_version() in which that thread last looked for new partitions
+    std::size_t followed_topics_ = 0;    // and how many topics there were
     std::atomic<std::thread::id> own_thread_{};
     Connection connection_;            // last: its thread uses all of the above
 };

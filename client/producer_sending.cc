@@ -12,6 +12,7 @@ std::uint64_t Producer::Impl::work(std::uint64_t now_ms) {
     bool abandon = false;
     {
         const Lock lock(mutex_);
+        follow_growth();
         working_ = active_;
         abandon = abandoning_;
     }
@@ -30,6 +31,13 @@ std::uint64_t Producer::Impl::work(std::uint64_t now_ms) {
         });
     }
     return next;
+}
+
+void Producer::Impl::follow_growth() {
+    const bool has_new_topics = std::exchange(followed_topics_, topics_.size()) != topics_.size();
+    if (std::exchange(followed_routes_, connection_.routes_version()) == connection_.routes_version() && !has_new_topics) return;
+    for (auto& [name, topic] : topics_)
+        if (const TopicShape shape = connection_.shape_of(name); shape.id == topic.id) set_shape(topic, shape);
 }
 
 // All batches of a partition that are under way go the same way, so that none overtakes another. False: there is a better way now, and
@@ -107,6 +115,7 @@ void Producer::Impl::transmit(Partition& partition, const OutgoingBatch& batch, 
         const auto* stored = std::get_if<ProduceResponse>(&reply.body);
         auto status = std::move(reply.status);
         if (status.ok() && stored == nullptr) status = {ErrorCode::bad_request, "the node's answer makes no sense"};
+        if (status.code == ErrorCode::unknown_partition && Connection::now_ms() < partition.is_new_until_ms) status.code = ErrorCode::not_leader;
         if (status.code == ErrorCode::unknown_producer) look_up_again(partition.topic);  // it may have been made anew, with more partitions
         partition.sender->on_answer(Connection::now_ms(), attempt, status, reply.maybe_done || is_maybe_done(status.code), stored);
     };

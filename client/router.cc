@@ -17,7 +17,10 @@ constexpr std::size_t kMostDirect = 32;         // links beside home; whoever le
 constexpr std::uint64_t kIdleMs = 60'000;       // a direct link that nobody uses is closed
 
 // How often the mesh is asked: usually; while some partition has no leader; and at most, when there is reason to.
-constexpr std::uint64_t kAskEveryMs = 30'000;
+constexpr std::uint64_t kAskEveryMs = 3'000;
+constexpr std::uint64_t kAskMsPerPartition = 2;  // added for large topics, whose metadata is large
+constexpr std::uint64_t kAskAtLeastEveryMs = 30'000;
+constexpr std::uint64_t kAskIdleMs = 10'000;       // nobody has sent anything since the last time
 constexpr std::uint64_t kAskIncompleteMs = 1'000;  // or who answers sees no majority of the mesh
 constexpr std::uint64_t kAskAgainMs = 100;
 // A home that sees no majority of the mesh is left after so long at first, then after ever longer.
@@ -150,7 +153,7 @@ void Router::keep_home() {
     }
     const bool was_ready = home_->is_ready();
     if (keep_up(*home_)) {
-        if (!was_ready && home_->is_ready() && map_.wanted().empty()) learn_nodes();
+        if (!was_ready && home_->is_ready() && map_.wanted().empty()) learn_nodes(*home_);
         return;
     }
     // What was written fails, what was not waits for the next node.
@@ -250,6 +253,11 @@ void Router::want(std::string_view topic) {
     doubted_ms_ = now_ms_;
 }
 
+TopicShape Router::shape_of(std::string_view topic) {
+    want(topic);
+    return map_.shape_of(topic);
+}
+
 Connection::Route Router::to_leader(std::string_view topic, PartitionIndex partition) {
     if (!options_.direct) return {};
     want(topic);
@@ -292,13 +300,14 @@ Channel* Router::channel_for(const Connection::Route& route) {
 // --- What the mesh says ---
 
 std::uint64_t Router::ask_at_ms() const {
-    if (map_.wanted().empty()) return UINT64_MAX;
+    if (map_.wanted().empty()) return listed_ms_ == 0 ? UINT64_MAX : listed_ms_ + kAskIdleMs;
     if (asked_ms_ == 0) return 0;
+    const auto usual_ms = std::min(kAskEveryMs + kAskMsPerPartition * map_.partition_count(), kAskAtLeastEveryMs);
     const bool is_doubted = doubted_ms_ >= asked_ms_;
-    if (!is_doubted && used_ms_ < asked_ms_) return UINT64_MAX;  // nobody has sent anything since
+    if (!is_doubted && used_ms_ < asked_ms_) return asked_ms_ + std::max(usual_ms, kAskIdleMs);
     if (is_asking_) return asked_ms_ + kAskOtherMs;
     if (is_doubted) return asked_ms_ + kAskAgainMs;
-    return asked_ms_ + (map_.is_complete() && map_.sees_majority() ? kAskEveryMs : kAskIncompleteMs);
+    return asked_ms_ + (map_.is_complete() && map_.sees_majority() ? usual_ms : kAskIncompleteMs);
 }
 
 // Whoever is connected and talks. If all are quiet, a node that has no part in it is asked what became of them, once there is a link to it.
@@ -319,6 +328,7 @@ Channel* Router::whom_to_ask() {
 void Router::ask_mesh() {
     auto* channel = whom_to_ask();
     if (channel == nullptr) return;
+    if (map_.wanted().empty()) return learn_nodes(*channel);
     asked_ms_ = now_ms_;
     is_asking_ = true;
     if (channel->node.empty()) greet(*channel);
@@ -346,8 +356,9 @@ void Router::review_home() {
 }
 
 // Who asks about no topic learns of the other nodes all the same, so as not to depend on one.
-void Router::learn_nodes() {
-    ask(*home_, ClusterInfoRequest{}, [this](Reply& reply) {
+void Router::learn_nodes(Channel& channel) {
+    listed_ms_ = now_ms_;
+    ask(channel, ClusterInfoRequest{}, [this](Reply& reply) {
         const auto* info = std::get_if<ClusterInfoResponse>(&reply.body);
         if (info == nullptr) return;
         mesh_id_ = info->mesh_id;

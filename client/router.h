@@ -8,7 +8,8 @@
 // port): no request goes there before the node has said that it is the right one.
 //
 // The mesh is asked again when an answer says that a leader has moved; when a node is quiet (then another one is asked, and who is called dead
-// is left at once); and now and then, since a node that no longer leads sends requests on without a word.
+// is left at once); and every few seconds, since a node that no longer leads sends requests on without a word, and topics grow. An idle
+// client asks too, less often: the nodes that it knows may all be removed in time.
 #pragma once
 
 #include <atomic>
@@ -51,6 +52,7 @@ class Router {
     // See Connection.
     void want(std::string_view topic);
     bool is_missing(std::string_view topic) const { return map_.is_missing(topic); }
+    TopicShape shape_of(std::string_view topic);
     Connection::Route to_leader(std::string_view topic, PartitionIndex partition);
     Connection::Route to_nearest(std::string_view topic, PartitionIndex partition, const Labels& labels);
     std::uint64_t routes_version() const { return routes_version_; }
@@ -79,7 +81,7 @@ class Router {
     Channel* whom_to_ask();
     void ask(Channel& channel, const RequestBody& request, Connection::Callback done);
     void review_home();
-    void learn_nodes();
+    void learn_nodes(Channel& channel);
     void on_metadata(const Reply& reply);
 
     const ConnectOptions options_;
@@ -109,6 +111,7 @@ class Router {
     // About the mesh: when it was asked, when it answered, and when there was reason to ask again; and when a request was written.
     bool is_asking_ = false;
     std::uint64_t asked_ms_ = 0, learned_ms_ = 0, doubted_ms_ = 0, used_ms_ = 0;
+    std::uint64_t listed_ms_ = 0;  // when a client that wants no topic last asked for the nodes
 };
 
 }  // namespace sedge

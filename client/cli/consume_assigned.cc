@@ -8,13 +8,15 @@ namespace {
 
 class AssignedSource final : public RecordSource {
   public:
-    AssignedSource(const Context& context, StartAt start, ConsumerOptions options)
-        : timeout_ms_(context.timeout_ms), start_(start), consumer_(context.connect_options(), std::move(options)) {}
+    AssignedSource(const Context& context, StartAt start, ConsumerOptions options, std::vector<std::string> followed)
+        : timeout_ms_(context.timeout_ms), start_(start), followed_(std::move(followed)), consumer_(context.connect_options(), std::move(options)) {}
 
     Status begin(const std::vector<Place>& places) override {
         std::vector<Assignment> assignments;
         for (const auto& [topic, partition] : places) assignments.push_back({topic, PartitionIndex{partition}, start_});
-        return consumer_.assign(assignments, timeout_ms_);
+        Status status = consumer_.assign(assignments, timeout_ms_);
+        for (const std::string& topic : followed_) consumer_.follow_topic(topic);
+        return status;
     }
 
     Records poll(std::uint32_t timeout_ms) override { return consumer_.poll(timeout_ms); }
@@ -42,13 +44,14 @@ class AssignedSource final : public RecordSource {
 
     const std::uint32_t timeout_ms_;
     const StartAt start_;
+    const std::vector<std::string> followed_;
     Consumer consumer_;
 };
 
 }  // namespace
 
-std::unique_ptr<RecordSource> read_assigned(const Context& context, StartAt start, ConsumerOptions options) {
-    return std::make_unique<AssignedSource>(context, start, std::move(options));
+std::unique_ptr<RecordSource> read_assigned(const Context& context, StartAt start, ConsumerOptions options, std::vector<std::string> followed) {
+    return std::make_unique<AssignedSource>(context, start, std::move(options), std::move(followed));
 }
 
 }  // namespace sedge::cli

@@ -69,7 +69,8 @@ class ConsumeRun {
     }
 
     std::unique_ptr<RecordSource> make_source() {
-        if (!arguments_.group) return read_assigned(context_, plan_.start, plan_.consumer);
+        const bool follows_topics = arguments_.partitions.empty() && !stops_.is_bounded();
+        if (!arguments_.group) return read_assigned(context_, plan_.start, plan_.consumer, follows_topics ? plan_.topics : std::vector<std::string>());
         const auto on_taken = [this](const std::set<Place>& places, bool still_own) { hand_over(places, still_own); };
         return read_as_member(context_, {*arguments_.group, plan_.topics, plan_.start, !plan_.until, on_taken, plan_.consumer});
     }
@@ -98,6 +99,7 @@ class ConsumeRun {
         if (records.empty() && records.problems().empty()) return;
         Place place = records.empty() ? Place{records.problems().front().topic, records.problems().front().partition.value}
                                       : Place{records[0].topic, records[0].partition.value};
+        if (!place.first.empty() && !stopped_partitions_.contains(place)) open_partitions_.insert(place);  // it may have been added to its topic
         const Offset limit = stops_.limit(place, records);
         printer_.hold(std::move(records), std::move(place), limit);
     }
@@ -211,6 +213,7 @@ class ConsumeRun {
         if (!problem.stopped)
             return complain(partition + ": skipped records " + from + " to " + std::to_string(problem.to.value - 1) + ": " + problem.status.message);
         stops_.remaining().erase(place);
+        stopped_partitions_.insert(place);
         if (open_partitions_.erase(place) == 0) return;  // a group has given it to this member again
         report_failure(context_, "consume " + partition + " from offset " + from, problem.status);
     }
@@ -238,6 +241,7 @@ class ConsumeRun {
     RecordPrinter printer_;
     std::unique_ptr<RecordSource> source_;
     std::set<Place> open_partitions_;  // all but those that have stopped for good
+    std::set<Place> stopped_partitions_;
     std::uint64_t last_record_ms_ = 0;
     std::uint64_t next_check_ms_ = 0;
     int code_ = kDone;

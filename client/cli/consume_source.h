@@ -56,7 +56,8 @@ class RecordSource {
     virtual Status commit_read() { return {}; }
 };
 
-std::unique_ptr<RecordSource> read_assigned(const Context& context, StartAt start, ConsumerOptions options);
+// Partitions that are added to the `followed` topics are read too, from their first records.
+std::unique_ptr<RecordSource> read_assigned(const Context& context, StartAt start, ConsumerOptions options, std::vector<std::string> followed);
 
 struct MemberOptions {
     std::string group;

@@ -27,8 +27,10 @@ ConsumerSession::ConsumerSession(RequestChannel& channel, Options options, OnTop
 void ConsumerSession::on_layout(const TopicLayout& layout) {
     next_fetch_ms_ = 0;
     if (layout.id == layout_.id && layout.partitions == layout_.partitions) return;
-    if (layout.id != layout_.id) partitions_.clear();
-    is_topic_new_ = lookup_.was_missing() || layout_.partitions != 0;
+    if (layout.id != layout_.id) {
+        partitions_.clear();
+        older_partitions_ = lookup_.was_missing() || layout_.partitions != 0 ? 0 : layout.partitions;
+    }
     layout_ = layout;
     on_topic_(layout);
 }
@@ -39,7 +41,7 @@ void ConsumerSession::assign(PartitionIndex index, std::optional<ReadPosition> p
     if (!is_new) return;
     PartitionFetcher::Owner& owner = *this;
     entry->second.fetcher.emplace(channel_, owner, options_.topic, PartitionId{layout_.id, index}, position,
-                                  is_topic_new_ ? StartAt::beginning : options_.start);
+                                  index.value < older_partitions_ ? options_.start : StartAt::beginning);
     if (position) on_position(index, *position);
     next_fetch_ms_ = 0;
 }
@@ -67,7 +69,8 @@ std::vector<PartitionIndex> ConsumerSession::assignment() const {
 
 std::uint64_t ConsumerSession::poll(std::uint64_t now_ms) {
     if (now_ms >= next_fetch_ms_) next_fetch_ms_ = lookup_.is_refreshing() ? kNeverMs : send_due_fetches(now_ms);
-    return std::min(next_fetch_ms_, lookup_.poll(now_ms));
+    const std::uint64_t watch_ms = partitions_.empty() ? kNeverMs : lookup_.watch_growth(now_ms);
+    return std::min({next_fetch_ms_, watch_ms, lookup_.poll(now_ms)});
 }
 
 std::uint64_t ConsumerSession::send_due_fetches(std::uint64_t now_ms) {

@@ -36,8 +36,8 @@ class ConsumerSession final : private PartitionFetcher::Owner {
   public:
     struct Options {
         std::string topic;
-        // Where a partition without a position starts. A topic that is created while the session runs is always read
-        // from its beginning.
+        // Where a partition without a position starts. A topic or a partition that is created while the session runs
+        // is always read from its beginning.
         StartAt start = StartAt::end;
         std::size_t max_buffered_bytes = 4U << 20;
     };
@@ -112,7 +112,7 @@ class ConsumerSession final : private PartitionFetcher::Owner {
     const OnTopic on_topic_;
     TopicLookup lookup_;
     TopicLayout layout_;
-    bool is_topic_new_ = false;
+    std::uint32_t older_partitions_ = 0;  // this many existed before the session
     std::map<PartitionIndex, Partition> partitions_;
     std::uint64_t last_generation_ = 0;
     PartitionIndex last_fetched_;

@@ -118,6 +118,7 @@ void ProducerSession::send(std::uint64_t now_ms, Partition& partition) {
         request, [this, &partition](const Reply& reply) { on_reply(partition, reply); }, std::move(batch));
     if (partition.index.value == keyless_partition_) advance_keyless_partition();
     if (now_ms >= layout_ms_ + kLayoutMaxAgeMs) lookup_.refresh();
+    lookup_.watch_growth(now_ms);  // needs no timer: new partitions matter only while records flow
 }
 
 // --- Responses ---

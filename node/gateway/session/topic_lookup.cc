@@ -6,15 +6,34 @@
 #include "schema/to_size.h"
 
 namespace sedge::gateway {
+namespace {
+
+constexpr std::uint64_t kWatchGrowthMs = 2'000;
+
+}  // namespace
 
 TopicLookup::TopicLookup(RequestChannel& channel, std::string topic, OnLayout on_layout)
-    : topic_(std::move(topic)), on_layout_(std::move(on_layout)), call_(channel) {}
+    : topic_(std::move(topic)), on_layout_(std::move(on_layout)), call_(channel), watch_call_(channel) {}
 
 std::uint64_t TopicLookup::poll(std::uint64_t now_ms) {
     if (!is_wanted_ || call_.is_pending()) return kNeverMs;
     if (now_ms < retry_.due_ms()) return retry_.due_ms();
     call_.start(DescribeTopicRequest{topic_}, [this](const Reply& reply) { on_reply(reply); });
     return kNeverMs;
+}
+
+std::uint64_t TopicLookup::watch_growth(std::uint64_t now_ms) {
+    if (is_wanted_ || watch_call_.is_pending()) return kNeverMs;
+    if (now_ms < next_watch_ms_) return next_watch_ms_;
+    watch_call_.start(MetadataRequest{{topic_}}, [this](const Reply& reply) { on_metadata(reply); });
+    return kNeverMs;
+}
+
+void TopicLookup::on_metadata(const Reply& reply) {
+    next_watch_ms_ = reply.now_ms + kWatchGrowthMs;
+    const auto* metadata = std::get_if<MetadataResponse>(&reply.body);
+    if (metadata == nullptr || metadata->topics.empty()) return;
+    if (metadata->topics.front().partitions.size() > partitions_) refresh();
 }
 
 void TopicLookup::on_reply(const Reply& reply) {
@@ -29,10 +48,13 @@ void TopicLookup::on_reply(const Reply& reply) {
     const TopicInfo& topic = std::get<TopicResponse>(reply.body).topic;
     TopicLayout layout{topic.id, static_cast<std::uint32_t>(topic.partitions.size())};
     for (const auto& [key, value] : topic.config) {
-        if (key == "max_batch_bytes") layout.max_batch_bytes = to_size(parse_size_bytes(value).value_or(layout.max_batch_bytes));
+        if (key == "max_batch_bytes")
+            layout.max_batch_bytes = to_size(parse_size_bytes(value).value_or(layout.max_batch_bytes));
     }
     retry_.on_success();
     is_wanted_ = false;
+    partitions_ = layout.partitions;
+    next_watch_ms_ = reply.now_ms + kWatchGrowthMs;
     on_layout_(reply.now_ms, layout);
 }
 

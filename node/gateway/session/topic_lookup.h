@@ -28,6 +28,9 @@ class TopicLookup {
 
     // Asks for another lookup, which is repeated until it succeeds. A lookup that is under way counts.
     void refresh() { is_wanted_ = true; }
+    // Asks the node for the number of partitions every two seconds, and refreshes if the topic has grown. Unlike a
+    // lookup, this involves no other node. Returns when to call it again.
+    std::uint64_t watch_growth(std::uint64_t now_ms);
     bool is_refreshing() const { return is_wanted_; }
     // Returns when to call it again.
     std::uint64_t poll(std::uint64_t now_ms);
@@ -39,11 +42,15 @@ class TopicLookup {
 
   private:
     void on_reply(const Reply& reply);
+    void on_metadata(const Reply& reply);
 
     const std::string topic_;
     const OnLayout on_layout_;
     RequestChannel::Call call_;
+    RequestChannel::Call watch_call_;
     Retry retry_;
+    std::uint32_t partitions_ = 0;
+    std::uint64_t next_watch_ms_ = kNeverMs;
     bool is_wanted_ = true;
     bool was_missing_ = false;
 };
