@@ -7,6 +7,7 @@
 #include "node/core/base/errors.h"
 #include "node/core/base/health_text.h"
 #include "node/core/log/placement.h"
+#include "node/core/planning/eligible_nodes.h"
 
 namespace sedge::node {
 namespace {
@@ -14,7 +15,7 @@ namespace {
 constexpr std::uint32_t kGroupsTopicReplicas = 3;  // if the mesh has that many nodes
 constexpr std::uint64_t kGroupsTopicRetryMs = 1'000;
 
-// The topic keeps the replicas that it is created with, so it is created as late as possible.
+// A mesh without groups does not need the topic.
 bool needs_groups_topic(const RequestBody& body) {
     return std::holds_alternative<GroupHeartbeatRequest>(body) || std::holds_alternative<CommitOffsetsRequest>(body);
 }
@@ -71,7 +72,7 @@ void GroupService::create_topic(Now now) {
 
 // As many as the mesh has nodes for, so that the groups do not depend on a single node.
 std::uint32_t GroupService::possible_replicas() const {
-    const auto ring = choose_ring(cluster_.members(), kGroupsTopicReplicas, loads_of(catalogue_));
+    const auto ring = choose_ring(staying_members(cluster_.membership()), kGroupsTopicReplicas, loads_of(catalogue_));
     const std::set<std::string_view> nodes(ring.begin(), ring.end());
     return std::clamp<std::uint32_t>(static_cast<std::uint32_t>(nodes.size()), 1, kGroupsTopicReplicas);
 }
@@ -81,11 +82,8 @@ void GroupService::add_problems(std::vector<HealthProblem>& all) const {
     if (topic == nullptr || topic->description.replicas > 1 || possible_replicas() == 1) return;
     all.push_back(
         {std::string(kGroupsOnOneNode), std::string(kGroupsTopic),
-         "the consumer groups were made when the mesh had one node, and only that keeps how far they have read. `sedge "
-         "topic delete " +
-             std::string(kGroupsTopic) +
-             " --accept-loss` has them begin anew, on several nodes: stop their members first and note their offsets "
-             "(sedge group describe), then set them again (sedge group seek)"});
+         "only one node keeps how far the consumer groups have read; the mesh adds replicas by itself once every node "
+         "runs release 0.2 (see: sedge cluster info, sedge partition moves)"});
 }
 
 }  // namespace sedge::node

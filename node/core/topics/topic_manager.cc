@@ -8,6 +8,7 @@
 #include "node/core/base/errors.h"
 #include "node/core/base/mesh_limits.h"
 #include "node/core/log/placement.h"
+#include "node/core/planning/eligible_nodes.h"
 #include "node/core/topics/internal_topics.h"
 
 namespace sedge::node {
@@ -43,15 +44,15 @@ Status check_shape(const CreateTopicRequest& request, std::size_t data_nodes) {
     return {};
 }
 
-template <class Pairs>
-Status apply_config(const Pairs& pairs, std::uint32_t replicas, TopicConfig& config) {
-    for (const auto& [key, value] : pairs)
+Status apply_config(const CreateTopicRequest& request, TopicConfig& config) {
+    for (const auto& [key, value] : request.config) {
+        if (key == "partitions" || key == "replicas") {
+            return {ErrorCode::invalid_config, "'" + std::string(key) + "' is not a setting of a new topic; give it " +
+                                                   "on its own (sedge topic create --" + std::string(key) + " N)"};
+        }
         if (Status status = set_config(config, key, value); !status.ok()) return status;
-    if (config.min_insync > replicas)
-        return {ErrorCode::invalid_config, "min_insync=" + std::to_string(config.min_insync) + ": the topic has " +
-                                               std::to_string(replicas) + (replicas == 1 ? " replica" : " replicas") +
-                                               ", so " + std::to_string(replicas) + " is the most"};
-    return {};
+    }
+    return check_min_insync(config, request.replicas);
 }
 
 }  // namespace
@@ -74,7 +75,8 @@ TopicManager::TopicManager(const BrokerOptions& options, const Catalogue& catalo
 // --- Create ---
 
 void TopicManager::on_create(Now now, const ConnectionId& from, std::uint64_t correlation_id,
-                             const CreateTopicRequest& request) {
+                             CreateTopicRequest request) {
+    if (request.replicas == kDefaultReplicas) request.replicas = default_replicas();
     const bool is_internal = is_internal_topic(request.topic);
     if (is_internal && !from.is_internal()) return responder_.reject(from, correlation_id, internal_topic_error());
     if (catalogue_.find(request.topic) != nullptr)
@@ -85,10 +87,10 @@ void TopicManager::on_create(Now now, const ConnectionId& from, std::uint64_t co
     topic.partitions = request.partitions;
     topic.replicas = request.replicas;
     topic.config.retention_ms = options_.default_retention_ms;
-    topic.nodes = choose_ring(cluster_.members(), request.replicas, loads_of(catalogue_));
+    topic.nodes = choose_ring(staying_members(cluster_.membership()), request.replicas, loads_of(catalogue_));
 
     Status status = check_limits(request, std::set<std::string_view>(topic.nodes.begin(), topic.nodes.end()).size());
-    if (status.ok()) status = apply_config(request.config, request.replicas, topic.config);
+    if (status.ok()) status = apply_config(request, topic.config);
     if (status.ok()) status = check_register_capacity();
     const RoomFor purpose = is_internal ? RoomFor::sharing : RoomFor::records;
     if (status.ok()) status = writes_.ensure_capacity(now, SegmentBudget::entry_bytes(kMaxDescriptionBytes), purpose);
@@ -108,24 +110,32 @@ void TopicManager::on_create(Now now, const ConnectionId& from, std::uint64_t co
 }
 
 Status TopicManager::check_limits(const CreateTopicRequest& request, std::size_t data_nodes) {
-    TopicProposer::Totals existing;
-    if (!is_internal_topic(request.topic)) {  // users' topics must not crowd out the nodes' own
-        existing = proposer_.being_created();
-        existing.topics += catalogue_.size();
-        existing.partitions += catalogue_.partitions();
-    }
-    const std::size_t most = max_partitions(cluster_.smallest_segment_bytes());
     Status status = check_shape(request, data_nodes);
-    if (existing.topics >= limits::kMaxTopics) {
+    if (is_internal_topic(request.topic)) return status;  // users' topics must not crowd out the nodes' own
+    if (proposer_.being_created().topics + catalogue_.size() >= limits::kMaxTopics) {
         if (status.ok()) status = {ErrorCode::invalid_config, "a mesh has at most 10000 topics; delete one first"};
         limits_.on_limit("topics", status.message);
-    } else if (existing.partitions + request.partitions > most) {
-        if (status.ok())
-            status = {ErrorCode::invalid_config, "the nodes take at most " + std::to_string(most) + " partitions; " +
-                                                     std::to_string(existing.partitions) + " are there"};
-        limits_.on_limit("partitions", status.message);
     }
+    return status.ok() ? check_partition_limit(request.partitions) : status;
+}
+
+Status TopicManager::check_partition_limit(std::uint32_t more) {
+    const std::size_t existing = proposer_.being_created().partitions + catalogue_.partitions();
+    const std::size_t most = max_partitions(cluster_.smallest_segment_bytes());
+    if (existing + more <= most) return {};
+    Status status{ErrorCode::invalid_config, "the nodes take at most " + std::to_string(most) + " partitions; " +
+                                                 std::to_string(existing) + " are there"};
+    limits_.on_limit("partitions", status.message);
     return status;
+}
+
+// A mesh that has fewer nodes gets by with fewer replicas. Nodes that are only down count, so that an outage cannot
+// leave a topic with fewer copies than the operator expects.
+std::uint32_t TopicManager::default_replicas() const {
+    std::set<std::string> nodes;
+    for (const Member& each : staying_members(cluster_.membership()))
+        if (stores_records(each)) nodes.insert(each.facts.name);
+    return std::clamp<std::uint32_t>(static_cast<std::uint32_t>(nodes.size()), 1, options_.default_replicas);
 }
 
 Status TopicManager::check_register_capacity() {
@@ -168,7 +178,7 @@ void TopicManager::on_creation_decided(Now now, const ConnectionId& from, std::u
 // acknowledged records would be on one disk only.
 bool TopicManager::is_ready(const Topic& topic, const Partition& partition) const {
     if (!directory_.leader_of(topic, partition.id.partition)) return false;
-    if (topic.description.replicas < 2) return true;
+    if (!has_register(topic.description, partition.id.partition)) return true;
     const auto chosen = directory_.chosen_register(partition.id);
     const auto available =
         std::ranges::count_if(replicas_of(topic.description, partition.id.partition), [this](const std::string& name) {
@@ -205,26 +215,70 @@ void TopicManager::on_alter(Now now, const ConnectionId& from, std::uint64_t cor
     if (is_internal_topic(request.topic)) return responder_.reject(from, correlation_id, internal_topic_error());
     const Topic* topic = catalogue_.find(request.topic);
     if (topic == nullptr) return responder_.reject(from, correlation_id, no_topic(request.topic));
-    std::vector<std::pair<std::string, std::string>> pairs(request.config.begin(), request.config.end());
-    TopicConfig trial = topic->description.config;
-    Status status = apply_config(pairs, topic->description.replicas, trial);
-    if (status.ok())
-        status = writes_.ensure_capacity(now, SegmentBudget::entry_bytes(kMaxDescriptionBytes), RoomFor::deletion);
+    const auto change = parse_topic_change(request);
+    if (!change.ok()) return responder_.reject(from, correlation_id, change.status());
+    const auto mesh = change->reshapes() ? std::optional(snapshot_for(*topic)) : std::nullopt;
+    TopicDescription trial = topic->description;
+    Status status = apply_topic_change(*change, mesh, trial);
+    if (status.ok()) status = check_capacity_for(now, topic->description, trial);
     if (!status.ok()) return responder_.reject(from, correlation_id, std::move(status));
 
-    auto change = [pairs = std::move(pairs)](const TopicProposer::Value& current) -> TopicProposer::Value {
+    // The register may be ahead of this node's catalogue, so the change can still fail there.
+    const auto outcome = std::make_shared<Status>();
+    auto edit = [this, change = *change, mesh, outcome](const TopicProposer::Value& current) -> TopicProposer::Value {
+        *outcome = {};
         if (!current || current->deleted) return std::nullopt;
         TopicRegister altered = *current;
-        if (!apply_config(pairs, altered.topic.replicas, altered.topic.config).ok() || altered == *current)
-            return std::nullopt;
-        return altered;
+        *outcome = apply_topic_change(change, mesh, altered.topic);
+        if (outcome->ok()) *outcome = check_feature_level(current->topic, altered.topic);
+        return outcome->ok() && altered != *current ? std::optional(std::move(altered)) : std::nullopt;
     };
-    auto then = [this, from, correlation_id, name = std::string(request.topic)](Now, const TopicProposer::Value&) {
+    const std::uint32_t before = topic->description.partitions;
+    auto then = [this, from, correlation_id, outcome, before, name = std::string(request.topic)](
+                    Now later, const TopicProposer::Value& chosen) {
+        if (!outcome->ok()) return responder_.reject(from, correlation_id, *outcome);
         const Topic* altered = catalogue_.find(name);
-        if (altered == nullptr) return responder_.reject(from, correlation_id, no_topic(name));
-        writes_.respond_when_durable(from, correlation_id, TopicResponse{describer_.details(*altered)});
+        if (altered == nullptr || !chosen) return responder_.reject(from, correlation_id, no_topic(name));
+        if (altered->description.placement.version < chosen->topic.placement.version) {
+            return responder_.reject(
+                from, correlation_id,
+                {ErrorCode::disk_full, "the topic was altered, but the disk of " + node_name(options_) + " is full"});
+        }
+        new_topics_.push_back({from, correlation_id, altered->description.id,
+                               later.monotonic_ms + mesh_limits::kLeadersPatienceMs, before});
+        release_responses(later);
     };
-    proposer_.propose(now, from, correlation_id, {request.topic, std::move(change), std::move(then)});
+    proposer_.propose(now, from, correlation_id,
+                      {request.topic, std::move(edit), std::move(then), trial.partitions - before});
+}
+
+MeshSnapshot TopicManager::snapshot_for(const Topic& topic) const {
+    MeshSnapshot mesh{NodeChooser(cluster_.membership(), catalogue_), {}, {}};
+    for (const Member& each : eligible_members(cluster_.membership())) mesh.eligible.push_back(each.facts.name);
+    std::ranges::sort(mesh.eligible);
+    for (PartitionInfo& each : describer_.placement(topic).partitions) mesh.in_sync.push_back(std::move(each.isr));
+    return mesh;
+}
+
+Status TopicManager::check_feature_level(const TopicDescription& before, const TopicDescription& after) const {
+    if (after.placement == before.placement || cluster_.feature_level() >= kFeatureLevel2) return {};
+    if (lowest_feature_level(cluster_.members()) >= kFeatureLevel2)
+        return {ErrorCode::not_leader, "the mesh is about to raise its feature level; try again"};
+    return {ErrorCode::invalid_config,
+            "the partitions and replicas of a topic can change only after every node has been upgraded to release 0.2 "
+            "(see: sedge cluster info)"};
+}
+
+Status TopicManager::check_capacity_for(Now now, const TopicDescription& before, const TopicDescription& after) {
+    Status status = check_feature_level(before, after);
+    const bool grows = after.partitions > before.partitions;
+    if (status.ok() && grows) status = check_partition_limit(after.partitions - before.partitions);
+    if (status.ok() && (grows || after.replicas > before.replicas)) status = check_register_capacity();
+    if (!status.ok()) return status;
+    Buffer description;
+    encode_topic(after, description);
+    return writes_.ensure_capacity(now, SegmentBudget::entry_bytes(std::max(description.size(), kMaxDescriptionBytes)),
+                                   grows ? RoomFor::records : RoomFor::deletion);
 }
 
 void TopicManager::on_delete(Now now, const ConnectionId& from, std::uint64_t correlation_id,

@@ -11,6 +11,7 @@
 #include "node/core/base/options.h"
 #include "node/core/base/random.h"
 #include "node/core/journal/write_queue.h"
+#include "node/core/topics/topic_change.h"
 #include "node/core/topics/topic_describer.h"
 #include "node/core/topics/topic_proposer.h"
 #include "schema/request.h"
@@ -24,7 +25,7 @@ class TopicManager {
                  const TopicDescriber& describer, TopicProposer& proposer, LimitListener& limits);
 
     // Only ConnectionId::internal() may create an internal topic.
-    void on_create(Now now, const ConnectionId& from, std::uint64_t correlation_id, const CreateTopicRequest& request);
+    void on_create(Now now, const ConnectionId& from, std::uint64_t correlation_id, CreateTopicRequest request);
     void on_alter(Now now, const ConnectionId& from, std::uint64_t correlation_id, const AlterTopicRequest& request);
     void on_delete(Now now, const ConnectionId& from, std::uint64_t correlation_id, const DeleteTopicRequest& request);
 
@@ -37,7 +38,7 @@ class TopicManager {
     void add_problems(std::vector<HealthProblem>& all) const;
 
   private:
-    // A topic that exists, and whose creator waits until its partitions are ready.
+    // A topic that exists, and whose creator or alterer waits until its new partitions are ready.
     struct NewTopic {
         ConnectionId from;
         std::uint64_t correlation_id = 0;
@@ -47,7 +48,12 @@ class TopicManager {
     };
 
     Status check_limits(const CreateTopicRequest& request, std::size_t data_nodes);
+    Status check_partition_limit(std::uint32_t more);
     Status check_register_capacity();
+    Status check_feature_level(const TopicDescription& before, const TopicDescription& after) const;
+    Status check_capacity_for(Now now, const TopicDescription& before, const TopicDescription& after);
+    std::uint32_t default_replicas() const;
+    MeshSnapshot snapshot_for(const Topic& topic) const;
     std::uint64_t max_register_bytes() const;
     TopicId draw_topic_id();
     void on_creation_decided(Now now, const ConnectionId& from, std::uint64_t correlation_id,

@@ -1,0 +1,125 @@
+#include "node/core/topics/topic_change.h"
+
+#include <algorithm>
+#include <set>
+
+#include "node/core/log/placement.h"
+#include "schema/quantity.h"
+
+namespace sedge::node {
+namespace {
+
+Status parse_count(std::string_view key, std::string_view value, std::uint32_t most,
+                   std::optional<std::uint32_t>& count) {
+    const std::uint64_t number = parse_whole_number(value).value_or(0);
+    if (number < 1 || number > most) {
+        return {ErrorCode::invalid_config,
+                std::string(key) + "=" + std::string(excerpt(value)) + ": wanted 1 to " + std::to_string(most)};
+    }
+    count = static_cast<std::uint32_t>(number);
+    return {};
+}
+
+std::string eligible_text(const MeshSnapshot& mesh) {
+    const std::size_t nodes = mesh.eligible.size();
+    return "this mesh has " + std::to_string(nodes) + (nodes == 1 ? " node" : " nodes") +
+           " that can take replicas (alive, no witness, not drained, disk not full)";
+}
+
+Status change_replicas(std::uint32_t replicas, MeshSnapshot& mesh, TopicDescription& topic) {
+    const std::string setting = "replicas=" + std::to_string(replicas) + ": ";
+    set_replicas(topic, replicas);
+    for (PartitionIndex index{0}; index.value < topic.partitions; ++index.value) {
+        const std::vector<std::string> current = target_of(topic, index);
+        if (current.size() == replicas) continue;
+        mesh.in_sync.resize(topic.partitions);
+        const auto target = mesh.chooser.resize({topic.id, index}, current, replicas, mesh.in_sync[index.value]);
+        if (!target) return {ErrorCode::invalid_config, setting + eligible_text(mesh)};
+        if (!begin_move(topic, index, *target, 0)) {
+            return {ErrorCode::invalid_config,
+                    setting + "too many nodes hold partition " + std::to_string(index.value) +
+                        " at the moment; wait until its move has ended (sedge partition moves)"};
+        }
+    }
+    return {};
+}
+
+// Then the ring spreads new partitions as well as any choice, and they take no space in the topic's register.
+bool ring_fits_mesh(const TopicDescription& topic, const MeshSnapshot& mesh) {
+    const std::set<std::string> ring(topic.nodes.begin(), topic.nodes.end());
+    return ring_replicas_of(topic) == topic.replicas && std::ranges::equal(ring, mesh.eligible);
+}
+
+Status grow_partitions(std::uint32_t partitions, MeshSnapshot& mesh, TopicDescription& topic) {
+    const std::string setting = "partitions=" + std::to_string(partitions) + ": ";
+    if (partitions < topic.partitions) {
+        return {ErrorCode::invalid_config, setting + "the topic has " + std::to_string(topic.partitions) +
+                                               " partitions, and their number can only grow"};
+    }
+    const bool follows_ring = ring_fits_mesh(topic, mesh);
+    while (topic.partitions < partitions) {
+        const auto nodes =
+            follows_ring ? replicas_of(topic, PartitionIndex{topic.partitions}) : mesh.chooser.place(topic.replicas);
+        if (!nodes) {
+            return {ErrorCode::invalid_config, setting + "each partition needs replicas=" +
+                                                   std::to_string(topic.replicas) + ", but " + eligible_text(mesh)};
+        }
+        add_partition(topic, *nodes);
+    }
+    return {};
+}
+
+Status reshape(const TopicChange& change, MeshSnapshot& mesh, TopicDescription& topic) {
+    if (change.replicas && *change.replicas < topic.config.min_insync) {
+        return {ErrorCode::invalid_config, "replicas=" + std::to_string(*change.replicas) +
+                                               ": the topic has min_insync=" + std::to_string(topic.config.min_insync) +
+                                               ", so it needs at least that many; lower min_insync too"};
+    }
+    Status status = change.replicas ? change_replicas(*change.replicas, mesh, topic) : Status{};
+    if (status.ok() && change.partitions) status = grow_partitions(*change.partitions, mesh, topic);
+    return status.ok() ? check_placement_size(topic) : status;
+}
+
+std::size_t fewest_replicas(const TopicDescription& topic) {
+    std::size_t fewest = topic.replicas;
+    for (const auto& [index, exception] : topic.placement.exceptions)
+        fewest = std::min(fewest, target_of(topic, PartitionIndex{index}).size());
+    return fewest;
+}
+
+}  // namespace
+
+Result<TopicChange> parse_topic_change(const AlterTopicRequest& request) {
+    TopicChange change;
+    for (const auto& [key, value] : request.config) {
+        Status status;
+        if (key == "partitions") {
+            status = parse_count(key, value, limits::kMaxPartitionsPerTopic, change.partitions);
+        } else if (key == "replicas") {
+            status = parse_count(key, value, limits::kMaxReplicas, change.replicas);
+        } else {
+            change.settings.emplace_back(key, value);
+        }
+        if (!status.ok()) return status;
+    }
+    return change;
+}
+
+Status apply_topic_change(const TopicChange& change, std::optional<MeshSnapshot> mesh, TopicDescription& topic) {
+    const std::uint32_t min_insync_before = topic.config.min_insync;
+    for (const auto& [key, value] : change.settings)
+        if (Status status = set_config(topic.config, key, value); !status.ok()) return status;
+    if (mesh)
+        if (Status status = reshape(change, *mesh, topic); !status.ok()) return status;
+    return topic.config.min_insync > min_insync_before ? check_min_insync(topic.config, fewest_replicas(topic))
+                                                       : Status{};
+}
+
+Status check_min_insync(const TopicConfig& config, std::size_t replicas) {
+    if (config.min_insync <= replicas) return {};
+    return {ErrorCode::invalid_config, "min_insync=" + std::to_string(config.min_insync) + ": the topic has " +
+                                           std::to_string(replicas) + (replicas == 1 ? " replica" : " replicas") +
+                                           ", so " + std::to_string(replicas) + " is the most"};
+}
+
+}  // namespace sedge::node
