@@ -43,6 +43,7 @@ class Admin(AdminBase):
     describe_topic = _blocking(AdminOperations.describe_topic)
     list_topics = _blocking(AdminOperations.list_topics)
     list_offsets = _blocking(AdminOperations.list_offsets)
+    purge_topic = _blocking(AdminOperations.purge_topic)
     recover_topic = _blocking(AdminOperations.recover_topic)
 
     list_groups = _blocking(AdminOperations.list_groups)
@@ -52,6 +53,14 @@ class Admin(AdminBase):
 
     cluster_info = _blocking(AdminOperations.cluster_info)
     cluster_health = _blocking(AdminOperations.cluster_health)
+
+    move_partition = _blocking(AdminOperations.move_partition)
+    list_moves = _blocking(AdminOperations.list_moves)
+    cancel_moves = _blocking(AdminOperations.cancel_moves)
+    rebalance = _blocking(AdminOperations.rebalance)
+    drain_node = _blocking(AdminOperations.drain_node)
+    remove_node = _blocking(AdminOperations.remove_node)
+    wait_for_moves = _blocking(AdminOperations.wait_for_moves)
 
     add_user = _blocking(AdminOperations.add_user)
     alter_user = _blocking(AdminOperations.alter_user)

@@ -16,6 +16,8 @@ class PartitionInfo:
     end: int
     high_watermark: int
     size_bytes: int
+    moving_to: tuple[str, ...] = ()
+    """During a move, the replicas that will remain; `replicas` then has the old and the new ones."""
 
 
 @dataclass(frozen=True)
@@ -62,6 +64,8 @@ class NodeInfo:
     voter: bool
     version: str
     labels: dict[str, str]
+    retiring: str | None = None
+    """One of "draining", "drained" and "removing"; None if the node takes replicas."""
 
 
 @dataclass(frozen=True)
@@ -69,6 +73,30 @@ class ClusterInfo:
     mesh_id: str
     nodes: tuple[NodeInfo, ...]
     voters: int
+
+
+@dataclass(frozen=True)
+class Move:
+    topic: str
+    partition: int
+    from_nodes: tuple[str, ...]
+    to_nodes: tuple[str, ...]
+    state: str
+    """One of "planned" (in a dry run), "waiting", "copying" and "switching"."""
+    bytes_copied: int
+    bytes_total: int
+    reason: str
+    """Why the move does not advance; empty if it does."""
+
+
+@dataclass(frozen=True)
+class Moves:
+    """The totals cover all moves, of which `moves` lists at most 1,000."""
+
+    moves: tuple[Move, ...]
+    count: int
+    bytes_copied: int
+    bytes_total: int
 
 
 @dataclass(frozen=True)

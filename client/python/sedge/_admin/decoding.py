@@ -6,6 +6,8 @@ from ..descriptions import (
     ClusterInfo,
     GroupInfo,
     MemberInfo,
+    Move,
+    Moves,
     NodeInfo,
     PartitionInfo,
     Permission,
@@ -36,6 +38,7 @@ def _decode_partition(fields: Fields) -> PartitionInfo:
         end=fields.get("end", int, 0),
         high_watermark=fields.get("high_watermark", int, 0),
         size_bytes=fields.get("bytes", int, 0),
+        moving_to=fields.texts("moving_to"),
     )
 
 
@@ -67,6 +70,25 @@ def _decode_node(fields: Fields) -> NodeInfo:
         voter=fields.get("voter", bool),
         version=fields.get("version", str, ""),
         labels=fields.text_map("labels"),
+        retiring=fields.optional("retiring", str),
+    )
+
+
+def decode_moves(fields: Fields) -> Moves:
+    moves = tuple(map(_decode_move, fields.children("moves")))
+    return Moves(moves, fields.get("count", int), fields.get("bytes_copied", int), fields.get("bytes_total", int))
+
+
+def _decode_move(fields: Fields) -> Move:
+    return Move(
+        topic=fields.get("topic", str),
+        partition=fields.get("partition", int),
+        from_nodes=fields.texts("from"),
+        to_nodes=fields.texts("to"),
+        state=fields.get("state", str),
+        bytes_copied=fields.get("bytes_copied", int),
+        bytes_total=fields.get("bytes_total", int),
+        reason=fields.get("reason", str, ""),
     )
 
 

@@ -12,31 +12,32 @@ from .._wire import limits
 from ..descriptions import ClusterHealth, ClusterInfo, GroupInfo, GroupSummary, RecoveredPartition, TopicInfo, UserInfo
 from ..errors import TopicExistsError, UnknownGroupError, UnknownTopicError, UnknownUserError
 from ..records import ByPartition, Start, TopicPartition
-from .base import AdminBase
 from .decoding import decode_cluster, decode_group, decode_health, decode_recovered, decode_topic, decode_user
 from .passwords import derive_verifiers
+from .scaling import ScalingOperations
 
 Config = Mapping[str, str | int]
 Operation = Literal["read", "write", "manage"]
 
 
-class AdminOperations(AdminBase):
+class AdminOperations(ScalingOperations):
     async def create_topic(
         self,
         topic: str,
         partitions: int = 1,
-        replicas: int = 1,
+        replicas: int | None = None,
         *,
         config: Config | None = None,
         exist_ok: bool = False,
     ) -> TopicInfo:
-        """With `exist_ok`, an existing topic is returned as it is, whatever its settings."""
+        """`replicas` defaults to the node's default_replicas. `exist_ok` returns an existing topic as it is."""
         fields = {
             "topic": check_topic(topic),
             "partitions": check_int("partitions", partitions, 1),
-            "replicas": check_int("replicas", replicas, 1),
             "config": _encode_config({} if config is None else config),
         }
+        if replicas is not None:
+            fields["replicas"] = check_int("replicas", replicas, 1)
         attempts = Attempts()
         try:
             return decode_topic((await self._call("create_topic", fields, attempts)).child("topic"))
@@ -45,13 +46,21 @@ class AdminOperations(AdminBase):
                 raise
             # An attempt whose response was lost may have created it.
             found = await self._describe(topic, expects_topic=True)
-            if exist_ok or (len(found.partitions), len(found.partitions[0].replicas)) == (partitions, replicas):
+            if exist_ok or (
+                len(found.partitions) == partitions and replicas in (None, len(found.partitions[0].replicas))
+            ):
                 return found
             raise
 
-    async def alter_topic(self, topic: str, config: Config) -> TopicInfo:
-        """Changes the given settings and keeps the others."""
-        fields = {"topic": check_topic(topic), "config": _encode_config(config)}
+    async def alter_topic(
+        self, topic: str, config: Config | None = None, *, partitions: int | None = None, replicas: int | None = None
+    ) -> TopicInfo:
+        """Changes what is given. Partitions only grow. Changing the replicas starts moves; see wait_for_moves()."""
+        settings = _encode_config({} if config is None else config)
+        for name, count in (("partitions", partitions), ("replicas", replicas)):
+            if count is not None:
+                settings[name] = str(check_int(name, count, 1))
+        fields = {"topic": check_topic(topic), "config": settings}
         return decode_topic((await self._call("alter_topic", fields)).child("topic"))
 
     async def delete_topic(self, topic: str) -> None:
@@ -68,6 +77,22 @@ class AdminOperations(AdminBase):
         place = check_start("at", at)
         count = len((await self._describe(check_topic(topic), expects_topic=False)).partitions)
         return await self._run(resolve_all(self._router, [TopicPartition(topic, i) for i in range(count)], place))
+
+    async def purge_topic(
+        self, topic: str, before: Start = "end", *, partition: int | None = None
+    ) -> dict[TopicPartition, int]:
+        """Deletes the records before a place, in one partition or in all. Returns the new start offsets."""
+        place = check_start("before", before)
+        if partition is None:
+            indexes = list(range(len((await self._describe(check_topic(topic), expects_topic=False)).partitions)))
+        else:
+            indexes = [check_int("partition", partition)]
+        partitions = [TopicPartition(check_topic(topic), index) for index in indexes]
+        offsets = await self._run(resolve_all(self._router, partitions, place))
+        for each, offset in offsets.items():
+            fields = {"topic": topic, "partition": each.partition, "before": offset}
+            offsets[each] = (await self._call("purge", fields)).get("offset", int)
+        return offsets
 
     async def recover_topic(
         self, topic: str, *, accept_loss: bool, partition: int | None = None, damaged: bool = False

@@ -56,7 +56,7 @@ class ConsumerBase(Client):
 
         Args:
             nodes: "host:port", several separated by commas, or a list. One reachable node is enough.
-            topics: Without a group, the consumer reads all their partitions.
+            topics: Without a group, the consumer reads all their partitions, including those added later.
             group: Share the partitions with this group's members, and continue at its committed offsets.
             start: Where to begin in a partition that has no committed offset.
             partitions: Without a group: (topic, partition) pairs to read, or a dict from such pairs to their starts.

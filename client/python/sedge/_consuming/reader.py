@@ -10,7 +10,7 @@ from collections.abc import Callable
 from time import monotonic
 from typing import NamedTuple, Protocol
 
-from .._net.router import NEW_TOPIC_GRACE_S
+from .._net.router import NEW_PARTITION_GRACE_S, NEW_TOPIC_GRACE_S
 from .._runtime.pacing import Backoff, log
 from .._wire.batches import Batch
 from ..errors import (
@@ -20,6 +20,7 @@ from ..errors import (
     OffsetOutOfRangeError,
     RetriableError,
     SedgeError,
+    UnknownPartitionError,
     UnknownTopicError,
 )
 from ..records import Gap, TopicPartition
@@ -94,6 +95,8 @@ class PartitionReader:
         if isinstance(error, UnknownTopicError):
             # If the topic is really gone, a group's coordinator revokes the partition.
             return self._is_in_group or (not self._progress.topic_id and seconds < NEW_TOPIC_GRACE_S)
+        if isinstance(error, UnknownPartitionError):
+            return self._is_in_group or (not self._progress.topic_id and seconds < NEW_PARTITION_GRACE_S)
         if isinstance(error, CorruptBatchError):
             return failures < _CORRUPT_ATTEMPTS
         return isinstance(error, RetriableError)

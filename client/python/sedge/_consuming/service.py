@@ -16,21 +16,36 @@ from .progress import Cursor, Position, Progress
 class ConsumerService:
     def __init__(self, router: Router, inbox: Inbox, fetcher: Fetcher, member: Member | None) -> None:
         self._router, self._inbox, self._fetcher, self._member = router, inbox, fetcher, member
+        self._followed: dict[str, tuple[bytes, int]] = {}  # the id and partition count of each whole topic
 
     async def assign(self, topics: list[str], partitions: dict[TopicPartition, Start | None]) -> None:
         """Reads all partitions of `topics`, and `partitions`. None stands for the consumer's `start`."""
-        counts = {}
+        counts, ids = {}, {}
         for topic in dict.fromkeys([*topics, *(each.topic for each in partitions)]):
             fields = {"topic": topic, "operation": "read"}
             response = await self._router.call("describe_topic", fields, expects_topic=True)
-            counts[topic] = len(decode_topic(response.fields.child("topic")).partitions)
+            info = decode_topic(response.fields.child("topic"))
+            counts[topic], ids[topic] = len(info.partitions), info.id
         for topic, index in partitions:
             if index >= counts[topic]:
                 raise UnknownPartitionError(f"topic {topic!r} has no partition {index}; it has {counts[topic]}")
         whole = (TopicPartition(topic, index) for topic in topics for index in range(counts[topic]))
         starts = {**dict.fromkeys(whole), **partitions}
         self._fetcher.assign(await asyncio.gather(*(self._new_progress(*each) for each in starts.items())))
+        for topic in topics:
+            self._followed[topic] = ids[topic], counts[topic]
+            self._router.watch(topic, self._on_shape)
         await self._fetcher.wait_for_starts(self._router.timeout)
+
+    def _on_shape(self, topic: str, topic_id: bytes, count: int) -> None:
+        """All records of an added partition are newer than the consumer, so its `start` does not apply."""
+        known_id, known_count = self._followed[topic]
+        if topic_id != known_id or count <= known_count:
+            return
+        self._followed[topic] = topic_id, count
+        added = [Progress(TopicPartition(topic, index), Position(0)) for index in range(known_count, count)]
+        self._fetcher.assign([*self._fetcher.assigned.values(), *added])
+        self._inbox.interrupt()
 
     async def _new_progress(self, partition: TopicPartition, start: Start | None) -> Progress:
         return Progress(

@@ -1,11 +1,14 @@
 """What the client knows of the nodes and the leaders, and the task that keeps it current.
 
-The view is refreshed after a response that hints at a leader change, when a channel is quiet or lost, and now and then,
-because a former leader forwards requests without saying so.
+The view is refreshed after a response that hints at a leader change, when a channel is quiet or lost, and every few
+seconds, because a former leader forwards requests without saying so, and topics grow. An idle client asks too, less
+often, because the nodes that it knows may all be removed in time.
 """
 
 import asyncio
 import functools
+from collections.abc import Callable
+from time import monotonic
 from typing import NamedTuple
 
 from .._runtime.pacing import Signal, log, spawn
@@ -18,11 +21,18 @@ from .addresses import to_endpoint
 from .channel import Channel
 from .pool import Pool
 
-_REFRESH_S = 30.0
+_REFRESH_S = 3.0
+_REFRESH_PER_PARTITION_S = 0.002  # added for large topics, whose metadata is large
+_LONGEST_REFRESH_S = 30.0
+_REFRESH_IDLE_S = 9.0
 _REFRESH_INCOMPLETE_S = 1.0  # while a partition has no leader, or the node sees no majority
 _MIN_INTERVAL_S = 0.1
 _ASK_ANOTHER_AFTER_S = 0.7  # by then the silent channel counts as quiet
 _TIMEOUT_S = 10.0
+
+
+ShapeWatcher = Callable[[str, bytes, int], None]
+"""Gets the name, the id and the number of partitions of a topic."""
 
 
 class Node(NamedTuple):
@@ -37,6 +47,8 @@ class MeshView:
         self._pool = pool
         self._nodes: dict[str, Node] = {}
         self._leaders: dict[str, list[str | None]] = {}  # has an entry for each topic in use
+        self._watchers: dict[str, ShapeWatcher] = {}
+        self._asked_at = 0.0
         self._is_complete = self._is_doubted = self._is_used = self._is_stopped = False
         self._asked: Channel | None = None
         self._changed = Signal()
@@ -50,6 +62,11 @@ class MeshView:
         name = leaders[partition.partition] if partition.partition < len(leaders) else None
         node = self._nodes.get(name or "")
         return None if node is None or node.is_down else node
+
+    def watch(self, topic: str, watcher: ShapeWatcher) -> None:
+        """Calls `watcher` after every refresh."""
+        self._watchers[topic] = watcher
+        self._leaders.setdefault(topic, [])
 
     def on_use(self) -> None:
         self._is_used = True
@@ -71,9 +88,11 @@ class MeshView:
     async def _keep_current(self) -> None:
         while True:
             if not self._is_doubted:
-                await self._changed.wait(_REFRESH_S if self._is_complete else _REFRESH_INCOMPLETE_S)
+                partitions = sum(map(len, self._leaders.values()))
+                usual = min(_REFRESH_S + _REFRESH_PER_PARTITION_S * partitions, _LONGEST_REFRESH_S)
+                await self._changed.wait(usual if self._is_complete else _REFRESH_INCOMPLETE_S)
             self._pool.close_idle()
-            if self._is_doubted or self._is_used:
+            if self._is_doubted or self._is_used or monotonic() >= self._asked_at + _REFRESH_IDLE_S:
                 self._is_doubted = self._is_used = False
                 await self._refresh()
                 await asyncio.sleep(_MIN_INTERVAL_S)
@@ -90,7 +109,7 @@ class MeshView:
         await asyncio.wait([self._ask(channel)], timeout=_ASK_ANOTHER_AFTER_S)
 
     def _ask(self, channel: Channel) -> "asyncio.Future[Outcome]":
-        self._asked = channel
+        self._asked, self._asked_at = channel, monotonic()
         if self._leaders:
             pending = channel.request("metadata", {"topics": list(self._leaders)}, _TIMEOUT_S)
         else:
@@ -131,6 +150,8 @@ class MeshView:
         for topic in fields.children("topics"):
             if (name := topic.get("name", str)) in self._leaders:
                 self._leaders[name] = [each.optional("leader", str) for each in topic.children("partitions")]
+                if watcher := self._watchers.get(name):
+                    watcher(name, topic.get("id", bytes), len(self._leaders[name]))
 
 
 def _decode_node(fields: Fields) -> Node:

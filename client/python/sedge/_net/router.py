@@ -16,13 +16,15 @@ from ..errors import RetriableError, SedgeError, TimedOutError, UnknownTopicErro
 from ..records import TopicPartition
 from .channel import Channel
 from .keys import Keys
-from .mesh_view import MeshView
+from .mesh_view import MeshView, ShapeWatcher
 from .pool import Pool
 
 REQUEST_TIMEOUT_S = 10.0
 """For one attempt. A node that cannot serve a request says so within 8 seconds."""
 NEW_TOPIC_GRACE_S = 1.0
 """Other nodes may report unknown_topic for a moment after a topic was created."""
+NEW_PARTITION_GRACE_S = 5.0
+"""The same for unknown_partition, after a topic has grown."""
 
 
 @dataclass
@@ -43,6 +45,10 @@ class Router:
     def close(self) -> None:
         self._view.stop()
         self._pool.close()
+
+    def watch(self, topic: str, watcher: ShapeWatcher) -> None:
+        """Calls `watcher` every few seconds."""
+        self._view.watch(topic, watcher)
 
     def describe_silence(self) -> SedgeError:
         """The error for a caller whose own time ran out before a request failed."""

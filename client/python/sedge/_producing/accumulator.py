@@ -152,9 +152,17 @@ class Accumulator(Generic[FutureT]):
     def learn_topic(self, info: TopicInfo) -> None:
         with self._lock:
             self._io.check_open()
+            if len(info.partitions) < self.partition_count(info.name, info.id):
+                self._topics[info.name].described_at = monotonic()
+                return  # a topic only grows, so that node is behind
             partitions = [TopicPartition(info.name, index) for index in range(len(info.partitions))]
             queues = [self._queues.setdefault(each, PartitionQueue(each)) for each in partitions]
             self._topics[info.name] = TopicQueues(info, queues, self._options.batch_bytes)
+
+    def partition_count(self, topic: str, topic_id: bytes) -> int:
+        """0 if no topic with this name and id has been described."""
+        queues = self._topics.get(topic)
+        return len(queues.queues) if queues is not None and queues.id == topic_id else 0
 
     def description_age(self, topic: str) -> float:
         queues = self._topics.get(topic)

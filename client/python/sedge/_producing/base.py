@@ -99,6 +99,7 @@ class ProducerBase(Client, Generic[FutureT]):
         timestamp_ms: int | None,
     ) -> FutureT:
         deadline = monotonic() + (self._options.delivery_timeout if self._options.blocks_when_full else 0)
+        has_described = False
         while True:
             try:
                 return self._accumulator.append(topic, value, key, headers, partition, timestamp_ms)
@@ -106,12 +107,16 @@ class ProducerBase(Client, Generic[FutureT]):
                 space_freed = None
             except BufferFull as full:
                 space_freed = full.space_freed
-            except (RecordTooLargeError, UnknownPartitionError):
-                if self._accumulator.description_age(topic) < _DESCRIBE_AGAIN_AFTER_S or self._io.would_deadlock():
+            except (RecordTooLargeError, UnknownPartitionError) as error:
+                # The topic may have grown a moment ago, so a missing partition is always worth one look.
+                is_first_look = isinstance(error, UnknownPartitionError) and not has_described
+                is_recent = self._accumulator.description_age(topic) < _DESCRIBE_AGAIN_AFTER_S
+                if (is_recent and not is_first_look) or self._io.would_deadlock():
                     raise
                 space_freed = None
             if space_freed is None:
                 await self._run(self._service.describe(check_topic(topic)))
+                has_described = True
             elif monotonic() >= deadline or not await self._waiter.wait(space_freed, deadline - monotonic()):
                 raise BufferFullError(f"the producer's buffer of {self._options.buffer_bytes} bytes is full")
 

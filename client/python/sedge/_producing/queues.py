@@ -35,7 +35,7 @@ class TopicQueues:
     """One description of a topic. A newer description replaces this object, and keeps the partitions' queues."""
 
     def __init__(self, info: TopicInfo, queues: list[PartitionQueue], batch_bytes: int) -> None:
-        self.name = info.name
+        self.name, self.id = info.name, info.id
         self.queues = queues
         self.described_at = monotonic()
         self.max_body_bytes = _max_batch_bytes(info) - HEADER_BYTES

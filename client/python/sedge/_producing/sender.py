@@ -29,6 +29,7 @@ from ..errors import (
     RetriableError,
     SedgeError,
     TimedOutError,
+    UnknownPartitionError,
     UnknownProducerError,
     UnknownTopicError,
     UnreachableError,
@@ -179,8 +180,8 @@ class PartitionSender:
 
     async def _on_rejected(self, error: SedgeError) -> None:
         oldest = self._unacknowledged[0]
-        is_topic_new = isinstance(error, UnknownTopicError) and monotonic() < oldest.first_sent_at + NEW_TOPIC_GRACE_S
-        if isinstance(error, RetriableError) or is_topic_new:
+        may_be_new = isinstance(error, UnknownTopicError | UnknownPartitionError)
+        if isinstance(error, RetriableError) or (may_be_new and monotonic() < oldest.first_sent_at + NEW_TOPIC_GRACE_S):
             return
         await self._describe_again(self._partition.topic)  # it may have been altered, or created anew
         if isinstance(error, OutOfOrderSequenceError) or (

@@ -8,7 +8,7 @@ from typing import Generic
 from .._admin.decoding import decode_topic
 from .._net.router import Router
 from .._runtime.io_thread import IoThread
-from .._runtime.pacing import Signal
+from .._runtime.pacing import Signal, spawn
 from ..errors import ClosedError, SedgeError, TimedOutError
 from ..records import TopicPartition
 from .accumulator import Accumulator
@@ -32,6 +32,11 @@ class ProducerService(Generic[FutureT]):
     async def describe(self, topic: str) -> None:
         response = await self._router.call("describe_topic", {"topic": topic, "operation": "write"}, expects_topic=True)
         self.accumulator.learn_topic(decode_topic(response.fields.child("topic")))
+        self._router.watch(topic, self._on_shape)
+
+    def _on_shape(self, topic: str, topic_id: bytes, partitions: int) -> None:
+        if 0 < self.accumulator.partition_count(topic, topic_id) < partitions:
+            spawn(self._describe_again(topic))
 
     async def _describe_again(self, topic: str) -> None:
         """The old description stays in use meanwhile, and if this fails."""
