@@ -6,24 +6,45 @@
 #include "client/cli/json_output.h"
 #include "client/cli/output.h"
 #include "client/cli/problem_groups.h"
+#include "client/cli/scaling/move_output.h"
 #include "client/cli/table.h"
 #include "schema/printable.h"
 
 namespace sedge::cli {
+namespace {
+
+// The nodes are what the user asked for, so a node that is too old or too busy to list moves must not hold them up.
+MovesResponse moves_if_known(Context context, const std::string& node) {
+    constexpr std::uint32_t kMovesPatienceMs = 1'500;
+    context.prefer_node(node);
+    auto moves = Admin(context.connect_options(), std::min(context.timeout_ms, kMovesPatienceMs)).list_moves();
+    return moves.ok() ? std::move(*moves) : MovesResponse{};
+}
+
+}  // namespace
 
 int cluster_info(const Context& context) {
     Admin admin(context.connect_options(), context.timeout_ms);
     const auto cluster = admin.cluster_info();
     if (!cluster.ok()) return report_failure(context, "cluster info", cluster.status(), admin.last_node());
-    if (context.json) return print(json_of(*cluster)) ? kDone : kLeftUndone;
-    Table table({"NODE", "ADDRESS", "STATE", "VERSION", "VOTER", "LABELS"});
+    const MovesResponse moves = moves_if_known(context, admin.last_node());
+    if (context.json) return print(json_of(*cluster, moves.count)) ? kDone : kLeftUndone;
+    const bool has_retiring = std::ranges::any_of(cluster->nodes, [](const NodeInfo& node) { return !node.retiring.empty(); });
+    std::vector<std::string> titles{"NODE", "ADDRESS", "STATE", "VERSION", "VOTER", "LABELS"};
+    if (has_retiring) titles.emplace_back("RETIRING");
+    Table table(std::move(titles));
     for (const auto& node : cluster->nodes) {
         std::vector<std::string> labels;
         for (const auto& [key, value] : node.labels) labels.push_back(key + "=" + value);
-        table.row({node.name, node.address, node.state, node.version, node.voter ? "yes" : "no", labels.empty() ? "-" : join(labels)},
-                  node.state == "alive" ? Tone::plain : node.state == "dead" ? Tone::bad : Tone::warning);
+        std::vector<std::string> cells{node.name, node.address, node.state, node.version, node.voter ? "yes" : "no", labels.empty() ? "-" : join(labels)};
+        if (has_retiring) cells.push_back(node.retiring.empty() ? "-" : node.retiring);
+        table.row(std::move(cells), node.state == "alive" ? Tone::plain : node.state == "dead" ? Tone::bad : Tone::warning);
     }
-    return print("mesh  " + cluster->mesh_id + "\n\n" + table.text(context.display)) ? kDone : kLeftUndone;
+    std::string text = "mesh  " + cluster->mesh_id + "\n\n" + table.text(context.display);
+    if (moves.count != 0)
+        text += "\n" + moves_text(moves.count) + " under way, " + human_bytes(moves.bytes_copied) + " of " + human_bytes(moves.bytes_total) +
+                " copied; see `sedge partition moves`\n";
+    return print(text) ? kDone : kLeftUndone;
 }
 
 namespace {

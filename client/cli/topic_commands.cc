@@ -9,6 +9,7 @@
 #include "client/cli/output.h"
 #include "client/cli/parse.h"
 #include "client/cli/problem_groups.h"
+#include "client/cli/scaling/commands.h"
 #include "client/cli/table.h"
 #include "client/cli/totals.h"
 #include "schema/printable.h"
@@ -24,7 +25,27 @@ std::string config_text(const TopicInfo& topic) {
     return printable(join(parts, " "));
 }
 
-std::size_t replicas_of(const TopicInfo& topic) { return topic.partitions.empty() ? 0 : topic.partitions.front().replicas.size(); }
+// The fewest that a partition has, once its move has ended.
+std::size_t replicas_of(const TopicInfo& topic) {
+    const auto count = [](const PartitionInfo& each) { return each.moving_to.empty() ? each.replicas.size() : each.moving_to.size(); };
+    return topic.partitions.empty() ? 0 : count(*std::ranges::min_element(topic.partitions, {}, count));
+}
+
+std::string partition_table(const TopicInfo& topic, Display display) {
+    const bool has_moves = std::ranges::any_of(topic.partitions, [](const PartitionInfo& each) { return !each.moving_to.empty(); });
+    std::vector<std::string> titles{"PARTITION", "LEADER", "EPOCH", "REPLICAS", "ISR", "START", "END", "HIGH_WATERMARK", "BYTES"};
+    if (has_moves) titles.emplace_back("MOVING_TO");
+    Table table(std::move(titles));
+    for (const auto& partition : topic.partitions) {
+        std::vector<std::string> cells{std::to_string(partition.partition.value), partition.leader.value_or("none"), std::to_string(partition.epoch.value),
+                                       join(partition.replicas), join(partition.isr), std::to_string(partition.start.value),
+                                       std::to_string(partition.end.value), std::to_string(partition.high_watermark.value),
+                                       display != Display::pipe ? human_bytes(partition.bytes) : std::to_string(partition.bytes)};
+        if (has_moves) cells.push_back(partition.moving_to.empty() ? "-" : join(partition.moving_to));
+        table.row(std::move(cells), !partition.leader ? Tone::bad : partition.isr.size() < partition.replicas.size() ? Tone::warning : Tone::plain);
+    }
+    return table.text(display);
+}
 
 std::string shape_text(std::size_t partitions, std::size_t replicas) {
     return std::to_string(partitions) + (partitions == 1 ? " partition, " : " partitions, ") + std::to_string(replicas) + (replicas == 1 ? " replica" : " replicas");
@@ -48,8 +69,9 @@ void hint_at_replicas(Admin& admin, const TopicInfo& topic) {
 }
 
 int show_existing_topic(const Context& context, const TopicInfo& topic, const TopicArguments& arguments) {
-    if (topic.partitions.size() != arguments.partitions || replicas_of(topic) != arguments.replicas)
-        complain("note: " + topic.name + " was left as it is, and does not have the requested " + shape_text(arguments.partitions, arguments.replicas));
+    const std::size_t replicas = arguments.replicas == kDefaultReplicas ? replicas_of(topic) : arguments.replicas;
+    if (topic.partitions.size() != arguments.partitions || replicas_of(topic) != replicas)
+        complain("note: " + topic.name + " was left as it is, and does not have the requested " + shape_text(arguments.partitions, replicas));
     return show_topic(context, topic, "exists already", false);
 }
 
@@ -83,7 +105,11 @@ int topic_alter(const Context& context, const TopicArguments& arguments) {
     Admin admin(context.connect_options(), context.timeout_ms);
     const auto altered = admin.alter_topic(arguments.name, *config);
     if (!altered.ok()) return report_topic_failure(context, admin, "alter", arguments.name, altered.status());
-    return show_topic(context, *altered, "altered");
+    const bool sets_replicas = std::ranges::any_of(*config, [](const auto& pair) { return pair.first == "replicas"; });
+    if (!sets_replicas || arguments.no_wait) return show_topic(context, *altered, "altered");
+    if (const int code = wait_for_replicas(context, admin, *altered); code != kDone) return code;
+    const auto moved = admin.describe_topic(arguments.name);
+    return show_topic(context, moved.ok() ? *moved : *altered, "altered");
 }
 
 int topic_delete(const Context& context, const TopicArguments& arguments) {
@@ -138,14 +164,7 @@ int topic_describe(const Context& context, const TopicArguments& arguments) {
     if (!topic.ok()) return report_topic_failure(context, admin, "describe", arguments.name, topic.status());
     if (context.json) return print(json_of(*topic)) ? kDone : kLeftUndone;
     std::string text = "topic   " + topic->name + "\nid      " + to_string(topic->id) + "\nconfig  " + config_text(*topic) + "\n\n";
-    Table table({"PARTITION", "LEADER", "EPOCH", "REPLICAS", "ISR", "START", "END", "HIGH_WATERMARK", "BYTES"});
-    for (const auto& partition : topic->partitions)
-        table.row({std::to_string(partition.partition.value), partition.leader.value_or("none"), std::to_string(partition.epoch.value),
-                   join(partition.replicas), join(partition.isr), std::to_string(partition.start.value),
-                   std::to_string(partition.end.value), std::to_string(partition.high_watermark.value),
-                   context.display != Display::pipe ? human_bytes(partition.bytes) : std::to_string(partition.bytes)},
-                  !partition.leader ? Tone::bad : partition.isr.size() < partition.replicas.size() ? Tone::warning : Tone::plain);
-    text += table.text(context.display);
+    text += partition_table(*topic, context.display);
     // What is wrong with its partitions, and what to do.
     if (auto health = admin.cluster_health(); health.ok()) {
         std::erase_if(health->problems, [&](const HealthProblem& problem) { return !problem.subject.starts_with(topic->name + "/"); });

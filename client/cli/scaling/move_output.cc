@@ -1,0 +1,67 @@
+#include "client/cli/scaling/move_output.h"
+
+#include <nlohmann/json.hpp>
+
+namespace sedge::cli {
+namespace {
+
+std::string bytes_cell(std::uint64_t bytes, Display display) {
+    return display == Display::pipe ? std::to_string(bytes) : human_bytes(bytes);
+}
+
+std::string unlisted_line(const MovesResponse& moves) {
+    if (moves.count <= moves.moves.size()) return {};
+    return "and " + std::to_string(moves.count - moves.moves.size()) + " more\n";
+}
+
+}  // namespace
+
+std::string moves_text(std::uint64_t count) { return std::to_string(count) + (count == 1 ? " move" : " moves"); }
+
+std::string partition_text(const MoveInfo& move) { return move.topic + "/" + std::to_string(move.partition.value); }
+
+std::string plan_table(const MovesResponse& moves, Display display) {
+    if (moves.moves.empty()) return {};
+    Table table({"TOPIC", "PARTITION", "FROM", "TO", "BYTES"});
+    for (const MoveInfo& move : moves.moves) {
+        table.row({move.topic, std::to_string(move.partition.value), join(move.from), join(move.to),
+                   bytes_cell(move.bytes_total, display)});
+    }
+    return table.text(display) + unlisted_line(moves);
+}
+
+std::string progress_table(const MovesResponse& moves, Display display) {
+    Table table({"TOPIC", "PARTITION", "FROM", "TO", "STATE", "COPIED", "BYTES", "REASON"});
+    for (const MoveInfo& move : moves.moves) {
+        table.row({move.topic, std::to_string(move.partition.value), join(move.from), join(move.to), move.state,
+                   bytes_cell(move.bytes_copied, display), bytes_cell(move.bytes_total, display),
+                   move.reason.empty() ? "-" : move.reason},
+                  move.reason.empty() ? Tone::plain : Tone::warning);
+    }
+    return table.text(display) + unlisted_line(moves);
+}
+
+std::string json_of(const MovesResponse& moves, const MoveOutcome& outcome) {
+    using Document = nlohmann::ordered_json;
+    Document json;
+    if (outcome.node) json["node"] = *outcome.node;
+    if (outcome.dry_run) json["dry_run"] = true;
+    if (outcome.done) json["done"] = *outcome.done;
+    json["count"] = moves.count;
+    json["bytes_copied"] = moves.bytes_copied;
+    json["bytes_total"] = moves.bytes_total;
+    json["moves"] = Document::array();
+    for (const MoveInfo& move : moves.moves) {
+        json["moves"].push_back({{"topic", move.topic},
+                                 {"partition", move.partition.value},
+                                 {"from", move.from},
+                                 {"to", move.to},
+                                 {"state", move.state},
+                                 {"bytes_copied", move.bytes_copied},
+                                 {"bytes_total", move.bytes_total},
+                                 {"reason", move.reason}});
+    }
+    return json.dump(2, ' ', false, Document::error_handler_t::replace) + "\n";
+}
+
+}  // namespace sedge::cli
