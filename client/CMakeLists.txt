@@ -25,7 +25,7 @@ target_include_directories(sedge_client SYSTEM INTERFACE
 
 # sedge: the command line. All but main() is a library, so that its parts are tested.
 if(SEDGE_PROGRAMS)
-    file(GLOB cli_sources CONFIGURE_DEPENDS cli/*.cc cli/backup/*.cc cli/debug/*.cc cli/security/*.cc bench/*.cc)
+    file(GLOB_RECURSE cli_sources CONFIGURE_DEPENDS cli/*.cc bench/*.cc)
     list(FILTER cli_sources EXCLUDE REGEX "/cli/main\\.cc$")
     add_library(sedge_cli_parts STATIC ${cli_sources})
     target_link_libraries(sedge_cli_parts PUBLIC sedge_options sedge_client PRIVATE PkgConfig::zmq PkgConfig::crypto PkgConfig::zlib fmt::fmt)

@@ -115,7 +115,8 @@ Result<TopicInfo> Admin::create_topic(const NewTopic& topic) {
     if (made.ok() || made.status().code != ErrorCode::topic_exists || !retried_blindly) return made;
     // An attempt whose answer was lost may be the one that made it, if it is what was asked for.
     auto there = describe_topic(topic.name);
-    const bool is_it = there.ok() && there->partitions.size() == topic.partitions && there->partitions.front().replicas.size() == topic.replicas;
+    const bool is_it = there.ok() && there->partitions.size() == topic.partitions &&
+                       (topic.replicas == kDefaultReplicas || there->partitions.front().replicas.size() == topic.replicas);
     return is_it ? there : made;
 }
 

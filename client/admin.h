@@ -30,7 +30,7 @@ using TopicConfig = std::vector<std::pair<std::string, std::string>>;
 struct NewTopic {
     std::string name;
     std::uint32_t partitions = 1;
-    std::uint32_t replicas = 1;
+    std::uint32_t replicas = kDefaultReplicas;  // the node's default_replicas, which is 1 unless configured
     TopicConfig config{};
 };
 
@@ -51,6 +51,7 @@ class Admin {
 
     // A failure is what a node answered last (unknown_topic, topic_exists, invalid_config, ...); or unreachable or timed_out, if none did.
     Result<TopicInfo> create_topic(const NewTopic& topic);
+    // Also takes the keys partitions (they only grow) and replicas (it starts moves; see list_moves()).
     Result<TopicInfo> alter_topic(std::string_view name, const TopicConfig& config);
     Status delete_topic(std::string_view name);
     // Brings back partitions whose in-sync replicas are all lost or damaged (all such partitions, unless one is named) from the most complete

@@ -40,6 +40,9 @@ struct MetadataRequest {
     std::optional<std::string_view> after{};  // asks for one page of the topics whose names sort after this one
 };
 
+// As a number of replicas: the node's default_replicas. On the wire the field is left out.
+inline constexpr std::uint32_t kDefaultReplicas = UINT32_MAX;
+
 // "create_topic"; the keys of config are min_insync, retention, retention_bytes, cleanup, durability and max_batch_bytes.
 struct CreateTopicRequest {
     std::string_view topic;
@@ -48,7 +51,7 @@ struct CreateTopicRequest {
     std::vector<std::pair<std::string_view, std::string_view>> config;
 };
 
-// "alter_topic"
+// "alter_topic"; config may also have the keys partitions and replicas.
 struct AlterTopicRequest {
     std::string_view topic;
     std::vector<std::pair<std::string_view, std::string_view>> config;

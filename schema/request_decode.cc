@@ -97,7 +97,11 @@ bool read_field(MsgpackReader& reader, FieldName name, MetadataRequest& request,
 bool read_field(MsgpackReader& reader, FieldName name, CreateTopicRequest& request, Why& why) {
     if (name == "topic") return read_topic(reader, request.topic, why);
     if (name == "partitions") return read_u32(reader, name, request.partitions, why);
-    if (name == "replicas") return read_u32(reader, name, request.replicas, why);
+    if (name == "replicas") {
+        const bool is_read = read_u32(reader, name, request.replicas, why);
+        request.replicas = std::min(request.replicas, kDefaultReplicas - 1);  // a number is never taken for the default
+        return is_read;
+    }
     if (name == "config") return read_config(reader, request.config, why);
     return skip_unknown(reader, name, why);
 }
@@ -425,6 +429,7 @@ bool read_fields(MsgpackReader& reader, RequestBody& out, Why& why) {
         return false;
     }
     Body& body = out.emplace<Body>();
+    if constexpr (std::is_same_v<Body, CreateTopicRequest>) body.replicas = kDefaultReplicas;
     std::array<bool, kRequired<Body>.size()> is_there{};
     for (std::uint32_t i = 0; i < size; ++i) {
         FieldName name;

@@ -31,10 +31,10 @@ struct RequestFieldsWriter : FieldWriter {
         for (const auto topic : request.topics) writer.str(topic);
     }
     void operator()(const CreateTopicRequest& request) {
-        writer.map(4);
+        writer.map(request.replicas == kDefaultReplicas ? 3 : 4);
         field("topic", request.topic);
         field("partitions", request.partitions);
-        field("replicas", request.replicas);
+        if (request.replicas != kDefaultReplicas) field("replicas", request.replicas);
         pairs("config", request.config);
     }
     void operator()(const AlterTopicRequest& request) {

@@ -51,8 +51,9 @@ void add_topic_commands(CLI::App& app, Context& context) {
     create->add_option("name", arguments->name, "The topic's name: letters, digits, '.', '_' and '-'")->required();
     create->add_option("-p,--partitions", arguments->partitions, "Number of partitions, 1 to " + std::to_string(limits::kMaxPartitionsPerTopic))
         ->transform(whole_number())->check(CLI::Range(1u, limits::kMaxPartitionsPerTopic))->capture_default_str();
-    create->add_option("-r,--replicas", arguments->replicas, "Copies of each partition, each on another node, 1 to " + std::to_string(limits::kMaxReplicas))
-        ->transform(whole_number())->check(CLI::Range(1u, limits::kMaxReplicas))->capture_default_str();
+    create->add_option("-r,--replicas", arguments->replicas, "Copies of each partition, each on another node, 1 to " + std::to_string(limits::kMaxReplicas) +
+                       " (default: the node's default_replicas, usually 1)")
+        ->transform(whole_number())->check(CLI::Range(1u, limits::kMaxReplicas));
     create->add_option("-c,--config", arguments->config,
                        "A setting; may be repeated: min_insync=2, retention=7d, retention_bytes=1GB, cleanup=delete, durability=fsync|os, "
                        "max_batch_bytes=1MB. Kafka's names, such as retention.ms, work too")
@@ -68,9 +69,12 @@ void add_topic_commands(CLI::App& app, Context& context) {
     describe->add_option("name", arguments->name, "The topic")->required();
     run(describe, context, arguments, topic_describe);
 
-    auto* alter = add(*topic, "alter", "Change a topic's configuration", "sedge topic alter readings retention=30d");
+    auto* alter = add(*topic, "alter", "Change a topic's configuration, partitions or replicas", "sedge topic alter readings retention=30d",
+                      "partitions=N adds partitions; most keys then go to another partition than before. replicas=N copies or drops replicas, and "
+                      "waits for that with a progress bar.");
     alter->add_option("name", arguments->name, "The topic")->required();
     alter->add_option("config,-c,--config", arguments->config, "The settings to change, as KEY=VALUE; see `sedge topic create --help`")->required()->type_name("KEY=VALUE");
+    alter->add_flag("--no-wait", arguments->no_wait, "With replicas=N: return once the moves have started");
     run(alter, context, arguments, topic_alter);
 
     auto* remove = add(*topic, "delete", "Delete a topic and all its records", "sedge topic delete readings");
@@ -165,7 +169,7 @@ void add_group_commands(CLI::App& app, Context& context) {
 }
 
 void add_cluster_commands(CLI::App& app, Context& context) {
-    auto* cluster = add(app, "cluster", "Inspect the nodes and the health of the mesh", "sedge cluster info");
+    auto* cluster = add(app, "cluster", "Inspect and rebalance the mesh", "sedge cluster info");
     cluster->require_subcommand(1);
     const auto nothing = std::make_shared<int>();
     auto* info = add(*cluster, "info", "List the nodes, with their states and versions", "sedge cluster info");

@@ -24,12 +24,13 @@ void add_cluster_commands(CLI::App& app, Context& context);
 struct TopicArguments {
     std::string name;
     std::uint32_t partitions = 1;
-    std::uint32_t replicas = 1;
+    std::uint32_t replicas = kDefaultReplicas;
     std::vector<std::string> config;  // "key=value"
     std::optional<std::uint32_t> partition;
     bool accept_loss = false;
     bool damaged = false;
     bool if_not_exists = false;
+    bool no_wait = false;
 };
 int topic_create(const Context& context, const TopicArguments& arguments);
 int topic_list(const Context& context);

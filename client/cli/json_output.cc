@@ -31,6 +31,7 @@ Json partition_json(const PartitionInfo& partition, bool with_offsets) {
     json["epoch"] = partition.epoch.value;
     json["replicas"] = partition.replicas;
     json["isr"] = partition.isr;
+    if (!partition.moving_to.empty()) json["moving_to"] = partition.moving_to;
     if (!with_offsets) return json;
     json["start"] = partition.start.value;
     json["end"] = partition.end.value;
@@ -142,9 +143,10 @@ std::string json_of(const TopicInfo& topic, std::optional<bool> is_created) {
     return document(json);
 }
 
-std::string json_of(const ClusterInfoResponse& cluster) {
+std::string json_of(const ClusterInfoResponse& cluster, std::uint64_t moves) {
     Json json;
     json["mesh_id"] = cluster.mesh_id;
+    if (moves != 0) json["moves"] = moves;
     json["nodes"] = Json::array();
     for (const auto& node : cluster.nodes) {
         Json entry;
@@ -154,6 +156,7 @@ std::string json_of(const ClusterInfoResponse& cluster) {
         entry["version"] = node.version;
         entry["voter"] = node.voter;
         entry["labels"] = pairs_json(node.labels);
+        if (!node.retiring.empty()) entry["retiring"] = node.retiring;
         json["nodes"].push_back(std::move(entry));
     }
     return document(json);

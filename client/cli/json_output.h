@@ -31,7 +31,7 @@ struct GroupLag {
 // One document each, with its newline.
 std::string json_of(const std::vector<TopicInfo>& topics, const Totals& bytes);
 std::string json_of(const TopicInfo& topic, std::optional<bool> is_created = std::nullopt);
-std::string json_of(const ClusterInfoResponse& cluster);
+std::string json_of(const ClusterInfoResponse& cluster, std::uint64_t moves = 0);
 std::string json_of(const ClusterHealthResponse& health);
 std::string json_of_voters(const ClusterInfoResponse& cluster);
 std::string json_of_deleted(std::string_view topic);

@@ -16,6 +16,7 @@
 #include "client/cli/debug/commands.h"
 #include "client/cli/help_text.h"
 #include "client/cli/parse.h"
+#include "client/cli/scaling/commands.h"
 #include "client/cli/security/commands.h"
 #include "client/cli/usage_errors.h"
 #include "schema/ipc_address.h"
@@ -108,6 +109,7 @@ int run(int argc, char** argv) {
     add_consume_command(app, context);
     add_group_commands(app, context);
     add_cluster_commands(app, context);
+    add_scaling_commands(app, context);
     add_security_commands(app, context);
     backup::add_backup_commands(app, context);
     debug::add_debug_commands(app, context);

@@ -365,6 +365,8 @@ const std::array kOptions{
                  show_budget_count<&B::max_producers_per_partition>},
     ConfigOption{"producer_expiry", "--producer-expiry", Kind::one, "DURATION", "an idle producer is forgotten after it",
                  set_budget_ms<&B::producer_expiry_ms, 60'000>, show_budget_ms<&B::producer_expiry_ms>},
+    ConfigOption{"default_replicas", "--default-replicas", Kind::one, "N", "the replicas of new topics that name no number",
+                 set_budget_count<&B::default_replicas, 1, limits::kMaxReplicas>, show_budget_count<&B::default_replicas>},
     ConfigOption{"default_retention", "--default-retention", Kind::one, "DURATION", "the retention of new topics that set none",
                  set_budget_ms<&B::default_retention_ms, 1'000>, show_budget_ms<&B::default_retention_ms>},
     ConfigOption{"segment_max_age", "--segment-max-age", Kind::one, "DURATION",

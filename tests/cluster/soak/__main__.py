@@ -11,9 +11,9 @@ from pathlib import Path
 from end_cleanly import end_cleanly
 from harness import Keys, Nodes
 
-from . import distant, failover, growth, refill, secured
+from . import distant, failover, growth, refill, scaled, secured
 
-WORK = {**failover.WORK, **secured.WORK, **refill.WORK, **growth.WORK, **distant.WORK}
+WORK = {**failover.WORK, **secured.WORK, **refill.WORK, **growth.WORK, **scaled.WORK, **distant.WORK}
 
 
 def parse_size(text):
