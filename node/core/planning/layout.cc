@@ -58,6 +58,12 @@ std::vector<std::size_t> Layout::changed() const {
     return out;
 }
 
+bool Layout::is_movable(std::size_t partition) const {
+    const Part& part = partitions_[partition];
+    return !part.is_moving &&
+           std::ranges::all_of(part.replicas, [this](std::size_t node) { return nodes_[node].is_staying; });
+}
+
 bool Layout::can_take(std::size_t node, std::uint64_t bytes) const {
     return nodes_[node].is_eligible() &&
            loads_[node].bytes + bytes <= nodes_[node].capacity_bytes / 100 * kMaxFillPercent;

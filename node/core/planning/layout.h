@@ -59,6 +59,8 @@ class Layout {
     // The partitions whose replicas differ from the original ones, if only in order.
     std::vector<std::size_t> changed() const;
 
+    // True if the partition is not moving and all its nodes are staying.
+    bool is_movable(std::size_t partition) const;
     // True if the node is eligible and has the capacity.
     bool can_take(std::size_t node, std::uint64_t bytes) const;
     // True if another of `replicas` than `except` is in the node's rack.

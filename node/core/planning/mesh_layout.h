@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 
 #include "node/core/log/catalogue.h"
@@ -11,13 +12,20 @@
 
 namespace sedge::node {
 
+using NodeNames = std::set<std::string, std::less<>>;
+
 // What the nodes have reported of their disks.
 struct MeshSizes {
     std::map<PartitionId, std::uint64_t> partition_bytes;              // absent: as large as this node's replica
     std::map<std::string, std::uint64_t, std::less<>> capacity_bytes;  // by node; absent: unlimited
 };
 
-// The nodes are sorted by name, followed by those that hold replicas and are no members.
-Layout layout_of(const Membership& membership, const Catalogue& catalogue, const MeshSizes& sizes = {});
+// The nodes are sorted by name, followed by those that hold replicas and are no members. The nodes in
+// `vacated` count as retiring.
+Layout layout_of(const Membership& membership, const Catalogue& catalogue, const MeshSizes& sizes = {},
+                 const NodeNames& vacated = {});
+
+// The nodes that hold a replica, be it one that a move adds or drops.
+NodeNames holders_of(const Catalogue& catalogue);
 
 }  // namespace sedge::node
