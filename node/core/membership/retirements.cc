@@ -47,7 +47,7 @@ bool Retirements::is_leaving(std::string_view name) const {
 }
 
 bool Retirements::is_removed(NodeId id) const {
-    return std::ranges::any_of(removed, [id](const RemovedNode& each) { return each.id == id; });
+    return id != NodeId{} && std::ranges::any_of(removed, [id](const RemovedNode& each) { return each.id == id; });
 }
 
 bool Retirements::was_name_removed(std::string_view name) const {
@@ -65,7 +65,7 @@ void Retirements::erase(std::string_view name) {
 }
 
 void Retirements::finish_removal(const std::string& name, const std::vector<NodeId>& ids) {
-    for (const NodeId id : ids) {
+    for (const NodeId id : ids.empty() ? std::vector{NodeId{}} : ids) {
         if (is_removed(id)) continue;
         if (removed.size() == kMaxRemoved) removed.erase(removed.begin());
         removed.push_back({id, name});

@@ -39,7 +39,7 @@ struct Retirement {
 };
 
 struct RemovedNode {
-    NodeId id;
+    NodeId id;  // 0: the node had stopped cleanly, and was forgotten before its removal
     std::string name;
     bool operator==(const RemovedNode&) const = default;
 };

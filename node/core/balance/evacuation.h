@@ -1,0 +1,61 @@
+// Plans the moves that take all replicas off some nodes, and those that give the internal topics their replicas.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "node/core/planning/mesh_layout.h"
+#include "node/core/planning/planned_move.h"
+#include "node/core/replication/partition_directory.h"
+
+namespace sedge::node {
+
+// The replicas of an internal topic, if the mesh has as many nodes.
+inline constexpr std::size_t kInternalReplicas = 3;
+
+// Why a node is to hold nothing.
+struct Vacancy {
+    enum class Kind : std::uint8_t {
+        rebuild,  // it has been dead for long: only what a living replica can supply moves
+        drain,
+        removal,
+    };
+    Kind kind = Kind::rebuild;
+    std::uint64_t rate = 0;
+    bool accepts_loss = false;
+};
+using Vacancies = std::map<std::string, Vacancy, std::less<>>;
+
+Vacancies vacancies_of(const Retirements& retirements);
+
+struct Evacuation {
+    std::vector<PlannedMove> moves;
+    // Moves that are under way and need no change.
+    std::vector<PlannedMove> running;
+    // The partitions that go on from a replica outside their ISR, because the operator has accepted the loss.
+    std::vector<PartitionId> recoveries;
+    // By node: why it cannot be emptied now, and what would help.
+    std::map<std::string, std::string, std::less<>> obstacles;
+};
+
+class EvacuationPlanner {
+  public:
+    EvacuationPlanner(const Catalogue& catalogue, const Cluster& cluster, const PartitionDirectory& directory)
+        : catalogue_(catalogue), cluster_(cluster), directory_(directory) {}
+
+    Evacuation plan(const Vacancies& vacancies, const MeshSizes& sizes = {}) const;
+    // The move that gives the groups' topic more replicas, if one is due.
+    std::optional<PlannedMove> plan_internal_growth() const;
+
+  private:
+    class Run;
+
+    const Catalogue& catalogue_;
+    const Cluster& cluster_;
+    const PartitionDirectory& directory_;
+};
+
+}  // namespace sedge::node
