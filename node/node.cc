@@ -1,13 +1,17 @@
 #include "node/node.h"
 
+#include <fcntl.h>
+
 #include <utility>
 
+#include "node/core/membership/retirements.h"
 #include "node/io/advertised_peer.h"
 #include "node/io/connection_limits.h"
 #include "node/io/gateway/zmq_plain_port.h"
 #include "node/io/http/metrics_text.h"
 #include "node/io/join.h"
 #include "node/io/os/allocator.h"
+#include "node/io/os/file.h"
 #include "node/io/os/log.h"
 #include "node/io/os/process.h"
 #include "node/io/security_report.h"
@@ -265,6 +269,8 @@ void Node::create_loop() {
     hooks.remark = [this](const Remark& remark) {
         log_remark(remark);
         if (remark.is_last) hooks_.fatal(NodeHooks::Fatal::broker_failed);
+        // A clean stop ends with status 0, so a service manager does not start the node again.
+        if (remark.event == kRemovedEvent) request_stop();
     };
     std::vector<ClientPort*> ports{pace_clients()};
     if (plain_) {
@@ -325,6 +331,8 @@ void Node::housekeeping(Now now) {
     transport_limits_.update(clients, peers, now.monotonic_ms);
     quotas_.log_reached(now.monotonic_ms);
     journal_->recheck_problems();
+    if (const auto bytes = free_bytes(File::open(config_.data_directory, O_RDONLY | O_DIRECTORY)))
+        broker_->on_free_space(*bytes);
     report_key_mismatches();
     if (plain_) plain_->report(now.monotonic_ms);
     auto problems = broker_->health(now);

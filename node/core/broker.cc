@@ -37,6 +37,7 @@ void Broker::start(Now now, JournalRoom room) {
     p.clock.start(now, p.replay.gaps() != 0);
     const std::vector<Member> remembered = p.members.remembered();
     p.cluster.start(now, remembered, p.acceptor.is_stored());
+    p.balancer.retirements().start(now);
     p.clock.on_members_changed(now);
     p.fencing.start(now, remembered);
     p.applier.start(now);
@@ -98,6 +99,8 @@ void Broker::on_room(Now now, JournalRoom room) {
     parts_->writes.open_first_segment(now);
 }
 
+void Broker::on_free_space(std::uint64_t bytes) { parts_->balancer.survey().on_free_space(bytes); }
+
 void Broker::on_storage_problems(std::vector<HealthProblem> problems) {
     parts_->integrity.on_journal_problems(std::move(problems));
 }
@@ -134,6 +137,7 @@ void Broker::on_tick(Now now) {
     p.access_log.on_tick(now.monotonic_ms);
     p.recovery.on_tick(now);
     p.group_log.on_tick(now);
+    p.balancer.on_tick(now);
     p.health.on_tick(now);
     p.integrity.on_tick(now);
     p.monitor.on_tick(now);
@@ -144,7 +148,8 @@ void Broker::on_tick(Now now) {
 std::uint64_t Broker::next_tick_ms() const {
     const Parts& p = *parts_;
     if (!p.cluster.has_started()) return 0;
-    return std::min({p.gossiper.next_tick_ms(), p.cluster.registers().next_tick_ms(), p.voters.next_tick_ms(),
+    return std::min({p.balancer.next_tick_ms(),
+                     p.gossiper.next_tick_ms(), p.cluster.registers().next_tick_ms(), p.voters.next_tick_ms(),
                      p.stream.next_tick_ms(), p.replicas.next_tick_ms(), p.fencing.next_tick_ms(), p.forwarder.next_tick_ms(),
                      p.proposer.next_tick_ms(), p.topics.next_tick_ms(), p.recovery.next_tick_ms(),
                      p.group_log.next_tick_ms(), p.health.next_tick_ms(), p.integrity.next_tick_ms(),

@@ -69,6 +69,8 @@ class Broker {
     void on_read(Now now, std::uint64_t read_id, ReadResult result);
     void on_reply_taken(const ConnectionId& from, std::size_t reply_bytes);
     void on_room(Now now, JournalRoom room);
+    // Of the data directory's file system. Plans give this node no more replicas than fit.
+    void on_free_space(std::uint64_t bytes);
     void on_tick(Now now);
     // Problems that the shell knows of (quarantined ranges, ...): replaces the list; shown in cluster_health.
     void on_storage_problems(std::vector<HealthProblem> problems);

@@ -4,6 +4,7 @@
 // the listeners, which carry the few calls in the other direction.
 #pragma once
 
+#include "node/core/balance/balancer.h"
 #include "node/core/base/random.h"
 #include "node/core/broker.h"
 #include "node/core/cluster/feature_upgrade.h"
@@ -110,24 +111,30 @@ struct Broker::Parts {
                        writes,  appender,  replicas,  integrity, authorizer};
     GroupService groups{options, lifecycle, catalogue, responder, cluster, topics, produce, group_log};
 
+    // --- Which replicas move ---
+    Balancer balancer{options,   lifecycle, catalogue, tickets,  cluster,  peers,
+                      responder, voters,    directory, recovery, proposer, effects.remarks};
+
     // --- Health ---
     Monitor monitor{options,  lifecycle, catalogue, peers,     cluster, members,
                     appender, directory, group_log, integrity, events};
     MemberHealth member_health{options, cluster, notes};
     PartitionHealth partition_health{options, catalogue, cluster, directory, describer};
     HealthReporter reporter{options, writes,    cluster, voters, incarnations, fencing,       replicas,
-                            stream,  retention, topics,  groups, integrity,    member_health, partition_health};
+                            stream,  retention, topics,  groups, integrity,    member_health, partition_health,
+                            balancer};
     HealthNotes health_notes{options};
     HealthService health{options, lifecycle, responder, cluster, forwarder, reporter, health_notes, authorizer};
     DiagnosticsService diagnostics{options, responder, cluster, forwarder};
 
     // --- Dispatch ---
-    RegisterDispatcher register_updates{cluster, fencing, replicas, applier, user_applier};
+    RegisterDispatcher register_updates{cluster, fencing, replicas, applier, user_applier, balancer};
     RequestDispatcher requests{options, lifecycle, responder, recovery, topics,     moves,        router,     produce,
-                               fetch,   metadata,  groups,    health,   authorizer, user_service, diagnostics};
+                               fetch,   metadata,  groups,    health,   authorizer, user_service, diagnostics,
+                               balancer};
     PeerDispatcher peer_messages{options, lifecycle,    notes,     cluster, acceptor, gossiper,
                                  clock,   incarnations, fencing,   joins,   recovery, replicas,
-                                 stream,  forwarder,    integrity, monitor, requests};
+                                 stream,  forwarder,    integrity, monitor, requests, balancer};
 };
 
 }  // namespace sedge::node

@@ -1,5 +1,7 @@
 // What peers say to each other, and what registers hold: envelopes, gossip, joining, registers' calls and news, replication, voter sets,
 // partition registers, topic descriptions.
+#include "node/core/balance/load_messages.h"
+#include "node/core/membership/retirements.h"
 #include "node/core/log/catalogue.h"
 #include "node/core/membership/gossip_message.h"
 #include "node/core/membership/join_message.h"
@@ -47,6 +49,7 @@ void registers(ByteView bytes) {
     again(decode_node_life(bytes), encode_node_life, decode_node_life);
     static_cast<void>(decode_topic_register(bytes));
     static_cast<void>(decode_members(bytes));
+    if (const auto value = decode_retirements(bytes)) fuzz_require(decode_retirements(encode_retirements(*value)) == value);
 }
 
 void messages(ByteView bytes) {
@@ -65,6 +68,8 @@ void messages(ByteView bytes) {
     again(decode_stream_ack(bytes), encode_stream_ack, decode_stream_ack);
     again(decode_publication(bytes), encode_publication, decode_publication);
     if (const auto ticket = decode_ticket_topic(bytes)) fuzz_require(ticket_topic(*ticket) == Buffer(bytes.begin(), bytes.end()));
+    again(decode_load_question(bytes), encode_load_question, decode_load_question);
+    again(decode_load_report(bytes), encode_load_report, decode_load_report);
     again(decode_log_ends(bytes), encode_log_ends, decode_log_ends);
 }
 

@@ -17,7 +17,7 @@ ALLOWED = {
     "client": ("schema/", "client/"),
 }
 LAYERS = {
-    "node/core": "base peer journal membership consensus cluster access log planning startup replication topics requests groups health dispatch".split(),
+    "node/core": "base peer journal membership consensus cluster access log planning startup replication topics requests groups balance health dispatch".split(),
     "node/io": "os config storage net quota zmq http gateway".split(),
     "node/gateway": "session zmq_plain".split(),
 }

@@ -13,7 +13,7 @@ bool needs_action(const HealthProblem& problem) {
 bool is_node_local(const HealthProblem& problem, std::string_view reporter) {
     constexpr std::string_view kMeshWide[] = {
         "node_dead", "duplicate_name", "clock_off", "disk_stalled", "records_damaged", "partition_without_leader", "too_few_in_sync",
-        "replicas_not_in_sync", "no_majority", "one_voter", "vote_lost", "topics_nearly_full", "node_too_old",
+        "replicas_not_in_sync", "no_majority", "one_voter", "vote_lost", "topics_nearly_full", "node_too_old", "retirement_stuck",
         kVersionsDiffer, kTwoNodes, kGroupsOnOneNode};
     if (problem.kind == kDiskFull) return problem.subject == reporter;
     return std::ranges::find(kMeshWide, problem.kind) == std::end(kMeshWide);

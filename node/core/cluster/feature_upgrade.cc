@@ -16,7 +16,11 @@ void FeatureUpgrade::review(Now now) {
     if (agreed >= options_.feature_level || cluster_.is_alone() || registers.is_changing(key)) return;
     // Until its startup is over, this node may not have heard of every member.
     if (!lifecycle_.knows_all_topics()) return;
-    const std::vector<Member> members = cluster_.members();
+    std::vector<Member> members = cluster_.members();
+    // A stopped node that is being removed is not expected back, and its replicas can move only at level 2.
+    std::erase_if(members, [this](const Member& each) {
+        return !each.is_living() && cluster_.membership().retirements().is_being_removed(each.facts.name);
+    });
     const std::uint32_t wanted = lowest_feature_level(members);
     // Only the living member with the lowest id proposes, so that proposals do not abort each other.
     const auto proposer = std::ranges::find_if(members, &Member::is_living);

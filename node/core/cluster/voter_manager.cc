@@ -39,8 +39,21 @@ void VoterManager::review(Now now) {
         if (!can_complete) return registers.revert_voters(now.monotonic_ms);
         return registers.want_voters(now.monotonic_ms, voters.next);
     }
-    auto wanted = choose_voters(voters.voters, living, options_.voters, fate);
+    auto wanted = wanted_voters(now, std::move(living));
     if (wanted != voters.voters) registers.want_voters(now.monotonic_ms, std::move(wanted));
+}
+
+// A node that is leaving the mesh hands over its vote at once, but only to voters that can decide without it.
+std::vector<AcceptorId> VoterManager::wanted_voters(Now now, std::vector<AcceptorId> living) {
+    const std::vector<AcceptorId>& voters = cluster_.registers().voters().voters;
+    std::set<AcceptorId> leaving;
+    for (const Member& each : cluster_.members()) {
+        if (cluster_.membership().retirements().is_leaving(each.facts.name)) leaving.insert(each.facts.acceptor);
+    }
+    std::erase_if(living, [&](AcceptorId id) { return leaving.contains(id); });
+    const auto fate = [&](AcceptorId id) { return leaving.contains(id) ? VoterFate::lost : fate_of(now, id); };
+    VoterSet wanted{0, choose_voters(voters, living, options_.voters, fate), {}};
+    return leaving.empty() || wanted.is_quorum({living.begin(), living.end()}) ? wanted.voters : voters;
 }
 
 VoterFate VoterManager::fate_of(Now now, AcceptorId id) {

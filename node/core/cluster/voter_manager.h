@@ -42,6 +42,7 @@ class VoterManager {
         std::size_t lost = 0;           // their disks were replaced
     };
 
+    std::vector<AcceptorId> wanted_voters(Now now, std::vector<AcceptorId> living);
     VoterFate fate_of(Now now, AcceptorId id);
     MissingVotes missing_votes() const;
 

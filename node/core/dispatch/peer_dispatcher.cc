@@ -9,7 +9,7 @@ PeerDispatcher::PeerDispatcher(const BrokerOptions& options, const Lifecycle& li
                                const Incarnations& incarnations, StartupFencing& fencing, JoinService& joins,
                                UncleanRecovery& recovery, ReplicaManager& replicas, StreamLane& stream,
                                Forwarder& forwarder, LogIntegrity& integrity, Monitor& monitor,
-                               RequestDispatcher& requests)
+                               RequestDispatcher& requests, Balancer& balancer)
     : options_(options),
       lifecycle_(lifecycle),
       notes_(notes),
@@ -26,7 +26,8 @@ PeerDispatcher::PeerDispatcher(const BrokerOptions& options, const Lifecycle& li
       forwarder_(forwarder),
       integrity_(integrity),
       monitor_(monitor),
-      requests_(requests) {}
+      requests_(requests),
+      balancer_(balancer) {}
 
 void PeerDispatcher::on_message(Now now, InboundMessage& message) {
     const auto envelope = message.frames() == 0 ? std::nullopt : decode_peer_envelope(message.bytes(0));
@@ -46,6 +47,10 @@ void PeerDispatcher::on_publication(Now now, InboundMessage& message) {
 }
 
 bool PeerDispatcher::on_envelope(Now now, const PeerEnvelope& envelope, InboundMessage& message) {
+    if (balancer_.retirements().reject_if_removed(envelope)) {
+        ++counters_.rejected;
+        return true;
+    }
     // A join request names no mesh, and its response may come from a copy of this node.
     if (envelope.kind == PeerKind::join_request && envelope.mesh_id.empty())
         return joins_.on_join_request(now, envelope);
@@ -97,6 +102,9 @@ bool PeerDispatcher::dispatch(Now now, const PeerEnvelope& envelope, InboundMess
         case PeerKind::repair_request: return on_repair_request(envelope);
         case PeerKind::repair_reply: return on_repair_reply(now, envelope, message);
         case PeerKind::log_ends: return on_log_ends(now, envelope);
+
+        case PeerKind::load_question: return balancer_.survey().on_question(now, envelope);
+        case PeerKind::load_report: return balancer_.survey().on_report(envelope);
 
         case PeerKind::join_request:
         case PeerKind::join_answer: return true;  // on_envelope() has taken the valid ones

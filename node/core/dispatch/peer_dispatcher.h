@@ -19,14 +19,14 @@ class PeerDispatcher {
   public:
     struct Counters {
         std::uint64_t undecodable = 0;
-        std::uint64_t rejected = 0;  // of another mesh, for another node, or from a superseded incarnation
+        std::uint64_t rejected = 0;  // of another mesh, for another node, or from a removed node or superseded incarnation
     };
 
     PeerDispatcher(const BrokerOptions& options, const Lifecycle& lifecycle, PeerNotes& notes, Cluster& cluster,
                    const AcceptorStore& acceptor, Gossiper& gossiper, RecordClock& clock,
                    const Incarnations& incarnations, StartupFencing& fencing, JoinService& joins,
                    UncleanRecovery& recovery, ReplicaManager& replicas, StreamLane& stream, Forwarder& forwarder,
-                   LogIntegrity& integrity, Monitor& monitor, RequestDispatcher& requests);
+                   LogIntegrity& integrity, Monitor& monitor, RequestDispatcher& requests, Balancer& balancer);
 
     void on_message(Now now, InboundMessage& message);
     // A message from a leader's stream port.
@@ -65,6 +65,7 @@ class PeerDispatcher {
     LogIntegrity& integrity_;
     Monitor& monitor_;
     RequestDispatcher& requests_;
+    Balancer& balancer_;
 
     Counters counters_;
 };

@@ -24,6 +24,8 @@ void RegisterDispatcher::apply_updates(Now now) {
             users_.on_user_register(key, value);
         } else if (key == kFeatureLevelKey) {
             cluster_.on_feature_level(value);
+        } else if (key == kRetirementsKey) {
+            balancer_.retirements().on_register(now, value);
         } else if (key == kVotersKey) {
             fencing_.review(now);
         }

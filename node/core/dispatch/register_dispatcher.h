@@ -2,6 +2,7 @@
 #pragma once
 
 #include "node/core/access/user_applier.h"
+#include "node/core/balance/balancer.h"
 #include "node/core/cluster/cluster.h"
 #include "node/core/replication/replica_manager.h"
 #include "node/core/startup/startup_fencing.h"
@@ -12,8 +13,8 @@ namespace sedge::node {
 class RegisterDispatcher {
   public:
     RegisterDispatcher(Cluster& cluster, StartupFencing& fencing, ReplicaManager& replicas, TopicApplier& topics,
-                       UserApplier& users)
-        : cluster_(cluster), fencing_(fencing), replicas_(replicas), topics_(topics), users_(users) {}
+                       UserApplier& users, Balancer& balancer)
+        : cluster_(cluster), fencing_(fencing), replicas_(replicas), topics_(topics), users_(users), balancer_(balancer) {}
 
     // Applies the newest known value of each updated register. An update that cannot be applied now stays queued.
     void apply_updates(Now now);
@@ -24,6 +25,7 @@ class RegisterDispatcher {
     ReplicaManager& replicas_;
     TopicApplier& topics_;
     UserApplier& users_;
+    Balancer& balancer_;
 };
 
 }  // namespace sedge::node

@@ -10,7 +10,7 @@ RequestDispatcher::RequestDispatcher(const BrokerOptions& options, const Lifecyc
                                      RequestRouter& router,
                                      ProduceService& produce, FetchService& fetch, MetadataService& metadata,
                                      GroupService& groups, HealthService& health, Authorizer& authorizer,
-                                     UserService& users, DiagnosticsService& diagnostics)
+                                     UserService& users, DiagnosticsService& diagnostics, Balancer& balancer)
     : options_(options),
       lifecycle_(lifecycle),
       responder_(responder),
@@ -25,7 +25,8 @@ RequestDispatcher::RequestDispatcher(const BrokerOptions& options, const Lifecyc
       health_(health),
       authorizer_(authorizer),
       users_(users),
-      diagnostics_(diagnostics) {}
+      diagnostics_(diagnostics),
+      balancer_(balancer) {}
 
 void RequestDispatcher::on_request(Now now, const ConnectionId& from, InboundMessage& message) {
     if (message.frames() == 0) {
@@ -98,9 +99,8 @@ void RequestDispatcher::serve(Now now, const ConnectionId& from, const Request& 
                    [&](const OneOf<MovePartitionRequest, CancelMovesRequest, ListMovesRequest> auto& body) {
                        if (admit_admin(from, id)) moves_.on_request(now, from, id, body);
                    },
-                   [&](const OneOf<RebalanceRequest, DrainNodeRequest, RemoveNodeRequest> auto&) {
-                       if (admit_admin(from, id))
-                           responder_.reject(from, id, {ErrorCode::unknown_api, "this node does not serve it"});
+                   [&](const OneOf<RebalanceRequest, DrainNodeRequest, RemoveNodeRequest> auto& body) {
+                       if (admit_admin(from, id)) balancer_.requests().on_request(now, from, id, body);
                    },
                    [&](const OneOf<ForceQuorumRequest> auto&) {
                        if (admit_admin(from, id))

@@ -7,6 +7,7 @@
 
 #include "node/core/access/authorizer.h"
 #include "node/core/access/user_service.h"
+#include "node/core/balance/balancer.h"
 #include "node/core/groups/group_service.h"
 #include "node/core/health/diagnostics_service.h"
 #include "node/core/health/health_service.h"
@@ -31,7 +32,7 @@ class RequestDispatcher {
                       UncleanRecovery& recovery, TopicManager& topics, MoveService& moves,
                       RequestRouter& router, ProduceService& produce,
                       FetchService& fetch, MetadataService& metadata, GroupService& groups, HealthService& health,
-                      Authorizer& authorizer, UserService& users, DiagnosticsService& diagnostics);
+                      Authorizer& authorizer, UserService& users, DiagnosticsService& diagnostics, Balancer& balancer);
 
     void on_request(Now now, const ConnectionId& from, InboundMessage& message);
     const Counters& counters() const { return counters_; }
@@ -59,6 +60,7 @@ class RequestDispatcher {
     Authorizer& authorizer_;
     UserService& users_;
     DiagnosticsService& diagnostics_;
+    Balancer& balancer_;
 
     Counters counters_;
 };

@@ -9,7 +9,7 @@ HealthReporter::HealthReporter(const BrokerOptions& options, const WriteQueue& w
                                const StartupFencing& fencing, const ReplicaManager& replicas, const StreamLane& stream,
                                const RetentionEnforcer& retention, const TopicManager& topics,
                                const GroupService& groups, const LogIntegrity& integrity, const MemberHealth& members,
-                               const PartitionHealth& partitions)
+                               const PartitionHealth& partitions, const Balancer& balancer)
     : options_(options),
       writes_(writes),
       cluster_(cluster),
@@ -23,7 +23,8 @@ HealthReporter::HealthReporter(const BrokerOptions& options, const WriteQueue& w
       groups_(groups),
       integrity_(integrity),
       members_(members),
-      partitions_(partitions) {}
+      partitions_(partitions),
+      balancer_(balancer) {}
 
 std::vector<HealthProblem> HealthReporter::problems(Now now) const {
     std::vector<HealthProblem> all;
@@ -44,6 +45,7 @@ std::vector<HealthProblem> HealthReporter::problems(Now now) const {
     replicas_.add_damage_problems(all);
     replicas_.moves().add_problems(now, all);
     partitions_.add_problems(now, all);
+    balancer_.add_problems(all);
     groups_.add_problems(all);
     stream_.publisher().add_problems(now.monotonic_ms, all);
     return all;

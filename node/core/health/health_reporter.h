@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "node/core/balance/balancer.h"
 #include "node/core/cluster/voter_manager.h"
 #include "node/core/groups/group_service.h"
 #include "node/core/health/log_integrity.h"
@@ -27,7 +28,7 @@ class HealthReporter {
                    const VoterManager& voters, const Incarnations& incarnations, const StartupFencing& fencing,
                    const ReplicaManager& replicas, const StreamLane& stream, const RetentionEnforcer& retention,
                    const TopicManager& topics, const GroupService& groups, const LogIntegrity& integrity,
-                   const MemberHealth& members, const PartitionHealth& partitions);
+                   const MemberHealth& members, const PartitionHealth& partitions, const Balancer& balancer);
 
     std::vector<HealthProblem> problems(Now now) const;
     // Replaces the problems of one source in the shell.
@@ -50,6 +51,7 @@ class HealthReporter {
     const LogIntegrity& integrity_;
     const MemberHealth& members_;
     const PartitionHealth& partitions_;
+    const Balancer& balancer_;
     std::map<std::string, std::vector<HealthProblem>> of_shell_;
 };
 

@@ -28,8 +28,10 @@ void MemberHealth::add_member_problems(const std::vector<Member>& members, std::
         if (each.state == MemberState::dead && name_owner.id == each.id)
             all.push_back({"node_dead", facts.name,
                            "it does not answer at " + facts.peer_address +
-                               ": start it again, or join a new node of the same name. "
-                               "If it runs, make that address reachable, or tell others a better one (--advertise)"});
+                               ": start it again, or join a new node of the same name. If it is gone for good: "
+                               "sedge node remove " +
+                               facts.name +
+                               ". If it runs, make that address reachable, or tell others a better one (--advertise)"});
         if (!each.is_living()) continue;
         if (name_owner.id != each.id)
             all.push_back(

@@ -46,6 +46,8 @@ enum class PeerKind : std::uint8_t {
     stream_offer = 60,     // stream_messages.h; only between nodes that have a stream address
     stream_ack = 61,       // stream_messages.h
     publication = 62,      // stream_messages.h; on the stream port only, and to no node in particular
+    load_question = 90,    // load_messages.h; feature level 2
+    load_report = 91,      // load_messages.h; feature level 2
 };
 
 struct PeerEnvelope {

@@ -22,6 +22,12 @@ const char* member_state_text(MemberState state) {
     return "";
 }
 
+const char* retirement_text(const Retirement* retirement) {
+    if (retirement == nullptr) return "";
+    if (retirement->is_removal()) return "removing";
+    return retirement->stage == Retirement::Stage::drained ? "drained" : "draining";
+}
+
 // An upper bound for the topic's size in a metadata response. A partition names its leader, its replicas and its ISR.
 std::size_t metadata_bytes(const TopicDescription& topic) {
     constexpr std::size_t kFixedBytes = 100;
@@ -72,6 +78,11 @@ void MetadataService::on_cluster_info(const ConnectionId& from, std::uint64_t co
             std::find_if(members.begin(), members.end(), [&](const Member& each) { return each.facts.acceptor == id; });
         info.next_voters.push_back(owner == members.end() ? "unknown" : owner->facts.name);
     }
+    // A node that has stopped cleanly may be no member any more. Clients wait until it is gone from this list.
+    for (const Retirement& each : cluster_.membership().retirements().retiring) {
+        if (cluster_.member(each.name) == nullptr)
+            info.nodes.push_back({each.name, {}, "left", {}, false, {}, retirement_text(&each)});
+    }
     responder_.respond(from, correlation_id, info);
 }
 
@@ -90,7 +101,8 @@ std::vector<NodeInfo> MetadataService::nodes(const ConnectionId& client) const {
         const MemberState state = is_unconfirmed ? MemberState::suspect : each.state;
         const bool votes =
             facts.acceptor != AcceptorId{} && std::binary_search(voters.begin(), voters.end(), facts.acceptor);
-        out.push_back({facts.name, facts.client_address, member_state_text(state), facts.version, votes, facts.labels});
+        out.push_back({facts.name, facts.client_address, member_state_text(state), facts.version, votes, facts.labels,
+                       retirement_text(cluster_.membership().retirements().find(facts.name))});
         // These labels matter only to other nodes. The label of damage names topics.
         std::erase_if(out.back().labels, [&](const auto& label) {
             return label.first == kFeatureLevelLabel || label.first == kSegmentLabel ||

@@ -144,6 +144,16 @@ std::string show_gossip_ms(const NodeConfig& config) {
     return in_quotes(format_duration_ms(config.broker.membership.*Member));
 }
 
+Status set_rebuild_after(NodeConfig& config, std::string_view value) {
+    if (value != "off" && value != "never" && !means_unlimited(value))
+        return set_budget_ms<&BrokerOptions::rebuild_after_ms, 1'000>(config, value);
+    config.broker.rebuild_after_ms = UINT64_MAX;
+    return {};
+}
+std::string show_rebuild_after(const NodeConfig& config) {
+    return config.broker.rebuild_after_ms == UINT64_MAX ? "\"off\"" : show_budget_ms<&BrokerOptions::rebuild_after_ms>(config);
+}
+
 Status set_isr_wait(NodeConfig& config, std::string_view value) {
     if (!means_unlimited(value)) return set_budget_ms<&BrokerOptions::isr_wait_ms, 0>(config, value);
     config.broker.isr_wait_ms = UINT64_MAX;
@@ -322,6 +332,8 @@ const std::array kOptions{
     ConfigOption{"isr_wait", "--isr-wait", Kind::one, "DURATION|forever",
                  "how long a restarted replica waits to compare its log with another in-sync replica before it leads alone", set_isr_wait,
                  show_isr_wait},
+    ConfigOption{"rebuild_after", "--rebuild-after", Kind::one, "DURATION|off",
+                 "other nodes take over the replicas of a node that is away for so long", set_rebuild_after, show_rebuild_after},
     ConfigOption{"replace_voter", "--replace-voter", Kind::one, "DURATION",
                  "a voter that is dead for so long gives its vote to another node", set_budget_ms<&B::replace_voter_ms, 1'000>,
                  show_budget_ms<&B::replace_voter_ms>},

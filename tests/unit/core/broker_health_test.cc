@@ -109,7 +109,7 @@ TEST_CASE("two nodes say what they cannot do, and are healthy", "[broker_health]
     CHECK(mesh.is_healthy());
 }
 
-TEST_CASE("groups that were made when the mesh had one node can be made anew on several", "[broker_health]") {
+TEST_CASE("groups that were made when the mesh had one node spread to the nodes that join", "[broker_health]") {
     MeshShell mesh(3, 1);
     const auto replicas = [&] {
         const auto answer = mesh.ask(0, DescribeTopicRequest{"__groups"});
@@ -128,10 +128,7 @@ TEST_CASE("groups that were made when the mesh had one node can be made anew on 
     CHECK(!is_told());
     mesh.start(1);
     mesh.start(2);
-    REQUIRE(mesh.until(is_told));
-    CHECK(replicas() == 1);
-    REQUIRE(MeshShell::error(mesh.ask(0, DeleteTopicRequest{"__groups"})) == ErrorCode::ok);
-    REQUIRE(mesh.until([&] { return make_groups() && replicas() == 3; }));
+    REQUIRE(mesh.until([&] { return replicas() == 3 && mesh.view(0, "__groups")->isr.size() == 3 && make_groups(); }));
     CHECK(!is_told());
 }
 
