@@ -56,6 +56,7 @@ inline constexpr auto kDaemonVariables = std::to_array<std::string_view>({
     "SEDGE_SEGMENT_MAX_AGE",
     "SEDGE_RETENTION_CHECK_INTERVAL",
     "SEDGE_ISR_WAIT",
+    "SEDGE_MOVE_RATE",
     "SEDGE_SCRUB_RATE",
 });
 

@@ -82,7 +82,7 @@ struct MoveInfo {
     PartitionIndex partition{};
     std::vector<std::string> from{};
     std::vector<std::string> to{};
-    std::string state{};  // "planned" in a dry run; "waiting", "copying" or "switching"
+    std::string state{};  // "planned" in a dry run, "cancelled" to cancel_moves; "waiting", "copying" or "switching"
     std::uint64_t bytes_copied = 0;
     std::uint64_t bytes_total = 0;  // over all new replicas
     std::string reason{};           // why it does not advance; empty if it does

@@ -6,6 +6,7 @@
 #include "node/core/access/user_record.h"
 #include "node/core/log/catalogue.h"
 #include "node/core/log/checkpoint.h"
+#include "node/core/log/placement.h"
 #include "node/core/membership/gossip_message.h"
 #include "node/core/groups/group_records.h"
 #include "node/core/membership/join_message.h"
@@ -175,6 +176,20 @@ void add_registers(const Corpus& corpus) {
     add("envelope", PeerEnvelope{kPeerVersion, "e", NodeId{1}, 5, NodeId{2}, PeerKind::gossip, as_bytes("payload")}, encode_peer_envelope);
 }
 
+void add_moves(const Corpus& corpus) {
+    node::TopicDescription moving{{}, "topic", 5, 1, {}, {"a", "b"}};
+    node::begin_move(moving, PartitionIndex{1}, {"a", "c"}, 1'000);
+    node::add_partition(moving, {"c"});
+    Buffer topic, switched;
+    node::encode_topic(moving, topic);
+    corpus.add("peers", "moving_topic", topic);
+    node::encode_partition_register({Epoch{4}, node::NodeId{1}, 77, false, {{node::NodeId{1}, node::LogId{10}}}, std::nullopt, false, 3}, switched);
+    corpus.add("peers", "switched", switched);
+    node::ProducerTable table;
+    table.restore({ProducerId{7}, 0, 5, 1, {{{0, 2, Offset{3}}}}});
+    corpus.add("peers", "producers", node::encode_producers_below(table, Offset{9}));
+}
+
 void add_peers(const Corpus& corpus) {
     Buffer gossip, voters, partition, topic;
     node::Member member{node::NodeId{7}, 3, node::MemberState::suspect, {"n", "c", "p", "s", "1", {{"site", "hill"}}, 9, node::AcceptorId{8}}};
@@ -189,6 +204,7 @@ void add_peers(const Corpus& corpus) {
     node::encode_partition_register({Epoch{5}, node::NodeId{1}, 0, true, {{node::NodeId{1}, node::LogId{10}}}, Offset{9}}, recovered);
     corpus.add("peers", "recovered", recovered);
     corpus.add("peers", "topic", topic);
+    add_moves(corpus);
     add_registers(corpus);
 }
 

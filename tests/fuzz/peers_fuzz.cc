@@ -2,6 +2,7 @@
 // partition registers, topic descriptions.
 #include "node/core/balance/load_messages.h"
 #include "node/core/membership/retirements.h"
+#include "node/core/log/checkpoint.h"
 #include "node/core/log/catalogue.h"
 #include "node/core/membership/gossip_message.h"
 #include "node/core/membership/join_message.h"
@@ -95,6 +96,11 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
         node::encode_partition_register(*value, again);
         fuzz_require(node::decode_partition_register(again) == value);
     }
-    static_cast<void>(node::decode_topic(bytes));
+    if (const auto topic = node::decode_topic(bytes); topic && topic->placement.version != 0) {
+        Buffer again;
+        node::encode_topic(*topic, again);
+        fuzz_require(node::decode_topic(again).value().placement == topic->placement);
+    }
+    static_cast<void>(node::decode_producers(bytes));
     return 0;
 }

@@ -16,11 +16,17 @@ LISTENERS = "## Calls in the other direction"
 VALUES = set("BrokerOptions Effects Lifecycle Random Tickets Catalogue PeerNotes".split())
 VALUES |= {"ReplicaListeners", "ReplicaCounters"}
 
+
+def folder_of(header):
+    """The folder of node/core that holds the header, however deep."""
+    return next((each.name for each in header.parents if each.parent.name == "core"), "core")
+
+
 CLASSES, FOLDERS = {}, {}
 for header in files(".h", under=("node",)):
     if name_of(header).startswith("node/core/"):
         for found in classes_in(header.read_text()):
-            CLASSES[found.name], FOLDERS[found.name] = found, header.parent.name
+            CLASSES[found.name], FOLDERS[found.name] = found, folder_of(header)
 
 
 def parts_of(owner):

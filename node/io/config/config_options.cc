@@ -352,6 +352,8 @@ const std::array kOptions{
     ConfigOption{"cut_off_bytes", "--cut-off-bytes", Kind::one, "SIZE",
                  "files with records that were cut off after a leader died; the oldest go. 0: none are kept",
                  set_budget_bytes<&B::cut_off_bytes, 0, kMostBudgetBytes>, show_budget_bytes<&B::cut_off_bytes>},
+    ConfigOption{"move_rate", "--move-rate", Kind::one, "SIZE", "bytes a second that the node sends to the new replicas of moves; 0 is no limit",
+                 set_budget_bytes<&B::move_bytes_per_second, 0, kMostBudgetBytes>, show_budget_bytes<&B::move_bytes_per_second>},
     ConfigOption{"scrub_rate", "--scrub-rate", Kind::one, "SIZE", "bytes a second that the background scrub verifies; 0 turns it off",
                  set_budget_bytes<&B::scrub_bytes_per_second, 0, kMostBudgetBytes>, show_budget_bytes<&B::scrub_bytes_per_second>},
     ConfigOption{"read_threads", "--read-threads", Kind::one, "N", "threads that read old records from the disk",
