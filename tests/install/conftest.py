@@ -54,4 +54,4 @@ def new_root(request, packages, tmp_path_factory):
 
     yield make
     for root in roots:
-        root.remove()
+        root.stop()

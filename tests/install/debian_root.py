@@ -1,7 +1,6 @@
 """A fresh Debian 12 system in a directory, run by systemd-nspawn with no network but its own loopback."""
 
 import os
-import shutil
 import signal
 import subprocess
 import threading
@@ -146,7 +145,3 @@ class DebianRoot:
             for folder, _, _ in os.walk(cgroup, topdown=False):
                 os.rmdir(folder)
         self._nspawn, self._init, self._cgroups = None, None, []
-
-    def remove(self):
-        self.stop()
-        shutil.rmtree(self.path)
