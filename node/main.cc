@@ -2,6 +2,7 @@
 
 #include <cstdio>
 #include <cstdlib>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -10,6 +11,7 @@
 #include "node/io/os/allocator.h"
 #include "node/io/os/log.h"
 #include "node/io/os/service_notify.h"
+#include "node/io/os/service_watchdog.h"
 #include "node/io/os/signal_thread.h"
 #include "node/node.h"
 
@@ -18,18 +20,18 @@ namespace {
 
 constexpr int kFailure = 1;
 constexpr int kStorageFailure = 74;  // EX_IOERR: the journal could not be trusted any more
-// Making a damaged list of segments anew reads the whole log, on a slow disk for longer than a start may take: an hour from now on.
-constexpr const char* kLongStart = "EXTEND_TIMEOUT_USEC=3600000000";
 
 int fail(const Status& status) {
     log_error("cannot_start", {{"reason", status.message}});
     return kFailure;
 }
 
-NodeHooks process_hooks() {
+NodeHooks process_hooks(std::optional<StartExtension>& long_start) {
     NodeHooks hooks;
-    hooks.recovering = [] { notify_service(kLongStart); };
-    hooks.ready = [](const std::string& name, const std::string& clients) {
+    hooks.recovering = [&long_start] { long_start.emplace(); };
+    hooks.progress = [watchdog = ServiceWatchdog()](Now now) mutable { watchdog.report_progress(now.monotonic_ms); };
+    hooks.ready = [&long_start](const std::string& name, const std::string& clients) {
+        long_start.reset();
         keep_large_blocks();
         std::printf("ready node=%s clients=%s\n", name.c_str(), clients.c_str());
         std::fflush(stdout);
@@ -79,7 +81,8 @@ int run(const std::vector<std::string>& arguments) {
     tune_allocator();
     auto signals = Signals::open();
     if (!signals.ok()) return fail(signals.status());
-    Node node({std::move(invocation.config), process_hooks()});
+    std::optional<StartExtension> long_start;
+    Node node({std::move(invocation.config), process_hooks(long_start)});
     const SignalThread signal_thread(std::move(signals).value(), [&](Signals::Event event) {
         if (event == Signals::Event::stop) node.request_stop();
         else reload(arguments);

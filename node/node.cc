@@ -325,6 +325,7 @@ void Node::on_ready() {
 }
 
 void Node::housekeeping(Now now) {
+    hooks_.progress(now);
     const auto clients = clients_->statistics();
     auto peers = peers_->statistics();
     stream_->count(peers);

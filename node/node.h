@@ -38,6 +38,8 @@ struct NodeHooks {
     std::function<void()> recovering = [] {};
     // The node serves clients at this endpoint.
     std::function<void(const std::string& name, const std::string& endpoint)> ready = [](const auto&, const auto&) {};
+    // The event loop is running. Called every second, or every five on a node whose housekeeping is slow.
+    std::function<void(Now)> progress = [](Now) {};
     std::function<void()> stopping = [] {};
     // Any thread. Must end the process without running destructors, which could write to the journal.
     std::function<void(Fatal)> fatal = [](Fatal) { std::abort(); };

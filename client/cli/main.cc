@@ -12,6 +12,7 @@
 #include "client/cli/backup/commands.h"
 #include "client/cli/commands.h"
 #include "client/cli/complaint.h"
+#include "client/cli/completion/command.h"
 #include "client/cli/context.h"
 #include "client/cli/debug/commands.h"
 #include "client/cli/help_text.h"
@@ -114,9 +115,11 @@ int run(int argc, char** argv) {
     backup::add_backup_commands(app, context);
     debug::add_debug_commands(app, context);
     add_bench_commands(app, context);
+    add_completion_command(app, context);
     app.footer("\nExit codes: 0 done, 1 refused by the mesh, 2 wrong usage, 3 no node reachable, 4 timed out, 5 partly done.\n"
                "\nExample: sedge topic create readings -p 4");  // after the commands: they would inherit it
 
+    if (argc > 1 && argv[1] == kCompleteCommand) print_completions(app, {argv + 2, argv + argc});
     if (argc > 1 && std::string_view(argv[1]) == "help") {  // `sedge help topic` is `sedge topic --help`
         static char help_flag[] = "--help";
         std::rotate(argv + 1, argv + 2, argv + argc);
@@ -127,6 +130,7 @@ int run(int argc, char** argv) {
     } catch (const CLI::ParseError& error) {
         return app.exit(error) == 0 ? kDone : kUsage;
     }
+    if (app.got_subcommand("completion")) return context.action();  // runs at every start of a shell, whatever the variables say
     for (const std::string& part : split_nodes(nodes))  // "a:7701, b:7701", or a \r from a file written on Windows
         for (std::string& node : split_nodes(trimmed(part))) context.nodes.push_back(std::move(node));
     context.timeout_given = timeout_option->count() > 0;

@@ -52,7 +52,9 @@ void add_user_options(CLI::App& command, UserArguments& arguments) {
 
 void add_permission_options(CLI::App& command, AclArguments& arguments) {
     command.add_option("user", arguments.user, "The user")->required();
-    command.add_option("operation", arguments.operation, "read, write or manage")->required();
+    command.add_option("operation", arguments.operation, "read, write or manage")
+        ->type_name("read|write|manage")
+        ->required();
     command.add_option("--topic", arguments.topics, "On these topics; may be repeated")
         ->allow_extra_args(false)
         ->type_name("PATTERN");
