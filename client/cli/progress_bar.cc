@@ -46,7 +46,7 @@ void shorten_to_columns(std::string& text, std::size_t columns) {
 
 std::string progress_text(std::string_view label, const Progress& progress, std::uint64_t bytes_per_second,
                           std::optional<std::size_t> columns) {
-    std::string text = std::string(label) + " ";
+    std::string text = std::string(label) + (progress.total_bytes == 0 ? ": " : " ");
     std::vector<std::string> parts;
     const std::uint64_t left_bytes = progress.total_bytes - std::min(progress.done_bytes, progress.total_bytes);
     if (progress.total_bytes != 0) {

@@ -17,7 +17,8 @@ using MoveTargets = std::map<std::string, std::map<std::uint32_t, std::vector<st
 
 MoveTargets targets_of(const MovesResponse& started) {
     MoveTargets targets;
-    for (const MoveInfo& move : started.moves) targets[move.topic][move.partition.value] = move.to;
+    for (const MoveInfo& move : started.moves)
+        targets[move.topic][move.partition.value] = move.state == "cancelled" ? move.from : move.to;
     return targets;
 }
 

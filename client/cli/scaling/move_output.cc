@@ -22,10 +22,11 @@ std::string partition_text(const MoveInfo& move) { return move.topic + "/" + std
 
 std::string plan_table(const MovesResponse& moves, Display display) {
     if (moves.moves.empty()) return {};
+    // Only a partition's leader knows its size, and not every request asks the leaders.
     Table table({"TOPIC", "PARTITION", "FROM", "TO", "BYTES"});
     for (const MoveInfo& move : moves.moves) {
         table.row({move.topic, std::to_string(move.partition.value), join(move.from), join(move.to),
-                   bytes_cell(move.bytes_total, display)});
+                   moves.bytes_total == 0 ? "-" : bytes_cell(move.bytes_total, display)});
     }
     return table.text(display) + unlisted_line(moves);
 }

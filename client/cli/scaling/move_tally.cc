@@ -43,6 +43,11 @@ void MoveTally::add(std::uint64_t now_ms, const MovesResponse& listed) {
     progress_.detail = left == 0 ? "finishing" : moves_text(left) + " left";
 }
 
+std::uint64_t MoveTally::total_bytes_of(const MoveInfo& move) const {
+    const auto found = moves_.find(partition_text(move));
+    return found == moves_.end() ? 0 : found->second.total_bytes;
+}
+
 std::vector<std::string> MoveTally::take_new_reasons(std::uint64_t now_ms) {
     std::vector<std::string> lines;
     for (auto& [text, reason] : reasons_) {

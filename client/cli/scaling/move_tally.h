@@ -21,6 +21,8 @@ class MoveTally {
     void add(std::uint64_t now_ms, const MovesResponse& listed);
 
     Progress progress() const { return progress_; }
+    // 0 if no response has given the size.
+    std::uint64_t total_bytes_of(const MoveInfo& move) const;
     // Of the moves that count, as far as the last response lists them.
     std::uint64_t open_moves() const { return open_moves_; }
     // Why moves have stood still for some seconds; each reason once for as long as it lasts, with one of its

@@ -79,6 +79,8 @@ class MoveWatch {
         }
     }
 
+    const MoveTally& tally() const { return tally_; }
+
   private:
     Result<MoveGoal::State> look() {
         const auto listed = admin_.list_moves();
@@ -90,7 +92,10 @@ class MoveWatch {
     }
 
     std::optional<int> on_state(const MoveGoal::State& state) {
-        if (state.is_reached) return kDone;
+        if (state.is_reached) {
+            bar_.clear();
+            return kDone;
+        }
         const std::uint64_t now_ms = responded_ms_ = monotonic_ms();
         if (state.missed.empty()) possible_ms_ = now_ms;
         if (now_ms >= possible_ms_ + kConfirmMissMs) {
@@ -140,13 +145,17 @@ class MoveWatch {
     std::set<std::pair<std::string, std::string>> told_problems_;  // kind and subject
 };
 
-MovesResponse as_done(MovesResponse moves) {
-    moves.bytes_copied = moves.bytes_total;
+MovesResponse as_done(MovesResponse moves, const MoveTally& tally) {
     for (MoveInfo& move : moves.moves) {
+        if (move.state == "cancelled") continue;
+        const std::uint64_t more_bytes = std::max(tally.total_bytes_of(move), move.bytes_total) - move.bytes_total;
+        move.bytes_total += more_bytes;
+        moves.bytes_total += more_bytes;
         move.state = "done";
         move.bytes_copied = move.bytes_total;
         move.reason.clear();
     }
+    moves.bytes_copied = moves.bytes_total;
     return moves;
 }
 
@@ -160,10 +169,11 @@ int follow_moves(const Context& context, Admin& admin, const MovesResponse& star
                  const MoveGoal& goal, const std::string& done_line, const std::optional<std::string>& node) {
     const bool waits = !options.dry_run && !options.no_wait;
     if (!context.json && !print(plan_table(started, context.display))) return kLeftUndone;
-    if (const int code = waits ? wait_for_goal(context, admin, goal) : kDone; code != kDone) return code;
+    MoveWatch watch(context, admin, goal);
+    if (const int code = waits ? watch.run() : kDone; code != kDone) return code;
     std::string text = printable(done_line) + "\n";
     if (context.json) {
-        text = json_of(waits ? as_done(started) : started, {node, options.dry_run, waits});
+        text = json_of(waits ? as_done(started, watch.tally()) : started, {node, options.dry_run, waits});
     } else if (options.dry_run) {
         text =
             moves_text(started.count) + " would copy " + human_bytes(started.bytes_total) + "; nothing was changed\n";
