@@ -40,9 +40,15 @@ std::unique_ptr<Registers> make_registers(const BrokerOptions& options, const Cl
 Cluster::Cluster(const BrokerOptions& options, const Lifecycle& lifecycle)
     : options_(options), lifecycle_(lifecycle), registers_(make_registers(options, *this)) {}
 
+void Cluster::connect(const ForgettingRules& rules) {
+    rules_ = &rules;
+    registers_->connect(rules);
+}
+
 void Cluster::reset_registers() {
     assert(!has_started());
     registers_ = make_registers(options_, *this);
+    if (rules_ != nullptr) registers_->connect(*rules_);
 }
 
 void Cluster::start(Now now, std::vector<Member> remembered, bool has_acceptor) {
@@ -187,14 +193,42 @@ void Cluster::run_continuations(Now now) {
     for (const Finished& each : std::exchange(finished_, {})) each.then(now, each.value);
 }
 
+bool Cluster::has_just_started(Now now) const {
+    return now.monotonic_ms < lifecycle_.started_ms() + mesh_limits::kSilenceMs;
+}
+
 bool Cluster::has_majority(Now now) const {
     const VoterSet& voters = registers_->voters();
-    if (voters.number == 0 || now.monotonic_ms < lifecycle_.started_ms() + mesh_limits::kSilenceMs) return true;
+    if (voters.number == 0 || has_just_started(now)) return true;
     std::set<AcceptorId> living{registers_->acceptor_id()};
     for (const Member& each : members()) {
         if (each.is_living()) living.insert(each.facts.acceptor);
     }
     return voters.is_quorum(living);
+}
+
+// --- Generations ---
+
+bool Cluster::admit_generation(Now now, const PeerEnvelope& envelope) {
+    const Generation own = generation();
+    if (envelope.generation.count != 0 && member(envelope.from) != nullptr) {
+        generations_[envelope.from] = envelope.generation;
+    }
+    if (envelope.generation == own) return true;
+    if (envelope.generation < own) {
+        registers_->tell_voters(envelope.from);
+    } else if (envelope.kind == PeerKind::register_news) {
+        for (const auto& [key, chosen] : decode_register_news(envelope.payload).value_or(RegisterNews{})) {
+            if (key == kVotersKey) registers_->learn_voters(now.monotonic_ms, chosen);
+        }
+        if (generation() != own) registers_->ask_for_news(envelope.from);
+    }
+    return envelope.generation == generation() || envelope.kind == PeerKind::gossip;
+}
+
+bool Cluster::shares_generation(NodeId node) const {
+    const auto heard = generations_.find(node);
+    return node == options_.node_id || (heard == generations_.end() ? Generation{} : heard->second) == generation();
 }
 
 // --- The feature level ---

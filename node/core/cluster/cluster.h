@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <set>
 #include <string>
@@ -32,6 +33,8 @@ class Cluster final : public PeerAddresses {
 
     Cluster(const BrokerOptions& options, const Lifecycle& lifecycle);
 
+    // Required before the journal is restored.
+    void connect(const ForgettingRules& rules);
     // Forgets what the registers have restored so far. Only before start().
     void reset_registers();
     // `remembered`: the members from the journal and the options. `has_acceptor`: the journal holds an acceptor id.
@@ -92,10 +95,19 @@ class Cluster final : public PeerAddresses {
     // The update could not be applied for lack of disk capacity. The next take_updates() returns it again.
     void retry_update(RegisterKey key) { updates_.push_back(std::move(key)); }
     void run_continuations(Now now);
+    // True until the peers have had time to be heard.
+    bool has_just_started(Now now) const;
     // True if enough voters seem alive to decide. Just after startup it is always true, until peers have been heard.
     bool has_majority(Now now) const;
     // True in a mesh of one whose only voter is this node.
     bool decides_alone() const { return registers_->is_only_voter() && is_alone(); }
+
+    // --- Generations; see generation.h ---
+    Generation generation() const override { return registers_->voters().generation(); }
+    // Checks the generation of a peer's message. False if the message must be dropped.
+    bool admit_generation(Now now, const PeerEnvelope& envelope);
+    // False from a forced quorum, or a restart after one, until the peer has sent a message in this generation.
+    bool shares_generation(NodeId node) const;
 
     // --- The feature level ---
     // The formats of this level may be written and sent. It never falls.
@@ -116,6 +128,8 @@ class Cluster final : public PeerAddresses {
     const Lifecycle& lifecycle_;
     std::unique_ptr<Membership> membership_;
     std::unique_ptr<Registers> registers_;
+    const ForgettingRules* rules_ = nullptr;
+    std::map<NodeId, Generation> generations_;  // of the members' newest messages
     bool have_members_changed_ = false;
     bool can_store_ = true;
     std::set<NodeId> cannot_store_;  // the peers that advertise a disk problem

@@ -27,6 +27,8 @@ void VoterManager::review(Now now) {
         if (each.state != MemberState::alive || each.facts.acceptor == AcceptorId{}) continue;
         // The node has returned with another disk, and gossip has not yet declared the old one dead.
         if (cluster_.member(each.facts.name)->id != each.id) continue;
+        // Just after a start, the nodes that a forced quorum has left out still look alive.
+        if (!cluster_.shares_generation(each.id)) continue;
         if (living.empty()) lowest = each.id;
         living.push_back(each.facts.acceptor);
     }
@@ -39,6 +41,7 @@ void VoterManager::review(Now now) {
         if (!can_complete) return registers.revert_voters(now.monotonic_ms);
         return registers.want_voters(now.monotonic_ms, voters.next);
     }
+    if (voters.is_forgetting()) return registers.forget_unneeded(now.monotonic_ms);
     auto wanted = wanted_voters(now, std::move(living));
     if (wanted != voters.voters) registers.want_voters(now.monotonic_ms, std::move(wanted));
 }
@@ -110,9 +113,9 @@ std::string VoterManager::advice_without_majority() const {
     }
     if (2 * missing.lost >= voters) {
         text += ". The disks of " + std::to_string(missing.lost) +
-                " were replaced, with their votes: put one back, or begin a new mesh";
+                " were replaced, with their votes: put one back";
     }
-    return text;
+    return text + ". If they are gone for good: sedge cluster force-quorum --accept-loss";
 }
 
 void VoterManager::add_problems(Now now, std::vector<HealthProblem>& all) const {
@@ -124,8 +127,7 @@ void VoterManager::add_problems(Now now, std::vector<HealthProblem>& all) const 
                        "within seconds"});
     }
     const MissingVotes missing = missing_votes();
-    const bool has_just_started = now.monotonic_ms < lifecycle_.started_ms() + mesh_limits::kSilenceMs;
-    if (has_just_started || missing.lost + missing.unknown == 0) return;
+    if (cluster_.has_just_started(now) || missing.lost + missing.unknown == 0) return;
     all.push_back({"vote_lost", "mesh",
                    "a node with a vote is gone or has a new disk, and the vote has not moved to another one yet. It "
                    "does by itself within a minute: do not stop or replace a node before that"});

@@ -12,6 +12,15 @@ Acceptor::Outcome Acceptor::handle(const AcceptorRequest& request) {
     return on_fence(std::get<Fence>(request));
 }
 
+void Acceptor::forget(const RegisterKey& key, std::uint64_t floor) {
+    AcceptorRecord& record = records_.at(key);
+    if (record.promised.counter > floor) {
+        record = {key, record.promised, {}, {}};
+    } else {
+        records_.erase(key);
+    }
+}
+
 bool Acceptor::raise_fence(std::uint64_t voter_set) {
     if (voter_set <= fence_) return false;
     fence_ = voter_set;

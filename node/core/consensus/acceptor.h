@@ -34,6 +34,9 @@ class Acceptor {
 
     Outcome handle(const AcceptorRequest& request);
 
+    // Drops the register's value, and its promise unless that is above the ballot counter `floor`.
+    void forget(const RegisterKey& key, std::uint64_t floor);
+
     // The newest configuration that this memory has seen; older ones are refused.
     std::uint64_t fence() const { return fence_; }
     // For checkpoints.

@@ -48,7 +48,7 @@ void RegisterProposer::note_late_answer(const Ballot& ballot) {
 
 void RegisterProposer::on_promised(std::uint64_t now_ms, AcceptorId from, const Promised& promised,
                                    std::vector<AddressedRequest>& out) {
-    if (promised.accepted_ballot > newest_accepted_) {
+    if (promised.accepted_ballot > newest_accepted_ && promised.accepted_ballot.counter > floor_) {
         newest_accepted_ = promised.accepted_ballot;
         value_ = promised.accepted_value;
     }

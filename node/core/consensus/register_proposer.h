@@ -45,6 +45,8 @@ class RegisterProposer {
     RegisterProposer(RegisterKey key, VoterSet voters, Ballot first, Change change, Timing timing, Random& random,
                      OnDecline on_decline = OnDecline::read);
 
+    // Values that were accepted with a ballot counter up to `floor` count as absent; see forgetting.h. Before start().
+    void ignore_up_to(std::uint64_t floor) { floor_ = floor; }
     void start(std::uint64_t now_ms, std::vector<AddressedRequest>& out);
     void on_reply(std::uint64_t now_ms, AcceptorId from, const AcceptorReply& reply, std::vector<AddressedRequest>& out);
     void on_tick(std::uint64_t now_ms, std::vector<AddressedRequest>& out);
@@ -81,6 +83,7 @@ class RegisterProposer {
     Phase phase_ = Phase::waiting;
     Ballot ballot_;
     std::uint64_t highest_counter_ = 0;
+    std::uint64_t floor_ = 0;
     std::uint64_t deadline_ms_ = 0;
     std::uint64_t answer_timeout_ms_ = 0;
     bool was_late_ = false;  // an answer to an earlier attempt came in this one

@@ -37,7 +37,19 @@ void Registers::State::know(const RegisterKey& key, const ChosenValue& chosen) {
     now = chosen;
 }
 
+void Registers::State::unknow(const RegisterKey& key) {
+    const auto found = known.find(key);
+    const Ballot& ballot = found->second.ballot;
+    const auto remove_from = [&](SetDigest& digest) { digest.remove(as_bytes(key), {ballot.counter, ballot.proposer.value, ballot.nonce}); };
+    remove_from(known_digest);
+    if (key.starts_with(kUserRegisterPrefix)) remove_from(users_digest);
+    known_bytes -= stored_bytes(key, found->second);
+    known.erase(found);
+}
+
 bool Registers::State::learn(std::uint64_t now_ms, const RegisterKey& key, const ChosenValue& chosen, bool tell) {
+    if (const auto next = key == kVotersKey ? decode_voter_set(chosen.value) : std::nullopt; next && !forgetting.may_adopt(*next)) return false;
+    if (forgetting.is_void(key, chosen.ballot)) return false;
     const auto found = known.find(key);
     const bool is_newer = found == known.end() || found->second.ballot < chosen.ballot;
     if (!is_newer) return false;
@@ -77,9 +89,10 @@ void Registers::State::on_voters(std::uint64_t now_ms) {
     if (!next || next->number < voters.number) return;
     const bool is_first = voters.number == 0;
     const bool is_newer = next->number > voters.number;
-    voters = std::move(*next);
+    const VoterSet before = std::exchange(voters, std::move(*next));
     chosen_voters = chosen;
     if (!is_newer) return;
+    forgetting.on_voters(before);
     // So that a restart finds those who vote, whoever else has gone by then.
     store_fence();
     // What runs under an older configuration begins again: its voters may all be gone.
@@ -187,7 +200,7 @@ void Registers::State::send_next_digest(NodeId to) {
 // After a start nobody may be there who knows what was chosen, and who chose a value may be gone before it told anybody. So a voter reads
 // what it accepted, a while later, if it has not heard of it by then.
 bool Registers::State::is_doubtful(const AcceptorRecord& record) const {
-    if (record.value.empty()) return false;
+    if (record.value.empty() || forgetting.is_void(record.key, record.accepted)) return false;
     const auto found = known.find(record.key);
     // The same value again is most often a read's.
     return found == known.end() || (found->second.ballot < record.accepted && found->second.value != record.value);
@@ -242,7 +255,8 @@ void Registers::State::remember(const RegisterKey& key) {
     if (found == known.end()) return;
     const auto own = acceptor.records().find(key);
     AcceptorRecord record = own == acceptor.records().end() ? AcceptorRecord{key, {}, {}, {}} : own->second;
-    if (record.accepted >= found->second.ballot || record.value == found->second.value) return;
+    const bool has_value = record.value == found->second.value && !forgetting.is_void(key, record.accepted);
+    if (record.accepted >= found->second.ballot || has_value) return;
     record.promised = std::max(record.promised, found->second.ballot);
     record.accepted = found->second.ballot;
     record.value = found->second.value;

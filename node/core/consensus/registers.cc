@@ -28,6 +28,8 @@ JournalEntry fence_entry(std::uint64_t number, const ChosenValue& voters) {
 Registers::Registers(Options options, std::uint64_t seed) : state_(std::make_unique<State>(std::move(options), seed)) {}
 Registers::~Registers() = default;
 
+void Registers::connect(const ForgettingRules& rules) { state_->forgetting.connect(rules); }
+
 // --- Restoring ---
 
 bool Registers::restore_entry(EntryType type, ByteView payload) {
@@ -90,6 +92,7 @@ void Registers::start(std::uint64_t now_ms, bool founds) {
     } else if (s.voters.number != 0) {
         s.know(std::string(kVotersKey), s.chosen_voters);
     }
+    s.forgetting.sweep();
     // The only voter: what it accepted is what was chosen.
     const bool is_only_voter = s.is_only_voter();
     for (const auto& [key, record] : s.acceptor.records()) {
@@ -129,7 +132,9 @@ void Registers::State::start_next(std::uint64_t now_ms, const RegisterKey& wante
     if (found->second.empty()) queued.erase(found);
     const VoterSet deciding = job.reverts_voters ? VoterSet{voters.number, voters.voters, {}} : voters;
     const auto on_decline = job.reverts_voters ? RegisterProposer::OnDecline::stop : RegisterProposer::OnDecline::read;
-    RegisterProposer proposer(key, deciding, Ballot{counter, id, options.start_nonce}, job.change, proposer_timing(), random, on_decline);
+    RegisterProposer proposer(key, deciding, Ballot{counter, id, options.start_nonce}, forgetting.guard(key, job.change), proposer_timing(), random,
+                              on_decline);
+    proposer.ignore_up_to(forgetting.floor_of(key));
     const auto at = running.emplace(key, Running{std::move(proposer), std::move(job), voters.number, 0}).first;
     std::vector<AddressedRequest> requests;
     at->second.proposer.start(now_ms, requests);
@@ -184,6 +189,7 @@ void Registers::State::give_up(std::uint64_t now_ms, Running& running_one) {
 }
 
 void Registers::State::send_requests(const std::vector<AddressedRequest>& requests) {
+    if (forgetting.is_storing_force()) return;
     for (const AddressedRequest& each : requests) {
         const auto home = homes.find(each.to);
         if (home == homes.end()) continue;  // nobody knows where it lives: it is asked again
@@ -226,7 +232,7 @@ void Registers::State::on_answer(std::uint64_t now_ms, NodeId from, const Accept
             return nullptr;
         },
         answer.reply);
-    if (std::holds_alternative<OutOfDate>(answer.reply)) ask_for_voters(from);
+    if (std::holds_alternative<OutOfDate>(answer.reply)) send_digest(from, RegisterKey(kVotersKey), RegisterKey(kVotersKey), true);
     const auto found = key == nullptr ? running.end() : running.find(*key);
     if (found == running.end()) return;
     std::vector<AddressedRequest> requests;
@@ -251,7 +257,8 @@ void Registers::State::on_call(std::uint64_t now_ms, NodeId from, const Acceptor
     if (const auto* accept = std::get_if<Accept>(&call.request)) key = &accept->key;
     const bool is_full = acceptor.records().size() >= options.max_keys;
     if (key != nullptr && is_full && *key != kVotersKey && !acceptor.records().contains(*key)) return;
-    const Acceptor::Outcome outcome = acceptor.handle(call.request);
+    Acceptor::Outcome outcome = acceptor.handle(call.request);
+    if (auto* fenced = std::get_if<Fenced>(&outcome.reply)) forgetting.drop_unneeded(*fenced);
     store(now_ms, outcome);
     Buffer payload;
     encode_acceptor_answer({id, outcome.reply}, payload);
@@ -288,6 +295,10 @@ void Registers::on_members(const std::vector<Member>& members) {
 
 bool Registers::on_message(std::uint64_t now_ms, NodeId from, PeerKind kind, ByteView payload) {
     State& s = *state_;
+    if (s.forgetting.is_storing_force()) {
+        s.forgetting.on_message_while_storing(now_ms, from, kind);
+        return true;
+    }
     switch (kind) {
         case PeerKind::register_request: {
             const auto call = decode_acceptor_call(payload);
@@ -305,6 +316,9 @@ bool Registers::on_message(std::uint64_t now_ms, NodeId from, PeerKind kind, Byt
             const auto news = decode_register_news(payload);
             if (!news) return false;
             for (const auto& [key, chosen] : *news) s.learn(now_ms, key, chosen, false);
+            // The sender does not know the floor yet.
+            const auto is_forgotten = [this](const auto& each) { return is_void(each.first, each.second.ballot); };
+            if (std::ranges::any_of(*news, is_forgotten)) tell_voters(from);
             return true;
         }
         case PeerKind::register_digest: {
@@ -381,6 +395,7 @@ void Registers::remember(const RegisterKey& key) { state_->remember(key); }
 const RegisterValue* Registers::remembered(const RegisterKey& key) const {
     const auto found = state_->acceptor.records().find(key);
     if (found == state_->acceptor.records().end() || found->second.value.empty()) return nullptr;
+    if (state_->forgetting.is_forgettable(key) && is_void(key, found->second.accepted)) return nullptr;
     const ChosenValue* chosen = known(key);
     return chosen != nullptr && state_->is_outlived(key, *chosen) ? nullptr : &found->second.value;
 }
@@ -395,6 +410,8 @@ bool Registers::is_only_voter() const { return state_->is_only_voter(); }
 
 std::uint64_t Registers::quorum_round_trip_ms() const { return state_->quorum_round_trip_ms(); }
 
+bool Registers::is_silent() const { return state_->is_silent; }
+
 void Registers::keep_silent(std::uint64_t now_ms, bool is_silent) {
     state_->is_silent = is_silent;
     if (is_silent) return;
@@ -406,7 +423,12 @@ void Registers::keep_silent(std::uint64_t now_ms, bool is_silent) {
 void Registers::recall(const std::vector<NodeId>& others) {
     state_->recalls = true;
     for (const auto& [key, chosen] : state_->known) state_->remember(key);
-    for (const NodeId each : others) ask_for_news(each);
+    // A peer that has just started knows nothing yet, and holds the values in its acceptor only.
+    const bool copies = state_->voters.has_floor() || state_->sends_summaries;
+    for (const NodeId each : others) {
+        ask_for_news(each);
+        if (copies) state_->request_votes(0, each, state_->vote_copies[each] = {});
+    }
 }
 
 void Registers::replace_acceptor(AcceptorId id) {
@@ -417,6 +439,24 @@ void Registers::replace_acceptor(AcceptorId id) {
 
 void Registers::want_voters(std::uint64_t now_ms, std::vector<AcceptorId> wanted) { state_->want_voters(now_ms, std::move(wanted)); }
 void Registers::revert_voters(std::uint64_t now_ms) { state_->revert_voters(now_ms); }
+
+// --- Forgetting and forced quorums ---
+
+bool Registers::is_void(const RegisterKey& key, const Ballot& ballot) const { return state_->forgetting.is_void(key, ballot); }
+bool Registers::is_outranked() const { return state_->forgetting.is_outranked(); }
+
+void Registers::force(const std::map<RegisterKey, RegisterValue>& values, std::uint64_t force_id) {
+    state_->forgetting.force(values, force_id);
+}
+
+void Registers::learn_voters(std::uint64_t now_ms, const ChosenValue& voters) {
+    if (!voters.value.empty() && !state_->forgetting.is_storing_force()) state_->learn(now_ms, RegisterKey(kVotersKey), voters, false);
+}
+
+void Registers::tell_voters(NodeId whom) {
+    const RegisterKey key(kVotersKey);
+    if (const ChosenValue* chosen = known(key)) state_->send_news(whom, {{key, *chosen}});
+}
 
 bool Registers::has_output() const {
     const Output& output = state_->output;

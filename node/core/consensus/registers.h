@@ -20,8 +20,10 @@
 #include "node/core/base/member.h"
 #include "node/core/peer/peer_envelope.h"
 #include "node/core/base/random.h"
+#include "node/core/consensus/forgetting_rules.h"
 #include "node/core/consensus/register_codec.h"
 #include "node/core/consensus/register_proposer.h"
+#include "node/core/consensus/vote_copy_messages.h"
 #include "node/core/consensus/voter_set.h"
 
 namespace sedge::node {
@@ -63,6 +65,9 @@ class Registers {
     Registers(Options options, std::uint64_t seed);
     ~Registers();
 
+    // Before start(). Without it no register is ever forgotten.
+    void connect(const ForgettingRules& rules);
+
     // --- Restoring, before start() ---
     // Entries acceptor_made, acceptor_record, acceptor_fence; false if the payload makes no sense.
     bool restore_entry(EntryType type, ByteView payload);
@@ -72,6 +77,7 @@ class Registers {
     void start(std::uint64_t now_ms, bool founds);
     // The acceptor answers nobody for now: nobody knows yet whether this is its newest memory. What it is asked meanwhile waits.
     void keep_silent(std::uint64_t now_ms, bool is_silent);
+    bool is_silent() const;
     // Copies the votes of the other living voters while the acceptor is silent; see vote_copy.cc. Call it until it returns true.
     bool copy_votes(std::uint64_t now_ms, const std::function<bool(NodeId)>& may_ask);
     // It has forgotten, and is needed all the same: until it speaks again it takes over whatever it hears to be chosen.
@@ -111,6 +117,21 @@ class Registers {
     // Gives up the change under way, back to the old voters: a majority of the new ones will not come back. Does nothing if it is committed.
     void revert_voters(std::uint64_t now_ms);
 
+    // --- Forgetting and forced quorums; see forgetting.h. Both require feature level 2. ---
+    // Begins a round of forgetting, or finishes the one that is under way. Does nothing during a change of the voters.
+    void forget_unneeded(std::uint64_t now_ms);
+    // True if a value of this ballot counts as absent.
+    bool is_void(const RegisterKey& key, const Ballot& ballot) const;
+    // The newest values that this node knows or has accepted, from the key `from` on, and its set of voters.
+    VotePage newest_values(const RegisterKey& from) const;
+    // Makes this node the only voter of the next generation, whose registers hold `values` and nothing else. voters()
+    // changes once that is durable.
+    void force(const std::map<RegisterKey, RegisterValue>& values, std::uint64_t force_id);
+    // True if two parts of the mesh were forced independently, and this node is in the one that has lost.
+    bool is_outranked() const;
+    void learn_voters(std::uint64_t now_ms, const ChosenValue& voters);
+    void tell_voters(NodeId whom);
+
     // --- Events ---
     // Who is in the mesh and alive: where the acceptors live, and whom news goes to.
     void on_members(const std::vector<Member>& members);
@@ -130,6 +151,7 @@ class Registers {
 
   private:
     struct State;
+    class Forgetting;
     std::unique_ptr<State> state_;
 };
 

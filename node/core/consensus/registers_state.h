@@ -1,12 +1,12 @@
 // The state of Registers, shared by its parts: registers.cc (proposing and accepting), register_spread.cc (what is known to be
-// chosen, and telling it), voter_change.cc (changing who votes).
+// chosen, and telling it), voter_change.cc (changing who votes), forgetting.cc (floors).
 #pragma once
 
 #include <set>
 
 #include "node/core/base/set_digest.h"
+#include "node/core/consensus/forgetting.h"
 #include "node/core/consensus/registers.h"
-#include "node/core/consensus/vote_copy_messages.h"
 #include "node/core/peer/link_times.h"
 
 namespace sedge::node {
@@ -20,6 +20,10 @@ struct VoterChange {
     std::set<RegisterKey> to_copy;
     std::size_t copies_under_way = 0;
     std::uint64_t resend_ms = 0;
+    // In a round of forgetting:
+    std::set<RegisterKey> dependents;  // copied last, and only if their owners are among `owners`
+    std::set<std::string> owners;
+    RegisterNews copied;  // the other nodes have yet to hear of the new ballots
 };
 
 // How far the votes of one other voter have been copied: see vote_copy.cc.
@@ -36,6 +40,7 @@ struct Registers::State {
         Done done;
         bool reverts_voters = false;  // decided by the old voters alone, see voter_change.cc
         std::shared_ptr<const bool> is_over = nullptr;
+        std::optional<Ballot> first_write{};  // of the first attempt that asked for a new value
 
         bool is_wanted() const { return is_over == nullptr || !*is_over; }
     };
@@ -72,6 +77,7 @@ struct Registers::State {
     // True if it was news. `tell`: everybody is told.
     bool learn(std::uint64_t now_ms, const RegisterKey& key, const ChosenValue& chosen, bool tell);
     void know(const RegisterKey& key, const ChosenValue& chosen);
+    void unknow(const RegisterKey& key);
     bool is_only_voter() const { return voters.voters == std::vector{id} && !voters.changing(); }
     void on_voters(std::uint64_t now_ms);
     void send_news(NodeId to, const RegisterNews& news);
@@ -83,7 +89,6 @@ struct Registers::State {
     void on_digest(NodeId from, const RegisterDigest& digest);
     void tick_digest(std::uint64_t now_ms);
     void send_next_digest(NodeId to);
-    void ask_for_voters(NodeId whom) { send_digest(whom, std::string(kVotersKey), std::string(kVotersKey), true); }
     // Own keys whose accepted value nobody said was chosen: when to read them.
     void doubt(const RegisterKey& key, std::uint64_t due_ms);
     void trust(const RegisterKey& key);
@@ -103,6 +108,7 @@ struct Registers::State {
 
     // --- voter_change.cc ---
     void want_voters(std::uint64_t now_ms, std::vector<AcceptorId> wanted);
+    void propose_voters(std::uint64_t now_ms, VoterSet first_step);
     void revert_voters(std::uint64_t now_ms);
     void begin_fencing(VoterSet joint);
     void send_fences(std::uint64_t now_ms);
@@ -139,6 +145,7 @@ struct Registers::State {
     std::map<RegisterKey, std::uint64_t> doubts;                 // due when
     std::set<std::pair<std::uint64_t, RegisterKey>> doubts_due;  // the same, by time
     std::size_t doubts_under_way = 0;
+    Forgetting forgetting{*this};
     Output output;
 };
 

@@ -12,14 +12,41 @@ namespace sedge::node {
 bool Registers::copy_votes(std::uint64_t now_ms, const std::function<bool(NodeId)>& may_ask) {
     State& s = *state_;
     bool is_done = true;
-    for (const AcceptorId voter : s.voters.everyone()) {
-        const auto home = s.homes.find(voter);
-        if (voter == s.id || home == s.homes.end() || !may_ask(home->second)) continue;
-        VoteCopy& copy = s.vote_copies[home->second];
+    // An only voter that has lost a value above the floor would take it for forgotten. The other nodes store the topics too.
+    const bool asks_everyone = s.is_only_voter() && s.voters.has_floor();
+    for (const auto& [acceptor, home] : s.homes) {
+        if (acceptor == s.id || !(asks_everyone || s.voters.contains(acceptor)) || !may_ask(home)) continue;
+        VoteCopy& copy = s.vote_copies[home];
         is_done = is_done && copy.is_done;
-        if (!copy.is_done && now_ms >= copy.resend_ms) s.request_votes(now_ms, home->second, copy);
+        if (!copy.is_done && now_ms >= copy.resend_ms) s.request_votes(now_ms, home, copy);
     }
     return is_done;
+}
+
+VotePage Registers::newest_values(const RegisterKey& from) const {
+    const State& s = *state_;
+    VotePage page{0, from, {}, {s.acceptor.fence(), {}}, {}, {}};
+    if (const ChosenValue* chosen = known(RegisterKey(kVotersKey))) page.fence.voters = *chosen;
+    auto record = s.acceptor.records().lower_bound(from);
+    auto chosen = s.known.lower_bound(from);
+    const auto has_record = [&] { return record != s.acceptor.records().end(); };
+    for (std::size_t bytes = 0; has_record() || chosen != s.known.end();) {
+        const bool takes_record = chosen == s.known.end() || (has_record() && record->first < chosen->first);
+        const RegisterKey& key = takes_record ? record->first : chosen->first;
+        if (bytes >= register_limits::kCopyPageBytes || page.accepted.size() == register_limits::kNewsKeys) {
+            page.next = key;
+            break;
+        }
+        ChosenValue newest = takes_record ? ChosenValue{} : (chosen++)->second;
+        if (has_record() && record->first == key) {
+            if (record->second.accepted > newest.ballot) newest = {record->second.accepted, record->second.value};
+            ++record;
+        }
+        if (newest.value.empty() || is_void(key, newest.ballot)) continue;
+        bytes += key.size() + newest.value.size() + sizeof(Ballot);
+        page.accepted.emplace_back(key, std::move(newest));
+    }
+    return page;
 }
 
 void Registers::State::request_votes(std::uint64_t now_ms, NodeId from, VoteCopy& copy) {
@@ -35,9 +62,10 @@ void Registers::State::request_votes(std::uint64_t now_ms, NodeId from, VoteCopy
 void Registers::State::on_vote_request(NodeId from, const VoteRequest& request) {
     VotePage page{request.nonce, request.from, {}, {acceptor.fence(), chosen_voters}, {}, {}};
     const auto& records = acceptor.records();
-    const bool both_vote = voters.contains(request.acceptor) && voters.contains(id);
+    // An only voter has nobody else to ask.
+    const bool may_copy = voters.contains(request.acceptor) && (voters.contains(id) || voters.voters.size() == 1);
     std::size_t bytes = 0;
-    for (auto at = records.lower_bound(request.from); both_vote && at != records.end(); ++at) {
+    for (auto at = records.lower_bound(request.from); may_copy && at != records.end(); ++at) {
         const auto& [key, record] = *at;
         if (bytes >= register_limits::kCopyPageBytes || page.promised.size() == register_limits::kDigestKeys) {
             page.next = key;
@@ -58,8 +86,10 @@ void Registers::State::on_vote_page(std::uint64_t now_ms, NodeId from, const Vot
     VoteCopy& copy = found->second;
     if (copy.is_done || page.from != copy.next) return;
     if (!page.fence.voters.value.empty()) learn(now_ms, RegisterKey(kVotersKey), page.fence.voters, false);
-    // Votes under an older set of voters would be rejected as accept requests, too.
-    if (page.fence.number >= acceptor.fence()) {
+    // Votes under an older set of voters would be rejected as accept requests, too. A round of forgetting keeps the set.
+    const auto theirs = decode_voter_set(page.fence.voters.value);
+    const bool has_same_voters = theirs && voters.has_floor() && theirs->everyone() == voters.everyone();
+    if (page.fence.number >= acceptor.fence() || has_same_voters) {
         for (const auto& [key, accepted] : page.accepted) adopt_vote(now_ms, key, accepted);
     }
     for (const auto& [key, ballot] : page.promised) {
@@ -76,6 +106,7 @@ void Registers::State::on_vote_page(std::uint64_t now_ms, NodeId from, const Vot
 }
 
 void Registers::State::adopt_vote(std::uint64_t now_ms, const RegisterKey& key, const ChosenValue& accepted) {
+    if (forgetting.is_void(key, accepted.ballot)) return;
     const auto own = acceptor.records().find(key);
     if (own == acceptor.records().end()) {
         if (acceptor.records().size() >= options.max_keys) return;

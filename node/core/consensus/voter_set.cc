@@ -8,6 +8,10 @@ namespace sedge::node {
 namespace {
 
 constexpr std::size_t kMaxVoters = 9;  // 5 is the largest target; a joint set of strangers must still be bounded
+constexpr std::uint32_t kFirstVoterSetFields = 3, kVoterSetFieldsWithFloors = 6;
+// Each generation has a range of ballot counters, and one of configuration numbers.
+constexpr unsigned kGenerationCounterBits = 44, kGenerationNumberBits = 32;
+constexpr std::uint64_t kMaxFloor = std::uint64_t{kMaxForcedQuorums + 1} << kGenerationCounterBits;
 
 bool majority(const std::vector<AcceptorId>& voters, const std::set<AcceptorId>& votes) {
     const auto in_favour = std::count_if(voters.begin(), voters.end(), [&](AcceptorId id) { return votes.contains(id); });
@@ -32,7 +36,32 @@ std::optional<std::vector<AcceptorId>> decode_ids(MsgpackReader& reader) {
     return sorted_once ? std::optional(std::move(ids)) : std::nullopt;
 }
 
+bool decode_floors(MsgpackReader& reader, VoterSet& set) {
+    if (!reader.read_uint(set.floor) || !reader.read_uint(set.next_floor)) return false;
+    const auto size = reader.array();
+    if (!size || *size > kMaxForcedQuorums || std::max(set.floor, set.next_floor) > kMaxFloor) return false;
+    set.forces.resize(*size);
+    return std::ranges::all_of(set.forces, [&reader](std::uint64_t& id) { return reader.read_uint(id); });
+}
+
 }  // namespace
+
+std::uint64_t VoterSet::forced_floor() const { return std::uint64_t{forces.size()} << kGenerationCounterBits; }
+
+bool VoterSet::descends_from(const VoterSet& earlier) const {
+    return std::ranges::mismatch(earlier.forces, forces).in1 == earlier.forces.end();
+}
+
+VoterSet VoterSet::followed_by(std::vector<AcceptorId> committed) const {
+    return {number + 1, std::move(committed), {}, floor, 0, forces};
+}
+
+VoterSet forced_voter_set(const VoterSet& last, AcceptorId voter, std::uint64_t force_id) {
+    VoterSet forced = last.followed_by({voter});
+    forced.forces.push_back(force_id);
+    forced.number = std::uint64_t{forced.forces.size()} << kGenerationNumberBits;
+    return forced;
+}
 
 bool VoterSet::contains(AcceptorId id) const {
     return std::binary_search(voters.begin(), voters.end(), id) || std::binary_search(next.begin(), next.end(), id);
@@ -55,22 +84,31 @@ std::size_t voters_for(std::size_t nodes, std::size_t target) {
 
 void encode_voter_set(const VoterSet& set, Buffer& out) {
     MsgpackWriter writer(out);
-    writer.array(3);
+    const bool has_floors = set.has_floor() || set.is_forgetting();
+    writer.array(has_floors ? kVoterSetFieldsWithFloors : kFirstVoterSetFields);
     writer.uint(set.number);
     encode_ids(set.voters, writer);
     encode_ids(set.next, writer);
+    if (!has_floors) return;
+    writer.uint(set.floor);
+    writer.uint(set.next_floor);
+    writer.array(static_cast<std::uint32_t>(set.forces.size()));
+    for (const std::uint64_t id : set.forces) writer.uint(id);
 }
 
 std::optional<VoterSet> decode_voter_set(ByteView bytes) {
     MsgpackReader reader(bytes);
-    if (reader.array() != 3u) return std::nullopt;
+    const auto fields = reader.array();
+    if (fields != kFirstVoterSetFields && fields != kVoterSetFieldsWithFloors) return std::nullopt;
     const auto number = reader.uint();
     if (!number) return std::nullopt;
     auto voters = decode_ids(reader);
     if (!voters || voters->empty()) return std::nullopt;
     auto next = decode_ids(reader);
-    if (!next || !reader.at_end()) return std::nullopt;
-    return VoterSet{*number, std::move(*voters), std::move(*next)};
+    if (!next) return std::nullopt;
+    VoterSet set{*number, std::move(*voters), std::move(*next)};
+    if (fields == kVoterSetFieldsWithFloors && !decode_floors(reader, set)) return std::nullopt;
+    return reader.at_end() ? std::optional(std::move(set)) : std::nullopt;
 }
 
 }  // namespace sedge::node

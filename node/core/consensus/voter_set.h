@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "node/core/base/ballot.h"
+#include "node/core/base/generation.h"
 #include "schema/bytes.h"
 
 namespace sedge::node {
@@ -17,8 +18,21 @@ struct VoterSet {
     std::uint64_t number = 0;
     std::vector<AcceptorId> voters;  // sorted, odd in number once committed
     std::vector<AcceptorId> next;    // sorted; empty: no change is under way
+    // See forgetting.h. These three need feature level 2.
+    std::uint64_t floor = 0;              // the ballot counter up to which forgettable registers are void
+    std::uint64_t next_floor = 0;         // of the round of forgetting that is under way; 0: none is
+    std::vector<std::uint64_t> forces{};  // the ids of the forced quorums so far, oldest first
 
     bool changing() const { return !next.empty(); }
+    bool is_forgetting() const { return next_floor != 0; }
+    // The ballot counter up to which all registers are void.
+    std::uint64_t forced_floor() const;
+    bool has_floor() const { return floor != 0 || !forces.empty(); }
+    Generation generation() const { return {forces.size(), forces.empty() ? 0 : forces.back()}; }
+    // True if this set has gone through all forced quorums of `earlier`.
+    bool descends_from(const VoterSet& earlier) const;
+    // The next configuration, with these voters and nothing under way.
+    VoterSet followed_by(std::vector<AcceptorId> committed) const;
     bool contains(AcceptorId id) const;
     // Everyone whose vote may count, once each, sorted.
     std::vector<AcceptorId> everyone() const;
@@ -26,6 +40,12 @@ struct VoterSet {
     bool is_quorum(const std::set<AcceptorId>& votes) const;
     bool operator==(const VoterSet&) const = default;
 };
+
+inline constexpr std::size_t kMaxForcedQuorums = 1'000;
+
+// The first configuration of the next generation. Its number and its ballots exceed all that the earlier generation
+// can reach, however long some of its nodes go on.
+VoterSet forced_voter_set(const VoterSet& last, AcceptorId voter, std::uint64_t force_id);
 
 // How many voters a mesh of `nodes` nodes should have when `target` (1, 3 or 5) are wanted: the largest odd number within both.
 std::size_t voters_for(std::size_t nodes, std::size_t target);

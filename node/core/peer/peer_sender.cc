@@ -16,6 +16,7 @@ bool uses_bulk_connection(PeerKind kind) {
 PeerEnvelope PeerSender::envelope(NodeId to, PeerKind kind, ByteView payload) const {
     PeerEnvelope made{kPeerVersion, options_.mesh_id, options_.node_id, options_.start_nonce, to, kind, payload};
     made.disk = disk_->reported_disk_mark();
+    made.generation = addresses_.generation();
     return made;
 }
 

@@ -17,6 +17,8 @@ class PeerAddresses {
     virtual ~PeerAddresses() = default;
     // Empty if the node is unknown.
     virtual std::string_view peer_address(NodeId node) const = 0;
+    // This node's own; every envelope carries it.
+    virtual Generation generation() const = 0;
 };
 
 class DiskMarkSource {
