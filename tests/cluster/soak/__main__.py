@@ -11,9 +11,9 @@ from pathlib import Path
 from end_cleanly import end_cleanly
 from harness import Keys, Nodes
 
-from . import distant, failover, growth, refill, scaled, secured
+from . import churned, distant, failover, growth, refill, scaled, secured
 
-WORK = {**failover.WORK, **secured.WORK, **refill.WORK, **growth.WORK, **scaled.WORK, **distant.WORK}
+WORK = {**failover.WORK, **secured.WORK, **refill.WORK, **growth.WORK, **scaled.WORK, **distant.WORK, **churned.WORK}
 
 
 def parse_size(text):
@@ -55,6 +55,7 @@ def main():
     parser.add_argument("--size", type=parse_size, default="10GB", help="what a follower is refilled with (10GB)")
     parser.add_argument("--nodes", type=int, default=30, help="how far the mesh grows (30)")
     parser.add_argument("--minutes", type=float, default=10, help="how long `distant` works over long links (10)")
+    parser.add_argument("--topics", type=int, default=100_000, help="how many topics `churned` creates and deletes (100000)")
     parser.add_argument("--old", help="an older build's sedged, for `upgraded` (default: scripts/build_release builds the released commit)")
     parser.add_argument("--keys", action="store_true", help="secure the nodes and their clients with CURVE; leaves out `upgraded`")
     parser.add_argument("--dir", default=os.environ.get("SEDGE_SOAK_DIR", "."), type=Path, help="where the nodes keep their data meanwhile")

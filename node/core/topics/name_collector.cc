@@ -1,0 +1,50 @@
+#include "node/core/topics/name_collector.h"
+
+#include <algorithm>
+
+#include "node/core/base/mesh_limits.h"
+#include "node/core/log/topic_register.h"
+
+namespace sedge::node {
+namespace {
+
+constexpr std::uint64_t kCollectorIntervalMs = 500;
+constexpr std::size_t kMinDeadRegisters = 256;
+// Once the registers are half full, a round may rewrite this many living ones for each dead one.
+constexpr std::size_t kCrowdedRewrites = 16;
+
+}  // namespace
+
+void NameCollector::on_tick(Now now) {
+    if (now.monotonic_ms < next_review_ms_ || !has_work()) return;
+    next_review_ms_ = now.monotonic_ms + kCollectorIntervalMs;
+    Registers& registers = cluster_.registers();
+    if (!lifecycle_.knows_all_topics() || registers.voters().changing()) return;
+    const bool is_under_way = registers.voters().is_forgetting();
+    if (!is_under_way) reviewed_ = stamp();
+    if (is_responsible() && (is_under_way || is_round_worthwhile())) registers.forget_unneeded(now.monotonic_ms);
+}
+
+bool NameCollector::is_responsible() const {
+    if (cluster_.feature_level() < kFeatureLevel2 || !cluster_.can_store(options_.node_id)) return false;
+    return std::ranges::none_of(cluster_.living_peers(),
+                                [this](NodeId peer) { return peer < options_.node_id && cluster_.can_store(peer); });
+}
+
+bool NameCollector::is_round_worthwhile() const {
+    const Registers& registers = cluster_.registers();
+    std::size_t names = 0, dead = 0;
+    for (const auto& [key, chosen] : registers.known()) {
+        if (is_topic_key(key)) ++names;
+        const auto partition = partition_of_register(key);
+        if (partition && catalogue_.find(partition->topic) == nullptr) ++dead;
+    }
+    dead += names - std::min(names, catalogue_.size());
+    const std::size_t living = registers.known().size() - dead;
+    const bool is_crowded = registers.is_full(cluster_.smallest_segment_bytes() / mesh_limits::kCheckpointShare / 2) ||
+                            registers.known().size() >= mesh_limits::kMaxRegisterKeys / 2;
+    if (is_crowded) return dead > living / kCrowdedRewrites;
+    return options_.forgets_eagerly ? dead > 0 : dead >= std::max(kMinDeadRegisters, living);
+}
+
+}  // namespace sedge::node

@@ -1,0 +1,41 @@
+// Begins a round of forgetting (consensus/forgetting.h) when enough registers belong to deleted topics. A round
+// rewrites every living register, so it waits until as many are dead: its cost per deletion is then constant. Of all
+// nodes only the living one with the lowest id begins rounds.
+#pragma once
+
+#include <cstdint>
+#include <utility>
+
+#include "node/core/cluster/cluster.h"
+#include "node/core/log/catalogue.h"
+
+namespace sedge::node {
+
+class NameCollector {
+  public:
+    NameCollector(const BrokerOptions& options, const Lifecycle& lifecycle, const Catalogue& catalogue,
+                  Cluster& cluster)
+        : options_(options), lifecycle_(lifecycle), catalogue_(catalogue), cluster_(cluster) {}
+
+    // Call it after VoterManager::review(), because a change of the voters is more urgent.
+    void on_tick(Now now);
+    std::uint64_t next_tick_ms() const { return has_work() ? next_review_ms_ : UINT64_MAX; }
+
+  private:
+    // Differs whenever the number of dead registers may.
+    using Stamp = std::pair<std::uint64_t, std::uint64_t>;
+
+    Stamp stamp() const { return {catalogue_.changes(), cluster_.registers().known().size()}; }
+    bool has_work() const { return reviewed_ != stamp() || cluster_.registers().voters().is_forgetting(); }
+    bool is_responsible() const;
+    bool is_round_worthwhile() const;
+
+    const BrokerOptions& options_;
+    const Lifecycle& lifecycle_;
+    const Catalogue& catalogue_;
+    Cluster& cluster_;
+    Stamp reviewed_;
+    std::uint64_t next_review_ms_ = 0;
+};
+
+}  // namespace sedge::node
