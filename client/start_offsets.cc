@@ -29,10 +29,10 @@ std::vector<At> questions_for(StartAt::Kind kind) {
 }  // namespace
 
 std::vector<Result<Offset>> start_offsets(Connection& connection, const std::vector<Assignment>& assignments, std::uint32_t timeout_ms,
-                                          std::string* node) {
+                                          std::string* node, bool any_replica) {
     std::vector<RequestBody> questions;
     for (const auto& each : assignments)
-        for (const At at : questions_for(each.start.kind)) questions.emplace_back(ListOffsetsRequest{each.topic, each.partition, at, each.start.value});
+        for (const At at : questions_for(each.start.kind)) questions.emplace_back(ListOffsetsRequest{each.topic, each.partition, at, each.start.value, any_replica});
     const auto replies = connection.call_all_until(questions, timeout_ms);
     const auto refusal = std::find_if(replies.begin(), replies.end(), [](const Reply& reply) { return !reply.status.ok(); });
     if (node != nullptr && !replies.empty()) *node = refusal == replies.end() ? replies.back().node : refusal->node;

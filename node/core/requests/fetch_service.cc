@@ -13,6 +13,7 @@ namespace {
 
 // Bounds the memory of the running reads. A client that wants more fetches again.
 constexpr std::size_t kMaxDiskReadBytes = 1u << 20;
+constexpr std::uint64_t kFollowerCheckMs = 1'000;
 
 Status disk_read_failed() { return {ErrorCode::storage_failed, "the disk did not answer; try again"}; }
 
@@ -38,7 +39,7 @@ Offset readable_end(const Partition& partition, Offset from) {
 
 FetchService::FetchService(const BrokerOptions& options, const Lifecycle& lifecycle, Catalogue& catalogue,
                            Responder& responder, DiskReads& disk, ReplicaManager& replicas, DamageListener& damage,
-                           Authorizer& authorizer)
+                           Authorizer& authorizer, const PartitionDirectory& directory)
     : options_(options),
       lifecycle_(lifecycle),
       catalogue_(catalogue),
@@ -46,7 +47,8 @@ FetchService::FetchService(const BrokerOptions& options, const Lifecycle& lifecy
       disk_(disk),
       replicas_(replicas),
       damage_(damage),
-      authorizer_(authorizer) {}
+      authorizer_(authorizer),
+      directory_(directory) {}
 
 // --- Requests ---
 
@@ -57,7 +59,10 @@ void FetchService::on_fetch(Now now, const ConnectionId& from, std::uint64_t cor
     if (partition == nullptr) return;
     const std::uint32_t wait_ms = std::min(request.max_wait_ms, limits::kMaxFetchWaitMs);
     const std::size_t max_bytes = std::min<std::size_t>(request.max_bytes, limits::kMaxFetchBytes);
-    serve({from, correlation_id, partition->id, request.offset, max_bytes, request.plain, now.monotonic_ms + wait_ms},
+    const std::uint64_t last_ms = now.monotonic_ms + wait_ms;
+    const bool is_follower = partition->is_replicated() && !partition->is_leader();
+    const std::uint64_t deadline_ms = is_follower ? std::min(last_ms, now.monotonic_ms + kFollowerCheckMs) : last_ms;
+    serve({from, correlation_id, partition->id, request.offset, max_bytes, request.plain, deadline_ms, last_ms},
           wait_ms > 0 && !lifecycle_.is_shutting_down());
 }
 
@@ -166,13 +171,27 @@ void FetchService::on_high_watermark(Now now, Partition& partition) {
     if (partition.waiting_count == 0) return;
     for (PendingFetch& fetch : waiters_.take(partition)) {
         responder_.accounts().end_wait(fetch.from);
-        const bool may_wait = fetch.deadline_ms > now.monotonic_ms && !lifecycle_.is_shutting_down();
+        const bool may_wait = fetch.last_deadline_ms > now.monotonic_ms && !lifecycle_.is_shutting_down();
         serve(std::move(fetch), may_wait);
     }
 }
 
-void FetchService::expire_waiters(std::uint64_t until_ms) {
-    for (PendingFetch& fetch : waiters_.take_expired(until_ms, catalogue_)) {
+void FetchService::on_tick(Now now) {
+    for (PendingFetch& fetch : waiters_.take_expired(now.monotonic_ms, catalogue_)) {
+        responder_.accounts().end_wait(fetch.from);
+        const bool may_wait = fetch.last_deadline_ms > now.monotonic_ms;
+        const Partition* partition = catalogue_.find(fetch.partition);
+        if (may_wait && partition != nullptr && directory_.has_lost_leader(now, *partition)) {
+            reject(fetch, {ErrorCode::not_leader, node_name(options_) + " does not hear the partition's leader"});
+            continue;
+        }
+        fetch.deadline_ms = std::min(fetch.last_deadline_ms, now.monotonic_ms + kFollowerCheckMs);
+        serve(std::move(fetch), may_wait);
+    }
+}
+
+void FetchService::begin_shutdown() {
+    for (PendingFetch& fetch : waiters_.take_expired(UINT64_MAX, catalogue_)) {
         responder_.accounts().end_wait(fetch.from);
         serve(std::move(fetch), false);
     }

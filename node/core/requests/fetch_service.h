@@ -20,6 +20,7 @@
 #include "node/core/journal/disk_reads.h"
 #include "node/core/log/plain_records.h"
 #include "node/core/peer/responder.h"
+#include "node/core/replication/partition_directory.h"
 #include "node/core/replication/replica_listeners.h"
 #include "node/core/replication/replica_manager.h"
 #include "node/core/requests/fetch_waiters.h"
@@ -35,7 +36,8 @@ class FetchService final : public HighWatermarkListener, public TopicListener, p
     };
 
     FetchService(const BrokerOptions& options, const Lifecycle& lifecycle, Catalogue& catalogue, Responder& responder,
-                 DiskReads& disk, ReplicaManager& replicas, DamageListener& damage, Authorizer& authorizer);
+                 DiskReads& disk, ReplicaManager& replicas, DamageListener& damage, Authorizer& authorizer,
+                 const PartitionDirectory& directory);
 
     void on_fetch(Now now, const ConnectionId& from, std::uint64_t correlation_id, const FetchRequest& request);
     void on_list_offsets(const ConnectionId& from, std::uint64_t correlation_id, const ListOffsetsRequest& request);
@@ -44,12 +46,12 @@ class FetchService final : public HighWatermarkListener, public TopicListener, p
     void on_topic_deleted(Topic& topic) override;
     // Ends the waiting fetches that these principals may no longer make.
     void on_revoked(const std::set<Principal>& principals);
-    void on_tick(Now now) { expire_waiters(now.monotonic_ms); }
+    void on_tick(Now now);
     std::uint64_t next_tick_ms() const { return waiters_.next_deadline_ms().value_or(UINT64_MAX); }
     // Renews the budget for decompressing the records of plain fetches.
     void end_iteration() { plain_records_.end_turn(); }
     // Responds to all fetches that wait for records.
-    void begin_shutdown() { expire_waiters(UINT64_MAX); }
+    void begin_shutdown();
 
     // True if no request waits for the disk.
     bool is_idle() const { return running_.empty() && queued_.empty(); }
@@ -80,7 +82,6 @@ class FetchService final : public HighWatermarkListener, public TopicListener, p
     // Responds, starts a disk read, or (if `may_wait`) lets the fetch wait for records.
     void serve(PendingFetch fetch, bool may_wait);
     void respond(const PendingFetch& fetch, const Partition& partition, std::vector<SharedBytes> batches);
-    void expire_waiters(std::uint64_t until_ms);
     template <class Pending>
     void reject(const Pending& request, const Status& status, std::optional<Offset> next_offset = std::nullopt) {
         responder_.reject(request.from, request.correlation_id, status, next_offset);
@@ -103,6 +104,7 @@ class FetchService final : public HighWatermarkListener, public TopicListener, p
     ReplicaManager& replicas_;
     DamageListener& damage_;
     Authorizer& authorizer_;
+    const PartitionDirectory& directory_;
 
     FetchWaiters waiters_;
     std::deque<Read> queued_;

@@ -24,6 +24,8 @@ struct PendingFetch {
     std::size_t max_bytes = 0;
     bool plain = false;
     std::uint64_t deadline_ms = 0;  // monotonic
+    // Of a fetch at a follower, whose deadline is only the next check that the leader is still heard.
+    std::uint64_t last_deadline_ms = 0;
 };
 
 class FetchWaiters {

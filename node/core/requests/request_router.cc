@@ -73,15 +73,25 @@ bool RequestRouter::route_elsewhere(Now now, const ConnectionId& from, const Req
     const auto target = route_target(request.body);
     if (!target) return false;
     const Topic* topic = catalogue_.find(target->topic);
-    if (topic == nullptr || topic->is_local) return false;
+    if (topic == nullptr || (topic->is_local && !topic->is_ending)) return false;
     const auto* produce = std::get_if<ProduceRequest>(&request.body);
+    const bool expects_response = produce == nullptr || produce->acks != Acks::none;
+    if (topic->is_ending) {
+        const Status ending{ErrorCode::not_leader, node_name(options_) + " is removing an outdated topic; try again"};
+        if (expects_response) responder_.reject(from, request.correlation_id, ending);
+        return true;
+    }
     const PartitionIndex index = produce != nullptr ? choose_partition(from, *produce, *topic) : target->partition;
     if (index.value >= topic->partitions.size() || directory_.leads_here(*topic, index)) return false;
     const auto* fetch = std::get_if<FetchRequest>(&request.body);
     if (fetch != nullptr && may_serve_as_follower(now, *fetch, *topic->partitions[index.value])) return false;
-
-    const bool expects_response = produce == nullptr || produce->acks != Acks::none;
     const auto leader = remote_leader(*topic, index);
+    // A follower's offsets may be far behind, so only a reader that has no other way gets them.
+    const auto* list = std::get_if<ListOffsetsRequest>(&request.body);
+    if (list != nullptr && list->any_replica && !leader && !cluster_.has_just_started(now) &&
+        directory_.has_lost_leader(now, *topic->partitions[index.value]))
+        return false;
+
     Status status;
     if (!leader)
         status = {ErrorCode::not_leader, partition_text(*topic, index) +
@@ -98,8 +108,10 @@ bool RequestRouter::route_elsewhere(Now now, const ConnectionId& from, const Req
 
 // Only the leader can judge an offset outside this log, because the records may just not have arrived here yet.
 bool RequestRouter::may_serve_as_follower(Now now, const FetchRequest& request, const Partition& partition) const {
-    return request.any_replica && request.offset >= partition.start && request.offset <= partition.end &&
-           directory_.follows_closely(now, partition);
+    if (!request.any_replica || request.offset < partition.start) return false;
+    if (directory_.follows_closely(now, partition)) return request.offset <= partition.end;
+    // Without its leader, a replica serves what it knows to be committed, and lets no reader wait for more.
+    return request.offset < partition.high_watermark && directory_.has_lost_leader(now, partition);
 }
 
 std::optional<NodeId> RequestRouter::remote_leader(const Topic& topic, PartitionIndex index) const {

@@ -447,6 +447,7 @@ TEST_CASE("a follower in sync answers those who read from any replica", "[broker
     CHECK(values_of(mesh.ask(follower, fetch)).size() == 2);
     // Once it has not heard of its leader for a while it is no place to wait at.
     mesh.pass(mesh_limits::kSilenceMs);
+    fetch.offset = Offset{2};
     const auto late = mesh.send(follower, fetch);
     mesh.pass(20);
     const auto answer = mesh.take(late);
