@@ -33,6 +33,7 @@ void MeshWorld::on_stored(std::size_t index, const node::JournalEntry& entry) {
     if (index == nodes_.size()) return;  // a copy, which is to do nothing
     known_topics_.on_stored(nodes_[index]->name(), nodes_[index]->id(), entry);
     if (entry.type == EntryType::topic_deleted) mark(clock_.now_us() < split_until_us_ ? "topics deleted while split" : "topics deleted");
+    observe_forgetting(entry);
     if (entry.type == EntryType::log_made) mark("logs made");
     if (entry.type == EntryType::records_lost) {
         const auto lost = read_batch_header(entry.payload.view());

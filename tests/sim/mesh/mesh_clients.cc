@@ -325,6 +325,8 @@ void MeshAdmin::on_response(std::uint64_t now_us, const Response& response) {
         violated("topics cannot be changed: " + failure->status.message);
     node_ = random_.below(world_.nodes);
     const bool all_there = std::all_of(topics_.begin(), topics_.end(), [this](const MeshTopic& each) { return world_.topics->exists(each.name); });
+    const bool has_deleted = std::holds_alternative<DeleteTopicResponse>(response.body);
+    if (world_.admin_rests && has_deleted && !winding_down && random_.one_in(2)) return again_in(now_us, random_.between(700'000, 4'000'000));
     again_in(now_us, all_there && !winding_down ? random_.magnitude(50'000, 3'000'000) : random_.between(1'000, 100'000));
 }
 

@@ -21,6 +21,7 @@ struct ClientWorld {
     std::size_t nodes = 1;
     bool producers_rest = false;  // now and then, for so long that their partitions go quiet
     bool copies_producers = false;  // a log that begins after retention must know the producers from before
+    bool admin_rests = false;     // after a deletion, for so long that the name may be forgotten
     std::function<void(const std::string&)> note;
     MeshHistory* history = nullptr;
     const MeshTopics* topics = nullptr;

@@ -17,6 +17,12 @@ const MeshLog& MeshDisk::log_of(const std::map<PartitionId, MeshLog>& logs, cons
     return found == logs.end() ? kNone : found->second;
 }
 
+std::vector<PartitionId> MeshDisk::partitions() const {
+    std::vector<PartitionId> all;
+    for (const auto& [partition, log] : written_.batches) all.push_back(partition);
+    return all;
+}
+
 std::uint64_t MeshDisk::log_id(const PartitionId& partition) const {
     const auto found = written_.ids.find(partition);
     return found == written_.ids.end() ? 0 : found->second;

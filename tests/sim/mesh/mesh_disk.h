@@ -55,6 +55,7 @@ class MeshDisk {
     const MeshLog& buried_log(const PartitionId& partition) const { return log_of(buried_, partition); }
     // How many writes were ever synced, on this disk and on the one that it is a copy of.
     std::uint64_t commits() const { return commits_; }
+    std::vector<PartitionId> partitions() const;
     // The id of the log; 0: none is here.
     std::uint64_t log_id(const PartitionId& partition) const;
     const std::map<PartitionId, std::uint64_t>& log_ids() const { return written_.ids; }

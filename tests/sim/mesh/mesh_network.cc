@@ -135,6 +135,8 @@ std::optional<Buffer> MeshWorld::payload_with_bug(const node::PeerEnvelope& enve
         if (to == nodes_.end()) return std::nullopt;
         const SharedBytes time = node::encode_number(clock_.wall_ms() + static_cast<std::uint64_t>((*to)->clock_ahead_ms));
         payload.assign(time.view().begin(), time.view().end());
+    } else if (auto changed = payload_with_forgetting_bug(envelope)) {
+        return changed;
     } else {
         return payload_with_user_bug(envelope);
     }

@@ -121,6 +121,7 @@ void MeshNode::start(node::Now now, const std::vector<node::Member>& known, cons
     options.replica_lag_ms = 1'000;
     options.isr_wait_ms = bug_ == MeshBug::lead_without_comparing ? 0 : settings.isr_wait_ms;
     options.feature_level = feature_level;
+    options.forgets_eagerly = settings.forgets_eagerly;
     options.restore_leader_ms = 1'500;
     options.replace_voter_ms = 3'000;
     options.retention_check_interval_ms = 500;

@@ -34,6 +34,7 @@ struct MeshSettings {
     std::size_t voters = 5;
     std::uint64_t isr_wait_ms = UINT64_MAX;
     std::uint64_t tombstone_ms = 24ull * 3600 * 1000;
+    bool forgets_eagerly = false;
     bool has_default_timing = false;  // otherwise it is shortened, so that more happens in a run
 };
 
@@ -66,6 +67,8 @@ class MeshNode {
     // An empty disk under the same name.
     void wipe();
     MeshBackup backup();
+    // A forced quorum may give it topics again that it has deleted.
+    void allow_deleted_topics() { deleted_.clear(); }
     // While it does not run.
     void put_back(const MeshBackup& backup);
     // The mesh does not let this process go on: it must end.

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 
+#include "tests/sim/mesh/forced_quorum.h"
 #include "tests/sim/mesh/mesh_world.h"
 #include "tests/sim/violation.h"
 
@@ -23,6 +24,11 @@ constexpr std::array kBugs{
     MeshBugName{MeshBug::endless_lease, "endless_lease"},
     MeshBugName{MeshBug::skip_checksum, "skip_checksum"},
     MeshBugName{MeshBug::forget_deletion, "forget_deletion"},
+    MeshBugName{MeshBug::revive_forgotten, "revive_forgotten", "forgetting"},
+    MeshBugName{MeshBug::forget_living, "forget_living", "forgetting"},
+    MeshBugName{MeshBug::force_beside_majority, "force_beside_majority", "force_quorum"},
+    MeshBugName{MeshBug::fence_nobody, "fence_nobody", "force_quorum"},
+    MeshBugName{MeshBug::drop_fenced_records, "drop_fenced_records", "force_quorum"},
     MeshBugName{MeshBug::trust_any_disk, "trust_any_disk", "old_disks"},
     MeshBugName{MeshBug::skip_repair, "skip_repair", "rot"},
     MeshBugName{MeshBug::refill_unverified, "refill_unverified", "rot"},
@@ -53,6 +59,9 @@ std::optional<MeshBug> mesh_bug_from(std::string_view name) {
 }
 
 MeshResult run_mesh(const MeshOptions& options) {
+    constexpr std::uint64_t kForcedEvery = 20;
+    const bool is_plain = options.scenario == &mixed_scenario() && options.bug == MeshBug::none && options.nodes != 1;
+    if (options.scenario->name == "force_quorum" || (is_plain && options.seed % kForcedEvery == kForcedEvery - 1)) return run_forced_quorum(options);
     MeshWorld world(options);
     std::string violation;
     try {

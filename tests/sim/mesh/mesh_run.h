@@ -27,6 +27,11 @@ enum class MeshBug : std::uint8_t {
     reuse_nonce,              // a restarted process passes for the one before it
     endless_lease,            // a leader counts on its followers for ever
     skip_checksum,            // damaged records are served
+    revive_forgotten,         // a forgotten name comes back: a node believes gossip from below the floor
+    forget_living,            // a round of forgetting overlooks topics that only other voters list
+    force_beside_majority,    // a survey does not count the voters that respond
+    fence_nobody,             // the nodes that a forced quorum has left out never hear of it
+    drop_fenced_records,      // a fenced node drops what only it has, without a copy
     forget_deletion,          // a restart forgets that a topic was deleted
     trust_any_disk,           // a backup passes for the newest disk
     skip_repair,              // a replica calls a damaged batch repaired without writing it

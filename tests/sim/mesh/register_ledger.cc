@@ -4,6 +4,7 @@
 
 #include "node/core/base/log_entries.h"
 #include "node/core/consensus/registers.h"
+#include "node/core/log/topic_register.h"
 
 namespace sedge::sim {
 
@@ -123,6 +124,7 @@ void RegisterLedger::told(const RegisterKey& key, const ChosenValue& chosen) {
         if (const auto set = decode_voter_set(chosen.value)) {
             const auto [at, is_new] = configurations_.emplace(set->number, *set);
             if (!is_new && at->second != *set) complain(key, chosen.ballot, "one number names two configurations");
+            if (set->floor != 0) floors_.insert(set->floor);
         }
     if (proposal.is_chosen) return;
     if (configurations_.contains(proposal.voters) && !has_majority(key, proposal))
@@ -142,16 +144,33 @@ void RegisterLedger::check_order(const RegisterKey& key, const Register& reg) {
     std::vector<const RegisterValue*> sources;
     const RegisterValue never_set;
     sources.push_back(&never_set);
+    // Each floor leaves the register empty, unless a value is chosen above it in time.
+    const bool is_forgettable = may_forget_ && (is_topic_key(key) || partition_of_register(key));
+    auto floor = is_forgettable ? floors_.begin() : floors_.end();
+    const RegisterValue* newest_chosen = &never_set;
     for (const auto& [ballot, proposal] : reg.proposals) {
         if (!proposal.has_value) continue;
+        for (; floor != floors_.end() && *floor < ballot.counter; ++floor)
+            if (newest_chosen->empty() || may_forget_(key, *newest_chosen)) sources.push_back(&never_set);
         const RegisterValue& value = proposal.value;
         const bool follows = std::any_of(sources.rbegin(), sources.rend(), [&](const RegisterValue* source) {
             return *source == value || may_follow_(key, *source, value);
         });
         if (!follows) complain(key, ballot, "it was not made from the newest value chosen before it");
         if (proposal.is_chosen) sources.clear();
+        if (proposal.is_chosen) newest_chosen = &value;
         sources.push_back(&value);
     }
+    const bool is_void = is_forgettable && !floors_.empty() && chosen_ballot(key).counter <= *floors_.rbegin();
+    if (is_void && !newest_chosen->empty() && !may_forget_(key, *newest_chosen)) complain(key, chosen_ballot(key), "it is needed, and was forgotten");
+}
+
+Ballot RegisterLedger::chosen_ballot(const RegisterKey& key) const {
+    const auto found = registers_.find(key);
+    if (found == registers_.end()) return {};
+    const auto& proposals = found->second.proposals;
+    const auto newest = std::find_if(proposals.rbegin(), proposals.rend(), [](const auto& each) { return each.second.is_chosen; });
+    return newest == proposals.rend() ? Ballot{} : newest->first;
 }
 
 const RegisterValue* RegisterLedger::chosen(const RegisterKey& key) const {

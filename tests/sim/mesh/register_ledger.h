@@ -28,6 +28,14 @@ class RegisterLedger {
     using Rule = std::function<bool(const node::RegisterKey& key, const node::RegisterValue& before, const node::RegisterValue& after)>;
     explicit RegisterLedger(Rule may_follow) : may_follow_(std::move(may_follow)) {}
 
+    // A value that this function accepts may fall below a floor, and the register is empty then. No other may.
+    using MayForget = std::function<bool(const node::RegisterKey& key, const node::RegisterValue& value)>;
+    void allow_forgetting(MayForget may_forget) { may_forget_ = std::move(may_forget); }
+    // Of the rounds of forgetting that are committed.
+    const std::set<std::uint64_t>& floors() const { return floors_; }
+    // Of the value that chosen() returns.
+    node::Ballot chosen_ballot(const node::RegisterKey& key) const;
+
     // A message of one of the register_* kinds, as it is sent.
     void on_message(node::PeerKind kind, ByteView payload);
     // An entry is safely on a disk; others than an acceptor's are ignored.
@@ -85,6 +93,8 @@ class RegisterLedger {
     void check_order(const node::RegisterKey& key, const Register& reg);
 
     const Rule may_follow_;
+    MayForget may_forget_;
+    std::set<std::uint64_t> floors_;
     std::map<node::RegisterKey, Register> registers_;
     std::map<std::size_t, Disk> disks_;
     std::set<node::AcceptorId> copied_;

@@ -28,6 +28,9 @@ bool voters_may_follow(const RegisterValue& before, const RegisterValue& after) 
     if (!next) return false;
     if (!last) return next->number == 1;
     if (next->number != last->number + 1) return false;
+    if (last->is_forgetting()) return next->voters == last->voters && !next->changing() && !next->is_forgetting() && next->floor == last->next_floor;
+    if (next->floor != last->floor) return false;
+    if (next->is_forgetting()) return !last->changing() && !next->changing() && next->voters == last->voters && next->next_floor > last->floor;
     if (last->changing()) return !next->changing() && (next->voters == last->next || next->voters == last->voters);
     return next->changing() && next->voters == last->voters;
 }

@@ -1,0 +1,64 @@
+// Forgetting deleted topics in a simulated mesh. RegisterLedger checks at the end that only dead values fell below a
+// floor, and MeshTopics at every step that no node deletes a living topic or makes a deleted one again.
+#include <algorithm>
+
+#include "node/core/log/topic_register.h"
+#include "tests/sim/mesh/mesh_world.h"
+#include "tests/sim/violation.h"
+
+namespace sedge::sim {
+
+bool MeshWorld::may_forget(const node::RegisterKey& key, const node::RegisterValue& value) const {
+    if (const auto partition = node::partition_of_register(key)) return known_topics_.is_deleted(partition->topic);
+    const auto agreed = node::decode_topic_register(value);
+    return value.empty() || (agreed && agreed->deleted);
+}
+
+void MeshWorld::observe_forgetting(const node::JournalEntry& entry) {
+    if (entry.type != node::EntryType::topic_deleted || ledger_.floors().empty()) return;
+    const node::RegisterValue* value = ledger_.chosen(node::topic_key(known_topics_.name_of(entry.partition.topic)));
+    if (value != nullptr && value->empty()) mark("topics removed after their names were forgotten");
+}
+
+void MeshWorld::check_forgetting() {
+    if (ledger_.floors().empty()) return;
+    mark("rounds of forgetting", ledger_.floors().size());
+    for (const MeshTopic& topic : topics_) {
+        std::set<TopicId> deleted;
+        for (const node::RegisterValue& value : ledger_.history(node::topic_key(topic.name))) {
+            const auto agreed = node::decode_topic_register(value);
+            if (!agreed) continue;
+            if (agreed->deleted) deleted.insert(agreed->topic.id);
+            if (!agreed->deleted && deleted.contains(agreed->topic.id)) {
+                violated("the voters choose the deleted topic '" + topic.name + "' again");
+            }
+        }
+    }
+}
+
+// --- Planted bugs ---
+
+std::optional<Buffer> MeshWorld::payload_with_forgetting_bug(const node::PeerEnvelope& envelope) const {
+    Buffer payload;
+    if (options_.bug == MeshBug::revive_forgotten && envelope.kind == node::PeerKind::register_news) {
+        if (ledger_.floors().empty()) return std::nullopt;
+        const std::uint64_t floor = *ledger_.floors().rbegin();
+        node::RegisterNews news = node::decode_register_news(envelope.payload).value_or(node::RegisterNews{});
+        for (auto& [key, chosen] : news) {
+            const auto agreed = node::is_topic_key(key) ? node::decode_topic_register(chosen.value) : std::nullopt;
+            const bool is_forgotten = ledger_.chosen_ballot(key).counter <= floor;
+            if (agreed && !agreed->deleted && is_forgotten) chosen.ballot.counter = floor + 1;
+        }
+        node::encode_register_news(news, payload);
+        return payload;
+    }
+    if (options_.bug != MeshBug::forget_living || envelope.kind != node::PeerKind::register_reply) return std::nullopt;
+    auto answer = node::decode_acceptor_answer(envelope.payload);
+    auto* fenced = answer ? std::get_if<node::Fenced>(&answer->reply) : nullptr;
+    if (!answer || fenced == nullptr || ledger_.floors().empty()) return std::nullopt;
+    std::erase_if(fenced->keys, node::is_topic_key);
+    node::encode_acceptor_answer(*answer, payload);
+    return payload;
+}
+
+}  // namespace sedge::sim
