@@ -162,6 +162,12 @@ std::string json_of(const ClusterInfoResponse& cluster, std::uint64_t moves) {
     return document(json);
 }
 
+std::string json_of(const ForceQuorumResponse& forced, const std::vector<HealthProblem>& remains) {
+    Json json{{"voters", forced.voters}, {"fenced", forced.fenced}, {"problems", Json::array()}};
+    for (const auto& each : remains) json["problems"].push_back(Json{{"kind", each.kind}, {"subject", each.subject}, {"message", each.message}});
+    return document(json);
+}
+
 std::string json_of_voters(const ClusterInfoResponse& cluster) {
     Json json;
     json["voter_set"] = cluster.voter_set;

@@ -33,6 +33,7 @@ std::string json_of(const std::vector<TopicInfo>& topics, const Totals& bytes);
 std::string json_of(const TopicInfo& topic, std::optional<bool> is_created = std::nullopt);
 std::string json_of(const ClusterInfoResponse& cluster, std::uint64_t moves = 0);
 std::string json_of(const ClusterHealthResponse& health);
+std::string json_of(const ForceQuorumResponse& forced, const std::vector<HealthProblem>& remains);
 std::string json_of_voters(const ClusterInfoResponse& cluster);
 std::string json_of_deleted(std::string_view topic);
 std::string json_of(const std::vector<GroupSummary>& groups, const Totals& lags);

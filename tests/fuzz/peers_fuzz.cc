@@ -17,6 +17,7 @@
 #include "node/core/log/replica_messages.h"
 #include "node/core/log/topic_register.h"
 #include "node/core/replication/stream_messages.h"
+#include "node/core/consensus/survey_messages.h"
 #include "node/core/consensus/voter_set.h"
 #include "node/core/consensus/vote_copy_messages.h"
 #include "tests/fuzz/fuzz_input.h"
@@ -47,6 +48,7 @@ void registers(ByteView bytes) {
     again(decode_fence_record(bytes), encode_fence_record, decode_fence_record);
     again(decode_vote_request(bytes), encode_vote_request, decode_vote_request);
     again(decode_vote_page(bytes), encode_vote_page, decode_vote_page);
+    again(decode_survey_page(bytes), encode_survey_page, decode_survey_page);
     again(decode_node_life(bytes), encode_node_life, decode_node_life);
     static_cast<void>(decode_topic_register(bytes));
     static_cast<void>(decode_members(bytes));

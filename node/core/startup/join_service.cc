@@ -90,14 +90,19 @@ void JoinService::respond(const PeerEnvelope& request, const std::string& addres
                               kind,         payload};
         envelope.yours = {request.disk.memory, disks_.most_heard(request.disk.memory)};
         envelope.asked_by = request.from_nonce;
+        envelope.generation = cluster_.generation();
         peers_.send_to_address(request.from, address, envelope);
     };
     // A process that was replaced while it was partitioned learns of it only here: all other messages for its node go
     // to its successor.
-    const RegisterKey key = life_key(request.from);
-    if (const ChosenValue* admitted = cluster_.registers().known(key)) {
+    std::vector<RegisterKey> keys{life_key(request.from)};
+    // A node that a forced quorum has left out must learn that before it decides anything alone.
+    if (cluster_.generation() != Generation{}) keys.emplace(keys.begin(), kVotersKey);
+    for (const RegisterKey& key : keys) {
+        const ChosenValue* known = cluster_.registers().known(key);
+        if (known == nullptr) continue;
         Buffer update;
-        encode_register_news({{key, *admitted}}, update);
+        encode_register_news({{key, *known}}, update);
         send(PeerKind::register_news, update);
     }
     Buffer payload;

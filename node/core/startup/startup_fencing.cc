@@ -401,7 +401,8 @@ void StartupFencing::add_problems(Now now, std::vector<HealthProblem>& all) cons
         "replicas";
     if (!silent.empty()) {
         text += ". Start " + listed(silent) +
-                "; or if they have other addresses now, start this node with --join and one of them";
+                "; or if they have other addresses now, start this node with --join and one of them. If they are gone "
+                "for good: sedge cluster force-quorum --accept-loss";
     }
     all.push_back({"waiting_for_voters", options_.node_name, std::move(text)});
 }

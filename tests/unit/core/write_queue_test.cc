@@ -35,6 +35,7 @@ class WriteQueueRig final : PeerAddresses, RecordBuffer, CheckpointSource, Write
     std::vector<Milestone> milestones;
 
   private:
+    Generation generation() const override { return {}; }
     std::string_view peer_address(NodeId) const override { return {}; }
     bool has_buffered_records() const override { return false; }
     void flush(Now) override {}
