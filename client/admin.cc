@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <atomic>
 #include <mutex>
 
 #include "client/commit_size.h"
@@ -75,10 +76,12 @@ class Admin::Impl {
 
     std::vector<Result<Offset>> ask_starts(const std::vector<Assignment>& assignments) {
         std::string node;
-        auto starts = start_offsets(connection_, assignments, timeout_ms_, &node);
+        auto starts = start_offsets(connection_, assignments, timeout_ms_, &node, any_replica);
         if (!node.empty()) remember(node);
         return starts;
     }
+
+    std::atomic<bool> any_replica = false;
 
     std::string last_node() const {
         const std::lock_guard lock(mutex_);
@@ -207,6 +210,7 @@ Result<Offset> Admin::end_offset(std::string_view topic, PartitionIndex partitio
 Result<std::vector<Offset>> Admin::end_offsets(std::string_view topic, const std::vector<PartitionIndex>& partitions) {
     return offsets_at(topic, partitions, StartAt::end());
 }
+void Admin::accept_offsets_of_replicas(bool accepts) { impl_->any_replica = accepts; }
 Result<Offset> Admin::offset_at(std::string_view topic, PartitionIndex partition, std::uint64_t unix_ms) {
     return impl_->ask_offset(ListOffsetsRequest{topic, partition, ListOffsetsRequest::At::time, unix_ms});
 }

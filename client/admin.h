@@ -89,6 +89,8 @@ class Admin {
 
     // The same of each by itself: one that nobody leads fails alone, after the time-out.
     std::vector<Result<Offset>> each_offset_at(std::string_view topic, const std::vector<PartitionIndex>& partitions, StartAt start);
+    // From now on end_offsets(), offsets_at() and each_offset_at() take the offsets of a replica that cannot reach a leader. They may be behind.
+    void accept_offsets_of_replicas(bool accepts);
 
     // Only the admin may change users. Each call returns the user as it is afterwards. `unconfirmed`: the change may have
     // been made; after any other failure it was not.

@@ -129,7 +129,7 @@ class Consumer::Impl final : public Connection::Worker {
 };
 
 Status Consumer::Impl::assign(const std::vector<Assignment>& assignments, std::uint32_t timeout_ms) {
-    const auto starts = start_offsets(connection_, assignments, timeout_ms);
+    const auto starts = start_offsets(connection_, assignments, timeout_ms, nullptr, !options_.labels.empty());
     for (const auto& start : starts)
         if (!start.ok()) return start.status();
     std::vector<PartitionPtr> partitions;
@@ -271,6 +271,7 @@ void Consumer::Impl::on_answer(const PartitionPtr& partition, std::uint64_t id, 
     const bool may_be_new = partition->reader.next_offset() == Offset{} && (partition->trouble.ok() || now < partition->trouble_since_ms + kNewPartitionGraceMs);
     if (answer.status.code == ErrorCode::unknown_partition && may_be_new) answer.status.code = ErrorCode::not_leader;
     if (any_replica && !answer.status.ok()) partition->leader_until_ms = now + kLeaderInsteadMs;
+    if (!any_replica && answer.status.code == ErrorCode::not_leader) partition->leader_until_ms = 0;
     if (!asked_too_much) set_trouble(*partition, answer.status, now);
     PartitionReader::Output output;
     partition->reader.on_answer(now, id, std::move(answer), output);

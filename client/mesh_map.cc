@@ -17,15 +17,17 @@ std::size_t shared_labels(const MeshMap::Node& node, const Labels& labels) {
 
 void MeshMap::learn(const MetadataResponse& metadata) {
     nodes_.clear();
-    std::size_t voters = 0, down = 0;
+    std::size_t voters = 0, down = 0, suspect = 0;
     for (const auto& node : metadata.nodes) {
         const bool is_down = node.state == "dead" || node.state == "left";
         voters += node.voter ? 1 : 0;
         down += node.voter && is_down ? 1 : 0;
+        suspect += node.voter && node.state == "suspect" ? 1 : 0;
         if (nodes_.size() == limits::kMaxNodes) break;
-        nodes_.push_back({node.name, without_scheme(node.address), is_down, node.labels});
+        nodes_.push_back({node.name, without_scheme(node.address), is_down, node.labels, node.state == "suspect"});
     }
-    sees_majority_ = voters == 0 || 2 * (voters - down) > voters;
+    // A node that has restarted while it is cut off only suspects the others.
+    sees_majority_ = voters == 0 || 2 * std::max(down, suspect) < voters;
     topics_.clear();
     partition_count_ = 0;
     missing_ = {metadata.unknown.begin(), metadata.unknown.end()};

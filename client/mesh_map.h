@@ -25,6 +25,7 @@ class MeshMap {
         std::string address;   // "host:port"
         bool is_down = false;  // the mesh calls it dead, or it has left
         Labels labels;
+        bool is_suspect = false;
     };
 
     // The topics that the map is to show. False: it was wanted before.

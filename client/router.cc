@@ -348,7 +348,7 @@ void Router::review_home() {
     }
     if (now_ms_ < home_->since_ms() + home_lasts_ms_) return;
     for (const auto& node : map_.nodes()) {
-        if (!node.is_down || direct_to(node) == nullptr) continue;
+        if (!(node.is_down || node.is_suspect) || direct_to(node) == nullptr) continue;
         next_home_ = node.address;
         home_lasts_ms_ = std::min(2 * home_lasts_ms_, kHomeLastsAtMostMs);  // perhaps there is no majority anywhere
         return home_->abandon("it is cut off from the other nodes");

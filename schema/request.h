@@ -108,6 +108,7 @@ struct ListOffsetsRequest {
     PartitionIndex partition;
     enum class At : std::uint8_t { start, end, time } at = At::end;
     std::uint64_t timestamp_ms = 0;
+    bool any_replica = false;  // a replica that cannot reach a leader may answer by itself
 };
 
 // "cluster_info", "cluster_health"

@@ -201,6 +201,7 @@ bool read_field(MsgpackReader& reader, FieldName name, FetchRequest& request, Wh
 bool read_field(MsgpackReader& reader, FieldName name, ListOffsetsRequest& request, Why& why) {
     if (name == "topic") return read_topic(reader, request.topic, why);
     if (name == "partition") return read_u32(reader, name, request.partition.value, why);
+    if (name == "any_replica") return read_flag(reader, name, request.any_replica, why);
     if (name != "at") return skip_unknown(reader, name, why);
     if (reader.peek() != MsgpackReader::Type::str) {
         request.at = ListOffsetsRequest::At::time;

@@ -86,13 +86,14 @@ struct RequestFieldsWriter : FieldWriter {
         if (request.any_replica) flag("any_replica", true);
     }
     void operator()(const ListOffsetsRequest& request) {
-        writer.map(3);
+        writer.map(request.any_replica ? 4 : 3);
         field("topic", request.topic);
         field("partition", request.partition.value);
         if (request.at == ListOffsetsRequest::At::time)
             field("at", request.timestamp_ms);
         else
             field("at", request.at == ListOffsetsRequest::At::start ? "start" : "end");
+        if (request.any_replica) flag("any_replica", true);
     }
 
     void operator()(const GroupHeartbeatRequest& request) {

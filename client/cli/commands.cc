@@ -5,6 +5,7 @@
 #include <memory>
 
 #include "client/cli/command_builder.h"
+#include "client/cli/force_quorum_command.h"
 #include "schema/limits.h"
 
 namespace sedge::cli {
@@ -178,6 +179,10 @@ void add_cluster_commands(CLI::App& app, Context& context) {
     run(health, context, nothing, [](const Context& c, int) { return cluster_health(c); });
     auto* voters = add(*cluster, "voters", "List the nodes that vote on topics and leaders, and any change of voters in progress", "sedge cluster voters");
     run(voters, context, nothing, [](const Context& c, int) { return cluster_voters(c); });
+    auto* force = add(*cluster, "force-quorum", "Let the surviving nodes go on after a majority of the voters is gone for good", "sedge cluster force-quorum --accept-loss");
+    const auto accepts_loss = std::make_shared<bool>(false);
+    force->add_flag("--accept-loss", *accepts_loss, "Confirm that records and changes that only the missing nodes have may be lost (required)");
+    run(force, context, accepts_loss, cluster_force_quorum);
 }
 
 }  // namespace sedge::cli

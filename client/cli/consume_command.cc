@@ -53,6 +53,7 @@ class ConsumeRun {
   private:
     int prepare() {
         Admin admin(context_.connect_options(), context_.timeout_ms);
+        admin.accept_offsets_of_replicas(!arguments_.labels.empty());
         std::vector<Place> places;
         for (const std::string& topic : plan_.topics) {
             const auto chosen = choose_partitions(context_, admin, arguments_, plan_.start, topic);
@@ -164,6 +165,7 @@ class ConsumeRun {
         const std::uint64_t began_ms = monotonic_ms();
         if (stops_.is_until_due()) {
             Admin admin(context_.connect_options(), context_.timeout_ms);
+            admin.accept_offsets_of_replicas(!arguments_.labels.empty());
             if (const Status status = stops_.resolve_until(admin); !status.ok()) return give_up(status);
         }
         if (stops_.is_bounded()) source_->remove_reached(stops_.remaining());
@@ -183,6 +185,7 @@ class ConsumeRun {
         for (const Place& place : open_partitions_)
             if (!stops_.is_bounded() || stops_.remaining().contains(place)) places.push_back(place);
         Admin admin(context_.connect_options(), context_.timeout_ms);
+        admin.accept_offsets_of_replicas(!arguments_.labels.empty());
         const auto ends = offsets_in(admin, places, StartAt::end());
         if (!ends.ok()) return give_up(ends.status());
         is_over_ = !source_->expects_records(*ends);

@@ -41,6 +41,8 @@ void Broker::start(Now now, JournalRoom room) {
     p.clock.on_members_changed(now);
     p.fencing.start(now, remembered);
     p.applier.start(now);
+    p.stale_topics.start(now, p.replay.gaps() != 0);
+    p.quorum.start();
     p.user_applier.start(now);
     p.retention.start(now);
     p.integrity.start(now, p.replay.gaps());
@@ -127,6 +129,9 @@ void Broker::on_tick(Now now) {
         p.voters.review(now);
         p.upgrade.review(now);
     }
+    p.collector.on_tick(now);
+    p.stale_topics.on_tick(now);
+    p.quorum.on_tick(now);
     p.stream.on_tick(now);
     p.replicas.on_tick(now);
     p.fencing.on_tick(now);
@@ -150,6 +155,7 @@ std::uint64_t Broker::next_tick_ms() const {
     if (!p.cluster.has_started()) return 0;
     return std::min({p.balancer.next_tick_ms(),
                      p.gossiper.next_tick_ms(), p.cluster.registers().next_tick_ms(), p.voters.next_tick_ms(),
+                     p.collector.next_tick_ms(), p.stale_topics.next_tick_ms(), p.quorum.next_tick_ms(),
                      p.stream.next_tick_ms(), p.replicas.next_tick_ms(), p.fencing.next_tick_ms(), p.forwarder.next_tick_ms(),
                      p.proposer.next_tick_ms(), p.topics.next_tick_ms(), p.recovery.next_tick_ms(),
                      p.group_log.next_tick_ms(), p.health.next_tick_ms(), p.integrity.next_tick_ms(),

@@ -96,6 +96,9 @@ void Broker::add_mesh_metrics(std::vector<Metric>& out) const {
     p.stream.publisher().add_metrics(out);
     p.move_reporter.add_metrics(out);
     add_gauge(out, "sedge_register_changes", "Changes of registers under way", p.cluster.registers().changes());
+    add_gauge(out, "sedge_registers", "Registers that this node stores, those of deleted topics included",
+              std::max(p.cluster.registers().memory().size(), p.cluster.registers().known().size()));
+    add_gauge(out, "sedge_forced_quorums", "Times that a quorum was forced in this mesh", p.cluster.generation().count);
     add_gauge(out, "sedge_elections_waiting", "Partitions that wait for their turn to change leader or ISR",
               p.replicas.waiting_elections());
     add_gauge(out, "sedge_voter_set", "Number of the configuration of voters", p.cluster.registers().voters().number);

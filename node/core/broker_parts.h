@@ -15,11 +15,14 @@
 #include "node/core/startup/checkpointer.h"
 #include "node/core/startup/journal_replay.h"
 #include "node/core/topics/move_reporter.h"
+#include "node/core/topics/name_collector.h"
+#include "node/core/topics/topic_forgetting_rules.h"
 
 namespace sedge::node {
 
 struct Broker::Parts {
     explicit Parts(BrokerOptions broker_options) : options(std::move(broker_options)) {
+        cluster.connect(forgetting_rules);
         peers.connect(fencing);
         responder.connect(events);
         writes.connect(appender, checkpointer, completion);
@@ -58,6 +61,7 @@ struct Broker::Parts {
     FeatureUpgrade upgrade{options, lifecycle, cluster, effects.remarks};
     DiskHistory disks{options, cluster, writes};
     VoterManager voters{options, lifecycle, cluster, disks};
+    SurvivorSurvey survey{options, lifecycle, cluster, peers};
 
     // --- Users and permissions ---
     UserDirectory users{options.security};
@@ -90,6 +94,9 @@ struct Broker::Parts {
 
     // --- Topics ---
     TopicApplier applier{options, catalogue, writes, cluster, appender, fencing, replicas};
+    TopicForgettingRules forgetting_rules{catalogue, cluster};
+    NameCollector collector{options, lifecycle, catalogue, cluster};
+    StaleTopics stale_topics{options, lifecycle, catalogue, cluster, reads, writes, applier, effects.remarks};
     TopicDescriber describer{options, cluster, directory};
     TopicProposer proposer{responder, cluster, voters};
     TopicManager topics{options, catalogue, random, responder, writes, cluster, directory, describer, proposer, events};
@@ -100,7 +107,8 @@ struct Broker::Parts {
     Forwarder forwarder{tickets, peers, responder, cluster, authorizer};
     RequestRouter router{options, catalogue, responder, writes, cluster, directory, forwarder};
     ProduceService produce{options, lifecycle, catalogue, responder, writes, appender, replicas, router, cluster};
-    FetchService fetch{options, lifecycle, catalogue, responder, reads, replicas, integrity, authorizer};
+    FetchService fetch{options, lifecycle, catalogue, responder, reads, replicas, integrity, authorizer, directory};
+    QuorumService quorum{options, catalogue, random, cluster, responder, survey, recovery, effects.remarks};
     MetadataService metadata{options,   lifecycle, catalogue, responder, cluster,   fencing,
                              directory, describer, forwarder, router,    authorizer};
     MoveService moves{catalogue, responder, cluster, proposer, replicas.moves(), forwarder, router, authorizer};
@@ -128,13 +136,13 @@ struct Broker::Parts {
     DiagnosticsService diagnostics{options, responder, cluster, forwarder};
 
     // --- Dispatch ---
-    RegisterDispatcher register_updates{cluster, fencing, replicas, applier, user_applier, balancer};
+    RegisterDispatcher register_updates{cluster, fencing, replicas, applier, user_applier, balancer, stale_topics, quorum};
     RequestDispatcher requests{options, lifecycle, responder, recovery, topics,     moves,        router,     produce,
                                fetch,   metadata,  groups,    health,   authorizer, user_service, diagnostics,
-                               balancer};
+                               balancer, quorum};
     PeerDispatcher peer_messages{options, lifecycle,    notes,     cluster, acceptor, gossiper,
                                  clock,   incarnations, fencing,   joins,   recovery, replicas,
-                                 stream,  forwarder,    integrity, monitor, requests, balancer};
+                                 stream,  forwarder,    integrity, monitor, requests, balancer, survey};
 };
 
 }  // namespace sedge::node

@@ -58,6 +58,7 @@ struct BrokerOptions {
     std::uint64_t move_bytes_per_second = 32u << 20;  // that this node sends for moves, unless a move names a rate
     std::uint64_t rebuild_after_ms = UINT64_MAX;      // the replicas of a node that is dead for so long are rebuilt elsewhere
     std::size_t min_concurrent_elections = 32;  // see election_pacer.h
+    bool forgets_eagerly = false;         // tests: every deletion leads to a round of forgetting, see name_collector.h
     std::size_t voters = 5;               // how many memories are to vote, once there are as many nodes: 1, 3 or 5
 
     Epoch epoch{1};                       // of what this start of the process appends to partitions without replicas: no earlier start had it

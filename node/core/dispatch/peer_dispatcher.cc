@@ -9,7 +9,7 @@ PeerDispatcher::PeerDispatcher(const BrokerOptions& options, const Lifecycle& li
                                const Incarnations& incarnations, StartupFencing& fencing, JoinService& joins,
                                UncleanRecovery& recovery, ReplicaManager& replicas, StreamLane& stream,
                                Forwarder& forwarder, LogIntegrity& integrity, Monitor& monitor,
-                               RequestDispatcher& requests, Balancer& balancer)
+                               RequestDispatcher& requests, Balancer& balancer, SurvivorSurvey& survey)
     : options_(options),
       lifecycle_(lifecycle),
       notes_(notes),
@@ -27,7 +27,8 @@ PeerDispatcher::PeerDispatcher(const BrokerOptions& options, const Lifecycle& li
       integrity_(integrity),
       monitor_(monitor),
       requests_(requests),
-      balancer_(balancer) {}
+      balancer_(balancer),
+      survey_(survey) {}
 
 void PeerDispatcher::on_message(Now now, InboundMessage& message) {
     const auto envelope = message.frames() == 0 ? std::nullopt : decode_peer_envelope(message.bytes(0));
@@ -36,7 +37,7 @@ void PeerDispatcher::on_message(Now now, InboundMessage& message) {
 
 void PeerDispatcher::on_publication(Now now, InboundMessage& message) {
     const auto envelope = decode_publication_envelope(message);
-    if (!envelope || envelope->mesh_id != options_.mesh_id) {
+    if (!envelope || envelope->mesh_id != options_.mesh_id || envelope->generation != cluster_.generation()) {
         ++(envelope ? counters_.rejected : counters_.undecodable);
         return;
     }
@@ -67,7 +68,9 @@ bool PeerDispatcher::on_envelope(Now now, const PeerEnvelope& envelope, InboundM
         return true;
     }
     fencing_.on_peer_message(now, envelope);
-    return dispatch(now, envelope, message);
+    if (cluster_.admit_generation(now, envelope)) return dispatch(now, envelope, message);
+    ++counters_.rejected;
+    return true;
 }
 
 bool PeerDispatcher::dispatch(Now now, const PeerEnvelope& envelope, InboundMessage& message) {
@@ -82,6 +85,8 @@ bool PeerDispatcher::dispatch(Now now, const PeerEnvelope& envelope, InboundMess
         case PeerKind::register_summary:
         case PeerKind::vote_request:
         case PeerKind::vote_page: return on_register_message(now, envelope);
+        case PeerKind::survey_request: return survey_.on_request(envelope);
+        case PeerKind::survey_page: return survey_.on_page(now, envelope);
 
         case PeerKind::follow: return reject_if_superseded(envelope) || replicas_.on_follows(now, envelope);
         case PeerKind::progress: return reject_if_superseded(envelope) || replicas_.on_progress(now, envelope);

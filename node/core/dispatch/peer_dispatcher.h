@@ -26,7 +26,8 @@ class PeerDispatcher {
                    const AcceptorStore& acceptor, Gossiper& gossiper, RecordClock& clock,
                    const Incarnations& incarnations, StartupFencing& fencing, JoinService& joins,
                    UncleanRecovery& recovery, ReplicaManager& replicas, StreamLane& stream, Forwarder& forwarder,
-                   LogIntegrity& integrity, Monitor& monitor, RequestDispatcher& requests, Balancer& balancer);
+                   LogIntegrity& integrity, Monitor& monitor, RequestDispatcher& requests, Balancer& balancer,
+                   SurvivorSurvey& survey);
 
     void on_message(Now now, InboundMessage& message);
     // A message from a leader's stream port.
@@ -66,6 +67,7 @@ class PeerDispatcher {
     Monitor& monitor_;
     RequestDispatcher& requests_;
     Balancer& balancer_;
+    SurvivorSurvey& survey_;
 
     Counters counters_;
 };

@@ -15,7 +15,8 @@ void RegisterDispatcher::apply_updates(Now now) {
         if (known == nullptr || known->value.empty()) continue;
         const RegisterValue value = known->value;  // a copy, because applying it may change the registers
         if (is_topic_key(key)) {
-            if (!postponed.contains(key) && !topics_.on_topic_register(now, key, value)) postponed.insert(key);
+            if (postponed.contains(key)) continue;
+            if (!stale_.may_apply(now, value) || !topics_.on_topic_register(now, key, value)) postponed.insert(key);
         } else if (const auto partition = partition_of_register(key)) {
             replicas_.on_partition_register(now, *partition, value);
         } else if (const auto node = node_of_life(key)) {
@@ -27,6 +28,8 @@ void RegisterDispatcher::apply_updates(Now now) {
         } else if (key == kRetirementsKey) {
             balancer_.retirements().on_register(now, value);
         } else if (key == kVotersKey) {
+            stale_.on_voters(now);
+            if (quorum_.on_voters(now)) users_.start(now);  // the stored users must be confirmed again
             fencing_.review(now);
         }
     }

@@ -5,7 +5,9 @@
 #include "node/core/balance/balancer.h"
 #include "node/core/cluster/cluster.h"
 #include "node/core/replication/replica_manager.h"
+#include "node/core/requests/quorum_service.h"
 #include "node/core/startup/startup_fencing.h"
+#include "node/core/topics/stale_topics.h"
 #include "node/core/topics/topic_applier.h"
 
 namespace sedge::node {
@@ -13,8 +15,9 @@ namespace sedge::node {
 class RegisterDispatcher {
   public:
     RegisterDispatcher(Cluster& cluster, StartupFencing& fencing, ReplicaManager& replicas, TopicApplier& topics,
-                       UserApplier& users, Balancer& balancer)
-        : cluster_(cluster), fencing_(fencing), replicas_(replicas), topics_(topics), users_(users), balancer_(balancer) {}
+                       UserApplier& users, Balancer& balancer, StaleTopics& stale, QuorumService& quorum)
+        : cluster_(cluster), fencing_(fencing), replicas_(replicas), topics_(topics), users_(users), balancer_(balancer),
+          stale_(stale), quorum_(quorum) {}
 
     // Applies the newest known value of each updated register. An update that cannot be applied now stays queued.
     void apply_updates(Now now);
@@ -26,6 +29,8 @@ class RegisterDispatcher {
     TopicApplier& topics_;
     UserApplier& users_;
     Balancer& balancer_;
+    StaleTopics& stale_;
+    QuorumService& quorum_;
 };
 
 }  // namespace sedge::node

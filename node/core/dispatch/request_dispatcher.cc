@@ -10,7 +10,8 @@ RequestDispatcher::RequestDispatcher(const BrokerOptions& options, const Lifecyc
                                      RequestRouter& router,
                                      ProduceService& produce, FetchService& fetch, MetadataService& metadata,
                                      GroupService& groups, HealthService& health, Authorizer& authorizer,
-                                     UserService& users, DiagnosticsService& diagnostics, Balancer& balancer)
+                                     UserService& users, DiagnosticsService& diagnostics, Balancer& balancer,
+                                     QuorumService& quorum)
     : options_(options),
       lifecycle_(lifecycle),
       responder_(responder),
@@ -26,7 +27,8 @@ RequestDispatcher::RequestDispatcher(const BrokerOptions& options, const Lifecyc
       authorizer_(authorizer),
       users_(users),
       diagnostics_(diagnostics),
-      balancer_(balancer) {}
+      balancer_(balancer),
+      quorum_(quorum) {}
 
 void RequestDispatcher::on_request(Now now, const ConnectionId& from, InboundMessage& message) {
     if (message.frames() == 0) {
@@ -102,9 +104,8 @@ void RequestDispatcher::serve(Now now, const ConnectionId& from, const Request& 
                    [&](const OneOf<RebalanceRequest, DrainNodeRequest, RemoveNodeRequest> auto& body) {
                        if (admit_admin(from, id)) balancer_.requests().on_request(now, from, id, body);
                    },
-                   [&](const OneOf<ForceQuorumRequest> auto&) {
-                       if (admit_admin(from, id))
-                           responder_.reject(from, id, {ErrorCode::unknown_api, "this node does not serve it"});
+                   [&](const ForceQuorumRequest& body) {
+                       if (admit_admin(from, id)) quorum_.on_force_quorum(now, from, id, body);
                    },
                    [&](const OneOf<PurgeRequest> auto&) {
                        if (admit_admin(from, id))

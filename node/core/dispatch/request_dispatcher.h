@@ -15,6 +15,7 @@
 #include "node/core/requests/fetch_service.h"
 #include "node/core/requests/metadata_service.h"
 #include "node/core/requests/produce_service.h"
+#include "node/core/requests/quorum_service.h"
 #include "node/core/requests/request_router.h"
 #include "node/core/topics/move_service.h"
 #include "node/core/topics/topic_manager.h"
@@ -32,7 +33,8 @@ class RequestDispatcher {
                       UncleanRecovery& recovery, TopicManager& topics, MoveService& moves,
                       RequestRouter& router, ProduceService& produce,
                       FetchService& fetch, MetadataService& metadata, GroupService& groups, HealthService& health,
-                      Authorizer& authorizer, UserService& users, DiagnosticsService& diagnostics, Balancer& balancer);
+                      Authorizer& authorizer, UserService& users, DiagnosticsService& diagnostics, Balancer& balancer,
+                      QuorumService& quorum);
 
     void on_request(Now now, const ConnectionId& from, InboundMessage& message);
     const Counters& counters() const { return counters_; }
@@ -61,6 +63,7 @@ class RequestDispatcher {
     UserService& users_;
     DiagnosticsService& diagnostics_;
     Balancer& balancer_;
+    QuorumService& quorum_;
 
     Counters counters_;
 };

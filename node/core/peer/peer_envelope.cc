@@ -5,7 +5,7 @@
 namespace sedge::node {
 namespace {
 
-constexpr std::uint32_t kFirstFields = 7, kEnvelopeFields = 12;
+constexpr std::uint32_t kFirstFields = 7, kEnvelopeFields = 12, kFieldsWithGeneration = 14;
 constexpr std::size_t kMaxMeshIdBytes = 32;
 
 bool read_marks(MsgpackReader& reader, PeerEnvelope& envelope) {
@@ -17,7 +17,8 @@ bool read_marks(MsgpackReader& reader, PeerEnvelope& envelope) {
 
 void encode_peer_envelope(const PeerEnvelope& envelope, Buffer& out) {
     MsgpackWriter writer(out);
-    writer.array(kEnvelopeFields);
+    const bool has_generation = envelope.generation != Generation{};
+    writer.array(has_generation ? kFieldsWithGeneration : kEnvelopeFields);
     writer.uint(envelope.version);
     writer.str(envelope.mesh_id);
     writer.uint(envelope.from.value);
@@ -30,6 +31,9 @@ void encode_peer_envelope(const PeerEnvelope& envelope, Buffer& out) {
         writer.uint(mark.synced);
     }
     writer.uint(envelope.asked_by);
+    if (!has_generation) return;
+    writer.uint(envelope.generation.count);
+    writer.uint(envelope.generation.id);
 }
 
 std::optional<PeerEnvelope> decode_peer_envelope(ByteView frame) {
@@ -48,6 +52,8 @@ std::optional<PeerEnvelope> decode_peer_envelope(ByteView frame) {
     PeerEnvelope envelope{static_cast<std::uint32_t>(*version), *mesh_id, NodeId{*from}, *from_nonce, NodeId{*to},
                           static_cast<PeerKind>(*kind), *payload};
     if (*fields >= kEnvelopeFields && !read_marks(reader, envelope)) return std::nullopt;
+    if (*fields < kFieldsWithGeneration) return envelope;
+    if (!reader.read_uint(envelope.generation.count) || !reader.read_uint(envelope.generation.id)) return std::nullopt;
     return envelope;
 }
 

@@ -3,6 +3,7 @@
 //   frame 1 = msgpack [version, mesh_id, from, from_nonce, to, kind, payload, disk, yours, asked_by]; further frames: record batches
 //   payload = bin, by kind; see the header that is named beside it
 //   disk, yours = memory, synced each; a node of before they were there leaves out all from `disk` on, and takes no notice of them
+//   After a forced quorum the sender's generation follows, as count and id.
 #pragma once
 
 #include <cstdint>
@@ -12,6 +13,7 @@
 
 #include "node/core/base/member.h"
 #include "node/core/base/disk_mark.h"
+#include "node/core/base/generation.h"
 #include "schema/bytes.h"
 
 namespace sedge::node {
@@ -43,6 +45,8 @@ enum class PeerKind : std::uint8_t {
     log_ends = 52,         // log_ends.h; feature level 2
     vote_request = 40,     // vote_copy_messages.h; feature level 2
     vote_page = 41,        // vote_copy_messages.h; feature level 2
+    survey_request = 42,   // survey_messages.h; feature level 2
+    survey_page = 43,      // survey_messages.h; feature level 2
     stream_offer = 60,     // stream_messages.h; only between nodes that have a stream address
     stream_ack = 61,       // stream_messages.h
     publication = 62,      // stream_messages.h; on the stream port only, and to no node in particular
@@ -61,6 +65,7 @@ struct PeerEnvelope {
     DiskMark disk = {};        // the sender's, once it has checked in; in a join_request the one that is asked about
     DiskMark yours = {};         // in a join_answer: the receiver's disk, as far as the sender heard of it
     std::uint64_t asked_by = 0;  // in a join_answer and with chunks: the receiver's start that asked; 0: not known
+    Generation generation = {};  // the sender's
 };
 
 void encode_peer_envelope(const PeerEnvelope& envelope, Buffer& out);

@@ -27,6 +27,14 @@ bool PartitionDirectory::follows_closely(Now now, const Partition& partition) co
                    cluster_.links().timeout_ms(role->chosen->leader, mesh_limits::kSilenceMs, RoundTrips::stall);
 }
 
+bool PartitionDirectory::has_lost_leader(Now now, const Partition& partition) const {
+    const ReplicaRole* role = partition.role.get();
+    if (role == nullptr || role->leader) return false;
+    return !role->follower || now.monotonic_ms >= role->follower->heard_ms +
+                                                      cluster_.links().timeout_ms(role->chosen->leader,
+                                                                                  mesh_limits::kSilenceMs, RoundTrips::stall);
+}
+
 std::optional<NodeId> PartitionDirectory::leader_of(const Topic& topic, PartitionIndex index) const {
     if (!has_register(topic.description, index)) {
         if (keeps_here(topic, index)) return options_.node_id;

@@ -21,6 +21,8 @@ class PartitionDirectory {
     // True if consumers may read from this follower. All that it serves is committed, but a follower that is
     // partitioned from its leader would keep them waiting.
     bool follows_closely(Now now, const Partition& partition) const;
+    // True if this node keeps a replica, and has not heard from a leader lately, or not at all since it started.
+    bool has_lost_leader(Now now, const Partition& partition) const;
     // The leader may be dead.
     std::optional<NodeId> leader_of(const Topic& topic, PartitionIndex index) const;
     std::optional<PartitionRegister> chosen_register(const PartitionId& id) const;

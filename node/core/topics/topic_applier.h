@@ -34,6 +34,8 @@ class TopicApplier {
     void start(Now now);
     // False if the update must be retried in a later loop iteration, as when the disk has no capacity for it.
     bool on_topic_register(Now now, const RegisterKey& key, const RegisterValue& value);
+    // Removes a topic that no register holds any more. False if the disk has no capacity.
+    bool remove_forgotten(Now now, Topic& topic) { return remove(now, topic); }
 
   private:
     bool has_stored_register(const RegisterKey& key, const Topic& topic) const;

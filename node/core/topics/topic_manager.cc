@@ -163,7 +163,7 @@ void TopicManager::on_creation_decided(Now now, const ConnectionId& from, std::u
                                        const TopicDescription& wanted, const TopicProposer::Value& chosen) {
     const auto reject = [&](Status status) { responder_.reject(from, correlation_id, std::move(status)); };
     if (!chosen || chosen->topic.id != wanted.id) {
-        if (!chosen || !chosen->deleted) return reject(topic_exists(wanted.name));
+        if (chosen && !chosen->deleted) return reject(topic_exists(wanted.name));
         return reject({ErrorCode::unconfirmed, "others made and deleted a topic of this name meanwhile; try again"});
     }
     if (chosen->deleted) return reject(topic_deleted());

@@ -23,6 +23,8 @@ MeshWorld::MeshWorld(const MeshOptions& options)
     std::uint64_t count = random_.one_in(3) ? random_.between(scenario_.least_nodes, scenario_.most_nodes) : 3;
     if (options.nodes != 0) count = options.nodes;
     settings_.nodes = static_cast<std::size_t>(count);
+    settings_.forgets_eagerly = scenario_.name == "forgetting" || (!scenario_.keeps_topics && options.seed % 7 == 1);
+    ledger_.allow_forgetting([this](const auto& key, const auto& value) { return may_forget(key, value); });
     settings_.tombstone_ms = scenario_.tombstone_ms;
     client_world_.send = [this](std::size_t node, const std::string& client, Buffer header) { send_to_node(node, client, std::move(header)); };
     client_world_.nodes = static_cast<std::size_t>(count);
@@ -30,6 +32,7 @@ MeshWorld::MeshWorld(const MeshOptions& options)
     client_world_.mark = [this](const char* what) { mark(what); };
     client_world_.history = &history_;
     client_world_.producers_rest = scenario_.name == "idle" || options.seed % 4 == 0;
+    client_world_.admin_rests = settings_.forgets_eagerly;
     client_world_.topics = &known_topics_;
     client_world_.topic_of = [this](const std::string& topic, std::uint32_t partition, std::uint64_t offset, const std::string& value) {
         return topic_of(topic, partition, offset, value);
@@ -72,11 +75,11 @@ void MeshWorld::make_topics() {
     const auto partitions = static_cast<std::uint32_t>(random_.between(1, 3));
     for (const char* name : {"t", "u", "v"}) {
         const bool is_first = topics_.empty();
-        if (!is_first && random_.one_in(2)) continue;
+        if (!is_first && !settings_.forgets_eagerly && random_.one_in(2)) continue;
         MeshTopic topic{name, partitions, static_cast<std::uint32_t>(most), 1, false, true};
         if (!is_first && random_.one_in(3)) topic.replicas = 1;
         topic.min_insync = static_cast<std::uint32_t>(random_.between(1, topic.replicas));
-        topic.comes_and_goes = !is_first && !scenario_.keeps_topics && random_.one_in(2);
+        topic.comes_and_goes = !is_first && !scenario_.keeps_topics && (settings_.forgets_eagerly || random_.one_in(2));
         topic.stays = !topic.comes_and_goes || random_.one_in(2);
         if (random_.one_in(6)) topic.retention = "2s";
         if (random_.one_in(6)) topic.retention_bytes = "8KB";  // also when nobody knows the time
@@ -195,6 +198,7 @@ void MeshWorld::run() {
     if (users_) check_revocation();
     read_everything();
     check_idle_mesh();
+    check_forgetting();
     if (const std::string wrong = ledger_.check(); !wrong.empty()) violated(wrong);
 }
 

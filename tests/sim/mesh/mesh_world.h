@@ -137,6 +137,12 @@ class MeshWorld {
     void observe_idle_traffic(node::PeerKind kind);
     void check_idle_mesh();
 
+    // --- Forgetting deleted topics (mesh_forgetting.cc) ---
+    bool may_forget(const node::RegisterKey& key, const node::RegisterValue& value) const;
+    void observe_forgetting(const node::JournalEntry& entry);
+    void check_forgetting();
+    std::optional<Buffer> payload_with_forgetting_bug(const node::PeerEnvelope& envelope) const;
+
     // --- Users (mesh_users.cc) ---
     void make_user_clients();
     bool knows_its_users(std::string& why) const;
