@@ -11,21 +11,17 @@
 #include "client/consumer.h"
 #include "schema/request.h"
 #include "schema/status.h"
+#include "schema/text/ascii.h"
+#include "schema/text/iso_time.h"
 
 namespace sedge::cli {
 
 // "beginning" or "earliest", "end" or "latest", "OFFSET", "-N" (the last N) or "@TIME" (parse_time.h). The @ may be left out where the time cannot be
 // taken for an offset. `role` names the point in the error message.
 Result<StartAt> parse_start(std::string_view text, std::string_view role = "starting");
-// Milliseconds since 1970 of "2025-03-01", "2025-03-01T12:00:00Z", "2025-03-01T12:00:00.5+01:00"; nullopt if it is none. UTC unless it says otherwise.
-// Also the basic format (20250301T120000Z), week and ordinal dates, a month alone, and what `date --rfc-3339` and databases print.
-std::optional<std::uint64_t> parse_iso_time(std::string_view text);
 
 // The message for an option whose value is not a duration above zero.
 std::string wrong_duration(std::string_view option, const std::string& text);
-
-std::string_view trimmed(std::string_view text);
-std::string lower_case(std::string_view text);  // of ASCII letters
 
 // "key=value"; nullopt if there is no "=" or no key.
 std::optional<std::pair<std::string, std::string>> parse_pair(std::string_view text);

@@ -1,7 +1,7 @@
 // Any bytes as a line of JSON input for `sedge produce`.
 #include "client/cli/json_output.h"
 #include "client/cli/json_record.h"
-#include "client/cli/json_tree.h"
+#include "schema/text/json_tree.h"
 #include "tests/fuzz/fuzz_input.h"
 
 using namespace sedge;
@@ -9,14 +9,14 @@ using namespace sedge;
 namespace {
 
 void check_tree(std::string_view text) {
-    const auto tree = cli::parse_json(text);
+    const auto tree = parse_json(text);
     if (!tree.ok()) {
         fuzz_require(!tree.status().message.empty(), "an error names its cause");
         return;
     }
-    const std::string compact = cli::compact_json(*tree);
-    const auto again = cli::parse_json(compact);
-    fuzz_require(again.ok() && cli::compact_json(*again) == compact, "compact JSON parses to the same document");
+    const std::string compact = compact_json(*tree);
+    const auto again = parse_json(compact);
+    fuzz_require(again.ok() && compact_json(*again) == compact, "compact JSON parses to the same document");
 }
 
 std::optional<ByteView> view_of(const std::optional<std::string>& text) {
@@ -48,6 +48,6 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     const std::string_view text = as_text(fuzz_bytes(data, size));
     check_tree(text);
     check_record(text);
-    static_cast<void>(cli::decode_base64(text));
+    static_cast<void>(decode_base64(text));
     return 0;
 }

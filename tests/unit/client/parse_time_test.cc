@@ -1,4 +1,4 @@
-#include "client/cli/parse_time.h"
+#include "schema/text/parse_time.h"
 
 #include <catch2/catch.hpp>
 
