@@ -27,6 +27,7 @@ void UserDirectory::update(std::string_view name, std::optional<User> user) {
     const auto known = users_.find(name);
     if (known == users_.end() ? !user : user == known->second) return;
     ++version_;
+    update_login(name, known == users_.end() ? nullptr : &known->second, user);
     if (known != users_.end()) {
         const User& before = known->second;
         if (takes_access_away(before, user)) {
@@ -40,8 +41,24 @@ void UserDirectory::update(std::string_view name, std::optional<User> user) {
     if (user) index(*users_.emplace(name, std::move(*user)).first);
 }
 
+// Leaves the login out of `by_credential_`, because the user's entry is about to be replaced.
+void UserDirectory::update_login(std::string_view name, const User* before, const std::optional<User>& after) {
+    if (before != nullptr) {
+        const auto login = logins_.find(name);
+        const bool stays_valid = after && after->password == before->password;
+        by_credential_.erase(login->second);
+        if (!stays_valid || !std::ranges::includes(after->permissions, before->permissions)) {
+            revoked_.insert({Principal::Kind::user, login->second});
+        }
+        if (stays_valid) return;
+        logins_.erase(login);
+    }
+    if (after) logins_.emplace(name, next_login_--);
+}
+
 void UserDirectory::index(const Entry& entry) {
     const User& user = entry.second;
+    by_credential_.emplace(logins_.at(entry.first), &entry);
     if (user.key && by_credential_.emplace(user.credential, &entry).second) by_key_.emplace(*user.key, &entry);
 }
 
@@ -64,6 +81,13 @@ std::optional<Principal> UserDirectory::authenticate(const PublicKey& key) const
     // A user may have got the mesh's key before the nodes had it.
     if (is_reserved(key) || by_key_.count(key) != 1) return std::nullopt;
     return Principal{Principal::Kind::user, by_key_.find(key)->second->second.credential};
+}
+
+std::optional<Login> UserDirectory::find_login(std::string_view name) const {
+    if (name == kAdminName) return Login{{Principal::Kind::admin}};
+    const auto user = users_.find(name);
+    if (user == users_.end()) return std::nullopt;
+    return Login{{Principal::Kind::user, logins_.at(user->first)}, user->second.password};
 }
 
 const UserDirectory::Entry* UserDirectory::find(const Principal& principal) const {

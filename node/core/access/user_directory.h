@@ -14,6 +14,7 @@
 #include <utility>
 #include <vector>
 
+#include "node/core/access/login.h"
 #include "node/core/access/user_record.h"
 #include "node/core/base/options.h"
 #include "node/core/base/principal.h"
@@ -41,6 +42,8 @@ class UserDirectory {
     bool is_reserved(const PublicKey& key) const;
 
     std::optional<Principal> authenticate(const PublicKey& key) const;
+    // The principal stays valid until the user is removed or its password changes. The admin has no password.
+    std::optional<Login> find_login(std::string_view name) const;
     bool is_valid(const Principal& principal) const;
     // Empty for a user that is no longer valid.
     std::string_view name_of(const Principal& principal) const;
@@ -67,13 +70,16 @@ class UserDirectory {
     const Entry* find(const Principal& principal) const;
     void index(const Entry& entry);
     void unindex(const Entry& entry);
+    void update_login(std::string_view name, const User* before, const std::optional<User>& after);
 
     const SecurityOptions& security_;
     Users users_;
-    // The users that have a key.
     std::multimap<PublicKey, const Entry*> by_key_;
     std::unordered_map<std::uint64_t, const Entry*> by_credential_;        // looked up, never iterated
     std::map<std::uint64_t, std::vector<Permission>> former_permissions_;  // by credential
+    // The credentials of logins are known only to this process. They count down; those of keys are random.
+    std::map<std::string, std::uint64_t, std::less<>> logins_;
+    std::uint64_t next_login_ = UINT64_MAX;
     std::uint64_t version_ = 0;
     std::set<Principal> revoked_;
 };

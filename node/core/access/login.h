@@ -1,0 +1,16 @@
+// A user as a listener finds it by name, to check its password or because a certificate names it.
+#pragma once
+
+#include <vector>
+
+#include "node/core/base/principal.h"
+#include "schema/access.h"
+
+namespace sedge::node {
+
+struct Login {
+    Principal principal;
+    std::vector<ScramVerifier> password{};
+};
+
+}  // namespace sedge::node
