@@ -1,0 +1,103 @@
+#include "node/gateway/http_api/http_message.h"
+
+#include <charconv>
+
+namespace sedge::gateway {
+namespace {
+
+std::string_view reason_phrase(int status) {
+    switch (status) {
+        case 200: return "OK";
+        case 201: return "Created";
+        case 307: return "Temporary Redirect";
+        case 400: return "Bad Request";
+        case 401: return "Unauthorized";
+        case 403: return "Forbidden";
+        case 404: return "Not Found";
+        case 405: return "Method Not Allowed";
+        case 408: return "Request Timeout";
+        case 409: return "Conflict";
+        case 413: return "Content Too Large";
+        case 416: return "Range Not Satisfiable";
+        case 429: return "Too Many Requests";
+        case 431: return "Request Header Fields Too Large";
+        case 501: return "Not Implemented";
+        case 503: return "Service Unavailable";
+        case 504: return "Gateway Timeout";
+        case 507: return "Insufficient Storage";
+        default: return "Internal Server Error";
+    }
+}
+
+}  // namespace
+
+std::optional<std::string_view> HttpHead::field(std::string_view name) const {
+    for (const auto& [key, value] : fields) {
+        if (key == name) return value;
+    }
+    return std::nullopt;
+}
+
+std::string render_head(const HttpResponse& response, bool closes) {
+    std::string out = "HTTP/1.1 " + std::to_string(response.status) + " ";
+    out.append(reason_phrase(response.status)).append("\r\nContent-Type: ").append(response.content_type);
+    out.append("\r\nContent-Length: ").append(std::to_string(response.body.size()));
+    out.append("\r\nCache-Control: no-store\r\n").append(closes ? "Connection: close\r\n" : "");
+    for (const auto& [name, value] : response.fields) out.append(name).append(": ").append(value).append("\r\n");
+    return out.append("\r\n");
+}
+
+// 503 promises that nothing was changed, and 504 says that the outcome is unknown.
+int http_status_of(ErrorCode code) {
+    switch (code) {
+        case ErrorCode::bad_request:
+        case ErrorCode::invalid_topic_name:
+        case ErrorCode::invalid_config: return 400;
+        case ErrorCode::not_authorized: return 403;
+        case ErrorCode::unknown_topic:
+        case ErrorCode::unknown_partition:
+        case ErrorCode::unknown_group:
+        case ErrorCode::unknown_user: return 404;
+        case ErrorCode::topic_exists:
+        case ErrorCode::user_exists:
+        case ErrorCode::group_in_use: return 409;
+        case ErrorCode::record_too_large: return 413;
+        case ErrorCode::offset_out_of_range: return 416;
+        case ErrorCode::unknown_api:
+        case ErrorCode::unsupported_version: return 501;
+        case ErrorCode::disk_full: return 507;
+        default: break;
+    }
+    if (is_maybe_done(code)) return 504;
+    return is_retriable(code) ? 503 : 500;
+}
+
+std::optional<std::string> percent_decoded(std::string_view text, bool is_query) {
+    std::string out;
+    for (std::size_t at = 0; at < text.size(); ++at) {
+        if (text[at] != '%') {
+            out += is_query && text[at] == '+' ? ' ' : text[at];
+            continue;
+        }
+        const std::string_view digits = text.substr(at + 1, 2);
+        unsigned byte = 0;
+        const char* const end = std::from_chars(digits.data(), digits.data() + digits.size(), byte, 16).ptr;
+        if (end - digits.data() != 2) return std::nullopt;
+        out += static_cast<char>(byte);
+        at += 2;
+    }
+    return out;
+}
+
+std::vector<std::string_view> split_at(char separator, std::string_view text) {
+    std::vector<std::string_view> parts;
+    if (text.empty()) return parts;
+    for (std::size_t end = text.find(separator); end != std::string_view::npos; end = text.find(separator)) {
+        parts.push_back(text.substr(0, end));
+        text.remove_prefix(end + 1);
+    }
+    parts.push_back(text);
+    return parts;
+}
+
+}  // namespace sedge::gateway

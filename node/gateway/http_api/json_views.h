@@ -1,0 +1,98 @@
+// The API's responses as JSON, with the field names of the command line's --json. Only json_views.cc includes the JSON
+// library, which is slow to compile. Bytes that are not UTF-8 never make a function fail.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "node/gateway/http_api/http_message.h"
+#include "schema/record_batch.h"
+#include "schema/response.h"
+
+namespace sedge::gateway {
+
+// An `http_status` of 0 stands for the one that fits the error.
+HttpResponse error_response(const Status& status, int http_status = 0);
+
+// --- The mesh ---
+std::string session_json(std::string_view node, bool needs_user, const std::optional<std::string>& user, bool is_tls);
+std::string json_of(const ClusterInfoResponse& cluster);
+std::string voters_json(const ClusterInfoResponse& cluster);
+std::string json_of(const ClusterHealthResponse& health);
+std::string json_of(const MovesResponse& moves);
+std::string json_of(const ForceQuorumResponse& quorum);
+std::string json_of(const DiagnosticsResponse& diagnostics);
+
+// --- Topics ---
+struct PartitionOffset {
+    PartitionIndex partition;
+    Offset offset;
+};
+
+std::string topic_json(const TopicInfo& topic, std::optional<bool> is_created = std::nullopt);
+// A topic without a configuration could not be described, and gets no size.
+std::string topics_json(std::span<const TopicInfo> topics, bool has_more);
+std::string deleted_topic_json(std::string_view topic);
+std::string recovered_json(std::string_view topic, const RecoverTopicResponse& recovered);
+// `field` names what the offsets are.
+std::string offsets_json(std::string_view topic, const char* field, std::span<const PartitionOffset> offsets);
+
+// --- Records ---
+struct ReadProgress {
+    PartitionIndex partition;
+    Offset next{};
+    std::optional<Offset> high_watermark{};  // absent while the partition has no leader
+};
+struct SkippedOffsets {
+    PartitionIndex partition;
+    Offset from, to;
+    std::string reason;
+};
+struct ReadSummary {
+    std::string_view topic;
+    TopicId id;
+    std::string_view cursor;
+    std::span<const ReadProgress> partitions;
+    std::span<const SkippedOffsets> skipped;
+};
+
+std::string record_json(std::string_view topic, PartitionIndex partition, Offset offset, const RecordView& record);
+// `records` are results of record_json(), separated by commas.
+std::string records_json(const ReadSummary& summary, std::string_view records);
+// An absent place is a record that was not acknowledged. Then `failure` says why.
+HttpResponse produced_response(std::string_view topic, std::span<const std::optional<ProduceResponse>> places,
+                               const Status& failure);
+
+// --- Groups ---
+struct PartitionLag {
+    std::string topic;
+    PartitionIndex partition;
+    std::optional<Offset> committed{};
+    std::optional<Offset> end{};
+    std::string member{};
+
+    std::optional<std::uint64_t> lag() const;
+};
+struct GroupTotal {
+    GroupSummary summary;
+    std::optional<std::uint64_t> lag{};
+};
+
+std::string groups_json(std::span<const GroupTotal> groups, bool has_more);
+std::string group_json(std::string_view group, std::span<const GroupMemberInfo> members,
+                       std::span<const PartitionLag> lags);
+std::string committed_json(std::string_view group, std::string_view topic, std::span<const PartitionOffset> offsets,
+                           bool is_dry_run);
+std::string deleted_group_json(std::string_view group);
+
+// --- Users ---
+std::string json_of(const UserInfo& user);
+std::string json_of(const UserResponse& change);
+std::string json_of(const ListUsersResponse& users);
+std::string removed_user_json(std::string_view user);
+
+}  // namespace sedge::gateway

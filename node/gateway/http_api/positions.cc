@@ -1,0 +1,137 @@
+#include "node/gateway/http_api/positions.h"
+
+#include <algorithm>
+#include <memory>
+
+#include "schema/quantity.h"
+#include "schema/text/parse_time.h"
+
+namespace sedge::gateway {
+namespace {
+
+constexpr std::string_view kRestOfTopic = "rest";
+
+void find_offset(ApiCall& call, std::string_view topic, PartitionIndex partition, TopicPosition position,
+                 const std::function<void(Offset)>& then) {
+    using At = ListOffsetsRequest::At;
+    using Kind = TopicPosition::Kind;
+    const At at = position.kind == Kind::earliest ? At::start : position.kind == Kind::time ? At::time : At::end;
+    const auto on_offset = [&call, topic, partition, position, then](const ListOffsetsResponse& found) {
+        if (position.kind != Kind::before_end) return then(found.offset);
+        const Offset wanted{found.offset.value - std::min(found.offset.value, position.value)};
+        find_offset(call, topic, partition, {Kind::earliest},
+                    [wanted, then](Offset start) { then(std::max(start, wanted)); });
+    };
+    call.ask<ListOffsetsResponse>(ListOffsetsRequest{topic, partition, at, position.value}, on_offset);
+}
+
+}  // namespace
+
+// --- Text ---
+
+bool looks_like_cursor(std::string_view text) {
+    return !text.starts_with('@') && text.find(':') != std::string_view::npos;
+}
+
+std::string cursor_text(const ReadCursor& cursor) {
+    std::string out;
+    for (const PartitionOffset& each : cursor.offsets) {
+        out.append(out.empty() ? "" : ",").append(std::to_string(each.partition.value));
+        out.append(":").append(std::to_string(each.offset.value));
+    }
+    return cursor.has_rest ? out.append(",").append(kRestOfTopic) : out;
+}
+
+TopicPosition parse_position(ApiCall& call, std::string_view name, std::string_view text) {
+    using Kind = TopicPosition::Kind;
+    if (text == "earliest" || text == "beginning" || text == "start") return {Kind::earliest};
+    if (text == "latest" || text == "end") return {Kind::latest};
+    if (text.starts_with('@')) {
+        const auto time_ms = parse_time(text.substr(1), call.request().wall_ms);
+        if (time_ms.ok()) return {Kind::time, *time_ms};
+        call.arguments().refuse(name, "is not a time: " + time_ms.status().message + "; in a query, write + as %2B");
+        return {};
+    }
+    const bool is_before_end = text.starts_with('-');
+    if (const auto number = parse_whole_number(text.substr(is_before_end ? 1 : 0))) {
+        return {is_before_end ? Kind::before_end : Kind::offset, *number};
+    }
+    call.arguments().refuse(name, "must be earliest, latest, an offset, -N for the last N records, or @TIME");
+    return {};
+}
+
+ReadCursor parse_cursor(ApiCall& call, std::string_view name, std::string_view text) {
+    std::vector<std::string_view> parts = split_at(',', text);
+    ReadCursor cursor{{}, parts.size() > 1 && parts.back() == kRestOfTopic};
+    if (cursor.has_rest) parts.pop_back();
+    for (const std::string_view part : parts) {
+        const std::size_t colon = part.find(':');
+        const auto partition = parse_whole_number(part.substr(0, colon));
+        const auto offset = colon == std::string_view::npos ? std::nullopt : parse_whole_number(part.substr(colon + 1));
+        const bool is_in_order =
+            partition && (cursor.offsets.empty() || *partition > cursor.offsets.back().partition.value);
+        if (!offset || !is_in_order || *partition >= limits::kMaxPartitionsPerTopic) {
+            call.arguments().refuse(name,
+                                    "must list PARTITION:OFFSET in the order of the partitions, as in 0:120,1:98");
+            return {};
+        }
+        cursor.offsets.push_back({{static_cast<std::uint32_t>(*partition)}, {*offset}});
+    }
+    return cursor;
+}
+
+// --- Lookups ---
+
+Status check_partition(const TopicInfo& topic, PartitionIndex partition) {
+    if (partition.value < topic.partitions.size()) return {};
+    return {ErrorCode::unknown_partition, "topic '" + topic.name + "' has no partition " +
+                                              std::to_string(partition.value) + "; its last one is " +
+                                              std::to_string(topic.partitions.size() - 1)};
+}
+
+void choose_partitions(ApiCall& call, std::string_view topic, std::optional<Operation> operation,
+                       std::optional<PartitionIndex> chosen,
+                       std::function<void(const TopicInfo&, const PartitionList&)> then) {
+    const auto on_topic = [&call, chosen, then = std::move(then)](const TopicResponse& response) {
+        if (chosen) {
+            const Status status = check_partition(response.topic, *chosen);
+            return status.ok() ? then(response.topic, {*chosen}) : call.fail(status);
+        }
+        PartitionList all;
+        for (const PartitionInfo& each : response.topic.partitions) all.push_back(each.partition);
+        then(response.topic, all);
+    };
+    call.ask<TopicResponse>(DescribeTopicRequest{topic, operation}, on_topic);
+}
+
+void find_offsets(ApiCall& call, std::string_view topic, const PartitionList& partitions, TopicPosition position,
+                  std::function<void(const OffsetList&)> then) {
+    const auto offsets = std::make_shared<OffsetList>();
+    for (const PartitionIndex partition : partitions) offsets->push_back({partition, {position.value}});
+    const auto find = [&call, topic, position, offsets](std::size_t index, const ApiCall::Task& done) {
+        find_offset(call, topic, (*offsets)[index].partition, position, [offsets, index, done](Offset offset) {
+            (*offsets)[index].offset = offset;
+            done();
+        });
+    };
+    const std::size_t lookups = position.kind == TopicPosition::Kind::offset ? 0 : offsets->size();
+    call.for_each(lookups, find, [offsets, then = std::move(then)] { then(*offsets); });
+}
+
+void check_not_beyond_end(ApiCall& call, std::string_view topic, const OffsetList& offsets, ApiCall::Task then) {
+    PartitionList partitions;
+    for (const PartitionOffset& each : offsets) partitions.push_back(each.partition);
+    const auto compare = [&call, offsets, then = std::move(then)](const OffsetList& ends) {
+        for (std::size_t i = 0; i < ends.size(); ++i) {
+            if (offsets[i].offset <= ends[i].offset) continue;
+            return call.fail({ErrorCode::offset_out_of_range, "offset " + std::to_string(offsets[i].offset.value) +
+                                                                  " is beyond the end of partition " +
+                                                                  std::to_string(ends[i].partition.value) + ", " +
+                                                                  std::to_string(ends[i].offset.value)});
+        }
+        then();
+    };
+    find_offsets(call, topic, partitions, {TopicPosition::Kind::latest}, compare);
+}
+
+}  // namespace sedge::gateway

@@ -1,0 +1,58 @@
+#include "node/gateway/http_api/routes.h"
+
+#include "node/gateway/http_api/json_views.h"
+
+namespace sedge::gateway {
+namespace {
+
+constexpr std::string_view kApiPrefix = "/api/v1/";
+
+std::optional<std::vector<std::string>> path_values_of(const Route& route, std::span<const std::string_view> segments) {
+    const std::vector<std::string_view> pattern = split_at('/', route.path.substr(1));
+    if (pattern.size() != segments.size()) return std::nullopt;
+    std::vector<std::string> values;
+    for (std::size_t i = 0; i < pattern.size(); ++i) {
+        if (!pattern[i].starts_with('{')) {
+            if (pattern[i] != segments[i]) return std::nullopt;
+            continue;
+        }
+        auto value = percent_decoded(segments[i], false);
+        if (!value || value->empty()) return std::nullopt;
+        values.push_back(std::move(*value));
+    }
+    return values;
+}
+
+}  // namespace
+
+std::vector<const Route*> all_routes() {
+    std::vector<const Route*> routes;
+    for (const auto part :
+         {cluster_routes(), topic_routes(), consume_routes(), produce_routes(), group_routes(), user_routes()}) {
+        for (const Route& route : part) routes.push_back(&route);
+    }
+    return routes;
+}
+
+RouteMatch match_route(std::string_view method, std::string_view path) {
+    const auto segments = split_at('/', path.starts_with(kApiPrefix) ? path.substr(kApiPrefix.size()) : "");
+    std::string allowed;
+    for (const Route* route : all_routes()) {
+        auto values = path_values_of(*route, segments);
+        if (!values) continue;
+        if (route->method == (method == "HEAD" ? "GET" : method)) return {route, std::move(*values)};
+        allowed.append(allowed.empty() ? "" : ", ").append(route->method == "GET" ? "GET, HEAD" : route->method);
+    }
+    RouteMatch match;
+    if (allowed.empty()) {
+        const std::string message =
+            "there is no route " + std::string(excerpt(path)) + "; /api/v1/openapi.json lists the routes";
+        match.refusal = error_response({ErrorCode::unknown_api, message}, 404);
+    } else {
+        match.refusal = error_response({ErrorCode::unknown_api, "this route takes " + allowed}, 405);
+        match.refusal.fields.emplace_back("Allow", allowed);
+    }
+    return match;
+}
+
+}  // namespace sedge::gateway
