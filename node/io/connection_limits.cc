@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "node/gateway/http_api/http_limits.h"
 #include "node/io/os/log.h"
 #include "node/io/os/process.h"
 #include "node/io/zmq/stream_port.h"
@@ -13,8 +14,9 @@ namespace {
 constexpr std::size_t kDescriptorsPerConnection = 3;
 // A connection, the gate's listener and mailbox, and three zmq sockets.
 constexpr std::size_t kDescriptorsPerLink = kDescriptorsPerConnection + 2 + 3;
-// Segments open for reading; libraries, HTTP and the journal; links and subscriptions to 50 peers.
-constexpr std::size_t kReservedDescriptors = 64 + 64 + 50 * (kPeerLanes + 1) * kDescriptorsPerLink;
+// Segments open for reading; libraries and the journal; HTTP; links and subscriptions to 50 peers.
+constexpr std::size_t kReservedDescriptors =
+    64 + 40 + gateway::http_limits::kMaxConnections + 50 * (kPeerLanes + 1) * kDescriptorsPerLink;
 // A peer of a plain zmq socket also has three zmq sockets, and so counts as two connections.
 constexpr std::size_t kConnectionsPerPlainPeer = 2;
 constexpr std::size_t kMaxFromNodes = kMaxIncomingPeers + StreamPort::kMaxConnections;

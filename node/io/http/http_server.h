@@ -1,51 +1,53 @@
-// A tiny HTTP/1.1 server for /healthz and /metrics: GET only, one thread, a bounded number of connections, a bounded request,
-// a deadline for each connection. By hand because the ready-made library maps 4.5 MB (TLS and all) into a daemon of 10 MB.
+// The HTTP port: /healthz, /metrics, the console and the JSON API. It has a thread of its own, so TLS and JSON delay
+// neither the event loop nor the nodes' traffic, and /healthz answers whatever the event loop does.
 #pragma once
 
-#include <functional>
+#include <cstdint>
 #include <memory>
-#include <string>
-#include <string_view>
-#include <thread>
+#include <vector>
 
+#include "node/core/base/metric.h"
+#include "node/gateway/http_api/http_policy.h"
+#include "node/io/config/tls_context.h"
+#include "node/io/http/snapshot_board.h"
+#include "node/io/net/client_port.h"
 #include "node/io/net/listener.h"
-#include "schema/status.h"
+#include "node/io/os/waker.h"
+#include "node/io/quota/user_quotas.h"
 
 namespace sedge::node {
 
-struct HttpResponse {
-    int status = 200;
-    std::string content_type = "text/plain; charset=utf-8";
-    std::string body;
+class HttpService;
+
+// All of it must outlive the server.
+struct HttpSurroundings {
+    const SnapshotBoard& board;
+    const CurrentTls& tls;
+    Waker& waker;  // the event loop's
+    NetworkThread& network;
+    UserQuotas& quotas;
 };
 
+// On the event loop's thread.
 class HttpServer {
   public:
-    // Called on the server's thread, with the path without its query.
-    using Handler = std::function<HttpResponse(std::string_view path)>;
-
-    static constexpr std::size_t kMaxConnections = 32;         // further ones wait in the kernel
-    static constexpr std::size_t kMaxRequestBytes = 8u << 10;
-    static constexpr int kDeadlineMs = 5'000;                  // for a request and its answer
-
-    HttpServer(Listener listener, Handler handler);
-    ~HttpServer();  // ends the thread; answers under way are cut off
+    // Serves at once; the API responds with 503 until the event loop has published a snapshot.
+    HttpServer(Listener listener, gateway::HttpPolicy policy, const HttpSurroundings& surroundings);
+    // After the event loop has ended. Responses under way are cut off.
+    ~HttpServer();
     HttpServer(const HttpServer&) = delete;
     HttpServer& operator=(const HttpServer&) = delete;
 
-    const HostPort& address() const { return listener_.address(); }
+    const HostPort& address() const { return address_; }
+    // Returns the port for the event loop. `broker` must outlive the server.
+    ClientPort* attach(Broker& broker);
+    void add_metrics(std::vector<Metric>& metrics) const;
 
   private:
-    struct Connection;
-    void serve();
-
-    Listener listener_;
-    Handler handler_;
-    int stop_fd_ = -1;
-    std::thread thread_;
+    const HostPort address_;
+    NetworkThread& network_;
+    std::unique_ptr<HttpService> service_;
+    std::unique_ptr<NetworkThread> thread_;  // ends first, because its handlers use the service
 };
-
-// The bytes that answer a request. `head`: whatever came before its empty line.
-std::string answer_http(std::string_view head, const HttpServer::Handler& handler);
 
 }  // namespace sedge::node

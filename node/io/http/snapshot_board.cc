@@ -8,7 +8,7 @@
 namespace sedge::node {
 namespace {
 
-HttpResponse health_answer(const Snapshot* snapshot, std::uint64_t now_ms) {
+gateway::HttpResponse health_answer(const Snapshot* snapshot, std::uint64_t now_ms) {
     nlohmann::json body;
     int status = 503;
     if (snapshot == nullptr) {
@@ -44,7 +44,7 @@ std::shared_ptr<const Snapshot> SnapshotBoard::current() const {
     return snapshot_;
 }
 
-HttpResponse SnapshotBoard::answer(std::string_view path, std::uint64_t now_ms) const {
+gateway::HttpResponse SnapshotBoard::answer(std::string_view path, std::uint64_t now_ms) const {
     const auto snapshot = current();
     if (path == "/healthz") return health_answer(snapshot.get(), now_ms);
     if (path == "/metrics") {
@@ -52,6 +52,13 @@ HttpResponse SnapshotBoard::answer(std::string_view path, std::uint64_t now_ms) 
         return {200, "text/plain; version=0.0.4; charset=utf-8", snapshot->metrics};
     }
     return {404, "text/plain", "there are /healthz and /metrics\n"};
+}
+
+Status SnapshotBoard::check_serving(std::uint64_t now_ms) const {
+    const auto snapshot = current();
+    if (snapshot == nullptr) return {ErrorCode::busy, "the node is starting; try again"};
+    if (now_ms > snapshot->made_at_ms + kStuckAfterMs) return {ErrorCode::busy, "the node's event loop is stuck"};
+    return {};
 }
 
 }  // namespace sedge::node

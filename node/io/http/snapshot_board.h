@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-#include "node/io/http/http_server.h"
+#include "node/gateway/http_api/http_message.h"
 #include "schema/response.h"
 
 namespace sedge::node {
@@ -27,7 +27,9 @@ class SnapshotBoard {
 
     void publish(Snapshot snapshot);
     // /healthz: 200 with status ok or degraded (and why), 503 while starting, stopping or stuck. /metrics. Any thread.
-    HttpResponse answer(std::string_view path, std::uint64_t now_ms) const;
+    gateway::HttpResponse answer(std::string_view path, std::uint64_t now_ms) const;
+    // Why the event loop would not take a request now. Any thread.
+    Status check_serving(std::uint64_t now_ms) const;
 
   private:
     std::shared_ptr<const Snapshot> current() const;

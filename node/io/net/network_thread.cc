@@ -11,7 +11,8 @@
 
 namespace sedge::node {
 
-NetworkThread::NetworkThread() : context_(std::make_unique<asio::io_context>(1)), thread_([this] { run(); }) {}
+NetworkThread::NetworkThread(const char* name)
+    : context_(std::make_unique<asio::io_context>(1)), thread_([this, name] { run(name); }) {}
 
 NetworkThread::~NetworkThread() {
     post([this] { context_->stop(); });
@@ -30,9 +31,9 @@ void NetworkThread::call(const std::function<void()>& task) {
     finished.wait();
 }
 
-void NetworkThread::run() {
+void NetworkThread::run(const char* name) {
     constexpr int kForever = -1;
-    ::pthread_setname_np(::pthread_self(), "sedge-network");
+    ::pthread_setname_np(::pthread_self(), name);
     // splice() has no MSG_NOSIGNAL.
     sigset_t broken_pipe;
     sigemptyset(&broken_pipe);

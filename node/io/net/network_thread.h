@@ -17,7 +17,8 @@ namespace sedge::node {
 // Must outlive everything that uses it. Handlers that are still queued at the end are destroyed without running.
 class NetworkThread {
   public:
-    NetworkThread();
+    // A listener whose work could delay the nodes' own traffic, as TLS does, has another such thread.
+    explicit NetworkThread(const char* name = "sedge-network");
     ~NetworkThread();
     NetworkThread(const NetworkThread&) = delete;
     NetworkThread& operator=(const NetworkThread&) = delete;
@@ -35,7 +36,7 @@ class NetworkThread {
     BusyPoll& busy_poll() { return busy_poll_; }
 
   private:
-    void run();
+    void run(const char* name);
 
     BusyPoll busy_poll_;
     PumpBuffers pump_buffers_;

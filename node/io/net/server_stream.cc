@@ -1,0 +1,84 @@
+#include "node/io/net/server_stream.h"
+
+#include <asio/ssl/stream.hpp>
+#include <asio/write.hpp>
+#include <utility>
+
+namespace sedge::node {
+namespace {
+
+constexpr unsigned char kTlsHandshakeRecord = 0x16;
+
+// One type of handler for all operations, so that Asio's templates are instantiated once.
+using Completion = std::function<void(asio::error_code, std::size_t)>;
+
+}  // namespace
+
+struct ServerStream::Tls {
+    Tls(StreamSocket& socket, std::shared_ptr<const TlsContext> loaded)
+        : context(std::move(loaded)), stream(socket, context->context()) {}
+
+    std::shared_ptr<const TlsContext> context;
+    asio::ssl::stream<StreamSocket&> stream;
+};
+
+ServerStream::ServerStream(StreamSocket socket) : socket_(std::move(socket)), address_(remote_address(socket_)) {
+    set_tcp_options(socket_, {});
+}
+
+ServerStream::~ServerStream() = default;
+
+void ServerStream::begin(std::shared_ptr<const TlsContext> tls, Done done) {
+    const auto on_first_byte = [this, tls = std::move(tls), done = std::move(done)](asio::error_code error,
+                                                                                    std::size_t) {
+        if (error || !socket_.is_open()) return done(false);
+        if (!tls || first_byte_ != kTlsHandshakeRecord) return done(true);
+        tls_ = std::make_unique<Tls>(socket_, tls);
+        tls_->stream.async_handshake(asio::ssl::stream_base::server,
+                                     [done](asio::error_code failure) { done(!failure); });
+    };
+    socket_.async_receive(asio::buffer(&first_byte_, 1), StreamSocket::message_peek, Completion(on_first_byte));
+}
+
+void ServerStream::read(std::span<char> buffer, std::function<void(std::size_t)> done) {
+    Completion completion = [done = std::move(done)](asio::error_code error, std::size_t bytes) {
+        done(error ? 0 : bytes);
+    };
+    if (tls_) return tls_->stream.async_read_some(asio::buffer(buffer.data(), buffer.size()), std::move(completion));
+    socket_.async_read_some(asio::buffer(buffer.data(), buffer.size()), std::move(completion));
+}
+
+void ServerStream::write(std::string_view bytes, Done done) {
+    Completion completion = [done = std::move(done)](asio::error_code error, std::size_t) { done(!error); };
+    if (tls_) return asio::async_write(tls_->stream, asio::buffer(bytes), std::move(completion));
+    asio::async_write(socket_, asio::buffer(bytes), std::move(completion));
+}
+
+void ServerStream::end_output(std::shared_ptr<void> owner) {
+    if (tls_) return tls_->stream.async_shutdown([owner = std::move(owner)](asio::error_code) {});
+    asio::error_code ignored;
+    socket_.shutdown(StreamSocket::shutdown_send, ignored);
+}
+
+void ServerStream::close() {
+    asio::error_code ignored;
+    socket_.close(ignored);
+}
+
+std::optional<std::string> ServerStream::client_name() const {
+    if (!tls_) return std::nullopt;
+    const SSL* const ssl = tls_->stream.native_handle();
+    const X509* const certificate = SSL_get0_peer_certificate(ssl);
+    if (certificate == nullptr || SSL_get_verify_result(ssl) != X509_V_OK) return std::nullopt;
+    const X509_NAME* const subject = X509_get_subject_name(certificate);
+    const int index = X509_NAME_get_index_by_NID(subject, NID_commonName, -1);
+    if (index < 0 || X509_NAME_get_index_by_NID(subject, NID_commonName, index) >= 0) return "";
+    unsigned char* text = nullptr;
+    const int size = ASN1_STRING_to_UTF8(&text, X509_NAME_ENTRY_get_data(X509_NAME_get_entry(subject, index)));
+    if (size < 0) return "";
+    std::string name(reinterpret_cast<const char*>(text), static_cast<std::size_t>(size));
+    OPENSSL_free(text);
+    return name;
+}
+
+}  // namespace sedge::node

@@ -1,0 +1,205 @@
+"""Who may use the HTTP port: users, permissions, quotas, TLS, other machines and other sites."""
+
+import os
+import shutil
+import signal
+import ssl
+import subprocess
+import time
+
+import pytest
+
+from harness import Net, Sedge, network_missing, wait_until
+from http_client import Api, Certificates
+
+
+@pytest.fixture
+def certificates(tmp_path):
+    return Certificates(tmp_path / "tls")
+
+
+@pytest.fixture
+def secured(new_node, keys, certificates):
+    """A node with keys and TLS, and the user `ann`, who may read the topic `open`."""
+    node = new_node(keys=keys, options=certificates.node_options()).start()
+    Sedge(node).run("user", "add", "ann", "--password-stdin", stdin="pä:ss\n".encode())
+    admin = Api(node, tls=certificates.client("admin"))
+    for topic in ("open", "closed"):
+        admin.ok("POST", "/topics", {"topic": topic})
+    admin.ok("POST", "/users/ann/permissions", {"operation": "read", "resource": "topic", "pattern": "open"})
+    return node
+
+
+@pytest.fixture
+def admin(secured, certificates):
+    return Api(secured, tls=certificates.client("admin"))
+
+
+def test_a_user_is_needed_and_may_do_what_its_permissions_allow(secured, certificates):
+    nobody = Api(secured, tls=certificates.client())
+    assert nobody.get("/session").items() >= {"needs_user": True, "user": None, "tls": True}.items()
+    assert nobody.status("/topics") == 401 and nobody.headers["WWW-Authenticate"].startswith("Basic")
+    assert nobody.status("/topics", X_Requested_With="fetch") == 401 and "WWW-Authenticate" not in nobody.headers
+    assert [Api(secured, login).status("/session") for login in ("ann:", "bob:pä:ss", "admin:", ":")] == [401] * 4
+    assert Api(secured, tls=certificates.client("bob")).status("/topics") == 401
+    assert Api(secured).status("//metrics") == nobody.status("//metrics") == 200
+
+    for ann in (Api(secured, "ann:pä:ss", certificates.client()), Api(secured, tls=certificates.client("ann"))):
+        assert ann.get("/session")["user"] == "ann"
+        assert [topic["topic"] for topic in ann.get("/topics")["topics"]] == ["open"]
+        assert ann.values("/topics/open/records") == []
+        assert "sedge acl allow ann write --topic open" in ann.refusal("POST", "/topics/open/records", b"x")
+        for method, path, body in [
+            ("GET", "/topics/closed/records", None),
+            ("GET", "/topics/open/records?group=g", None),
+            ("DELETE", "/topics/open", None),
+            ("POST", "/topics/open/purge", None),
+            ("POST", "/cluster/rebalance", None),
+            ("GET", "/nodes/n/diagnostics", None),
+            ("PATCH", "/users/ann", {"password": "mine"}),
+            ("POST", "/users/ann/permissions", {"operation": "manage", "resource": "topic", "pattern": "*"}),
+        ]:
+            assert ann.refusal(method, path, body).startswith("403 not_authorized"), path
+    assert "pä:ss" not in secured.log()
+
+
+@pytest.mark.parametrize(
+    ("method", "path", "body", "status"),
+    [
+        ("PATCH", "/users/ann", {"password": "new"}, 401),
+        ("DELETE", "/users/ann", None, 401),
+        ("DELETE", "/users/ann/permissions?operation=read&resource=topic&pattern=open", None, 403),
+    ],
+)
+def test_a_revocation_ends_a_long_poll_and_the_cached_password(secured, admin, method, path, body, status):
+    waiting, idle = Api(secured, "ann:pä:ss"), Api(secured, "ann:pä:ss")
+    assert waiting.status("/session") == idle.status("/session") == 200
+    waiting.send("GET", "/topics/open/records?wait=60s")
+    admin.ok(method, path, body)
+    assert waiting.receive()[0] in (401, 403)
+    assert idle.status("/topics/open/records") == Api(secured, "ann:pä:ss").status("/topics/open/records") == status
+    assert Api(secured, "ann:new").status("/topics/open/records") == (200 if method == "PATCH" else 401)
+
+
+def test_wrong_passwords_are_throttled_without_locking_out_others(secured, admin):
+    admin.ok("POST", "/users", {"user": "bob", "password": "his"})
+    assert Api(secured, "ann:pä:ss").status("/session") == 200
+    guessing = Api(secured, "ann:guess")
+    statuses = [guessing.status("/session") for _ in range(30)]
+    assert statuses[:10] == [401] * 10 and 429 in statuses
+    assert Api(secured, "bob:his").status("/session") == 200
+    wait_until(lambda: Api(secured, "ann:pä:ss").status("/session") == 200, "the throttle ends")
+    assert "login_refused user=ann address=127.0.0.1" in secured.log() and "guess" not in secured.log()
+
+
+def test_quotas_apply(secured, admin):
+    admin.ok("POST", "/topics/open/records", b"x" * 150_000)
+    admin.ok("POST", "/users/ann/permissions", {"operation": "write", "resource": "topic", "pattern": "closed"})
+    admin.ok("PATCH", "/users/ann", {"quota": {"connections": 1, "bytes_in": 100_000, "bytes_out": 100_000}})
+    ann = Api(secured, "ann:pä:ss")
+    for method, path, body in [
+        ("GET", "/topics/open/records", None),
+        ("POST", "/topics/closed/records", bytes(150_000)),
+    ]:
+        started = time.monotonic()
+        ann.ok(method, path, body)
+        assert time.monotonic() - started > 0.4  # the bucket holds one second's worth
+    assert Api(secured, "ann:pä:ss").refusal("GET", "/topics").startswith("429 busy")
+    ann.connection.close()
+    wait_until(lambda: Api(secured, "ann:pä:ss").status("/topics") == 200, "the closed connection leaves the quota")
+    assert secured.stop() == 0
+
+
+def test_other_sites_are_refused(new_node, certificates):
+    node = new_node(options=["--http-host", "front.test", *certificates.node_options()[:4]]).start()
+    api, tls = Api(node), Api(node, tls=certificates.client())
+    for fields in ({"Origin": "http://other.test"}, {"Sec_Fetch_Site": "cross-site"}, {"Host": "other.test"}):
+        assert api.request("POST", "/topics", {"topic": "t"}, **fields)[0] == 403
+        assert api.status("/topics", **fields) == api.status("//", **fields) == tls.status("/topics", **fields) == 403
+    assert api.get("/topics")["topics"] == []
+    assert api.headers["X-Content-Type-Options"] == "nosniff" and api.headers["X-Frame-Options"] == "DENY"
+    assert api.status("/topics", Host="front.test", Origin="https://front.test") == 200
+    assert (api.status("/topics", Host="mesh.test"), tls.status("/topics", Host="mesh.test")) == (403, 200)
+    assert api.status("//console/../openapi.json") == 404
+
+
+def test_other_machines_need_the_flag_or_keys_and_tls(new_node, keys, certificates):
+    if reason := network_missing():
+        pytest.skip(reason)
+    net = Net(1)
+    try:
+        node = net.place(new_node(), 1).start()
+        assert "--http-api open" in Api(node).refusal("GET", "/topics")
+        assert (Api(node).status("//"), Api(node).status("//healthz")) == (403, 200)
+
+        node.options = ["--http-api", "open"]
+        api = Api(node.restart())
+        assert "http_open" in [note["kind"] for note in api.get("/health")["notes"]]
+        assert "clear text" in api.refusal("POST", "/users", {"user": "ann", "password": "p"})
+
+        node.options, node.keys = certificates.node_options(), keys
+        Sedge(node.restart()).run("user", "add", "ann", "--password-stdin", stdin=b"p\n")
+        plain = Api(node, "ann:p")
+        assert "https://" in plain.refusal("GET", "/topics")
+        assert plain.status("//") == 307 and plain.headers["Location"] == "https://10.77.0.2:7780/"
+        assert plain.status("//metrics") == Api(node, "ann:p", certificates.client()).status("/topics") == 200
+    finally:
+        net.clean_up()
+
+
+def test_monitoring_can_be_guarded_and_both_parts_turned_off(secured):
+    options = secured.options
+    secured.options = [*options, "--http-monitoring", "guarded", "--http-api", "off"]
+    ann = Api(secured.restart(), "ann:pä:ss")
+    wait_until(lambda: ann.status("//healthz") == 200, "the node knows its users")
+    assert (Api(secured).status("//metrics"), ann.status("//metrics", Host="other.test")) == (401, 403)
+    assert ann.status("/topics") == ann.status("//") == 404
+    secured.options = [*options, "--http-monitoring", "off"]
+    assert Api(secured.restart()).status("//healthz") == 404
+
+
+def test_sighup_loads_new_certificates_and_keeps_the_old_ones_if_they_are_bad(secured, admin, certificates, tmp_path):
+    other = Certificates(tmp_path / "other")
+    stranger = other.client("admin")
+    stranger.load_verify_locations(certificates.ca)
+    with pytest.raises((ssl.SSLError, ConnectionError)):
+        Api(secured, tls=stranger).get("/users")
+
+    admin.get("/users")
+    new_files, files = [*other.pair("server"), other.ca], [*certificates.pair("server"), certificates.ca]
+    trusting_old = certificates.client("admin")
+    shutil.copy(new_files[0], files[0])
+    os.kill(secured.pid, signal.SIGHUP)
+    wait_until(lambda: "is not the key of" in secured.log(), "the reload is refused")
+    Api(secured, tls=trusting_old).get("/users")
+
+    for new, old in zip(new_files, files, strict=True):
+        shutil.copy(new, old)
+    os.kill(secured.pid, signal.SIGHUP)
+    wait_until(lambda: "tls=reloaded" in secured.log(), "the reload")
+    Api(secured, tls=other.client("admin")).get("/users")
+    admin.get("/users")
+
+
+def test_wrong_tls_files_are_named(new_node, certificates, tmp_path):
+    certificate, key = certificates.pair("server")
+    locked, cut, windows = (str(tmp_path / name) for name in ("locked", "cut", "windows"))
+    subprocess.run(["openssl", "pkey", "-in", key, "-aes128", "-passout", "pass:word", "-out", locked], check=True)
+    pem = (certificates.folder / "server.pem").read_bytes()
+    (tmp_path / "cut").write_bytes(pem[:200])
+    (tmp_path / "windows").write_bytes(b"\xef\xbb\xbf" + pem.replace(b"\n", b"\r\n"))
+    node = new_node()
+    assert node.run_to_end("--check", "--tls-cert", windows, "--tls-key", key).returncode == 0
+    for files, cause in [
+        ((certificate, "", ""), "needs both"),
+        ((key, certificate, ""), f"--tls-cert {key}: holds no certificate"),
+        ((cut, key, ""), f"--tls-cert {cut}: OpenSSL cannot use it"),
+        ((certificate, certificate, ""), "holds no private key"),
+        ((certificate, certificates.pair("ann")[1], ""), "is not the key of"),
+        ((certificate, locked, ""), "has a passphrase"),
+        ((certificate, key, str(tmp_path)), f"--tls-client-ca {tmp_path}: cannot be read"),
+    ]:
+        options = zip(("--tls-cert", "--tls-key", "--tls-client-ca"), files, strict=True)
+        done = node.run_to_end(*(word for option in options if option[1] for word in option))
+        assert done.returncode == 2 and cause in done.stderr, done.stderr
+    assert not node.data.exists()
