@@ -6,8 +6,19 @@ target_link_libraries(sedge_core PUBLIC sedge_options sedge_schema)
 
 # gateway: other protocols as native requests. As pure as the core, and independent of it.
 file(GLOB_RECURSE gateway_sources CONFIGURE_DEPENDS gateway/*.cc)
-add_library(sedge_gateway STATIC ${gateway_sources})
-target_link_libraries(sedge_gateway PUBLIC sedge_options sedge_schema)
+set(http_api ${CMAKE_CURRENT_SOURCE_DIR}/gateway/http_api)
+file(GLOB_RECURSE served_files CONFIGURE_DEPENDS RELATIVE ${http_api} ${http_api}/console/*)
+list(APPEND served_files openapi.json)
+list(TRANSFORM served_files PREPEND ${http_api}/ OUTPUT_VARIABLE served_paths)
+add_custom_command(OUTPUT served_files.cc DEPENDS ${served_paths} ${http_api}/embed_files.cmake VERBATIM
+    COMMAND ${CMAKE_COMMAND} "-DFILES=${served_files}" -DOUTPUT=served_files.cc -P ${http_api}/embed_files.cmake)
+add_library(sedge_gateway STATIC ${gateway_sources} served_files.cc)
+target_link_libraries(sedge_gateway PUBLIC sedge_options sedge_schema sedge_text)
+find_path(BEAST_INCLUDE_DIR boost/beast/http/parser.hpp REQUIRED)
+target_include_directories(sedge_gateway SYSTEM PRIVATE ${BEAST_INCLUDE_DIR})
+# The first two are slow to compile and the third changes with the console, so each is compiled alone.
+set_source_files_properties(${http_api}/http_parser.cc ${http_api}/json_views.cc ${CMAKE_CURRENT_BINARY_DIR}/served_files.cc
+    PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 
 # io: everything that touches the world, and the node that is made of it.
 file(GLOB_RECURSE io_sources CONFIGURE_DEPENDS io/*.cc)
@@ -15,7 +26,7 @@ add_library(sedge_io STATIC ${io_sources} node.cc)
 find_path(ASIO_INCLUDE_DIR asio/io_context.hpp REQUIRED)
 target_include_directories(sedge_io SYSTEM PUBLIC ${ASIO_INCLUDE_DIR})
 target_link_libraries(sedge_io PUBLIC sedge_core sedge_gateway PkgConfig::zmq ${LMDB_LIBRARY} Threads::Threads
-    PRIVATE PkgConfig::sodium spdlog::spdlog fmt::fmt)
+    PRIVATE sedge_scram PkgConfig::ssl PkgConfig::crypto PkgConfig::sodium spdlog::spdlog fmt::fmt)
 
 add_executable(sedged main.cc)
 target_link_libraries(sedged PRIVATE sedge_io spdlog::spdlog fmt::fmt)

@@ -42,15 +42,16 @@ NodeHooks process_hooks(std::optional<StartExtension>& long_start) {
     return hooks;
 }
 
-// Of a reloaded configuration only the log level can change while the node runs.
-void reload(const std::vector<std::string>& arguments) {
+// Of a reloaded configuration only the log level and the TLS files can change while the node runs.
+void reload(const std::vector<std::string>& arguments, Node& node) {
     const Invocation fresh = read_invocation(arguments, process_environment);
     if (fresh.action != Invocation::Action::run) {
         log_error("reload_refused", {{"reason", fresh.output}});
         return;
     }
     set_log_level(fresh.config.log_level);
-    log_info("reloaded", {{"log_level", to_string(fresh.config.log_level)}, {"note", "other options need a restart"}});
+    const char* const tls = node.replace_tls(fresh.config.tls) ? "reloaded" : "unchanged";
+    log_info("reloaded", {{"log_level", to_string(fresh.config.log_level)}, {"tls", tls}, {"note", "other options need a restart"}});
 }
 
 int serve(Node& node) {
@@ -85,7 +86,7 @@ int run(const std::vector<std::string>& arguments) {
     Node node({std::move(invocation.config), process_hooks(long_start)});
     const SignalThread signal_thread(std::move(signals).value(), [&](Signals::Event event) {
         if (event == Signals::Event::stop) node.request_stop();
-        else reload(arguments);
+        else reload(arguments, node);
     });
     return serve(node);
 }

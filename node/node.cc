@@ -6,6 +6,7 @@
 
 #include "node/core/membership/retirements.h"
 #include "node/io/advertised_peer.h"
+#include "node/io/config/http_options.h"
 #include "node/io/connection_limits.h"
 #include "node/io/gateway/zmq_plain_port.h"
 #include "node/io/http/metrics_text.h"
@@ -25,7 +26,7 @@ namespace {
 
 constexpr std::uint64_t kTrimIntervalMs = 2'000;
 constexpr std::uint64_t kQuietBytes = 64u << 10;  // received and sent within that interval
-constexpr int kHttpBacklog = 16;
+constexpr int kHttpBacklog = 128;
 
 SecurityOptions security_options(const NodeConfig& config) {
     SecurityOptions security;
@@ -189,10 +190,9 @@ Status Node::open_http() {
     if (!config_.http) return {};
     auto listener = Listener::open(config_.http_address(), kHttpBacklog);
     if (!listener.ok()) return {listener.status().code, listener.status().message + " (for HTTP; see --http-listen)"};
-    http_ = std::make_unique<HttpServer>(std::move(listener).value(), [this](std::string_view path) {
-        WallClock clock(true);
-        return board_.answer(path, clock.now().monotonic_ms);
-    });
+    http_ = std::make_unique<HttpServer>(std::move(listener).value(),
+                                         http_policy_of(config_, directory_->identity().node_name),
+                                         HttpSurroundings{board_, tls_, waker_, network_, quotas_});
     return {};
 }
 
@@ -277,6 +277,7 @@ void Node::create_loop() {
         plain_->attach(*broker_);
         ports.push_back(plain_.get());
     }
+    if (http_) ports.push_back(http_->attach(*broker_));
     const std::lock_guard lock(loop_mutex_);
     loop_ = std::make_unique<EventLoop>(options, std::move(hooks), *broker_, *journal_, std::move(ports), waker_,
                                         clock_, peers_.get(), stream_.get());
@@ -346,6 +347,7 @@ void Node::housekeeping(Now now) {
             {{"client", clients.incoming}, {"peer", peers.incoming}, {"stream", stream_->port_statistics()}}, metrics);
         if (plain_) plain_->add_metrics(metrics);
         quotas_.add_metrics(metrics);
+        http_->add_metrics(metrics);
         add_operator_metrics(problems, config_.data_directory, metrics);
         std::string text = metrics_text(metrics);
         if (broker_->wants_diagnostics()) {

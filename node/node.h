@@ -65,6 +65,8 @@ class Node {
     bool run();
     // Any thread, at any time.
     void request_stop();
+    // Any thread, at any time. New connections get this certificate; false if that would turn TLS on or off.
+    bool replace_tls(std::shared_ptr<const TlsContext> tls) { return tls_.replace(std::move(tls)); }
 
     // Between open() and run(): the bound addresses, with the real port if 0 was configured.
     const HostPort& client_address() const { return clients_->address(); }
@@ -91,6 +93,7 @@ class Node {
     WallClock clock_;
     Waker waker_;
     SnapshotBoard board_;
+    CurrentTls tls_{config_.tls};
     ProblemLog problem_log_;
     Diagnostics diagnostics_{config_};
     TransportLimits transport_limits_;

@@ -14,3 +14,12 @@ target_include_directories(sedge_schema SYSTEM PRIVATE ${SEDGE_MSGPACK_DIR})
 target_compile_definitions(sedge_schema PRIVATE MSGPACK_NO_BOOST MSGPACK_EMBED_STACK_SIZE=0)
 # A unity build would leak the library's macros into unrelated files.
 set_source_files_properties(msgpack.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+
+# What only the daemon and the command line share, so that libsedge needs neither JSON nor OpenSSL.
+if(SEDGE_PROGRAMS)
+    file(GLOB text_sources CONFIGURE_DEPENDS text/*.cc)
+    add_library(sedge_text STATIC ${text_sources})
+    target_link_libraries(sedge_text PUBLIC sedge_options sedge_schema)
+    add_library(sedge_scram STATIC scram/verifier.cc)
+    target_link_libraries(sedge_scram PUBLIC sedge_options sedge_schema PRIVATE PkgConfig::crypto)
+endif()

@@ -248,6 +248,8 @@ std::vector<HealthProblem> Broker::notes() const { return parts_->health_notes.a
 
 std::optional<Principal> Broker::authenticate(const PublicKey& key) const { return parts_->users.authenticate(key); }
 
+std::optional<Login> Broker::find_login(std::string_view name) const { return parts_->users.find_login(name); }
+
 bool Broker::knows_users(Now now) const { return parts_->user_service.knows_users(now); }
 
 bool Broker::is_valid(const Principal& principal) const { return parts_->users.is_valid(principal); }

@@ -15,6 +15,7 @@
 #include <string_view>
 #include <vector>
 
+#include "node/core/access/login.h"
 #include "node/core/base/metric.h"
 #include "node/core/base/effects.h"
 #include "node/core/base/inbound_message.h"
@@ -107,6 +108,8 @@ class Broker {
     // --- Users, as this node knows them now ---
     // nullopt if the key is neither the admin's nor a user's.
     std::optional<Principal> authenticate(const PublicKey& key) const;
+    // For a password or a client certificate. The principal stays valid until the user is removed or gets a new password.
+    std::optional<Login> find_login(std::string_view name) const;
     // False for up to 3 s after the start: this node may have yet to learn that users were added or removed.
     bool knows_users(Now now) const;
     // False once the user has been removed or its key replaced. The core then rejects the principal's requests.

@@ -18,8 +18,8 @@ ALLOWED = {
 }
 LAYERS = {
     "node/core": "base peer journal membership consensus cluster access log planning startup replication topics requests groups balance health dispatch".split(),
-    "node/io": "os config storage net quota zmq http gateway".split(),
-    "node/gateway": "session zmq_plain".split(),
+    "node/io": "os config storage net quota zmq gateway http".split(),
+    "node/gateway": "session zmq_plain http_api".split(),
 }
 for part, layers in LAYERS.items():
     outside = tuple(prefix for prefix in ALLOWED[part] if prefix != part + "/")

@@ -11,6 +11,7 @@
 #include "node/io/config/config_file.h"
 #include "node/io/config/config_help.h"
 #include "node/io/config/config_options.h"
+#include "node/io/config/http_options.h"
 #include "node/io/config/zmq_entries.h"
 #include "schema/closest_name.h"
 #include "schema/limits.h"
@@ -215,6 +216,7 @@ Invocation read_invocation(const std::vector<std::string>& arguments, const Envi
     }
     if (const auto conflict = find_conflict(invocation.config))
         return usage_error(describe(*conflict, invocation.config, origins));
+    if (auto status = load_tls(invocation.config, invocation.warnings); !status.ok()) return usage_error(status.message);
     invocation.config.zmq_entries = std::move(file.zmq_entries);
     if (auto status = check_zmq_entries(invocation.config); !status.ok()) return usage_error(status.message);
     if (invocation.action == Invocation::Action::check) invocation.output = in_force(invocation, origins);

@@ -9,9 +9,11 @@
 #include <vector>
 
 #include "node/core/base/options.h"
+#include "node/gateway/http_api/http_policy.h"
 #include "node/gateway/zmq_plain/entry.h"
 #include "node/io/config/config_values.h"
 #include "node/io/config/socket_security.h"
+#include "node/io/config/tls_context.h"
 #include "node/io/os/log.h"
 #include "schema/status.h"
 
@@ -25,6 +27,9 @@ struct NodeConfig {
     std::optional<HostPort> http_listen;    // port + 79
     std::string ipc_listen;                 // the path of a unix socket for clients; empty: none
     bool http = true;
+    gateway::HttpPolicy http_policy;        // as configured; see http_policy_of()
+    TlsFiles tls_files;
+    std::shared_ptr<const TlsContext> tls;  // loaded from them; null without TLS
     std::optional<HostPort> advertise;      // what others are told; default: where the node listens
     std::optional<HostPort> advertise_peer; // what other nodes are told; default: see advertised_peer()
     std::optional<HostPort> advertise_stream;  // default: see advertised_stream()

@@ -9,6 +9,7 @@
 
 #include "node/core/membership/gossip_message.h"
 #include "node/core/log/topic_config_names.h"
+#include "node/io/config/http_options.h"
 #include "node/io/config/security_options.h"
 #include "node/io/storage/segment_size.h"
 #include "schema/closest_name.h"
@@ -294,10 +295,24 @@ const std::array kOptions{
     ConfigOption{"stream_listen", "--stream-listen", Kind::one, "HOST:PORT",
                  "where followers subscribe to new records (default: port + 2)", set_address<&N::stream_listen>,
                  show_address<&N::stream_address>},
-    ConfigOption{"http_listen", "--http-listen", Kind::one, "HOST:PORT", "/healthz and /metrics (default: port + 79)",
+    ConfigOption{"http_listen", "--http-listen", Kind::one, "HOST:PORT", "the console, the JSON API, /healthz and /metrics (default: port + 79)",
                  set_address<&N::http_listen>, show_address<&N::http_address>},
     ConfigOption{"http", "--http", Kind::one, "true|false", "whether to serve HTTP", set_flag<&N::http>,
                  show_flag<&N::http>},
+    ConfigOption{"http_api", "--http-api", Kind::one, "auto|local|open|off",
+                 "who gets the console and the JSON API; auto: this machine, and with keys and TLS others too; open: others even without keys",
+                 set_http_api, show_http_api},
+    ConfigOption{"http_hosts", "--http-host", Kind::list, "NAME", "a further DNS name of the console and the API, as behind a proxy (repeatable)",
+                 add_http_host, show_http_hosts, [](N& c) { c.http_policy.hosts.clear(); }},
+    ConfigOption{"http_monitoring", "--http-monitoring", Kind::one, "open|guarded|off",
+                 "who gets /healthz and /metrics; guarded: only those who get the API", set_http_monitoring, show_http_monitoring},
+    ConfigOption{"tls_cert", "--tls-cert", Kind::one, "FILE", "the node's TLS certificate and its chain, as PEM; SIGHUP reads it again (default: none)",
+                 set_tls_file<&TlsFiles::certificate>, [](const N& c) { return in_quotes(c.tls_files.certificate); }},
+    ConfigOption{"tls_key", "--tls-key", Kind::one, "FILE", "the private key of that certificate (default: none)", set_tls_file<&TlsFiles::key>,
+                 [](const N& c) { return in_quotes(c.tls_files.key); }},
+    ConfigOption{"tls_client_ca", "--tls-client-ca", Kind::one, "FILE",
+                 "accept client certificates of this CA; their common name is the user, or admin (default: none)",
+                 set_tls_file<&TlsFiles::client_ca>, [](const N& c) { return in_quotes(c.tls_files.client_ca); }},
     ConfigOption{"join", "--join", Kind::list, "HOST:PORT", "a member of the mesh to join, where its clients connect (repeatable)", add_join, show_join,
                  [](N& c) { c.join.clear(); }},
     ConfigOption{"name", "--name", Kind::one, "NAME", "the node's name (default: the host's; fixed once it has a mesh)", set_name,

@@ -1,0 +1,55 @@
+#include "schema/scram/verifier.h"
+
+#include <openssl/evp.h>
+#include <openssl/hmac.h>
+#include <openssl/rand.h>
+
+#include "schema/limits.h"
+
+namespace sedge {
+namespace {
+
+constexpr std::size_t kScramSaltBytes = 32;
+
+unsigned char* openssl_bytes(Buffer& bytes) { return reinterpret_cast<unsigned char*>(bytes.data()); }
+
+bool scram_hmac(const EVP_MD* hash, const Buffer& key, std::string_view text, Buffer& out) {
+    return HMAC(hash, key.data(), static_cast<int>(key.size()), reinterpret_cast<const unsigned char*>(text.data()),
+                text.size(), openssl_bytes(out), nullptr) != nullptr;
+}
+
+}  // namespace
+
+Result<ScramVerifier> derive_verifier(std::string_view password, ScramMechanism mechanism, ByteView salt,
+                                      std::uint32_t iterations) {
+    const EVP_MD* const hash = mechanism == ScramMechanism::sha256 ? EVP_sha256() : EVP_sha512();
+    const auto size = static_cast<std::size_t>(EVP_MD_size(hash));
+    ScramVerifier verifier{mechanism, iterations, Buffer(salt.begin(), salt.end()), Buffer(size), Buffer(size)};
+    Buffer salted(size);
+    Buffer client_key(size);
+    const bool is_derived =
+        PKCS5_PBKDF2_HMAC(password.data(), static_cast<int>(password.size()), openssl_bytes(verifier.salt),
+                          static_cast<int>(salt.size()), static_cast<int>(iterations), hash, static_cast<int>(size),
+                          openssl_bytes(salted)) == 1 &&
+        scram_hmac(hash, salted, "Client Key", client_key) &&
+        EVP_Digest(client_key.data(), size, openssl_bytes(verifier.stored_key), nullptr, hash, nullptr) == 1 &&
+        scram_hmac(hash, salted, "Server Key", verifier.server_key);
+    if (!is_derived) return Status{ErrorCode::bad_request, "the password cannot be hashed: OpenSSL failed"};
+    return verifier;
+}
+
+Result<std::vector<ScramVerifier>> derive_verifiers(std::string_view password) {
+    std::vector<ScramVerifier> verifiers;
+    for (const ScramMechanism mechanism : {ScramMechanism::sha256, ScramMechanism::sha512}) {
+        Buffer salt(kScramSaltBytes);
+        if (RAND_bytes(openssl_bytes(salt), kScramSaltBytes) != 1) {
+            return Status{ErrorCode::bad_request, "the password cannot be salted: OpenSSL has no random numbers"};
+        }
+        Result<ScramVerifier> verifier = derive_verifier(password, mechanism, salt, limits::kMaxScramIterations);
+        if (!verifier) return verifier.status();
+        verifiers.push_back(std::move(*verifier));
+    }
+    return verifiers;
+}
+
+}  // namespace sedge

@@ -1,0 +1,20 @@
+// Turns a password into what the mesh stores of it, with OpenSSL.
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+#include <vector>
+
+#include "schema/access.h"
+#include "schema/status.h"
+
+namespace sedge {
+
+// RFC 5802, section 3. As in Kafka, the password's UTF-8 bytes are hashed without SASLprep.
+Result<ScramVerifier> derive_verifier(std::string_view password, ScramMechanism mechanism, ByteView salt,
+                                      std::uint32_t iterations);
+
+// A verifier for each mechanism, with random salts.
+Result<std::vector<ScramVerifier>> derive_verifiers(std::string_view password);
+
+}  // namespace sedge

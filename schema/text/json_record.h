@@ -1,0 +1,32 @@
+// Reads a record in the shape that `sedge consume --json` prints and the JSON API returns.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "schema/status.h"
+#include "schema/text/json_tree.h"
+
+namespace sedge {
+
+struct JsonRecord {
+    std::optional<std::string> key;
+    std::optional<std::string> value;
+    std::vector<std::pair<std::string, std::string>> headers;
+    std::optional<std::uint64_t> timestamp_ms;
+};
+
+// Fields: key or key_base64; value or value_base64 (required; null is a tombstone); headers; header_list, which takes
+// precedence over headers; timestamp_ms, or timestamp in any spelling of parse_time(). A key or value that is not a
+// string is stored as its JSON text. topic, partition and offset are ignored. Any other field is an error, so that
+// no data is dropped silently; its message ends with `advice`.
+Result<JsonRecord> record_from_json(const JsonNode& object, std::uint64_t now_ms, std::string_view advice);
+
+// Standard or URL-safe alphabet, with or without padding; nullopt if the text is not base64.
+std::optional<std::string> decode_base64(std::string_view text);
+
+}  // namespace sedge

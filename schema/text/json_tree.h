@@ -1,0 +1,30 @@
+// A JSON document as a tree that keeps what a general JSON library normalises away: the digits of each number as they
+// were written, the order of an object's members, and repeated names.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "schema/status.h"
+
+namespace sedge {
+
+inline constexpr std::size_t kMaxJsonDepth = 128;
+
+struct JsonNode {
+    enum class Kind : std::uint8_t { null, boolean, number, string, array, object };
+
+    Kind kind = Kind::null;
+    std::string name;  // if the node is a member of an object
+    std::string text;  // a string's content, or the spelling of a number, true, false or null
+    std::vector<JsonNode> children;
+};
+
+// A node takes about 100 bytes, so a caller that does not trust the text limits their number.
+Result<JsonNode> parse_json(std::string_view text, std::size_t max_nodes = SIZE_MAX);
+// The node as JSON without spaces.
+std::string compact_json(const JsonNode& node);
+
+}  // namespace sedge
