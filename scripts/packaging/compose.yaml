@@ -2,7 +2,8 @@
 #   docker compose -f scripts/packaging/compose.yaml up --detach --wait
 #
 # The nodes advertise their service names, so they find each other again when containers get new addresses.
-# The mesh has no keys, so its ports are published to this machine only.
+# The mesh has no keys, so its ports are published to this machine only. A published port is not loopback to the
+# node, which therefore needs SEDGE_HTTP_API to serve its console there.
 name: sedge
 
 x-node: &node
@@ -23,6 +24,7 @@ services:
     environment:
       SEDGE_NAME: sedge1
       SEDGE_ADVERTISE: sedge1:7701
+      SEDGE_HTTP_API: open
       # This node creates the mesh. Once the mesh runs, enable the next line, so that the node joins it again if its
       # volume is lost.
       # SEDGE_JOIN: sedge2:7701,sedge3:7701
@@ -34,6 +36,7 @@ services:
     environment:
       SEDGE_NAME: sedge2
       SEDGE_ADVERTISE: sedge2:7701
+      SEDGE_HTTP_API: open
       SEDGE_JOIN: sedge1:7701,sedge3:7701
     volumes: ["sedge2:/var/lib/sedge"]
     ports: ["127.0.0.1:7801:7701", "127.0.0.1:7880:7780"]
@@ -43,6 +46,7 @@ services:
     environment:
       SEDGE_NAME: sedge3
       SEDGE_ADVERTISE: sedge3:7701
+      SEDGE_HTTP_API: open
       SEDGE_JOIN: sedge1:7701,sedge2:7701
     volumes: ["sedge3:/var/lib/sedge"]
     ports: ["127.0.0.1:7901:7701", "127.0.0.1:7980:7780"]

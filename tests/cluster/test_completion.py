@@ -85,6 +85,7 @@ def test_tab_completes(name, edge, tmp_path):
         assert completed(f"{mesh} consume alarms rea") == "readings"
         assert completed(f"consume x --nodes={edge.address} {PATIENT} -g wor") == "workers"
         assert completed(f"{mesh} group describe pl") == "plant.night-shift"
+        assert completed(f"{mesh} partition move readings 0 --to a,ed") == "a,edge1"
         assert completed(f"{mesh} topic create rea") == "rea"
     finally:
         shell.close(force=True)
@@ -114,6 +115,7 @@ def test_names_come_from_the_mesh_that_the_environment_names(edge):
     assert names("consume", "-en", "5", "r") == ["readings"]  # here -n is no address
     assert names("group", "seek", "workers", "--topic=a") == ["--topic=alarms"]
     assert names("group", "delete", "") == ["plant.night-shift", "workers"]
+    assert names("node", "drain", "") == ["edge1"]
     assert names("topic", "delete", "readings", "") == []
 
 

@@ -107,6 +107,24 @@ def test_cpp_example_of_the_readme(system):
     assert "71.5" in as_user(system, code_block("docs/library.md", "pkg-config --cflags") + "./a.out").splitlines()
 
 
+@pytest.mark.parametrize("owner", ["sedge", "root"])
+def test_service_reads_a_mesh_secret(system, owner):
+    if owner == "root":
+        unit = (PROJECT / "node/sedged.service").read_text()
+        lines = re.findall(r"^#((?:LoadCredential|Environment)=.*)", unit, re.MULTILINE)
+    else:
+        lines = ["Environment=SEDGE_MESH_SECRET=/etc/sedge/mesh.key_secret SEDGE_ADMIN_KEY=/etc/sedge/admin.key"]
+    system.write("/etc/systemd/system/sedged.service.d/keys.conf", "\n".join(["[Service]", *lines, ""]))
+    try:
+        system.sh(f"sedge security init /etc/sedge; chown {owner} /etc/sedge/mesh.key_secret")
+        system.sh("systemctl daemon-reload; systemctl restart sedged")
+        keys = "--mesh-key /etc/sedge/mesh.key --identity /etc/sedge/admin.key_secret"
+        assert system.sh(f"sedge {keys} consume kept -e") == "precious\n"
+    finally:
+        system.sh("rm -r /etc/sedge/*.key* /etc/systemd/system/sedged.service.d")
+        system.sh("systemctl daemon-reload; systemctl restart sedged")
+
+
 def test_watchdog_restarts_a_node_that_hangs(system):
     assert service(system, "WatchdogUSec") == "1min"
     system.write("/etc/systemd/system/sedged.service.d/quick.conf", "[Service]\nWatchdogSec=4s\nLimitCORE=0\n")
@@ -171,7 +189,8 @@ def test_package_takes_over_from_a_unit_with_a_dynamic_user(system):
 
 def test_tarball_installs_as_the_manual_says(system):
     erase_installation(system)
-    system.sh("cd /packages; " + code_block("docs/install.md", "--strip-components").replace("sudo ", ""))
+    commands = code_block("docs/install.md", "--strip-components")
+    system.sh("cd /packages; " + commands.replace("sudo ", "").replace("-amd64", ""))
     system.sh("systemctl enable --now sedged")
     assert system.sh(f"readlink /proc/{service(system, 'MainPID')}/exe") == "/usr/local/bin/sedged\n"
     write_record(system)
