@@ -6,6 +6,7 @@
 #include <functional>
 #include <future>
 #include <mutex>
+#include <optional>
 #include <thread>
 
 #include "node/io/storage/journal.h"
@@ -101,7 +102,7 @@ class LmdbJournal final : public Journal {
         }
         writer_.write(std::span(&write, 1));
         writer_.sync();
-        if (is_marked_) unmark();
+        if (!awaits_mark_) await_mark();
         return true;
     }
 
@@ -205,12 +206,11 @@ class LmdbJournal final : public Journal {
 
     void wait_for_work(std::unique_lock<std::mutex>& lock) {
         const auto something = [this] { return !queue_.empty() || unreported_.token != 0 || !released_.empty() || !errands_.empty() || stopping_; };
-        if (unsynced_)
-            queue_wake_.wait_for(lock, lazy_sync_in_, something);
-        else if (!is_marked_)
-            queue_wake_.wait_for(lock, options_.mark_after, something);
+        const auto must_look = [&] { return something() || awaits_mark_ != looks_for_mark_; };
+        if (look_in_)
+            queue_wake_.wait_for(lock, *look_in_, must_look);
         else
-            queue_wake_.wait(lock, [&] { return something() || !is_marked_; });
+            queue_wake_.wait(lock, must_look);
     }
 
     void work(const std::vector<JournalWrite>& group, const std::vector<ReleaseRecords>& releases) {
@@ -229,10 +229,10 @@ class LmdbJournal final : public Journal {
             writer_.retire_dead_segments();
             cleaner_.look();
         }
-        unsynced_ = writer_.has_unsynced();
-        lazy_sync_in_ = writer_.until_lazy_sync();
-        if (done.token != 0) is_marked_ = false;
-        mark_if_idle();
+        writer_.mark_if_due();
+        look_in_ = writer_.until_mark();
+        awaits_mark_ = looks_for_mark_ = look_in_.has_value();
+        if (writer_.has_unsynced()) look_in_ = std::min(look_in_.value_or(std::chrono::hours(1)), writer_.until_lazy_sync());
     }
 
     void write(const std::vector<JournalWrite>& group) {
@@ -287,20 +287,11 @@ class LmdbJournal final : public Journal {
         }
     }
 
-    // When nothing was synced since the last look, mark_after ago at most, the newest commit gets its note.
-    void mark_if_idle() {
-        const std::uint64_t syncs = writer_.counts().syncs;
-        const bool is_idle = std::exchange(syncs_seen_, syncs) == syncs && !unsynced_;
-        if (is_marked_ || !is_idle) return;
-        write_durable_mark(options_.directory, writer_.durable_mark());
-        is_marked_ = true;
-    }
-
     // A commit that the writer's thread does not know of: it has to look, once.
-    void unmark() {
+    void await_mark() {
         {
             const std::lock_guard lock(queue_mutex_);
-            is_marked_ = false;
+            awaits_mark_ = true;
         }
         queue_wake_.notify_one();
     }
@@ -383,10 +374,10 @@ class LmdbJournal final : public Journal {
     std::thread ahead_thread_;
     Unreported unreported_;  // used by whoever has writer_
 
-    bool unsynced_ = false;  // the writer thread's own
-    std::chrono::steady_clock::duration lazy_sync_in_{};
-    std::uint64_t syncs_seen_ = 0;
-    std::atomic<bool> is_marked_ = true;  // the newest commit is on the disk, and the disk says so
+    // The writer thread's own: when a lazy sync or the durable mark is due, and whether it knows that a mark will be.
+    std::optional<std::chrono::steady_clock::duration> look_in_;
+    bool looks_for_mark_ = false;
+    std::atomic<bool> awaits_mark_ = false;  // nothing vouches for the newest synced commit yet
 
     std::atomic<std::uint64_t> durable_to_ = 0;
     std::atomic<int> rolls_under_way_ = 0;

@@ -20,7 +20,13 @@ using Clock = std::chrono::steady_clock;
 
 // A value is closed at this many bytes.
 constexpr std::uint64_t kValueBytes = 768u << 10;
-constexpr auto kLazySyncAfter = std::chrono::seconds(1);
+// Writes that nobody waits for gather for as long as the kernel lets dirty pages wait. Many bytes go sooner, because the next sync that somebody does
+// wait for would have to write them.
+constexpr std::chrono::seconds kGatherFor{30}, kGatherManyFor{1};
+constexpr std::uint64_t kManyBytes = 256u << 10;
+// The writer is busy once about so many syncs in a row were each wanted this soon after the one before.
+constexpr unsigned kBusySyncs = 16;
+constexpr auto kPromptWithin = std::chrono::milliseconds(2);
 
 constexpr std::uint64_t kFileMarginBytes = 1u << 20;
 constexpr std::uint64_t kFileMarginPart = 16;
@@ -45,7 +51,7 @@ void JournalWriter::resume(Manifest manifest, std::uint64_t next_id) {
         const SegmentRecord& newest = manifest_.segments.back();
         next_sequence_ = std::max({next_sequence_, newest.first_sequence, newest.last_sequence + 1});
     }
-    counts_.synced_to = durable_to_ = next_sequence_ - 1;  // whatever was not is not part of the journal
+    counts_.synced_to = vouched_to_ = durable_to_ = next_sequence_ - 1;  // whatever was not is not part of the journal
 }
 
 // Large groups become several values of LMDB before their one sync: what is copied next stays in the processor's cache, and the disk
@@ -53,6 +59,7 @@ void JournalWriter::resume(Manifest manifest, std::uint64_t next_id) {
 bool JournalWriter::write(std::span<const JournalWrite> group) {
     const bool syncs = std::any_of(group.begin(), group.end(), [](const JournalWrite& write) { return write.sync || write.roll; });
     if (!has_unsynced()) unsynced_since_ = Clock::now();
+    if (syncs) note_pace();
     for (const JournalWrite& each : group)
         for (const JournalEntry& entry : each.entries) topics_.apply(entry);
     SegmentWriter::Commit done;
@@ -60,10 +67,14 @@ bool JournalWriter::write(std::span<const JournalWrite> group) {
         std::uint64_t bytes = 0;
         std::size_t count = 0;
         while (count < group.size() && bytes < kValueBytes) bytes += stored_bytes(group[count++]);
-        if (Status status = segment_->commit(next_sequence_, durable_to_, syncs, group.first(count), done); !status.ok()) die(status);
-        ++next_sequence_;
+        const auto writes = group.first(count);
+        const Status status = segment_->can_gather(writes) ? segment_->gather(durable_to_, writes, done)
+                                                           : segment_->commit(next_sequence_++, durable_to_, syncs, writes, done);
+        if (!status.ok()) die(status);
         group = group.subspan(count);
     }
+    vouched_to_ = durable_to_;
+    unsynced_bytes_ += done.value_bytes;
     catalogue_.add_batches(segment_->id(), done.batches);
     for (const PartitionId& partition : done.logs_begun) logs_begun_.push_back({written_to(), partition});
     ++counts_.commits;
@@ -72,8 +83,28 @@ bool JournalWriter::write(std::span<const JournalWrite> group) {
     return syncs;
 }
 
+// A single pause does not end a busy time.
+void JournalWriter::note_pace() {
+    const bool is_prompt = syncing_.to > durable_to_ || Clock::now() - synced_at_ < kPromptWithin;
+    prompt_syncs_ = is_prompt ? std::min(prompt_syncs_ + 1, 4 * kBusySyncs) : prompt_syncs_ / 2;
+    segment_->set_busy(prompt_syncs_ >= kBusySyncs);
+}
+
 Clock::duration JournalWriter::until_lazy_sync() const {
-    return std::max<Clock::duration>(unsynced_since_ + kLazySyncAfter - Clock::now(), Clock::duration::zero());
+    const auto delay = unsynced_bytes_ < kManyBytes ? kGatherFor : kGatherManyFor;
+    return std::max<Clock::duration>(unsynced_since_ + delay - Clock::now(), Clock::duration::zero());
+}
+
+std::optional<Clock::duration> JournalWriter::until_mark() const {
+    if (!is_open() || vouched_to_ == durable_to_) return std::nullopt;
+    return std::max<Clock::duration>(synced_at_ + options_.mark_after - Clock::now(), Clock::duration::zero());
+}
+
+void JournalWriter::mark_if_due() {
+    if (until_mark() != Clock::duration::zero()) return;
+    write_durable_mark(options_.directory, {segment_->nonce(), durable_to_});
+    vouched_to_ = durable_to_;
+    counts_.bytes_written += lmdb_page_bytes();
 }
 
 void JournalWriter::sync() {
@@ -83,7 +114,10 @@ void JournalWriter::sync() {
     synced();
 }
 
-void JournalWriter::begin_sync() { syncing_ = {written_to(), segment_->take_unsynced()}; }
+void JournalWriter::begin_sync() {
+    syncing_ = {written_to(), segment_->take_unsynced()};
+    unsynced_bytes_ = 0;
+}
 
 void JournalWriter::flush() {
     const auto begun = Clock::now();
@@ -95,7 +129,7 @@ void JournalWriter::flush() {
 
 void JournalWriter::synced() {
     const std::uint64_t to = durable_to_ = syncing_.to;
-    if (has_unsynced()) unsynced_since_ = Clock::now();
+    unsynced_since_ = synced_at_ = Clock::now();
     const auto first_unsynced = std::find_if(logs_begun_.begin(), logs_begun_.end(), [to](const BegunLog& each) { return each.sequence > to; });
     std::vector<PartitionId> partitions;
     std::transform(logs_begun_.begin(), first_unsynced, std::back_inserter(partitions), [](const BegunLog& each) { return each.partition; });

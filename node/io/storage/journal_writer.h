@@ -8,6 +8,7 @@
 #include <chrono>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <span>
 #include <vector>
 
@@ -45,8 +46,9 @@ class JournalWriter {
     void begin_sync();
     void flush();
     void synced();
-    // What a start may rely on, if it learns of it.
-    DurableMark durable_mark() const { return {segment_->nonce(), durable_to_}; }
+    // The time until the newest synced commit needs a durable mark; nullopt if a mark or a later value vouches for it.
+    std::optional<std::chrono::steady_clock::duration> until_mark() const;
+    void mark_if_due();
     // Gives up the segments in which nothing is alive.
     void retire_dead_segments();
     // Lists `copy` in the place of these neighbours, durably, and answers them. Empty: one of them has gone meanwhile, and nothing happened.
@@ -67,6 +69,7 @@ class JournalWriter {
 
   private:
     std::uint64_t written_to() const { return next_sequence_ - 1; }
+    void note_pace();
     void open_segment(std::uint64_t id, std::uint64_t nonce, Blocks blocks);
     bool add_databases(const File& file, const SegmentRecord& record, const SegmentIndexBuilder& index);
     void forget_missing_segments(std::uint64_t expired_to);
@@ -91,6 +94,10 @@ class JournalWriter {
     };
     Sync syncing_;  // the one under way, or the last
     std::chrono::steady_clock::time_point unsynced_since_;
+    std::uint64_t unsynced_bytes_ = 0;  // that no sync has begun for
+    std::chrono::steady_clock::time_point synced_at_;
+    std::uint64_t vouched_to_ = 0;  // the newest commit that a later value or the mark calls durable
+    unsigned prompt_syncs_ = 0;     // see note_pace()
     struct BegunLog {
         std::uint64_t sequence;
         PartitionId partition;

@@ -3,6 +3,7 @@
 #include <lmdb.h>
 #include <sys/mman.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstring>
 #include <string>
@@ -24,6 +25,26 @@ Status unsuitable_lmdb(const std::string& finding) {
                 ") cannot be used: " + finding +
                 ". Records would be unreadable after a restart. Use a release of LMDB 0.9, such as Debian's liblmdb0. "
                 "The data directory was not touched"};
+}
+
+// A library that wrote all pages of a hollow value would copy this process's heap into the segments.
+Status check_hollow_value() {
+    constexpr std::uint32_t kPages = 4;
+    constexpr std::byte kUntouched{0xa5};
+    const File memory(::memfd_create("sedge-lmdb-check", MFD_CLOEXEC));
+    auto lmdb = LmdbFile::open("/proc/self/fd/" + std::to_string(memory.descriptor()), kSampleFileBytes);
+    if (!lmdb.ok()) return lmdb.status();
+    Buffer bytes(4 * kPages * lmdb_page_bytes(), kUntouched);
+    if (const int error = memory.write_at((*lmdb)->end_of_pages(), bytes)) {
+        return {ErrorCode::storage_failed, std::strerror(error)};
+    }
+    const auto first_page = (*lmdb)->append_hollow(1, kPages);
+    if (!first_page.ok()) return first_page.status();
+    bytes.resize((kPages - LmdbFile::kHollowWrittenPages) * lmdb_page_bytes());
+    const bool is_read =
+        memory.read_at(*first_page + LmdbFile::kHollowWrittenPages * lmdb_page_bytes(), bytes) == std::ssize(bytes);
+    if (is_read && std::ranges::count(bytes, kUntouched) == std::ssize(bytes)) return {};
+    return unsuitable_lmdb("a commit writes more pages than a value's header names");
 }
 
 }  // namespace
@@ -69,8 +90,11 @@ Status verify_lmdb_sample(const LmdbSample& sample) {
 
 Status check_lmdb_layout() {
     const auto sample = write_lmdb_sample();
-    if (sample.ok()) return verify_lmdb_sample(*sample);
-    return {ErrorCode::storage_failed, "cannot test the LMDB library (it needs /proc): " + sample.status().message};
+    if (!sample.ok()) {
+        return {ErrorCode::storage_failed, "cannot test the LMDB library (it needs /proc): " + sample.status().message};
+    }
+    if (Status status = verify_lmdb_sample(*sample); !status.ok()) return status;
+    return check_hollow_value();
 }
 
 }  // namespace sedge::node

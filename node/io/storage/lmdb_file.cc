@@ -9,6 +9,7 @@
 #include <cstring>
 #include <utility>
 
+#include "node/io/os/file.h"
 #include "node/io/storage/segment_format.h"
 
 namespace sedge::node {
@@ -84,6 +85,23 @@ Result<LmdbFile::Value> LmdbFile::append(std::uint64_t sequence, std::uint64_t s
     // A small value may reuse a freed tree page, so it is not always the last one in the file.
     values_.insert(first_after(position), {position, sequence});
     return Value{{bytes, reserved}, position};
+}
+
+// LMDB has no call for this. It allocates pages by the value's size, but a commit writes as many as the page header
+// says. The header therefore understates them during the commit. lmdb_check.h verifies this at start-up.
+Result<std::uint64_t> LmdbFile::append_hollow(std::uint64_t sequence, std::uint32_t pages) {
+    assert(pages > kHollowWrittenPages);
+    const std::uint64_t page_bytes = lmdb_page_bytes();
+    const auto value = append(sequence, pages * page_bytes - kLmdbPageHeaderBytes);
+    if (!value.ok()) return value.status();
+    std::memset(value->bytes.data(), 0, kHollowWrittenPages * lmdb_page_bytes() - kLmdbPageHeaderBytes);
+    // The count of pages is the header's last field.
+    std::memcpy(value->bytes.data() - sizeof pages, &kHollowWrittenPages, sizeof pages);
+    if (Status status = commit(); !status.ok()) return status;
+    if (const int error = write_all(descriptor(), value->position - sizeof pages, std::as_bytes(std::span(&pages, 1)))) {
+        return lmdb_error("cannot append a commit", error);
+    }
+    return value->position - kLmdbPageHeaderBytes;
 }
 
 Status LmdbFile::create_database(const char* name) {

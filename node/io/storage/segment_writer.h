@@ -45,6 +45,12 @@ class SegmentWriter {
     // what reached the file is unknown. `durable_to`: the newest sequence that is on the disk for sure.
     // `sync_follows`: the caller means to call sync() soon, perhaps after some more of these.
     Status commit(std::uint64_t sequence, std::uint64_t durable_to, bool sync_follows, std::span<const JournalWrite> writes, Commit& done);
+    // A value that no sync was to follow stays open until take_unsynced(). True if these writes can be added to it.
+    bool can_gather(std::span<const JournalWrite> writes) const;
+    // Adds them, so that they share its pages and its sequence number. Otherwise as commit().
+    Status gather(std::uint64_t durable_to, std::span<const JournalWrite> writes, Commit& done);
+    // True while syncs follow each other without a pause. Their speed then matters more than the bytes written.
+    void set_busy(bool is_busy) { is_busy_ = is_busy; }
 
     // Bytes of the file.
     struct Extent {
@@ -65,13 +71,11 @@ class SegmentWriter {
 
   private:
     SegmentWriter(std::unique_ptr<LmdbFile> lmdb, std::uint64_t id, std::uint64_t nonce, std::uint64_t file_bytes, Blocks blocks);
-    // Appends a key of LMDB whose value lies on pages of its own from byte `value_at` of the file; `fill` writes it.
-    template <class Fill>
-    Status append_value(std::uint64_t sequence, std::uint64_t size_bytes, std::uint64_t& value_at, Fill&& fill);
     void wrote(std::uint64_t begin, std::uint64_t end, bool write_out);
     Status commit_as_value(const ValueHeader& header, bool sync_follows, std::span<const JournalWrite> writes, Commit& done);
     Status commit_in_arena(const ValueHeader& header, bool sync_follows, std::span<const JournalWrite> writes, Commit& done);
-    Status open_arena(std::uint64_t sequence, std::uint64_t size_bytes, Commit& done);
+    Status open_arena(std::uint64_t sequence, std::uint64_t least_bytes, Commit& done);
+    Status fill_arena(std::uint64_t sequence, std::uint64_t size_bytes, Commit& done);
 
     std::unique_ptr<LmdbFile> lmdb_;
     const std::uint64_t id_;
@@ -87,7 +91,15 @@ class SegmentWriter {
     // What is left of the arena: see segment_writer.cc.
     std::uint64_t arena_at_ = 0;
     std::uint64_t arena_end_ = 0;
-    std::uint64_t arena_sequence_ = 0;  // of the first value in it
+    std::uint64_t arena_bytes_ = 0;      // all of it
+    std::uint64_t filled_to_ = 0;        // where its zeros end
+    std::uint64_t filled_sequence_ = 0;  // of the first value behind the newest filling
+    bool is_busy_ = false;
+    struct OpenValue {
+        ValueHeader header;
+        std::uint64_t position;
+    };
+    std::optional<OpenValue> open_;  // the newest value in the arena, if it may grow; no sync has covered its pages
     std::optional<DirectFile> pages_;
 };
 
