@@ -96,9 +96,10 @@ Result<std::uint64_t> LmdbFile::append_hollow(std::uint64_t sequence, std::uint3
     if (!value.ok()) return value.status();
     std::memset(value->bytes.data(), 0, kHollowWrittenPages * lmdb_page_bytes() - kLmdbPageHeaderBytes);
     // The count of pages is the header's last field.
-    std::memcpy(value->bytes.data() - sizeof pages, &kHollowWrittenPages, sizeof pages);
+    std::memcpy(value->bytes.data() - kPaddingBytes - sizeof pages, &kHollowWrittenPages, sizeof pages);
     if (Status status = commit(); !status.ok()) return status;
-    if (const int error = write_all(descriptor(), value->position - sizeof pages, std::as_bytes(std::span(&pages, 1)))) {
+    const std::uint64_t count_at = value->position - kPaddingBytes - sizeof pages;
+    if (const int error = write_all(descriptor(), count_at, std::as_bytes(std::span(&pages, 1)))) {
         return lmdb_error("cannot append a commit", error);
     }
     return value->position - kLmdbPageHeaderBytes;
