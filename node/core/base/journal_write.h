@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <vector>
 
@@ -59,6 +60,8 @@ struct JournalWrite {
     // Begin a new segment first; entries[0] is then the checkpoint.
     bool roll = false;
     std::vector<JournalEntry> entries;
+    // With `roll`: records were purged, so the journal gives their space back without its usual delays.
+    bool follows_purge = false;
 };
 
 // What a write takes of a segment at most. Deliberately an upper bound, the same in the core and in the journal, so that
@@ -75,6 +78,13 @@ constexpr std::uint64_t journal_entry_bytes(std::uint64_t payload_bytes) {
 }
 std::uint64_t journal_cost_of(std::uint64_t entry_bytes, std::uint64_t page_bytes = kJournalPageBytes);
 
+// A partition's records below an offset.
+struct LogPrefix {
+    PartitionId partition;
+    Offset below;
+    bool operator==(const LogPrefix&) const = default;
+};
+
 // Room that the journal has. `next_segment_ready`: a roll will succeed without asking the file system for space.
 // `disk_full`: the next segment could not be made for want of space; the journal keeps trying.
 // `is_last`: no other can be made behind the one that is ready. It is for what a full node cannot do without, not for records: the next start
@@ -83,6 +93,10 @@ struct JournalRoom {
     bool next_segment_ready = false;
     bool disk_full = false;
     bool is_last = false;
+    bool is_at_budget = false;  // the disk is full by BrokerOptions::max_disk_bytes, not by its size
+    // Only while the disk is full, and if the node drops its oldest records: those that must go now. Empty if nothing is left to drop; null while
+    // the journal is still freeing space.
+    std::shared_ptr<const std::vector<LogPrefix>> oldest = {};
     bool operator==(const JournalRoom&) const = default;
 };
 

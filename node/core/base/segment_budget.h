@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstdint>
+#include <utility>
 
 #include "node/core/base/journal_write.h"
 
@@ -35,17 +36,23 @@ class SegmentBudget {
 
     bool is_open() const { return is_open_; }
     bool can_roll(RoomFor purpose) const { return room_.next_segment_ready && (!room_.is_last || purpose >= RoomFor::upkeep); }
-    bool disk_full() const { return room_.disk_full && !can_roll(RoomFor::records); }
+    bool disk_full() const { return lacks_space() && !expects_space(); }
+    // The same, even if the node is about to free space.
+    bool lacks_space() const { return room_.disk_full && !can_roll(RoomFor::records); }
+    const JournalRoom& room() const { return room_; }
     bool has_records() const { return has_records_; }
     bool is_older_than(std::uint64_t age_ms, std::uint64_t now_ms) const { return now_ms >= opened_ms_ + age_ms; }
     std::uint64_t used_bytes() const { return used_bytes_; }
 
-    void on_room(JournalRoom room) { room_ = room; }
+    void on_room(JournalRoom room) { room_ = std::move(room); }
+    // While the node drops its oldest records, writers wait for the space instead of being told that the disk is full.
+    void set_dropping(bool is_dropping) { is_dropping_ = is_dropping; }
     void on_roll(std::uint64_t now_ms);
     void on_write(const JournalWrite& write);
     void on_record() { has_records_ = true; }
 
   private:
+    bool expects_space() const { return is_dropping_ && !(room_.oldest && room_.oldest->empty()); }
     std::uint64_t left_free_by(RoomFor purpose) const;
 
     const std::uint64_t segment_bytes_;
@@ -56,6 +63,7 @@ class SegmentBudget {
     std::uint64_t batches_ = 0;
     std::uint64_t opened_ms_ = 0;  // monotonic
     bool has_records_ = false;
+    bool is_dropping_ = false;
     bool is_last_ = false;  // as JournalRoom::is_last, of the open segment
     bool is_open_ = false;  // false until this start's first roll: nothing is appended to what an earlier start left
 };

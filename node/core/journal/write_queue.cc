@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "node/core/base/errors.h"
+#include "schema/quantity.h"
 
 namespace sedge::node {
 namespace {
@@ -50,7 +51,9 @@ WriteQueue::WriteQueue(const BrokerOptions& options, Responder& responder, std::
       responder_(responder),
       writes_(writes),
       releases_(releases),
-      segment_(options.segment_bytes, options.admin_reserve_bytes, options.journal_page_bytes) {}
+      segment_(options.segment_bytes, options.admin_reserve_bytes, options.journal_page_bytes) {
+    segment_.set_dropping(options.drops_oldest_when_full);
+}
 
 void WriteQueue::connect(RecordBuffer& records, CheckpointSource& checkpoints, WriteListener& listener) {
     records_ = &records;
@@ -70,11 +73,15 @@ Status WriteQueue::ensure_capacity(Now now, std::uint64_t entry_bytes, RoomFor p
         return {ErrorCode::record_too_large, "this does not fit a log segment of " + node_name(options_)};
     }
     if (fits_reserve) return {};
-    if (segment_.disk_full()) {
-        return {ErrorCode::disk_full,
-                "the disk of " + node_name(options_) + " is full: free space, lower retention or delete topics"};
-    }
+    if (segment_.disk_full()) return {ErrorCode::disk_full, full_disk_text()};
     return {ErrorCode::busy, node_name(options_) + " is making its next log segment; try again"};
+}
+
+std::string WriteQueue::full_disk_text() const {
+    const std::string disk = "the disk of " + node_name(options_) + " is full";
+    if (!segment_.room().is_at_budget) return disk + ": free space, lower retention or delete topics";
+    return disk + ": its data directory has reached the budget of " + format_size_bytes(options_.max_disk_bytes) +
+           " (--max-disk); purge or delete topics, lower retention or raise the budget";
 }
 
 void WriteQueue::roll(Now now) {
@@ -86,6 +93,11 @@ void WriteQueue::roll(Now now) {
     ++counters_.rolls;
     checkpoints_->append_checkpoint(now, is_first);
     assert(entries_.front().type == EntryType::checkpoint);
+}
+
+void WriteQueue::roll_after_purge(Now now) {
+    roll(now);
+    follows_purge_ = true;
 }
 
 void WriteQueue::roll_if_old(Now now) {
@@ -100,7 +112,7 @@ void WriteQueue::open_first_segment(Now now) {
 void WriteQueue::on_room(JournalRoom room) {
     // The journal has not seen this roll yet, so the segment that it reports as ready is taken already.
     if (rolls_ || std::ranges::any_of(writes_, &JournalWrite::roll)) room.next_segment_ready = false;
-    segment_.on_room(room);
+    segment_.on_room(std::move(room));
 }
 
 bool WriteQueue::wants_input() const {
@@ -165,7 +177,8 @@ void WriteQueue::submit(Now now) {
     open_.submitted_ms = now.monotonic_ms;
     assert(submitted_.empty() || submitted_.back().token < open_.token);
     const std::size_t entry_count = entries_.size();
-    JournalWrite write{open_.token, needs_sync_ || !open_.milestones.empty(), rolls_, std::move(entries_)};
+    JournalWrite write{open_.token, needs_sync_ || !open_.milestones.empty(), rolls_, std::move(entries_),
+                       follows_purge_};
     segment_.on_write(write);
     writes_.push_back(std::move(write));
     submitted_bytes_ += open_.charged_bytes;
@@ -196,7 +209,7 @@ void WriteQueue::open_next_batch() {
     }
     entries_ = {};
     entry_bytes_ = 0;
-    needs_sync_ = rolls_ = false;
+    needs_sync_ = rolls_ = follows_purge_ = false;
     ++batch_number_;
 }
 

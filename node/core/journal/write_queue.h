@@ -10,6 +10,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <string>
 #include <vector>
 
 #include "node/core/base/segment_budget.h"
@@ -71,6 +72,10 @@ class WriteQueue {
     // The disk is full, and the open segment has little more than its reserve left.
     bool is_nearly_full() const { return segment_.disk_full() && segment_.is_low(0); }
     const SegmentBudget& segment() const { return segment_; }
+    // Says what is full, the budget or the disk, and what to do about it.
+    std::string full_disk_text() const;
+    // See SegmentBudget::set_dropping().
+    void set_dropping(bool is_dropping) { segment_.set_dropping(is_dropping); }
 
     // --- The open batch. The caller has ensured the capacity. ---
     // Appends any entry but a record batch.
@@ -100,6 +105,8 @@ class WriteQueue {
     void submit(Now now);
     // Submits the open batch and begins a segment with a checkpoint. Requires that the segment can roll.
     void roll(Now now);
+    // The same, with JournalWrite::follows_purge.
+    void roll_after_purge(Now now);
     // Rolls a segment that holds records and is older than BrokerOptions::segment_max_age_ms.
     void roll_if_old(Now now);
     // Begins this incarnation's first segment, unless it is open or the disk has no capacity for it.
@@ -141,6 +148,7 @@ class WriteQueue {
     std::uint64_t entry_bytes_ = 0;  // an upper bound for `entries_` and the buffered records
     bool needs_sync_ = false;
     bool rolls_ = false;
+    bool follows_purge_ = false;
     std::uint64_t batch_number_ = 1;
 
     std::deque<WriteBatch> submitted_;  // oldest first

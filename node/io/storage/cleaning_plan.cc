@@ -6,14 +6,16 @@ namespace sedge::node {
 namespace {
 
 // What a copy has to gain, and what of it does not matter. A file less is worth an eighth: eight small ones become one.
-constexpr std::uint64_t kSmallBytes = 4u << 20;
-constexpr std::uint64_t kFileWorthBytes = kSmallBytes / 8;
+constexpr std::uint64_t kSmallBytes = 4u << 20, kSmallOnFullDiskBytes = 256u << 10;
+constexpr std::uint64_t kFilesPerSmall = 8;
+
+std::uint64_t small_bytes(bool disk_full) { return disk_full ? kSmallOnFullDiskBytes : kSmallBytes; }
 
 // A log that begins within a segment is on its way out of it: its records would be copied to be dropped soon after. Each log begins in one
 // segment only, so waiting for them holds up few.
 bool is_mostly_dead(const SegmentUse& segment, bool disk_full) {
     const bool is_settled = segment.passing_bytes <= kSmallBytes || disk_full;
-    return segment.may_be_cleaned && is_settled && 2 * segment.living_bytes <= segment.file_bytes + kSmallBytes;
+    return segment.may_be_cleaned && is_settled && 2 * segment.living_bytes <= segment.file_bytes + small_bytes(disk_full);
 }
 
 }  // namespace
@@ -22,8 +24,9 @@ std::vector<CleaningRow> rows_to_clean(std::span<const SegmentUse> segments, std
     std::vector<CleaningRow> rows;
     CleaningRow row;
     std::uint64_t worth_bytes = 0;  // of the row's files
+    const std::uint64_t file_worth_bytes = small_bytes(disk_full) / kFilesPerSmall;
     const auto end_row = [&] {
-        if (worth_bytes >= 2 * row.living_bytes + kSmallBytes + kFileWorthBytes) rows.push_back(row);
+        if (worth_bytes >= 2 * row.living_bytes + small_bytes(disk_full) + file_worth_bytes) rows.push_back(row);
         row = {};
         worth_bytes = 0;
     };
@@ -33,7 +36,7 @@ std::vector<CleaningRow> rows_to_clean(std::span<const SegmentUse> segments, std
         if (!joins) continue;
         if (row.count++ == 0) row.first = i;
         row.living_bytes += segments[i].living_bytes;
-        worth_bytes += segments[i].file_bytes + kFileWorthBytes;
+        worth_bytes += segments[i].file_bytes + file_worth_bytes;
     }
     end_row();
     std::stable_sort(rows.begin(), rows.end(), [](const CleaningRow& a, const CleaningRow& b) { return a.living_bytes < b.living_bytes; });

@@ -55,6 +55,7 @@ CutOffStore::Cut CutOffStore::begin(const KeepAside& request) {
     cut.store_ = this;
     cut.request_ = &request;
     cut.name_ = file_name(request);
+    cut.claim_ = space_.claim(directory_ + "/" + cut.name_, DiskSpace::Use::cut_off);
     if (::mkdir(directory_.c_str(), 0750) != 0 && errno != EEXIST) cut.error_ = errno;
     cut.file_ = File::open(directory_ + "/" + cut.name_, O_WRONLY | O_CREAT | O_TRUNC);
     if (!cut.file_.is_open()) cut.error_ = errno;
@@ -102,7 +103,8 @@ void CutOffStore::Cut::fail(int error) {
 void CutOffStore::Cut::flush() {
     if (error_ != 0 || text_.empty()) return;
     const std::string text = std::exchange(text_, {});
-    error_ = request_->may_be_committed || store_->make_room(name_, text.size()) ? file_.write_at(written_bytes_, as_bytes(text)) : EDQUOT;
+    const bool is_wanted = request_->may_be_committed || store_->make_room(name_, text.size());
+    error_ = is_wanted && claim_.cover(written_bytes_ + text.size()) ? file_.write_at(written_bytes_, as_bytes(text)) : EDQUOT;
     if (error_ == 0) written_bytes_ += text.size();
 }
 

@@ -11,6 +11,7 @@
 
 #include "node/core/base/effects.h"
 #include "node/io/os/file.h"
+#include "node/io/storage/space/disk_space.h"
 #include "schema/record_batch.h"
 
 namespace sedge::node {
@@ -19,8 +20,8 @@ class CutOffStore {
   public:
     // `directory` is made when it is needed. Its files take `most_bytes` in all; then the oldest go. 0: nothing is kept. Files with records that
     // may be committed are exempt: only the operator removes them, and `on_committed` is called after each.
-    CutOffStore(std::string directory, std::uint64_t most_bytes, std::function<void()> on_committed = {})
-        : directory_(std::move(directory)), most_bytes_(most_bytes), on_committed_(std::move(on_committed)) {}
+    CutOffStore(std::string directory, std::uint64_t most_bytes, std::function<void()> on_committed = {}, DiskSpace space = {})
+        : directory_(std::move(directory)), most_bytes_(most_bytes), on_committed_(std::move(on_committed)), space_(std::move(space)) {}
     static bool may_hold_committed(std::string_view file_name);
 
     // One cut's file, as far as the budget and the disk allow.
@@ -42,6 +43,7 @@ class CutOffStore {
         const KeepAside* request_ = nullptr;
         std::string name_;
         File file_;
+        DiskSpace::Claim claim_;
         std::string text_;
         std::uint64_t written_bytes_ = 0;
         std::uint64_t records_ = 0;
@@ -58,6 +60,7 @@ class CutOffStore {
     const std::string directory_;
     const std::uint64_t most_bytes_;
     const std::function<void()> on_committed_;
+    const DiskSpace space_;
 };
 
 }  // namespace sedge::node

@@ -28,6 +28,9 @@ struct JournalOptions {
     std::size_t max_spare_segments = 2;           // recycled files kept, the next segment included
     std::string cut_off_directory;                // where KeepAside puts its files; empty: nowhere
     std::uint64_t cut_off_bytes = 64u << 20;      // what they may take
+    std::string data_directory;                   // holds the other two directories, by the same spelling; empty: its size is not measured
+    std::uint64_t max_disk_bytes = 0;             // of data_directory; 0: no budget
+    bool drops_oldest = false;                    // a full journal fills in JournalRoom::oldest
     std::chrono::milliseconds mark_after{10'000}; // without a commit, see durable_mark.h
     // Called on any thread when something is ready to be collected. Must be cheap and thread-safe.
     std::function<void()> wake;
@@ -92,6 +95,7 @@ class Journal {
         std::uint64_t segments = 0, segment_bytes = 0, sync_time_us = 0, cold_reads = 0;
         std::uint64_t cleaned_segments = 0, cleaner_written_bytes = 0, cleaner_freed_bytes = 0;
         std::uint64_t non_lmdb_segments = 0;  // sealed, but not yet complete LMDB files
+        std::uint64_t directory_bytes = 0;    // of the whole data directory
     };
     virtual Statistics statistics() const = 0;
 

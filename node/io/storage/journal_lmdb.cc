@@ -16,8 +16,10 @@
 #include "node/io/storage/journal_writer.h"
 #include "node/io/storage/read_pool.h"
 #include "node/io/storage/segment_cleaner.h"
+#include "node/io/storage/segment_size.h"
 #include "node/io/storage/segment_store.h"
 #include "node/io/storage/set_aside_watch.h"
+#include "node/io/storage/space/oldest_records.h"
 
 namespace sedge::node {
 namespace {
@@ -26,20 +28,32 @@ namespace {
 // has to flush. Less is better off in one value with what comes until then.
 constexpr std::uint64_t kWriteAheadBytes = 16u << 10;
 
+// Copies for people must not crowd the records out of a budget.
+std::uint64_t cut_off_bytes_of(const JournalOptions& options) {
+    constexpr std::uint64_t kBudgetShare = 16;
+    return options.max_disk_bytes == 0 ? options.cut_off_bytes : std::min(options.cut_off_bytes, options.max_disk_bytes / kBudgetShare);
+}
+
+// A budget has its headroom instead.
+std::uint64_t ballast_bytes_of(const JournalOptions& options) {
+    return options.drops_oldest && options.max_disk_bytes == 0 ? cleaning_headroom_bytes(options.segment_bytes) : 0;
+}
+
 class LmdbJournal final : public Journal {
   public:
     explicit LmdbJournal(JournalOptions options)
         : options_(std::move(options)),
           catalogue_(options_.max_open_files, health_),
-          store_(options_.directory, segment_file_bytes(options_.segment_bytes), options_.max_spare_segments, [this] { on_room_changed(); }),
+          store_(options_.directory, segment_file_bytes(options_.segment_bytes), options_.max_spare_segments, [this] { on_room_changed(); },
+                 DiskSpace(options_.data_directory, options_.max_disk_bytes, cleaning_headroom_bytes(options_.segment_bytes)), ballast_bytes_of(options_)),
           writer_(options_, catalogue_, store_, health_),
           foreign_(options_.directory, options_.node_id, health_),
-          recovery_(std::make_unique<JournalRecovery>(options_.directory, catalogue_, health_, foreign_)),
+          recovery_(std::make_unique<JournalRecovery>(options_.directory, catalogue_, health_, foreign_, store_.space())),
           set_aside_(options_.cut_off_directory, health_, options_.wake),
-          cut_off_(options_.cut_off_directory, options_.cut_off_bytes, [this] { set_aside_.look(); }),
+          cut_off_(options_.cut_off_directory, cut_off_bytes_of(options_), [this] { set_aside_.look(); }, store_.space()),
           reader_(catalogue_, health_, cut_off_),
           reads_(reader_, options_.wake),
-          cleaner_(options_.directory, options_.segment_bytes, options_.node_id, catalogue_, store_, list_for_cleaner()) {}
+          cleaner_(options_, catalogue_, store_, list_for_cleaner()) {}
 
     ~LmdbJournal() override { close(); }
 
@@ -122,7 +136,11 @@ class LmdbJournal final : public Journal {
         done.reads = reads_.collect();
         // While a roll is on its way, the segment that looks ready is the one that it will take.
         if (rolls_under_way_ == 0) {
-            const JournalRoom room = store_.room();
+            JournalRoom room = store_.room();
+            if (room.disk_full) {
+                const std::lock_guard lock(queue_mutex_);
+                room.oldest = oldest_;
+            }
             done.room_changed = room != room_;
             room_ = room;
         }
@@ -150,6 +168,7 @@ class LmdbJournal final : public Journal {
         out.segments = catalogue_.segments();
         out.segment_bytes = catalogue_.file_bytes();
         out.non_lmdb_segments = catalogue_.without_databases().size();
+        out.directory_bytes = store_.space().used_bytes();
         out.cold_reads = reads_.count();
         out.cleaned_segments = cleaner_.counts().cleaned_segments;
         out.cleaner_written_bytes = cleaner_.counts().written_bytes;
@@ -218,6 +237,7 @@ class LmdbJournal final : public Journal {
         const bool roll = !group.empty() && group.front().roll;
         if (roll) {
             writer_.roll();
+            cleaner_.set_after_purge(group.front().follows_purge);
             --rolls_under_way_;
         }
         if (!group.empty()) write(group);
@@ -298,7 +318,21 @@ class LmdbJournal final : public Journal {
 
     void on_room_changed() {
         options_.wake();
-        if (store_.room().disk_full) cleaner_.look();
+        if (store_.room().disk_full || options_.drops_oldest) cleaner_.look();
+    }
+
+    // Between commits, and once the cleaner is done: all that the last drop can free is free by then, so no more is dropped than it takes.
+    void choose_oldest() {
+        const std::uint64_t missing_bytes = store_.room().disk_full ? store_.missing_bytes() : 0;
+        if (missing_bytes != 0 && cleaner_.has_news()) return;
+        std::shared_ptr<const std::vector<LogPrefix>> oldest;
+        if (missing_bytes != 0)
+            oldest = std::make_shared<std::vector<LogPrefix>>(oldest_records(writer_.manifest(), catalogue_, writer_.topics(), missing_bytes));
+        {
+            const std::lock_guard lock(queue_mutex_);
+            oldest_ = std::move(oldest);
+        }
+        options_.wake();
     }
 
     // Has the writer's thread do something, and waits for the answer. Taking commit_mutex_ instead would mean to wait for a pause in the load.
@@ -321,6 +355,9 @@ class LmdbJournal final : public Journal {
                 [this] { return between_commits([this] { return TopicTable(writer_.topics()); }); },
                 [this](const SegmentRecord& record, const std::string& path, const std::shared_ptr<const SegmentIndex>& index) {
                     return between_commits([&] { return writer_.install_rewrite(record, path, index); });
+                },
+                [this] {
+                    if (options_.drops_oldest) between_commits([this] { choose_oldest(); });
                 }};
     }
 
@@ -363,6 +400,7 @@ class LmdbJournal final : public Journal {
     std::uint64_t queued_bytes_ = 0;
     std::vector<ReleaseRecords> released_;
     std::vector<std::function<void()>> errands_;
+    std::shared_ptr<const std::vector<LogPrefix>> oldest_;  // see JournalRoom
     bool writing_ = false;
     bool stopping_ = false;
     std::thread writer_thread_;

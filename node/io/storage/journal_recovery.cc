@@ -206,7 +206,9 @@ void JournalRecovery::rebuild(const SegmentRecord& record, const File& file, con
     const File writable = File::open(segment.path, O_RDWR);
     const bool in_doubt = damaged_ids_.contains(record.id) || !rebuilt.lost.empty();  // nothing of a damaged segment is given away
     const bool is_final = !rebuilt.was_refused && !refused_ids_.contains(record.id);
-    if (is_final && writable.is_open() && rebuilt.index.write(writable, record.used_bytes, record.nonce) == 0 &&
+    DiskSpace::Claim claim = space_.claim(segment.path, DiskSpace::Use::segment);
+    const bool fits = claim.cover(record.used_bytes + rebuilt.index.block_bytes());
+    if (is_final && fits && writable.is_open() && rebuilt.index.write(writable, record.used_bytes, record.nonce) == 0 &&
         (in_doubt || writable.cut_unused(record.used_bytes + rebuilt.index.block_bytes()) == 0) && writable.sync() == 0)
         segment.index = SegmentIndex::open(writable, record.used_bytes, record.nonce);
     if (!segment.index) segment.index = SegmentIndex::in_memory(rebuilt.index.encode(record.nonce), record.nonce);

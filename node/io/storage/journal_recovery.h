@@ -20,13 +20,14 @@
 #include "node/io/storage/journal_catalogue.h"
 #include "node/io/storage/manifest.h"
 #include "node/io/storage/segment_scan.h"
+#include "node/io/storage/space/disk_space.h"
 
 namespace sedge::node {
 
 class JournalRecovery {
   public:
-    JournalRecovery(std::string directory, JournalCatalogue& catalogue, HealthBoard& health, ForeignSegments& foreign)
-        : directory_(std::move(directory)), catalogue_(catalogue), health_(health), foreign_(foreign) {}
+    JournalRecovery(std::string directory, JournalCatalogue& catalogue, HealthBoard& health, ForeignSegments& foreign, DiskSpace space)
+        : directory_(std::move(directory)), catalogue_(catalogue), health_(health), foreign_(foreign), space_(std::move(space)) {}
 
     struct Opened {
         Manifest manifest;              // true and durable
@@ -62,6 +63,7 @@ class JournalRecovery {
     JournalCatalogue& catalogue_;
     HealthBoard& health_;
     ForeignSegments& foreign_;
+    const DiskSpace space_;
     std::map<std::uint64_t, std::shared_ptr<Segment>> opened_;
     std::map<std::uint64_t, std::vector<ScannedValue>> scanned_;
     std::optional<DurableMark> mark_;

@@ -174,12 +174,15 @@ void JournalWriter::seal() {
     const std::string path = options_.directory + "/" + segment_file_name(record.id);
     const File file = File::open(path, O_RDWR);
     int error = file.is_open() ? 0 : errno;
-    const bool has_databases = error == 0 && add_databases(file, record, built);
+    DiskSpace::Claim claim = store_.space().claim(path, DiskSpace::Use::segment);
+    const bool has_databases = error == 0 && add_databases(file, record, built, claim);
     record.used_bytes = segment_->end_of_pages();
     segment_.reset();
+    const std::uint64_t sealed_bytes = record.used_bytes + built.block_bytes();
+    if (error == 0 && sealed_bytes > file_bytes_ && !claim.cover(sealed_bytes)) error = EDQUOT;
     if (error == 0) error = built.write(file, record.used_bytes, record.nonce, has_databases);
     // Every start seals a segment, so one that holds little must not keep a whole segment's blocks.
-    if (error == 0) error = file.cut_unused(record.used_bytes + built.block_bytes());
+    if (error == 0) error = file.cut_unused(sealed_bytes);
     if (error == 0) error = file.sync();
     if (error != 0 && !means_full(error))
         die({ErrorCode::storage_failed, std::string("cannot seal a log segment: ") + std::strerror(error)});
@@ -191,10 +194,10 @@ void JournalWriter::seal() {
 }
 
 // The databases must not take the space of the index block, which the node itself needs. Without them the segment is rewritten later.
-bool JournalWriter::add_databases(const File& file, const SegmentRecord& record, const SegmentIndexBuilder& index) {
+bool JournalWriter::add_databases(const File& file, const SegmentRecord& record, const SegmentIndexBuilder& index, DiskSpace::Claim& claim) {
     const SegmentDatabases databases{record, options_.node_id, index, topics_};
     const std::uint64_t needed_bytes = segment_->end_of_pages() + database_bytes(databases) + index.block_bytes();
-    const bool has_room = needed_bytes <= file_bytes_ || file.reserve(needed_bytes) == 0;
+    const bool has_room = needed_bytes <= file_bytes_ || (claim.cover(needed_bytes) && file.reserve(needed_bytes) == 0);
     if (has_room && write_databases(databases, segment_->lmdb()).ok()) return true;
     revoke_lmdb_magic(file);
     return false;

@@ -71,7 +71,7 @@ class JournalWriter {
     std::uint64_t written_to() const { return next_sequence_ - 1; }
     void note_pace();
     void open_segment(std::uint64_t id, std::uint64_t nonce, Blocks blocks);
-    bool add_databases(const File& file, const SegmentRecord& record, const SegmentIndexBuilder& index);
+    bool add_databases(const File& file, const SegmentRecord& record, const SegmentIndexBuilder& index, DiskSpace::Claim& claim);
     void forget_missing_segments(std::uint64_t expired_to);
     void store_manifest();
     [[noreturn]] void die(const Status& status);

@@ -43,7 +43,8 @@ Result<std::unique_ptr<LmdbFile>> LmdbFile::open(const std::string& path, std::u
     if (code != 0) return lmdb_error("cannot open a segment", code);
     std::unique_ptr<LmdbFile> file(new LmdbFile(env));
     const std::uint64_t map_bytes = round_up(2 * expected_bytes + kMapMarginBytes, lmdb_page_bytes());
-    code = std::in_range<std::size_t>(map_bytes) ? mdb_env_set_mapsize(env, static_cast<std::size_t>(map_bytes)) : ENOMEM;
+    code =
+        std::in_range<std::size_t>(map_bytes) ? mdb_env_set_mapsize(env, static_cast<std::size_t>(map_bytes)) : ENOMEM;
     if (code == 0) code = mdb_env_set_maxdbs(env, kNamedDatabases);
     if (code == 0) code = mdb_env_open(env, path.c_str(), kLmdbFlags, 0640);
     if (code == 0) code = file->begin();

@@ -37,8 +37,8 @@ class LmdbFile {
     // Appends a value to the main database, under the key `sequence`, which must exceed all earlier ones. The value
     // lies on consecutive pages of its own, so it may be longer than `size_bytes`.
     Result<Value> append(std::uint64_t sequence, std::uint64_t size_bytes);
-    // Appends and commits a value of `pages` pages, more than kHollowWrittenPages, but writes only that many of them, as
-    // zeros. The others keep what the file held, for the caller to write. Returns the position of the first page.
+    // Appends and commits a value of `pages` pages, more than kHollowWrittenPages, but writes only that many of them,
+    // as zeros. The others keep what the file held, for the caller to write. Returns the position of the first page.
     Result<std::uint64_t> append_hollow(std::uint64_t sequence, std::uint32_t pages);
     static constexpr std::uint32_t kHollowWrittenPages = 2;  // LMDB would keep the whole buffer of a single page
 

@@ -12,6 +12,7 @@
 #include "node/io/storage/lmdb_file.h"
 #include "node/io/storage/manifest.h"
 #include "node/io/storage/segment_index.h"
+#include "node/io/storage/space/disk_space.h"
 #include "node/io/storage/topic_table.h"
 
 namespace sedge::node {
@@ -19,8 +20,8 @@ namespace sedge::node {
 // A method that returns false or nothing has met a full or failing disk. The file is then useless.
 class SegmentBuilder {
   public:
-    // Creates the file, and allocates `expected_bytes` for it.
-    bool begin(const std::string& path, std::uint64_t expected_bytes);
+    // Creates the file, and allocates `expected_bytes` for it. It grows only as far as `claim` covers it.
+    bool begin(const std::string& path, std::uint64_t expected_bytes, DiskSpace::Claim claim = {});
     // Adds a value with its header, and returns its position in the file.
     std::optional<std::uint64_t> append(std::uint64_t sequence, ByteView value);
     // Commits and syncs the values so far. They can then be read from file().
@@ -32,6 +33,10 @@ class SegmentBuilder {
     const File& file() const { return file_; }
 
   private:
+    bool may_grow_by(std::uint64_t bytes);
+
+    DiskSpace::Claim claim_;
+    std::uint64_t uncommitted_bytes_ = 0;
     File file_;
     std::unique_ptr<LmdbFile> lmdb_;
 };

@@ -12,7 +12,8 @@
 namespace sedge::node {
 namespace {
 
-// A start replays from the newest whole checkpoint on. The one before it is left too, with all that follows: the newest may be damaged.
+// A start replays from the newest whole checkpoint on. The one before it is left too, with all that follows: the newest may be damaged. A
+// node that must free space on a full disk or after a purge does without it.
 constexpr int kCheckpointsLeft = 2;
 
 // It rests so many times longer than it worked, so that it takes a quarter of the disk's time at most, whatever disk that is.
@@ -24,10 +25,10 @@ constexpr auto kLookAgainAfter = std::chrono::milliseconds(100);
 constexpr const char* kCleanedCopyName = "copy.tmp";
 
 // How many segments, the oldest, no start has to replay.
-std::size_t replayed_from(const std::vector<SegmentRecord>& segments) {
+std::size_t replayed_from(const std::vector<SegmentRecord>& segments, int checkpoints_left) {
     int checkpoints = 0;
     std::size_t from = segments.size();
-    while (from > 0 && checkpoints < kCheckpointsLeft) {
+    while (from > 0 && checkpoints < checkpoints_left) {
         const SegmentRecord& record = segments[--from];
         const bool has_begun = record.state == SegmentState::open || record.last_sequence != 0;
         if (has_begun && record.state != SegmentState::damaged) ++checkpoints;
@@ -37,16 +38,15 @@ std::size_t replayed_from(const std::vector<SegmentRecord>& segments) {
 
 }  // namespace
 
-SegmentCleaner::SegmentCleaner(std::string directory, std::uint64_t segment_bytes, std::uint64_t node_id, JournalCatalogue& catalogue,
-                               SegmentStore& store,
-                               List list)
-    : directory_(std::move(directory)), segment_bytes_(segment_bytes), node_id_(node_id), catalogue_(catalogue), store_(store), list_(std::move(list)),
-      rewriter_(directory_, node_id, catalogue, hooks_for_rewriter()) {}
+SegmentCleaner::SegmentCleaner(const JournalOptions& options, JournalCatalogue& catalogue, SegmentStore& store, List list)
+    : directory_(options.directory), segment_bytes_(options.segment_bytes), node_id_(options.node_id),
+      must_free_space_(options.max_disk_bytes != 0 || options.drops_oldest), catalogue_(catalogue), store_(store), list_(std::move(list)),
+      rewriter_(directory_, node_id_, catalogue, hooks_for_rewriter()) {}
 
 // A rewrite frees nothing, so it never takes the last space of a full disk.
 SegmentRewriter::Hooks SegmentCleaner::hooks_for_rewriter() {
-    return {list_.read, list_.topics, list_.replace_file, [this](std::uint64_t bytes) { return !store_.room().disk_full && has_room_for(bytes); },
-            [this] { return rest(); }};
+    return {list_.read, list_.topics, list_.replace_file, [this](std::uint64_t bytes) { return !store_.room().disk_full && room_bytes() > bytes; },
+            [this] { return rest(); }, store_.space()};
 }
 
 bool SegmentCleaner::rewrite_next() {
@@ -75,15 +75,24 @@ void SegmentCleaner::look() {
     wake_.notify_all();
 }
 
+bool SegmentCleaner::has_news() {
+    const std::lock_guard lock(mutex_);
+    return has_news_;
+}
+
 void SegmentCleaner::run() {
     const auto called = [this] { return has_news_ || stopping_; };
     std::unique_lock lock(mutex_);
     while (!stopping_) {
         const bool has_news = std::exchange(has_news_, false);
         lock.unlock();
-        while (has_news && clean_next()) remove_replaced();
+        const bool had_replaced = !replaced_.empty();
         remove_replaced();
+        const bool has_work = has_news || (had_replaced && replaced_.empty());
+        while (has_work && clean_next()) remove_replaced();
+        if (has_work && replaced_.empty()) list_.on_done();
         const bool has_rewritten = rewrite_next();  // one at a time, so that cleaning does not wait for all of them
+        if (has_work || has_rewritten) store_.space().measure();
         lock.lock();
         if (has_rewritten) continue;
         if (!replaced_.empty())
@@ -99,15 +108,23 @@ void SegmentCleaner::run() {
 
 bool SegmentCleaner::clean_next() {
     const Manifest manifest = list_.read();
-    for (const CleaningRow& row : rows_to_clean(uses(manifest), segment_bytes_, store_.room().disk_full)) {
-        if (!has_room_for(row.living_bytes)) return false;  // the others need more
+    const std::vector<SegmentUse> all = uses(manifest);
+    const bool is_full = store_.room().disk_full;
+    const bool is_eager = is_full || is_after_purge_;
+    if (rows_to_clean(all, segment_bytes_, is_eager).empty()) return false;
+    if (is_full) store_.drop_ballast();
+    const std::uint64_t room = room_bytes();
+    // With little space, short rows free what the next ones need. The other half is for the copy's index.
+    for (const CleaningRow& row : rows_to_clean(all, std::min(segment_bytes_, room / 2), is_eager)) {
+        if (room <= row.living_bytes) return false;  // the others need more
         if (const auto id = free_id(manifest, row)) return clean(manifest, row, *id);
     }
     return false;
 }
 
 std::vector<SegmentUse> SegmentCleaner::uses(const Manifest& manifest) const {
-    std::vector<SegmentUse> uses(replayed_from(manifest.segments));
+    const bool is_urgent = is_after_purge_ || (must_free_space_ && store_.room().disk_full);
+    std::vector<SegmentUse> uses(replayed_from(manifest.segments, is_urgent ? 1 : kCheckpointsLeft));
     for (std::size_t i = 0; i < uses.size(); ++i) {
         const SegmentRecord& record = manifest.segments[i];
         if (record.state != SegmentState::sealed || record.id <= manifest.keep_to || damaged_ids_.contains(record.id)) continue;
@@ -118,8 +135,11 @@ std::vector<SegmentUse> SegmentCleaner::uses(const Manifest& manifest) const {
 }
 
 // On a full disk nobody else can use what little is left. Otherwise the journal's next segment comes first.
-bool SegmentCleaner::has_room_for(std::uint64_t bytes) const {
-    return free_bytes(File::open(directory_, O_RDONLY | O_DIRECTORY)).value_or(0) > bytes + (store_.room().disk_full ? 0 : store_.file_bytes());
+std::uint64_t SegmentCleaner::room_bytes() const {
+    const std::uint64_t free = free_bytes(File::open(directory_, O_RDONLY | O_DIRECTORY)).value_or(0);
+    const auto in_budget = static_cast<std::uint64_t>(std::max<std::int64_t>(store_.space().left_bytes(DiskSpace::Use::cleaning), 0));
+    const std::uint64_t left = std::min(free, in_budget);
+    return left - std::min(left, store_.room().disk_full ? 0 : store_.file_bytes());
 }
 
 // The copy's place is among its neighbours: where two segments hold the same offset the newer one counts. A name is not used again while
@@ -147,7 +167,8 @@ bool SegmentCleaner::clean(const Manifest& manifest, const CleaningRow& row, std
 }
 
 SegmentCopy::Outcome SegmentCleaner::copy_living(const std::vector<std::uint64_t>& ids, std::uint64_t living_bytes, SegmentCopy& copy) {
-    auto outcome = copy.begin(path_of(kCleanedCopyName), living_bytes);
+    const std::string path = path_of(kCleanedCopyName);
+    auto outcome = copy.begin(path, living_bytes, store_.space().claim(path, DiskSpace::Use::cleaning));
     for (auto id = ids.begin(); id != ids.end() && outcome == SegmentCopy::Outcome::good; ++id) {
         const auto living = catalogue_.living_in(*id);
         if (!living.segment) return SegmentCopy::Outcome::failed;  // the rest of it has died

@@ -24,6 +24,7 @@
 #include <vector>
 
 #include "node/io/storage/cleaning_plan.h"
+#include "node/io/storage/journal.h"
 #include "node/io/storage/journal_catalogue.h"
 #include "node/io/storage/manifest.h"
 #include "node/io/storage/segment_copy.h"
@@ -43,10 +44,11 @@ class SegmentCleaner {
             replace;
         decltype(SegmentRewriter::Hooks::topics) topics;
         decltype(SegmentRewriter::Hooks::replace) replace_file;
+        // Called whenever nothing more can be cleaned, and the replaced files are gone.
+        std::function<void()> on_done;
     };
 
-    SegmentCleaner(std::string directory, std::uint64_t segment_bytes, std::uint64_t node_id, JournalCatalogue& catalogue, SegmentStore& store,
-                   List list);
+    SegmentCleaner(const JournalOptions& options, JournalCatalogue& catalogue, SegmentStore& store, List list);
     ~SegmentCleaner() { stop(); }
 
     void start();
@@ -54,6 +56,10 @@ class SegmentCleaner {
     void stop();
     // Any thread: records have died, a segment was sealed, or the disk became full.
     void look();
+    // Any thread: whether the newest segment was begun after a purge. The cleaner then works as it does on a full disk, but at its usual pace.
+    void set_after_purge(bool is_after_purge) { is_after_purge_ = is_after_purge; }
+    // Any thread: look() was called, and the cleaner has not begun to act on it.
+    bool has_news();
 
     // Any thread.
     struct Counts {
@@ -70,7 +76,7 @@ class SegmentCleaner {
     bool rewrite_next();
     SegmentRewriter::Hooks hooks_for_rewriter();
     std::vector<SegmentUse> uses(const Manifest& manifest) const;
-    bool has_room_for(std::uint64_t bytes) const;
+    std::uint64_t room_bytes() const;
     std::optional<std::uint64_t> free_id(const Manifest& manifest, const CleaningRow& row) const;
     bool clean(const Manifest& manifest, const CleaningRow& row, std::uint64_t copy_id);
     SegmentCopy::Outcome copy_living(const std::vector<std::uint64_t>& ids, std::uint64_t living_bytes, SegmentCopy& copy);
@@ -83,10 +89,12 @@ class SegmentCleaner {
     const std::string directory_;
     const std::uint64_t segment_bytes_;
     const std::uint64_t node_id_;
+    const bool must_free_space_;  // the operator has set a budget, or wants the oldest records dropped
     JournalCatalogue& catalogue_;
     SegmentStore& store_;
     const List list_;
     Counts counts_;
+    std::atomic<bool> is_after_purge_ = false;
 
     std::mutex mutex_;
     std::condition_variable wake_;

@@ -23,8 +23,8 @@ SegmentCopy::SegmentCopy(std::uint64_t id, std::uint64_t first_sequence, std::ui
     begin_value();
 }
 
-SegmentCopy::Outcome SegmentCopy::begin(const std::string& path, std::uint64_t expected_bytes) {
-    return builder_.begin(path, expected_bytes) ? Outcome::good : Outcome::failed;
+SegmentCopy::Outcome SegmentCopy::begin(const std::string& path, std::uint64_t expected_bytes, DiskSpace::Claim claim) {
+    return builder_.begin(path, expected_bytes, std::move(claim)) ? Outcome::good : Outcome::failed;
 }
 
 SegmentCopy::Outcome SegmentCopy::add(const JournalCatalogue::Living& source) {

@@ -33,7 +33,7 @@ class SegmentCopy {
     SegmentCopy(std::uint64_t id, std::uint64_t first_sequence, std::uint64_t owner, Pause pause);
 
     // Makes the file at `path`, with room for so many bytes of records.
-    Outcome begin(const std::string& path, std::uint64_t expected_bytes);
+    Outcome begin(const std::string& path, std::uint64_t expected_bytes, DiskSpace::Claim claim);
     // Adds what lives in a segment; the oldest one comes first.
     Outcome add(const JournalCatalogue::Living& source);
     // Then all of the file is on the disk, and record() and index() tell of it. Its name is not: that is the caller's to give.

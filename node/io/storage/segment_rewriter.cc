@@ -84,7 +84,8 @@ SegmentRewriter::Outcome SegmentRewriter::rewrite(SegmentRecord record) {
     std::vector<ScannedValue> values = complete_values(source, record);
     if (values.empty()) return Outcome::damaged;
     SegmentBuilder builder;
-    if (!builder.begin(temporary_path_, record.used_bytes)) return Outcome::failed;
+    DiskSpace::Claim claim = hooks_.space.claim(temporary_path_, DiskSpace::Use::segment);
+    if (!builder.begin(temporary_path_, record.used_bytes, std::move(claim))) return Outcome::failed;
     if (const Outcome outcome = copy_values(source, values, builder); outcome != Outcome::done) return outcome;
 
     const RebuiltIndex rebuilt = rebuild_index(builder.file(), values);

@@ -35,6 +35,7 @@ class SegmentRewriter {
         std::function<bool(std::uint64_t bytes)> has_room_for;
         // Called after each synced piece, to leave the disk to others. False: the journal is closing.
         std::function<bool()> pause;
+        DiskSpace space = {};
     };
 
     SegmentRewriter(std::string directory, std::uint64_t node_id, const JournalCatalogue& catalogue, Hooks hooks);

@@ -5,7 +5,10 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
+
+#include "schema/status.h"
 
 namespace sedge::node {
 
@@ -17,5 +20,12 @@ inline constexpr std::uint64_t kLargestSegmentBytes = std::uint64_t{sizeof(void*
 std::uint64_t segment_bytes_for(std::uint64_t disk_bytes);
 // The same for the file system that holds the directory.
 std::uint64_t segment_bytes_in(const std::string& directory);
+// The same for a node with a budget for its data directory; 0: none. A small budget gets segments of down to 8 MB.
+std::uint64_t segment_bytes_in(const std::string& directory, std::uint64_t budget_bytes);
+
+// The part of a budget that only the cleaner's copies may take.
+std::uint64_t cleaning_headroom_bytes(std::uint64_t segment_bytes);
+// Rejects a budget that is too small for these segments, and names the least one that is not.
+Status check_disk_budget(std::uint64_t budget_bytes, std::optional<std::uint64_t> chosen_segment_bytes);
 
 }  // namespace sedge::node
