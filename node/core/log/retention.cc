@@ -71,6 +71,14 @@ void RetentionLog::on_start_moved(Offset start, Offset end) {
     const auto end_of = [&](std::size_t piece) { return piece + 1 < pieces_.size() ? pieces_[piece + 1].base : end; };
     while (gone < pieces_.size() && end_of(gone) <= start) total_bytes_ -= pieces_[gone++].bytes;
     pieces_.erase(pieces_.begin(), pieces_.begin() + static_cast<std::ptrdiff_t>(gone));
+    if (pieces_.empty() || pieces_.front().base >= start) return;
+    // The start is inside a piece. The size of its remaining records is an estimate.
+    Piece& first = pieces_.front();
+    const double share = static_cast<double>(start - first.base) / static_cast<double>(end_of(0) - first.base);
+    const auto gone_bytes = static_cast<std::uint64_t>(share * static_cast<double>(first.bytes));
+    first.base = start;
+    first.bytes -= gone_bytes;
+    total_bytes_ -= gone_bytes;
 }
 
 namespace {

@@ -1,0 +1,126 @@
+#include "node/core/topics/space_reclaimer.h"
+
+#include <algorithm>
+#include <set>
+
+#include "node/core/base/health_text.h"
+#include "node/core/topics/internal_topics.h"
+#include "schema/quantity.h"
+
+namespace sedge::node {
+namespace {
+
+constexpr std::uint64_t kRetrySpaceMs = 100;
+// Clients wait meanwhile, so this is well below their time-outs.
+constexpr std::uint64_t kWaitForSpaceMs = 5'000;
+constexpr std::uint64_t kLogDropsEveryMs = 60'000;
+constexpr std::uint64_t kReportDropForMs = 24ULL * 3600 * 1000;
+
+// The purges of a topic's other partitions follow at once.
+constexpr std::uint64_t kRollAfterPurgeMs = 1'000;
+// A client that purges all the time must not cause a stream of checkpoints.
+constexpr std::uint64_t kPurgeRollsApartMs = 10'000;
+
+}  // namespace
+
+SpaceReclaimer::SpaceReclaimer(const BrokerOptions& options, const Lifecycle& lifecycle, Catalogue& catalogue,
+                               WriteQueue& writes, LogAppender& appender, std::vector<Remark>& remarks)
+    : options_(options),
+      lifecycle_(lifecycle),
+      catalogue_(catalogue),
+      writes_(writes),
+      appender_(appender),
+      remarks_(remarks) {}
+
+void SpaceReclaimer::on_tick(Now now) {
+    make_space(now);
+    log_drops(now);
+    roll_after_purge(now);
+}
+
+std::uint64_t SpaceReclaimer::next_tick_ms() const {
+    if (lacks_space() != was_short_ || (was_short_ && writes_.segment().room().oldest != seen_oldest_)) return 0;
+    return std::min({was_short_ ? next_try_ms_ : UINT64_MAX, must_roll_ ? next_roll_ms_ : UINT64_MAX,
+                     dropped_records_ > logged_records_ ? next_log_ms_ : UINT64_MAX});
+}
+
+// --- Dropping the oldest records ---
+
+void SpaceReclaimer::make_space(Now now) {
+    if (!options_.drops_oldest_when_full) return;
+    if (!was_short_ || !lacks_space()) give_up_ms_ = now.monotonic_ms + kWaitForSpaceMs;
+    was_short_ = lacks_space();
+    const auto& oldest = writes_.segment().room().oldest;
+    if (oldest != seen_oldest_ || now.monotonic_ms >= next_try_ms_) {
+        seen_oldest_ = oldest;
+        next_try_ms_ = now.monotonic_ms + kRetrySpaceMs;
+        // Startup fencing may still replace the logs.
+        if (was_short_ && seen_oldest_ && lifecycle_.may_replicate()) drop(now, *seen_oldest_);
+    }
+    writes_.set_dropping(now.monotonic_ms < give_up_ms_);
+}
+
+void SpaceReclaimer::drop(Now now, const std::vector<LogPrefix>& oldest) {
+    std::set<std::string> topics;
+    for (const LogPrefix& each : oldest) {
+        Partition* partition = catalogue_.find(each.partition);
+        if (partition == nullptr) continue;
+        const std::string& topic = catalogue_.find(each.partition.topic)->description.name;
+        const Offset start = std::min(each.below, partition->high_watermark);
+        if (start <= partition->start || is_internal_topic(topic)) continue;
+        if (!writes_.ensure_capacity(now, kEmptyEntryBytes, RoomFor::deletion).ok()) break;
+        dropped_records_ += start - partition->start;
+        appender_.flush(now, *partition);
+        appender_.move_log_start(*partition, start);
+        topics.insert(topic);
+    }
+    if (topics.empty()) return;
+    give_up_ms_ = now.monotonic_ms + kWaitForSpaceMs;
+    was_at_budget_ = writes_.segment().room().is_at_budget;
+    last_drop_ = {now.monotonic_ms, {topics.begin(), topics.end()}};
+}
+
+std::string SpaceReclaimer::cause() const {
+    if (!was_at_budget_) return "the disk is full";
+    return "the data directory is at its budget of " + format_size_bytes(options_.max_disk_bytes) + " (--max-disk)";
+}
+
+void SpaceReclaimer::log_drops(Now now) {
+    if (dropped_records_ == logged_records_ || now.monotonic_ms < next_log_ms_) return;
+    Remark remark{"oldest_records_dropped", cause()};
+    remark.fields = {{"records", std::to_string(dropped_records_ - logged_records_)},
+                     {"topics", listed(last_drop_.topics)}};
+    remarks_.push_back(std::move(remark));
+    logged_records_ = dropped_records_;
+    next_log_ms_ = now.monotonic_ms + kLogDropsEveryMs;
+}
+
+void SpaceReclaimer::add_problems(Now now, std::vector<HealthProblem>& all) const {
+    if (dropped_records_ == 0 || now.monotonic_ms >= last_drop_.at_ms + kReportDropForMs) return;
+    all.push_back({std::string(kDroppingOldest), options_.node_name,
+                   cause() + ", so the node drops its oldest records before their retention ends. To keep records "
+                             "longer, give it more space"});
+}
+
+void SpaceReclaimer::add_metrics(std::vector<Metric>& out) const {
+    add_gauge(out, "sedge_disk_budget_bytes", "The budget of the data directory (max_disk); 0 without one",
+              options_.max_disk_bytes);
+    add_counter(out, "sedge_records_dropped_total", "Records dropped before their retention, because the disk was full",
+                dropped_records_);
+}
+
+// --- After a purge ---
+
+void SpaceReclaimer::on_purged(Now now) {
+    if (!must_roll_) next_roll_ms_ = std::max(next_roll_ms_, now.monotonic_ms + kRollAfterPurgeMs);
+    must_roll_ = true;
+}
+
+void SpaceReclaimer::roll_after_purge(Now now) {
+    if (!must_roll_ || now.monotonic_ms < next_roll_ms_) return;
+    must_roll_ = !writes_.segment().can_roll(RoomFor::records) || lifecycle_.is_shutting_down();
+    if (!must_roll_) writes_.roll_after_purge(now);
+    next_roll_ms_ = now.monotonic_ms + (must_roll_ ? kRollAfterPurgeMs : kPurgeRollsApartMs);
+}
+
+}  // namespace sedge::node

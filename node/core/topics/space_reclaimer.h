@@ -1,0 +1,68 @@
+// Gives disk space back ahead of retention (docs/disk.md): drops the oldest records when the disk is full, if the
+// operator has chosen that, and ends the open segment after a purge.
+//
+// Invariants: only committed records are dropped, only those that the journal names, and never those of an internal
+// topic. A node drops from its own logs, whether it leads or follows them. Followers take a leader's new start offset
+// as they do after retention; a follower's own drop concerns no other replica.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "node/core/base/lifecycle.h"
+#include "node/core/base/metric.h"
+#include "node/core/log/log_appender.h"
+
+namespace sedge::node {
+
+class SpaceReclaimer {
+  public:
+    SpaceReclaimer(const BrokerOptions& options, const Lifecycle& lifecycle, Catalogue& catalogue, WriteQueue& writes,
+                   LogAppender& appender, std::vector<Remark>& remarks);
+
+    // Records were purged. Their files can go only once a newer segment has begun.
+    void on_purged(Now now);
+    void on_tick(Now now);
+    std::uint64_t next_tick_ms() const;
+
+    void add_problems(Now now, std::vector<HealthProblem>& all) const;
+    void add_metrics(std::vector<Metric>& out) const;
+
+  private:
+    // The latest drop.
+    struct Drop {
+        std::uint64_t at_ms = 0;
+        std::vector<std::string> topics;
+    };
+
+    bool lacks_space() const { return options_.drops_oldest_when_full && writes_.segment().lacks_space(); }
+    void make_space(Now now);
+    void drop(Now now, const std::vector<LogPrefix>& oldest);
+    void log_drops(Now now);
+    void roll_after_purge(Now now);
+    std::string cause() const;
+
+    const BrokerOptions& options_;
+    const Lifecycle& lifecycle_;
+    Catalogue& catalogue_;
+    WriteQueue& writes_;
+    LogAppender& appender_;
+    std::vector<Remark>& remarks_;
+
+    std::shared_ptr<const std::vector<LogPrefix>> seen_oldest_;
+    bool was_short_ = false;  // lacks_space() at the last tick
+    std::uint64_t next_try_ms_ = 0;
+    std::uint64_t give_up_ms_ = 0;  // without progress until then, the node reports a full disk
+    bool was_at_budget_ = false;
+    Drop last_drop_;
+    std::uint64_t dropped_records_ = 0;
+    std::uint64_t logged_records_ = 0;
+    std::uint64_t next_log_ms_ = 0;
+
+    bool must_roll_ = false;
+    std::uint64_t next_roll_ms_ = 0;
+};
+
+}  // namespace sedge::node

@@ -1,0 +1,142 @@
+#include "tests/sim/mesh/mesh_budget.h"
+
+#include <algorithm>
+
+#include "schema/record_batch.h"
+#include "tests/sim/mesh/mesh_world.h"
+#include "tests/sim/violation.h"
+
+namespace sedge::sim {
+namespace {
+
+constexpr Offset kFarBeyondEnd{1ULL << 40};
+
+Offset end_of_log(const MeshLog& log) {
+    return log.empty() ? Offset{} : read_batch_header(log.rbegin()->second.view())->end_offset();
+}
+
+}  // namespace
+
+void StartLedger::allow(const PartitionId& partition, Offset start) {
+    allowed_[partition] = std::max(allowed_[partition], start);
+}
+
+void StartLedger::check(const PartitionId& partition, Offset start) const {
+    const auto allowed = allowed_.find(partition);
+    if (allowed != allowed_.end() && start <= allowed->second) return;
+    violated("records below offset " + std::to_string(start.value) + " of " + short_name(partition) +
+             " are dropped, although no purge and no full disk calls for it");
+}
+
+// --- The journal's part ---
+
+void DiskBudget::on_roll(const node::Catalogue& catalogue, const MeshDisk& disk) {
+    Segment& segment = sealed_.emplace_back();
+    for (const auto& [name, topic] : catalogue.topics()) {
+        auto& prefixes = name == kGroupsTopic ? segment.internal : segment.records;
+        for (const auto& partition : topic->partitions) {
+            prefixes.push_back({partition->id, end_of_log(disk.log(partition->id))});
+        }
+    }
+}
+
+node::JournalRoom DiskBudget::limit(node::JournalRoom room, const MeshDisk& disk) {
+    for (Segment& segment : sealed_) {
+        for (node::LogPrefix& each : segment.records) {
+            each.below = std::min(each.below, end_of_log(disk.log(each.partition)));
+        }
+        std::erase_if(segment.records, [&](const node::LogPrefix& each) {
+            const MeshLog& log = disk.log(each.partition);
+            return log.empty() || each.below.value <= std::max(log.begin()->first, disk.stored_start(each.partition));
+        });
+    }
+    std::erase_if(sealed_, [](const Segment& segment) { return segment.records.empty(); });
+    if (!is_reached()) return room;
+    std::vector<node::LogPrefix> oldest = sealed_.front().records;
+    for (const node::LogPrefix& each : oldest) ledger_.allow(each.partition, each.below);
+    if (names_too_much_) oldest = sealed_.back().records;
+    oldest.insert(oldest.end(), sealed_.front().internal.begin(), sealed_.front().internal.end());
+    if (!oldest_ || *oldest_ != oldest) oldest_ = std::make_shared<std::vector<node::LogPrefix>>(std::move(oldest));
+    return {room.next_segment_ready, true, room.next_segment_ready, true, oldest_};
+}
+
+// --- The operator ---
+
+void MeshPurger::ask(std::uint64_t now_us) {
+    const auto target = winding_down ? std::nullopt : hooks_.choose(random_);
+    if (!target) return again_in(now_us, 200'000);
+    target_ = *target;
+    node_ = target_.node;
+    const node::Broker::PartitionView& view = target_.view;
+    before_ = random_.one_in(10) ? kFarBeyondEnd : Offset{random_.between(view.start.value, view.high_watermark.value)};
+    if (before_ != kFarBeyondEnd) ledger_.allow(view.id, before_);
+    send(now_us, PurgeRequest{view.topic, view.id.partition, before_});
+}
+
+void MeshPurger::on_response(std::uint64_t now_us, const Response& response) {
+    again_in(now_us, random_.magnitude(50'000, 3'000'000));
+    if (const auto* error = std::get_if<ErrorResponse>(&response.body)) {
+        // A new leader may know less of what is committed than the one that was asked.
+        if (error->status.code == ErrorCode::offset_out_of_range) return world_.mark("purges beyond the end refused");
+        if (!is_passing(error->status.code)) violated("a purge fails: " + error->status.message);
+        return;
+    }
+    const Offset start = std::get<ListOffsetsResponse>(response.body).offset;
+    require(before_ != kFarBeyondEnd, "a purge beyond the end is acknowledged");
+    require(start >= before_, "a purge is acknowledged with a lower start than it asked for");
+    hooks_.on_purged(target_, start);
+}
+
+// --- The world ---
+
+void MeshWorld::make_budgets() {
+    starts_ = std::make_unique<StartLedger>();
+    for (const auto& each : nodes_) {
+        if (random_.one_in(4)) continue;
+        each->budget.emplace(random_.between(1, 4), *starts_, options_.bug == MeshBug::drop_newer_records);
+    }
+    const auto choose = [this](Random& random) -> std::optional<MeshPurger::Target> {
+        const std::size_t index = random.below(nodes_.size());
+        if (!nodes_[index]->running()) return std::nullopt;
+        auto views = nodes_[index]->broker().partitions();
+        std::erase_if(views, [](const auto& view) {
+            return view.topic == kGroupsTopic || !(view.leads || (view.is_kept && view.log == 0));
+        });
+        if (views.empty()) return std::nullopt;
+        return MeshPurger::Target{index, views[random.below(views.size())]};
+    };
+    const auto on_purged = [this](const MeshPurger::Target& target, Offset start) { check_purge(target, start); };
+    clients_.push_back(
+        std::make_unique<MeshPurger>(random_.fork(), client_world_, *starts_, MeshPurger::Hooks{choose, on_purged}));
+}
+
+// Checks the logs that were in the ISR both before the request and after the response.
+void MeshWorld::check_purge(const MeshPurger::Target& target, Offset start) {
+    const MeshNode& leader = *nodes_[target.node];
+    if (!leader.running()) return;
+    const auto views = leader.broker().partitions();
+    const auto now = std::ranges::find(views, target.view.id, &node::Broker::PartitionView::id);
+    if (now == views.end() || now->epoch != target.view.epoch || now->log != target.view.log) return;
+    mark("purges acknowledged");
+    for (const auto& each : nodes_) {
+        const std::pair replica(each->id(), each->disk().log_id(now->id));
+        const bool is_in_sync =
+            std::ranges::count(target.view.isr, replica) > 0 && std::ranges::count(now->isr, replica) > 0;
+        if (!is_in_sync && each.get() != &leader) continue;
+        if (each->disk().stored_start(now->id) < start.value) {
+            violated("a purge of " + short_name(now->id) + " is acknowledged, and not stored on " + each->name());
+        }
+    }
+}
+
+void MeshWorld::check_log_start(std::size_t index, const node::JournalEntry& entry) {
+    if (entry.type != node::EntryType::log_start) return;
+    if (known_topics_.name_of(entry.partition.topic) == kGroupsTopic) return;
+    starts_->check(entry.partition, entry.base_offset);
+    const auto& budget = node_at(index).budget;
+    if (budget && budget->is_reached()) mark("starts moved at the budget");
+    const MeshLog& log = node_at(index).disk().log(entry.partition);
+    if (log.empty() && entry.base_offset > Offset{}) mark("new logs that begin inside a batch");
+}
+
+}  // namespace sedge::sim

@@ -1,0 +1,86 @@
+// The scenario "budget": disks that hold only a few segments, nodes that drop their oldest records, and an operator who
+// purges.
+//
+// What must hold: a log's start moves only as far as a purge has asked or a full journal has named; an acknowledged
+// purge is durable in the logs of the ISR; and producers finish although the budgets stay.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <map>
+#include <optional>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "node/core/broker.h"
+#include "tests/sim/mesh/mesh_clients.h"
+#include "tests/sim/mesh/mesh_disk.h"
+
+namespace sedge::sim {
+
+// How far each log's start may have moved.
+class StartLedger {
+  public:
+    void allow(const PartitionId& partition, Offset start);
+    // Throws Violation.
+    void check(const PartitionId& partition, Offset start) const;
+
+  private:
+    std::map<PartitionId, Offset> allowed_;
+};
+
+// What the real journal reports of a disk with a budget of a few segments.
+class DiskBudget {
+  public:
+    // `names_too_much`: a planted bug.
+    DiskBudget(std::size_t sealed_segments, StartLedger& ledger, bool names_too_much)
+        : most_sealed_(sealed_segments), ledger_(ledger), names_too_much_(names_too_much) {}
+
+    // Call it before the disk gets a write that rolls.
+    void on_roll(const node::Catalogue& catalogue, const MeshDisk& disk);
+    bool is_reached() const { return sealed_.size() > most_sealed_; }
+    // The room that the budget leaves of `room`.
+    node::JournalRoom limit(node::JournalRoom room, const MeshDisk& disk);
+
+  private:
+    struct Segment {
+        std::vector<node::LogPrefix> records;
+        std::vector<node::LogPrefix> internal;  // named too, so that the core must spare them itself
+    };
+
+    const std::size_t most_sealed_;
+    StartLedger& ledger_;
+    const bool names_too_much_;
+    std::deque<Segment> sealed_;
+    std::shared_ptr<const std::vector<node::LogPrefix>> oldest_;
+};
+
+// Purges partitions up to random offsets, at their leaders.
+class MeshPurger : public MeshClient {
+  public:
+    struct Target {
+        std::size_t node = 0;
+        node::Broker::PartitionView view;
+    };
+    struct Hooks {
+        std::function<std::optional<Target>(Random&)> choose;
+        // The purge of `target` was acknowledged with this start.
+        std::function<void(const Target& target, Offset start)> on_purged;
+    };
+
+    MeshPurger(Random random, ClientWorld& world, StartLedger& ledger, Hooks hooks)
+        : MeshClient("purger", random, world), ledger_(ledger), hooks_(std::move(hooks)) {}
+
+  private:
+    void ask(std::uint64_t now_us) override;
+    void on_response(std::uint64_t now_us, const Response& response) override;
+
+    StartLedger& ledger_;
+    const Hooks hooks_;
+    Target target_;
+    Offset before_;
+};
+
+}  // namespace sedge::sim
