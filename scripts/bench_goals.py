@@ -55,4 +55,8 @@ GOALS = {
     "P14 keys": Goal(0.5, 2),
     "P14 aio pub": Goal(0.5, 2),
     "P14 aio con": Goal(0.5, 2),
+    "P15": Goal(1.5, 1.05, True),
+    "P15 group": Goal(None, 1.05, True),
+    "P15 replicas": Goal(None, 1.05, True),
+    "P15 os": Goal(None, 1.05, True),
 }

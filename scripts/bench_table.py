@@ -17,6 +17,7 @@ from bench_mesh import BenchMesh
 from bench_node import Node, Peak
 from bench_python import python_rows
 from bench_secured import secured_node
+from bench_wear import CASES, measure_wear
 from end_cleanly import end_cleanly
 
 UNITS = {"KB": 10**3, "MB": 10**6, "GB": 10**9}
@@ -26,6 +27,8 @@ BYTES_PER_SINGLE = 128_000      # P3: 2,000 records at the default size
 LOG_PER_SIZE = 40               # P8: 10 GB at the default size
 FIRST_FILES_PER_SIZE = 4        # P2 new, P11: 1 GB at the default size
 BYTES_PER_IDLE_S = 25 * 10**6   # P12: 10 s at the default size
+BYTES_PER_LONE_RECORD = 250_000  # P15: 1,024 records at the default size
+LONE_INTERVAL_S = 0.05
 MANY_PARTITIONS = 1000
 SHORT_ROUNDS = 5                # P3, P4: so many for each of --rounds; they are short, and scatter with where threads happen to run
 IDLE_AFTER_S = 1.0
@@ -250,6 +253,13 @@ class Bench:
         for row in python_rows(self.programs, self.directory, self.size, self.rounds):
             self.add_ratio(*row, "/s")
 
+    def p15(self):
+        records, page_bytes = max(16, self.size // BYTES_PER_LONE_RECORD), os.sysconf("SC_PAGESIZE")
+        with ThreadPoolExecutor(len(CASES)) as cases:  # the bytes that a process writes do not depend on the machine's load
+            wears = cases.map(lambda case: measure_wear(self.programs, self.directory, case, records, LONE_INTERVAL_S), CASES)
+        for (case, work), wear in zip(CASES.items(), wears):
+            self.add_ratio("P15" if case == "fsync" else f"P15 {case}", f"bytes written for {work}", wear.by_process, page_bytes, " B")
+
     def print_table(self):
         heads = ("id", "work", "figure", "limit", "ratio", "floor", "aim", "reached")
         widths = [max(len(str(row[i])) for row in (heads, *self.rows)) for i in range(len(heads))]
@@ -269,7 +279,7 @@ def main():
     options = parser.parse_args()
     bench = Bench(options)
     rows = {"P1": bench.p1, "P2": bench.p2, "P3": bench.p3, "P4": bench.p4, "P5": bench.p5, "P6": bench.p6, "P7": bench.p7, "P8": bench.p8, "P9": bench.p9, "P10": bench.p10,
-            "P11": bench.p11, "P12": bench.p12, "P13": bench.p13, "P14": bench.p14}
+            "P11": bench.p11, "P12": bench.p12, "P13": bench.p13, "P14": bench.p14, "P15": bench.p15}
     wanted = [name.strip().upper() for name in options.only.split(",") if name.strip()] or list(rows)
     unknown = [name for name in wanted if name not in rows]
     if unknown:
