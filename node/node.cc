@@ -64,7 +64,7 @@ BrokerOptions broker_options(const NodeConfig& config, const NodeIdentity& ident
     // The epoch differs after each start and on each disk, so readers notice a log that has started over.
     constexpr std::uint64_t kReadable = 0xffff;
     options.epoch = Epoch{static_cast<std::uint32_t>((identity.node_id & kReadable) + identity.starts)};
-    options.segment_bytes = config.segment_bytes.value_or(segment_bytes_in(config.data_directory));
+    options.segment_bytes = config.segment_bytes.value_or(segment_bytes_in(config.data_directory, options.max_disk_bytes));
     options.journal_page_bytes = lmdb_page_bytes();
     return options;
 }
@@ -229,6 +229,9 @@ Status Node::open_journal(const BrokerOptions& broker) {
     journal.read_threads = config_.read_threads;
     journal.cut_off_directory = config_.data_directory + "/cut-off";
     journal.cut_off_bytes = broker.cut_off_bytes;
+    journal.data_directory = config_.data_directory;
+    journal.max_disk_bytes = broker.max_disk_bytes;
+    journal.drops_oldest = broker.drops_oldest_when_full;
     journal.wake = [this] { waker_.wake(); };
     journal.fatal = [this](const std::string& what) {
         log_error("storage_failed",

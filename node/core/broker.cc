@@ -33,7 +33,7 @@ void Broker::restore_unknown_loss() { parts_->replay.restore_unknown_loss(); }
 void Broker::start(Now now, JournalRoom room) {
     Parts& p = *parts_;
     p.lifecycle.start(now.monotonic_ms);
-    p.writes.on_room(room);
+    p.writes.on_room(std::move(room));
     p.clock.start(now, p.replay.gaps() != 0);
     const std::vector<Member> remembered = p.members.remembered();
     p.cluster.start(now, remembered, p.acceptor.is_stored());
@@ -97,7 +97,7 @@ void Broker::on_reply_taken(const ConnectionId& from, std::size_t reply_bytes) {
 }
 
 void Broker::on_room(Now now, JournalRoom room) {
-    parts_->writes.on_room(room);
+    parts_->writes.on_room(std::move(room));
     parts_->writes.open_first_segment(now);
 }
 
@@ -148,6 +148,8 @@ void Broker::on_tick(Now now) {
     p.monitor.on_tick(now);
     p.fetch.on_tick(now);
     p.retention.on_tick(now);
+    p.purges.on_tick(now);
+    p.reclaimer.on_tick(now);
 }
 
 std::uint64_t Broker::next_tick_ms() const {
@@ -160,7 +162,8 @@ std::uint64_t Broker::next_tick_ms() const {
                      p.proposer.next_tick_ms(), p.topics.next_tick_ms(), p.recovery.next_tick_ms(),
                      p.group_log.next_tick_ms(), p.health.next_tick_ms(), p.integrity.next_tick_ms(),
                      p.monitor.next_tick_ms(), p.fetch.next_tick_ms(), p.retention.next_tick_ms(),
-                     p.user_applier.next_tick_ms(), p.user_proposer.next_tick_ms(), p.access_log.next_tick_ms()});
+                     p.user_applier.next_tick_ms(), p.user_proposer.next_tick_ms(), p.access_log.next_tick_ms(),
+                     p.purges.next_tick_ms(), p.reclaimer.next_tick_ms()});
 }
 
 // --- The end of a loop iteration ---

@@ -102,6 +102,8 @@ struct Broker::Parts {
     TopicManager topics{options, catalogue, random, responder, writes, cluster, directory, describer, proposer, events};
     MoveReporter move_reporter{catalogue, replicas.counters(), effects.remarks};
     RetentionEnforcer retention{options, catalogue, writes, clock, appender};
+    SpaceReclaimer reclaimer{options, lifecycle, catalogue, writes, appender, effects.remarks};
+    PurgeService purges{options, catalogue, cluster, peers, responder, writes, appender, replicas, reclaimer};
 
     // --- Requests ---
     Forwarder forwarder{tickets, peers, responder, cluster, authorizer};
@@ -128,21 +130,22 @@ struct Broker::Parts {
                     appender, directory, group_log, integrity, events};
     MemberHealth member_health{options, cluster, notes};
     PartitionHealth partition_health{options, catalogue, cluster, directory, describer};
-    HealthReporter reporter{options, writes,    cluster, voters, incarnations, fencing,       replicas,
-                            stream,  retention, topics,  groups, integrity,    member_health, partition_health,
-                            balancer};
+    HealthReporter reporter{options,       writes,           cluster,   voters,   incarnations, fencing,
+                            replicas,      stream,           retention, topics,   groups,       integrity,
+                            member_health, partition_health, balancer,  reclaimer};
     HealthNotes health_notes{options};
     HealthService health{options, lifecycle, responder, cluster, forwarder, reporter, health_notes, authorizer};
     DiagnosticsService diagnostics{options, responder, cluster, forwarder};
 
     // --- Dispatch ---
-    RegisterDispatcher register_updates{cluster, fencing, replicas, applier, user_applier, balancer, stale_topics, quorum};
-    RequestDispatcher requests{options, lifecycle, responder, recovery, topics,     moves,        router,     produce,
-                               fetch,   metadata,  groups,    health,   authorizer, user_service, diagnostics,
-                               balancer, quorum};
-    PeerDispatcher peer_messages{options, lifecycle,    notes,     cluster, acceptor, gossiper,
-                                 clock,   incarnations, fencing,   joins,   recovery, replicas,
-                                 stream,  forwarder,    integrity, monitor, requests, balancer, survey};
+    RegisterDispatcher register_updates{cluster,      fencing,  replicas,     applier,
+                                        user_applier, balancer, stale_topics, quorum};
+    RequestDispatcher requests{options,    lifecycle,    responder,   recovery, topics, moves,
+                               router,     produce,      fetch,       metadata, groups, health,
+                               authorizer, user_service, diagnostics, balancer, quorum, purges};
+    PeerDispatcher peer_messages{options,      lifecycle, notes,    cluster,  acceptor, gossiper, clock,
+                                 incarnations, fencing,   joins,    recovery, replicas, stream,   forwarder,
+                                 integrity,    monitor,   requests, balancer, survey,   purges};
 };
 
 }  // namespace sedge::node

@@ -57,6 +57,7 @@ std::vector<Metric> shell_metrics(const ClientListener::Statistics& clients, con
     gauge("sedge_journal_segments", "Segment files.", journal.segments);
     gauge("sedge_journal_non_lmdb_segments", "Sealed segments that are not complete LMDB files yet.", journal.non_lmdb_segments);
     gauge("sedge_journal_segment_bytes", "Size of the segment files.", journal.segment_bytes);
+    gauge("sedge_disk_used_bytes", "Size of the data directory, which max_disk limits.", journal.directory_bytes);
     const auto memory = process_memory();
     gauge("process_resident_memory_bytes", "Resident memory.", memory.resident_bytes);
     gauge("sedge_process_anonymous_memory_bytes", "Resident memory that no file backs.", memory.anonymous_bytes);

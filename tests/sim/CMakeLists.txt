@@ -83,6 +83,10 @@ foreach(scenario forgetting force_quorum)
     set_tests_properties(sim.${scenario} PROPERTIES TIMEOUT 600 LABELS "sim")
 endforeach()
 
+# Disk budgets and purges.
+add_test(NAME sim.budget COMMAND sedge-mesh-sim --scenario budget --seeds 30)
+set_tests_properties(sim.budget PROPERTIES TIMEOUT 600 LABELS "sim")
+
 # Users, keys and permissions.
 add_test(NAME sim.users COMMAND sedge-mesh-sim --scenario users --seeds 30)
 set_tests_properties(sim.users PROPERTIES TIMEOUT 600 LABELS "sim")

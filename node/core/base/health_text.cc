@@ -6,7 +6,7 @@ namespace sedge::node {
 
 bool needs_action(const HealthProblem& problem) {
     return problem.kind != kRecordsLost && problem.kind != kTwoNodes && problem.kind != kVersionsDiffer &&
-           problem.kind != kGroupsOnOneNode && problem.kind != kMoreProblems &&
+           problem.kind != kGroupsOnOneNode && problem.kind != kMoreProblems && problem.kind != kDroppingOldest &&
            problem.kind != "clock_not_synchronised" && problem.kind != kStreamBlocked && problem.kind != kStreamPortUnavailable;
 }
 

@@ -14,6 +14,7 @@ inline constexpr std::string_view kRecordsLost = "records_lost", kTwoNodes = "tw
                                   kGroupsOnOneNode = "groups_on_one_node";
 inline constexpr std::string_view kStreamBlocked = "stream_blocked", kStreamPortUnavailable = "stream_port_unavailable";
 inline constexpr std::string_view kMoreProblems = "more_problems";
+inline constexpr std::string_view kDroppingOldest = "dropping_oldest";
 
 inline constexpr std::string_view kDiskFull = "disk_full", kNodeNotAnswering = "node_not_answering";
 

@@ -9,7 +9,8 @@ PeerDispatcher::PeerDispatcher(const BrokerOptions& options, const Lifecycle& li
                                const Incarnations& incarnations, StartupFencing& fencing, JoinService& joins,
                                UncleanRecovery& recovery, ReplicaManager& replicas, StreamLane& stream,
                                Forwarder& forwarder, LogIntegrity& integrity, Monitor& monitor,
-                               RequestDispatcher& requests, Balancer& balancer, SurvivorSurvey& survey)
+                               RequestDispatcher& requests, Balancer& balancer, SurvivorSurvey& survey,
+                               PurgeService& purges)
     : options_(options),
       lifecycle_(lifecycle),
       notes_(notes),
@@ -28,7 +29,8 @@ PeerDispatcher::PeerDispatcher(const BrokerOptions& options, const Lifecycle& li
       monitor_(monitor),
       requests_(requests),
       balancer_(balancer),
-      survey_(survey) {}
+      survey_(survey),
+      purges_(purges) {}
 
 void PeerDispatcher::on_message(Now now, InboundMessage& message) {
     const auto envelope = message.frames() == 0 ? std::nullopt : decode_peer_envelope(message.bytes(0));
@@ -94,6 +96,8 @@ bool PeerDispatcher::dispatch(Now now, const PeerEnvelope& envelope, InboundMess
         case PeerKind::replica_heartbeat:
         case PeerKind::heartbeat_mismatch:
             return reject_if_superseded(envelope) || replicas_.on_heartbeat(now, envelope);
+        case PeerKind::start_request:
+        case PeerKind::start_report: return !are_both_admitted(envelope) || purges_.on_peer_message(now, envelope);
         case PeerKind::log_question: return recovery_.on_log_question(envelope);
         case PeerKind::log_state: return replicas_.on_log_state(now, envelope);
 

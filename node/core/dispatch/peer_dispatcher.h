@@ -12,6 +12,7 @@
 #include "node/core/replication/stream_lane.h"
 #include "node/core/startup/incarnations.h"
 #include "node/core/startup/join_service.h"
+#include "node/core/topics/purge_service.h"
 
 namespace sedge::node {
 
@@ -19,7 +20,8 @@ class PeerDispatcher {
   public:
     struct Counters {
         std::uint64_t undecodable = 0;
-        std::uint64_t rejected = 0;  // of another mesh, for another node, or from a removed node or superseded incarnation
+        std::uint64_t rejected =
+            0;  // of another mesh, for another node, or from a removed node or superseded incarnation
     };
 
     PeerDispatcher(const BrokerOptions& options, const Lifecycle& lifecycle, PeerNotes& notes, Cluster& cluster,
@@ -27,7 +29,7 @@ class PeerDispatcher {
                    const Incarnations& incarnations, StartupFencing& fencing, JoinService& joins,
                    UncleanRecovery& recovery, ReplicaManager& replicas, StreamLane& stream, Forwarder& forwarder,
                    LogIntegrity& integrity, Monitor& monitor, RequestDispatcher& requests, Balancer& balancer,
-                   SurvivorSurvey& survey);
+                   SurvivorSurvey& survey, PurgeService& purges);
 
     void on_message(Now now, InboundMessage& message);
     // A message from a leader's stream port.
@@ -68,6 +70,7 @@ class PeerDispatcher {
     RequestDispatcher& requests_;
     Balancer& balancer_;
     SurvivorSurvey& survey_;
+    PurgeService& purges_;
 
     Counters counters_;
 };

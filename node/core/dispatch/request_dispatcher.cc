@@ -7,11 +7,10 @@ namespace sedge::node {
 
 RequestDispatcher::RequestDispatcher(const BrokerOptions& options, const Lifecycle& lifecycle, Responder& responder,
                                      UncleanRecovery& recovery, TopicManager& topics, MoveService& moves,
-                                     RequestRouter& router,
-                                     ProduceService& produce, FetchService& fetch, MetadataService& metadata,
-                                     GroupService& groups, HealthService& health, Authorizer& authorizer,
-                                     UserService& users, DiagnosticsService& diagnostics, Balancer& balancer,
-                                     QuorumService& quorum)
+                                     RequestRouter& router, ProduceService& produce, FetchService& fetch,
+                                     MetadataService& metadata, GroupService& groups, HealthService& health,
+                                     Authorizer& authorizer, UserService& users, DiagnosticsService& diagnostics,
+                                     Balancer& balancer, QuorumService& quorum, PurgeService& purges)
     : options_(options),
       lifecycle_(lifecycle),
       responder_(responder),
@@ -28,7 +27,8 @@ RequestDispatcher::RequestDispatcher(const BrokerOptions& options, const Lifecyc
       users_(users),
       diagnostics_(diagnostics),
       balancer_(balancer),
-      quorum_(quorum) {}
+      quorum_(quorum),
+      purges_(purges) {}
 
 void RequestDispatcher::on_request(Now now, const ConnectionId& from, InboundMessage& message) {
     if (message.frames() == 0) {
@@ -107,9 +107,8 @@ void RequestDispatcher::serve(Now now, const ConnectionId& from, const Request& 
                    [&](const ForceQuorumRequest& body) {
                        if (admit_admin(from, id)) quorum_.on_force_quorum(now, from, id, body);
                    },
-                   [&](const OneOf<PurgeRequest> auto&) {
-                       if (admit_admin(from, id))
-                           responder_.reject(from, id, {ErrorCode::unknown_api, "this node does not serve it"});
+                   [&](const PurgeRequest& body) {
+                       if (admit_admin(from, id)) purges_.on_purge(now, from, id, body);
                    },
                    [&](const SkipOffsetsRequest& body) {
                        if (admit_admin(from, id)) produce_.on_skip_offsets(now, from, id, body);

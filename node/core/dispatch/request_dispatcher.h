@@ -18,6 +18,7 @@
 #include "node/core/requests/quorum_service.h"
 #include "node/core/requests/request_router.h"
 #include "node/core/topics/move_service.h"
+#include "node/core/topics/purge_service.h"
 #include "node/core/topics/topic_manager.h"
 
 namespace sedge::node {
@@ -30,11 +31,10 @@ class RequestDispatcher {
     };
 
     RequestDispatcher(const BrokerOptions& options, const Lifecycle& lifecycle, Responder& responder,
-                      UncleanRecovery& recovery, TopicManager& topics, MoveService& moves,
-                      RequestRouter& router, ProduceService& produce,
-                      FetchService& fetch, MetadataService& metadata, GroupService& groups, HealthService& health,
-                      Authorizer& authorizer, UserService& users, DiagnosticsService& diagnostics, Balancer& balancer,
-                      QuorumService& quorum);
+                      UncleanRecovery& recovery, TopicManager& topics, MoveService& moves, RequestRouter& router,
+                      ProduceService& produce, FetchService& fetch, MetadataService& metadata, GroupService& groups,
+                      HealthService& health, Authorizer& authorizer, UserService& users,
+                      DiagnosticsService& diagnostics, Balancer& balancer, QuorumService& quorum, PurgeService& purges);
 
     void on_request(Now now, const ConnectionId& from, InboundMessage& message);
     const Counters& counters() const { return counters_; }
@@ -64,6 +64,7 @@ class RequestDispatcher {
     DiagnosticsService& diagnostics_;
     Balancer& balancer_;
     QuorumService& quorum_;
+    PurgeService& purges_;
 
     Counters counters_;
 };

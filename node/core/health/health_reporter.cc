@@ -9,7 +9,8 @@ HealthReporter::HealthReporter(const BrokerOptions& options, const WriteQueue& w
                                const StartupFencing& fencing, const ReplicaManager& replicas, const StreamLane& stream,
                                const RetentionEnforcer& retention, const TopicManager& topics,
                                const GroupService& groups, const LogIntegrity& integrity, const MemberHealth& members,
-                               const PartitionHealth& partitions, const Balancer& balancer)
+                               const PartitionHealth& partitions, const Balancer& balancer,
+                               const SpaceReclaimer& reclaimer)
     : options_(options),
       writes_(writes),
       cluster_(cluster),
@@ -24,14 +25,15 @@ HealthReporter::HealthReporter(const BrokerOptions& options, const WriteQueue& w
       integrity_(integrity),
       members_(members),
       partitions_(partitions),
-      balancer_(balancer) {}
+      balancer_(balancer),
+      reclaimer_(reclaimer) {}
 
 std::vector<HealthProblem> HealthReporter::problems(Now now) const {
     std::vector<HealthProblem> all;
     integrity_.add_problems(all);
     if (writes_.segment().disk_full())
-        all.push_back({std::string(kDiskFull), options_.node_name,
-                       "no room for the next log segment: free space, lower retention or delete topics; reads go on"});
+        all.push_back({std::string(kDiskFull), options_.node_name, writes_.full_disk_text() + "; reads go on"});
+    reclaimer_.add_problems(now, all);
     retention_.add_problems(all);
     for (const auto& [source, given] : of_shell_) all.insert(all.end(), given.begin(), given.end());
     if (!cluster_.has_started()) return all;

@@ -18,6 +18,7 @@
 #include "node/core/startup/incarnations.h"
 #include "node/core/startup/startup_fencing.h"
 #include "node/core/topics/retention_enforcer.h"
+#include "node/core/topics/space_reclaimer.h"
 #include "node/core/topics/topic_manager.h"
 
 namespace sedge::node {
@@ -28,7 +29,8 @@ class HealthReporter {
                    const VoterManager& voters, const Incarnations& incarnations, const StartupFencing& fencing,
                    const ReplicaManager& replicas, const StreamLane& stream, const RetentionEnforcer& retention,
                    const TopicManager& topics, const GroupService& groups, const LogIntegrity& integrity,
-                   const MemberHealth& members, const PartitionHealth& partitions, const Balancer& balancer);
+                   const MemberHealth& members, const PartitionHealth& partitions, const Balancer& balancer,
+                   const SpaceReclaimer& reclaimer);
 
     std::vector<HealthProblem> problems(Now now) const;
     // Replaces the problems of one source in the shell.
@@ -52,6 +54,7 @@ class HealthReporter {
     const MemberHealth& members_;
     const PartitionHealth& partitions_;
     const Balancer& balancer_;
+    const SpaceReclaimer& reclaimer_;
     std::map<std::string, std::vector<HealthProblem>> of_shell_;
 };
 

@@ -23,6 +23,7 @@ constexpr auto kKindsWithoutTopic = std::to_array<std::string_view>({"node_dead"
                                                                      "vote_lost",
                                                                      "disk_full",
                                                                      "disk_stalled",
+                                                                     "dropping_oldest",
                                                                      "topics_nearly_full",
                                                                      "damaged_segment",
                                                                      "missing_segment",

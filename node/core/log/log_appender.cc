@@ -95,19 +95,31 @@ Result<BatchHeader> LogAppender::append_client_batch(Now now, Topic& topic, Part
 
 Status LogAppender::append_replica_batch(Now now, Topic& topic, Partition& partition, const SharedBytes& frame,
                                          std::size_t at, const BatchHeader& header) {
-    assert(partition.role->follower && header.base_offset == partition.end);
+    const Offset start = partition.start;
+    const bool holds_start = header.base_offset < start;
+    assert(partition.role->follower && (holds_start ? start == partition.end : header.base_offset == partition.end));
     assert((partition.last_epoch <= header.epoch || header.is_lost) && header.epoch <= partition.role->epoch);
     // The follower may use the same reserve as the leader did.
     const RoomFor purpose = topic.description.name == kGroupsTopic ? RoomFor::sharing : RoomFor::records;
     const std::size_t size = header.size_bytes;
     const std::uint64_t entry_bytes = SegmentBudget::entry_bytes(size);
-    if (Status status = writes_.ensure_capacity(now, entry_bytes, purpose); !status.ok()) return status;
+    const Buffer producers = holds_start ? encode_producers_below(partition.producers, header.base_offset) : Buffer{};
+    const std::uint64_t restart_bytes = kNumberEntryBytes + journal_entry_bytes(producers.size()) + kEmptyEntryBytes;
+    const std::uint64_t all_bytes = entry_bytes + (holds_start ? restart_bytes : 0);
+    if (Status status = writes_.ensure_capacity(now, all_bytes, purpose); !status.ok()) return status;
+    if (holds_start) {
+        // Within one write, the same log begins with the whole batch and then drops the purged part of it.
+        writes_.append({EntryType::log_made, partition.id, header.base_offset, encode_number(partition.log->id.value)});
+        replay_log_made(partition, partition.log->id, header.base_offset);
+        if (!producers.empty()) copy_producers(partition, producers);
+    }
     // Nothing is charged: the leaders' windows bound these bytes, and this node's clients need not wait for them.
     writes_.reserve_records(entry_bytes, 0);
     clock_.mark_before_append(now);
     const bool is_small = size <= BytePool::kLargestBytes;
     append_batch(topic, partition, is_small ? pool_.copy(frame.view().subspan(at, size)) : frame.part(at, size),
                  header);
+    if (holds_start) move_log_start(partition, partition.high_watermark = start);
     return {};
 }
 

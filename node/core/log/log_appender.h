@@ -42,7 +42,8 @@ class LogAppender final : public RecordBuffer {
     // Stamps and appends the verified batch that fills `frame` from byte `at` on. Returns the stamped header.
     Result<BatchHeader> append_client_batch(Now now, Topic& topic, Partition& partition, InboundMessage& message,
                                             std::size_t frame, std::size_t at);
-    // Appends the leader's verified batch that begins at byte `at` of `frame`.
+    // Appends the leader's verified batch that begins at byte `at` of `frame`. After a purge, the first batch of a log
+    // may begin below the log's start.
     Status append_replica_batch(Now now, Topic& topic, Partition& partition, const SharedBytes& frame, std::size_t at,
                                 const BatchHeader& header);
     // Closes the batch that append_record() has open for the partition, or all such batches.

@@ -268,7 +268,9 @@ bool Follower::store_frame(Now now, Topic& topic, Partition& partition, const Sh
         const auto header = check_appended_batch(frame.view().subspan(at));
         if (!header.ok() || header->base_offset > partition.end || header->epoch > partition.role->epoch) return false;
         if (header->end_offset() > partition.end) {
-            if (header->base_offset < partition.end) return false;
+            // After a purge, a new log may begin inside a batch.
+            const bool is_new = partition.start == partition.end && partition.log->lineage.steps().empty();
+            if (header->base_offset < partition.end && !is_new) return false;
             if (header->epoch < partition.last_epoch && !(header->is_lost && header->epoch == Epoch{})) return false;
             if (!appender_.append_replica_batch(now, topic, partition, frame, at, *header).ok()) return false;
         } else if (header->is_lost) {

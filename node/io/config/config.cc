@@ -13,6 +13,7 @@
 #include "node/io/config/config_options.h"
 #include "node/io/config/http_options.h"
 #include "node/io/config/zmq_entries.h"
+#include "node/io/storage/segment_size.h"
 #include "schema/closest_name.h"
 #include "schema/limits.h"
 #include "schema/printable.h"
@@ -217,6 +218,8 @@ Invocation read_invocation(const std::vector<std::string>& arguments, const Envi
     if (const auto conflict = find_conflict(invocation.config))
         return usage_error(describe(*conflict, invocation.config, origins));
     if (auto status = load_tls(invocation.config, invocation.warnings); !status.ok()) return usage_error(status.message);
+    if (auto status = check_disk_budget(invocation.config.broker.max_disk_bytes, invocation.config.segment_bytes); !status.ok())
+        return usage_error(status.message);
     invocation.config.zmq_entries = std::move(file.zmq_entries);
     if (auto status = check_zmq_entries(invocation.config); !status.ok()) return usage_error(status.message);
     if (invocation.action == Invocation::Action::check) invocation.output = in_force(invocation, origins);

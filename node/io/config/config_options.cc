@@ -259,6 +259,25 @@ std::string show_segment_bytes(const NodeConfig& config) {
     return config.segment_bytes ? in_quotes(format_size_bytes(*config.segment_bytes)) : "\"auto\"";
 }
 
+Status set_max_disk(NodeConfig& config, std::string_view value) {
+    config.broker.max_disk_bytes = 0;
+    if (folded_name(value) == "off") return {};
+    const auto bytes = parse_bytes(value);
+    if (!bytes.ok()) return bytes.status();
+    if (*bytes == 0) return invalid_config(in_quotes(value) + " leaves no space at all; for no budget, say off");
+    config.broker.max_disk_bytes = *bytes;
+    return check_range(value, *bytes, 1, kMiB << 30);
+}
+std::string show_max_disk(const NodeConfig& config) {
+    return in_quotes(config.broker.max_disk_bytes == 0 ? "off" : format_size_bytes(config.broker.max_disk_bytes));
+}
+
+Status set_when_full(NodeConfig& config, std::string_view value) {
+    config.broker.drops_oldest_when_full = folded_name(value) == folded_name("drop-oldest");
+    if (config.broker.drops_oldest_when_full || folded_name(value) == "refuse") return {};
+    return invalid_config(in_quotes(value) + " is not refuse or drop-oldest");
+}
+
 template <auto Address>
 std::string show_address(const NodeConfig& config) {
     return in_quotes(to_string((config.*Address)()));
@@ -362,6 +381,10 @@ const std::array kOptions{
                  set_flag<&N::busy_poll>, show_flag<&N::busy_poll>},
     ConfigOption{"max_connections", "--max-connections", Kind::one, "N", "clients connected at once; more have to wait",
                  set_number<&N::max_connections, 1, 100'000>, show_number<&N::max_connections>},
+    ConfigOption{"max_disk", "--max-disk", Kind::one, "SIZE", "the most that the data directory may take (default: off)", set_max_disk, show_max_disk},
+    ConfigOption{"when_full", "--when-full", Kind::one, "refuse|drop-oldest",
+                 "at max_disk or on a full disk: refuse new records, or drop the oldest (default: refuse)", set_when_full,
+                 [](const N& c) { return in_quotes(c.broker.drops_oldest_when_full ? "drop-oldest" : "refuse"); }},
     ConfigOption{"segment_bytes", "--segment-bytes", Kind::one, "SIZE",
                  "the size of a journal segment (default: auto, a hundredth of the disk, 16MB to 256MB)", set_segment_bytes, show_segment_bytes},
     ConfigOption{"cut_off_bytes", "--cut-off-bytes", Kind::one, "SIZE",

@@ -68,15 +68,16 @@ void MeshCommitted::check_watermark(const MeshNode& node, const node::Broker::Pa
     const MeshLog& log = node.disk().log(view.id);
     Batches& committed = committed_[view.id];
     while (seen.checked < seen.watermark) {
-        const auto at = log.find(seen.checked);
-        if (at == log.end()) violated("no batch begins at what is below the high watermark: " + place(node, view, seen.checked));
+        // A purge may leave the start inside a batch.
+        const auto at = seen.checked == view.start.value ? batch_from(log, seen.checked) : log.find(seen.checked);
+        if (at == log.end() || at->first > seen.checked) violated("no batch begins at what is below the high watermark: " + place(node, view, seen.checked));
         const Batch batch = batch_of(at->second.view());
         if (batch.end > seen.watermark) violated("a batch is committed in part: " + place(node, view, seen.checked));
         if (is_given_up(view.id, seen.checked)) {  // it may not have heard of that yet
             seen.checked = batch.end;
             continue;
         }
-        const auto [known, is_new] = committed.emplace(seen.checked, batch);
+        const auto [known, is_new] = committed.emplace(at->first, batch);
         if (known->second != batch) violated("committed records differ: " + place(node, view, seen.checked));
         if (is_new && overlaps_neighbour(committed, known)) violated("committed records are cut otherwise: " + place(node, view, seen.checked));
         seen.checked = batch.end;

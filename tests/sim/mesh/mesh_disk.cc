@@ -11,6 +11,12 @@ namespace sedge::sim {
 
 using node::EntryType;
 
+MeshLog::const_iterator batch_from(const MeshLog& log, std::uint64_t offset) {
+    const auto behind = log.upper_bound(offset);
+    const bool is_held = behind != log.begin() && read_batch_header(std::prev(behind)->second.view())->end_offset().value > offset;
+    return is_held ? std::prev(behind) : behind;
+}
+
 const MeshLog& MeshDisk::log_of(const std::map<PartitionId, MeshLog>& logs, const PartitionId& partition) {
     static const MeshLog kNone;
     const auto found = logs.find(partition);
@@ -44,13 +50,14 @@ void MeshDisk::apply(const node::JournalEntry& entry, Logs& logs) {
         }
         case EntryType::log_start: {
             MeshLog& log = logs.batches[entry.partition];
-            log.erase(log.begin(), log.lower_bound(entry.base_offset.value));
-            logs.starts[entry.partition] = entry.base_offset.value;
+            log.erase(log.begin(), batch_from(log, entry.base_offset.value));
+            logs.starts[entry.partition] = logs.firsts[entry.partition] = entry.base_offset.value;
             return;
         }
         case EntryType::log_made:
             logs.batches[entry.partition].clear();
             logs.starts.erase(entry.partition);
+            logs.firsts[entry.partition] = entry.base_offset.value;
             logs.ids[entry.partition] = node::decode_number(entry.payload.view()).value_or(0);
             return;
         case EntryType::log_adopted: logs.ids[entry.partition] = node::decode_number(entry.payload.view()).value_or(0); return;

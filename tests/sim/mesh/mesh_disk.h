@@ -18,6 +18,8 @@ namespace sedge::sim {
 
 // A partition's batches by their first offset.
 using MeshLog = std::map<std::uint64_t, SharedBytes>;
+// The batch that holds the offset, or else the first one behind it.
+MeshLog::const_iterator batch_from(const MeshLog& log, std::uint64_t offset);
 
 class MeshDisk {
   public:
@@ -51,6 +53,8 @@ class MeshDisk {
     const MeshLog& log(const PartitionId& partition) const { return log_of(written_, partition); }
     // Also if all of them have expired.
     bool has_held_records(const PartitionId& partition) const { return !log(partition).empty() || written_.starts.contains(partition); }
+    // The log's start offset as a power cut would leave it.
+    std::uint64_t stored_start(const PartitionId& partition) const { return stored_.firsts.contains(partition) ? stored_.firsts.at(partition) : 0; }
     // What was deleted here, expired, or was on a disk that is gone: answers about it may still be on their way.
     const MeshLog& buried_log(const PartitionId& partition) const { return log_of(buried_, partition); }
     // How many writes were ever synced, on this disk and on the one that it is a copy of.
@@ -88,6 +92,7 @@ class MeshDisk {
         std::map<PartitionId, MeshLog> batches;
         std::map<PartitionId, std::uint64_t> ids;
         std::map<PartitionId, std::uint64_t> starts;  // where retention left them
+        std::map<PartitionId, std::uint64_t> firsts;  // the same, or where the log was begun
         SharedBytes marks;  // the newest of them say it all
     };
     static const MeshLog& log_of(const std::map<PartitionId, MeshLog>& logs, const PartitionId& partition);

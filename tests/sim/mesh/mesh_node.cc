@@ -128,6 +128,8 @@ void MeshNode::start(node::Now now, const std::vector<node::Member>& known, cons
     options.voters = wanted_voters_ = settings.voters;
     // Small ones: a restart then begins from a checkpoint that was taken in the midst of work.
     options.segment_bytes = random_.one_in(2) ? 8u << 20 : random_.magnitude(512u << 10, 2u << 20);
+    options.drops_oldest_when_full = budget.has_value();
+    if (budget) options.segment_bytes = 512u << 10;
     options.max_uncommitted_batches = 256;
     options.scrub_bytes_per_second = 8u << 20;
     options.scrub_min_pause_ms = 3'000;
@@ -206,7 +208,8 @@ void MeshNode::set_full(node::Now now, bool is_full) {
 
 node::JournalRoom MeshNode::look_for_room() {
     const bool is_last = is_full_ && has_last_segment_;
-    return room_ = {!is_full_ || is_last, is_full_, is_last};
+    room_ = {!is_full_ || is_last, is_full_, is_last};
+    return room_ = budget ? budget->limit(room_, disk_) : room_;
 }
 
 // --- Turns ---
@@ -271,6 +274,7 @@ bool MeshNode::complete(node::Now now, std::uint64_t now_us) {
     const std::uint64_t token = disk_.sync(now_us, outbound_.on_stored);
     broker_->on_synced(disk_.commits());
     if (token != 0) broker_->on_durable(now, node::WriteToken{token});
+    if (token != 0 && budget && budget->is_reached()) broker_->on_room(now, look_for_room());
     while (!reads_.empty() && reads_.front().first <= now_us) {
         const node::ReadEffect read = std::move(reads_.front().second);
         reads_.pop_front();
@@ -304,6 +308,8 @@ void MeshNode::carry_out_write(node::Now now, std::uint64_t now_us, node::Journa
     if (bug_ == MeshBug::forget_truncation) forget(EntryType::truncated);
     if (bug_ == MeshBug::forget_deletion) forget(EntryType::topic_deleted);
     if (bug_ == MeshBug::drop_old_replica_early) drop_leaving_replicas(name_, write);
+    if (bug_ == MeshBug::forget_purge && index_ != 0) forget(EntryType::log_start);
+    if (rolls && budget) budget->on_roll(broker_->catalogue(), disk_);
     for (const node::JournalEntry& entry : write.entries) outbound_.on_written(entry);
     disk_.write(std::move(write), next_sync_us(now_us));
     if (rolls && room_.is_last) has_last_segment_ = false;

@@ -12,6 +12,7 @@
 #include "node/core/broker.h"
 #include "node/core/consensus/register_messages.h"
 #include "node/core/consensus/voter_set.h"
+#include "tests/sim/mesh/mesh_budget.h"
 #include "tests/sim/mesh/mesh_disk.h"
 #include "tests/sim/mesh/mesh_run.h"
 #include "tests/sim/random.h"
@@ -107,6 +108,7 @@ class MeshNode {
     // No segment can be begun. The process hears of it when it next asks for one.
     void set_full(node::Now now, bool is_full);
     bool is_full() const { return is_full_; }
+    std::optional<DiskBudget> budget;  // then the node drops its oldest records
     std::uint64_t damage_found = 0;  // reads that met it
 
   private:

@@ -49,6 +49,8 @@ enum class MeshBug : std::uint8_t {
     ignore_key_claims,        // a proposer does not hear that a key has an owner
     withhold_users,           // nodes do not pass on updates of users
     skip_authorization,       // a user's connection passes for the admin's
+    forget_purge,             // a replica confirms a start offset that it does not store
+    drop_newer_records,       // a full journal names the records of its newest sealed segment
     drop_old_replica_early,   // a node deletes its log as soon as it learns that the partition moves away
     switch_before_catch_up,   // a leader takes the new replica of a move for complete
 };

@@ -60,6 +60,7 @@ struct MeshScenario {
     std::uint32_t wide_partitions = 0;                 // of one more topic, which has no clients
     bool has_users = false;                            // see user_ledger.h
     bool has_moves = false;                            // see mesh_mover.h
+    bool has_budgets = false;                          // see mesh_budget.h
 };
 
 // Then the peer lane is as reliable as TCP, and the faults must not cost a follower its place in the ISR.

@@ -48,6 +48,7 @@ MeshWorld::MeshWorld(const MeshOptions& options)
     make_clients();
     make_mover();
     if (scenario_.has_users) make_user_clients();
+    if (scenario_.has_budgets) make_budgets();
     if (scenario_.slow_links) begin_slow_links();
 }
 
@@ -59,6 +60,7 @@ std::unique_ptr<MeshNode> MeshWorld::make_node(std::size_t index) {
     out.on_written = [this, index](const node::JournalEntry& entry) {
         on_written(entry);
         check_move_entry(index, entry);
+        if (starts_) check_log_start(index, entry);
     };
     out.on_stored = [this, index](const node::JournalEntry& entry) { on_stored(index, entry); };
     out.on_effects = [this, index](const node::Effects& effects) {
@@ -83,6 +85,7 @@ void MeshWorld::make_topics() {
         topic.stays = !topic.comes_and_goes || random_.one_in(2);
         if (random_.one_in(6)) topic.retention = "2s";
         if (random_.one_in(6)) topic.retention_bytes = "8KB";  // also when nobody knows the time
+        if (scenario_.has_budgets) topic.retention = "30d", topic.retention_bytes = {};  // only purges and drops remove records
         topics_.push_back(topic);
     }
 }

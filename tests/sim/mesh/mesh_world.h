@@ -143,6 +143,11 @@ class MeshWorld {
     void check_forgetting();
     std::optional<Buffer> payload_with_forgetting_bug(const node::PeerEnvelope& envelope) const;
 
+    // --- Budgets and purges (mesh_budget.cc) ---
+    void make_budgets();
+    void check_purge(const MeshPurger::Target& target, Offset start);
+    void check_log_start(std::size_t index, const node::JournalEntry& entry);
+
     // --- Users (mesh_users.cc) ---
     void make_user_clients();
     bool knows_its_users(std::string& why) const;
@@ -195,6 +200,7 @@ class MeshWorld {
     MeshHistory history_;
     MeshCommitted committed_;
     GroupLedger group_;
+    std::unique_ptr<StartLedger> starts_;  // only in a scenario with budgets
     std::unique_ptr<UserLedger> users_;  // only in a scenario with users
     std::map<std::string, std::uint64_t> told_epochs_;  // by client; for a planted bug
     ClientWorld client_world_;
