@@ -194,8 +194,45 @@ def test_any_node_serves_the_mesh_through_a_failover(new_node):
     wait_until(lambda: not api.get("/health")["healthy"], "health reports the dead node")
 
 
+def test_operators_reshape_a_mesh(new_node):
+    mesh = Mesh(new_node, 3).start()
+    api = Api(mesh.nodes[0])
+    (holder,) = api.ok("POST", "/topics", {"topic": "t"})["partitions"][0]["replicas"]
+    other = next(name for name in ("n2", "n3") if name != holder)
+    for _ in range(4):
+        api.ok("POST", "/topics/t/records", bytes(900_000))
+
+    api.ok("POST", "/topics/t/partitions/0/move", {"to": [other], "rate": "1KB"})
+    assert [(move["from"], move["to"]) for move in api.get("/moves")["moves"]] == [([holder], [other])]
+    assert api.get("/topics/t")["partitions"][0]["moving_to"] == [other]
+    assert api.ok("DELETE", "/moves?topic=t&partition=0")["count"] == 1
+    wait_until(lambda: api.get("/moves")["count"] == 0, "the move is cancelled")
+
+    assert api.ok("POST", "/cluster/rebalance?dry_run")["moves"] == []
+    assert api.ok("POST", f"/nodes/{holder}/remove", {"dry_run": True})["moves"][0]["state"] == "planned"
+    api.ok("POST", f"/nodes/{holder}/drain")
+    wait_until(lambda: "drained" in [each.get("retiring") for each in api.get("/cluster")["nodes"]], "the drain")
+    assert api.get(f"/nodes/{other}/diagnostics")["node"] == other
+    assert api.refusal("POST", "/cluster/force-quorum", {"accept_loss": True}).startswith("400 ")
+
+
+def test_a_read_reports_the_offsets_that_it_skips(api):
+    api.ok("POST", "/topics/t/records?input=lines&partition=0", b"a\nb")
+    assert api.ok("POST", "/topics/t/partitions/0/skip", {"from": 2, "to": 10})["partitions"][0]["end"] == 10
+    api.ok("POST", "/topics/t/records?partition=0", b"c")
+    page = api.get("/topics/t/records?offset=0:2")
+    assert [(each["from"], each["to"]) for each in page["skipped"]] == [(2, 10)]
+    assert [record["offset"] for record in page["records"]] == [10]
+
+    assert api.ok("POST", "/topics/t/purge", {"partition": 0, "before": 1})["partitions"][0]["start"] == 1
+    page = api.get("/topics/t/records?offset=0:0&limit=1")
+    assert (page["skipped"][0]["to"], page["records"][0]["value"]) == (1, "b")
+    api.ok("POST", "/topics/t/purge")
+    assert api.values("/topics/t/records") == []
+
+
 def test_idle_connections_and_long_polls_leave_healthz_reachable(node, api):
-    polls = [Api(node) for _ in range(96)]
+    polls = [Api(node) for _ in range(100)]
     for poll in polls:
         poll.send("GET", "/topics/t/records?wait=60s&partition=0")
     wait_until(lambda: Api(node).status("/cluster") == 503, "the API is at its limit")

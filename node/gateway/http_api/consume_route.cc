@@ -264,6 +264,7 @@ void RecordRead::take_records(Source& source, const Reply& reply) {
     bool wants_more = true;
     for (const SharedBytes& frame : reply.frames) {
         for (ByteView rest = frame.view(); wants_more && !rest.empty();) {
+            if (output_bytes_ > http_limits::kSmallBytes && !call_.environment().has_memory()) return;
             const auto header = check_appended_batch(rest);
             if (!header.ok()) return note_failure(source, header.status());
             const Status status =

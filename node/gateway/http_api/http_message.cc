@@ -47,7 +47,7 @@ std::string render_head(const HttpResponse& response, bool closes) {
     return out.append("\r\n");
 }
 
-// 503 promises that nothing was changed, and 504 says that the outcome is unknown.
+// 503 promises that repeating the request is safe, and 504 says that the outcome is unknown.
 int http_status_of(ErrorCode code) {
     switch (code) {
         case ErrorCode::bad_request:

@@ -52,7 +52,7 @@ Json move_view(const MoveInfo& move) {
             {"state", move.state},
             {"bytes_copied", move.bytes_copied},
             {"bytes_total", move.bytes_total},
-            {"reason", or_null(move.reason)}};
+            {"reason", move.reason}};
 }
 
 Json partition_view(const PartitionInfo& partition) {

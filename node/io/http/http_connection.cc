@@ -73,7 +73,7 @@ void HttpConnection::on_stopping() {
 }
 
 bool HttpConnection::is_hoarding(std::uint64_t now_ms) const {
-    return buffered_bytes() > gateway::http_limits::kSmallBytes && !is_waiting_for_node() &&
+    return buffered_bytes() > gateway::http_limits::kSmallBytes && !session_->is_waiting_for_node() &&
            now_ms >= active_ms_ + gateway::http_limits::kStalledAfterMs;
 }
 

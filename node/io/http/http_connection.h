@@ -28,7 +28,8 @@ class HttpConnection final : public gateway::HttpEnvironment, public std::enable
     void on_stopping();
 
     bool has_api_request() const { return session_ && session_->has_api_request(); }
-    bool is_waiting_for_node() const { return session_ && session_->is_waiting_for_node(); }
+    // Also while a quota holds up a piece of the response.
+    bool is_waiting_for_node() const { return session_ && (session_->is_waiting_for_node() || is_charging_); }
     std::size_t buffered_bytes() const { return session_ ? session_->buffered_bytes() : 0; }
     // When the client last sent or took bytes.
     std::uint64_t active_ms() const { return active_ms_; }

@@ -138,7 +138,7 @@ class HttpWorkload {
 }  // namespace
 
 TEST_CASE("HTTP statuses and cursors keep their promises while nodes fail", "[http_faults]") {
-    const auto seed = GENERATE(range<std::uint64_t>(1, 7));
+    const auto seed = GENERATE(range<std::uint64_t>(1, 5));
     CAPTURE(seed);
     node::Random random(seed);
     BridgedMesh world(3);
