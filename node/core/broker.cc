@@ -214,21 +214,16 @@ void Broker::settle_registers(Now now) {
     Parts& p = *parts_;
     for (int round = 0; round < kMaxRegisterRounds; ++round) {
         p.register_updates.apply_updates(now);
-        end_revoked_requests();
+        if (const std::set<Principal> revoked = p.users.take_revoked(); !revoked.empty()) {
+            p.fetch.on_revoked(revoked);
+            p.group_log.on_revoked();
+            p.forwarder.on_revoked(revoked);
+        }
         p.cluster.run_continuations(now);
         p.replicas.resume_elections(now);
         p.topics.release_responses(now);
         if (!p.acceptor.has_output() || !p.acceptor.flush(now)) return;
     }
-}
-
-void Broker::end_revoked_requests() {
-    Parts& p = *parts_;
-    const std::set<Principal> revoked = p.users.take_revoked();
-    if (revoked.empty()) return;
-    p.fetch.on_revoked(revoked);
-    p.group_log.on_revoked();
-    p.forwarder.on_revoked(revoked);
 }
 
 // --- State ---

@@ -143,7 +143,6 @@ class Broker {
     void add_mesh_metrics(std::vector<Metric>& out) const;
     void settle_membership(Now now);
     void settle_registers(Now now);
-    void end_revoked_requests();
 
     struct Parts;  // broker_parts.h
     std::unique_ptr<Parts> parts_;
