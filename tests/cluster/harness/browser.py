@@ -1,0 +1,78 @@
+"""The web console in headless Chromium."""
+
+import os
+import shutil
+
+from selenium import webdriver
+from selenium.webdriver.chrome.service import Service
+from selenium.webdriver.common.by import By
+
+from .node import wait_until
+
+FLAGS = [
+    "--headless",
+    "--disable-gpu",
+    "--disable-quic",
+    "--hide-scrollbars",
+    "--no-first-run",
+    "--disable-background-networking",
+    "--disable-component-update",
+    "--disable-dev-shm-usage",
+    "--disable-sync",
+    "--no-proxy-server",
+    "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1",
+]
+
+
+def chromium_missing():
+    return None if shutil.which("chromium") and shutil.which("chromedriver") else "needs chromium and chromedriver"
+
+
+class Browser:
+    def __init__(self, profile):
+        options = webdriver.ChromeOptions()
+        options.binary_location = shutil.which("chromium")
+        for flag in [*FLAGS, f"--user-data-dir={profile}", *(["--no-sandbox"] if os.geteuid() == 0 else [])]:
+            options.add_argument(flag)
+        options.accept_insecure_certs = True  # the tests make their own
+        options.set_capability("goog:loggingPrefs", {"browser": "ALL"})
+        self.driver = webdriver.Chrome(service=Service(shutil.which("chromedriver")), options=options)
+        self.resize(1200, 900)
+
+    def open(self, node, page="", scheme="http"):
+        self.driver.get(f"{scheme}://127.0.0.1:{node.port + 79}/#/{page}")
+
+    def resize(self, width, height, phone=False):
+        metrics = {"width": width, "height": height, "deviceScaleFactor": 1, "mobile": phone}
+        self.driver.execute_cdp_cmd("Emulation.setDeviceMetricsOverride", metrics)
+
+    def script(self, code, *arguments):
+        return self.driver.execute_script(code, *arguments)
+
+    def texts(self, selector):
+        return self.script("return [...document.querySelectorAll(arguments[0])].map(e => e.textContent)", selector)
+
+    def rows(self, table):
+        """The cells of the table with that label."""
+        code = "return [...document.querySelectorAll(arguments[0])].map(r => [...r.cells].map(c => c.textContent))"
+        return self.script(code, f'table[aria-label="{table}"] tbody tr')
+
+    def find(self, selector):
+        return wait_until(lambda: self.driver.find_elements(By.CSS_SELECTOR, selector), selector)[0]
+
+    def wait_for(self, text, selector="body"):
+        wait_until(lambda: any(text in each for each in self.texts(selector)), f"{text!r} in {selector}")
+
+    def press(self, *keys):
+        webdriver.ActionChains(self.driver).send_keys(*keys).perform()
+
+    def focused(self):
+        return self.script("const e = document.activeElement; return e.name || e.textContent")
+
+    def script_errors(self):
+        """Since the last call: exceptions and violations of the content security policy, but no failed requests."""
+        entries = self.driver.get_log("browser")
+        return [each["message"] for each in entries if each["level"] == "SEVERE" and each["source"] != "network"]
+
+    def close(self):
+        self.driver.quit()

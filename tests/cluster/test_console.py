@@ -1,0 +1,188 @@
+"""The web console in Chromium, against real nodes."""
+
+import subprocess
+
+import pytest
+from selenium.webdriver.common.keys import Keys
+from selenium.webdriver.support.select import Select
+
+from harness import Client, Mesh, Sedge, wait_until
+from harness.browser import Browser, chromium_missing
+
+MARKUP = '<img src=x onerror="window.broken=1"><script>window.broken=1</script>&amp;'
+
+
+@pytest.fixture(scope="module")
+def chromium(tmp_path_factory):
+    if reason := chromium_missing():
+        pytest.skip(reason)
+    started = Browser(tmp_path_factory.mktemp("profile"))
+    yield started
+    started.close()
+
+
+@pytest.fixture
+def browser(chromium):
+    chromium.resize(1200, 900)
+    yield chromium
+    errors = chromium.script_errors()
+    chromium.driver.get("about:blank")
+    assert errors == []
+
+
+@pytest.fixture
+def filled(node):
+    """The topic "t" has the records 0 to 249, and the group "g" has read 50 of them."""
+    sedge = Sedge(node)
+    sedge.run("topic", "create", "t")
+    sedge.run("produce", "t", stdin="\n".join(map(str, range(250))).encode())
+    sedge.run("consume", "t", "-g", "g", "--count", "50")
+    return node
+
+
+def values(browser):
+    return browser.texts(".records .value")
+
+
+def counting_down(first, last):
+    return [str(number) for number in range(first, last - 1, -1)]
+
+
+def test_the_mesh_page_shows_leaders_and_a_dead_node(new_node, browser):
+    mesh = Mesh(new_node, 3).start()
+    mesh.create_topic("t", partitions=6, replicas=3)
+    browser.open(mesh.nodes[0])
+    browser.wait_for("The mesh is healthy")
+    wait_until(lambda: browser.texts(".mesh .leads") == ["2"] * 3, "two partitions for each leader")
+    assert len(browser.texts(".mesh .link:not(.behind)")) == 3
+
+    mesh.nodes[2].kill()
+    browser.wait_for("The mesh needs attention")
+    browser.wait_for("dead", ".mesh .node.bad")
+    browser.wait_for(Sedge(mesh.nodes[0]).advice("node_dead").replace("`", "")[-30:], ".health li")
+    wait_until(lambda: len(browser.texts(".mesh .link.behind")) == 2, "the links of the dead node")
+
+    mesh.nodes[0].kill()
+    browser.wait_for("does not respond", "#trouble")
+    mesh.nodes[0].start()
+    wait_until(lambda: browser.texts("#trouble") == [""], "the console goes on by itself")
+
+
+def test_topics_have_rates_and_groups_have_lag(filled, browser):
+    browser.open(filled, "groups")
+    wait_until(lambda: browser.rows("Groups") == [["g", "0", "200"]], "the group's lag")
+    browser.find('a[href="#/groups/g"]').click()
+    wait_until(lambda: browser.rows("Partitions") == [["t/0", "–", "50", "250", "200"]], "the lag by partition")
+
+    browser.open(filled, "topics")
+    browser.find("input[type=search]").send_keys("T")
+    wait_until(lambda: [row[:5] for row in browser.rows("Topics")] == [["t", "in sync", "1", "1", "250"]], "the topic")
+    with Client(filled) as client:
+
+        def shows_a_rate():
+            client.produce("t", b"more")
+            return browser.texts(".plot strong")[0] not in ("–", "0/s")
+
+        wait_until(shows_a_rate, "a rate above zero")
+    assert browser.find(".plot .line").get_attribute("d")
+
+    browser.open(filled, "topics/missing")
+    browser.wait_for("missing", "#trouble")
+
+
+def test_records_are_browsed_and_tailed(filled, browser):
+    browser.open(filled, "topics/t/records")
+    wait_until(lambda: values(browser) == counting_down(249, 230), "the newest records")
+    Sedge(filled).run("produce", "t", stdin=b"250\n251\n")
+    wait_until(lambda: values(browser) == counting_down(251, 230), "the live tail")
+
+    Select(browser.find("[name=from]")).select_by_visible_text("An offset")
+    browser.find("[name=place]").send_keys("100", Keys.ENTER)
+    wait_until(lambda: values(browser) == counting_down(199, 100), "a page from the offset")
+    browser.wait_for("52 newer records remain")
+    browser.find("p.controls button").click()
+    wait_until(lambda: values(browser) == counting_down(251, 100), "the next page")
+
+    browser.find("[name=partition]").send_keys("7", Keys.ENTER)
+    browser.wait_for("partition", "#reading")
+    assert values(browser) == []
+
+
+def test_records_and_labels_stay_text(new_node, browser):
+    node = new_node(options=["--label", "site=<b>oslo</b>"]).start()
+    Sedge(node).run("topic", "create", "t")
+    Sedge(node).run("produce", "t", "-K", "|", "-H", "<u>=<i>x</i>", stdin=f"{MARKUP}|{MARKUP}".encode())
+    with Client(node) as client:
+        client.produce("t", "a\x1b[2J\u202eb".encode())
+        client.produce("t", b"\xff\x00")
+    browser.open(node, "topics/t/records")
+    wait_until(lambda: values(browser) == ["base64 /wA=", r"a\u001b[2J\u202eb", MARKUP], "the records as text")
+    assert browser.texts(".records .key") == [MARKUP]
+    assert browser.texts(".records .header") == ["<u>: <i>x</i>"]
+    assert browser.texts("main :is(img, script, u, i)") == []
+
+    browser.open(node)
+    browser.wait_for("site=<b>oslo</b>", "table")
+    browser.open(node, "groups/%3Cb%3Ex%3C%2Fb%3E")
+    browser.wait_for("Group <b>x</b>", "h1")
+    assert browser.texts("b") == []
+    assert browser.script("return window.broken") is None
+
+
+def test_every_page_fits_a_phone_and_loads_only_from_the_node(filled, browser):
+    name = "long" * 60
+    Sedge(filled).run("topic", "create", name)
+    Sedge(filled).run("produce", name, stdin=b"x" * 5000)
+    browser.resize(360, 740, phone=True)
+    for page in ["", "topics", f"topics/{name}", f"topics/{name}/records", "groups", "groups/g"]:
+        browser.open(filled, page)
+        browser.driver.refresh()
+        browser.find("tbody tr, .records li")
+        assert browser.script("return document.documentElement.scrollWidth") <= 360, page
+        loaded = browser.script("return performance.getEntriesByType('resource').map(e => new URL(e.name).origin)")
+        assert set(loaded) == {browser.script("return location.origin")}
+
+
+def test_the_keyboard_reaches_the_records(filled, browser):
+    def choose(text):
+        wait_until(lambda: browser.press(Keys.TAB) or browser.focused() == text, f"the focus on {text}")
+
+    browser.open(filled)
+    choose("Topics")
+    browser.press(Keys.ENTER)
+    choose("t")
+    Sedge(filled).run("produce", "t", stdin=b"250")
+    browser.wait_for("251", "table")
+    assert browser.focused() == "t", "a refresh keeps the focus"
+    browser.press(Keys.ENTER)
+    choose("Browse records")
+    browser.press(Keys.ENTER)
+    browser.find(".records li")
+    choose("live")
+    browser.press(Keys.SPACE)
+    browser.wait_for("The tail is paused")
+
+
+def test_with_keys_a_user_signs_in_and_sees_only_its_topics(new_node, keys, browser, tmp_path):
+    certificate, key = tmp_path / "node.crt", tmp_path / "node.pem"
+    request = ["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes"]
+    subprocess.run(
+        [*request, "-subj", "/CN=node", "-out", certificate, "-keyout", key], check=True, capture_output=True
+    )
+    node = new_node(keys=keys, options=["--tls-cert", str(certificate), "--tls-key", str(key)]).start()
+    sedge = Sedge(node)
+    sedge.run("topic", "create", "open")
+    sedge.run("topic", "create", "secret")
+    sedge.run("user", "add", "viewer", "--password-stdin", stdin="pässword: 1".encode())
+    sedge.run("acl", "allow", "viewer", "read", "--topic", "open")
+
+    browser.open(node, "topics", scheme="https")
+    browser.find("[name=user]").send_keys("viewer", Keys.TAB, "wrong", Keys.ENTER)
+    wait_until(lambda: browser.texts(".refusal") != [""], "the refusal")
+    browser.press("pässword: 1", Keys.ENTER)
+    wait_until(lambda: [row[0] for row in browser.rows("Topics")] == ["open"], "the user's topics")
+    assert browser.script("return [localStorage.length, sessionStorage.length, document.cookie]") == [0, 0, ""]
+
+    sedge.run("user", "remove", "viewer")
+    browser.wait_for("Sign in", "h1")
+    assert browser.rows("Topics") == []
