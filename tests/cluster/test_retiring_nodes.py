@@ -40,7 +40,7 @@ def test_a_node_is_drained_and_filled_again(new_node):
     sedge.run("node", "drain", "n3", "--undo")
     assert sedge.json("cluster", "rebalance")["done"]
     assert holders(sedge, "t") == {"n1", "n2", "n3"}
-    assert sedge.lines("cluster", "rebalance", "--dry-run") == ["the mesh is balanced already"]
+    assert sedge.lines("cluster", "rebalance", "--dry-run") == ["no further move would improve the balance"]
     assert sorted(sedge.lines("consume", "t", "-e")) == sorted(VALUES)
 
 

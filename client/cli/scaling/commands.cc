@@ -95,7 +95,7 @@ void add_node_commands(CLI::App& app, Context& context) {
     remove->add_option("name", arguments->name, "The node")->required();
     add_plan_options(*remove, arguments->options);
     remove->add_flag("--accept-loss", arguments->accept_loss,
-                     "Give up the partitions whose only copy is on the node, if it is dead; they start empty");
+                     "Give up the records that only this node has, if it is dead");
     run(remove, context, arguments, node_remove);
 }
 

@@ -123,9 +123,12 @@ int partition_cancel(const Context& context, const PartitionArguments& arguments
 
 int cluster_rebalance(const Context& context, const MoveOptions& options) {
     Admin admin(context.connect_options(), context.timeout_ms);
-    const auto started = admin.rebalance({options.dry_run, options.rate});
+    auto started = admin.rebalance({options.dry_run, options.rate});
+    // A plan counts the moves under way as done, such as those of a rebalance that was interrupted.
+    if (started.ok() && started->count == 0 && !options.dry_run) started = admin.list_moves();
     if (!started.ok()) return report_failure(context, "rebalance", started.status(), admin.last_node());
-    if (started->count == 0 && !context.json) return print("the mesh is balanced already\n") ? kDone : kLeftUndone;
+    if (started->count == 0 && !context.json)
+        return print("no further move would improve the balance\n") ? kDone : kLeftUndone;
     return follow_moves(context, admin, *started, options,
                         goal_of("rebalancing", *started, "sedge partition cancel --all"),
                         "rebalanced with " + moves_text(started->count));

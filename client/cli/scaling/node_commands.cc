@@ -40,7 +40,8 @@ int node_drain(const Context& context, const NodeArguments& arguments) {
                             "node " + name + " is drained", name);
     }
     const std::string line =
-        "node " + printable(name) + " takes replicas again; `sedge cluster rebalance` gives it some\n";
+        "node " + printable(name) + " takes replicas again\n" +
+        "moves that have begun go on (see `sedge partition cancel`); `sedge cluster rebalance` gives it replicas\n";
     return print(context.json ? json_of(*started, {.node = name, .done = true}) : line) ? kDone : kLeftUndone;
 }
 
