@@ -263,7 +263,7 @@ MeshSnapshot TopicManager::snapshot_for(const Topic& topic) const {
 Status TopicManager::check_feature_level(const TopicDescription& before, const TopicDescription& after) const {
     if (after.placement == before.placement || cluster_.feature_level() >= kFeatureLevel2) return {};
     if (lowest_feature_level(cluster_.members()) >= kFeatureLevel2)
-        return {ErrorCode::not_leader, "the mesh is about to raise its feature level; try again"};
+        return {ErrorCode::busy, "the mesh is about to reach feature level 2; try again"};
     return {ErrorCode::invalid_config,
             "the partitions and replicas of a topic can change only after every node has been upgraded to release 0.2 "
             "(see: sedge cluster info)"};
