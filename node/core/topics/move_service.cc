@@ -70,8 +70,11 @@ Status MoveService::check_move(const Topic* topic, const MovePartitionRequest& r
     if (topic == nullptr) return no_topic(request.topic);
     if (request.partition.value >= topic->partitions.size())
         return no_partition(topic->description.name, topic->partitions.size());
-    if (cluster_.feature_level() < kFeatureLevel2)
+    if (cluster_.feature_level() < kFeatureLevel2) {
+        if (lowest_feature_level(cluster_.members()) >= kFeatureLevel2)
+            return {ErrorCode::busy, "the mesh is about to reach feature level 2; try again"};
         return {ErrorCode::invalid_config, "partitions can move once every node of the mesh runs Sedge 0.2 or newer"};
+    }
     if (request.to.empty())
         return {ErrorCode::invalid_config, "a move needs at least one node: it would remove the last copy"};
     if (request.to.size() > limits::kMaxReplicas)
