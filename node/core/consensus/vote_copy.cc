@@ -13,7 +13,7 @@ bool Registers::copy_votes(std::uint64_t now_ms, const std::function<bool(NodeId
     State& s = *state_;
     bool is_done = true;
     // An only voter that has lost a value above the floor would take it for forgotten. The other nodes store the topics too.
-    const bool asks_everyone = s.is_only_voter() && s.voters.has_floor();
+    const bool asks_everyone = s.is_only_voter();
     for (const auto& [acceptor, home] : s.homes) {
         if (acceptor == s.id || !(asks_everyone || s.voters.contains(acceptor)) || !may_ask(home)) continue;
         VoteCopy& copy = s.vote_copies[home];
@@ -90,7 +90,13 @@ void Registers::State::on_vote_page(std::uint64_t now_ms, NodeId from, const Vot
     const auto theirs = decode_voter_set(page.fence.voters.value);
     const bool has_same_voters = theirs && voters.has_floor() && theirs->everyone() == voters.everyone();
     if (page.fence.number >= acceptor.fence() || has_same_voters) {
-        for (const auto& [key, accepted] : page.accepted) adopt_vote(now_ms, key, accepted);
+        // A former voter may hold a proposal that was never chosen, so its values only fill gaps.
+        const bool fills_gaps = is_only_voter() && !recalls;
+        for (const auto& [key, accepted] : page.accepted) {
+            const auto own = acceptor.records().find(key);
+            const bool is_gap = own == acceptor.records().end() || forgetting.is_void(key, own->second.accepted);
+            if (is_gap || !fills_gaps) adopt_vote(now_ms, key, accepted);
+        }
     }
     for (const auto& [key, ballot] : page.promised) {
         if (copied_promises.size() >= options.max_keys) break;

@@ -202,6 +202,8 @@ bool StartupFencing::has_copied_votes(Now now) {
     // gets it.
     const auto understands = [this](NodeId node) {
         const Member* known = cluster_.member(node);
+        // An only voter asks the other nodes too, but waits for none that may be dead.
+        if (cluster_.registers().is_only_voter() && !check_in_->has_answer_of(node)) return false;
         const std::uint32_t advertised = known == nullptr ? 0 : feature_level_of(*known);
         return std::max({cluster_.feature_level(), check_in_->feature_level_of(node), advertised}) >= kFeatureLevel2;
     };
