@@ -15,7 +15,7 @@ def test_the_survivor_of_two_goes_on_and_the_voter_is_fenced(new_node: Callable[
     mesh = Mesh(new_node, 2).start()
     voter, survivor = mesh.nodes
     at_voter, at_survivor = Sedge(voter), Sedge(survivor)
-    wait_until(lambda: "feature_level" in voter.log(), "the mesh has feature level 2")
+    wait_until(lambda: any("feature_level" in node.log() for node in mesh.nodes), "the mesh has feature level 2")
     mesh.create_topic("t", replicas=2, min_insync="1")
     mesh.create_topic("strict", replicas=2, min_insync="2")
     at_voter.run("produce", "t", stdin=b"both\n")

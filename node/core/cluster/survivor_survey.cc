@@ -26,17 +26,20 @@ AcceptorId SurvivorSurvey::own_vote() const {
 
 SurvivorSurvey::Finding SurvivorSurvey::review(Now now) {
     std::set<AcceptorId> votes{own_vote()};
-    bool is_awaited = false, is_any_silent = false;
+    bool is_awaited = false, is_any_silent = false, is_any_heard = false;
     for (const Member& member : cluster_.members()) {
         if (member.id == options_.node_id) continue;
         Peer& peer = running_->peers[member.id];
         if (!peer.is_done && now.monotonic_ms >= peer.resend_ms) request(now, member.id, peer);
         votes.insert(peer.voter);
         is_any_silent = is_any_silent || !peer.has_responded;
+        is_any_heard = is_any_heard || peer.has_responded;
         const bool is_alive = peer.has_responded || (lifecycle_.may_gossip() && member.is_living());
         is_awaited = is_awaited || (is_alive && !peer.is_done);
     }
-    if (cluster_.registers().voters().is_quorum(votes)) return Finding::majority_alive;
+    // The voter of two nodes decides alone, but its partitions may still wait for the other node's logs.
+    const bool is_last_node = cluster_.registers().is_only_voter() && is_any_silent && !is_any_heard;
+    if (cluster_.registers().voters().is_quorum(votes) && !is_last_node) return Finding::majority_alive;
     if (running_->yields) return Finding::yields;
     if (is_awaited) return now.monotonic_ms < running_->deadline_ms ? Finding::none_yet : Finding::incomplete;
     return is_any_silent && now.monotonic_ms < running_->listens_until_ms ? Finding::none_yet : Finding::no_majority;

@@ -74,6 +74,7 @@ void QuorumService::on_force_quorum(Now now, const ConnectionId& from, std::uint
     if (!status.ok()) return responder_.reject(from, correlation_id, std::move(status));
     waiters_.push_back({from, correlation_id});
     if (stage_ != Stage::idle) return;
+    if (now.monotonic_ms < repeats_until_ms_ && cluster_.registers().is_only_voter()) return finish({});
     stage_ = Stage::surveying;
     survey_.begin(now, random_.next());
     review_survey(now);

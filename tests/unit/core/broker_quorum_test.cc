@@ -40,11 +40,26 @@ TEST_CASE("a quorum is not forced without consent, or while a majority is alive"
     TwoNodeMesh mesh;
     CHECK(mesh.force(0) == ErrorCode::invalid_config);
     CHECK(mesh.force(1) == ErrorCode::invalid_config);
-    mesh.kill(1);
-    CHECK(mesh.force(0) == ErrorCode::invalid_config);  // the voter needs nobody
-    mesh.start(1);
     mesh.kill(0);
     CHECK(MeshShell::error(mesh.ask(1, ForceQuorumRequest{false})) == ErrorCode::bad_request);
+
+    ThreeNodes three;
+    three.kill(2);
+    CHECK(MeshShell::error(three.ask(0, ForceQuorumRequest{true})) == ErrorCode::invalid_config);
+}
+
+TEST_CASE("the survivor of two that is the voter stops waiting for the other log", "[broker_quorum]") {
+    TwoNodeMesh mesh;
+    mesh.kill(0);
+    mesh.kill(1);
+    mesh.start(0);
+    mesh.pass(5'000);
+    REQUIRE(!mesh.leader("t"));
+    CHECK(body_of<ForceQuorumResponse>(mesh.ask(0, ForceQuorumRequest{true})).fenced == Texts{"b"});
+    mesh.write(0, "t", "b");
+    mesh.start(1);
+    REQUIRE(mesh.until([&] { return mesh.is_in_sync(); }));
+    CHECK(values_of(mesh.ask(1, fetch_request("t", 0))) == Texts{"a", "b"});
 }
 
 TEST_CASE("the survivor of two goes on, and the voter rejoins as a follower", "[broker_quorum]") {
@@ -116,6 +131,7 @@ TEST_CASE("two survivors that force at once begin one generation", "[broker_quor
 
 TEST_CASE("of two parts that were both forced, one stops and says why", "[broker_quorum]") {
     ThreeNodes mesh;
+    mesh.pass(4'000);  // until the mesh has feature level 2
     mesh.kill(2);
     isolate_node(mesh, 0, 3);
     REQUIRE(MeshShell::error(mesh.ask(0, ForceQuorumRequest{true})) == ErrorCode::ok);
