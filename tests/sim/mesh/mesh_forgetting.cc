@@ -44,10 +44,14 @@ std::optional<Buffer> MeshWorld::payload_with_forgetting_bug(const node::PeerEnv
         if (ledger_.floors().empty()) return std::nullopt;
         const std::uint64_t floor = *ledger_.floors().rbegin();
         node::RegisterNews news = node::decode_register_news(envelope.payload).value_or(node::RegisterNews{});
-        for (auto& [key, chosen] : news) {
-            const auto agreed = node::is_topic_key(key) ? node::decode_topic_register(chosen.value) : std::nullopt;
-            const bool is_forgotten = ledger_.chosen_ballot(key).counter <= floor;
-            if (agreed && !agreed->deleted && is_forgotten) chosen.ballot.counter = floor + 1;
+        // Old gossip about a forgotten topic arrives with this message, and passes for a value above the floor.
+        for (const MeshTopic& topic : topics_) {
+            const node::RegisterKey key = node::topic_key(topic.name);
+            const node::RegisterValue* last = ledger_.chosen(key);
+            auto old = last == nullptr ? std::nullopt : node::decode_topic_register(*last);
+            if (!old || !old->deleted || ledger_.chosen_ballot(key).counter > floor) continue;
+            old->deleted = false;
+            news.emplace_back(key, node::ChosenValue{{floor + 1, {}, 0}, node::encode_topic_register(*old)});
         }
         node::encode_register_news(news, payload);
         return payload;
