@@ -142,8 +142,8 @@ Status TopicManager::check_register_capacity() {
     if (!cluster_.registers().is_full(max_register_bytes())) return {};
     Status status{
         ErrorCode::invalid_config,
-        "so many topics and partitions were made and deleted that the memory of them is full: use topics that "
-        "exist, or start the nodes with larger segments (--segment-bytes)"};
+        "the space for the metadata of topics and partitions is full: delete topics (the space returns within seconds), "
+        "or start the nodes with larger segments (--segment-bytes)"};
     limits_.on_limit("registers", status.message);
     return status;
 }
@@ -308,9 +308,8 @@ void TopicManager::on_delete(Now now, const ConnectionId& from, std::uint64_t co
 void TopicManager::add_problems(std::vector<HealthProblem>& all) const {
     if (!cluster_.registers().is_full(max_register_bytes() / 4 * 3)) return;
     all.push_back({"topics_nearly_full", "mesh",
-                   "so many topics and partitions were made and deleted that soon no more can be made: use topics that "
-                   "exist, or start the nodes with "
-                   "larger segments (--segment-bytes)"});
+                   "there are so many topics and partitions that soon no more can be made: delete topics, or start the "
+                   "nodes with larger segments (--segment-bytes)"});
 }
 
 }  // namespace sedge::node
