@@ -50,8 +50,8 @@ void cancel_move(TopicDescription& topic, PartitionIndex partition);
 void finish_move(TopicDescription& topic, PartitionIndex partition, std::uint32_t version);
 // Gives up the records of a partition whose in-sync replicas are gone for good. It begins again on `to`.
 void abandon_partition(TopicDescription& topic, PartitionIndex partition, const std::vector<std::string>& to);
-// Does nothing unless the topic's register is older than the partition's, as after a forced quorum. Then the partition
-// moves from the nodes `in_sync` to where the topic's register wants it.
+// A forced quorum may leave the topic's register older than the partition's, or an old replica in the ISR after the
+// switch. Then the partition moves anew, from the nodes `in_sync` to its target. Otherwise this does nothing.
 void repair_placement(TopicDescription& topic, PartitionIndex partition, std::uint32_t switched_at,
                       const std::vector<std::string>& in_sync);
 // Takes no exception if `nodes` is replicas_of() the new index, which may be asked before the partition exists.

@@ -82,7 +82,12 @@ void abandon_partition(TopicDescription& topic, PartitionIndex partition, const 
 
 void repair_placement(TopicDescription& topic, PartitionIndex partition, std::uint32_t switched_at,
                       const std::vector<std::string>& in_sync) {
-    if (partition.value >= topic.partitions || placement_version(topic, partition) >= switched_at) return;
+    if (partition.value >= topic.partitions || placement_version(topic, partition) > switched_at) return;
+    const std::vector<std::string> target = target_of(topic, partition);
+    const auto stays = [&target](const std::string& name) {
+        return name.empty() || std::ranges::count(target, name) > 0;
+    };
+    if (placement_version(topic, partition) == switched_at && std::ranges::all_of(in_sync, stays)) return;
     PartitionPlacement next = placement_now(topic, partition);
     if (next.target.empty()) {
         next.target = next.holders;

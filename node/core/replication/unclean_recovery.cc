@@ -264,7 +264,10 @@ void UncleanRecovery::propose(Now now, const PartitionId& id, Replica log, Offse
                               const std::vector<RecoveredPartition>& recovered) {
     const Recovery& recovery = recoveries_.at(id);
     const PartitionRegister& lost = *recovery.lost;
-    const bool marks_unclean = !recovery.only_damaged && cluster_.feature_level() >= kFeatureLevel2;
+    // The mark is for the other replicas, and only their return to the ISR removes it.
+    const Topic* topic = catalogue_.find(id.topic);
+    const bool is_sole = topic != nullptr && replicas_of(topic->description, id.partition).size() == 1;
+    const bool marks_unclean = !recovery.only_damaged && !is_sole && cluster_.feature_level() >= kFeatureLevel2;
     const auto wanted = recover(lost, lost, log, begins_at, marks_unclean);
     ++proposals_;
     cluster_.change_register(

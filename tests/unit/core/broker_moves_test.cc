@@ -228,6 +228,18 @@ TEST_CASE("a log without replicas moves with its skipped offsets, and with damag
     CHECK(values_of(mesh.ask(0, fetch_request("t", 10))).size() == 3);
 }
 
+TEST_CASE("a moved partition with one replica and durability=os recovers by itself from a power cut",
+          "[broker_moves]") {
+    MovingMesh mesh(3, 1, 3, {{"durability", "os"}});
+    mesh.fill(3);
+    mesh.move_and_settle({"b"});
+    ++mesh.node(1).boot;
+    mesh.restart(1);
+    REQUIRE(mesh.settles_on({"b"}));
+    CHECK(values_of(mesh.ask(0, fetch_request("t", 0))).size() == 3);
+    CHECK(mesh.until([&] { return mesh.health().healthy; }));
+}
+
 TEST_CASE("a fetch that waits at an old replica is sent to the new leader", "[broker_moves]") {
     MovingMesh mesh(3, 1);
     mesh.fill(2);

@@ -78,12 +78,21 @@ TEST_CASE("added partitions and another number of replicas leave the others in p
 
 TEST_CASE("a placement that fell behind its partition's register moves on from the ISR", "[move_rules]") {
     TopicDescription topic = ring_topic(1, 2);
-    repair_placement(topic, {}, 0, {"c"});
+    repair_placement(topic, {}, 0, {"b"});
     CHECK(topic == ring_topic(1, 2));
     repair_placement(topic, {}, 3, {"c"});
     CHECK(placement_version(topic, {}) == 4);
     CHECK(replicas_of(topic, {}) == Holders{"a", "b", "c"});
     CHECK(target_of(topic, {}) == Holders{"a", "b"});
+}
+
+TEST_CASE("an old replica that is in sync again after the switch is not dropped", "[move_rules]") {
+    TopicDescription topic = ring_topic(1, 1);
+    REQUIRE(begin_move(topic, {}, {"b"}, 0));
+    repair_placement(topic, {}, 1, {"a"});
+    finish_move(topic, {}, 1);
+    CHECK(replicas_of(topic, {}) == Holders{"a", "b"});
+    CHECK(target_of(topic, {}) == Holders{"b"});
 }
 
 TEST_CASE("any sequence of edits survives the encoding", "[move_rules]") {

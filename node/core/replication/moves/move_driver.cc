@@ -114,8 +114,8 @@ void MoveDriver::end_review(Now now) {
             if (!was || was->deleted || was->topic.id != topic) return std::optional<RegisterValue>();
             TopicRegister next = *was;
             for (const TopicEdit& each : all) {
-                finish_move(next.topic, each.partition, each.switched_at);
                 repair_placement(next.topic, each.partition, each.switched_at, each.in_sync);
+                finish_move(next.topic, each.partition, each.switched_at);
             }
             return next == *was ? std::nullopt : std::optional(encode_topic_register(next));
         };
