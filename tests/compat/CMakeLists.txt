@@ -15,6 +15,7 @@ endfunction()
 
 sedge_compat_test(data_directories cluster)
 sedge_compat_test(interface cluster)
+sedge_compat_test(moving_old_topics cluster)
 sedge_compat_test(vectors compat)
 if(NOT CMAKE_CXX_FLAGS_DEBUG MATCHES "sanitize" OR NOT CMAKE_BUILD_TYPE STREQUAL "Debug")
     sedge_compat_test(library package)

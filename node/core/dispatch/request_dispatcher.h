@@ -14,10 +14,10 @@
 #include "node/core/replication/unclean_recovery.h"
 #include "node/core/requests/fetch_service.h"
 #include "node/core/requests/metadata_service.h"
+#include "node/core/requests/move_service.h"
 #include "node/core/requests/produce_service.h"
 #include "node/core/requests/quorum_service.h"
 #include "node/core/requests/request_router.h"
-#include "node/core/topics/move_service.h"
 #include "node/core/topics/purge_service.h"
 #include "node/core/topics/topic_manager.h"
 

@@ -1,4 +1,4 @@
-#include "node/core/topics/move_service.h"
+#include "node/core/requests/move_service.h"
 
 #include <algorithm>
 #include <set>
