@@ -91,5 +91,9 @@ set_tests_properties(sim.budget PROPERTIES TIMEOUT 600 LABELS "sim")
 add_test(NAME sim.users COMMAND sedge-mesh-sim --scenario users --seeds 30)
 set_tests_properties(sim.users PROPERTIES TIMEOUT 600 LABELS "sim")
 
+# Nodes are drained, removed, replaced and rebuilt.
+add_test(NAME sim.retirements COMMAND sedge-mesh-sim --scenario retirements --seeds 40)
+set_tests_properties(sim.retirements PROPERTIES TIMEOUT 600 LABELS "sim")
+
 # These run in scripts/test --long.
 set_property(TEST sim.mesh sim.mesh_long sim.mesh_planted_bugs sim.fault_08_damage_last APPEND PROPERTY LABELS long)

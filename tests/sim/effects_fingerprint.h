@@ -49,8 +49,8 @@ class EffectsFingerprint {
         fold_all(static_cast<std::uint64_t>(type), partition, base_offset, payload);
     }
     void fold(const node::JournalWrite& write) {
-        const auto& [token, sync, roll, entries] = write;
-        fold_all(token, sync, roll, entries);
+        const auto& [token, sync, roll, entries, follows_purge] = write;
+        fold_all(token, sync, roll, entries, follows_purge);
     }
     void fold(const node::ReadEffect& read) {
         into_.add(read.index());

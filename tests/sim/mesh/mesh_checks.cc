@@ -29,6 +29,7 @@ void MeshWorld::on_written(const node::JournalEntry& entry) {
 void MeshWorld::on_stored(std::size_t index, const node::JournalEntry& entry) {
     ledger_.on_stored(index, entry);
     check_switches();
+    check_retirements();
     if (users_ && entry.type == EntryType::acceptor_record) users_->check_keys();
     if (index == nodes_.size()) return;  // a copy, which is to do nothing
     known_topics_.on_stored(nodes_[index]->name(), nodes_[index]->id(), entry);
@@ -185,7 +186,7 @@ bool MeshWorld::is_healthy(std::string& why) {
             if ((metric.name == "sedge_register_changes" || metric.name == "sedge_moving_partitions") && metric.value > 0)
                 return why = node->name() + " has " + metric.name, false;
     if (double_) return why = "two processes live as " + double_->name(), false;
-    return has_its_voters(why) && streams_deliver(why) && (!users_ || knows_its_users(why));
+    return has_only_members(why) && has_its_voters(why) && streams_deliver(why) && (!users_ || knows_its_users(why));
 }
 
 bool MeshWorld::is_healthy(const MeshTopic& topic, std::string& why) const {
@@ -265,6 +266,7 @@ void MeshWorld::check_end() {
 
 std::string MeshWorld::view_of_all() {
     std::string out = "\n    " + voters_text();
+    for (const node::Retirement& each : retirements_.retiring) out += "; " + each.name + " retires, stage " + std::to_string(static_cast<int>(each.stage));
     for (const auto& node : nodes_) {
         out += "\n    " + node->name() + (node->running() ? "" : " (down)");
         if (!node->running()) continue;

@@ -31,6 +31,7 @@ void MeshWorld::inject(Fault fault) {
     MeshNode& node = *nodes_[victim];
     switch (fault) {
         case Fault::crash: return crash(victim);
+        case Fault::leave_for_long: return leave_for_long(victim);
         case Fault::pause: return pause(victim);
         case Fault::cut_links: return cut_links();
         case Fault::split_three_ways: return split_three_ways();
@@ -224,7 +225,7 @@ void MeshWorld::set_clock_years_apart(MeshNode& node) {
     const auto is_wrong = [](const auto& each) { return std::abs(each->clock_ahead_ms) >= kYearMs; };
     for (std::size_t i = 0; i < nodes_.size(); ++i)
         if (nodes_[i].get() == &node && ledger_.voters_on(i).voters.size() < 3) return;
-    if (std::ranges::any_of(nodes_, is_wrong) && !is_wrong(&node)) return;
+    if (may_shrink_ || (std::ranges::any_of(nodes_, is_wrong) && !is_wrong(&node))) return;
     node.clock_ahead_ms = random_.one_in(2) ? kYearMs : -kYearMs;
     mark("clocks a year apart");
     note("the clock of " + node.name() + " is off by a year");

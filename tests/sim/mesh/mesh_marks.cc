@@ -68,6 +68,11 @@ constexpr std::array kRare{
     MeshMark{"replicas dropped", "a node deletes a log, and may get the partition back"},
     MeshMark{"lone logs replicated", "a log without replicas gets a register with all its records"},
     MeshMark{"producers copied", "a log that begins after retention knows the producers from before"},
+    MeshMark{"nodes drained", "a drain goes on without the client and the node that began it"},
+    MeshMark{"living nodes removed", "a node hands over its replicas and its vote, and stops"},
+    MeshMark{"fresh nodes under removed names", "a name is free again, and the old id stays out"},
+    MeshMark{"replicas rebuilt", "a node that was given up may return at any time"},
+    MeshMark{"rebalances with moves", "a plan meets moves, drains and failures"},
     MeshMark{"clean stops", "leadership is handed over first"},
 };
 

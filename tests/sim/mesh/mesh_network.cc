@@ -77,6 +77,7 @@ void MeshWorld::observe(const Link& link, const node::PeerEnvelope& envelope) {
         case PeerKind::register_request:
         case PeerKind::register_news: ledger_.on_message(envelope.kind, envelope.payload); break;
         case PeerKind::repair_request:
+        case PeerKind::load_question:
         case PeerKind::log_ends: check_feature_level("a message of feature level 2 is sent"); break;
         case PeerKind::vote_request:
             require(link.second >= nodes_.size() || nodes_[link.second]->id() != envelope.to.value || nodes_[link.second]->feature_level >= node::kFeatureLevel2,
@@ -165,6 +166,8 @@ Frames MeshWorld::with_bug(Frames frames) const {
         payload = std::move(*other);
     } else if (auto hasty = payload_with_move_bug(*envelope)) {
         payload = std::move(*hasty);
+    } else if (auto forged = payload_with_retirement_bug(*envelope)) {
+        payload = std::move(*forged);
     } else {
         return frames;
     }

@@ -113,7 +113,7 @@ void MeshNode::start(node::Now now, const std::vector<node::Member>& known, cons
     options.random_seed = random_.next();
     options.known_members = known;
     // Of the configuration of whoever was to join; the founder has none.
-    for (std::size_t i = 0; i < settings.nodes && index_ != 0; ++i)
+    for (std::size_t i = 0; i < settings.nodes && (index_ != 0 || (settings.replaces_nodes && !options.founds)); ++i)
         if (i != index_) options.join_addresses.push_back("sim://" + std::to_string(i));
     options.membership.probe_interval_ms = 200;
     options.membership.ping_timeout_ms = 80;
@@ -124,6 +124,7 @@ void MeshNode::start(node::Now now, const std::vector<node::Member>& known, cons
     options.forgets_eagerly = settings.forgets_eagerly;
     options.restore_leader_ms = 1'500;
     options.replace_voter_ms = 3'000;
+    options.rebuild_after_ms = settings.rebuild_after_ms;
     options.retention_check_interval_ms = 500;
     options.voters = wanted_voters_ = settings.voters;
     // Small ones: a restart then begins from a checkpoint that was taken in the midst of work.

@@ -49,6 +49,8 @@ constexpr std::array kBugs{
     MeshBugName{MeshBug::drop_newer_records, "drop_newer_records", "budget"},
     MeshBugName{MeshBug::drop_old_replica_early, "drop_old_replica_early", "moves"},
     MeshBugName{MeshBug::switch_before_catch_up, "switch_before_catch_up", "moves"},
+    MeshBugName{MeshBug::forget_node_early, "forget_node_early", "retirements"},
+    MeshBugName{MeshBug::withhold_removal, "withhold_removal", "retirements"},
 };
 
 }  // namespace

@@ -53,6 +53,8 @@ enum class MeshBug : std::uint8_t {
     drop_newer_records,       // a full journal names the records of its newest sealed segment
     drop_old_replica_early,   // a node deletes its log as soon as it learns that the partition moves away
     switch_before_catch_up,   // a leader takes the new replica of a move for complete
+    forget_node_early,        // a node takes itself for removed as soon as its removal begins
+    withhold_removal,         // nobody tells a removed node
 };
 
 struct MeshBugName {

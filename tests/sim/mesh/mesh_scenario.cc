@@ -16,6 +16,16 @@ const MeshScenario& mixed_scenario() {
     return kMixed;
 }
 
+namespace {
+
+std::vector<FaultWeight> mixed_faults_and(FaultWeight more) {
+    std::vector<FaultWeight> faults = mixed_scenario().faults;
+    faults.push_back(more);
+    return faults;
+}
+
+}  // namespace
+
 // One for each fault of the project's list of those that must be survived in simulation: the tests sim.fault_*.
 std::span<const MeshScenario> scenarios() {
     static const std::vector<MeshScenario> kAll{
@@ -148,6 +158,13 @@ std::span<const MeshScenario> scenarios() {
          .duration_ms = 15'000,
          .demands = {"moves switched", "moves cancelled", "moves listed in part", "replicas dropped", "lone logs replicated"},
          .has_moves = true},
+        {.name = "retirements",
+         .about = "nodes are drained, removed, replaced and rebuilt under all faults: none is forgotten while the mesh needs its log or its vote",
+         .faults = mixed_faults_and({Fault::leave_for_long, 10}),
+         .least_nodes = 4,
+         .demands = {"nodes drained", "living nodes removed", "dead nodes removed", "removed nodes stopped", "fresh nodes under removed names",
+                     "replicas rebuilt", "rebalances with moves", "retirements refused"},
+         .has_retirements = true},
         {.name = "moving_groups",
          .about = "the coordinator's log moves while a group reads and nodes fail: no partition has two owners, no commit is lost",
          .faults = {{Fault::crash, 8}, {Fault::pause, 4}, {Fault::cut_links, 4}, {Fault::lose_messages, 2}, {Fault::stop_cleanly, 2}, {Fault::blackout, 1}},

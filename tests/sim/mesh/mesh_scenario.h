@@ -14,6 +14,7 @@ namespace sedge::sim {
 
 enum class Fault : std::uint8_t {
     crash,             // killed or without power, and back soon or after a while
+    leave_for_long,    // long enough to be removed, or for its replicas to be rebuilt
     pause,             // stopped and continued
     cut_links,         // one link, one node or one side; both ways or one
     split_three_ways,  // three groups that do not reach each other, for long
@@ -61,6 +62,7 @@ struct MeshScenario {
     bool has_users = false;                            // see user_ledger.h
     bool has_moves = false;                            // see mesh_mover.h
     bool has_budgets = false;                          // see mesh_budget.h
+    bool has_retirements = false;                      // see mesh_retirements.cc
 };
 
 // Then the peer lane is as reliable as TCP, and the faults must not cost a follower its place in the ISR.

@@ -47,6 +47,7 @@ MeshWorld::MeshWorld(const MeshOptions& options)
     make_topics();
     make_clients();
     make_mover();
+    make_operator();
     if (scenario_.has_users) make_user_clients();
     if (scenario_.has_budgets) make_budgets();
     if (scenario_.slow_links) begin_slow_links();
@@ -66,6 +67,7 @@ std::unique_ptr<MeshNode> MeshWorld::make_node(std::size_t index) {
     out.on_effects = [this, index](const node::Effects& effects) {
         EffectsFingerprint(fingerprint_).add(effects);
         if (users_) users_->check_responses(index, effects);
+        watch_retirements(index, effects);
         if (links_) check_deaths(index, effects);
     };
     return std::make_unique<MeshNode>(index, random_.fork(), options_.bug, std::move(out));

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "node/core/log/partition_register.h"
+#include "node/core/membership/retirements.h"
 #include "node/core/peer/peer_envelope.h"
 #include "node/core/consensus/registers.h"
 #include "tests/sim/event_queue.h"
@@ -162,6 +163,18 @@ class MeshWorld {
     void check_switches();
     std::optional<Buffer> payload_with_move_bug(const node::PeerEnvelope& envelope) const;
 
+    // --- Retiring nodes (mesh_retirements.cc) ---
+    void make_operator();
+    bool lacks_nodes_for(const std::string& topic) const;
+    void leave_for_long(std::size_t victim);
+    void check_retirements();
+    void check_needless(std::size_t index, const std::string& what, bool is_leaving);
+    void watch_retirements(std::size_t index, const node::Effects& effects);
+    bool has_only_members(std::string& why) const;
+    void stop_removed(std::size_t index, std::uint64_t id);
+    void replace_later(std::size_t index);
+    std::optional<Buffer> payload_with_retirement_bug(const node::PeerEnvelope& envelope) const;
+
     // --- Checks (mesh_checks.cc) ---
     void on_written(const node::JournalEntry& entry);
     void on_stored(std::size_t index, const node::JournalEntry& entry);
@@ -197,6 +210,9 @@ class MeshWorld {
     MeshTopics known_topics_;
     MeshPlacement placement_{ledger_, known_topics_};
     const MeshMover* mover_ = nullptr;  // one of the clients, as long as faults are injected
+    node::Retirements retirements_;  // as they are chosen
+    node::RegisterValue retirements_value_;
+    bool may_shrink_ = false;  // a removal was requested
     MeshHistory history_;
     MeshCommitted committed_;
     GroupLedger group_;

@@ -5,6 +5,7 @@
 #include "node/core/access/user_record.h"
 #include "node/core/log/partition_register.h"
 #include "node/core/log/topic_register.h"
+#include "node/core/membership/retirements.h"
 
 namespace sedge::sim {
 
@@ -73,10 +74,18 @@ bool user_may_follow(const RegisterValue& before, const RegisterValue& after) {
     return next && next->revision == decode_user_record(before).value_or(UserRecord{}).revision + 1;
 }
 
+// A removed node stays removed.
+bool retirements_may_follow(const RegisterValue& before, const RegisterValue& after) {
+    const auto last = decode_retirements(before), next = decode_retirements(after);
+    return last && next && next->revision == last->revision + 1 &&
+           std::ranges::mismatch(last->removed, next->removed).in1 == last->removed.end();
+}
+
 }  // namespace
 
 bool may_follow(const RegisterKey& key, const RegisterValue& before, const RegisterValue& after) {
     if (key == kVotersKey) return voters_may_follow(before, after);
+    if (key == kRetirementsKey) return retirements_may_follow(before, after);
     if (is_topic_key(key)) return topic_may_follow(before, after);
     if (user_of_register(key)) return user_may_follow(before, after);
     return !partition_of_register(key) || partition_may_follow(before, after);

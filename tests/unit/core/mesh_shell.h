@@ -85,6 +85,7 @@ class MeshShell {
     std::map<std::size_t, std::uint32_t> feature_level;   // the same
     std::uint64_t isr_wait_ms = BrokerOptions().isr_wait_ms;  // of nodes that start from then on
     std::uint64_t replica_lag_ms = 1'000;                     // the same
+    std::uint64_t rebuild_after_ms = UINT64_MAX;              // the same
     SecurityOptions security;                                 // the same
     Principal principal;                                      // of the requests that send() makes
     std::uint64_t admin_reserve_bytes = BrokerOptions().admin_reserve_bytes;  // the same
@@ -115,6 +116,7 @@ class MeshShell {
         if (software.contains(i)) options.software = software[i];
         if (feature_level.contains(i)) options.feature_level = feature_level[i];
         options.isr_wait_ms = isr_wait_ms;
+        options.rebuild_after_ms = rebuild_after_ms;
         options.security = security;
         if (i > 0 || node.starts > 1 || wiped_founder)
             for (std::size_t other = 0; other < nodes_.size(); ++other)
