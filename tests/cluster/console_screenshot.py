@@ -10,11 +10,10 @@ import threading
 import time
 from pathlib import Path
 
-from harness import Nodes, Sedge
+from harness import Nodes, Sedge, wait_until
 from harness.browser import Browser
 
 NAMES = ["boiler-room", "gate", "hall-1", "hall-2", "office"]
-WATCH_S = 45
 
 
 def write_readings(sedge: Sedge, stop: threading.Event) -> None:
@@ -22,6 +21,12 @@ def write_readings(sedge: Sedge, stop: threading.Event) -> None:
         count = round(120 + 60 * math.sin(time.monotonic() / 5))
         lines = [f'press-{i % 12}|{{"bar": {6 + math.sin(i):.2f}}}' for i in range(count)]
         sedge.run("produce", "readings", "-K", "|", stdin="\n".join(lines).encode())
+
+
+def save(browser: Browser, stem: Path) -> None:
+    for suffix, width, height in [("_phone", 390, 844), ("", 1200, 930)]:
+        browser.resize(width, height, phone=bool(suffix))
+        browser.driver.save_screenshot(f"{stem}{suffix}.png")
 
 
 def take_pictures(browser: Browser, nodes: Nodes, folder: Path) -> None:
@@ -37,19 +42,17 @@ def take_pictures(browser: Browser, nodes: Nodes, folder: Path) -> None:
     load.start()
     try:
         browser.open(first)
-        time.sleep(WATCH_S)
-        for index, page in enumerate(
-            ["", "topics", "topics/readings", "topics/readings/records", "groups/historian", ""]
-        ):
-            is_last = index > 0 and page == ""
-            if is_last:
-                others[-1].kill()
+        wait_until(lambda: any(text.startswith("4") for text in browser.texts(".x-axis span")), "plots of 40 seconds")
+        save(browser, folder / "mesh")
+        for page in ["topics", "topics/readings", "topics/readings/records", "groups/historian"]:
             browser.open(first, page)
-            time.sleep(5)
-            name = "dead_node" if is_last else page.replace("/", "_") or "mesh"
-            for suffix, width, height in [("_phone", 390, 844), ("", 1200, 930)]:
-                browser.resize(width, height, phone=bool(suffix))
-                browser.driver.save_screenshot(str(folder / f"{name}{suffix}.png"))
+            browser.driver.refresh()
+            browser.find("tbody tr, .records li")
+            save(browser, folder / page.replace("/", "_"))
+        others[-1].kill()
+        browser.open(first)
+        browser.find(".mesh .node.bad")
+        save(browser, folder / "dead_node")
     finally:
         stop.set()
         load.join()
