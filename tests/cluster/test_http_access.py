@@ -3,6 +3,7 @@
 import os
 import shutil
 import signal
+import socket
 import ssl
 import subprocess
 import time
@@ -10,7 +11,7 @@ import time
 import pytest
 
 from harness import Net, Sedge, network_missing, wait_until
-from http_client import Api, Certificates
+from http_client import Api, Certificates, http_address
 
 
 @pytest.fixture
@@ -90,6 +91,27 @@ def test_wrong_passwords_are_throttled_without_locking_out_others(secured, admin
     assert Api(secured, "bob:his").status("/session") == 200
     wait_until(lambda: Api(secured, "ann:pä:ss").status("/session") == 200, "the throttle ends")
     assert "login_refused user=ann address=127.0.0.1" in secured.log() and "guess" not in secured.log()
+
+
+def test_a_throttled_host_cannot_tell_which_users_exist(secured):
+    assert Api(secured, "ann:pä:ss").status("/session") == 200
+    names = (f"nobody{number}" for number in range(10_000))
+
+    def is_throttled_like_a_stranger():
+        while Api(secured, f"{next(names)}:guess").status("/session") != 429:
+            pass
+        return Api(secured, "ann:guess").status("/session") == 429
+
+    assert any(is_throttled_like_a_stranger() for _ in range(5))  # fewer guesses than ann's own limit
+
+
+def test_strangers_who_do_not_read_do_not_lock_out_users(secured):
+    requests = b"GET /api/v1/openapi.json HTTP/1.1\r\nHost: localhost\r\n\r\n" * 200
+    strangers = [socket.create_connection(http_address(secured)) for _ in range(100)]
+    for stranger in strangers:
+        stranger.sendall(requests)
+        stranger.recv(1)
+    assert Api(secured, "ann:pä:ss").status("/topics") == 200
 
 
 def test_quotas_apply(secured, admin):

@@ -3,6 +3,7 @@
 import json
 import os
 import re
+import signal
 import socket
 import subprocess
 from pathlib import Path
@@ -125,6 +126,7 @@ def test_bad_input_changes_nothing(api):
         ("POST", "/groups/g/commit", {"topic": "t", "next": "0:1"}, "416 "),
         ("POST", "/users?user=u&password=p", None, "400 .*not in the URL"),
         ("DELETE", "/topics/__groups", None, "400 .*accept_loss"),
+        ("DELETE", "/topics/__groups?accept_loss=", None, "400 .*true or false"),
         ("DELETE", "/moves?topic=", None, "400 "),
     ]:
         assert re.match(expected, api.refusal(method, path, body)), path
@@ -254,6 +256,19 @@ def test_clients_that_do_not_read_are_closed_when_memory_runs_out(node, api):
         statuses.append(stalled[-1].recv(12)[9:])
     assert api.status("/cluster") == 200
     wait_until(lambda: api.status("/topics/t/records") == 200, "the stalled clients make way")
+
+
+def test_a_key_that_is_copied_into_every_record_counts_as_memory(new_node):
+    mesh = Mesh(new_node, 2, options=["--replica-lag", "1m"]).start()
+    mesh.create_topic("t", replicas=2, min_insync="2")
+    leader = mesh.leader("t")
+    follower = next(node for node in mesh.nodes if node is not leader)
+    follower.process.send_signal(signal.SIGSTOP)  # the requests wait, and keep their records
+    writers = [Api(leader) for _ in range(8)]
+    for writer in writers:
+        writer.send("POST", "/topics/t/records?input=lines&key=" + "k" * 800, b"x\n" * 10_000)
+    wait_until(lambda: "http_memory" in leader.log(), "the node counts the records")
+    follower.process.send_signal(signal.SIGCONT)
 
 
 def test_healthz_answers_while_the_node_is_joining(new_node):

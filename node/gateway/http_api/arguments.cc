@@ -37,6 +37,7 @@ void Arguments::read_query(std::string_view query) {
             return;
         }
         given_.push_back({JsonNode::Kind::string, *name, *value, {}});
+        if (equals == std::string_view::npos) bare_names_.push_back(*name);
     }
 }
 
@@ -121,10 +122,10 @@ void Arguments::flatten(std::string_view name) {
     for (const JsonNode& field : node->children) given_.emplace_back(field).name.insert(0, std::string(name) + ".");
 }
 
-// A parameter without a value, as in "?dry_run", is true.
+// A parameter without a value, as in "?dry_run", is true. An empty value is refused: it may be an unset shell variable.
 bool Arguments::flag(std::string_view name) {
     const std::string word = lower_case(text(name).value_or("false"));
-    if (word.empty() || word == "true" || word == "1") return true;
+    if (std::ranges::count(bare_names_, name) > 0 || word == "true" || word == "1") return true;
     if (word != "false" && word != "0") refuse(name, "must be true or false");
     return false;
 }

@@ -55,7 +55,8 @@ class Arguments {
     const JsonNode* find(std::string_view name);
     std::optional<std::string_view> scalar(std::string_view name, const JsonNode& node);
 
-    std::deque<JsonNode> given_;  // those of the query first
+    std::deque<JsonNode> given_;           // those of the query first
+    std::vector<std::string> bare_names_;  // of the query, without "="
     std::size_t from_query_ = 0;
     std::vector<std::string> known_;
     Status syntax_error_;

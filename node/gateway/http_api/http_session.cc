@@ -18,10 +18,6 @@ HttpResponse text_response(int status, std::string text) { return {status, "text
 
 HttpResponse only_get() { return {405, "text/plain", "only GET\n", {{"Allow", "GET, HEAD"}}}; }
 
-HttpResponse out_of_memory() {
-    return error_response({ErrorCode::busy, "the node buffers too much for its HTTP clients; try again"});
-}
-
 std::optional<Credentials> basic_credentials(std::string_view authorization) {
     constexpr std::string_view kScheme = "basic ";
     if (lower_case(authorization.substr(0, kScheme.size())) != kScheme) return std::nullopt;
@@ -282,6 +278,8 @@ void HttpSession::respond(HttpResponse response) {
     // The environment may yet deliver a hashed password, which the next request must not take for its own.
     closes_ = closes_ || call_ || response.status == 504;
     closes_ = closes_ || is_stopping_ || !parser_->is_complete() || !head().keeps_alive;
+    // A stranger who does not read its response must not occupy one of the users' places.
+    if (policy_.has_keys && (!credentials_ || credentials_ != verified_)) has_api_request_ = false;
     add_browser_guards(response);
     if (response.status == 429 || response.status == 503) response.fields.emplace_back("Retry-After", "1");
     write_response(response);

@@ -17,6 +17,9 @@ namespace sedge::gateway {
 
 // An `http_status` of 0 stands for the one that fits the error.
 HttpResponse error_response(const Status& status, int http_status = 0);
+inline HttpResponse out_of_memory() {
+    return error_response({ErrorCode::busy, "the node buffers too much for its HTTP clients; try again"});
+}
 
 // --- The mesh ---
 std::string session_json(std::string_view node, bool needs_user, const std::optional<std::string>& user, bool is_tls);

@@ -7,6 +7,7 @@
 #include <map>
 #include <memory>
 
+#include "node/gateway/http_api/http_limits.h"
 #include "node/gateway/http_api/positions.h"
 #include "node/gateway/http_api/record_input.h"
 #include "node/gateway/http_api/routes.h"
@@ -31,6 +32,15 @@ RecordView view_of_record(const JsonRecord& record, std::uint64_t wall_ms) {
         record.timestamp_ms.value_or(wall_ms), optional_bytes(record.key), optional_bytes(record.value), {}};
     for (const auto& [name, value] : record.headers) view.headers.push_back({name, as_bytes(value)});
     return view;
+}
+
+std::size_t bytes_of(const std::vector<JsonRecord>& records) {
+    std::size_t bytes = 0;
+    for (const JsonRecord& record : records) {
+        bytes += sizeof record + (record.key ? record.key->size() : 0) + (record.value ? record.value->size() : 0);
+        for (const auto& [name, value] : record.headers) bytes += name.size() + value.size();
+    }
+    return bytes;
 }
 
 std::size_t batch_limit_of(const TopicInfo& topic) {
@@ -168,9 +178,15 @@ void produce(ApiCall& call) {
     request.partition = call.arguments().partition();
     request.acks = call.arguments().choice("acks", {"all", "leader", "1"}) == "all" ? Acks::all : Acks::leader;
     if (!call.may_proceed()) return;
-    const bool is_small = call.request().body.size() <= kMaxPlainBodyBytes;
+    const std::size_t body_bytes = call.request().body.size();
+    const bool is_small = body_bytes <= kMaxPlainBodyBytes;
     auto records = parse_records(input, std::exchange(call.request().body, {}), call.request().wall_ms);
     if (!records.ok()) return call.fail(records.status());
+    // A key or header of the query is copied into every record, so the records can be far larger than the body.
+    if (const std::size_t bytes = bytes_of(*records); bytes > std::max(body_bytes, http_limits::kSmallBytes)) {
+        call.hold(bytes - body_bytes);
+        if (!call.environment().has_memory()) return call.respond(out_of_memory());
+    }
     const bool is_plain = is_small && records->size() == 1 && (records->front().key || records->front().value);
     const auto write = std::make_shared<RecordWrite>(call, request, std::move(*records));
     if (is_plain) return write->send_plain();

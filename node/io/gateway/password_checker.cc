@@ -82,10 +82,14 @@ std::optional<Status> PasswordChecker::decide_without_hashing(const Attempt& att
     const std::uint64_t now_ms = coarse_monotonic_ms();
     if (!by_user_.allows(user_key_of(attempt), now_ms)) return too_many_failures();
     const auto known = attempt.login ? remembered_.find(attempt.login->principal.credential) : remembered_.end();
+    const bool is_host_allowed = by_host_.allows(limiter_key_of(attempt.host), now_ms);
     if (known != remembered_.end()) {
-        return same_secret(known->second, keyed_hash(cache_key_, attempt.password)) ? Status{} : refuse(attempt);
+        if (same_secret(known->second, keyed_hash(cache_key_, attempt.password))) return Status{};
+        // A throttled host gets the same response for every name, and so cannot tell which users exist.
+        const Status refusal = refuse(attempt);
+        return is_host_allowed ? refusal : too_many_failures();
     }
-    if (!by_host_.allows(limiter_key_of(attempt.host), now_ms)) return too_many_failures();
+    if (!is_host_allowed) return too_many_failures();
     return std::nullopt;
 }
 
