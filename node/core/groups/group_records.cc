@@ -202,12 +202,8 @@ bool apply_group_record(ConsumerGroups& groups, std::string_view name, ByteView 
             if (!offsets || !counts) return false;
             ConsumerGroup& group = group_of();
             for (const auto& [topic, count] : *counts) group.first_partitions[topic] = count;
-            PartitionCounts guessed;  // release 0.1 wrote no counts
-            for (const auto& [id, position] : *offsets) {
-                group.committed.insert_or_assign(id, position);
-                if (!group.first_partitions.contains(id.topic)) count_partition(guessed, id);
-            }
-            group.first_partitions.merge(guessed);
+            // Release 0.1 wrote no counts. Such a group gets them with its next assignment or commit.
+            for (const auto& [id, position] : *offsets) group.committed.insert_or_assign(id, position);
             break;
         }
         case Kind::deleted:
