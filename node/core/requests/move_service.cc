@@ -50,6 +50,18 @@ Status try_move(TopicDescription& topic, PartitionIndex partition, const std::ve
                                            " nodes: cancel its move, and wait until that has ended"};
 }
 
+// min_insync may have risen together with the number of replicas.
+Status check_cancel(const TopicDescription& topic, std::optional<PartitionIndex> only) {
+    for (const PartitionIndex index : cancellable_moves(topic, only)) {
+        if (source_of(topic, index).size() >= topic.config.min_insync) continue;
+        return {ErrorCode::invalid_config, "topic '" + topic.name +
+                                               "' has min_insync=" + std::to_string(topic.config.min_insync) +
+                                               ", and partition " + std::to_string(index.value) +
+                                               " would return to fewer replicas than that: lower min_insync first"};
+    }
+    return {};
+}
+
 }  // namespace
 
 MoveService::MoveService(const Catalogue& catalogue, Responder& responder, const Cluster& cluster,
@@ -141,6 +153,10 @@ void MoveService::on_request(Now now, const ConnectionId& from, std::uint64_t co
         for (const auto& [name, topic] : catalogue_.topics())
             if (!cancellable_moves(topic->description, std::nullopt).empty()) cancellation->topics.push_back(name);
         std::ranges::reverse(cancellation->topics);
+    }
+    for (const std::string& name : cancellation->topics) {
+        if (Status status = check_cancel(catalogue_.find(name)->description, request.partition); !status.ok())
+            return reject(std::move(status));
     }
     cancel_next(now, cancellation);
 }

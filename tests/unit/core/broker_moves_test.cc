@@ -184,6 +184,16 @@ TEST_CASE("a move to a node that dies is reported as stuck, and can be cancelled
     CHECK(mesh.until([&] { return mesh.log(2, "t").empty(); }));
 }
 
+TEST_CASE("a cancel is refused if it would leave fewer replicas than min_insync", "[broker_moves]") {
+    MovingMesh mesh(3, 1);
+    mesh.fill(20, kMovedRecordBytes);
+    REQUIRE(MeshShell::error(mesh.move({"a", "b", "c"}, 20'000)) == ErrorCode::ok);
+    REQUIRE(MeshShell::error(mesh.ask(0, AlterTopicRequest{"t", {{"replicas", "3"}, {"min_insync", "2"}}})) ==
+            ErrorCode::ok);
+    CHECK(MeshShell::error(mesh.ask(0, CancelMovesRequest{})) == ErrorCode::invalid_config);
+    CHECK(target_of(mesh.description(), {}).size() == 3);
+}
+
 TEST_CASE("a dead old replica does not block a move, and deletes its log when it returns", "[broker_moves]") {
     MovingMesh mesh(3, 2);
     mesh.fill(5);
