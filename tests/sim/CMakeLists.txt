@@ -76,7 +76,8 @@ set_tests_properties(sim.old_disks PROPERTIES TIMEOUT 600 LABELS "sim")
 # Partitions that move.
 add_test(NAME sim.moves COMMAND sedge-mesh-sim --scenario moves --seeds 30)
 add_test(NAME sim.moving_groups COMMAND sedge-mesh-sim --scenario moving_groups --seeds 10)
-set_tests_properties(sim.moves sim.moving_groups PROPERTIES TIMEOUT 600 LABELS "sim")
+add_test(NAME sim.growing COMMAND sedge-mesh-sim --scenario growing --seeds 15)
+set_tests_properties(sim.moves sim.moving_groups sim.growing PROPERTIES TIMEOUT 600 LABELS "sim")
 # Deleted topics are forgotten, and a quorum is forced.
 foreach(scenario forgetting force_quorum)
     add_test(NAME sim.${scenario} COMMAND sedge-mesh-sim --scenario ${scenario} --seeds 40)

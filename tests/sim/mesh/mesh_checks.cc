@@ -197,7 +197,7 @@ bool MeshWorld::is_healthy(const MeshTopic& topic, std::string& why) const {
     if (!agreed) return why += " does not exist", false;
     for (const auto& node : nodes_) {
         const auto views = node->broker().partitions();
-        if (std::none_of(views.begin(), views.end(), [&](const auto& view) { return view.topic == topic.name; }))
+        if (std::cmp_not_equal(std::ranges::count_if(views, [&](const auto& view) { return view.topic == topic.name; }), agreed->partitions))
             return why += " is not known to " + node->name(), false;
         for (const auto& view : views) {
             if (view.topic != topic.name) continue;
@@ -214,7 +214,7 @@ bool MeshWorld::is_healthy(const MeshTopic& topic, std::string& why) const {
             if (view.high_watermark != view.end) return why += " has uncommitted records", false;
         }
     }
-    for (std::uint32_t partition = 0; partition < topic.partitions; ++partition)
+    for (std::uint32_t partition = 0; partition < agreed->partitions; ++partition)
         if (node::has_register(*agreed, PartitionIndex{partition}) && led[partition] != 1) return why += "/" + std::to_string(partition) + " has " + std::to_string(led[partition]) + " leaders", false;
     return true;
 }

@@ -37,7 +37,8 @@ bool MeshWorld::survives_loss_of(std::size_t victim) const {
     for (const MeshTopic& topic : topics_) {
         const auto id = known_topics_.id_of(topic.name);
         if (!id) continue;
-        for (std::uint32_t index = 0; index < topic.partitions; ++index) {
+        const auto agreed = placement_.description(topic.name);
+        for (std::uint32_t index = 0; index < (agreed ? agreed->partitions : topic.partitions); ++index) {
             const PartitionId partition{*id, PartitionIndex{index}};
             // A partition with one replica has no register until its first move.
             const auto possible = ledger_.possible(node::partition_key(partition));

@@ -11,6 +11,7 @@ namespace {
 // Longer than a node's pause and its time-out for a request together.
 constexpr std::uint64_t kRequestLifeUs = 20'000'000;
 constexpr std::uint64_t kMostMovedReplicas = 4;
+constexpr std::uint32_t kMostGrownPartitions = 6;
 
 }  // namespace
 
@@ -24,7 +25,8 @@ MeshMover::MeshMover(Random random, ClientWorld& world, const MeshPlacement& pla
 bool MeshMover::may_move(const PartitionId& partition, std::uint64_t now_us) const {
     return std::ranges::any_of(unanswered_, [&](const auto& each) {
         const Unanswered& request = each.second;
-        return request.topic == world_.topics->name_of(partition.topic) && request.partition == partition.partition &&
+        return request.topic == world_.topics->name_of(partition.topic) &&
+               request.partition.value_or(partition.partition) == partition.partition &&
                now_us < request.sent_us + kRequestLifeUs;
     });
 }
@@ -44,7 +46,21 @@ std::vector<std::string> MeshMover::draw_target(const node::TopicDescription& to
     return nodes;
 }
 
-void MeshMover::note_request(std::uint64_t now_us, const node::TopicDescription& topic, PartitionIndex partition) {
+void MeshMover::alter(std::uint64_t now_us, const node::TopicDescription& topic) {
+    bool is_intact = true;
+    for (PartitionIndex each; each.value < topic.partitions; ++each.value) is_intact &= !is_damaged_({topic.id, each});
+    const std::string partitions = std::to_string(topic.partitions + (topic.partitions < kMostGrownPartitions ? 1 : 0));
+    const std::string replicas = std::to_string(random_.between(1, kMostMovedReplicas));
+    AlterTopicRequest request{topic.name, {{"partitions", partitions}}};
+    if (is_intact && random_.one_in(2)) request.config.emplace_back("replicas", replicas);
+    world_.note("the mover alters " + topic.name + " to " + partitions + " partitions" +
+                (request.config.size() > 1 ? " and " + replicas + " replicas" : ""));
+    send(now_us, request);
+    note_request(now_us, topic, std::nullopt);
+}
+
+void MeshMover::note_request(std::uint64_t now_us, const node::TopicDescription& topic,
+                             std::optional<PartitionIndex> partition) {
     unanswered_[last_id_] = {topic.name, partition, now_us};
     next_us_ = now_us + 2'000'000;
 }
@@ -54,6 +70,7 @@ void MeshMover::ask(std::uint64_t now_us) {
     const auto topic = placement_.description(topics_[random_.below(topics_.size())]);
     if (!topic) return again_in(now_us, 200'000);
     if (random_.one_in(6)) return send(now_us, ListMovesRequest{});
+    if (alters_topics_ && random_.one_in(2)) return alter(now_us, *topic);
     const PartitionIndex partition{static_cast<std::uint32_t>(random_.below(topic->partitions))};
     if (node::is_moving(*topic, partition) && random_.one_in(2) && !is_damaged_({topic->id, partition})) {
         world_.note("the mover cancels the move of " + topic->name + "/" + std::to_string(partition.value));
@@ -74,6 +91,8 @@ void MeshMover::on_response(std::uint64_t now_us, const Response& response) {
     if (failure == nullptr || failure->status.code != ErrorCode::unconfirmed) unanswered_.erase(last_id_);
     if (failure != nullptr) {
         world_.note("the mover is refused: " + failure->status.message);
+    } else if (std::holds_alternative<TopicResponse>(response.body)) {
+        world_.mark("topics altered");
     } else {
         for (const MoveInfo& each : std::get<MovesResponse>(response.body).moves) {
             require(each.bytes_copied <= each.bytes_total, "a move has copied more than all");

@@ -28,6 +28,7 @@ void MeshWorld::make_mover() {
     };
     auto mover =
         std::make_unique<MeshMover>(Random(options_.seed ^ kMoverSeed), client_world_, placement_, names, is_damaged);
+    if (scenario_.alters_topics) mover->alter_topics_too();
     mover_ = mover.get();
     clients_.push_back(std::move(mover));
     known_topics_.expect_moves();

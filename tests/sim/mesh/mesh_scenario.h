@@ -61,6 +61,7 @@ struct MeshScenario {
     std::uint32_t wide_partitions = 0;                 // of one more topic, which has no clients
     bool has_users = false;                            // see user_ledger.h
     bool has_moves = false;                            // see mesh_mover.h
+    bool alters_topics = false;                        // with has_moves
     bool has_budgets = false;                          // see mesh_budget.h
     bool has_retirements = false;                      // see mesh_retirements.cc
 };
