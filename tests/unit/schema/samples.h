@@ -84,6 +84,18 @@ inline Named<RequestBody> requests() {
         {"list_users, next page", ListUsersRequest{{}, "press-2"}},
         {"add_permission", AddPermissionRequest{"press-2", Operation::write, ResourceKind::topic, "plant.*"}},
         {"remove_permission", RemovePermissionRequest{"press-2", Operation::manage, ResourceKind::group, "alarms"}},
+        {"list_users, with passwords", ListUsersRequest{.with_passwords = true}},
+        {"move_partition", MovePartitionRequest{"readings", PartitionIndex{2}, {"b", "c"}, 1'000'000}},
+        {"cancel_moves", CancelMovesRequest{}},
+        {"cancel_moves, one partition", CancelMovesRequest{"readings", PartitionIndex{2}}},
+        {"list_moves", ListMovesRequest{}},
+        {"rebalance", RebalanceRequest{true, 1'000'000}},
+        {"drain_node", DrainNodeRequest{.node = "a", .undo = true}},
+        {"remove_node", RemoveNodeRequest{.node = "a", .accept_loss = true}},
+        {"force_quorum", ForceQuorumRequest{true}},
+        {"purge", PurgeRequest{"readings", PartitionIndex{2}, Offset{500}}},
+        {"skip_offsets", SkipOffsetsRequest{"readings", PartitionIndex{2}, Offset{0}, Offset{500}}},
+        {"diagnostics", DiagnosticsRequest{"b"}},
     };
 }
 
@@ -151,6 +163,10 @@ inline Named<SampleResponse> responses() {
         {"list_users", to(ListUsersRequest{}, ListUsersResponse{{{"oven"}, user()}, true})},
         {"add_permission", to(AddPermissionRequest{}, UserResponse{user()})},
         {"remove_permission, unchanged", to(RemovePermissionRequest{}, UserResponse{user(), false})},
+        {"list_moves", to(ListMovesRequest{}, MovesResponse{{{"readings", PartitionIndex{2}, {"a"}, {"b", "c"}, "copying", 10, 40, ""}}, 1, 10, 40})},
+        {"force_quorum", to(ForceQuorumRequest{}, ForceQuorumResponse{{"a"}, {"b"}})},
+        {"purge", to(PurgeRequest{}, ListOffsetsResponse{Offset{500}})},
+        {"diagnostics", to(DiagnosticsRequest{}, DiagnosticsResponse{"b", {{"metrics.txt", "sedge_healthy 1\n"}}})},
         {"error, not_authorized", to(FetchRequest{}, ErrorResponse{{ErrorCode::not_authorized, "user 'oven' may not read topic 't'"}, {}, {}, {}})},
     };
 }
