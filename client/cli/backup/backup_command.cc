@@ -9,6 +9,7 @@
 #include "client/cli/backup/partition_backup.h"
 #include "client/cli/backup/patterns.h"
 #include "client/cli/clocks.h"
+#include "schema/quantity.h"
 
 namespace sedge::cli::backup {
 namespace {
@@ -25,6 +26,13 @@ std::uint64_t estimate_bytes(const PartitionInfo& partition, Offset from) {
     const auto share = static_cast<double>(partition.end - std::max(from, partition.start)) /
                        static_cast<double>(partition.end - partition.start);
     return static_cast<std::uint64_t>(share * static_cast<double>(partition.bytes));
+}
+
+// A new leader learns what is committed only with min_insync replicas, and hides acknowledged records until then.
+bool may_hide_records(const TopicInfo& topic, const PartitionInfo& partition) {
+    const auto setting = std::ranges::find(topic.config, "min_insync", &TopicConfig::value_type::first);
+    return partition.leader && partition.high_watermark < partition.end && setting != topic.config.end() &&
+           parse_whole_number(setting->second) > partition.isr.size();
 }
 
 // A continued backup must not pass for whole if a file has gone or shrunk. Reading everything is left to --verify.
@@ -201,6 +209,11 @@ std::map<std::string, TopicId> BackupRun::copy_round(const std::map<std::string,
             const std::size_t copy = copy_for(*topic);
             for (std::uint32_t index = 0; index < topic->partitions.size(); ++index) {
                 Job& job = jobs.emplace_back(Job{{copy, {index}}, std::nullopt});
+                if (may_hide_records(*topic, topic->partitions[index])) {
+                    report_.problem(
+                        PartitionAddress{names[i], {index}}.text() +
+                        " has fewer replicas in sync than min_insync, so its newest records may be missing");
+                }
                 if (groups) job.groups = std::move((*groups)[{names[i], {index}}]);
                 total_bytes += estimate_bytes(topic->partitions[index], manifest_.copies[copy].partitions[index].end);
             }
@@ -234,7 +247,7 @@ void BackupRun::run_jobs(std::vector<Job>& jobs, std::uint64_t total_bytes) {
         };
         job.outcome = PartitionBackup({mesh_, directory_, work, report_}, {topic.name, job.place.partition}, topic.id,
                                       job.place, listed, publish)
-                          .run();
+                          .run(topic.finished_ms == 0);
         if (!job.groups || job.outcome > Outcome::failed) return;
         const std::lock_guard lock(manifest_mutex_);
         listed.groups = std::move(*job.groups);
@@ -270,9 +283,9 @@ std::vector<std::string> names_of_topics(const std::vector<TopicInfo>& topics) {
 }  // namespace
 
 int back_up(const Context& context, const Arguments& arguments) {
+    const auto cluster = first_contact(context);
+    if (!cluster.ok()) return report_failure(context, "cannot back up", cluster.status());
     Admin admin(context.connect_options(), patience_ms(context));
-    const auto hello = admin.hello();
-    if (!hello.ok()) return report_failure(context, "cannot back up", hello.status(), admin.last_node());
     const auto topics = admin.list_topics();
     if (!topics.ok()) return report_failure(context, "cannot back up", topics.status(), admin.last_node());
     if (Status status = check_patterns(arguments.topics, names_of_topics(*topics), "the mesh"); !status.ok())
@@ -281,11 +294,11 @@ int back_up(const Context& context, const Arguments& arguments) {
     Directory directory;
     auto manifest = directory.open(arguments.directory, Directory::Access::write);
     if (!manifest.ok()) return refuse("back up", manifest.status());
-    if (manifest->mesh_id.empty()) manifest->mesh_id = hello->mesh_id;
+    if (manifest->mesh_id.empty()) manifest->mesh_id = cluster->mesh_id;
     Status status = check_file_sizes(directory, *manifest);
-    if (manifest->mesh_id != hello->mesh_id) {
+    if (manifest->mesh_id != cluster->mesh_id) {
         status = {ErrorCode::invalid_config, arguments.directory + " holds a backup of another mesh (" +
-                                                 manifest->mesh_id + ", not " + hello->mesh_id + ")"};
+                                                 manifest->mesh_id + ", not " + cluster->mesh_id + ")"};
     }
     if (!status.ok()) return refuse("continue the backup", {status.code, status.message + "; choose a new directory"});
     return BackupRun(context, arguments, admin, directory, std::move(manifest).value()).run(*topics);

@@ -26,6 +26,10 @@ std::uint32_t patience_ms(const Context& context) {
     return context.timeout_given ? context.timeout_ms : kFailoverPatienceMs;
 }
 
+Result<ClusterInfoResponse> first_contact(const Context& context) {
+    return Admin(context.connect_options(), context.timeout_ms).cluster_info();
+}
+
 std::string PartitionAddress::text() const {
     return "topic '" + topic + "', partition " + std::to_string(partition.value);
 }
@@ -85,6 +89,12 @@ Result<Offset> MeshCalls::offset_of(const PartitionAddress& to, ListOffsetsReque
     const Reply reply = call(to, ListOffsetsRequest{to.topic, to.partition, at, 0});
     if (!reply.status.ok()) return reply.status;
     return std::get<ListOffsetsResponse>(reply.body).offset;
+}
+
+// A leader that is cut off still responds to list_offsets, but rejects an offset only while it holds its lease.
+Status MeshCalls::confirm_leader(const PartitionAddress& to) {
+    const Reply proof = call(to, FetchRequest{to.topic, to.partition, Offset{INT64_MAX}, 1});
+    return proof.status.code == ErrorCode::offset_out_of_range ? Status{} : proof.status;
 }
 
 Reply MeshCalls::fetch_batch(const PartitionAddress& to, Offset offset) {

@@ -13,6 +13,9 @@ namespace sedge::cli::backup {
 // How long one request may go on failing: --timeout if it was given, else long enough for a failover.
 std::uint32_t patience_ms(const Context& context);
 
+// Has only the usual time-out, so that a wrong address does not cost all that patience.
+Result<ClusterInfoResponse> first_contact(const Context& context);
+
 struct PartitionAddress {
     std::string topic;
     PartitionIndex partition;
@@ -29,6 +32,8 @@ class MeshCalls final : private Connection::Worker {
     // An empty topic: any node may serve the request.
     Reply call(const PartitionAddress& to, const RequestBody& request, const SharedBytes& payload = {});
     Result<Offset> offset_of(const PartitionAddress& to, ListOffsetsRequest::At at);
+    // Succeeds once the partition's leader has proved that it has not been replaced.
+    Status confirm_leader(const PartitionAddress& to);
     // The one batch that holds the offset. An empty response means that the offset is not committed yet, which a new
     // leader may believe for a moment, so the request is then repeated.
     Reply fetch_batch(const PartitionAddress& to, Offset offset);

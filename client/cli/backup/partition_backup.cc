@@ -20,13 +20,17 @@ PartitionBackup::PartitionBackup(const Surroundings& surroundings, PartitionAddr
       publish_(std::move(publish)),
       writer_(with_.directory, place, copy_) {}
 
-PartitionBackup::Outcome PartitionBackup::run() {
+PartitionBackup::Outcome PartitionBackup::run(bool is_first) {
+    is_first_ = is_first;
     const Outcome outcome = copy_records().value_or(Outcome::finished);
     commit();
     return has_disk_failed_ ? Outcome::failed : outcome;
 }
 
 PartitionBackup::Stop PartitionBackup::copy_records() {
+    // A leader that cannot reach the others may be out of date, but its records are all the more worth saving.
+    const Status confirmed = with_.mesh.confirm_leader(address_);
+    if (!confirmed.ok() && confirmed.code != ErrorCode::not_leader) return fail(confirmed);
     const auto until = with_.mesh.offset_of(address_, ListOffsetsRequest::At::end);
     if (!until.ok()) return fail(until.status());
     if (const Stop stop = check_last_batch()) return stop;
@@ -40,7 +44,7 @@ PartitionBackup::Stop PartitionBackup::copy_records() {
         }
         if (with_.work.is_cancelled()) return Outcome::failed;
     } while (copy_.end < *until);
-    return std::nullopt;
+    return confirmed.ok() ? Stop() : fail(confirmed);
 }
 
 PartitionBackup::Stop PartitionBackup::fetch_more(Offset until) {
@@ -70,7 +74,7 @@ PartitionBackup::Stop PartitionBackup::on_error(const Reply& reply, Offset until
     if (*next > kMaxOffset || until > kMaxOffset)
         return fail({ErrorCode::offset_out_of_range, "its offsets are too high for a backup"});
     // A first backup begins wherever the log does.
-    const bool is_first_start = is_out_of_range && copy_.files.empty();
+    const bool is_first_start = is_first_ && is_out_of_range && copy_.files.empty();
     if (!is_first_start) {
         with_.report.problem(address_.text() + ": " + offsets_text({copy_.end, *next}) +
                              " are missing from the backup; " +

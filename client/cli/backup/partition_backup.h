@@ -36,8 +36,8 @@ class PartitionBackup {
     PartitionBackup(const Surroundings& surroundings, PartitionAddress address, TopicId topic, PartitionPlace place,
                     PartitionCopy copy, std::function<void(const PartitionCopy&)> publish);
 
-    // Copies at least what is committed when the call begins.
-    Outcome run();
+    // Copies at least what is committed when the call begins. `is_first`: no run has finished this topic yet.
+    Outcome run(bool is_first);
 
   private:
     // These return nullopt if the work can go on.
@@ -57,6 +57,7 @@ class PartitionBackup {
     PartitionCopy copy_;
     const std::function<void(const PartitionCopy&)> publish_;
     RecordWriter writer_;
+    bool is_first_ = false;
     bool has_disk_failed_ = false;
 };
 

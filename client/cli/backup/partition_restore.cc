@@ -104,10 +104,12 @@ Status PartitionRestore::append_merged(std::vector<Buffer>& batches, std::size_t
     std::vector<Buffer> sent = std::exchange(batches, {});
     std::uint64_t bytes = 0;
     for (const Buffer& batch : sent) bytes += batch.size();
-    if (sent.size() == 1 && read_batch_header(sent.front())->base_offset == position_) {
+    // The largest batches need not fit the segments of this mesh.
+    const bool is_large = bytes > limits::kDefaultBatchBytes;
+    if (sent.size() == 1 && !is_large && read_batch_header(sent.front())->base_offset == position_) {
         forget_producer(sent.front());
     } else {
-        auto packed = repack(sent, position_, merged_bytes);
+        auto packed = repack(sent, position_, is_large ? limits::kDefaultBatchBytes : merged_bytes);
         if (!packed.ok()) return packed.status();
         sent = std::move(packed).value();
     }

@@ -47,8 +47,8 @@ class RestoreRun {
     void finish_topics();
 
   private:
-    Status prepare(const TopicPlan& topic);
-    void check_ends(const PartitionRestore& partition);
+    Status prepare(TopicPlan& topic);
+    void read_back(const PartitionRestore& partition, const TopicId& id);
     Status commit(const std::string& group, const std::vector<CommittedOffset>& offsets);
     Status restore_user(const UserInfo& user);
 
@@ -75,7 +75,7 @@ Status RestoreRun::prepare_topics() {
 }
 
 // The topic first gets its own settings, so that the mesh rejects wrong ones before any record is sent.
-Status RestoreRun::prepare(const TopicPlan& topic) {
+Status RestoreRun::prepare(TopicPlan& topic) {
     if (topic.stage == TopicPlan::Stage::begun) return {};
     const TopicCopy& copy = manifest_.copies[topic.copy];
     const auto partitions = static_cast<std::uint32_t>(copy.partitions.size());
@@ -83,25 +83,27 @@ Status RestoreRun::prepare(const TopicPlan& topic) {
                           ? admin_.create_topic({copy.name, partitions, topic.replicas, topic.config})
                           : admin_.alter_topic(copy.name, topic.config);
     if (!made.ok()) return made.status();
+    topic.id = made->id;
     const auto marked = admin_.alter_topic(copy.name, restoring_config(manifest_, topic.copy));
     return marked.ok() ? Status{} : marked.status();
 }
 
 std::uint64_t RestoreRun::restore_records() {
     std::vector<std::size_t> copies;
-    std::map<std::size_t, std::size_t> merged_bytes;
+    std::map<std::size_t, const TopicPlan*> by_copy;
     std::uint64_t total_bytes = 0;
     for (const TopicPlan& topic : plan_.topics) {
         copies.push_back(topic.copy);
-        merged_bytes[topic.copy] = merged_bytes_for(topic.config);
+        by_copy[topic.copy] = &topic;
         total_bytes += manifest_.copies[topic.copy].bytes();
     }
     const std::vector<PartitionPlace> places = places_of(manifest_, copies);
     ParallelWork work(context_, "restoring", "partitions", total_bytes);
     work.run(places.size(), [&](std::size_t i) {
         PartitionRestore partition(mesh_, directory_, manifest_, places[i]);
-        Status status = partition.run(work, merged_bytes.at(places[i].copy), patience_ms(context_));
-        if (status.ok()) return check_ends(partition);
+        const TopicPlan& topic = *by_copy.at(places[i].copy);
+        Status status = partition.run(work, merged_bytes_for(topic.config), patience_ms(context_));
+        if (status.ok()) return read_back(partition, topic.id);
         if (status.code == ErrorCode::topic_exists) status.message += "; stop that client, and delete the topic";
         report_.problem(partition.address().text() + " is not restored", status);
         if (status.code == ErrorCode::unreachable || status.code == ErrorCode::disk_full) work.cancel();
@@ -109,7 +111,8 @@ std::uint64_t RestoreRun::restore_records() {
     return work.done_bytes();
 }
 
-void RestoreRun::check_ends(const PartitionRestore& partition) {
+// A node that has not heard of a deletion yet would have served the topic's predecessor.
+void RestoreRun::read_back(const PartitionRestore& partition, const TopicId& id) {
     const PartitionCopy& copy = partition.copy();
     const std::string subject = partition.address().text();
     const Reply reply = mesh_.call(
@@ -120,7 +123,9 @@ void RestoreRun::check_ends(const PartitionRestore& partition) {
                         "; give its nodes more disk space, and delete the topic");
     } else if (!reply.status.ok()) {
         report_.problem(subject + " cannot be read back", reply.status);
-    } else if (std::get<FetchResponse>(reply.body).end > copy.end) {
+    } else if (const auto& log = std::get<FetchResponse>(reply.body); log.topic_id != id || log.end < copy.end) {
+        report_.problem(subject + " is not restored: the topic was deleted or has lost records meanwhile");
+    } else if (log.end > copy.end) {
         report_.note(subject + ": another client has written after the restored records");
     }
 }
@@ -199,9 +204,9 @@ int restore(const Context& context, const Arguments& arguments) {
     const auto copies = select_copies(*manifest, arguments, report);
     if (!copies.ok()) return refuse("restore", copies.status());
 
+    const auto cluster = first_contact(context);
+    if (!cluster.ok()) return report_failure(context, "cannot restore", cluster.status());
     Admin admin(context.connect_options(), patience_ms(context));
-    const auto cluster = admin.cluster_info();
-    if (!cluster.ok()) return refuse_restore(context, admin, cluster.status());
     MeshCalls mesh(context);
     RestorePlanner planner(arguments, directory, *manifest, admin, mesh, report);
     auto plan = planner.plan(*copies, *cluster);

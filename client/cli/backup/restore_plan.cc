@@ -149,6 +149,7 @@ Status RestorePlanner::find_stage(TopicPlan& topic, const TopicInfo& existing, b
         return conflict(topic_text(copy) + " exists with " + counted(existing.partitions.size(), "partition") +
                         ", but has " + std::to_string(copy.partitions.size()) + " in the backup" + advice);
     }
+    topic.id = existing.id;
     const PartitionInfo& first = existing.partitions.front();
     topic.replicas = static_cast<std::uint32_t>((first.moving_to.empty() ? first.replicas : first.moving_to).size());
 

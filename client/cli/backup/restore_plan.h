@@ -22,6 +22,7 @@ struct TopicPlan {
 
     std::size_t copy = 0;
     Stage stage = Stage::missing;
+    TopicId id{};  // in the mesh, once the topic exists
     std::uint32_t replicas = 1;
     TopicConfig config{};  // for when the topic is restored
 };
