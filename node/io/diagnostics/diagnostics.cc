@@ -1,6 +1,7 @@
 #include "node/io/diagnostics/diagnostics.h"
 
 #include <chrono>
+#include <system_error>
 
 #include "node/io/config/config_options.h"
 #include "node/io/config/zmq_entries.h"
@@ -20,6 +21,19 @@ std::string effective_configuration(const NodeConfig& config) {
     return text + show_zmq_entries(config);
 }
 
+std::future<Diagnostics::Files> read_from_disk(const std::string& directory) {
+    using Files = Diagnostics::Files;
+    try {
+        return std::async(std::launch::async, [directory] {
+            return Files{{"data-directory.txt", directory_report(directory)}, {"machine.txt", machine_report()}};
+        });
+    } catch (const std::system_error& error) {
+        std::promise<Files> failed;
+        failed.set_value({{"machine.txt", std::string("no thread could be started: ") + error.what() + "\n"}});
+        return failed.get_future();
+    }
+}
+
 void cut_long_text(std::string& text) {
     if (text.size() <= Diagnostics::kMaxTextBytes) return;
     const std::size_t size = text.size();
@@ -33,9 +47,7 @@ std::optional<Diagnostics::Files> Diagnostics::collect(std::string metrics) {
     const auto is_ready = [this](auto wait) { return from_disk_.wait_for(wait) == std::future_status::ready; };
     // A listing that an earlier response went without is out of date.
     if (!from_disk_.valid() || (!has_waited_ && is_ready(std::chrono::milliseconds{0}))) {
-        from_disk_ = std::async(std::launch::async, [directory = config_.data_directory] {
-            return Files{{"data-directory.txt", directory_report(directory)}, {"machine.txt", machine_report()}};
-        });
+        from_disk_ = read_from_disk(config_.data_directory);
     }
     Files files;
     if (is_ready(kWaitForListing)) {
