@@ -1,0 +1,109 @@
+#include <catch2/catch.hpp>
+#include <fstream>
+#include <random>
+
+#include "client/cli/backup/batches.h"
+#include "client/cli/backup/record_files.h"
+#include "tests/temporary_directory.h"
+
+namespace sedge::cli::backup {
+namespace {
+
+using NumberedValues = std::vector<std::pair<std::uint64_t, std::string>>;
+
+Buffer numbered_batch(Offset base, std::uint64_t count, Codec codec) {
+    BatchBuilder builder(codec);
+    for (std::uint64_t offset = base.value; offset < base.value + count; ++offset)
+        builder.add(offset % 7, std::nullopt, as_bytes("the record at offset " + std::to_string(offset)));
+    Buffer batch = builder.finish();
+    stamp_batch(batch, base, 1, Epoch{1});
+    return batch;
+}
+
+NumberedValues values_from(const std::vector<Buffer>& batches, Offset from) {
+    NumberedValues values;
+    for (const Buffer& batch : batches) {
+        REQUIRE(check_appended_batch(batch).ok());
+        const auto add = [&](Offset offset, const RecordView& record) {
+            if (offset >= from) values.emplace_back(offset.value, as_text(*record.value));
+            return record.timestamp_ms == offset.value % 7;
+        };
+        REQUIRE(for_each_record(batch, add).ok());
+    }
+    return values;
+}
+
+// One partition with random batches and gaps, in files of about 300 bytes.
+struct WrittenBackup {
+    explicit WrittenBackup(std::uint32_t seed) : random(seed) {
+        REQUIRE(directory.open(folder.path(), Directory::Access::write).ok());
+        REQUIRE(directory.save({"mesh"}).ok());
+        RecordWriter writer(directory, {}, partition, 300);
+        for (int step = 0; step < 12; ++step) {
+            if (random() % 4 == 0) partition.skip_to(partition.end + (1 + random() % 5));
+            if (step == 11) break;
+            batches.push_back(numbered_batch(partition.end, 1 + random() % 4, static_cast<Codec>(random() % 3)));
+            REQUIRE(writer.append(batches.back()).ok());
+        }
+        REQUIRE(writer.sync().ok());
+    }
+    bool verifies() const {
+        return verify_partition(directory, {}, partition, [](std::size_t) {}).ok();
+    }
+
+    std::mt19937 random;
+    test::TemporaryDirectory folder;
+    Directory directory;
+    PartitionCopy partition;
+    std::vector<Buffer> batches;
+};
+
+}  // namespace
+
+TEST_CASE("a backup is read from any offset, across files and gaps", "[backup_files]") {
+    const WrittenBackup backup(GENERATE(1U, 2U, 3U, 4U));
+    REQUIRE(backup.partition.files.size() > 2);
+    const Manifest manifest{"mesh", {{.name = "t", .partitions = {backup.partition}}}};
+    CHECK(decode_manifest(encode_manifest(manifest)).value() == manifest);
+    CHECK(backup.partition.records() == values_from(backup.batches, {}).size());
+    for (Offset from; from <= backup.partition.end; from = from + 1) {
+        RecordReader reader(backup.directory, {}, backup.partition, from);
+        std::vector<Buffer> read;
+        for (Buffer batch; !(batch = reader.next().value()).empty();) read.push_back(batch);
+        CHECK(values_from(read, from) == values_from(backup.batches, from));
+        CHECK((read.empty() || read_batch_header(read.front())->end_offset() > from));
+    }
+}
+
+TEST_CASE("verification finds any changed byte, and a manifest that differs from the files", "[backup_files]") {
+    WrittenBackup backup(5);
+    std::fstream file(backup.directory.path_of({}, 1), std::ios::in | std::ios::out | std::ios::binary);
+    for (std::streamoff at = 0; at < static_cast<std::streamoff>(backup.partition.files[1].bytes); ++at) {
+        const auto original = static_cast<char>(file.seekg(at).get());
+        file.seekp(at).put(static_cast<char>(original ^ 0x10)).flush();
+        CHECK_FALSE(backup.verifies());
+        file.seekp(at).put(original).flush();
+    }
+    const PartitionCopy whole = backup.partition;
+    REQUIRE(backup.verifies());
+    REQUIRE_FALSE(whole.gaps.empty());
+    backup.partition.gaps.clear();
+    CHECK_FALSE(backup.verifies());
+    backup.partition = whole;
+    backup.partition.files.pop_back();
+    CHECK_FALSE(backup.verifies());
+}
+
+TEST_CASE("repacking keeps each record at its offset, within the size", "[backup_files]") {
+    const std::vector<Buffer> batches{numbered_batch({10}, 30, Codec::none), numbered_batch({40}, 1, Codec::none),
+                                      numbered_batch({41}, 30, GENERATE(Codec::none, Codec::zstd))};
+    const std::size_t max_bytes = GENERATE(200U, 100'000U);
+    for (Offset from{10}; from <= Offset{71}; from = from + 1) {
+        const std::vector<Buffer> packed = repack(batches, from, max_bytes).value();
+        CHECK(values_from(packed, {}) == values_from(batches, from));
+        for (const Buffer& batch : packed) CHECK(batch.size() <= max_bytes);
+        if (max_bytes > 200) CHECK(packed.size() <= 1);
+    }
+}
+
+}  // namespace sedge::cli::backup
