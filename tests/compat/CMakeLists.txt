@@ -13,6 +13,7 @@ function(sedge_compat_test name labels)
         "SEDGE_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY};SEDGE_BUILD=${CMAKE_BINARY_DIR};CXX=${CMAKE_CXX_COMPILER}")
 endfunction()
 
+sedge_compat_test(backups cluster)
 sedge_compat_test(data_directories cluster)
 sedge_compat_test(interface cluster)
 sedge_compat_test(moving_old_topics cluster)

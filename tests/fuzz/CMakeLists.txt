@@ -14,6 +14,7 @@ foreach(source ${fuzz_sources})
         set_tests_properties(fuzz.${name} PROPERTIES TIMEOUT 120 LABELS "fuzz")
     endif()
 endforeach()
+target_link_libraries(fuzz_backup PRIVATE sedge_cli_parts)
 target_link_libraries(fuzz_json PRIVATE sedge_cli_parts)
 
 if(NOT SEDGE_FUZZ)

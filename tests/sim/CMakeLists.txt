@@ -88,6 +88,10 @@ endforeach()
 add_test(NAME sim.budget COMMAND sedge-mesh-sim --scenario budget --seeds 30)
 set_tests_properties(sim.budget PROPERTIES TIMEOUT 600 LABELS "sim")
 
+# Skipped offsets, and appends at named offsets.
+add_test(NAME sim.restore COMMAND sedge-mesh-sim --scenario restore --seeds 30)
+set_tests_properties(sim.restore PROPERTIES TIMEOUT 600 LABELS "sim")
+
 # Users, keys and permissions.
 add_test(NAME sim.users COMMAND sedge-mesh-sim --scenario users --seeds 30)
 set_tests_properties(sim.users PROPERTIES TIMEOUT 600 LABELS "sim")

@@ -102,6 +102,7 @@ void MeshWorld::flip_bits() {
         const MeshLog& log = disk.log(partition);
         if (log.empty()) continue;
         const std::uint64_t batch = std::next(log.begin(), static_cast<std::ptrdiff_t>(random_.below(log.size())))->first;
+        if (read_batch_header(log.at(batch).view())->is_lost) continue;  // no node reads a gap again
         if (may_move(partition) || !is_kept_elsewhere(partition, victim, batch) || !disk.damage(partition, batch)) continue;
         mark("flipped bits");
         note("a bit flips on " + nodes_[victim]->name() + " at " + std::to_string(batch) + " of " + short_name(partition));

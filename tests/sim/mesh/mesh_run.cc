@@ -41,6 +41,7 @@ constexpr std::array kBugs{
     MeshBugName{MeshBug::trust_own_clock, "trust_own_clock", "wrong_clock"},
     MeshBugName{MeshBug::fixed_timeouts, "fixed_timeouts", "long_links"},
     MeshBugName{MeshBug::unpaced_elections, "unpaced_elections", "wide_topic"},
+    MeshBugName{MeshBug::ignore_at_offset, "ignore_at_offset", "restore"},
     MeshBugName{MeshBug::forget_removals, "forget_removals", "users"},
     MeshBugName{MeshBug::ignore_key_claims, "ignore_key_claims", "users"},
     MeshBugName{MeshBug::withhold_users, "withhold_users", "users"},

@@ -45,6 +45,7 @@ enum class MeshBug : std::uint8_t {
     trust_own_clock,          // every node seems to confirm a wrong clock
     fixed_timeouts,           // time-outs do not grow with the measured round trip
     unpaced_elections,        // a node proposes for all partitions at once
+    ignore_at_offset,         // a leader appends a batch wherever its log ends
     forget_removals,          // a restart forgets that users were removed
     ignore_key_claims,        // a proposer does not hear that a key has an owner
     withhold_users,           // nodes do not pass on updates of users

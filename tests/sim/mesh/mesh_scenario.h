@@ -64,6 +64,7 @@ struct MeshScenario {
     bool alters_topics = false;                        // with has_moves
     bool has_budgets = false;                          // see mesh_budget.h
     bool has_retirements = false;                      // see mesh_retirements.cc
+    bool has_restorers = false;                        // in place of producers; see mesh_restorer.h
 };
 
 // Then the peer lane is as reliable as TCP, and the faults must not cost a follower its place in the ISR.

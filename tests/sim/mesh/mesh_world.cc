@@ -6,6 +6,7 @@
 #include "node/core/groups/group_records.h"
 #include "tests/sim/effects_fingerprint.h"
 #include "tests/sim/mesh/mesh_group_member.h"
+#include "tests/sim/mesh/mesh_restorer.h"
 #include "tests/sim/mesh/register_rules.h"
 #include "tests/sim/violation.h"
 
@@ -88,6 +89,7 @@ void MeshWorld::make_topics() {
         if (random_.one_in(6)) topic.retention = "2s";
         if (random_.one_in(6)) topic.retention_bytes = "8KB";  // also when nobody knows the time
         if (scenario_.has_budgets) topic.retention = "30d", topic.retention_bytes = {};  // only purges and drops remove records
+        if (scenario_.has_restorers) topic.retention = topic.retention_bytes = "";  // as during a restore
         topics_.push_back(topic);
     }
 }
@@ -100,8 +102,11 @@ void MeshWorld::make_clients() {
     for (const MeshTopic& topic : topics_) {
         for (std::uint32_t partition = 0; partition < topic.partitions; ++partition) {
             const std::string where = topic.name + std::to_string(partition);
-            clients_.push_back(std::make_unique<MeshProducer>("p" + where, random_.fork(), client_world_, topic, partition, true, ++id));
-            if (random_.one_in(2))
+            if (scenario_.has_restorers)
+                clients_.push_back(std::make_unique<MeshRestorer>("p" + where, random_.fork(), client_world_, topic, partition, options_.bug == MeshBug::ignore_at_offset));
+            else
+                clients_.push_back(std::make_unique<MeshProducer>("p" + where, random_.fork(), client_world_, topic, partition, true, ++id));
+            if (!scenario_.has_restorers && random_.one_in(2))
                 clients_.push_back(std::make_unique<MeshProducer>("q" + where, random_.fork(), client_world_, topic, partition, false, ++id));
             clients_.push_back(std::make_unique<MeshConsumer>("c" + where, random_.fork(), client_world_, topic, partition));
         }

@@ -1,0 +1,97 @@
+"""Every later release restores the backups of earlier ones.
+
+backups/format-N.tar.xz holds a backup, and in expected.json what a mesh has to show after its restore. To write the
+sample of a new format, run this file:
+
+    SEDGE_BIN=build/bin PYTHONPATH=tests/cluster python3 tests/compat/test_backups.py N
+"""
+
+from __future__ import annotations
+
+import json
+import sys
+import tarfile
+import tempfile
+from collections.abc import Callable
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from backup_support import content, group_offsets, numbered, varied_records
+from harness import Nodes, Sedge
+
+SAMPLES = Path(__file__).parent / "backups"
+
+
+def shown_by(sedge: Sedge) -> Any:
+    topics = {name: content(sedge, name) for name in ("varied", "gaps", "again")}
+    offsets = sorted([*place, offset] for place, offset in group_offsets(sedge, "alarms").items())
+    return json.loads(json.dumps({"topics": topics, "alarms": offsets, "users": sedge.json("user", "list")["users"]}))
+
+
+def part_of(actual: Any, expected: Any) -> Any:
+    """Leaves out the fields that later releases have added."""
+    if isinstance(expected, dict) and isinstance(actual, dict):
+        return {key: part_of(actual[key], value) for key, value in expected.items() if key in actual}
+    if isinstance(expected, list) and isinstance(actual, list) and len(actual) == len(expected):
+        return [part_of(*pair) for pair in zip(actual, expected, strict=True)]
+    return actual
+
+
+@pytest.mark.parametrize("name", ["format-1"])
+def test_an_earlier_backup_is_restored(name: str, new_node: Callable[..., Any], tmp_path: Path) -> None:
+    with tarfile.open(SAMPLES / f"{name}.tar.xz") as archive:
+        archive.extractall(tmp_path)
+    sedge = Sedge(new_node().start())
+    listed = sedge.json("backup", tmp_path / "backup", "--verify")["topics"]
+    assert {each["state"] for each in listed} == {"current", "deleted", "replaced"}
+    sedge.run("restore", tmp_path / "backup")
+    expected = json.loads((tmp_path / "expected.json").read_text())
+    assert part_of(shown_by(sedge), expected) == expected
+
+
+def back_up_a_history(sedge: Sedge, folder: Path) -> None:
+    sedge.run("topic", "create", "varied", "-p", 2, "-c", "retention=30d")
+    for codec in ("none", "zstd", "lz4"):
+        sedge.run("produce", "varied", "--input", "json", "-z", codec, stdin=varied_records(30))
+    for name in ("gaps", "again", "gone"):
+        sedge.run("topic", "create", name)
+        sedge.run("produce", name, stdin=numbered(0, 10))
+    sedge.run("topic", "purge", "gaps", "--before", 3)
+    sedge.run("group", "seek", "alarms", "--topic", "varied", "--to", 5)
+    sedge.run("user", "add", "sensor", "--out", folder, "--max-connections", 3)
+    sedge.run("acl", "allow", "sensor", "write", "--topic", "plant.*")
+    sedge.run("user", "add", "dashboard", "--password-stdin", stdin=b"correct horse\n")
+    sedge.run("backup", folder / "backup")
+    for name in ("again", "gone"):
+        sedge.run("topic", "delete", name)
+    sedge.run("topic", "create", "again")
+    for name in ("gaps", "again"):
+        sedge.run("produce", name, stdin=numbered(10, 20))
+    sedge.run("topic", "purge", "gaps", "--before", 15)
+    assert sedge.run("backup", folder / "backup", ok=False).returncode == 5
+
+
+def write_sample(name: str, folder: Path) -> None:
+    nodes = Nodes(folder)
+    try:
+        source, target = (Sedge(nodes.make(each).start()) for each in ("source", "target"))
+        back_up_a_history(source, folder)
+        target.run("restore", folder / "backup")
+        expected, original = shown_by(target), shown_by(source)
+        # The backup has records of this topic that the source has purged.
+        assert [each["offset"] for each in expected["topics"]["gaps"]["records"]] == [*range(3, 10), *range(15, 20)]
+        original["topics"]["gaps"] = expected["topics"]["gaps"]
+        assert expected == original
+    finally:
+        nodes.clean_up(show_logs=False)
+    (folder / "expected.json").write_text(json.dumps(expected))
+    with tarfile.open(SAMPLES / f"{name}.tar.xz", "x:xz") as archive:
+        for each in ("backup", "expected.json"):
+            archive.add(folder / each, each)
+
+
+if __name__ == "__main__":
+    with tempfile.TemporaryDirectory() as scratch:
+        write_sample(f"format-{sys.argv[1]}", Path(scratch))
