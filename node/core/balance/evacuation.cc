@@ -31,6 +31,7 @@ class EvacuationPlanner::Run {
     void plan_partition(std::size_t partition);
     std::vector<std::string> nodes_in_sync(const TopicDescription& topic, const PartitionId& id) const;
     Records fate_of_records(const Topic& topic, const PartitionId& id);
+    void note_delay(const Topic& topic, PartitionIndex index, const std::string& awaited);
     std::optional<std::size_t> successor(const TopicDescription& topic, std::size_t partition, std::size_t node) const;
     void replace_nodes(const Topic& topic, std::size_t partition);
     std::string no_place_text(const Topic& topic, std::size_t partition) const;
@@ -120,7 +121,11 @@ EvacuationPlanner::Run::Records EvacuationPlanner::Run::fate_of_records(const To
         return vacancy_of(node) != nullptr && vacancy_of(node)->kind != Vacancy::Kind::rebuild;
     };
     // A node that stays may return with the records.
-    if (in_sync.empty() || !std::ranges::all_of(in_sync, is_retiring)) return Records::unreachable;
+    if (in_sync.empty() || !std::ranges::all_of(in_sync, is_retiring)) {
+        const auto staying = std::ranges::find_if_not(in_sync, is_retiring);
+        note_delay(topic, id.partition, staying == in_sync.end() ? "" : *staying);
+        return Records::unreachable;
+    }
 
     const std::string name = partition_name(topic, id.partition);
     bool is_given_up = true;
@@ -140,6 +145,18 @@ EvacuationPlanner::Run::Records EvacuationPlanner::Run::fate_of_records(const To
     out_.obstacles.emplace(in_sync.front(), name + " can go on from the older copy on node '" + *absent +
                                                 "', which is not running: start that node, or remove it too");
     return Records::unreachable;
+}
+
+// `awaited`: a dead node that is in sync; empty if the disks of all in-sync logs were replaced.
+void EvacuationPlanner::Run::note_delay(const Topic& topic, PartitionIndex index, const std::string& awaited) {
+    const std::string advice = awaited.empty()
+                                   ? "run `sedge topic recover " + topic.description.name + " --accept-loss`"
+                                   : "start node '" + awaited + "', or remove it with --accept-loss";
+    for (const std::string& node : replicas_of(topic.description, index)) {
+        if (vacancy_of(node) != nullptr)
+            out_.delays.emplace(node,
+                                "no in-sync replica of " + partition_name(topic, index) + " is running: " + advice);
+    }
 }
 
 // A node that still has the partition from before its move needs no copy.

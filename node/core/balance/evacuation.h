@@ -39,6 +39,16 @@ struct Evacuation {
     std::vector<PartitionId> recoveries;
     // By node: why it cannot be emptied now, and what would help.
     std::map<std::string, std::string, std::less<>> obstacles;
+    // The same for what waits for other nodes. It is no reason to refuse a retirement: if two dead nodes share a
+    // partition, the operator must be able to remove one of them first.
+    std::map<std::string, std::string, std::less<>> delays;
+
+    // Both, for health.
+    std::map<std::string, std::string, std::less<>> hindrances() const {
+        auto all = obstacles;
+        all.insert(delays.begin(), delays.end());
+        return all;
+    }
 };
 
 class EvacuationPlanner {

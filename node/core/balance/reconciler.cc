@@ -59,7 +59,7 @@ void Reconciler::look_for_work(Now now) {
     const bool has_moves = !plan.moves.empty() || !plan.recoveries.empty() || planner_.plan_internal_growth();
     const bool may_advance = advanced(holders, nullptr) != retirements_.value();
     // With moves, the pass finds the obstacles, because it knows the sizes.
-    if (!has_moves) obstacles_ = std::move(plan.obstacles);
+    if (!has_moves) obstacles_ = plan.hindrances();
     if (!obstacles_.empty()) next_ms_ += kStuckIntervalMs;
     if (!has_moves && !may_advance) return work_since_ms_.reset();
     if (!is_own_turn(now)) return;
@@ -124,7 +124,7 @@ void Reconciler::move_replicas(Now now, const Findings& findings) {
     watch_absences(now, holders);
     const Vacancies vacated = vacancies(now, holders);
     Evacuation plan = planner_.plan(vacated, findings.sizes);
-    obstacles_ = plan.obstacles;
+    obstacles_ = plan.hindrances();
     if (auto growth = planner_.plan_internal_growth()) plan.moves.push_back(std::move(*growth));
     if (plan.moves.empty() && plan.recoveries.empty()) return advance_retirements(now, findings);
     retirements_.compare_and_set(now, retirements_.value(), retirements_.value(), is_pass_over_,

@@ -217,6 +217,24 @@ TEST_CASE("health says why a drain is stuck, and the drain goes on when it can",
     REQUIRE(mesh.soon([&] { return mesh.stage(0, "c") == "drained" && mesh.problems(1).empty(); }));
 }
 
+TEST_CASE("a removal that waits for another dead node says so, and ends when that one is removed", "[broker_retire]") {
+    RetiringMesh mesh(5);
+    mesh.create_on("t", {"d", "e"});
+    mesh.kill_noticed(4);
+    mesh.write(0, "t");
+    mesh.kill_noticed(3);
+    mesh.moves(0, RemoveNodeRequest{"e"});
+    REQUIRE(mesh.soon([&] {
+        return std::ranges::any_of(mesh.broker(1).health(mesh.now), [](const HealthProblem& each) {
+            return each.kind == "retirement_stuck" && each.subject == "e" &&
+                   Contains("start node 'd'").match(each.message);
+        });
+    }));
+    mesh.moves(0, RemoveNodeRequest{"d", false, true});
+    REQUIRE(mesh.soon([&] { return mesh.members(0).size() == 3 && mesh.problems(0).empty(); }));
+    mesh.write(0, "t");
+}
+
 TEST_CASE("the majority rebuilds what it can of an absent node, and the minority nothing", "[broker_retire]") {
     RetiringMesh mesh(3, 3'000);
     mesh.create("t", 3, 2);
