@@ -7,6 +7,7 @@
 #include "node/core/base/errors.h"
 #include "node/core/base/health_text.h"
 #include "node/core/base/mesh_limits.h"
+#include "node/core/log/topic_register.h"
 #include "node/core/topics/forced_registers.h"
 
 namespace sedge::node {
@@ -16,6 +17,12 @@ constexpr std::uint64_t kQuorumStepMs = 20;
 // For so long after a forced quorum, a request counts as the repetition of one whose response was lost.
 constexpr std::uint64_t kRepeatedForceMs = 30'000;
 constexpr std::size_t kRecoveriesPerStep = 8;
+constexpr std::uint32_t kMaxForcedRecoveries = 24;  // of one partition; then it is left to `sedge topic recover`
+
+Epoch epoch_in(const RegisterValue& value) {
+    const auto decoded = decode_partition_register(value);
+    return decoded ? decoded->epoch : Epoch{};
+}
 
 // If two parts of a mesh are both forced, the higher id wins: that of the larger part, and otherwise a random one.
 std::uint64_t draw_force_id(Random& random, std::size_t survivors) {
@@ -104,7 +111,10 @@ void QuorumService::force(Now now) {
     for (const NodeId each : survivors_) survivors.names.emplace(each, cluster_.name_of(each));
     const ForcedRegisters forced = forced_registers(survey_.values(), survivors, catalogue_, generation_.count + 1);
     cluster_.registers().force(forced.values, draw_force_id(random_, survivors_.size()));
-    to_recover_.assign(forced.to_recover.begin(), forced.to_recover.end());
+    to_recover_.clear();
+    for (const PartitionId& each : forced.to_recover) {
+        to_recover_.push_back({each, epoch_in(forced.values.at(partition_key(each)))});
+    }
     is_storing_ = true;
     next_step_ms_ = now.monotonic_ms;
 }
@@ -194,12 +204,19 @@ void QuorumService::recover_some(Now now) {
     const auto has_followed = [this](NodeId node) { return cluster_.shares_generation(node); };
     if (now.monotonic_ms < deadline_ms_ && !std::ranges::all_of(survivors_, has_followed)) return;
     if (cluster_.registers().is_silent() || cluster_.registers().changes() >= mesh_limits::kMaxRecoveries) return;
-    for (std::size_t i = 0; i < kRecoveriesPerStep && !to_recover_.empty(); ++i, to_recover_.pop_front()) {
-        const Topic* topic = catalogue_.find(to_recover_.front().topic);
-        if (topic == nullptr) continue;
+    for (std::size_t i = 0; i < kRecoveriesPerStep && !to_recover_.empty(); ++i) {
+        Recovery next = to_recover_.front();
+        if (now.monotonic_ms < next.due_ms) return;
+        to_recover_.pop_front();
+        const Topic* topic = catalogue_.find(next.partition.topic);
+        const ChosenValue* known = cluster_.registers().known(partition_key(next.partition));
+        if (topic == nullptr || known == nullptr || epoch_in(known->value) != next.epoch) continue;
         recovery_.on_recover_topic(
             now, ConnectionId::internal(), 0,
-            {.topic = topic->description.name, .partition = to_recover_.front().partition, .accept_loss = true});
+            {.topic = topic->description.name, .partition = next.partition.partition, .accept_loss = true});
+        // It fails if a replica does not respond, or if the voters are changing.
+        next.due_ms = now.monotonic_ms + mesh_limits::kRecoverAgainMs;
+        if (++next.attempts < kMaxForcedRecoveries) to_recover_.push_back(next);
     }
 }
 

@@ -43,6 +43,12 @@ class QuorumService {
         ConnectionId from;
         std::uint64_t correlation_id = 0;
     };
+    struct Recovery {
+        PartitionId partition;
+        Epoch epoch;  // that the forced quorum gave it
+        std::uint64_t due_ms = 0;
+        std::uint32_t attempts = 0;
+    };
 
     Status check(const ForceQuorumRequest& request) const;
     void review_survey(Now now);
@@ -67,7 +73,7 @@ class QuorumService {
     bool is_storing_ = false;        // this node has forced the quorum, and that is not durable yet
     std::set<NodeId> survivors_;     // of the last survey
     std::uint64_t repeats_until_ms_ = 0;
-    std::deque<PartitionId> to_recover_;
+    std::deque<Recovery> to_recover_;  // by their due times
     std::uint64_t next_step_ms_ = 0;
 };
 

@@ -42,6 +42,17 @@ bool shrink_to_survivors(PartitionRegister& value, const std::vector<std::string
     return true;
 }
 
+// The register must not report a switch that the topic does not know, or whose logs have not survived. The move then
+// copies and switches again.
+void take_back_switch(PartitionRegister& value, const TopicDescription& topic, PartitionIndex index,
+                      const Survivors& survivors) {
+    const std::uint32_t version = placement_version(topic, index);
+    const auto survives = [&](const Replica& each) { return survivors.names.contains(each.node); };
+    if (value.placement <= version && std::ranges::any_of(value.isr, survives)) return;
+    const PartitionPlacement* move = move_of(topic, index);
+    value.placement = std::min(value.placement, move == nullptr ? version : std::max(version - 1, move->abandoned_at));
+}
+
 }  // namespace
 
 ForcedRegisters forced_registers(std::map<RegisterKey, RegisterValue> newest, const Survivors& survivors,
@@ -59,6 +70,7 @@ ForcedRegisters forced_registers(std::map<RegisterKey, RegisterValue> newest, co
         value.epoch.value =
             std::max(value.epoch.value + 1, static_cast<std::uint32_t>(generation * kEpochsPerGeneration));
         value.resigned = true;
+        take_back_switch(value, topic, id.partition, survivors);
         const auto own = own_log_of(survivors, catalogue, id);
         if (!shrink_to_survivors(value, replicas_of(topic, id.partition), survivors, own)) {
             forced.to_recover.push_back(id);

@@ -91,6 +91,21 @@ TEST_CASE("a node that was away while a name was forgotten drops that topic and 
     CHECK(MeshShell::error(mesh.ask(2, CreateTopicRequest{"gone", 1, 3, {}})) == ErrorCode::ok);
 }
 
+TEST_CASE("a creation that a whole round overtakes starts over", "[broker_forgetting]") {
+    ThreeNodes mesh;
+    mesh.pass(4'000);
+    const std::uint64_t request = mesh.send(2, create_request("late"));
+    mesh.pass(3);  // it has its promises, and its accept requests are lost
+    mesh.cut = {{2, 0}, {2, 1}};
+    churn_topics(mesh, 0, kEnoughForRound);
+    REQUIRE(has_forgotten(mesh, 0));
+    REQUIRE(!mesh.view(0, "late"));
+    mesh.cut.clear();
+    std::optional<TestAnswer> answer;
+    REQUIRE(mesh.until([&] { return answer || (answer = mesh.take(request)); }));
+    CHECK((answer && MeshShell::error(*answer) == ErrorCode::ok));
+}
+
 TEST_CASE("an only voter on a backup from before a round keeps the living topics", "[broker_forgetting]") {
     MeshShell mesh(2);
     mesh.pass(4'000);
