@@ -95,7 +95,12 @@ void TopicManager::on_create(Now now, const ConnectionId& from, std::uint64_t co
     const RoomFor purpose = is_internal ? RoomFor::sharing : RoomFor::records;
     if (status.ok()) status = writes_.ensure_capacity(now, SegmentBudget::entry_bytes(kMaxDescriptionBytes), purpose);
     if (!status.ok()) return responder_.reject(from, correlation_id, std::move(status));
+    propose_creation(now, from, correlation_id, std::move(wanted));
+}
 
+void TopicManager::propose_creation(Now now, const ConnectionId& from, std::uint64_t correlation_id,
+                                    TopicRegister wanted) {
+    TopicDescription& topic = wanted.topic;
     topic.id = draw_topic_id();
     auto change = [wanted, first_seen = std::make_shared<std::optional<TopicProposer::Value>>()](
                       const TopicProposer::Value& current) {
@@ -105,8 +110,7 @@ void TopicManager::on_create(Now now, const ConnectionId& from, std::uint64_t co
     auto then = [this, from, correlation_id, topic](Now later, const TopicProposer::Value& chosen) {
         on_creation_decided(later, from, correlation_id, topic, chosen);
     };
-    proposer_.propose(now, from, correlation_id,
-                      {request.topic, std::move(change), std::move(then), request.partitions});
+    proposer_.propose(now, from, correlation_id, {topic.name, std::move(change), std::move(then), topic.partitions});
 }
 
 Status TopicManager::check_limits(const CreateTopicRequest& request, std::size_t data_nodes) {
@@ -162,8 +166,10 @@ TopicId TopicManager::draw_topic_id() {
 void TopicManager::on_creation_decided(Now now, const ConnectionId& from, std::uint64_t correlation_id,
                                        const TopicDescription& wanted, const TopicProposer::Value& chosen) {
     const auto reject = [&](Status status) { responder_.reject(from, correlation_id, std::move(status)); };
-    if (!chosen || chosen->topic.id != wanted.id) {
-        if (chosen && !chosen->deleted) return reject(topic_exists(wanted.name));
+    // A round of forgetting has passed the first attempt, so its topic id may be that of a deleted topic by now.
+    if (!chosen) return propose_creation(now, from, correlation_id, {false, wanted});
+    if (chosen->topic.id != wanted.id) {
+        if (!chosen->deleted) return reject(topic_exists(wanted.name));
         return reject({ErrorCode::unconfirmed, "others made and deleted a topic of this name meanwhile; try again"});
     }
     if (chosen->deleted) return reject(topic_deleted());
@@ -295,9 +301,12 @@ void TopicManager::on_delete(Now now, const ConnectionId& from, std::uint64_t co
         deleted.deleted = true;
         return deleted;
     };
-    auto then = [this, from, correlation_id, id](Now, const TopicProposer::Value&) {
+    auto then = [this, from, correlation_id, id](Now, const TopicProposer::Value& chosen) {
         if (catalogue_.find(id) == nullptr)
             return writes_.respond_when_durable(from, correlation_id, DeleteTopicResponse{});
+        if (!chosen)
+            return responder_.reject(from, correlation_id,
+                                     {ErrorCode::busy, node_name(options_) + " is still removing the topic"});
         responder_.reject(from, correlation_id,
                           {ErrorCode::disk_full, "the topic is deleted, but the disk of " + node_name(options_) +
                                                      " has no room to say so yet"});

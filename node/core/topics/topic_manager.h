@@ -56,6 +56,7 @@ class TopicManager {
     MeshSnapshot snapshot_for(const Topic& topic) const;
     std::uint64_t max_register_bytes() const;
     TopicId draw_topic_id();
+    void propose_creation(Now now, const ConnectionId& from, std::uint64_t correlation_id, TopicRegister wanted);
     void on_creation_decided(Now now, const ConnectionId& from, std::uint64_t correlation_id,
                              const TopicDescription& wanted, const TopicProposer::Value& chosen);
     bool is_ready(const Topic& topic, const Partition& partition) const;
