@@ -40,14 +40,18 @@ void DiskBudget::on_roll(const node::Catalogue& catalogue, const MeshDisk& disk)
     }
 }
 
-node::JournalRoom DiskBudget::limit(node::JournalRoom room, const MeshDisk& disk) {
+node::JournalRoom DiskBudget::limit(node::JournalRoom room, const node::Catalogue& catalogue, const MeshDisk& disk) {
     for (Segment& segment : sealed_) {
         for (node::LogPrefix& each : segment.records) {
             each.below = std::min(each.below, end_of_log(disk.log(each.partition)));
         }
+        // The few uncommitted records keep no segment, because the cleaner packs them.
         std::erase_if(segment.records, [&](const node::LogPrefix& each) {
             const MeshLog& log = disk.log(each.partition);
-            return log.empty() || each.below.value <= std::max(log.begin()->first, disk.stored_start(each.partition));
+            const node::Topic* topic = catalogue.find(each.partition.topic);
+            if (log.empty() || topic == nullptr) return true;
+            const Offset end = std::min(each.below, topic->partitions[each.partition.partition.value]->high_watermark);
+            return end.value <= std::max(log.begin()->first, disk.stored_start(each.partition));
         });
     }
     std::erase_if(sealed_, [](const Segment& segment) { return segment.records.empty(); });
@@ -74,7 +78,7 @@ void MeshPurger::ask(std::uint64_t now_us) {
 }
 
 void MeshPurger::on_response(std::uint64_t now_us, const Response& response) {
-    again_in(now_us, random_.magnitude(50'000, 3'000'000));
+    again_in(now_us, random_.magnitude(20'000, 1'000'000));
     if (const auto* error = std::get_if<ErrorResponse>(&response.body)) {
         // A new leader may know less of what is committed than the one that was asked.
         if (error->status.code == ErrorCode::offset_out_of_range) return world_.mark("purges beyond the end refused");

@@ -42,7 +42,7 @@ class DiskBudget {
     void on_roll(const node::Catalogue& catalogue, const MeshDisk& disk);
     bool is_reached() const { return sealed_.size() > most_sealed_; }
     // The room that the budget leaves of `room`.
-    node::JournalRoom limit(node::JournalRoom room, const MeshDisk& disk);
+    node::JournalRoom limit(node::JournalRoom room, const node::Catalogue& catalogue, const MeshDisk& disk);
 
   private:
     struct Segment {
