@@ -23,8 +23,8 @@ constexpr int kMaxMeasureAttempts = 16;
 using FileSizes = std::map<std::string, std::uint64_t>;
 
 // Adds the entries below `directory`, each with its length or its blocks, whichever is more. False if one was renamed
-// meanwhile, and so may have been missed.
-bool add_sizes(const std::string& directory, FileSizes& sizes) {
+// meanwhile, and so may have been missed. Without `with_foreign`, it skips folders that are not the node's.
+bool add_sizes(const std::string& directory, bool with_foreign, FileSizes& sizes) {
     constexpr std::uint64_t kStatBlockBytes = 512;
     const std::vector<std::string> names = names_in(directory);
     bool is_complete = true;
@@ -38,8 +38,9 @@ bool add_sizes(const std::string& directory, FileSizes& sizes) {
         } else if (!S_ISDIR(about.st_mode) || name == ".") {
             sizes[path] = std::max(static_cast<std::uint64_t>(about.st_size),
                                    static_cast<std::uint64_t>(about.st_blocks) * kStatBlockBytes);
-        } else if (name == "journal" || (::lstat(path.c_str(), &about) == 0 && S_ISDIR(about.st_mode))) {
-            is_complete = add_sizes(path, sizes) && is_complete;
+        } else if (name == "journal" || name == "cut-off" ||
+                   (with_foreign && ::lstat(path.c_str(), &about) == 0 && S_ISDIR(about.st_mode))) {
+            is_complete = add_sizes(path, with_foreign, sizes) && is_complete;
         }
     }
     return is_complete && names == names_in(directory);
@@ -77,7 +78,7 @@ struct DiskSpace::State {
     // The files' sizes, raised to their claims. The caller holds the mutex.
     std::optional<FileSizes> measure() {
         FileSizes sizes;
-        for (int attempts = 1; !add_sizes(directory, sizes); ++attempts) {
+        for (int attempts = 1; !add_sizes(directory, budget_bytes != 0, sizes); ++attempts) {
             if (attempts == kMaxMeasureAttempts) return std::nullopt;
             sizes.clear();
         }
