@@ -232,7 +232,8 @@ TEST_CASE("of what nobody was promised, a crash keeps what is whole and in order
         JournalProcess process(directory);
         process.roll("state");
         process.store_batch(0);
-        for (std::uint64_t offset = 1; offset < 6; ++offset) process.wait_stored(process.append({contract::batch_entry(offset)}, false));
+        // Too large to share a value.
+        for (std::uint64_t offset = 1; offset < 6; ++offset) process.wait_stored(process.append({contract::batch_entry(offset, 1, 30'000)}, false));
         process.kill();
     }
     const std::string name = segment_file_name(1);
