@@ -46,7 +46,18 @@ def start_nodes(stack: ExitStack, programs: Path, directory: str, case: str, opt
     return [node]
 
 
-def measure_wear(programs: Path, directory: str, case: str, records: int, interval_s: float, *options: str) -> Wear:
+def send(sensor: "subprocess.Popen[bytes]", records: int, interval_s: float) -> None:
+    assert sensor.stdin and sensor.stdout
+    for _ in range(records):
+        sensor.stdin.write(os.urandom(50).hex().encode() + b"\n")
+        if not sensor.stdout.readline():
+            raise SystemExit("bench: the producer has ended")
+        time.sleep(interval_s)
+
+
+def measure_wear(
+    programs: Path, directory: str, case: str, records: int, interval_s: float, *options: str, warm_up: int = 0
+) -> Wear:
     with ExitStack() as stack:
         nodes = start_nodes(stack, programs, directory, case, list(options))
         sedge = [str(programs / "sedge"), "-n", nodes[0].address]
@@ -58,14 +69,10 @@ def measure_wear(programs: Path, directory: str, case: str, records: int, interv
         command = [*sedge, "produce", "sensor", "-v"]
         sensor = subprocess.Popen(command, stdin=pipe, stdout=pipe, stderr=subprocess.DEVNULL, bufsize=0)
         stack.enter_context(sensor)
-        assert sensor.stdin and sensor.stdout
+        send(sensor, warm_up, 0)
         time.sleep(SETTLE_S)
         before, device_before = sum(map(process_bytes, nodes)), nodes[0].device_bytes()
-        for _ in range(records):
-            sensor.stdin.write(os.urandom(50).hex().encode() + b"\n")
-            if not sensor.stdout.readline():
-                raise SystemExit("bench: the producer has ended")
-            time.sleep(interval_s)
+        send(sensor, records, interval_s)
         copies = records * len(nodes)
         by_device = None if device_before is None else (nodes[0].device_bytes() - device_before) / copies
         by_process = (sum(map(process_bytes, nodes)) - before) / copies
@@ -81,8 +88,11 @@ def main() -> None:
     parser.add_argument("--records", type=int, default=300)
     parser.add_argument("--interval", type=float, default=1, help="seconds between two records")
     parser.add_argument("--segment-bytes", default="auto")
+    parser.add_argument("--warm-up", type=int, default=0, help="records sent first, so that the node reuses files")
     got = parser.parse_args()
-    wear = measure_wear(got.bin, got.dir, got.case, got.records, got.interval, "--segment-bytes", got.segment_bytes)
+    wear = measure_wear(
+        got.bin, got.dir, got.case, got.records, got.interval, "--segment-bytes", got.segment_bytes, warm_up=got.warm_up
+    )
     device = "unknown" if wear.by_device is None else f"{wear.by_device:,.0f} B"
     print(f"{CASES[got.case]}: the node wrote {wear.by_process:,.0f} B for each; the device got {device}")
 
