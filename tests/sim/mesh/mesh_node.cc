@@ -210,7 +210,7 @@ void MeshNode::set_full(node::Now now, bool is_full) {
 node::JournalRoom MeshNode::look_for_room() {
     const bool is_last = is_full_ && has_last_segment_;
     room_ = {!is_full_ || is_last, is_full_, is_last};
-    return room_ = budget ? budget->limit(room_, disk_) : room_;
+    return room_ = budget ? budget->limit(room_, broker_->catalogue(), disk_) : room_;
 }
 
 // --- Turns ---
