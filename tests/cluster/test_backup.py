@@ -24,7 +24,7 @@ from backup_support import (
     varied_records,
     write_manifest,
 )
-from harness import Client, Nodes, Sedge, wait_until
+from harness import Client, Mesh, Nodes, Sedge, wait_until
 from harness.batch import batch
 from harness.client import RequestFailed
 
@@ -349,6 +349,25 @@ def test_lowered_limits_cost_no_records_unasked(source: Sedge, target: Sedge, to
     target.run("restore", backup, "-c", "retention_bytes=-1")
     assert records(target, topic) == expected
     assert target.json("topic", "describe", topic)["config"]["max_batch_bytes"] == "1KB"
+
+
+def test_a_setting_that_fits_only_some_topics_creates_none(new_node: Any, tmp_path: Path) -> None:
+    sedge = Sedge(*Mesh(new_node, 2).start().nodes)
+    for name, replicas in [("a", 2), ("b", 1)]:
+        sedge.run("topic", "create", name, "-r", replicas)
+    sedge.run("backup", tmp_path / "backup")
+    for name in "ab":
+        sedge.run("topic", "delete", name)
+    assert "cannot have min_insync=2" in failure(sedge, 1, "restore", tmp_path / "backup", "-c", "min_insync=2")
+    assert not {"a", "b"} & set(topic_names(sedge))
+
+
+def test_records_that_a_small_disk_drops_are_reported(source: Sedge, topic: str, new_node: Any, tmp_path: Path) -> None:
+    source.run("topic", "create", f"{topic}.large")
+    source.run("produce", f"{topic}.large", stdin=numbered(0, 800, 100_000))
+    source.run("backup", tmp_path / "backup", "--topic", topic, "--topic", f"{topic}.large")
+    small = new_node(options=["--max-disk", "64MB", "--when-full", "drop-oldest"]).start()
+    assert f"{topic}/0: the mesh has already deleted" in failure(Sedge(small), 5, "restore", tmp_path / "backup")
 
 
 def test_a_record_above_the_lowered_batch_size_is_restored(

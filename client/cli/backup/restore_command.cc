@@ -103,10 +103,15 @@ std::uint64_t RestoreRun::restore_records() {
         PartitionRestore partition(mesh_, directory_, manifest_, places[i]);
         const TopicPlan& topic = *by_copy.at(places[i].copy);
         Status status = partition.run(work, merged_bytes_for(topic.config), patience_ms(context_));
-        if (status.ok()) return read_back(partition, topic.id);
+        if (status.ok()) return;
         if (status.code == ErrorCode::topic_exists) status.message += "; stop that client, and delete the topic";
         report_.problem(partition.address().text() + " is not restored", status);
         if (status.code == ErrorCode::unreachable || status.code == ErrorCode::disk_full) work.cancel();
+    });
+    if (report_.has_problems()) return work.done_bytes();
+    // Only now, because a node with drop-oldest makes room for later partitions at the cost of earlier ones.
+    ParallelWork(context_, "checking", "partitions").run(places.size(), [&](std::size_t i) {
+        read_back(PartitionRestore(mesh_, directory_, manifest_, places[i]), by_copy.at(places[i].copy)->id);
     });
     return work.done_bytes();
 }

@@ -206,6 +206,10 @@ Status RestorePlanner::choose_config(TopicPlan& topic) {
         }
         found->second = trimmed(setting.substr(equals + 1));
     }
+    if (parse_whole_number(config["min_insync"]) > topic.replicas) {
+        return conflict(topic_text(copy) + " gets " + counted(topic.replicas, "replica") +
+                        ", so it cannot have min_insync=" + config["min_insync"]);
+    }
     topic.config.assign(config.begin(), config.end());
     return {};
 }
