@@ -18,7 +18,7 @@
 #include "node/io/security_report.h"
 #include "node/io/shell_metrics.h"
 #include "node/io/storage/lmdb_check.h"
-#include "node/io/config/segment_size.h"
+#include "node/io/storage/segment_size.h"
 #include "node/io/storage/segment_writer.h"
 
 namespace sedge::node {

@@ -16,7 +16,7 @@
 #include "node/io/storage/journal_writer.h"
 #include "node/io/storage/read_pool.h"
 #include "node/io/storage/segment_cleaner.h"
-#include "node/io/config/segment_size.h"
+#include "node/io/storage/segment_size.h"
 #include "node/io/storage/segment_store.h"
 #include "node/io/storage/set_aside_watch.h"
 #include "node/io/storage/space/oldest_records.h"

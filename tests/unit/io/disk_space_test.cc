@@ -6,7 +6,7 @@
 #include <catch2/catch.hpp>
 
 #include "node/io/storage/cut_off_store.h"
-#include "node/io/config/segment_size.h"
+#include "node/io/storage/segment_size.h"
 #include "tests/temporary_directory.h"
 
 using namespace sedge;

@@ -1,4 +1,4 @@
-#include "node/io/config/segment_size.h"
+#include "node/io/storage/segment_size.h"
 
 #include <sys/statvfs.h>
 
