@@ -15,10 +15,10 @@
 #include "node/io/os/file.h"
 #include "node/io/os/log.h"
 #include "node/io/os/process.h"
+#include "node/io/os/segment_size.h"
 #include "node/io/security_report.h"
 #include "node/io/shell_metrics.h"
 #include "node/io/storage/lmdb_check.h"
-#include "node/io/storage/segment_size.h"
 #include "node/io/storage/segment_writer.h"
 
 namespace sedge::node {

@@ -13,7 +13,7 @@
 #include "node/io/config/config_options.h"
 #include "node/io/config/http_options.h"
 #include "node/io/config/zmq_entries.h"
-#include "node/io/storage/segment_size.h"
+#include "node/io/os/segment_size.h"
 #include "schema/closest_name.h"
 #include "schema/limits.h"
 #include "schema/printable.h"

@@ -11,7 +11,7 @@
 #include "node/core/log/topic_config_names.h"
 #include "node/io/config/http_options.h"
 #include "node/io/config/security_options.h"
-#include "node/io/storage/segment_size.h"
+#include "node/io/os/segment_size.h"
 #include "schema/closest_name.h"
 #include "schema/ipc_address.h"
 #include "schema/limits.h"

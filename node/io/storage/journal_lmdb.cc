@@ -9,6 +9,7 @@
 #include <optional>
 #include <thread>
 
+#include "node/io/os/segment_size.h"
 #include "node/io/storage/journal.h"
 #include "node/io/storage/journal_catalogue.h"
 #include "node/io/storage/journal_reader.h"
@@ -16,7 +17,6 @@
 #include "node/io/storage/journal_writer.h"
 #include "node/io/storage/read_pool.h"
 #include "node/io/storage/segment_cleaner.h"
-#include "node/io/storage/segment_size.h"
 #include "node/io/storage/segment_store.h"
 #include "node/io/storage/set_aside_watch.h"
 #include "node/io/storage/space/oldest_records.h"

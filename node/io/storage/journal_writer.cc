@@ -28,12 +28,7 @@ constexpr std::uint64_t kManyBytes = 256u << 10;
 constexpr unsigned kBusySyncs = 16;
 constexpr auto kPromptWithin = std::chrono::milliseconds(2);
 
-constexpr std::uint64_t kFileMarginBytes = 1u << 20;
-constexpr std::uint64_t kFileMarginPart = 16;
-
 }  // namespace
-
-std::uint64_t segment_file_bytes(std::uint64_t segment_bytes) { return segment_bytes + segment_bytes / kFileMarginPart + kFileMarginBytes; }
 
 JournalWriter::JournalWriter(const JournalOptions& options, JournalCatalogue& catalogue, SegmentStore& store, HealthBoard& health)
     : options_(options), catalogue_(catalogue), store_(store), health_(health), file_bytes_(segment_file_bytes(options.segment_bytes)) {}

@@ -12,6 +12,7 @@
 #include <span>
 #include <vector>
 
+#include "node/io/os/segment_size.h"
 #include "node/io/storage/durable_mark.h"
 #include "node/io/os/health_board.h"
 #include "node/io/storage/journal.h"
@@ -109,9 +110,5 @@ class JournalWriter {
 
 // The problem of a journal that keeps segments because a start could not read all of it.
 inline constexpr const char* kKeptProblem = "kept_segments";
-
-// The size of a segment's file: what the core counts, and a margin for LMDB's own pages, for the arena that the last group may open (up to 1.25 MB,
-// see kArenaGroups in segment_writer.cc), and for the index of a usual segment.
-std::uint64_t segment_file_bytes(std::uint64_t segment_bytes);
 
 }  // namespace sedge::node

@@ -12,6 +12,7 @@
 
 #include "node/io/os/file.h"
 #include "node/io/os/log.h"
+#include "node/io/os/segment_size.h"
 #include "node/io/storage/segment_writer.h"
 
 namespace sedge::node {
@@ -23,9 +24,6 @@ constexpr const char* kReserveName = "reserve.tmp";
 constexpr const char* kBallastName = "ballast.tmp";
 constexpr std::string_view kSpareSuffix = ".spare";  // its blocks were written once
 constexpr std::string_view kBlankSuffix = ".blank";  // its blocks are only reserved
-constexpr std::uint64_t kReserveBytes = 1u << 20;
-// More than a segment: a start on a full disk uses a little of it, and the next one needs a whole one again.
-std::uint64_t emergency_bytes(std::uint64_t file_bytes) { return file_bytes + file_bytes / 16 + (2u << 20); }
 constexpr auto kRetryAfter = std::chrono::seconds(1);
 
 }  // namespace
@@ -34,8 +32,6 @@ SegmentStore::SegmentStore(std::string directory, std::uint64_t file_bytes, std:
                            std::uint64_t ballast_bytes)
     : directory_(std::move(directory)), file_bytes_(file_bytes), max_spares_(std::max<std::size_t>(max_spares, 1)), changed_(std::move(changed)),
       space_(std::move(space)), ballast_bytes_(ballast_bytes) {}
-
-std::uint64_t SegmentStore::standby_bytes(std::uint64_t file_bytes) { return file_bytes + emergency_bytes(file_bytes) + kReserveBytes; }
 
 SegmentStore::~SegmentStore() { stop(); }
 
@@ -210,7 +206,7 @@ bool SegmentStore::make_file(const char* name, std::uint64_t least_bytes, std::u
 
 bool SegmentStore::make_emergency_files() {
     std::unique_lock lock(mutex_);
-    const bool has_reserve = make_file(kReserveName, kReserveBytes, kReserveBytes);  // which may change places with another file otherwise
+    const bool has_reserve = make_file(kReserveName, kManifestReserveBytes, kManifestReserveBytes);  // which may change places with another file otherwise
     lock.unlock();
     // On a full disk the next dead segment is all the room that there will be.
     if (const std::string spare = is_last_ ? take_spare() : ""; !spare.empty()) std::rename(path_of(spare).c_str(), path_of(kEmergencyName).c_str());

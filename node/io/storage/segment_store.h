@@ -30,8 +30,6 @@ class SegmentStore {
     SegmentStore(std::string directory, std::uint64_t file_bytes, std::size_t max_spares, std::function<void()> changed,
                  DiskSpace space = {}, std::uint64_t ballast_bytes = 0);
     ~SegmentStore();
-    // What the next segment, the emergency's file and the reserve take together.
-    static std::uint64_t standby_bytes(std::uint64_t file_bytes);
 
     // Takes over what an earlier process left behind: its prepared file, its spares, and `dead` segments. Before start().
     void adopt(const std::vector<std::string>& dead);

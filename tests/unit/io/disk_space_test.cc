@@ -5,8 +5,8 @@
 
 #include <catch2/catch.hpp>
 
+#include "node/io/os/segment_size.h"
 #include "node/io/storage/cut_off_store.h"
-#include "node/io/storage/segment_size.h"
 #include "tests/temporary_directory.h"
 
 using namespace sedge;

@@ -1,4 +1,4 @@
-#include "node/io/storage/segment_size.h"
+#include "node/io/os/segment_size.h"
 
 #include <catch2/catch.hpp>
 

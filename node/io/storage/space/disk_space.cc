@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "node/io/os/file.h"
+#include "node/io/os/segment_size.h"
 
 namespace sedge::node {
 namespace {
@@ -53,12 +54,6 @@ std::uint64_t sum_of(const FileSizes& sizes) {
 }
 
 }  // namespace
-
-std::uint64_t unclaimed_bytes(std::uint64_t budget_bytes) {
-    // The manifest has a line for each segment, and exists twice while it is replaced.
-    constexpr std::uint64_t kSmallFilesBytes = 256U << 10, kManifestShare = 8192;
-    return kSmallFilesBytes + budget_bytes / kManifestShare;
-}
 
 struct DiskSpace::State {
     std::string directory;

@@ -64,7 +64,4 @@ class DiskSpace {
     std::shared_ptr<State> state_;
 };
 
-// Of a budget, what is left to the files that grow without a claim: the manifest, the identity and the mark.
-std::uint64_t unclaimed_bytes(std::uint64_t budget_bytes);
-
 }  // namespace sedge::node

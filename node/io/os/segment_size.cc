@@ -1,12 +1,10 @@
-#include "node/io/storage/segment_size.h"
+#include "node/io/os/segment_size.h"
 
 #include <sys/statvfs.h>
 
 #include <algorithm>
 
 #include "node/core/base/journal_write.h"
-#include "node/io/storage/journal_writer.h"
-#include "node/io/storage/segment_store.h"
 #include "schema/limits.h"
 #include "schema/quantity.h"
 
@@ -17,6 +15,9 @@ constexpr std::uint64_t kDiskParts = 100;
 constexpr std::uint64_t kUnitBytes = 1u << 20;
 constexpr std::uint64_t kLeastBytes = 16u << 20, kMostBytes = std::min<std::uint64_t>(256u << 20, kLargestSegmentBytes);
 static_assert(kLeastBytes / 2 > limits::kMaxBatchBytes + 4 * kJournalPageBytes, "half a segment is a checkpoint's: see SegmentBudget");
+
+constexpr std::uint64_t kFileMarginBytes = 1u << 20;
+constexpr std::uint64_t kFileMarginPart = 16;
 
 // A full node keeps one segment empty, and drops one at a time, so a budget should hold many.
 constexpr std::uint64_t kSegmentsPerBudget = 16;
@@ -43,14 +44,27 @@ std::uint64_t segment_bytes_in(const std::string& directory, std::uint64_t budge
     return budget_bytes == 0 ? by_disk : std::min(by_disk, segment_bytes_within(budget_bytes));
 }
 
+std::uint64_t segment_file_bytes(std::uint64_t segment_bytes) { return segment_bytes + segment_bytes / kFileMarginPart + kFileMarginBytes; }
+
+std::uint64_t unclaimed_bytes(std::uint64_t budget_bytes) {
+    // The manifest has a line for each segment, and exists twice while it is replaced.
+    constexpr std::uint64_t kSmallFilesBytes = 256U << 10, kManifestShare = 8192;
+    return kSmallFilesBytes + budget_bytes / kManifestShare;
+}
+
+// More than a segment: a start on a full disk uses a little of it, and the next one needs a whole one again.
+std::uint64_t emergency_bytes(std::uint64_t file_bytes) { return file_bytes + file_bytes / 16 + (2u << 20); }
+
+std::uint64_t standby_bytes(std::uint64_t file_bytes) { return file_bytes + emergency_bytes(file_bytes) + kManifestReserveBytes; }
+
 std::uint64_t cleaning_headroom_bytes(std::uint64_t segment_bytes) { return segment_bytes / 4 + kUnitBytes; }
 
 Status check_disk_budget(std::uint64_t budget_bytes, std::optional<std::uint64_t> chosen_segment_bytes) {
     const std::uint64_t segment_bytes = chosen_segment_bytes.value_or(segment_bytes_within(budget_bytes));
     const std::uint64_t file_bytes = segment_file_bytes(segment_bytes);
     // The open segment; the unit is for the small files.
-    const std::uint64_t files_bytes = file_bytes + SegmentStore::standby_bytes(file_bytes) + cleaning_headroom_bytes(segment_bytes) + kUnitBytes / 2;
-    const std::uint64_t least_bytes = round_up(files_bytes + unclaimed_bytes(files_bytes), kUnitBytes);
+    const std::uint64_t files_bytes = file_bytes + standby_bytes(file_bytes) + cleaning_headroom_bytes(segment_bytes) + kUnitBytes / 2;
+    const std::uint64_t least_bytes = (files_bytes + unclaimed_bytes(files_bytes) + kUnitBytes - 1) / kUnitBytes * kUnitBytes;
     if (budget_bytes == 0 || budget_bytes >= least_bytes) return {};
     const bool can_shrink = segment_bytes > kLeastInBudgetBytes;
     return {ErrorCode::invalid_config, "--max-disk " + format_size_bytes(budget_bytes) + " is too small: the node needs space for two segments of " +
