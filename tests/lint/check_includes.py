@@ -18,7 +18,7 @@ ALLOWED = {
 }
 LAYERS = {
     "node/core": "base peer journal membership consensus cluster access log planning startup replication topics requests groups balance health dispatch".split(),
-    "node/io": "os storage config net quota zmq gateway http".split(),
+    "node/io": "os config storage net quota zmq gateway http".split(),
     "node/gateway": "session zmq_plain http_api".split(),
 }
 for part, layers in LAYERS.items():
