@@ -4,6 +4,7 @@
 
 #include "schema/limits.h"
 #include "schema/record_batch.h"
+#include "schema/to_size.h"
 
 namespace sedge::node {
 namespace {
@@ -76,7 +77,7 @@ Status PlainRecordReader::read(std::span<const SharedBytes> batches, Offset from
                     return out.empty() ? Status{ErrorCode::busy, "too many large batches are being read as plain records; try again"} : Status{};
                 const auto body = body_of(*header, rest, each);
                 if (!body.ok()) return body.status();
-                if (from > header->base_offset) work_bytes_ += body->size() / header->count * (from - header->base_offset);
+                if (from > header->base_offset) work_bytes_ += to_size(body->size() / header->count * (from - header->base_offset));
                 if (Status status = for_each_record_of(*header, *body, take); !status.ok()) return status;
             }
             rest = rest.subspan(header->size_bytes);

@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "schema/record_batch.h"
+#include "schema/to_size.h"
 
 namespace sedge::node {
 namespace {
@@ -47,10 +48,10 @@ void append_entry(MutableBytes value, std::uint64_t& at, const JournalEntry& ent
     const ByteView payload = entry.payload.view();
     const EntryHeader header{entry.type, entry.partition, entry.base_offset, payload.size(), payload_crc(entry.type, payload),
                              records_of(entry)};
-    write_entry_header(header, nonce, value.subspan(at));
+    write_entry_header(header, nonce, value.subspan(to_size(at)));
     if (!payload.empty()) std::memcpy(value.data() + at + kEntryHeaderBytes, payload.data(), payload.size());
     const std::uint64_t padding = header.stored_bytes() - kEntryHeaderBytes - payload.size();
-    std::memset(value.data() + at + kEntryHeaderBytes + payload.size(), 0, padding);
+    std::memset(value.data() + at + kEntryHeaderBytes + payload.size(), 0, to_size(padding));
     at += header.stored_bytes();
 }
 
@@ -67,7 +68,7 @@ void write_entries(std::span<const JournalWrite> writes, std::uint64_t nonce, st
                 done.logs_begun.push_back(entry.partition);
         }
     }
-    std::memset(out.data() + at, 0, out.size() - at);
+    std::memset(out.data() + at, 0, to_size(out.size() - at));
     done.value_bytes += at;
 }
 
@@ -95,7 +96,7 @@ Result<Buffer> empty_lmdb_pages(std::uint64_t map_bytes) {
     const std::string path = "/proc/self/fd/" + std::to_string(memory.descriptor());
     MDB_env* env = nullptr;
     int code = mdb_env_create(&env);
-    if (code == 0) code = mdb_env_set_mapsize(env, map_bytes);
+    if (code == 0) code = mdb_env_set_mapsize(env, to_size(map_bytes));
     if (code == 0) code = mdb_env_open(env, path.c_str(), kLmdbFlags, 0640);
     if (env != nullptr) mdb_env_close(env);
     Buffer pages(kLmdbMetaPages * lmdb_page_bytes());
@@ -182,7 +183,7 @@ Status SegmentWriter::commit_in_arena(const ValueHeader& header, bool sync_follo
     if (is_busy_ && sync_follows && arena_at_ + pages * page_bytes_ > filled_to_)
         if (Status status = fill_arena(header.sequence, run_bytes, done); !status.ok()) return status;
     // As on an overflow page, the value begins behind room for LMDB's page header.
-    const MutableBytes bytes = pages_->buffer(pages * page_bytes_);
+    const MutableBytes bytes = pages_->buffer(to_size(pages * page_bytes_));
     std::memset(bytes.data(), 0, kLmdbPageHeaderBytes);
     write_value(header, writes, arena_at_ + kLmdbPageHeaderBytes, bytes.subspan(kLmdbPageHeaderBytes), done);
     // Whoever does not wait for the disk is better off in the page cache, and so is what lies there already.

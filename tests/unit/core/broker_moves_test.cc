@@ -8,7 +8,7 @@ using namespace sedge::node;
 
 namespace {
 
-using NodeNames = std::vector<std::string>;
+using ReplicaNames = std::vector<std::string>;
 
 // Nodes a, b, c and so on. The topic "t" has one partition, on the first `replicas` of them.
 struct MovingMesh : MeshShell {
@@ -29,7 +29,7 @@ struct MovingMesh : MeshShell {
     const TopicDescription& description(std::size_t at = 0, std::string_view topic = "t") {
         return broker(at).catalogue().find(topic)->description;
     }
-    bool settles_on(const NodeNames& nodes, std::size_t at = 0, std::string_view topic = "t") {
+    bool settles_on(const ReplicaNames& nodes, std::size_t at = 0, std::string_view topic = "t") {
         const auto is_settled = [&] {
             const auto leading = leader(topic);
             return !is_moving(description(at, topic), {}) && replicas_of(description(at, topic), {}) == nodes &&
@@ -39,7 +39,7 @@ struct MovingMesh : MeshShell {
         pass(100);
         return has_settled;
     }
-    void move_and_settle(const NodeNames& to) {
+    void move_and_settle(const ReplicaNames& to) {
         REQUIRE(error(move({to.begin(), to.end()})) == ErrorCode::ok);
         REQUIRE(settles_on(to));
     }
@@ -111,14 +111,14 @@ TEST_CASE("a move keeps to its rate, shows its progress, and is no health proble
     mesh.pass(2'500);
     const MovesResponse listed = mesh.moves(2);
     REQUIRE(listed.count == 1);
-    CHECK(listed.moves.at(0).from == NodeNames{"a", "b"});
+    CHECK(listed.moves.at(0).from == ReplicaNames{"a", "b"});
     CHECK(listed.moves.at(0).state == "copying");
     CHECK(listed.bytes_total > 50 * kMovedRecordBytes);
     CHECK(listed.bytes_copied > 150'000);
     CHECK(listed.bytes_copied < 350'000);
     const auto described = body_of<TopicResponse>(mesh.ask(2, DescribeTopicRequest{"t"})).topic.partitions.at(0);
-    CHECK(described.replicas == NodeNames{"a", "b", "c"});
-    CHECK(described.moving_to == NodeNames{"c", "b"});
+    CHECK(described.replicas == ReplicaNames{"a", "b", "c"});
+    CHECK(described.moving_to == ReplicaNames{"c", "b"});
 
     bool was_healthy = true;
     REQUIRE(mesh.until([&] {
@@ -175,7 +175,7 @@ TEST_CASE("a move to a node that dies is reported as stuck, and can be cancelled
     CHECK(mesh.has_problem("move_stuck"));
 
     const auto cancelled = body_of<MovesResponse>(mesh.ask(1, CancelMovesRequest{}));
-    CHECK(cancelled.moves.at(0).to == NodeNames{"c"});
+    CHECK(cancelled.moves.at(0).to == ReplicaNames{"c"});
     REQUIRE(mesh.settles_on({"a", "b"}));
     CHECK(mesh.has_logged(0, "move_cancelled"));
     CHECK_FALSE(mesh.has_problem("move_stuck"));

@@ -5,6 +5,7 @@
 #include "node/core/base/random.h"
 #include "schema/crc32c.h"
 #include "schema/little_endian.h"
+#include "schema/to_size.h"
 
 using namespace sedge;
 using namespace sedge::node;
@@ -90,8 +91,8 @@ TEST_CASE("damaged checkpoints are errors and leave nothing behind", "[checkpoin
         Buffer bad = good;
         bool sealed = random.chance(70);  // with a right checksum the decoder itself has to see it, or to survive it
         switch (random.below(3)) {
-            case 0: bad.resize(random.below(bad.size())); break;
-            case 1: bad[random.below(bad.size())] ^= static_cast<std::byte>(1 + random.below(255)); break;
+            case 0: bad.resize(to_size(random.below(bad.size()))); break;
+            case 1: bad[to_size(random.below(bad.size()))] ^= static_cast<std::byte>(1 + random.below(255)); break;
             default: bad.insert(bad.begin() + static_cast<std::ptrdiff_t>(random.below(bad.size())), std::byte{0xdd}); break;
         }
         if (bad.size() < 12) sealed = false;

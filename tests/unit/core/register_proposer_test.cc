@@ -6,6 +6,7 @@
 #include <memory>
 
 #include "node/core/consensus/acceptor.h"
+#include "schema/to_size.h"
 
 using namespace sedge;
 using namespace sedge::node;
@@ -101,7 +102,7 @@ class RegisterWorld {
         if (!random_.chance(10)) network_.erase(network_.begin() + static_cast<std::ptrdiff_t>(pick));  // else: duplicated
         if (random_.chance(loss_percent_)) return;
         if (const auto* request = std::get_if<AcceptorRequest>(&envelope.message)) {
-            Voter& voter = voters_[envelope.voter.value - 1];
+            Voter& voter = voters_[to_size(envelope.voter.value - 1)];
             auto outcome = voter.memory.handle(*request);
             if (outcome.fence_moved) voter.fence_on_disk = voter.memory.fence();
             if (outcome.changed) voter.disk.push_back(*outcome.changed);

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "node/core/base/log_entries.h"
+#include "schema/to_size.h"
 #include "tests/sim/mesh/register_rules.h"
 
 namespace sedge::node {
@@ -363,7 +364,7 @@ RegistersWorld::Node* RegistersWorld::random_node(bool running) {
     std::vector<Node*> some;
     for (Node& each : nodes_)
         if ((each.registers != nullptr) == running) some.push_back(&each);
-    return some.empty() ? nullptr : some[random_.below(some.size())];
+    return some.empty() ? nullptr : some[to_size(random_.below(some.size()))];
 }
 
 void RegistersWorld::live() {

@@ -1,3 +1,4 @@
+#include "schema/to_size.h"
 #include "tests/unit/gateway/bridged_mesh.h"
 
 namespace sedge::gateway {
@@ -77,8 +78,8 @@ bool BridgedMesh::until(const std::function<bool()>& condition, std::uint64_t li
 void BridgedMesh::disturb(node::Random& random) {
     constexpr std::uint64_t kMeanPauseMs = 300;
     if (random.below(kMeanPauseMs) != 0) return;
-    const std::size_t any = random.below(nodes_);
-    const std::size_t other = 1 + random.below(nodes_ - 1);
+    const std::size_t any = to_size(random.below(nodes_));
+    const std::size_t other = 1 + to_size(random.below(nodes_ - 1));
     switch (random.below(8)) {
         case 0:
         case 1:

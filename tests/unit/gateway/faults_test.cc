@@ -4,6 +4,7 @@
 #include <set>
 
 #include "schema/partitioner.h"
+#include "schema/to_size.h"
 #include "tests/unit/gateway/bridged_mesh.h"
 
 namespace sedge::gateway {
@@ -71,7 +72,7 @@ class FaultRun {
         const std::vector<PeerId>& workers = push_->socket.peers();
         if (random_.below(400) == 0) push_->socket.connect();
         if (random_.below(400) == 0 && !workers.empty())
-            push_->socket.disconnect(workers[random_.below(workers.size())]);
+            push_->socket.disconnect(workers[to_size(random_.below(workers.size()))]);
         if (random_.below(2'000) != 0) return;
         world_.remove(*push_);
         start_push();
@@ -80,7 +81,7 @@ class FaultRun {
     void deliver() {
         pub_->socket.deliver(1);
         for (const PeerId worker : push_->socket.peers()) {
-            if (random_.below(50) == 0) push_->socket.deliver(worker, 1 + random_.below(20));
+            if (random_.below(50) == 0) push_->socket.deliver(worker, 1 + to_size(random_.below(20)));
         }
         for (Frames& message : std::exchange(push_->socket.delivered, {})) pushed_.insert(std::move(message));
     }
@@ -102,7 +103,7 @@ class FaultRun {
         if (commit == nullptr || bug_ == PlantedBug::no_idempotence) return;
         for (const GroupOffset& each : commit->offsets) {
             for (std::uint64_t offset = 0; offset < each.offset.value; ++offset) {
-                if (pushed_.contains(expected_[each.partition.value].at(offset))) continue;
+                if (pushed_.contains(expected_[each.partition.value].at(to_size(offset)))) continue;
                 violation_ = "PUSH commits a record that no worker has";
             }
         }

@@ -3,6 +3,7 @@
 #include <catch2/catch.hpp>
 
 #include "node/io/storage/segment_writer.h"
+#include "schema/to_size.h"
 
 namespace sedge::node {
 namespace {
@@ -10,7 +11,7 @@ namespace {
 // Moves the bytes from `at` on back by the eight bytes that LMDB 1.0 adds to its page header.
 void widen_page_header(const File& file, std::uint64_t at, std::uint64_t size) {
     constexpr std::uint64_t kAddedBytes = 8;
-    Buffer bytes(size);
+    Buffer bytes(to_size(size));
     REQUIRE(file.read_at(at, bytes) == static_cast<std::int64_t>(size));
     REQUIRE(file.write_at(at, Buffer(kAddedBytes)) == 0);
     REQUIRE(file.write_at(at + kAddedBytes, bytes) == 0);

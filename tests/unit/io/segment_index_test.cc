@@ -6,6 +6,7 @@
 #include <catch2/catch.hpp>
 
 #include "schema/record_batch.h"
+#include "schema/to_size.h"
 
 using namespace sedge;
 using namespace sedge::node;
@@ -72,7 +73,7 @@ TEST_CASE("an index that is written in pieces is the same block", "[segment_inde
     const File file = file_with({});
     REQUIRE(built.write(file, kAt, kNonce) == 0);
     REQUIRE(file.size_bytes() == kAt + built.block_bytes());
-    Buffer written(built.block_bytes());
+    Buffer written(to_size(built.block_bytes()));
     REQUIRE(file.read_at(kAt, written) == std::ssize(written));
     CHECK((written == built.encode(kNonce)));
     CHECK(built.write(File::open("/dev/full", O_WRONLY), kAt, kNonce) == ENOSPC);

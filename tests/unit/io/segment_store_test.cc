@@ -5,6 +5,7 @@
 #include <catch2/catch.hpp>
 
 #include "node/io/os/file.h"
+#include "schema/to_size.h"
 #include "tests/temporary_directory.h"
 
 using namespace sedge;
@@ -15,7 +16,7 @@ namespace {
 std::string text_of(const std::string& path) {
     const File file = File::open(path, O_RDONLY);
     REQUIRE(file.is_open());
-    Buffer bytes(file.size_bytes());
+    Buffer bytes(to_size(file.size_bytes()));
     REQUIRE(file.read_at(0, bytes) == static_cast<std::int64_t>(bytes.size()));
     return std::string(as_text(bytes));
 }

@@ -7,6 +7,7 @@
 
 #include "node/io/storage/segment_scan.h"
 #include "node/io/storage/segment_store.h"
+#include "schema/to_size.h"
 #include "tests/sim/random.h"
 #include "tests/temporary_directory.h"
 
@@ -18,7 +19,7 @@ namespace {
 constexpr std::uint64_t kFileBytes = 24u << 20, kSegmentId = 1, kSegmentNonce = 77;
 
 Buffer bytes_of(const File& file, std::uint64_t begin, std::uint64_t end) {
-    Buffer bytes(end - begin);
+    Buffer bytes(to_size(end - begin));
     REQUIRE(file.read_at(begin, bytes) == static_cast<std::int64_t>(bytes.size()));
     return bytes;
 }
@@ -59,7 +60,7 @@ class SegmentAndItsDisk {
     void check_disk() const {
         const ScanResult found = scan_segment(disk_, kSegmentId, kSegmentNonce, 0, lmdb_page_bytes());
         REQUIRE(found.values.size() >= durable_to_);
-        for (std::uint64_t i = 0; i < durable_to_; ++i) {
+        for (std::size_t i = 0; i < durable_to_; ++i) {
             REQUIRE(found.values[i].header.sequence == i + 1);
             REQUIRE(check_value(disk_, found.values[i]) == ValueState::intact);
         }
@@ -91,7 +92,7 @@ TEST_CASE("what a sync covers is all that a start after a power cut needs", "[se
         CAPTURE(seed);
         sim::Random random(seed);
         SegmentAndItsDisk segment(blocks);
-        const auto commit = [&] { segment.commit(random.magnitude(1, 1u << 20)); };
+        const auto commit = [&] { segment.commit(to_size(random.magnitude(1, 1u << 20))); };
         while (segment.end_of_pages() < kFileBytes - (5u << 20)) {
             for (std::uint64_t i = random.below(3); i != 0; --i) commit();
             commit();
