@@ -64,7 +64,8 @@ BrokerOptions broker_options(const NodeConfig& config, const NodeIdentity& ident
     // The epoch differs after each start and on each disk, so readers notice a log that has started over.
     constexpr std::uint64_t kReadable = 0xffff;
     options.epoch = Epoch{static_cast<std::uint32_t>((identity.node_id & kReadable) + identity.starts)};
-    options.segment_bytes = config.segment_bytes.value_or(segment_bytes_in(config.data_directory, options.max_disk_bytes));
+    options.segment_bytes =
+        config.segment_bytes.value_or(segment_bytes_in(config.data_directory, options.max_disk_bytes));
     options.journal_page_bytes = lmdb_page_bytes();
     return options;
 }

@@ -88,7 +88,8 @@ void InputFiles::fill() {
 }
 
 std::string InputFiles::name_of(std::uint64_t line_number) const {
-    if (delimiter_.empty()) return shown_name(files_[std::clamp<std::size_t>(to_size(line_number), 1, files_.size()) - 1]);
+    if (delimiter_.empty())
+        return shown_name(files_[std::clamp<std::size_t>(to_size(line_number), 1, files_.size()) - 1]);
     const auto after = std::ranges::lower_bound(lines_before_, line_number);
     const auto file = static_cast<std::size_t>(std::max<std::ptrdiff_t>(after - lines_before_.begin(), 1) - 1);
     const std::string line = "line " + std::to_string(line_number - lines_before_[file]);

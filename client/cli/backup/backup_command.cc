@@ -190,6 +190,7 @@ std::size_t BackupRun::copy_for(const TopicInfo& topic) {
 std::map<std::string, TopicId> BackupRun::copy_round(const std::map<std::string, TopicId>& topics) {
     std::optional<Groups> groups = read_groups();
     std::vector<std::string> names;
+    names.reserve(topics.size());
     for (const auto& [name, id] : topics) names.push_back(name);
     const auto described = admin_.describe_topics(names);
 

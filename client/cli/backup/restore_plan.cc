@@ -140,7 +140,7 @@ Status RestorePlanner::find_stage(TopicPlan& topic, const TopicInfo& existing, b
     const TopicCopy& copy = manifest_.copies[topic.copy];
     const std::string advice = "; delete it with `sedge topic delete " + copy.name + "`, or choose others with --topic";
     const auto has_records = [](const PartitionInfo& partition) { return partition.start < partition.end; };
-    const Status occupied{ErrorCode::topic_exists, topic_text(copy) + " already has records" + advice};
+    Status occupied{ErrorCode::topic_exists, topic_text(copy) + " already has records" + advice};
     topic.stage = is_marked(existing, manifest_, topic.copy)              ? Stage::begun
                   : std::ranges::any_of(existing.partitions, has_records) ? Stage::finished
                                                                           : Stage::empty;

@@ -79,7 +79,7 @@ bool SurvivorSurvey::on_page(Now now, const PeerEnvelope& envelope) {
     return true;
 }
 
-void SurvivorSurvey::merge(RegisterNews values) {
+void SurvivorSurvey::merge(RegisterNews&& values) {
     for (auto& [key, value] : values) {
         if (running_->newest.size() >= mesh_limits::kMaxRegisterKeys && !running_->newest.contains(key)) continue;
         ChosenValue& newest = running_->newest[key];

@@ -57,7 +57,7 @@ class SurvivorSurvey {
 
     AcceptorId own_vote() const;
     void request(Now now, NodeId node, Peer& peer);
-    void merge(RegisterNews values);
+    void merge(RegisterNews&& values);
 
     const BrokerOptions& options_;
     const Lifecycle& lifecycle_;

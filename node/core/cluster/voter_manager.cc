@@ -112,8 +112,7 @@ std::string VoterManager::advice_without_majority() const {
                 " of them: see what other nodes say, or put back a disk that was replaced";
     }
     if (2 * missing.lost >= voters) {
-        text += ". The disks of " + std::to_string(missing.lost) +
-                " were replaced, with their votes: put one back";
+        text += ". The disks of " + std::to_string(missing.lost) + " were replaced, with their votes: put one back";
     }
     return text + ". If they are gone for good: sedge cluster force-quorum --accept-loss";
 }

@@ -12,7 +12,8 @@ namespace sedge::node {
 bool Registers::copy_votes(std::uint64_t now_ms, const std::function<bool(NodeId)>& may_ask) {
     State& s = *state_;
     bool is_done = true;
-    // An only voter that has lost a value above the floor would take it for forgotten. The other nodes store the topics too.
+    // An only voter that has lost a value above the floor would take it for forgotten. The other nodes store the topics
+    // too.
     const bool asks_everyone = s.is_only_voter();
     for (const auto& [acceptor, home] : s.homes) {
         if (acceptor == s.id || !(asks_everyone || s.voters.contains(acceptor)) || !may_ask(home)) continue;
@@ -86,7 +87,8 @@ void Registers::State::on_vote_page(std::uint64_t now_ms, NodeId from, const Vot
     VoteCopy& copy = found->second;
     if (copy.is_done || page.from != copy.next) return;
     if (!page.fence.voters.value.empty()) learn(now_ms, RegisterKey(kVotersKey), page.fence.voters, false);
-    // Votes under an older set of voters would be rejected as accept requests, too. A round of forgetting keeps the set.
+    // Votes under an older set of voters would be rejected as accept requests, too. A round of forgetting keeps the
+    // set.
     const auto theirs = decode_voter_set(page.fence.voters.value);
     const bool has_same_voters = theirs && voters.has_floor() && theirs->everyone() == voters.everyone();
     if (page.fence.number >= acceptor.fence() || has_same_voters) {

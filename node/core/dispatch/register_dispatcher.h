@@ -16,8 +16,14 @@ class RegisterDispatcher {
   public:
     RegisterDispatcher(Cluster& cluster, StartupFencing& fencing, ReplicaManager& replicas, TopicApplier& topics,
                        UserApplier& users, Balancer& balancer, StaleTopics& stale, QuorumService& quorum)
-        : cluster_(cluster), fencing_(fencing), replicas_(replicas), topics_(topics), users_(users), balancer_(balancer),
-          stale_(stale), quorum_(quorum) {}
+        : cluster_(cluster),
+          fencing_(fencing),
+          replicas_(replicas),
+          topics_(topics),
+          users_(users),
+          balancer_(balancer),
+          stale_(stale),
+          quorum_(quorum) {}
 
     // Applies the newest known value of each updated register. An update that cannot be applied now stays queued.
     void apply_updates(Now now);

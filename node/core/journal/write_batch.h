@@ -16,7 +16,7 @@ struct Topic;
 struct WrittenEnd {
     PartitionId partition;
     Offset end;
-    Epoch epoch;  // of the partition's role; 0 without replicas
+    Epoch epoch;             // of the partition's role; 0 without replicas
     std::uint16_t life = 0;  // Partition::life; an end of another life says nothing about the present log
 };
 

@@ -84,7 +84,7 @@ bool read_node_list(MsgpackReader& reader, const std::vector<std::string_view>& 
 }
 
 bool read_exception(MsgpackReader& reader, const std::vector<std::string_view>& names, PartitionPlacement& out) {
-    const auto fields = reader.array();
+    const std::uint32_t fields = reader.array().value_or(0);
     if (fields != kSettledFields && fields != kMovingFields) return false;
     if (!read_node_list(reader, names, out.holders) || !read_up_to(reader, UINT32_MAX, out.version)) return false;
     if (!read_flag(reader, out.has_register)) return false;

@@ -26,6 +26,7 @@ struct PartitionPlacement {
     std::uint32_t abandoned_at = 0;     // the version that gave up the records, until that move has ended
     bool has_register = false;          // the partition has or had several holders, so its leader is elected
     bool is_first_move = false;         // it had no register before this move: only holders.front() may found it
+    // NOLINTNEXTLINE(modernize-use-nullptr): clang-tidy 14 takes the generated comparisons with 0 for pointers.
     auto operator<=>(const PartitionPlacement&) const = default;
 };
 

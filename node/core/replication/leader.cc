@@ -17,9 +17,10 @@ namespace {
 // The offset from which the follower's log continues: the end of what it shares with the leader's.
 Offset rejoin_offset(const Partition& partition, const Follow& follow) {
     // A log without records conflicts with no other.
-    const Offset common = follow.lineage.steps().empty()
-                              ? follow.end
-                              : common_end_with_leader(follow.lineage, follow.end, partition.log->lineage, partition.end);
+    const Offset common =
+        follow.lineage.steps().empty()
+            ? follow.end
+            : common_end_with_leader(follow.lineage, follow.end, partition.log->lineage, partition.end);
     return std::clamp(common, partition.start, partition.end);
 }
 
@@ -61,8 +62,8 @@ Status Leader::admit(Now now, const Topic& topic, const Partition& partition, Ac
         return {ErrorCode::not_enough_replicas,
                 std::to_string(leader.replicas.chosen().isr.size()) + " of " +
                     std::to_string(target_of(topic.description, partition.id.partition).size()) +
-                    " replicas are in sync, and min_insync is " +
-                    std::to_string(topic.description.config.min_insync) + "; nothing was stored"};
+                    " replicas are in sync, and min_insync is " + std::to_string(topic.description.config.min_insync) +
+                    "; nothing was stored"};
     }
     if (uncommitted_batches_ >= options_.max_uncommitted_batches && cannot_commit(now, partition)) {
         return {ErrorCode::not_enough_replicas,

@@ -30,9 +30,10 @@ bool PartitionDirectory::follows_closely(Now now, const Partition& partition) co
 bool PartitionDirectory::has_lost_leader(Now now, const Partition& partition) const {
     const ReplicaRole* role = partition.role.get();
     if (role == nullptr || role->leader) return false;
-    return !role->follower || now.monotonic_ms >= role->follower->heard_ms +
-                                                      cluster_.links().timeout_ms(role->chosen->leader,
-                                                                                  mesh_limits::kSilenceMs, RoundTrips::stall);
+    return !role->follower ||
+           now.monotonic_ms >=
+               role->follower->heard_ms +
+                   cluster_.links().timeout_ms(role->chosen->leader, mesh_limits::kSilenceMs, RoundTrips::stall);
 }
 
 std::optional<NodeId> PartitionDirectory::leader_of(const Topic& topic, PartitionIndex index) const {
@@ -48,7 +49,8 @@ std::optional<NodeId> PartitionDirectory::leader_of(const Topic& topic, Partitio
 }
 
 std::optional<PartitionRegister> PartitionDirectory::chosen_register(const PartitionId& id) const {
-    if (const Topic* topic = catalogue_.find(id.topic); topic != nullptr && id.partition.value < topic->partitions.size()) {
+    if (const Topic* topic = catalogue_.find(id.topic);
+        topic != nullptr && id.partition.value < topic->partitions.size()) {
         if (const ReplicaRole* role = topic->partitions[id.partition.value]->role.get()) return role->chosen;
     }
     const ChosenValue* known = cluster_.registers().known(partition_key(id));

@@ -55,9 +55,9 @@ void rewind_cursor(FollowerCursor& cursor) {
 }  // namespace
 
 ReplicaStream::ReplicaStream(const BrokerOptions& options, Catalogue& catalogue, const Cluster& cluster,
-                             DiskReads& reads, CatchUp& catch_up, MoveThrottle& throttle,
-                             ReplicaOutbox& outbox, StreamPublisher& publisher, DamageTracker& damage,
-                             const ReplicaListeners& listeners, ReplicaCounters& counters)
+                             DiskReads& reads, CatchUp& catch_up, MoveThrottle& throttle, ReplicaOutbox& outbox,
+                             StreamPublisher& publisher, DamageTracker& damage, const ReplicaListeners& listeners,
+                             ReplicaCounters& counters)
     : options_(options),
       catalogue_(catalogue),
       cluster_(cluster),
@@ -229,7 +229,9 @@ std::optional<ReplicaStream::Recipient> ReplicaStream::recipient_for(const Parti
     const LeaderReplicas& replicas = partition.role->leader->replicas;
     if (!partition.role->is_moving) return Recipient{node, &cursor};
     bool is_awaited = false;
-    replicas.for_each_in_sync([&](const Replica& each) { is_awaited = is_awaited || each == Replica{node, cursor.log}; });
+    replicas.for_each_in_sync([&](const Replica& each) {
+        is_awaited = is_awaited || each == Replica{node, cursor.log};
+    });
     if (is_awaited) return Recipient{node, &cursor};
     const TopicDescription& topic = catalogue_.find(partition.id.topic)->description;
     switch (standing_of(topic, partition.id.partition, replicas.chosen().placement, cluster_.name_of(node))) {

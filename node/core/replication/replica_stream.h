@@ -20,9 +20,8 @@ namespace sedge::node {
 class ReplicaStream final : private ReadOwner {
   public:
     ReplicaStream(const BrokerOptions& options, Catalogue& catalogue, const Cluster& cluster, DiskReads& reads,
-                  CatchUp& catch_up, MoveThrottle& throttle,
-                  ReplicaOutbox& outbox, StreamPublisher& publisher, DamageTracker& damage,
-                  const ReplicaListeners& listeners, ReplicaCounters& counters);
+                  CatchUp& catch_up, MoveThrottle& throttle, ReplicaOutbox& outbox, StreamPublisher& publisher,
+                  DamageTracker& damage, const ReplicaListeners& listeners, ReplicaCounters& counters);
 
     // The next run() sends the partition's followers what they lack.
     void queue(Partition& partition);
@@ -70,7 +69,8 @@ class ReplicaStream final : private ReadOwner {
     bool prepare(Now now, const Partition& partition, const Recipient& recipient);
     std::optional<Recipient> recipient_for(const Partition& partition, NodeId node, FollowerCursor& cursor) const;
     std::size_t allowance(Now now, const Partition& partition, const Recipient& recipient);
-    void charge(Now now, const Partition& partition, const Recipient& recipient, const std::vector<SharedBytes>& frames);
+    void charge(Now now, const Partition& partition, const Recipient& recipient,
+                const std::vector<SharedBytes>& frames);
     bool send_from_memory(Now now, std::span<const Recipient> recipients, Partition& partition, Offset until);
     void request_read(Now now, const Partition& partition, const Recipient& recipient);
     bool has_window(NodeId node, const Partition& partition, FollowerCursor& cursor);

@@ -129,7 +129,8 @@ void UncleanRecovery::request_logs(Now now, const PartitionId& id, const Registe
     encode_log_question(id, question);
     for (const Member& each : cluster_.members()) {
         // After a switch the other holders may delete their logs at any time.
-        const Standing standing = standing_of(topic->description, id.partition, recovery.lost->placement, each.facts.name);
+        const Standing standing =
+            standing_of(topic->description, id.partition, recovery.lost->placement, each.facts.name);
         const bool is_in_isr = std::ranges::count(recovery.lost->isr, each.id, &Replica::node) > 0 &&
                                keeps(topic->description, id.partition, each.facts.name);
         if (!each.is_living() || (standing == Standing::outsider && !is_in_isr)) continue;

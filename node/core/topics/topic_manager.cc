@@ -144,10 +144,10 @@ std::uint32_t TopicManager::default_replicas() const {
 
 Status TopicManager::check_register_capacity() {
     if (!cluster_.registers().is_full(max_register_bytes())) return {};
-    Status status{
-        ErrorCode::invalid_config,
-        "the space for the metadata of topics and partitions is full: delete topics (the space returns within seconds), "
-        "or start the nodes with larger segments (--segment-bytes)"};
+    Status status{ErrorCode::invalid_config,
+                  "the space for the metadata of topics and partitions is full: delete topics (the space returns "
+                  "within seconds), "
+                  "or start the nodes with larger segments (--segment-bytes)"};
     limits_.on_limit("registers", status.message);
     return status;
 }

@@ -23,7 +23,7 @@ std::optional<Credentials> basic_credentials(std::string_view authorization) {
     if (lower_case(authorization.substr(0, kScheme.size())) != kScheme) return std::nullopt;
     const auto text = decode_base64(trimmed(authorization.substr(kScheme.size())));
     const std::size_t colon = text ? text->find(':') : std::string::npos;
-    if (colon == std::string::npos || colon > limits::kMaxUserNameBytes) return std::nullopt;
+    if (colon > limits::kMaxUserNameBytes) return std::nullopt;  // also if there is none
     return Credentials{text->substr(0, colon), text->substr(colon + 1)};
 }
 

@@ -50,8 +50,8 @@ void change_user(ApiCall& call, std::string_view user, int status) {
     if (call.request().user.value_or(std::string(kAdminName)) != kAdminName) {
         return call.fail({ErrorCode::not_authorized, "only the admin may set a password"});
     }
-    call.hash_password(std::string(*password), [request, send](std::vector<ScramVerifier> verifiers) mutable {
-        request.password = std::move(verifiers);
+    call.hash_password(std::string(*password), [request, send](const std::vector<ScramVerifier>& verifiers) mutable {
+        request.password = verifiers;
         send(request);
     });
 }

@@ -16,7 +16,8 @@ TopicTable replay_topics(const File& file, const std::vector<ScannedValue>& valu
     for (const ScannedValue& value : values) {
         walker.walk(value, [&](const EntryHeader& entry, std::uint64_t at) {
             const std::uint64_t size = entry.type == EntryType::batch ? kBatchHeaderBytes : entry.payload_bytes;
-            table.apply({entry.type, entry.partition, entry.base_offset, SharedBytes::copy_of(walker.peek(at, to_size(size)))});
+            table.apply(
+                {entry.type, entry.partition, entry.base_offset, SharedBytes::copy_of(walker.peek(at, to_size(size)))});
             return true;
         });
     }

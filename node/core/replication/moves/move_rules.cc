@@ -11,7 +11,8 @@ Standing standing_of(const TopicDescription& topic, PartitionIndex partition, st
     if (placement_version(topic, partition) < switched_at || !keeps(topic, partition, node)) return Standing::outsider;
     const PartitionPlacement* move = move_of(topic, partition);
     if (move == nullptr) return Standing::replica;
-    const bool was_replica = std::cmp_less(std::ranges::find(move->holders, node) - move->holders.begin(), move->before);
+    const bool was_replica =
+        std::cmp_less(std::ranges::find(move->holders, node) - move->holders.begin(), move->before);
     if (std::ranges::count(move->target, node) > 0) return was_replica ? Standing::replica : Standing::newcomer;
     return was_replica && switched_at < move->version ? Standing::replica : Standing::outsider;
 }
