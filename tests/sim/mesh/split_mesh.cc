@@ -16,7 +16,7 @@ constexpr std::uint64_t kAdminTimeoutUs = 12'000'000, kProduceTimeoutUs = 1'000'
 
 }  // namespace
 
-SplitMesh::SplitMesh(const MeshOptions& options, Random random, std::size_t nodes, OnEffects on_effects)
+SplitMesh::SplitMesh(const MeshOptions& options, Random random, std::size_t nodes, const OnEffects& on_effects)
     : options_(options), random_(random), groups_(nodes), generations_(nodes) {
     settings_.nodes = nodes;
     settings_.voters = random_.one_in(2) ? 3 : 5;

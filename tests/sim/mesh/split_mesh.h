@@ -25,7 +25,7 @@ class SplitMesh {
     using OnResponse = std::function<void(const Response*)>;
     using OnEffects = std::function<void(std::size_t node, const node::Effects&)>;
 
-    SplitMesh(const MeshOptions& options, Random random, std::size_t nodes, OnEffects on_effects);
+    SplitMesh(const MeshOptions& options, Random random, std::size_t nodes, const OnEffects& on_effects);
 
     std::size_t size() const { return nodes_.size(); }
     MeshNode& node(std::size_t index) { return *nodes_[index]; }

@@ -16,7 +16,8 @@ struct MovingMesh : MeshShell {
                         std::vector<std::pair<std::string_view, std::string_view>> config = {{"min_insync", "1"}})
         : MeshShell(count, std::min(count, running)) {
         wait_for_nodes(std::min(count, running));
-        REQUIRE(error(ask(0, CreateTopicRequest{"t", 1, replicas, std::move(config)})) == ErrorCode::ok);
+        const CreateTopicRequest request{"t", 1, replicas, std::move(config)};
+        REQUIRE(error(ask(0, request)) == ErrorCode::ok);
     }
     void wait_for_nodes(std::size_t count) {
         REQUIRE(
