@@ -22,7 +22,7 @@ void MeshMap::learn(const MetadataResponse& metadata) {
         const bool is_down = node.state == "dead" || node.state == "left";
         voters += node.voter ? 1 : 0;
         down += node.voter && is_down ? 1 : 0;
-        suspect += node.voter && node.state == "suspect" ? 1 : 0;
+        suspect += node.voter && node.state == "suspect" ? 1u : 0u;
         if (nodes_.size() == limits::kMaxNodes) break;
         nodes_.push_back({node.name, without_scheme(node.address), is_down, node.labels, node.state == "suspect"});
     }
