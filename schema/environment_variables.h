@@ -58,6 +58,16 @@ inline constexpr auto kDaemonVariables = std::to_array<std::string_view>({
     "SEDGE_ISR_WAIT",
     "SEDGE_MOVE_RATE",
     "SEDGE_SCRUB_RATE",
+    "SEDGE_DEFAULT_REPLICAS",
+    "SEDGE_REBUILD_AFTER",
+    "SEDGE_MAX_DISK",
+    "SEDGE_WHEN_FULL",
+    "SEDGE_HTTP_API",
+    "SEDGE_HTTP_HOSTS",
+    "SEDGE_HTTP_MONITORING",
+    "SEDGE_TLS_CERT",
+    "SEDGE_TLS_KEY",
+    "SEDGE_TLS_CLIENT_CA",
 });
 
 }  // namespace sedge
