@@ -9,6 +9,8 @@ namespace sedge::sim {
 namespace {
 
 constexpr std::uint64_t kRevokedWithinUs = 2'000'000;
+// A node may carry out a request for this long after its client has given up on it.
+constexpr std::uint64_t kAbandonedForUs = 9'000'000;
 
 }  // namespace
 
@@ -38,6 +40,7 @@ bool MeshWorld::knows_its_users(std::string& why) const {
 
 // In the healed mesh, the removal of all users must reach every node in time.
 void MeshWorld::check_revocation() {
+    run_until(clock_.now_us() + kAbandonedForUs);
     const auto exists = [this](std::string_view name) { return users_->chosen(name).user.has_value(); };
     if (std::ranges::none_of(kUserNames, exists)) return;
     for (const std::string_view name : kUserNames) {
