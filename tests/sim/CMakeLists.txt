@@ -74,7 +74,7 @@ add_test(NAME sim.old_disks COMMAND sedge-mesh-sim --scenario old_disks --seeds 
 set_tests_properties(sim.old_disks PROPERTIES TIMEOUT 600 LABELS "sim")
 
 # Partitions that move.
-add_test(NAME sim.moves COMMAND sedge-mesh-sim --scenario moves --seeds 30)
+add_test(NAME sim.moves COMMAND sedge-mesh-sim --scenario moves --seeds 80)
 add_test(NAME sim.moving_groups COMMAND sedge-mesh-sim --scenario moving_groups --seeds 10)
 add_test(NAME sim.growing COMMAND sedge-mesh-sim --scenario growing --seeds 15)
 set_tests_properties(sim.moves sim.moving_groups sim.growing PROPERTIES TIMEOUT 600 LABELS "sim")

@@ -180,6 +180,7 @@ bool MeshWorld::is_healthy(std::string& why) {
     }
     for (const MeshTopic& topic : topics_)
         if (topic.stays && !is_healthy(topic, why)) return false;
+    if (placement_.description(std::string(kGroupsTopic)) && !is_healthy({.name = std::string(kGroupsTopic)}, why)) return false;
     // What a client asked for and did not wait for may still be done.
     for (const auto& node : nodes_)
         for (const auto& metric : node->broker().metrics())

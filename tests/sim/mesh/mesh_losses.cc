@@ -34,7 +34,10 @@ bool MeshWorld::is_kept_elsewhere(const PartitionId& partition, std::size_t vict
 }
 
 bool MeshWorld::survives_loss_of(std::size_t victim) const {
-    for (const MeshTopic& topic : topics_) {
+    std::vector<MeshTopic> all = topics_;
+    if (const auto groups = placement_.description(std::string(kGroupsTopic)))
+        all.push_back({.name = groups->name, .replicas = node::ring_replicas_of(*groups)});
+    for (const MeshTopic& topic : all) {
         const auto id = known_topics_.id_of(topic.name);
         if (!id) continue;
         const auto agreed = placement_.description(topic.name);

@@ -131,7 +131,7 @@ std::span<const MeshScenario> scenarios() {
          {}, 3, 3, 60'000, 86'400'000, true, {"failures detected over slow links", "elections", "leaders restored"}, false, SlowLinks{false, 20, 0, 1'000'000, 4'000, 2'000}, 300},
         {.name = "budget",
          .about = "small disks drop their oldest records and an operator purges, while nodes fail: nothing else goes, and a purge is durable",
-         .faults = {{Fault::crash, 12}, {Fault::cut_links, 8}, {Fault::pause, 3}, {Fault::lose_messages, 3}, {Fault::lose_stream, 2},
+         .faults = {{Fault::crash, 10}, {Fault::wipe, 5}, {Fault::cut_links, 6}, {Fault::pause, 3}, {Fault::lose_messages, 3}, {Fault::lose_stream, 2},
                     {Fault::blackout, 2}, {Fault::slow_disk, 2}, {Fault::fail_sync, 2}, {Fault::full_disk, 2}, {Fault::flip_bits, 3},
                     {Fault::fail_twice, 2}, {Fault::lone_leader, 1}, {Fault::stop_cleanly, 1}},
          .most_nodes = 5,
