@@ -367,7 +367,9 @@ def test_records_that_a_small_disk_drops_are_reported(source: Sedge, topic: str,
     source.run("produce", f"{topic}.large", stdin=numbered(0, 800, 100_000))
     source.run("backup", tmp_path / "backup", "--topic", topic, "--topic", f"{topic}.large")
     small = new_node(options=["--max-disk", "64MB", "--when-full", "drop-oldest"]).start()
-    assert f"{topic}/0: the mesh has already deleted" in failure(Sedge(small), 5, "restore", tmp_path / "backup")
+    assert f"'{topic}', partition 0: the mesh has already deleted" in failure(
+        Sedge(small), 5, "restore", tmp_path / "backup"
+    )
 
 
 def test_a_record_above_the_lowered_batch_size_is_restored(
