@@ -39,6 +39,19 @@ def test_records_of_every_kind_after_a_clean_stop(new_node):
     assert read_with_lmdb(node, "empty") == []
 
 
+def test_records_around_a_gap_are_read(new_node):
+    node = new_node(options=OPTIONS).start()
+    with Client(node) as client:
+        client.create_topic("t")
+        client.produce("t", b"before")
+        client.request("skip_offsets", topic="t", partition=0, to=10, **{"from": 1})
+        client.produce("t", b"after")
+    assert node.stop() == 0
+    done = run_documented_reader(node, "t")
+    assert [line.split("\t")[1] for line in done.stdout.splitlines()] == ["0", "10"]
+    assert "9 records of partition 0 are missing" in done.stderr
+
+
 def test_deleted_recreated_expired_and_cleaned_records(new_node):
     node = new_node(options=OPTIONS).start()
     with Client(node) as client:
