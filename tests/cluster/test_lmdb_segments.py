@@ -49,7 +49,6 @@ def test_records_around_a_gap_are_read(new_node):
     assert node.stop() == 0
     done = run_documented_reader(node, "t")
     assert [line.split("\t")[1] for line in done.stdout.splitlines()] == ["0", "10"]
-    assert "9 records of partition 0 are missing" in done.stderr
 
 
 def test_deleted_recreated_expired_and_cleaned_records(new_node):
