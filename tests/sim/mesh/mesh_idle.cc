@@ -35,6 +35,7 @@ void MeshWorld::check_idle_mesh() {
         run_until(last_per_partition_us_ + kQuietForUs);
     }
     mark("idle meshes gone quiet");
+    for (const auto& each : nodes_) require(each->running(), "a node of an idle mesh has stopped");
     std::map<PartitionId, node::Broker::PartitionView> led;
     for (const auto& each : nodes_) {
         for (const auto& view : each->broker().partitions()) {

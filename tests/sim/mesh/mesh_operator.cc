@@ -27,6 +27,8 @@ void MeshOperator::ask(std::uint64_t now_us) {
 }
 
 void MeshOperator::wind_down(std::uint64_t now_us) {
+    constexpr std::uint64_t kServedWithinUs = 12'000'000;  // a node's pause and its time-out for a request
+    may_be_served_late_ = unanswered_us_ && now_us < *unanswered_us_ + kServedWithinUs;
     for (const node::Retirement& each : view_.retirements().retiring) {
         if (each.stage == node::Retirement::Stage::drained || view_.lacks_nodes())
             return send(now_us, DrainNodeRequest{each.name, false, true});
