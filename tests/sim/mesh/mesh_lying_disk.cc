@@ -64,7 +64,7 @@ bool MeshWorld::votes_survive_rollback(std::size_t victim, const MeshBackup& bac
 void MeshWorld::put_back(std::size_t victim, const std::shared_ptr<const MeshBackup>& backup, int tries) {
     if (calm_ || tries == 0 || nodes_[victim]->id() != backup->id) return;
     review_lie();
-    const bool votes_survive = votes_survive_rollback(victim, *backup);
+    bool votes_survive = votes_survive_rollback(victim, *backup);
     // Voters copy each other's votes from feature level 2 on.
     const auto is_upgraded = [](const auto& each) { return each->feature_level >= node::kFeatureLevel2; };
     const bool is_covered = votes_survive || std::ranges::all_of(nodes_, is_upgraded);
@@ -74,12 +74,15 @@ void MeshWorld::put_back(std::size_t victim, const std::shared_ptr<const MeshBac
                          [this, victim, backup, tries] { put_back(victim, backup, tries - 1); });
         return;
     }
-    const bool needs_peace = !votes_survive || settings_.isr_wait_ms != UINT64_MAX;
     if (random_.one_in(2)) {
         mark("disks that lied at a power cut of all");
         cut_power_of_all();
     }
     if (nodes_[victim]->running()) end(victim, random_.one_in(2));
+    // A write that was under way may have reached the disk as the node ended.
+    votes_survive = votes_survive && votes_survive_rollback(victim, *backup);
+    if (!votes_survive && !std::ranges::all_of(nodes_, is_upgraded)) return restart_later(victim);
+    const bool needs_peace = !votes_survive || settings_.isr_wait_ms != UINT64_MAX;
     note(nodes_[victim]->name() + " is given its disk of commit " + std::to_string(backup->disk.commits()));
     mark("old disks put back");
     if (!votes_survive) mark("votes forgotten that no majority holds");

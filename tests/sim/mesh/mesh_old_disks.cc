@@ -23,9 +23,17 @@ void MeshWorld::start_double(std::size_t original) {
 
 // The mesh does not let a process go on as its node: then another one lives as that node, and whoever runs the mesh takes this one away.
 void MeshWorld::on_expelled(std::size_t index) {
+    // Two processes that start at the same time may reject each other. The service manager starts the original again.
+    constexpr std::uint64_t kRefusalUnderWayUs = 1'000'000;
+    if (!double_ && index == double_of_ && copy_refused_us_ && clock_.now_us() < *copy_refused_us_ + kRefusalUnderWayUs) {
+        copy_refused_us_.reset();
+        end(index, false);
+        return restart_later(index);
+    }
     if (!double_) violated(nodes_[index]->name() + " is told to end: " + nodes_[index]->last_words());
     const bool is_copy = index == nodes_.size();
     note((is_copy ? "the copy of " : "the original ") + nodes_[double_of_]->name() + " ends: " + (is_copy ? *double_ : *nodes_[index]).last_words());
+    if (is_copy) copy_refused_us_ = clock_.now_us();
     mark(is_copy ? "copies refused" : "originals replaced");
     if (!is_copy) {
         if (index != double_of_) violated(nodes_[index]->name() + " is told to end, and another node was copied");

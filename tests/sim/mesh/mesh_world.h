@@ -226,6 +226,7 @@ class MeshWorld {
     MeshSettings settings_;
     std::unique_ptr<MeshNode> double_;  // runs on a copy of another node's disk, at the address behind the last one's
     std::size_t double_of_ = 0;
+    std::optional<std::uint64_t> copy_refused_us_;
     std::set<node::AcceptorId> forgetful_;          // memories and logs that an old disk brought back
     std::set<std::uint64_t> incomplete_logs_;
     std::optional<Lie> lie_;
