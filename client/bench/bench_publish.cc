@@ -7,6 +7,7 @@
 #include "client/bench/bench_limits.h"
 #include "client/cli/parse.h"
 #include "schema/record_batch.h"
+#include "schema/to_size.h"
 
 namespace sedge::cli {
 namespace {
@@ -112,7 +113,7 @@ PublishLoad::PublishLoad(const std::string& topic, const PublishPlan& plan) {
 }
 
 void PublishLoad::send(zmq::socket_t& socket, std::uint64_t i) {
-    auto header = requests_[i % requests_.size()].make(i);
+    auto header = requests_[to_size(i % requests_.size())].make(i);
     socket.send(header, apart_ ? zmq::send_flags::sndmore : zmq::send_flags::none);
     if (!apart_) return;
     const auto keep = [](void*, void*) {};

@@ -6,6 +6,7 @@
 #include <random>
 
 #include "schema/limits.h"
+#include "schema/to_size.h"
 
 using namespace sedge;
 using Type = MsgpackReader::Type;
@@ -28,7 +29,7 @@ Buffer written(Write&& write) {
 
 // A random value, and the same again inside arrays and maps.
 void write_any(MsgpackWriter& writer, std::mt19937_64& random, int depth) {
-    const std::string text(random() % 40, 'x');
+    const std::string text(to_size(random() % 40), 'x');
     switch (random() % (depth > 0 ? 9 : 7)) {
         case 0: writer.nil(); break;
         case 1: writer.boolean(random() % 2 == 0); break;

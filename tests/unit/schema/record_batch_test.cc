@@ -14,6 +14,7 @@
 #include "schema/limits.h"
 #include "schema/little_endian.h"
 #include "schema/msgpack.h"
+#include "schema/to_size.h"
 
 using namespace sedge;
 
@@ -237,7 +238,7 @@ TEST_CASE("a large batch that is summed up while it grows has the checksum of it
 
 TEST_CASE("random records come back as they were", "[record_batch]") {
     std::mt19937_64 random(11);
-    const auto some_bytes = [&] { return std::string(random() % 5 == 0 ? random() % 70'000 : random() % 50, static_cast<char>(random() & 0x7F)); };
+    const auto some_bytes = [&] { return std::string(to_size(random() % 5 == 0 ? random() % 70'000 : random() % 50), static_cast<char>(random() & 0x7F)); };
     for (int round = 0; round < 30; ++round) {
         const auto codec = static_cast<Codec>(random() % 3);
         BatchBuilder builder(codec);
@@ -246,7 +247,7 @@ TEST_CASE("random records come back as they were", "[record_batch]") {
             std::optional<std::string> key, value;
             std::vector<std::string> headers;
         };
-        std::vector<Sample> sent(1 + random() % 20);
+        std::vector<Sample> sent(1 + to_size(random() % 20));
         for (Sample& each : sent) {
             each.timestamp_ms = random() >> (random() % 64);
             if (random() % 3 != 0) each.key = some_bytes();

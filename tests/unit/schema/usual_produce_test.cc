@@ -1,4 +1,5 @@
 #include "schema/usual_produce.h"
+#include "schema/to_size.h"
 
 #include <algorithm>
 #include <catch2/catch.hpp>
@@ -33,19 +34,19 @@ TEST_CASE("the fast path decodes a produce request as msgpack-c does, or decline
         const auto number = [&] { return random() >> (1 + random() % 63); };
         ProduceRequest produce;
         produce.topic = "readings";
-        produce.acks = std::array{Acks::none, Acks::leader, Acks::all}[random() % 3];
+        produce.acks = std::array{Acks::none, Acks::leader, Acks::all}[to_size(random() % 3)];
         produce.merge_answers = random() % 2 == 0;
         if (random() % 2 == 0) produce.partition = PartitionIndex{static_cast<std::uint32_t>(number())};
-        if (random() % 2 == 0) produce.key = as_bytes(value).first(random() % 3);
+        if (random() % 2 == 0) produce.key = as_bytes(value).first(to_size(random() % 3));
         if (random() % 4 != 0) produce.value = as_bytes(value).first(random() % 2 == 0 ? 2 : 300);
         if (random() % 2 == 0) produce.timestamp_ms = number();
         Buffer frame = encoded({number(), produce});
         Request fast;
         REQUIRE(decode_usual_produce(frame, fast));
         REQUIRE(encoded(fast) == frame);
-        REQUIRE(!decode_usual_produce(ByteView(frame).first(random() % frame.size()), fast));
+        REQUIRE(!decode_usual_produce(ByteView(frame).first(to_size(random() % frame.size())), fast));
 
-        frame[random() % frame.size()] = static_cast<std::byte>(random());
+        frame[to_size(random() % frame.size())] = static_cast<std::byte>(random());
         if (!decode_usual_produce(frame, fast)) continue;
         ++accepted_mutants;
         const Buffer longer = with_long_array_header(frame);
