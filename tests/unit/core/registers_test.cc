@@ -1,4 +1,5 @@
 #include "node/core/consensus/registers.h"
+#include "schema/to_size.h"
 
 #include <catch2/catch.hpp>
 #include <cstdlib>
@@ -21,7 +22,7 @@ std::uint64_t number_of(const char* name, std::uint64_t otherwise) {
 RegistersWorld::Wanted world_of(std::uint64_t seed, Bug bug = Bug::none) {
     RegistersWorld::Wanted wanted;
     wanted.seed = seed;
-    wanted.nodes = 1 + seed % 5;
+    wanted.nodes = 1 + to_size(seed % 5);
     wanted.bug = bug;
     return wanted;
 }

@@ -9,6 +9,7 @@
 #include "node/io/storage/manifest.h"
 #include "node/io/storage/segment_scan.h"
 #include "node/io/storage/segment_writer.h"
+#include "schema/to_size.h"
 #include "tests/contract/journal_directory.h"
 #include "tests/contract/journal_process.h"
 
@@ -124,7 +125,7 @@ TEST_CASE("flipped bits anywhere", "[journal_damage]") {
     for (int round = 0; round < 60; ++round) {
         directory.put_back();
         const auto files = directory.files();
-        const std::string name = files[draw() % files.size()];
+        const std::string name = files[to_size(draw() % files.size())];
         const File file = directory.file(name);
         // Most of a segment's file is not yet used.
         const std::uint64_t reach = std::min<std::uint64_t>(file.size_bytes(), 160u << 10);
