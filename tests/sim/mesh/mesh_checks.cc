@@ -150,6 +150,7 @@ std::optional<TopicId> MeshWorld::topic_of(const std::string& topic, std::uint32
         const PartitionId place{id, PartitionIndex{partition}};
         for (const auto& node : nodes_)
             if (holds(node->disk().log(place), offset, value) || holds(node->disk().buried_log(place), offset, value)) return id;
+        if (double_ && holds(double_->disk().log(place), offset, value)) return id;
     }
     return std::nullopt;
 }
