@@ -10,6 +10,13 @@ std::optional<std::string> CheckIn::elsewhere() const {
     return std::nullopt;
 }
 
+bool CheckIn::is_contested(std::uint64_t now_ms) const {
+    constexpr std::uint64_t kReportLifeMs = 10 * life_limits::kMostAskAgainMs;
+    return std::ranges::any_of(answers_, [now_ms](const auto& each) {
+        return !each.second.elsewhere.empty() && now_ms < each.second.received_ms + kReportLifeMs;
+    });
+}
+
 bool CheckIn::has_all_of(NodeId node) const {
     const auto answer = answers_.find(node);
     return answer != answers_.end() && answer->second.memory != AcceptorId{} && answer->second.elsewhere.empty();

@@ -23,6 +23,7 @@ class CheckIn {
         std::uint64_t synced = 0;  // the most that it heard of this disk
         std::string elsewhere;     // where it thinks that this node is alive, if that is not here
         std::uint32_t feature_level = 0;  // of who answers
+        std::uint64_t received_ms = 0;
     };
 
     CheckIn(DiskMark disk, std::uint64_t now_ms) : disk_(disk), began_ms_(now_ms) {}
@@ -48,6 +49,8 @@ class CheckIn {
     bool is_new(const std::string& address) { return asked_.size() < 4 * limits::kMaxNodes && asked_.insert(address).second; }
     // Somebody thinks that another process is this node: the address to ask. It may only not have heard yet that it is dead.
     std::optional<std::string> elsewhere() const;
+    // True if a peer has said so lately. A living peer repeats its report; one that is gone must not block the start for ever.
+    bool is_contested(std::uint64_t now_ms) const;
     // The most that anybody heard of the disk. If it has less it is an older copy, or has lost its tail.
     std::uint64_t most_heard() const;
     bool is_older() const { return most_heard() > disk_.synced; }

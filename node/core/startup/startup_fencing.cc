@@ -135,6 +135,7 @@ void StartupFencing::on_join_response(Now now, const PeerEnvelope& envelope) {
     CheckIn::Answer report = learn_members(now, envelope, *response);
     if (!check_in_) return;
     if (envelope.yours.memory == check_in_->disk().memory) report.synced = envelope.yours.synced;
+    report.received_ms = now.monotonic_ms;
     check_in_->on_answer(envelope.from, std::move(report));
     review(now);
 }
@@ -186,7 +187,7 @@ void StartupFencing::review(Now now) {
 bool StartupFencing::has_heard_enough(Now now) {
     // The register will name the acceptor id. If a power cut erased the id, the next startup would look like a copy.
     if (!writes_.segment().is_open() || !acceptor_.is_stored()) return false;
-    if (check_in_->elsewhere() || now.monotonic_ms < listens_until_ms_) return false;
+    if (check_in_->is_contested(now.monotonic_ms) || now.monotonic_ms < listens_until_ms_) return false;
     if (check_in_->was_answered()) announce(now);
     // An unknown peer has sent a message, and gets time to introduce itself.
     if (cluster_.is_alone() && now.monotonic_ms - check_in_->began_ms() < life_limits::kEveryoneMs) return false;
