@@ -89,6 +89,7 @@ class ForcedQuorumWorld {
         }
         for (const node::Remark& remark : effects.remarks) {
             mesh_.note(mesh_.node(index).name() + ": " + remark.event + ": " + remark.reason);
+            if (remark.event == "quorum_forced") in_forced_quorum_.insert(index);
         }
     }
 
@@ -211,8 +212,7 @@ class ForcedQuorumWorld {
         for (std::size_t index = 0; index < mesh_.size(); ++index) {
             MeshNode& stopped = mesh_.node(index);
             if (stopped.last_words().empty()) continue;
-            if (mesh_.generation_of(index).count == 0 ||
-                !stopped.last_words().starts_with("a quorum was forced both")) {
+            if (!in_forced_quorum_.contains(index) || !stopped.last_words().starts_with("a quorum was forced both")) {
                 violated(stopped.name() + " stops: " + stopped.last_words());
             }
             mark("nodes of a rival quorum stopped");
@@ -332,7 +332,8 @@ class ForcedQuorumWorld {
     std::uint32_t replicas_ = 2;
     node::Generation forced_;
     bool are_producers_running_ = true;
-    bool is_settled_ = false;  // the survivors have one generation
+    bool is_settled_ = false;                 // the survivors have one generation
+    std::set<std::size_t> in_forced_quorum_;  // the nodes that have logged so
     bool has_rivals_ = false;
     bool has_kept_topic_ = false;
     bool is_deletion_over_ = false;  // of that topic, by the lost nodes
