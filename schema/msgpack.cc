@@ -154,7 +154,11 @@ class SkippingVisitor : public msgpack::null_visitor {
 // Each visitor gets its own copy of the parser, which the compiler reduces to the types that the visitor accepts.
 template <class Visitor>
 [[gnu::flatten]] bool parse_value(ByteView bytes, std::size_t& parsed_bytes, Visitor& visitor) {
-    return msgpack::parse(as_text(bytes).data(), bytes.size(), parsed_bytes, visitor);
+    try {
+        return msgpack::parse(as_text(bytes).data(), bytes.size(), parsed_bytes, visitor);
+    } catch (const msgpack::size_overflow&) {  // only on 32-bit machines, for an extension of 4 GB
+        return false;
+    }
 }
 
 template <class Value>
