@@ -37,6 +37,7 @@ class CheckIn {
     std::uint64_t began_ms() const { return began_ms_; }
     bool was_answered() const { return !answers_.empty(); }
     bool has_answer_of(NodeId node) const { return answers_.contains(node); }
+    AcceptorId acceptor_of(NodeId node) const { return answers_.contains(node) ? answers_.at(node).memory : AcceptorId{}; }
     // 0: it has not answered.
     std::uint32_t feature_level_of(NodeId node) const { return answers_.contains(node) ? answers_.at(node).feature_level : 0; }
     // The node asks something itself: so it is there. True once, and if it has not answered yet.

@@ -215,7 +215,14 @@ bool StartupFencing::has_copied_votes(Now now) {
             each.state == MemberState::dead && cluster_.registers().voters().contains(each.facts.acceptor);
         return is_dead_voter && (is_early || check_in_->has_answer_of(each.id));
     });
-    const bool has_all = cluster_.registers().copy_votes(now.monotonic_ms, understands) && !awaits_refutation;
+    // The journal may lack a peer's acceptor id, or have an old one. The peer can be asked once gossip has the id.
+    const bool awaits_facts = std::ranges::any_of(cluster_.members(), [&](const Member& each) {
+        const AcceptorId reported = check_in_->acceptor_of(each.id);
+        return reported != each.facts.acceptor && cluster_.registers().voters().contains(reported) &&
+               understands(each.id);
+    });
+    const bool has_all =
+        cluster_.registers().copy_votes(now.monotonic_ms, understands) && !awaits_refutation && !awaits_facts;
     if (has_all || now.monotonic_ms >= *copies_votes_since_ms_ + cluster_.links().slowest_timeout_ms(
                                                                      life_limits::kCopyVotesMs, RoundTrips::request))
         return true;
