@@ -106,6 +106,9 @@ void MeshWorld::flip_bits() {
         if (log.empty()) continue;
         const std::uint64_t batch = std::next(log.begin(), static_cast<std::ptrdiff_t>(random_.below(log.size())))->first;
         if (read_batch_header(log.at(batch).view())->is_lost) continue;  // no node reads a gap again
+        // A log that is about to be dropped may become the only copy again, and no move verifies it (docs/moves.md).
+        const auto agreed = placement_.description(topic.name);
+        if (agreed && !node::keeps(*agreed, partition.partition, nodes_[victim]->name())) continue;
         if (may_move(partition) || !is_kept_elsewhere(partition, victim, batch) || !disk.damage(partition, batch)) continue;
         mark("flipped bits");
         note("a bit flips on " + nodes_[victim]->name() + " at " + std::to_string(batch) + " of " + short_name(partition));
