@@ -241,7 +241,7 @@ namespace {
 // From the offset on.
 bool same_bytes(const MeshLog& a, const MeshLog& b, std::uint64_t from) {
     return std::equal(a.lower_bound(from), a.end(), b.lower_bound(from), b.end(), [](const auto& x, const auto& y) {
-        return x.first == y.first && std::ranges::equal(x.second.view(), y.second.view());
+        return x.first == y.first && MeshCommitted::is_same_batch(x.second.view(), y.second.view());
     });
 }
 

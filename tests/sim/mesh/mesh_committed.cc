@@ -27,8 +27,11 @@ bool MeshCommitted::overlaps_neighbour(const Batches& committed, Batches::const_
 MeshCommitted::Batch MeshCommitted::batch_of(ByteView bytes) {
     Fingerprint hash;
     hash.add(bytes);
-    return {read_batch_header(bytes)->end_offset().value, hash.value()};
+    const BatchHeader header = *read_batch_header(bytes);
+    return {header.end_offset().value, hash.value(), header.is_lost ? std::optional(header.epoch) : std::nullopt};
 }
+
+bool MeshCommitted::is_same_batch(ByteView a, ByteView b) { return std::ranges::equal(a, b) || batch_of(a) == batch_of(b); }
 
 void MeshCommitted::check(const MeshNode& node, const node::Broker::PartitionView& view) {
     Seen& seen = seen_[{node.id(), view.id}];

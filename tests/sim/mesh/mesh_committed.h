@@ -20,11 +20,18 @@ class MeshCommitted {
     std::uint64_t end_of(const PartitionId& partition) const;
     void given_up(const PartitionId& partition, ByteView lost_batch);
 
+    static bool is_same_batch(ByteView a, ByteView b);
+
   private:
     struct Batch {
         std::uint64_t end = 0;
         std::uint64_t hash = 0;
-        bool operator==(const Batch&) const = default;
+        std::optional<Epoch> gap_epoch{};  // if the batch stands for offsets without records
+        // A leader sends a gap from before a partition's first move with epoch 0, since it has no history of that time.
+        bool operator==(const Batch& other) const {
+            const bool is_same_gap = gap_epoch && other.gap_epoch && std::min(*gap_epoch, *other.gap_epoch) == Epoch{};
+            return end == other.end && (hash == other.hash || is_same_gap);
+        }
     };
     using Batches = std::map<std::uint64_t, Batch>;
     // One log in one start of a process; the next start is looked at from its beginning again.
