@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <set>
+#include <utility>
 
 #include "node/core/base/health_text.h"
 #include "node/core/log/placement.h"
