@@ -2,7 +2,7 @@
 file(GLOB sources CONFIGURE_DEPENDS *.cc)
 add_library(sedge_schema STATIC ${sources})
 target_compile_options(sedge_schema PRIVATE ${SEDGE_SIMULATED_OPTIONS})
-target_link_libraries(sedge_schema PRIVATE $<BUILD_INTERFACE:sedge_options> PkgConfig::zstd PkgConfig::lz4)
+target_link_libraries(sedge_schema PRIVATE $<BUILD_INTERFACE:sedge_options> PkgConfig::zstd PkgConfig::lz4 PkgConfig::zlib PkgConfig::snappy)
 
 # msgpack-c's C++ headers. Only msgpack.cc includes them, so users of an installed libsedge do not need them.
 find_path(SEDGE_MSGPACK_DIR msgpack.hpp)

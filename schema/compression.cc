@@ -7,6 +7,8 @@
 #include <cassert>
 #include <memory>
 
+#include "schema/kafka_compression.h"
+
 namespace sedge {
 namespace {
 
@@ -74,10 +76,21 @@ Status unlz4(ByteView packed, std::size_t limit_bytes, Buffer& out) {
     return read == packed.size() ? Status{} : corrupt_body("lz4");
 }
 
+Status unpack(Codec codec, ByteView packed, std::size_t limit_bytes, Buffer& out) {
+    if (codec == Codec::zstd) return unzstd(packed, limit_bytes, out);
+    if (codec == Codec::lz4) return unlz4(packed, limit_bytes, out);
+    const bool is_gzip = codec == Codec::gzip;
+    const ErrorCode code = is_gzip ? decompress_gzip(packed, limit_bytes, out) : decompress_snappy(packed, limit_bytes, out);
+    if (code == ErrorCode::ok) return {};
+    return code == ErrorCode::record_too_large ? too_large(limit_bytes) : corrupt_body(is_gzip ? "gzip" : "snappy");
+}
+
 }  // namespace
 
 void compress(Codec codec, ByteView plain, Buffer& out) {
     const std::size_t before = out.size();
+    if (codec == Codec::gzip) return compress_gzip(plain, out);
+    if (codec == Codec::snappy) return compress_snappy(plain, out);
     if (codec == Codec::zstd) {
         out.resize(before + ZSTD_compressBound(plain.size()));
         const std::size_t size = ZSTD_compress(out.data() + before, out.size() - before, plain.data(), plain.size(), kZstdLevel);
@@ -85,8 +98,10 @@ void compress(Codec codec, ByteView plain, Buffer& out) {
         out.resize(before + size);
     } else {
         assert(codec == Codec::lz4);
-        out.resize(before + LZ4F_compressFrameBound(plain.size(), nullptr));
-        const std::size_t size = LZ4F_compressFrame(out.data() + before, out.size() - before, plain.data(), plain.size(), nullptr);
+        LZ4F_preferences_t preferences{};
+        preferences.frameInfo.blockMode = LZ4F_blockIndependent;  // Kafka's Java client rejects linked blocks
+        out.resize(before + LZ4F_compressFrameBound(plain.size(), &preferences));
+        const std::size_t size = LZ4F_compressFrame(out.data() + before, out.size() - before, plain.data(), plain.size(), &preferences);
         assert(!LZ4F_isError(size));
         out.resize(before + size);
     }
@@ -94,7 +109,7 @@ void compress(Codec codec, ByteView plain, Buffer& out) {
 
 Status decompress(Codec codec, ByteView packed, std::size_t limit_bytes, Buffer& out) {
     out.clear();
-    Status status = codec == Codec::zstd ? unzstd(packed, limit_bytes, out) : unlz4(packed, limit_bytes, out);
+    Status status = unpack(codec, packed, limit_bytes, out);
     if (!status.ok()) out.clear();
     return status;
 }

@@ -1,4 +1,4 @@
-// Compression of batch bodies: zstd, and the lz4 frame format. Thread-safe.
+// Compression of batch bodies: zstd, the lz4 frame format, gzip and snappy. Thread-safe.
 #pragma once
 
 #include "schema/bytes.h"

@@ -7,8 +7,9 @@
 
 namespace sedge::limits {
 
-// The version of requests and responses that this build speaks.
+// The oldest and the newest version of requests and responses that this build speaks.
 inline constexpr std::uint32_t kProtocolVersion = 1;
+inline constexpr std::uint32_t kNewestProtocolVersion = 2;
 
 inline constexpr std::size_t kMaxFrameBytes = 8u << 20;         // one zmq frame
 inline constexpr std::size_t kMaxFramesPerMessage = 64;         // frames of one request, without the identity
@@ -20,6 +21,8 @@ inline constexpr std::size_t kMaxDecompressedBytes = 16u << 20; // a batch's bod
 inline constexpr std::size_t kMaxRecordBytes = 4u << 20;        // one record, not compressed: an answer with it fits a frame
 inline constexpr std::uint32_t kMaxRecordsPerBatch = 1u << 20;
 inline constexpr std::size_t kMaxRecordHeaders = 64;            // headers of one record
+inline constexpr std::size_t kMaxVersion2Headers = 4'096;       // the same in a batch of version 2
+inline constexpr std::size_t kMaxBatchExtensionBytes = 16u << 10;
 inline constexpr std::size_t kMaxTopicNameBytes = 249;          // [a-zA-Z0-9._-]+, neither "." nor ".."
 inline constexpr std::size_t kMaxTopics = 10'000;
 inline constexpr std::uint32_t kMaxPartitionsPerTopic = 10'000;
@@ -41,6 +44,14 @@ inline constexpr std::size_t kMaxCommittedAtOnce = 10'000;      // offsets in on
 inline constexpr std::uint32_t kDefaultSessionMs = 10'000;      // a member that says nothing for so long has lost its partitions
 inline constexpr std::uint32_t kMinSessionMs = 1'000;
 inline constexpr std::uint32_t kMaxSessionMs = 3'600'000;
+inline constexpr std::size_t kMaxCommitMetadataBytes = 4'096;   // with one committed offset
+inline constexpr std::size_t kMaxListedElements = 30'000;       // in all arrays of one message that version 2 adds
+inline constexpr std::size_t kMaxPartsPerRequest = 10'000;      // partitions in one produce_many or fetch_many
+inline constexpr std::size_t kMaxTransactionalIdBytes = 249;    // UTF-8 without control characters
+inline constexpr std::size_t kMaxTransactionPartitions = 10'000;
+inline constexpr std::uint32_t kDefaultTransactionTimeoutMs = 60'000;
+inline constexpr std::uint32_t kMinTransactionTimeoutMs = 100;
+inline constexpr std::uint32_t kMaxTransactionTimeoutMs = 3'600'000;
 inline constexpr std::size_t kBatchesInFlight = 5;              // per idempotent producer and partition
 inline constexpr std::size_t kMaxUsers = 10'000;                // of one mesh
 inline constexpr std::size_t kMaxUserNameBytes = 64;

@@ -19,8 +19,13 @@ Status for_each_record(ByteView batch, Visit&& visit) {
 template <class Visit>
 Status for_each_record_of(const BatchHeader& header, ByteView body, Visit&& visit) {
     if (header.is_lost) return {};
-    MsgpackReader reader(body);
     RecordView record;
+    if (header.version != 1) {
+        RecordCursor cursor(header, body);
+        while (cursor.next(record) && visit(cursor.offset(), record)) {}
+        return cursor.status();
+    }
+    MsgpackReader reader(body);
     for (std::uint32_t i = 0; i < header.count; ++i) {
         const std::size_t from = reader.position();
         if (!read_record(reader, header.base_timestamp_ms, record))

@@ -49,6 +49,7 @@ Status ends_elsewhere(const Partition& partition, Offset expected) {
 Result<BatchHeader> check_client_batch(ByteView bytes, const Topic& topic) {
     auto header = check_batch(bytes);
     if (!header.ok()) return header;
+    if (header->version != 1) return Status{ErrorCode::corrupt_batch, "this node stores only batches of version 1"};
     if (header->is_lost) return Status{ErrorCode::corrupt_batch, "the batch has unknown flags"};
     if (header->size_bytes != bytes.size())
         return Status{ErrorCode::corrupt_batch, "bytes follow the batch; a request has one batch"};

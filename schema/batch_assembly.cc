@@ -1,0 +1,111 @@
+#include "schema/batch_assembly.h"
+
+#include <algorithm>
+#include <cassert>
+
+#include "schema/batch_layout.h"
+#include "schema/crc32c.h"
+#include "schema/limits.h"
+#include "schema/little_endian.h"
+#include "schema/msgpack.h"
+
+namespace sedge {
+namespace {
+
+bool read_batch_origin(MsgpackReader& reader, BatchOrigin& origin) {
+    constexpr std::uint32_t kKnown = 4;
+    std::uint32_t size = 0;
+    std::uint64_t partition = 0;
+    const bool is_read = reader.read_array(size) && size >= kKnown && reader.read_str(origin.mesh_id) &&
+                         reader.read_str(origin.topic) && reader.read_uint(partition) &&
+                         reader.read_uint(origin.base_offset.value) && reader.skip(size - kKnown);
+    origin.partition.value = static_cast<std::uint32_t>(partition);
+    return is_read && partition <= UINT32_MAX;
+}
+
+bool read_extension_field(MsgpackReader& reader, BatchExtension& extension) {
+    std::string_view name;
+    if (!reader.read_str(name)) return false;
+    if (name == "origin") return read_batch_origin(reader, extension.origin.emplace());
+    if (name == "aborted") return reader.read_blob(extension.aborted);
+    return reader.skip();
+}
+
+}  // namespace
+
+Buffer encode_extension(const BatchExtension& extension) {
+    Buffer bytes;
+    const std::uint32_t fields = (extension.origin ? 1U : 0U) + (extension.aborted.empty() ? 0U : 1U);
+    if (fields == 0) return bytes;
+    MsgpackWriter writer(bytes);
+    writer.map(fields);
+    if (extension.origin) {
+        writer.str("origin");
+        writer.array(4);
+        writer.str(extension.origin->mesh_id);
+        writer.str(extension.origin->topic);
+        writer.uint(extension.origin->partition.value);
+        writer.uint(extension.origin->base_offset.value);
+    }
+    if (!extension.aborted.empty()) {
+        writer.str("aborted");
+        writer.bin(extension.aborted);
+    }
+    return bytes;
+}
+
+Result<BatchExtension> read_extension(const BatchHeader& header, ByteView batch) {
+    BatchExtension extension;
+    if (header.extension_bytes == 0) return extension;
+    MsgpackReader reader(batch.subspan(kVersion2HeaderBytes, header.extension_bytes));
+    std::uint32_t fields = 0;
+    bool is_read = reader.read_map(fields);
+    for (std::uint32_t i = 0; is_read && i < fields; ++i) is_read = read_extension_field(reader, extension);
+    if (!is_read || !reader.at_end()) return Status{ErrorCode::corrupt_batch, "the batch's extension is malformed"};
+    return extension;
+}
+
+Buffer assemble_batch(BatchHeader header, ByteView extension, ByteView body) {
+    namespace at = batch_layout;
+    assert(header.records <= header.count && body.empty() == (header.records == 0));
+    assert(extension.size() <= limits::kMaxBatchExtensionBytes);
+    header.is_empty = header.records == 0;
+    Buffer batch;
+    batch.reserve(kVersion2HeaderBytes + extension.size() + body.size());
+    batch.resize(kVersion2HeaderBytes);
+    batch.insert(batch.end(), extension.begin(), extension.end());
+    batch.insert(batch.end(), body.begin(), body.end());
+    const MutableBytes bytes(batch);
+    store_le(bytes, at::kSizeAt, static_cast<std::uint32_t>(batch.size()));
+    store_le(bytes, at::kVersionAt, std::uint8_t{2});
+    store_le(bytes, at::kCodecAt, static_cast<std::uint8_t>(header.is_empty ? Codec::none : header.codec));
+    store_le(bytes, at::kFlagsAt, at::flags_of(header));
+    store_le(bytes, at::kCountAt, header.count);
+    store_le(bytes, at::kProducerIdAt, header.producer_id.value);
+    store_le(bytes, at::kProducerEpochAt, header.producer_epoch);
+    store_le(bytes, at::kBaseSequenceAt, header.base_sequence);
+    store_le(bytes, at::kBaseTimestampAt, header.base_timestamp_ms);
+    store_le(bytes, at::kMaxTimestampAt, header.max_timestamp_ms);
+    store_le(bytes, at::kRecordsAt, header.records);
+    store_le(bytes, at::kExtensionSizeAt, static_cast<std::uint32_t>(extension.size()));
+    store_le(bytes, at::kCrcAt, crc32c(ByteView(batch).subspan(at::kVersionAt)));
+    stamp_batch(bytes, header.base_offset, header.append_time_ms, header.epoch);
+    return batch;
+}
+
+Buffer emptied_batch(BatchHeader header) {
+    header.records = 0;
+    header.base_timestamp_ms = header.max_timestamp_ms = 0;
+    header.has_kafka_records = header.has_append_time = header.lists_aborted = false;
+    return assemble_batch(header, {}, {});
+}
+
+Buffer make_hole(Offset base_offset, std::uint32_t count, Epoch epoch) {
+    BatchHeader header;
+    header.base_offset = base_offset;
+    header.count = count;
+    header.epoch = epoch;
+    return assemble_batch(header, {}, {});
+}
+
+}  // namespace sedge

@@ -1,0 +1,44 @@
+// Makes batches of version 2 from their parts, for code that has a header and an encoded body rather than records.
+// BatchBuilder makes batches from records.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string_view>
+
+#include "schema/bytes.h"
+#include "schema/record_batch.h"
+
+namespace sedge {
+
+// Where the records of a batch were first stored, if they were copied from another mesh.
+struct BatchOrigin {
+    std::string_view mesh_id;
+    std::string_view topic;
+    PartitionIndex partition{};
+    Offset base_offset{};  // a record's offset there is this plus its offset delta
+    bool operator==(const BatchOrigin&) const = default;
+};
+
+// What a batch says beside its header and its records. The views point into the batch.
+struct BatchExtension {
+    std::optional<BatchOrigin> origin{};
+    ByteView aborted{};  // with BatchHeader::lists_aborted; only nodes read it
+};
+
+// Empty if the extension has nothing to say.
+Buffer encode_extension(const BatchExtension& extension);
+// `header` is that of the whole `batch`. corrupt_batch if the extension is malformed.
+Result<BatchExtension> read_extension(const BatchHeader& header, ByteView batch);
+
+// A checksummed batch, stamped with the header's base offset, append time and epoch. `body` holds `header.records`
+// records and is compressed with `header.codec`. The version, the sizes and `is_empty` follow from the arguments.
+Buffer assemble_batch(BatchHeader header, ByteView extension, ByteView body);
+
+// The batch without its records. It keeps its offsets, its stamp, and its place among its producer's batches.
+Buffer emptied_batch(BatchHeader header);
+
+// Stands for `count` offsets that hold no record. Unlike make_lost_batch() it does not report a loss.
+Buffer make_hole(Offset base_offset, std::uint32_t count, Epoch epoch);
+
+}  // namespace sedge
