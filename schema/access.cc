@@ -10,7 +10,7 @@ namespace {
 
 // In the order of their enumerations.
 constexpr std::array<std::string_view, 3> kOperationNames = {"read", "write", "manage"};
-constexpr std::array<std::string_view, 2> kResourceNames = {"topic", "group"};
+constexpr std::array<std::string_view, 3> kResourceNames = {"topic", "group", "transaction"};
 constexpr std::array<std::string_view, 2> kMechanismNames = {"SCRAM-SHA-256", "SCRAM-SHA-512"};
 constexpr std::array<std::size_t, 2> kScramKeyBytes = {32, 64};
 

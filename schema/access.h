@@ -22,7 +22,7 @@ inline constexpr std::string_view kAdminName = "admin";
 
 // `manage` includes the other two. `read` and `write` are independent of each other.
 enum class Operation : std::uint8_t { read, write, manage };
-enum class ResourceKind : std::uint8_t { topic, group };
+enum class ResourceKind : std::uint8_t { topic, group, transaction };
 
 struct Permission {
     Operation operation = Operation::read;

@@ -72,6 +72,13 @@ struct SkipOffsetsRequest {
     Offset to{};
 };
 
+// "compact": compacts the partition now. A client repeats the request, with the response's `up_to`, until it is done.
+struct CompactRequest {
+    std::string_view topic;
+    PartitionIndex partition{};
+    std::optional<Offset> up_to{};  // absent: all that can be compacted now
+};
+
 // "diagnostics": what `sedge debug bundle` collects from one node.
 struct DiagnosticsRequest {
     std::string_view node{};  // empty: the node that gets the request
@@ -101,6 +108,15 @@ struct MovesResponse {
 struct ForceQuorumResponse {
     std::vector<std::string> voters;
     std::vector<std::string> fenced{};  // the nodes that were voted out
+};
+
+struct CompactResponse {
+    Offset up_to{};
+    bool done = false;
+    std::uint64_t bytes_read = 0;  // the progress, of about `bytes_total`
+    std::uint64_t bytes_total = 0;
+    std::uint64_t bytes = 0;  // the partition's size now
+    std::string reason{};     // why it does not advance, or ended before the log's end
 };
 
 struct DiagnosticsResponse {

@@ -18,18 +18,20 @@
 
 #include "schema/access.h"
 #include "schema/bytes.h"
+#include "schema/classic_groups.h"
+#include "schema/group_offset.h"
 #include "schema/ids.h"
+#include "schema/isolation.h"
 #include "schema/limits.h"
+#include "schema/many_partitions.h"
 #include "schema/operations.h"
 #include "schema/status.h"
+#include "schema/transactions.h"
 
 namespace sedge {
 
-// Made when a group is first asked for. It has one partition: whoever leads that coordinates all groups.
+// Made when a group is first asked for. It has one partition: whoever leads that coordinates all groups and transactions.
 inline constexpr std::string_view kGroupsTopic = "__groups";
-
-
-enum class Acks : std::uint8_t { none, leader, all };
 
 // "hello": which versions, limits and name has this node? May be sent in any version.
 struct HelloRequest {};
@@ -100,6 +102,9 @@ struct FetchRequest {
     std::uint32_t max_wait_ms = 0;
     bool plain = false;                       // answer with records in the header, not with batches in the body
     bool any_replica = false;                 // an in-sync follower may answer by itself, up to its own high watermark
+    // Absent in version 1, whose clients get the committed records in batches of version 1.
+    std::optional<Isolation> isolation{};
+    bool as_stored = false;                   // version 2: the client also reads Kafka's record encoding, gzip and snappy
 };
 
 // "list_offsets": `at` is "start", "end", or a time: the first record with a timestamp at or after it.
@@ -109,6 +114,7 @@ struct ListOffsetsRequest {
     enum class At : std::uint8_t { start, end, time } at = At::end;
     std::uint64_t timestamp_ms = 0;
     bool any_replica = false;  // a replica that cannot reach a leader may answer by itself
+    std::optional<Isolation> isolation{};  // absent in version 1
 };
 
 // "cluster_info", "cluster_health"
@@ -120,18 +126,11 @@ struct GroupHeartbeatRequest {
     std::string_view group;
     std::string_view member;               // its own name for itself, drawn anew each time that it joins
     std::uint64_t epoch = 0;               // of the newest answer that it has acted on; 0: it joins
-    std::optional<std::vector<std::string_view>> topics;   // that it wants to read; only heard when it joins
+    std::optional<std::vector<std::string_view>> topics;   // names, or patterns with '*', that it wants to read; only heard when it joins
     std::uint32_t session_ms = limits::kDefaultSessionMs;  // heard when it joins; in each request it also limits max_wait_ms, to a third
     std::uint32_t max_wait_ms = 0;         // a long poll: answers when its partitions change, or after this time
     bool leave = false;
-};
-
-// A place in a partition: the next record to read.
-struct GroupOffset {
-    std::string_view topic;
-    PartitionIndex partition;
-    Offset offset;
-    Epoch last_epoch{};  // as in ReadPosition
+    std::string_view instance{};           // version 2: the name of a static member, which stays the same over its restarts
 };
 
 // "commit_offsets": how far a group has read.
@@ -141,6 +140,8 @@ struct CommitOffsetsRequest {
     std::uint64_t epoch = 0;               // as in its heartbeats
     std::vector<GroupOffset> offsets;
     bool rewind = false;                   // may go back; else what is below the committed offset is a late request, and changes nothing
+    bool is_classic = false;               // version 2: by the rules of classic groups; `epoch` is the member's generation
+    std::string_view instance{};
 };
 
 // "list_groups", "describe_group", "delete_group"
@@ -201,7 +202,11 @@ using RequestBody =
                  DescribeGroupRequest, DeleteGroupRequest, AddUserRequest, AlterUserRequest, RemoveUserRequest,
                  ListUsersRequest, AddPermissionRequest, RemovePermissionRequest, MovePartitionRequest, CancelMovesRequest,
                  ListMovesRequest, RebalanceRequest, DrainNodeRequest, RemoveNodeRequest, ForceQuorumRequest, PurgeRequest,
-                 SkipOffsetsRequest, DiagnosticsRequest>;
+                 SkipOffsetsRequest, DiagnosticsRequest,
+                 // Version 2:
+                 ProduceManyRequest, FetchManyRequest, CompactRequest, InitTransactionsRequest, AddToTransactionRequest,
+                 EndTransactionRequest, ListTransactionsRequest, AbortTransactionRequest, JoinGroupRequest, SyncGroupRequest,
+                 ClassicHeartbeatRequest, LeaveGroupRequest, DeleteOffsetsRequest>;
 
 struct Request {
     std::uint64_t correlation_id = 0;
@@ -218,7 +223,7 @@ struct RequestError {
 // Reads a request's header from frame 1.
 std::variant<Request, RequestError> decode_request(ByteView frame);
 
-// Appends the header of a request to `out`.
+// Appends the header of a request to `out`, in the lowest version that can express it.
 void encode_request(std::uint64_t correlation_id, const RequestBody& body, Buffer& out);
 
 // The api's name on the wire, for example "create_topic".
@@ -226,6 +231,8 @@ std::string_view api_name(const RequestBody& body);
 
 // Is `name` a legal name of a consumer group? bad_request that says what would be right otherwise.
 Status check_group_name(std::string_view name);
+// The same for a transactional id, and for the name of a group in version 2: any short text. `what` names it in the message.
+Status check_free_name(std::string_view name, std::string_view what);
 
 // Is `name` a legal topic name? invalid_topic_name that says what would be right otherwise.
 Status check_topic_name(std::string_view name);

@@ -3,6 +3,7 @@
 #include <cstring>
 
 #include "schema/access_codec.h"
+#include "schema/field_tables.h"
 #include "schema/msgpack.h"
 #include "schema/request.h"
 #include "schema/usual_produce.h"
@@ -135,17 +136,9 @@ bool read_field(MsgpackReader& reader, FieldName name, RecoverTopicRequest& requ
     return skip_unknown(reader, name, why);
 }
 
-bool read_acks(MsgpackReader& reader, Acks& out, Why& why) {
-    constexpr const char* kWanted = "0, 1 or \"all\"";
-    if (reader.peek() == MsgpackReader::Type::str) {
-        if (reader.str() != "all") return wrong_field(why, "acks", kWanted);
-        out = Acks::all;
-        return true;
-    }
-    std::uint64_t value = 0;
-    if (!reader.read_whole(value) || value > 1) return wrong_field(why, "acks", kWanted);
-    out = value == 0 ? Acks::none : Acks::leader;
-    return true;
+bool read_known(MsgpackReader& reader, std::string_view name, auto& out, Why& why) {
+    const char* wanted = codec::read(reader, out);
+    return wanted == nullptr || wrong_field(why, name, wanted);
 }
 
 // Of a field that comes twice the last one counts, also if it is nil.
@@ -179,7 +172,7 @@ bool read_field(MsgpackReader& reader, FieldName name, ProduceRequest& request, 
     if (name == "value") return read_blob(reader, name, request.value, why);
     if (name == "key") return read_blob(reader, name, request.key, why);
     if (name == "partition") return read_u32(reader, name, request.partition.emplace().value, why);
-    if (name == "acks") return read_acks(reader, request.acks, why);
+    if (name == "acks") return read_known(reader, name, request.acks, why);
     if (name == "merge") return read_flag(reader, name, request.merge_answers, why);
     if (name == "timestamp_ms") return read_u64(reader, name, request.timestamp_ms.emplace(), why);
     if (name == "headers") return read_headers(reader, request.headers, why);
@@ -195,6 +188,8 @@ bool read_field(MsgpackReader& reader, FieldName name, FetchRequest& request, Wh
     if (name == "max_wait_ms") return read_u32(reader, name, request.max_wait_ms, why);
     if (name == "plain") return read_flag(reader, name, request.plain, why);
     if (name == "any_replica") return read_flag(reader, name, request.any_replica, why);
+    if (name == "isolation") return read_known(reader, name, request.isolation.emplace(), why);
+    if (name == "as_stored") return read_flag(reader, name, request.as_stored, why);
     return skip_unknown(reader, name, why);
 }
 
@@ -202,6 +197,7 @@ bool read_field(MsgpackReader& reader, FieldName name, ListOffsetsRequest& reque
     if (name == "topic") return read_topic(reader, request.topic, why);
     if (name == "partition") return read_u32(reader, name, request.partition.value, why);
     if (name == "any_replica") return read_flag(reader, name, request.any_replica, why);
+    if (name == "isolation") return read_known(reader, name, request.isolation.emplace(), why);
     if (name != "at") return skip_unknown(reader, name, why);
     if (reader.peek() != MsgpackReader::Type::str) {
         request.at = ListOffsetsRequest::At::time;
@@ -214,9 +210,7 @@ bool read_field(MsgpackReader& reader, FieldName name, ListOffsetsRequest& reque
 }
 
 bool read_group(MsgpackReader& reader, std::string_view& out, Why& why) {
-    if (!reader.read_str(out)) return wrong_field(why, "group", "a string");
-    why = check_group_name(out);
-    return why.ok();
+    return reader.read_str(out) || wrong_field(why, "group", "a string");
 }
 
 bool read_member(MsgpackReader& reader, std::string_view& out, Why& why) {
@@ -236,6 +230,7 @@ bool read_field(MsgpackReader& reader, FieldName name, GroupHeartbeatRequest& re
         return is_right || wrong_field(why, name, "1000 to 3600000");
     }
     if (name == "max_wait_ms") return read_u32(reader, name, request.max_wait_ms, why);
+    if (name == "instance") return read_known(reader, name, request.instance, why);
     if (name == "leave") return read_flag(reader, name, request.leave, why);
     return skip_unknown(reader, name, why);
 }
@@ -244,23 +239,16 @@ bool read_field(MsgpackReader& reader, FieldName name, CommitOffsetsRequest& req
     if (name == "group") return read_group(reader, request.group, why);
     if (name == "member") return read_member(reader, request.member, why);
     if (name == "epoch") return read_u64(reader, name, request.epoch, why);
+    if (name == "classic") return read_flag(reader, name, request.is_classic, why);
+    if (name == "instance") return read_known(reader, name, request.instance, why);
     if (name == "rewind") return read_flag(reader, name, request.rewind, why);
     if (name != "offsets") return skip_unknown(reader, name, why);
     constexpr const char* kWanted = "an array of at most 10000 arrays [topic, partition, offset, last_epoch]";
     std::uint32_t size = 0;
     request.offsets.clear();
     if (!reader.read_array(size) || size > limits::kMaxCommittedAtOnce) return wrong_field(why, name, kWanted);
-    for (std::uint32_t i = 0; i < size; ++i) {
-        GroupOffset& each = request.offsets.emplace_back();
-        std::uint64_t partition = 0, last_epoch = 0;
-        std::uint32_t elements = 0;
-        const bool is_whole = reader.read_array(elements) && elements >= 3 && reader.read_str(each.topic) && reader.read_whole(partition) &&
-                              reader.read_whole(each.offset.value) && (elements == 3 || reader.nil() || reader.read_whole(last_epoch)) &&
-                              reader.skip(elements - std::min(elements, 4u));
-        if (!is_whole || partition > UINT32_MAX || last_epoch > UINT32_MAX) return wrong_field(why, name, kWanted);
-        each.partition.value = static_cast<std::uint32_t>(partition);
-        each.last_epoch.value = static_cast<std::uint32_t>(last_epoch);
-    }
+    for (std::uint32_t i = 0; i < size; ++i)
+        if (codec::read(reader, request.offsets.emplace_back()) != nullptr) return wrong_field(why, name, kWanted);
     return true;
 }
 
@@ -310,7 +298,7 @@ bool read_field(MsgpackReader& reader, FieldName name, NamesPermission auto& req
     if (name == "resource") {
         const auto resource = resource_kind_from(reader.str().value_or(""));
         if (resource) request.resource = *resource;
-        return resource || wrong_field(why, name, "\"topic\" or \"group\"");
+        return resource || wrong_field(why, name, "\"topic\", \"group\" or \"transaction\"");
     }
     return skip_unknown(reader, name, why);
 }
@@ -422,6 +410,14 @@ constexpr std::array<std::string_view, 1> kRequired<PurgeRequest>{"partition"};
 template <>
 constexpr std::array<std::string_view, 3> kRequired<SkipOffsetsRequest>{"partition", "from", "to"};
 
+template <codec::HasFields Body>
+bool read_fields(MsgpackReader& reader, RequestBody& out, Why& why) {
+    codec::FieldReader fields(reader);
+    if (fields.read_value("fields", out.emplace<Body>())) return true;
+    why = bad(fields.problem());
+    return false;
+}
+
 template <class Body>
 bool read_fields(MsgpackReader& reader, RequestBody& out, Why& why) {
     std::uint32_t size = 0;
@@ -461,6 +457,7 @@ using ReadFields = bool (*)(MsgpackReader&, RequestBody&, Why&);
 struct Api {
     std::string_view name;
     ReadFields read;
+    std::uint32_t since_version = 1;
 };
 
 // The busiest first: they are compared in this order.
@@ -498,20 +495,51 @@ constexpr Api kApis[] = {
     {"purge", read_fields<PurgeRequest>},
     {"skip_offsets", read_fields<SkipOffsetsRequest>},
     {"diagnostics", read_fields<DiagnosticsRequest>},
+    {"produce_many", read_fields<ProduceManyRequest>, 2},
+    {"fetch_many", read_fields<FetchManyRequest>, 2},
+    {"compact", read_fields<CompactRequest>, 2},
+    {"init_transactions", read_fields<InitTransactionsRequest>, 2},
+    {"add_to_transaction", read_fields<AddToTransactionRequest>, 2},
+    {"end_transaction", read_fields<EndTransactionRequest>, 2},
+    {"list_transactions", read_fields<ListTransactionsRequest>, 2},
+    {"abort_transaction", read_fields<AbortTransactionRequest>, 2},
+    {"join_group", read_fields<JoinGroupRequest>, 2},
+    {"sync_group", read_fields<SyncGroupRequest>, 2},
+    {"classic_heartbeat", read_fields<ClassicHeartbeatRequest>, 2},
+    {"leave_group", read_fields<LeaveGroupRequest>, 2},
+    {"delete_offsets", read_fields<DeleteOffsetsRequest>, 2},
 };
 
 constexpr const char* kShape = "a request is a msgpack array [version, api, correlation_id, fields]";
 
+// What depends on the request's version: version 1 ignores the fields of version 2, and has stricter names.
+template <class Body>
+Status apply_version(Body& body, std::uint64_t version) {
+    if constexpr (std::is_same_v<Body, FetchRequest> || std::is_same_v<Body, ListOffsetsRequest>)
+        body.isolation = version == 1 ? std::nullopt : std::optional(body.isolation.value_or(Isolation::committed));
+    if constexpr (std::is_same_v<Body, FetchRequest>) body.as_stored = body.as_stored && version > 1;
+    if constexpr (std::is_same_v<Body, CommitOffsetsRequest>) body.is_classic = body.is_classic && version > 1;
+    if constexpr (requires { body.transactional_id; }) return check_free_name(body.transactional_id, "a transactional id");
+    if constexpr (requires { body.instance; }) body.instance = version == 1 ? std::string_view() : body.instance;
+    if constexpr (requires { body.group; }) {
+        const bool is_strict = version == 1 || std::is_same_v<Body, GroupHeartbeatRequest>;
+        return is_strict ? check_group_name(body.group) : check_free_name(body.group, "the name of a group");
+    }
+    return {};
+}
+
 bool read_body(MsgpackReader& reader, std::uint64_t version, std::string_view name, RequestBody& body, Why& why) {
     const Api* api = std::find_if(std::begin(kApis), std::end(kApis), [name](const Api& each) { return each.name == name; });
     const bool is_hello = name == "hello";  // answered in any version: it is how versions are found out
-    if (version != limits::kProtocolVersion && !is_hello)
-        why = {ErrorCode::unsupported_version, "version " + std::to_string(version) + " is not supported; this node speaks version 1"};
+    if ((version < limits::kProtocolVersion || version > limits::kNewestProtocolVersion) && !is_hello)
+        why = {ErrorCode::unsupported_version, "version " + std::to_string(version) + " is not supported; this node speaks versions 1 and 2"};
     else if (api == std::end(kApis))
         why = {ErrorCode::unknown_api, "there is no api '" + std::string(excerpt(name)) + "'; see PROTOCOL.md"};
-    else
-        return api->read(reader, body, why);
-    return false;
+    else if (version < api->since_version && !is_hello)
+        why = {ErrorCode::unknown_api, "the api '" + std::string(name) + "' needs version " + std::to_string(api->since_version)};
+    else if (api->read(reader, body, why))
+        why = std::visit([version](auto& each) { return apply_version(each, version); }, body);
+    return why.ok();
 }
 
 // The elements before the fields; false if it is no request.
@@ -543,28 +571,6 @@ std::variant<Request, RequestError> decode_request(ByteView frame) {
     if (request.header_bytes > limits::kMaxHeaderBytes)
         result = RequestError{request.correlation_id, {ErrorCode::record_too_large, "a header has 2 MiB at most; send a batch as the body"}};
     return result;
-}
-
-namespace {
-
-bool is_name(std::string_view name) {
-    const auto allowed = [](char c) {
-        return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '.' || c == '_' || c == '-';
-    };
-    const bool right_size = !name.empty() && name.size() <= limits::kMaxTopicNameBytes;
-    return right_size && name != "." && name != ".." && std::all_of(name.begin(), name.end(), allowed);
-}
-
-}  // namespace
-
-Status check_topic_name(std::string_view name) {
-    if (is_name(name)) return {};
-    return {ErrorCode::invalid_topic_name, "a topic name has 1 to 249 of the characters a-z A-Z 0-9 . _ - and is not '.' or '..'"};
-}
-
-Status check_group_name(std::string_view name) {
-    if (is_name(name)) return {};
-    return {ErrorCode::bad_request, "the name of a group has 1 to 249 of the characters a-z A-Z 0-9 . _ - and is not '.' or '..'"};
 }
 
 }  // namespace sedge

@@ -1,6 +1,8 @@
+#include <algorithm>
 #include <array>
 
 #include "schema/access_codec.h"
+#include "schema/field_tables.h"
 #include "schema/field_writer.h"
 #include "schema/request.h"
 
@@ -8,18 +10,20 @@ namespace sedge {
 namespace {
 
 // In the order of RequestBody.
-constexpr std::array<std::string_view, 33> kApiNames = {
+constexpr std::array<std::string_view, 46> kApiNames = {
     "hello",   "metadata", "create_topic", "alter_topic",  "delete_topic",  "describe_topic",
     "produce", "fetch",    "list_offsets", "cluster_info", "cluster_health", "recover_topic",
     "group_heartbeat", "commit_offsets", "list_groups", "describe_group", "delete_group",
     "add_user", "alter_user", "remove_user", "list_users", "add_permission", "remove_permission",
     "move_partition", "cancel_moves", "list_moves", "rebalance", "drain_node", "remove_node", "force_quorum", "purge",
-    "skip_offsets", "diagnostics"};
+    "skip_offsets", "diagnostics", "produce_many", "fetch_many", "compact", "init_transactions", "add_to_transaction", "end_transaction",
+    "list_transactions", "abort_transaction", "join_group", "sync_group", "classic_heartbeat", "leave_group", "delete_offsets"};
 static_assert(kApiNames.size() == std::variant_size_v<RequestBody>);
 
 struct RequestFieldsWriter : FieldWriter {
     Buffer& out;
 
+    void operator()(const codec::HasFields auto& request) { codec::write_value(writer, request); }
     void operator()(const HelloRequest&) { writer.map(0); }
     void operator()(const ClusterInfoRequest&) { writer.map(0); }
     void operator()(const ClusterHealthRequest&) { writer.map(0); }
@@ -76,7 +80,9 @@ struct RequestFieldsWriter : FieldWriter {
         if (request.value) blob("value", *request.value);
     }
     void operator()(const FetchRequest& request) {
-        writer.map(request.any_replica ? 7 : 6);
+        writer.map(6u + request.any_replica + request.isolation.has_value() + request.as_stored);
+        isolation(request.isolation);
+        if (request.as_stored) flag("as_stored", true);
         field("topic", request.topic);
         field("partition", request.partition.value);
         field("offset", request.offset.value);
@@ -86,7 +92,8 @@ struct RequestFieldsWriter : FieldWriter {
         if (request.any_replica) flag("any_replica", true);
     }
     void operator()(const ListOffsetsRequest& request) {
-        writer.map(request.any_replica ? 4 : 3);
+        writer.map(3u + request.any_replica + request.isolation.has_value());
+        isolation(request.isolation);
         field("topic", request.topic);
         field("partition", request.partition.value);
         if (request.at == ListOffsetsRequest::At::time)
@@ -97,7 +104,8 @@ struct RequestFieldsWriter : FieldWriter {
     }
 
     void operator()(const GroupHeartbeatRequest& request) {
-        writer.map(5u + request.topics.has_value() + request.leave);
+        writer.map(5u + request.topics.has_value() + request.leave + !request.instance.empty());
+        if (!request.instance.empty()) field("instance", request.instance);
         field("group", request.group);
         field("member", request.member);
         field("epoch", request.epoch);
@@ -111,21 +119,16 @@ struct RequestFieldsWriter : FieldWriter {
         if (request.leave) flag("leave", true);
     }
     void operator()(const CommitOffsetsRequest& request) {
-        writer.map(2u + 2u * !request.member.empty() + request.rewind);
+        writer.map(2u + 2u * !request.member.empty() + request.rewind + request.is_classic + !request.instance.empty());
+        if (request.is_classic) flag("classic", true);
+        if (!request.instance.empty()) field("instance", request.instance);
         field("group", request.group);
         if (!request.member.empty()) {
             field("member", request.member);
             field("epoch", request.epoch);
         }
         writer.str("offsets");
-        writer.array(static_cast<std::uint32_t>(request.offsets.size()));
-        for (const GroupOffset& each : request.offsets) {
-            writer.array(4);
-            writer.str(each.topic);
-            writer.uint(each.partition.value);
-            writer.uint(each.offset.value);
-            writer.uint(each.last_epoch.value);
-        }
+        codec::write_value(writer, request.offsets);
         if (request.rewind) flag("rewind", true);
     }
     void operator()(const ListGroupsRequest&) { writer.map(0); }
@@ -209,6 +212,11 @@ struct RequestFieldsWriter : FieldWriter {
         field("node", request.node);
     }
 
+    void isolation(std::optional<Isolation> value) {
+        if (!value) return;
+        writer.str("isolation");
+        codec::write(writer, *value);
+    }
     void user_fields(const auto& request) {
         writer.map(2u + request.public_key.has_value() + request.password.has_value());
         field("user", request.user);
@@ -233,6 +241,25 @@ struct RequestFieldsWriter : FieldWriter {
     }
 };
 
+// A node of version 1 would ignore the new fields, so a request that has one names version 2.
+template <class Body>
+bool needs_version_2(const Body& body) {
+    if constexpr (codec::HasFields<Body>) {
+        return true;
+    } else if constexpr (requires { body.isolation; }) {
+        return body.isolation.has_value();
+    } else if constexpr (std::is_same_v<Body, GroupHeartbeatRequest>) {
+        const auto is_pattern = [](std::string_view topic) { return topic.find('*') != std::string_view::npos; };
+        return !body.instance.empty() || (body.topics && std::ranges::any_of(*body.topics, is_pattern));
+    } else if constexpr (std::is_same_v<Body, CommitOffsetsRequest>) {
+        const auto has_metadata = [](const GroupOffset& each) { return !each.metadata.empty(); };
+        return body.is_classic || std::ranges::any_of(body.offsets, has_metadata) || !check_group_name(body.group).ok();
+    } else if constexpr (requires { body.group; }) {
+        return !check_group_name(body.group).ok();
+    }
+    return false;
+}
+
 }  // namespace
 
 std::string_view api_name(const RequestBody& body) { return kApiNames[body.index()]; }
@@ -240,7 +267,7 @@ std::string_view api_name(const RequestBody& body) { return kApiNames[body.index
 void encode_request(std::uint64_t correlation_id, const RequestBody& body, Buffer& out) {
     MsgpackWriter writer(out);
     writer.array(4);
-    writer.uint(limits::kProtocolVersion);
+    writer.uint(std::visit([](const auto& each) { return needs_version_2(each); }, body) ? 2 : 1);
     writer.str(api_name(body));
     writer.uint(correlation_id);
     std::visit(RequestFieldsWriter{{writer}, out}, body);

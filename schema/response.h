@@ -15,9 +15,12 @@
 
 #include "schema/access.h"
 #include "schema/bytes.h"
+#include "schema/classic_groups.h"
 #include "schema/ids.h"
+#include "schema/many_partitions.h"
 #include "schema/operations.h"
 #include "schema/status.h"
+#include "schema/transactions.h"
 
 namespace sedge {
 
@@ -54,6 +57,7 @@ struct PartitionInfo {
     Offset high_watermark;
     std::uint64_t bytes = 0;
     std::vector<std::string> moving_to{};  // during a move: the replicas that will remain. `replicas` lists the old and the new ones
+    std::optional<Offset> stable_end{};    // the last stable offset, while a transaction keeps it below the high watermark
 };
 
 struct TopicInfo {
@@ -85,6 +89,7 @@ struct ProduceResponse {
     std::uint32_t durable_copies = 1;
     std::uint32_t count = 1;
     bool duplicate = false;  // these records were stored before, and were not stored again
+    std::uint64_t append_time_ms = 0;  // the records' timestamp, if the topic sets it
 };
 
 struct PlainRecord {
@@ -102,6 +107,9 @@ struct FetchResponse {
     Offset high_watermark;
     std::vector<PlainRecord> records;  // when plain was asked for
     TopicId topic_id;                  // another one: the topic was deleted and made anew. Older nodes do not tell
+    // Only in the response to a request of version 2:
+    std::optional<Offset> stable_end{};   // the last stable offset
+    std::optional<Offset> next_offset{};  // where a plain fetch goes on; it lies behind offsets that hold no record
 };
 
 struct ListOffsetsResponse {
@@ -146,6 +154,7 @@ struct OwnedPartition {
     std::string topic;
     PartitionIndex partition;
     std::optional<ReadPosition> committed;  // where the group goes on; absent: it has never committed any
+    std::string metadata{};                 // of that commit
 };
 
 struct GroupHeartbeatResponse {
@@ -153,28 +162,37 @@ struct GroupHeartbeatResponse {
     std::vector<OwnedPartition> partitions;
 };
 
-struct CommitOffsetsResponse {};
+struct CommitOffsetsResponse {
+    std::string warning{};  // the commit is stored, but looks wrong
+};
 
 struct GroupMemberInfo {
     std::string member;
     std::vector<std::string> topics;
     std::vector<std::pair<std::string, PartitionIndex>> partitions;
+    std::string instance{};
+    std::optional<ClassicMemberInfo> classic{};
 };
 
 struct CommittedOffset {
     std::string topic;
     PartitionIndex partition;
     Offset offset;
+    Epoch last_epoch{};
+    std::string metadata{};
 };
 
 struct DescribeGroupResponse {
     std::vector<GroupMemberInfo> members;
     std::vector<CommittedOffset> offsets;
+    std::optional<ClassicGroupInfo> classic{};
+    std::vector<TransactionPartition> pending{};  // an open transaction has added offsets of these
 };
 
 struct GroupSummary {
     std::string group;
     std::uint32_t members = 0;
+    std::optional<ClassicGroupInfo> classic{};
 };
 
 struct ListGroupsResponse {
@@ -206,7 +224,9 @@ using ResponseBody = std::variant<HelloResponse, MetadataResponse, TopicResponse
                                   FetchResponse, ListOffsetsResponse, ClusterInfoResponse, ClusterHealthResponse,
                                   RecoverTopicResponse, GroupHeartbeatResponse, CommitOffsetsResponse, ListGroupsResponse,
                                   DescribeGroupResponse, DeleteGroupResponse, ErrorResponse, UserResponse,
-                                  RemoveUserResponse, ListUsersResponse, MovesResponse, ForceQuorumResponse, DiagnosticsResponse>;
+                                  RemoveUserResponse, ListUsersResponse, MovesResponse, ForceQuorumResponse, DiagnosticsResponse,
+                                  ProduceManyResponse, FetchManyResponse, CompactResponse, TransactionResponse, ListTransactionsResponse,
+                                  JoinGroupResponse, SyncGroupResponse>;
 
 struct Response {
     std::uint64_t correlation_id = 0;

@@ -4,6 +4,7 @@
 #include <limits>
 
 #include "schema/access_codec.h"
+#include "schema/field_tables.h"
 #include "schema/limits.h"
 #include "schema/msgpack.h"
 #include "schema/response.h"
@@ -34,6 +35,8 @@ bool read_list(MsgpackReader& reader, std::vector<Item>& out, Read&& read) {
         if (!read(out.emplace_back())) return false;
     return true;
 }
+
+bool read_by_table(MsgpackReader& reader, auto& out) { return codec::FieldReader(reader).read_value({}, out); }
 
 bool read_text(MsgpackReader& reader, std::string& out) {
     const auto text = reader.str();
@@ -99,6 +102,7 @@ bool read_partition(MsgpackReader& reader, PartitionInfo& info) {
         if (name == "start") return read_offset(reader, info.start);
         if (name == "end") return read_offset(reader, info.end);
         if (name == "high_watermark") return read_offset(reader, info.high_watermark);
+        if (name == "stable_end") return read_by_table(reader, info.stable_end);
         if (name == "bytes") return read_int(reader, info.bytes);
         return reader.skip();
     });
@@ -183,6 +187,7 @@ bool read_fields(MsgpackReader& reader, ProduceResponse& response) {
         if (name == "offset") return read_offset(reader, response.offset);
         if (name == "copies") return read_int(reader, response.durable_copies);
         if (name == "count") return read_int(reader, response.count);
+        if (name == "append_time_ms") return read_int(reader, response.append_time_ms);
         if (name == "duplicate") return read_flag(reader, response.duplicate);
         return reader.skip();
     });
@@ -193,6 +198,8 @@ bool read_fields(MsgpackReader& reader, FetchResponse& response) {
         if (name == "start") return read_offset(reader, response.start);
         if (name == "end") return read_offset(reader, response.end);
         if (name == "high_watermark") return read_offset(reader, response.high_watermark);
+        if (name == "stable_end") return read_by_table(reader, response.stable_end);
+        if (name == "next_offset") return read_by_table(reader, response.next_offset);
         if (name == "topic_id") return read_topic_id(reader, response.topic_id);
         if (name == "records")
             return read_list(reader, response.records, [&](PlainRecord& each) { return read_record(reader, each); });
@@ -261,7 +268,7 @@ bool read_owned(MsgpackReader& reader, OwnedPartition& owned) {
     if (!reader.nil() && !read_offset(reader, owned.committed.emplace().next)) return false;
     if (size > 3 && !read_int(reader, last_epoch.value)) return false;
     if (owned.committed) owned.committed->last_epoch = last_epoch;
-    return reader.skip(size - std::min(size, 4u));
+    return (size < 5 || read_text(reader, owned.metadata)) && reader.skip(size - std::min(size, 5u));
 }
 
 bool read_fields(MsgpackReader& reader, GroupHeartbeatResponse& response) {
@@ -272,8 +279,8 @@ bool read_fields(MsgpackReader& reader, GroupHeartbeatResponse& response) {
     });
 }
 
-bool read_fields(MsgpackReader& reader, CommitOffsetsResponse&) {
-    return read_map(reader, [&](std::string_view) { return reader.skip(); });
+bool read_fields(MsgpackReader& reader, CommitOffsetsResponse& response) {
+    return read_map(reader, [&](std::string_view name) { return name == "warning" ? read_text(reader, response.warning) : reader.skip(); });
 }
 
 bool read_fields(MsgpackReader& reader, DeleteGroupResponse&) {
@@ -284,6 +291,7 @@ bool read_fields(MsgpackReader& reader, ListGroupsResponse& response) {
     const auto read_group = [&](GroupSummary& group) {
         return read_map(reader, [&](std::string_view name) {
             if (name == "group") return read_text(reader, group.group);
+            if (name == "classic") return read_by_table(reader, group.classic);
             if (name == "members") return read_int(reader, group.members);
             return reader.skip();
         });
@@ -299,6 +307,8 @@ bool read_member(MsgpackReader& reader, GroupMemberInfo& member) {
     };
     return read_map(reader, [&](std::string_view name) {
         if (name == "member") return read_text(reader, member.member);
+        if (name == "instance") return read_text(reader, member.instance);
+        if (name == "classic") return read_by_table(reader, member.classic);
         if (name == "topics") return read_names(reader, member.topics);
         if (name == "partitions") return read_list(reader, member.partitions, read_place);
         return reader.skip();
@@ -311,8 +321,20 @@ bool read_committed(MsgpackReader& reader, CommittedOffset& committed) {
            read_offset(reader, committed.offset) && reader.skip(size - 3);
 }
 
+// They follow the offsets that they belong to.
+bool read_offset_details(MsgpackReader& reader, std::vector<CommittedOffset>& offsets) {
+    return reader.array() == offsets.size() && std::ranges::all_of(offsets, [&](CommittedOffset& each) {
+        std::uint32_t size = 0;
+        return reader.read_array(size) && size >= 2 && read_int(reader, each.last_epoch.value) && read_text(reader, each.metadata) &&
+               reader.skip(size - 2);
+    });
+}
+
 bool read_fields(MsgpackReader& reader, DescribeGroupResponse& response) {
     return read_map(reader, [&](std::string_view name) {
+        if (name == "offset_details") return read_offset_details(reader, response.offsets);
+        if (name == "classic") return read_by_table(reader, response.classic);
+        if (name == "pending") return read_by_table(reader, response.pending);
         if (name == "members") return read_list(reader, response.members, [&](GroupMemberInfo& each) { return read_member(reader, each); });
         if (name == "offsets") return read_list(reader, response.offsets, [&](CommittedOffset& each) { return read_committed(reader, each); });
         return reader.skip();
@@ -391,11 +413,14 @@ bool read_fields(MsgpackReader& reader, ErrorResponse& response) {
 
 template <class Body>
 bool read_as(MsgpackReader& reader, ResponseBody& out) {
-    return read_fields(reader, out.emplace<Body>());
+    if constexpr (codec::HasFields<Body>)
+        return read_by_table(reader, out.emplace<Body>());
+    else
+        return read_fields(reader, out.emplace<Body>());
 }
 
 // Which response each request gets, in the order of RequestBody.
-constexpr std::array<bool (*)(MsgpackReader&, ResponseBody&), 33> kReaders = {
+constexpr std::array<bool (*)(MsgpackReader&, ResponseBody&), 46> kReaders = {
     read_as<HelloResponse>,       read_as<MetadataResponse>,    read_as<TopicResponse>,
     read_as<TopicResponse>,       read_as<DeleteTopicResponse>, read_as<TopicResponse>,
     read_as<ProduceResponse>,     read_as<FetchResponse>,       read_as<ListOffsetsResponse>,
@@ -406,11 +431,17 @@ constexpr std::array<bool (*)(MsgpackReader&, ResponseBody&), 33> kReaders = {
     read_as<UserResponse>,        read_as<UserResponse>,        read_as<MovesResponse>,
     read_as<MovesResponse>,       read_as<MovesResponse>,       read_as<MovesResponse>,
     read_as<MovesResponse>,       read_as<MovesResponse>,       read_as<ForceQuorumResponse>,
-    read_as<ListOffsetsResponse>, read_as<ListOffsetsResponse>, read_as<DiagnosticsResponse>};
+    read_as<ListOffsetsResponse>, read_as<ListOffsetsResponse>, read_as<DiagnosticsResponse>,
+    read_as<ProduceManyResponse>, read_as<FetchManyResponse>,   read_as<CompactResponse>,
+    read_as<TransactionResponse>, read_as<TransactionResponse>, read_as<TransactionResponse>,
+    read_as<ListTransactionsResponse>, read_as<ListTransactionsResponse>, read_as<JoinGroupResponse>,
+    read_as<SyncGroupResponse>,   read_as<CommitOffsetsResponse>, read_as<CommitOffsetsResponse>,
+    read_as<CommitOffsetsResponse>};
 
 // [version, correlation_id, ...: the reader then stands at the error's name.
 std::optional<std::uint64_t> read_front(MsgpackReader& reader) {
-    if (reader.array() != 4u || reader.uint() != limits::kProtocolVersion) return std::nullopt;
+    const std::uint64_t version = reader.array() == 4u ? reader.uint().value_or(0) : 0;
+    if (version < limits::kProtocolVersion || version > limits::kNewestProtocolVersion) return std::nullopt;
     return reader.uint();
 }
 

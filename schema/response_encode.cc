@@ -1,7 +1,9 @@
+#include <algorithm>
 #include <array>
 #include <cstring>
 
 #include "schema/access_codec.h"
+#include "schema/field_tables.h"
 #include "schema/field_writer.h"
 #include "schema/limits.h"
 #include "schema/printable.h"
@@ -17,6 +19,13 @@ std::uint32_t size_of(const auto& list) { return static_cast<std::uint32_t>(list
 std::string valid_utf8(const std::string& text) { return is_utf8(as_bytes(text)) ? text : printable(text); }
 
 struct ResponseFieldsWriter : FieldWriter {
+    void operator()(const codec::HasFields auto& response) { codec::write_value(writer, response); }
+    // Writes nothing for a value that is empty or absent.
+    void unless_empty(std::string_view name, const auto& value) {
+        if (codec::is_default(value, {})) return;
+        writer.str(name);
+        codec::write_value(writer, value);
+    }
     void names(std::string_view name, const std::vector<std::string>& values) {
         writer.str(name);
         writer.array(size_of(values));
@@ -51,7 +60,8 @@ struct ResponseFieldsWriter : FieldWriter {
     }
 
     void partition(const PartitionInfo& info) {
-        writer.map(info.moving_to.empty() ? 9 : 10);
+        writer.map(9u + !info.moving_to.empty() + info.stable_end.has_value());
+        unless_empty("stable_end", info.stable_end);
         if (!info.moving_to.empty()) names("moving_to", info.moving_to);
         field("partition", info.partition.value);
         writer.str("leader");
@@ -102,7 +112,9 @@ struct ResponseFieldsWriter : FieldWriter {
     void operator()(const ProduceResponse&) {}  // ProduceAnswer, below
 
     void operator()(const FetchResponse& response) {
-        writer.map(5);
+        writer.map(5u + response.stable_end.has_value() + response.next_offset.has_value());
+        unless_empty("stable_end", response.stable_end);
+        unless_empty("next_offset", response.next_offset);
         field("start", response.start.value);
         field("end", response.end.value);
         field("high_watermark", response.high_watermark.value);
@@ -179,15 +191,19 @@ struct ResponseFieldsWriter : FieldWriter {
         writer.str("partitions");
         writer.array(size_of(response.partitions));
         for (const OwnedPartition& each : response.partitions) {
-            writer.array(4);
+            writer.array(each.metadata.empty() ? 4 : 5);
             writer.str(each.topic);
             writer.uint(each.partition.value);
             each.committed ? writer.uint(each.committed->next.value) : writer.nil();
             writer.uint(each.committed ? each.committed->last_epoch.value : 0);
+            if (!each.metadata.empty()) codec::write(writer, each.metadata);
         }
     }
 
-    void operator()(const CommitOffsetsResponse&) { writer.map(0); }
+    void operator()(const CommitOffsetsResponse& response) {
+        writer.map(response.warning.empty() ? 0 : 1);
+        unless_empty("warning", response.warning);
+    }
     void operator()(const DeleteGroupResponse&) { writer.map(0); }
 
     void operator()(const ListGroupsResponse& response) {
@@ -195,18 +211,25 @@ struct ResponseFieldsWriter : FieldWriter {
         writer.str("groups");
         writer.array(size_of(response.groups));
         for (const GroupSummary& each : response.groups) {
-            writer.map(2);
+            writer.map(2u + each.classic.has_value());
+            unless_empty("classic", each.classic);
             field("group", each.group);
             field("members", each.members);
         }
     }
 
     void operator()(const DescribeGroupResponse& response) {
-        writer.map(2);
+        const bool has_details = std::ranges::any_of(
+            response.offsets, [](const CommittedOffset& each) { return each.last_epoch != Epoch{} || !each.metadata.empty(); });
+        writer.map(2u + response.classic.has_value() + !response.pending.empty() + has_details);
+        unless_empty("classic", response.classic);
+        unless_empty("pending", response.pending);
         writer.str("members");
         writer.array(size_of(response.members));
         for (const GroupMemberInfo& each : response.members) {
-            writer.map(3);
+            writer.map(3u + !each.instance.empty() + each.classic.has_value());
+            unless_empty("instance", each.instance);
+            unless_empty("classic", each.classic);
             field("member", each.member);
             names("topics", each.topics);
             writer.str("partitions");
@@ -224,6 +247,15 @@ struct ResponseFieldsWriter : FieldWriter {
             writer.str(each.topic);
             writer.uint(each.partition.value);
             writer.uint(each.offset.value);
+        }
+        if (!has_details) return;
+        // Not further elements of `offsets`, because clients unpack its arrays into three variables.
+        writer.str("offset_details");
+        writer.array(size_of(response.offsets));
+        for (const CommittedOffset& each : response.offsets) {
+            writer.array(2);
+            writer.uint(each.last_epoch.value);
+            codec::write(writer, each.metadata);
         }
     }
 
@@ -296,7 +328,7 @@ class ProduceAnswer {
         text("\x94\x01");
         uint(correlation_id);
         text("\xA2ok");
-        *at_++ = static_cast<std::byte>(0x83 + (response.count > 1 ? 1 : 0) + (response.duplicate ? 1 : 0));
+        *at_++ = static_cast<std::byte>(0x83 + (response.count > 1 ? 1 : 0) + (response.duplicate ? 1 : 0) + (response.append_time_ms != 0 ? 1 : 0));
         text("\xA9partition");
         uint(response.partition.value);
         text("\xA6offset");
@@ -308,6 +340,10 @@ class ProduceAnswer {
             uint(response.count);
         }
         if (response.duplicate) text("\xA9" "duplicate\xC3");
+        if (response.append_time_ms != 0) {
+            text("\xAE" "append_time_ms");
+            uint(response.append_time_ms);
+        }
     }
 
     ByteView bytes() const { return {bytes_.data(), static_cast<std::size_t>(at_ - bytes_.data())}; }
@@ -326,7 +362,7 @@ class ProduceAnswer {
         for (unsigned bits = 8u << width_log2; bits > 0; bits -= 8) *at_++ = static_cast<std::byte>(value >> (bits - 8) & 0xFF);
     }
 
-    static constexpr std::size_t kMostBytes = 128;  // five integers of 9 bytes, and 44 of text
+    static constexpr std::size_t kMostBytes = 128;  // six integers of 9 bytes, and 59 of text
     std::array<std::byte, kMostBytes> bytes_;
     std::byte* at_ = bytes_.data();
 };
@@ -342,7 +378,7 @@ void encode_response(std::uint64_t correlation_id, const ResponseBody& body, Buf
     }
     MsgpackWriter writer(out);
     writer.array(4);
-    writer.uint(limits::kProtocolVersion);
+    writer.uint(std::visit([]<class Body>(const Body&) { return codec::HasFields<Body> ? 2u : 1u; }, body));
     writer.uint(correlation_id);
     const auto* error = std::get_if<ErrorResponse>(&body);
     writer.str(to_string(error != nullptr ? error->status.code : ErrorCode::ok));

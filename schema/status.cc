@@ -45,12 +45,20 @@ constexpr std::array kNames = {
     Name{ErrorCode::not_authorized, "not_authorized", false},
     Name{ErrorCode::unknown_user, "unknown_user", false},
     Name{ErrorCode::user_exists, "user_exists", false},
+    Name{ErrorCode::fenced, "fenced", false},
+    Name{ErrorCode::transaction_aborted, "transaction_aborted", false},
+    Name{ErrorCode::transaction_pending, "transaction_pending", true},
+    Name{ErrorCode::unknown_transaction, "unknown_transaction", false},
+    Name{ErrorCode::invalid_record, "invalid_record", false},
+    Name{ErrorCode::rebalancing, "rebalancing", false},
+    Name{ErrorCode::stale_generation, "stale_generation", false},
+    Name{ErrorCode::inconsistent_protocol, "inconsistent_protocol", false},
 };
 
 constexpr bool in_order() {
     for (std::size_t i = 0; i < kNames.size(); ++i)
         if (static_cast<std::size_t>(kNames[i].code) != i) return false;
-    return kNames.back().code == ErrorCode::user_exists;
+    return kNames.back().code == ErrorCode::inconsistent_protocol;
 }
 static_assert(in_order(), "kNames must list every ErrorCode in its order");
 

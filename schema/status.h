@@ -45,6 +45,14 @@ enum class ErrorCode : std::uint8_t {
     not_authorized,        // the client lacks a permission, or its key is not accepted; the message says what would help
     unknown_user,
     user_exists,
+    fenced,                // another producer has taken the transactional id, or another member the static name
+    transaction_aborted,   // the transaction was aborted, and can only be ended as such
+    transaction_pending,   // the id's previous transaction is still being completed; try again
+    unknown_transaction,   // the coordinator does not know the transactional id, or knows it with another producer id
+    invalid_record,        // the topic does not take the record, such as one without a key in a compacted topic
+    rebalancing,           // of a classic group: the member must join again
+    stale_generation,      // of a classic group: the member's generation is over
+    inconsistent_protocol, // the group's members are of another kind, or share no protocol with this one
 };
 
 // The name on the wire, for example "unknown_topic".

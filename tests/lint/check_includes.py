@@ -17,9 +17,9 @@ ALLOWED = {
     "client": ("schema/", "client/"),
 }
 LAYERS = {
-    "node/core": "base peer journal membership consensus cluster access log planning startup replication topics requests groups balance health dispatch".split(),
-    "node/io": "os config storage net quota zmq gateway http".split(),
-    "node/gateway": "session zmq_plain http_api".split(),
+    "node/core": "base peer journal membership consensus cluster access log planning startup replication topics requests compaction groups balance health dispatch".split(),
+    "node/io": "os config storage net quota zmq gateway http kafka".split(),
+    "node/gateway": "session zmq_plain http_api kafka".split(),
 }
 for part, layers in LAYERS.items():
     outside = tuple(prefix for prefix in ALLOWED[part] if prefix != part + "/")

@@ -30,7 +30,8 @@ class MissingPermission {
                            request) const {
         return on_topic(Operation::manage, request.topic);
     }
-    Missing operator()(const OneOf<MovePartitionRequest, PurgeRequest, SkipOffsetsRequest> auto& request) const {
+    Missing operator()(
+        const OneOf<MovePartitionRequest, PurgeRequest, SkipOffsetsRequest, CompactRequest> auto& request) const {
         return on_topic(Operation::manage, request.topic);
     }
     Missing operator()(const CancelMovesRequest& request) const {
@@ -48,21 +49,41 @@ class MissingPermission {
         }
         return std::nullopt;
     }
-    Missing operator()(const CommitOffsetsRequest& request) const {
-        if (!authorizer_.may_see(from_, ResourceKind::group, request.group)) {
-            return Need{Operation::read, ResourceKind::group, request.group};
-        }
-        for (const GroupOffset& each : request.offsets) {
-            if (const Missing missing = on_topic(Operation::read, each.topic)) return missing;
-        }
-        return std::nullopt;
+    Missing operator()(const CommitOffsetsRequest& request) const { return on_offsets(request.group, request.offsets); }
+    Missing operator()(const OneOf<JoinGroupRequest, SyncGroupRequest, ClassicHeartbeatRequest, LeaveGroupRequest> auto&
+                           request) const {
+        return on_group(Operation::read, request.group);
     }
+    Missing operator()(const OneOf<ProduceManyRequest, FetchManyRequest> auto& /*request*/) const {
+        return std::nullopt;  // each part is authorized by itself
+    }
+
+    Missing operator()(const InitTransactionsRequest& request) const {
+        return unless_allowed({Operation::write, ResourceKind::transaction, request.transactional_id});
+    }
+    Missing operator()(const OneOf<AddToTransactionRequest, EndTransactionRequest> auto& request) const {
+        Missing missing = unless_allowed({Operation::write, ResourceKind::transaction, request.transactional_id});
+        for (const NamedPartition& each : request.partitions) {
+            if (!missing) missing = on_topic(Operation::write, each.topic);
+        }
+        for (const TransactionOffsets& each : request.groups) {
+            if (!missing) missing = on_offsets(each.group, each.offsets);
+        }
+        return missing;
+    }
+    Missing operator()(const AbortTransactionRequest& request) const {
+        return unless_allowed({Operation::manage, ResourceKind::transaction, request.transactional_id});
+    }
+
     Missing operator()(const DescribeGroupRequest& request) const { return on_group(std::nullopt, request.group); }
-    Missing operator()(const DeleteGroupRequest& request) const { return on_group(Operation::manage, request.group); }
+    Missing operator()(const OneOf<DeleteGroupRequest, DeleteOffsetsRequest> auto& request) const {
+        return on_group(Operation::manage, request.group);
+    }
 
     // The responses to these show only what the sender may see.
-    Missing operator()(const OneOf<HelloRequest, MetadataRequest, ClusterInfoRequest, ClusterHealthRequest,
-                                   ListGroupsRequest, ListMovesRequest> auto& /*request*/) const {
+    Missing operator()(
+        const OneOf<HelloRequest, MetadataRequest, ClusterInfoRequest, ClusterHealthRequest, ListGroupsRequest,
+                    ListMovesRequest, ListTransactionsRequest> auto& /*request*/) const {
         return std::nullopt;
     }
 
@@ -73,6 +94,15 @@ class MissingPermission {
     }
     Missing on_group(std::optional<Operation> operation, std::string_view name) const {
         return unless_allowed({operation, ResourceKind::group, name});
+    }
+    Missing on_offsets(std::string_view group, const std::vector<GroupOffset>& offsets) const {
+        if (!authorizer_.may_see(from_, ResourceKind::group, group)) {
+            return Need{Operation::read, ResourceKind::group, group};
+        }
+        for (const GroupOffset& each : offsets) {
+            if (const Missing missing = on_topic(Operation::read, each.topic)) return missing;
+        }
+        return std::nullopt;
     }
 
     const Authorizer& authorizer_;

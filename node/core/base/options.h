@@ -91,6 +91,9 @@ struct BrokerOptions {
     std::size_t max_group_members = 10'000;
     std::size_t max_group_partitions = 100'000;  // that they share out
     std::size_t max_group_offsets = 100'000;
+    std::uint64_t group_expiry_ms = UINT64_MAX;  // a group without members and commits for so long is deleted
+    std::size_t max_transactional_ids = 10'000;
+    std::uint64_t transactional_id_expiry_ms = 7ull * 24 * 3600 * 1000;
     // Their topic is rewritten as a snapshot once it has grown by this much, or by four times the last snapshot if that is more.
     // A quarter of it is written at each tick.
     std::size_t group_log_bytes = 4u << 20;
@@ -99,6 +102,9 @@ struct BrokerOptions {
     // The background scrub reads and verifies stored records at this rate at most, see scrubber.h. 0: no scrub.
     std::uint64_t scrub_bytes_per_second = 1u << 20;
     std::uint64_t scrub_min_pause_ms = 30'000;  // between two passes
+    // Background compaction reads at this rate at most, and keeps its keys in so much memory.
+    std::uint64_t compaction_bytes_per_second = 16u << 20;
+    std::size_t compaction_memory_bytes = 8u << 20;
     std::uint64_t default_retention_ms = 7ull * 24 * 3600 * 1000;
     // A segment that holds records is rolled after this time, so that its dead records can leave the disk.
     std::uint64_t segment_max_age_ms = 24ull * 3600 * 1000;

@@ -50,8 +50,10 @@ void RequestDispatcher::reject_undecodable(const ConnectionId& from, const Reque
         return;
     }
     ErrorResponse response{error.status, {}, {}, {}};
-    if (error.status.code == ErrorCode::unsupported_version)
-        response.min_version = response.max_version = limits::kProtocolVersion;
+    if (error.status.code == ErrorCode::unsupported_version) {
+        response.min_version = limits::kProtocolVersion;
+        response.max_version = limits::kNewestProtocolVersion;
+    }
     responder_.count_error(error.status.code);
     responder_.respond(from, *error.correlation_id, response);
 }
@@ -122,6 +124,12 @@ void RequestDispatcher::serve(Now now, const ConnectionId& from, const Request& 
                    [&](const OneOf<AddUserRequest, AlterUserRequest, RemoveUserRequest, AddPermissionRequest,
                                    RemovePermissionRequest> auto& body) {
                        if (admit_admin(from, id)) users_.on_edit(now, from, id, user_edit_of(body));
+                   },
+                   [&](const OneOf<ProduceManyRequest, FetchManyRequest, CompactRequest, InitTransactionsRequest,
+                                   AddToTransactionRequest, EndTransactionRequest, ListTransactionsRequest,
+                                   AbortTransactionRequest, JoinGroupRequest, SyncGroupRequest, ClassicHeartbeatRequest,
+                                   LeaveGroupRequest, DeleteOffsetsRequest> auto&) {
+                       responder_.reject(from, id, {ErrorCode::unknown_api, "this node does not serve the api"});
                    },
                },
                request.body);

@@ -19,6 +19,11 @@ struct TopicConfig {
     std::optional<std::uint64_t> retention_bytes;                         // per partition; nullopt: no bound
     bool sync = true;                                                     // durability=fsync; false: os
     std::uint64_t max_batch_bytes = limits::kDefaultBatchBytes;
+    bool deletes = true;                                                  // cleanup has delete: retention applies
+    bool compacts = false;                                                // cleanup has compact
+    bool stamps_time = false;                                             // timestamps=append: the leader sets the records' time
+    std::uint64_t tombstone_retention_ms = 24ull * 3600 * 1000;
+    std::uint64_t compaction_lag_ms = 0;                                  // younger records are not compacted
     bool operator==(const TopicConfig&) const = default;
 };
 

@@ -63,7 +63,7 @@ MetadataService::MetadataService(const BrokerOptions& options, const Lifecycle& 
 void MetadataService::on_hello(const ConnectionId& from, std::uint64_t correlation_id) {
     const Quota quota = authorizer_.quota_of(from);
     responder_.respond(from, correlation_id,
-                       HelloResponse{limits::kProtocolVersion, limits::kProtocolVersion, options_.node_name,
+                       HelloResponse{limits::kProtocolVersion, limits::kNewestProtocolVersion, options_.node_name,
                                      options_.mesh_id, options_.software, limits::kMaxFrameBytes,
                                      limits::kMaxBatchBytes, quota.bytes_in, quota.bytes_out});
 }

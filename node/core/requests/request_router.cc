@@ -32,15 +32,21 @@ std::optional<RouteTarget> route_target(const RequestBody& body) {
             [](const ListOffsetsRequest& list) -> Target {
                 return RouteTarget{list.topic, list.partition};
             },
-            [](const OneOf<PurgeRequest, SkipOffsetsRequest> auto& request) -> Target {
+            [](const OneOf<PurgeRequest, SkipOffsetsRequest, CompactRequest> auto& request) -> Target {
                 return RouteTarget{request.topic, request.partition};
             },
             [](const GroupHeartbeatRequest& heartbeat) -> Target {
                 return RouteTarget{
                     kGroupsTopic, {}, std::min(heartbeat.max_wait_ms, longest_wait_ms(heartbeat.session_ms))};
             },
-            [](const OneOf<CommitOffsetsRequest, ListGroupsRequest, DescribeGroupRequest, DeleteGroupRequest> auto&)
-                -> Target { return RouteTarget{kGroupsTopic}; },
+            [](const OneOf<CommitOffsetsRequest, ListGroupsRequest, DescribeGroupRequest, DeleteGroupRequest,
+                           JoinGroupRequest, SyncGroupRequest, ClassicHeartbeatRequest, LeaveGroupRequest,
+                           DeleteOffsetsRequest, InitTransactionsRequest, AddToTransactionRequest,
+                           EndTransactionRequest, ListTransactionsRequest, AbortTransactionRequest> auto&) -> Target {
+                return RouteTarget{kGroupsTopic};
+            },
+            // Each part is routed by itself.
+            [](const OneOf<ProduceManyRequest, FetchManyRequest> auto&) -> Target { return std::nullopt; },
             [](const OneOf<HelloRequest, MetadataRequest, DescribeTopicRequest, ClusterInfoRequest,
                            ClusterHealthRequest, CreateTopicRequest, AlterTopicRequest, DeleteTopicRequest,
                            RecoverTopicRequest, AddUserRequest, AlterUserRequest, RemoveUserRequest, ListUsersRequest,

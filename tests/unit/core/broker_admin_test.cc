@@ -167,7 +167,7 @@ TEST_CASE("what does not parse is answered if it can be, and counted if not", "[
     const auto version = shell.take(6);
     REQUIRE(version);
     CHECK(shell.error(*version) == ErrorCode::unsupported_version);
-    CHECK(body_of<ErrorResponse>(*version).max_version == limits::kProtocolVersion);
+    CHECK(body_of<ErrorResponse>(*version).max_version == limits::kNewestProtocolVersion);
     CHECK(shell.answers.empty());
     const auto metrics = shell.broker().metrics();
     const auto found = std::find_if(metrics.begin(), metrics.end(),

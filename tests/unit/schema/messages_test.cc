@@ -71,7 +71,7 @@ TEST_CASE("what cannot be understood is answered by its id, if that could be rea
     };
     CHECK(refusal_of(request(1, "nonsense")).status.code == ErrorCode::unknown_api);
     CHECK(refusal_of(request(1, "nonsense")).correlation_id == 9u);
-    CHECK(refusal_of(request(2, "fetch")).status.code == ErrorCode::unsupported_version);
+    CHECK(refusal_of(request(3, "fetch")).status.code == ErrorCode::unsupported_version);
     CHECK(refusal_of(request(1, "fetch")).status.code == ErrorCode::bad_request);  // no topic
     CHECK(std::holds_alternative<HelloRequest>(decoded(request(99, "hello")).body));
     CHECK(!refusal_of(Buffer{std::byte{0x93}}).correlation_id);

@@ -79,7 +79,7 @@ TEST_CASE("what is not an answer of this version is none", "[responses]") {
     const Buffer frame = encoded(ListOffsetsResponse{Offset{7}});
     CHECK(!decode_response(frame, std::variant_size_v<RequestBody>).ok());
     Buffer other_version = frame;
-    other_version[1] = std::byte{2};
+    other_version[1] = std::byte{3};
     CHECK(!response_correlation_id(other_version));
     CHECK(!decode_response(other_version, 0).ok());
     CHECK(!response_correlation_id({}));
