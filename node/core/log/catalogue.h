@@ -46,7 +46,10 @@ struct Topic {
     std::uint64_t is_new_until_ms = 0;  // monotonic; until then health does not expect leaders and full ISRs
     std::uint64_t is_moving_until_ms = 0;  // likewise for the leaders of its moving partitions
 
-    RetentionPolicy retention() const { return {description.config.retention_ms, description.config.retention_bytes}; }
+    RetentionPolicy retention() const {
+        const TopicConfig& config = description.config;
+        return config.deletes ? RetentionPolicy{config.retention_ms, config.retention_bytes} : RetentionPolicy{};
+    }
     Partition* partition(PartitionIndex index) {
         return index.value < partitions.size() ? partitions[index.value].get() : nullptr;
     }

@@ -1,5 +1,7 @@
 #include "node/core/log/topic_config.h"
 
+#include <algorithm>
+
 #include "node/core/log/topic_config_names.h"
 #include "schema/quantity.h"
 
@@ -49,6 +51,25 @@ Status set_max_batch_bytes(TopicConfig& config, std::string_view value) {
     return {};
 }
 
+// Kafka's tools write a list as "compact,delete", "delete, compact" or "[compact,delete]".
+Status set_cleanup(TopicConfig& config, std::string_view value) {
+    std::string list(value);
+    std::erase_if(list, [](char each) { return each == ' ' || each == '[' || each == ']'; });
+    const bool is_both = list == "compact,delete" || list == "delete,compact";
+    if (!is_both && list != "compact" && list != "delete")
+        return wrong("cleanup", value, "delete, compact or compact,delete");
+    config.compacts = list != "delete";
+    config.deletes = list != "compact";
+    return {};
+}
+
+Status set_config_time(std::uint64_t& time_ms, std::string_view key, std::string_view value) {
+    const auto parsed = parse_duration_ms(value);
+    if (!parsed) return wrong(key, value, "a time such as 0s, 10m or 1d", duration_problem(value));
+    time_ms = *parsed;
+    return {};
+}
+
 }  // namespace
 
 Status set_config(TopicConfig& config, std::string_view key, std::string_view value) {
@@ -63,9 +84,13 @@ Status set_config(TopicConfig& config, std::string_view key, std::string_view va
         config.sync = value == "fsync";
         return {};
     }
-    if (key == "cleanup") {
-        if (value.find("compact") != std::string_view::npos) return {ErrorCode::invalid_config, "cleanup=compact is not there yet; use cleanup=delete"};
-        return value == "delete" ? Status{} : wrong(key, value, "delete");
+    if (key == "cleanup") return set_cleanup(config, value);
+    if (key == "tombstone_retention") return set_config_time(config.tombstone_retention_ms, key, value);
+    if (key == "compaction_lag") return set_config_time(config.compaction_lag_ms, key, value);
+    if (key == "timestamps") {
+        if (value != "create" && value != "append") return wrong(key, value, "create or append");
+        config.stamps_time = value == "append";
+        return {};
     }
     const auto native = native_topic_setting(key, value);
     if (!native.ok()) return native.status();
@@ -76,14 +101,26 @@ Status set_config(TopicConfig& config, std::string_view key, std::string_view va
 }
 
 std::vector<std::pair<std::string, std::string>> config_pairs(const TopicConfig& config) {
-    return {
-        {"cleanup", "delete"},
+    std::vector<std::pair<std::string, std::string>> pairs{
+        {"cleanup", !config.compacts ? "delete" : config.deletes ? "compact,delete" : "compact"},
         {"durability", config.sync ? "fsync" : "os"},
         {"max_batch_bytes", format_size_bytes(config.max_batch_bytes)},
         {"min_insync", std::to_string(config.min_insync)},
         {"retention", config.retention_ms ? format_duration_ms(*config.retention_ms) : "-1"},
         {"retention_bytes", config.retention_bytes ? format_size_bytes(*config.retention_bytes) : "-1"},
     };
+    if (config.compacts || config.compaction_lag_ms != 0)
+        pairs.emplace_back("compaction_lag", format_duration_ms(config.compaction_lag_ms));
+    if (config.compacts || config.tombstone_retention_ms != TopicConfig{}.tombstone_retention_ms)
+        pairs.emplace_back("tombstone_retention", format_duration_ms(config.tombstone_retention_ms));
+    if (config.stamps_time) pairs.emplace_back("timestamps", "append");
+    std::ranges::sort(pairs);
+    return pairs;
+}
+
+bool needs_feature_level_2(const TopicConfig& config) {
+    return config.compacts || config.stamps_time || config.compaction_lag_ms != 0 ||
+           config.tombstone_retention_ms != TopicConfig{}.tombstone_retention_ms;
 }
 
 }  // namespace sedge::node

@@ -30,7 +30,11 @@ struct TopicConfig {
 // Sets one key. invalid_config that names the key and says what would be right.
 Status set_config(TopicConfig& config, std::string_view key, std::string_view value);
 
-// Every key with its value, as set_config() takes them; sorted by key.
+// Every key with its value, as set_config() takes them; sorted by key. A key that release 0.1 does not know is left
+// out while it has its default and does not apply, so that 0.1 can read the descriptions of ordinary topics.
 std::vector<std::pair<std::string, std::string>> config_pairs(const TopicConfig& config);
+
+// True if release 0.1 cannot read config_pairs().
+bool needs_feature_level_2(const TopicConfig& config);
 
 }  // namespace sedge::node

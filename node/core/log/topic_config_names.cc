@@ -15,13 +15,19 @@ struct TopicKeySpelling {
     std::string_view implied_unit;  // of a value that is a bare number
 };
 
-constexpr std::array<TopicKeySpelling, 20> kTopicKeySpellings{{
+constexpr std::array<TopicKeySpelling, 29> kTopicKeySpellings{{
     {"min_insync", "min_insync", ""},
     {"retention", "retention", ""},
     {"retention_bytes", "retention_bytes", ""},  // also Kafka's retention.bytes
     {"cleanup", "cleanup", ""},
     {"durability", "durability", ""},
     {"max_batch_bytes", "max_batch_bytes", ""},
+    {"tombstone_retention", "tombstone_retention", ""},
+    {"compaction_lag", "compaction_lag", ""},
+    {"timestamps", "timestamps", ""},
+    {"delete.retention.ms", "tombstone_retention", "ms"},
+    {"min.compaction.lag.ms", "compaction_lag", "ms"},
+    {"message.timestamp.type", "timestamps", ""},
     {"min.insync.replicas", "min_insync", ""},
     {"retention.ms", "retention", "ms"},
     {"retention.minutes", "retention", "m"},
@@ -34,6 +40,9 @@ constexpr std::array<TopicKeySpelling, 20> kTopicKeySpellings{{
     {"log.retention.hours", "retention", "h"},
     {"log.retention.bytes", "retention_bytes", ""},
     {"log.cleanup.policy", "cleanup", ""},
+    {"log.cleaner.delete.retention.ms", "tombstone_retention", "ms"},
+    {"log.cleaner.min.compaction.lag.ms", "compaction_lag", "ms"},
+    {"log.message.timestamp.type", "timestamps", ""},
     {"message.max.bytes", "max_batch_bytes", ""},
     {"flush.messages", "durability", ""},
     {"flush.ms", "durability", ""},
@@ -48,10 +57,10 @@ struct FixedKafkaKey {
 
 constexpr std::string_view kSegmentsAreShared =
     "all topics of a node share its segments; see sedged --segment-bytes and --segment-max-age";
-constexpr std::string_view kNoCompaction = "topics are not compacted";
-constexpr std::array<FixedKafkaKey, 16> kFixedKafkaKeys{{
+constexpr std::string_view kFixedDirtyRatio =
+    "a pass begins when half of a log is new; sedge topic compact runs one now";
+constexpr std::array<FixedKafkaKey, 13> kFixedKafkaKeys{{
     {"compression.type", "producer", "batches are stored as the producer compressed them"},
-    {"message.timestamp.type", "createtime", "records keep the producer's timestamp"},
     {"unclean.leader.election.enable", "false", "an unclean election needs sedge topic recover --accept-loss"},
     {"replication.factor", "", "give the number of replicas when you create the topic (-r)"},
     {"num.partitions", "", "give the number of partitions when you create the topic (-p)"},
@@ -62,10 +71,8 @@ constexpr std::array<FixedKafkaKey, 16> kFixedKafkaKeys{{
     {"index.interval.bytes", "", kSegmentsAreShared},
     {"file.delete.delay.ms", "", kSegmentsAreShared},
     {"preallocate", "true", kSegmentsAreShared},
-    {"delete.retention.ms", "", kNoCompaction},
-    {"min.compaction.lag.ms", "", kNoCompaction},
-    {"max.compaction.lag.ms", "", kNoCompaction},
-    {"min.cleanable.dirty.ratio", "", kNoCompaction},
+    {"max.compaction.lag.ms", "9223372036854775807", kFixedDirtyRatio},
+    {"min.cleanable.dirty.ratio", "0.5", kFixedDirtyRatio},
 }};
 
 Result<NativeTopicSetting> translate_topic_value(const TopicKeySpelling& spelling, std::string_view value) {
@@ -78,6 +85,10 @@ Result<NativeTopicSetting> translate_topic_value(const TopicKeySpelling& spellin
                           "durability=os to sync about once a second"};
     }
     NativeTopicSetting setting{spelling.native_key, std::string(value)};
+    if (spelling.native_key == "timestamps") {
+        if (folded_name(value) == "createtime") setting.value = "create";
+        if (folded_name(value) == "logappendtime") setting.value = "append";
+    }
     if (parse_whole_number(value)) setting.value += spelling.implied_unit;
     return setting;
 }
@@ -90,7 +101,8 @@ Status unknown_topic_key(std::string_view key) {
     return {ErrorCode::invalid_config,
             "there is no key '" + std::string(excerpt(key)) + "'" +
                 (meant.empty() ? "" : " (did you mean " + std::string(meant) + "?)") +
-                "; known: min_insync, retention, retention_bytes, cleanup, durability, max_batch_bytes"};
+                "; known: min_insync, retention, retention_bytes, cleanup, durability, max_batch_bytes, "
+                "tombstone_retention, compaction_lag, timestamps"};
 }
 
 }  // namespace
@@ -102,7 +114,7 @@ Result<NativeTopicSetting> native_topic_setting(std::string_view key, std::strin
     }
     for (const FixedKafkaKey& fixed : kFixedKafkaKeys) {
         if (folded_name(fixed.name) != folded) continue;
-        if (!value.empty() && folded_name(value) == fixed.matching_value) return NativeTopicSetting{};
+        if (!value.empty() && folded_name(value) == folded_name(fixed.matching_value)) return NativeTopicSetting{};
         return Status{ErrorCode::invalid_config, "Kafka's " + std::string(fixed.name) + "=" + std::string(value) +
                                                      " has no counterpart: " + std::string(fixed.reason)};
     }

@@ -91,6 +91,7 @@ void TopicManager::on_create(Now now, const ConnectionId& from, std::uint64_t co
 
     Status status = check_limits(request, std::set<std::string_view>(topic.nodes.begin(), topic.nodes.end()).size());
     if (status.ok()) status = apply_config(request, topic.config);
+    if (status.ok()) status = check_feature_level(topic, topic);
     if (status.ok()) status = check_register_capacity();
     const RoomFor purpose = is_internal ? RoomFor::sharing : RoomFor::records;
     if (status.ok()) status = writes_.ensure_capacity(now, SegmentBudget::entry_bytes(kMaxDescriptionBytes), purpose);
@@ -267,9 +268,15 @@ MeshSnapshot TopicManager::snapshot_for(const Topic& topic) const {
 }
 
 Status TopicManager::check_feature_level(const TopicDescription& before, const TopicDescription& after) const {
-    if (after.placement == before.placement || cluster_.feature_level() >= kFeatureLevel2) return {};
+    const bool has_new_keys = needs_feature_level_2(after.config);
+    if ((after.placement == before.placement && !has_new_keys) || cluster_.feature_level() >= kFeatureLevel2) return {};
     if (lowest_feature_level(cluster_.members()) >= kFeatureLevel2)
         return {ErrorCode::busy, "the mesh is about to reach feature level 2; try again"};
+    if (has_new_keys) {
+        return {ErrorCode::invalid_config,
+                "compaction and timestamps=append are available only after every node has been upgraded to release "
+                "0.2 (see: sedge cluster info)"};
+    }
     return {ErrorCode::invalid_config,
             "the partitions and replicas of a topic can change only after every node has been upgraded to release 0.2 "
             "(see: sedge cluster info)"};

@@ -46,7 +46,7 @@ TEST_CASE("a topic that cannot be made says why", "[broker_admin]") {
     CHECK(shell.error_of(create_request("t", 0)) == ErrorCode::invalid_config);
     CHECK(shell.error_of(create_request("t", 10'001)) == ErrorCode::invalid_config);
     CHECK(shell.error_of(create_request("t", 2000)) == ErrorCode::invalid_config);
-    CHECK(shell.error_of(create_request("t", 1, {{"cleanup", "compact"}})) == ErrorCode::invalid_config);
+    CHECK(shell.error_of(create_request("t", 1, {{"cleanup", "shred"}})) == ErrorCode::invalid_config);
     CHECK(shell.error_of(create_request("t", 1, {{"min_insync", "2"}})) == ErrorCode::invalid_config);
     CHECK(shell.error_of(create_request("t", 1, {{"colour", "red"}})) == ErrorCode::invalid_config);
     const auto replicated = shell.ask(CreateTopicRequest{"t", 1, 3, {}});

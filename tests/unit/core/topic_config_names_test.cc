@@ -37,9 +37,30 @@ TEST_CASE("Kafka's topic keys set their counterparts", "[topic_config_names]") {
     CHECK(topic_config_with("message.timestamp.type", "CreateTime") == topic_config_with("cleanup.policy", "delete"));
 }
 
+TEST_CASE("the keys of compaction have Kafka's spellings too", "[topic_config_names]") {
+    CHECK(topic_config_with("cleanup.policy", "[delete, compact]") == topic_config_with("cleanup", "compact,delete"));
+    CHECK_FALSE(topic_config_with("cleanup", "compact").deletes);
+    CHECK(topic_config_with("delete.retention.ms", "5000").tombstone_retention_ms == 5000);
+    CHECK(topic_config_with("min.compaction.lag.ms", "0").compaction_lag_ms == 0);
+    CHECK(topic_config_with("message.timestamp.type", "LogAppendTime").stamps_time);
+}
+
+TEST_CASE("release 0.1 meets a new key only in a topic that needs feature level 2", "[topic_config_names]") {
+    CHECK(config_pairs({}).size() == 6);
+    CHECK_FALSE(needs_feature_level_2({}));
+    for (const auto& [key, value] : {std::pair{"cleanup", "compact"}, {"cleanup", "compact,delete"},
+                                     {"timestamps", "append"}, {"compaction_lag", "1m"}, {"tombstone_retention", "0"}}) {
+        const TopicConfig config = topic_config_with(key, value);
+        CHECK(needs_feature_level_2(config));
+        TopicConfig decoded;
+        for (const auto& each : config_pairs(config)) REQUIRE(set_config(decoded, each.first, each.second).ok());
+        CHECK(decoded == config);
+    }
+}
+
 TEST_CASE("a topic key or value without a counterpart is refused with its cause", "[topic_config_names]") {
     using Catch::Contains;
-    CHECK_THAT(topic_config_error("cleanup.policy", "compact,delete"), Contains("cleanup.policy") && Contains("yet"));
+    CHECK_THAT(topic_config_error("cleanup.policy", "shred"), Contains("cleanup.policy") && Contains("compact,delete"));
     CHECK_THAT(topic_config_error("segment.bytes", "1000"), Contains("--segment-bytes"));
     CHECK_THAT(topic_config_error("compression.type", "zstd"), Contains("no counterpart"));
     CHECK_THAT(topic_config_error("flush.ms", "1000"), Contains("durability=os"));
