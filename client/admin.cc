@@ -74,9 +74,9 @@ class Admin::Impl {
         return answer->offset;
     }
 
-    std::vector<Result<Offset>> ask_starts(const std::vector<Assignment>& assignments) {
+    std::vector<Result<Offset>> ask_starts(const std::vector<Assignment>& assignments, bool from_any_replica, Isolation isolation) {
         std::string node;
-        auto starts = start_offsets(connection_, assignments, timeout_ms_, &node, any_replica);
+        auto starts = start_offsets(connection_, assignments, timeout_ms_, &node, from_any_replica, isolation);
         if (!node.empty()) remember(node);
         return starts;
     }
@@ -201,31 +201,49 @@ Status Admin::delete_group(std::string_view group) {
     return gone.status();
 }
 
+Result<std::vector<TransactionInfo>> Admin::list_transactions(bool all) {
+    std::vector<TransactionInfo> transactions;
+    for (bool has_more = true; has_more;) {
+        const std::string after = transactions.empty() ? std::string() : transactions.back().transactional_id;
+        auto page = impl_->ask<ListTransactionsResponse>(ListTransactionsRequest{after, all});
+        if (!page.ok()) return page.status();
+        has_more = page->more && !page->transactions.empty() && page->transactions.back().transactional_id > after;
+        std::move(page->transactions.begin(), page->transactions.end(), std::back_inserter(transactions));
+    }
+    return transactions;
+}
+
+Result<std::optional<TransactionInfo>> Admin::abort_transaction(std::string_view transactional_id) {
+    auto aborted = impl_->ask<ListTransactionsResponse>(AbortTransactionRequest{transactional_id});
+    if (!aborted.ok()) return aborted.status();
+    return aborted->transactions.empty() ? std::nullopt : std::optional(std::move(aborted->transactions.front()));
+}
+
 Result<Offset> Admin::start_offset(std::string_view topic, PartitionIndex partition) {
     return impl_->ask_offset(ListOffsetsRequest{topic, partition, ListOffsetsRequest::At::start, 0});
 }
-Result<Offset> Admin::end_offset(std::string_view topic, PartitionIndex partition) {
-    return impl_->ask_offset(ListOffsetsRequest{topic, partition, ListOffsetsRequest::At::end, 0});
+Result<Offset> Admin::end_offset(std::string_view topic, PartitionIndex partition, Isolation isolation) {
+    return impl_->ask_starts({{std::string(topic), partition, StartAt::end()}}, false, isolation).front();
 }
-Result<std::vector<Offset>> Admin::end_offsets(std::string_view topic, const std::vector<PartitionIndex>& partitions) {
-    return offsets_at(topic, partitions, StartAt::end());
+Result<std::vector<Offset>> Admin::end_offsets(std::string_view topic, const std::vector<PartitionIndex>& partitions, Isolation isolation) {
+    return offsets_at(topic, partitions, StartAt::end(), isolation);
 }
 void Admin::accept_offsets_of_replicas(bool accepts) { impl_->any_replica = accepts; }
 Result<Offset> Admin::offset_at(std::string_view topic, PartitionIndex partition, std::uint64_t unix_ms) {
-    return impl_->ask_offset(ListOffsetsRequest{topic, partition, ListOffsetsRequest::At::time, unix_ms});
+    return impl_->ask_starts({{std::string(topic), partition, StartAt::time(unix_ms)}}, false, Isolation::uncommitted).front();
 }
-Result<std::vector<Offset>> Admin::offsets_at(std::string_view topic, const std::vector<PartitionIndex>& partitions, StartAt start) {
+Result<std::vector<Offset>> Admin::offsets_at(std::string_view topic, const std::vector<PartitionIndex>& partitions, StartAt start, Isolation isolation) {
     std::vector<Offset> offsets;
-    for (const auto& offset : each_offset_at(topic, partitions, start)) {
+    for (const auto& offset : each_offset_at(topic, partitions, start, isolation)) {
         if (!offset.ok()) return offset.status();
         offsets.push_back(*offset);
     }
     return offsets;
 }
-std::vector<Result<Offset>> Admin::each_offset_at(std::string_view topic, const std::vector<PartitionIndex>& partitions, StartAt start) {
+std::vector<Result<Offset>> Admin::each_offset_at(std::string_view topic, const std::vector<PartitionIndex>& partitions, StartAt start, Isolation isolation) {
     std::vector<Assignment> assignments;
     for (const PartitionIndex partition : partitions) assignments.push_back({std::string(topic), partition, start});
-    return impl_->ask_starts(assignments);
+    return impl_->ask_starts(assignments, impl_->any_replica, isolation);
 }
 
 Result<UserResponse> Admin::add_user(std::string_view name, const UserSettings& settings) {
@@ -282,6 +300,10 @@ Result<ForceQuorumResponse> Admin::force_quorum() { return impl_->ask<ForceQuoru
 
 Result<Offset> Admin::purge(std::string_view topic, PartitionIndex partition, std::optional<Offset> before) {
     return impl_->ask_offset(PurgeRequest{topic, partition, before});
+}
+
+Result<CompactResponse> Admin::compact(std::string_view topic, PartitionIndex partition, std::optional<Offset> up_to) {
+    return impl_->ask<CompactResponse>(CompactRequest{topic, partition, up_to});
 }
 
 Status Admin::skip_offsets(std::string_view topic, PartitionIndex partition, Offset from, Offset to) {

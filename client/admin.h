@@ -78,17 +78,25 @@ class Admin {
     // Forgets what it has committed, too. group_in_use, unknown_group.
     Status delete_group(std::string_view group);
 
+    // The unfinished transactions, by transactional id; with `all`, the idle ids too. A transaction appears about 100 ms after its first record.
+    Result<std::vector<TransactionInfo>> list_transactions(bool all = false);
+    // Aborts the open transaction of an id and returns it; nullopt if it has none. Its producer may begin the next one.
+    Result<std::optional<TransactionInfo>> abort_transaction(std::string_view transactional_id);
+
     Result<Offset> start_offset(std::string_view topic, PartitionIndex partition);
-    Result<Offset> end_offset(std::string_view topic, PartitionIndex partition);
+    // Where a consumer of this isolation ends: the last stable offset, or the high watermark.
+    Result<Offset> end_offset(std::string_view topic, PartitionIndex partition, Isolation isolation = Isolation::committed);
     // Of several partitions at once, in their order.
-    Result<std::vector<Offset>> end_offsets(std::string_view topic, const std::vector<PartitionIndex>& partitions);
-    // Of the first record not older than `unix_ms`; the end if all are older.
+    Result<std::vector<Offset>> end_offsets(std::string_view topic, const std::vector<PartitionIndex>& partitions, Isolation isolation = Isolation::committed);
+    // Of the first record not older than `unix_ms`; the high watermark if all are older.
     Result<Offset> offset_at(std::string_view topic, PartitionIndex partition, std::uint64_t unix_ms);
     // Where reading would begin in each of several partitions, asked for at once; an offset is taken as it is.
-    Result<std::vector<Offset>> offsets_at(std::string_view topic, const std::vector<PartitionIndex>& partitions, StartAt start);
+    Result<std::vector<Offset>> offsets_at(std::string_view topic, const std::vector<PartitionIndex>& partitions, StartAt start,
+                                           Isolation isolation = Isolation::committed);
 
     // The same of each by itself: one that nobody leads fails alone, after the time-out.
-    std::vector<Result<Offset>> each_offset_at(std::string_view topic, const std::vector<PartitionIndex>& partitions, StartAt start);
+    std::vector<Result<Offset>> each_offset_at(std::string_view topic, const std::vector<PartitionIndex>& partitions, StartAt start,
+                                               Isolation isolation = Isolation::committed);
     // From now on end_offsets(), offsets_at() and each_offset_at() take the offsets of a replica that cannot reach a leader. They may be behind.
     void accept_offsets_of_replicas(bool accepts);
 
@@ -116,6 +124,8 @@ class Admin {
 
     // Deletes the records below `before`, by default all that are committed, and returns the new start offset.
     Result<Offset> purge(std::string_view topic, PartitionIndex partition, std::optional<Offset> before = std::nullopt);
+    // Starts a compaction pass and returns its progress. Call again with the response's `up_to` until it is `done`.
+    Result<CompactResponse> compact(std::string_view topic, PartitionIndex partition, std::optional<Offset> up_to = std::nullopt);
     // Moves the end offset from `from` to `to` without records.
     Status skip_offsets(std::string_view topic, PartitionIndex partition, Offset from, Offset to);
     // The configuration, metrics and recent log lines of a node; by default of the one that responds.

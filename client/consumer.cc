@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "client/connection.h"
+#include "client/fetch_version.h"
 #include "client/fetch_window.h"
 #include "client/never.h"
 #include "client/partition_reader.h"
@@ -21,35 +22,6 @@ namespace {
 constexpr std::uint32_t kLeastFetchBytes = 16u << 10;
 // After a replica nearby could not help, its partition is read from the leader for this long.
 constexpr std::uint64_t kLeaderInsteadMs = 5'000;
-
-// The answer to a fetch with every batch checked. What follows a bad batch is left out: its place is not known.
-FetchAnswer read_answer(Reply& reply, const std::shared_ptr<const std::string>& topic, PartitionIndex partition) {
-    FetchAnswer answer;
-    answer.status = std::move(reply.status);
-    if (const auto* refused = std::get_if<ErrorResponse>(&reply.body)) answer.next_offset = refused->next_offset;
-    if (!answer.status.ok()) return answer;
-    const auto* fetched = std::get_if<FetchResponse>(&reply.body);
-    if (fetched == nullptr) {
-        answer.status = {ErrorCode::corrupt_batch, "the node's answer makes no sense"};
-        return answer;
-    }
-    answer.start = fetched->start;
-    answer.end = fetched->end;
-    answer.topic_id = fetched->topic_id;
-    for (const auto& frame : reply.frames) {
-        for (std::size_t at = 0; at < frame.size();) {
-            const auto header = check_appended_batch(frame.view().subspan(at));
-            if (!header.ok()) {
-                answer.status = header.status();
-                answer.status.code = ErrorCode::corrupt_batch;
-                return answer;
-            }
-            answer.batches.push_back({topic, partition, *header, frame.part(at, header->size_bytes), Offset{}});
-            at += header->size_bytes;
-        }
-    }
-    return answer;
-}
 
 }  // namespace
 
@@ -70,6 +42,7 @@ class Consumer::Impl final : public Connection::Worker {
     std::uint64_t work(std::uint64_t now_ms) override;
 
   private:
+    struct Ready;
     struct Partition {
         std::shared_ptr<const std::string> topic;
         PartitionIndex index;
@@ -81,27 +54,42 @@ class Consumer::Impl final : public Connection::Worker {
         Status trouble{};                   // since the last good answer, and since when
         std::uint64_t trouble_since_ms = 0;
         bool is_in_active_queue = false;
-        Trouble trouble_now() const { return {trouble, Connection::now_ms() - trouble_since_ms}; }
+        FetchVersion version{};
+        Ready* last_ready = nullptr;        // its newest entry in ready_
+        std::optional<Offset> held_from{};  // a fetch has found nothing but an open transaction that begins here, and since when
+        std::uint64_t held_since_ms = 0;
+        Trouble trouble_now() const;
     };
     using PartitionPtr = std::shared_ptr<Partition>;
     // Fetched, not yet taken.
     struct Ready {
         PartitionPtr partition;
         PartitionReader::Output output;
-        Offset end;
+        ReadPosition end;
         std::size_t bytes = 0;
     };
 
     using Lane = FetchWindow::Lane;
+    // A fetch that is under way.
+    struct Sent {
+        PartitionReader::Fetch fetch;
+        Lane lane = Lane::sweep;
+        bool any_replica = false;
+        bool is_version_2 = false;
+        std::size_t expected_bytes = 0;
+    };
 
     const Partition* find(std::string_view topic, PartitionIndex index) const;  // under the lock
     bool may_fetch(Lane lane) const { return !is_full() && window_.has_capacity(lane, partitions_.size()); }
     void add_new_partitions();  // under the lock
     void fetch_from(const PartitionPtr& partition, Lane lane, std::uint64_t now_ms);
     void fetch(const PartitionPtr& partition, const PartitionReader::Fetch& fetch, Lane lane, std::uint64_t now_ms);
-    void on_answer(const PartitionPtr& partition, std::uint64_t id, bool any_replica, Lane lane, Reply& reply, std::size_t expected_bytes);
-    void set_trouble(Partition& partition, const Status& status, std::uint64_t now_ms);  // under the lock
-    void hand_over(const PartitionPtr& partition, Ready ready, Offset end);  // under the lock
+    void on_answer(const PartitionPtr& partition, const Sent& sent, Reply& reply);
+    // Under the lock:
+    void set_trouble(Partition& partition, const Status& status, std::uint64_t now_ms);
+    void set_held(Partition& partition, std::optional<Offset> from, std::uint64_t now_ms);
+    void queue_output(const PartitionPtr& partition, PartitionReader::Output output);
+    void hand_over(const PartitionPtr& partition, Ready ready, ReadPosition end);
     std::uint32_t fetch_bytes() const;
     bool is_full() const { return ready_bytes_ + expected_bytes_ >= options_.buffer_bytes; }
     // Further fetches of a partition leave half of the buffer to others: in time a slow node's partitions would have all of it.
@@ -117,6 +105,7 @@ class Consumer::Impl final : public Connection::Worker {
     std::map<std::string, const Partition*, std::less<>> followed_;  // each topic's highest partition
     std::uint64_t followed_routes_ = 0;  // the routes_version() in which they were last compared
     std::size_t troubled_count_ = 0;
+    std::size_t held_count_ = 0;
     FetchWindow window_;
     std::deque<PartitionPtr> active_;  // while sweeping: partitions that have just returned records
     std::deque<Ready> ready_;
@@ -129,7 +118,7 @@ class Consumer::Impl final : public Connection::Worker {
 };
 
 Status Consumer::Impl::assign(const std::vector<Assignment>& assignments, std::uint32_t timeout_ms) {
-    const auto starts = start_offsets(connection_, assignments, timeout_ms, nullptr, !options_.labels.empty());
+    const auto starts = start_offsets(connection_, assignments, timeout_ms, nullptr, !options_.labels.empty(), options_.isolation);
     for (const auto& start : starts)
         if (!start.ok()) return start.status();
     std::vector<PartitionPtr> partitions;
@@ -147,7 +136,7 @@ Status Consumer::Impl::assign(const std::vector<Assignment>& assignments, std::u
         followed_.clear();
         partitions_ = std::move(partitions);
         for (const auto& partition : partitions_) by_name_.try_emplace({*partition->topic, partition->index.value}, partition.get());
-        troubled_count_ = 0;
+        troubled_count_ = held_count_ = 0;
         active_.clear();
         ready_.clear();
         ready_bytes_ = expected_bytes_ = 0;
@@ -244,52 +233,68 @@ void Consumer::Impl::fetch(const PartitionPtr& partition, const PartitionReader:
     request.max_bytes = fetch.wants_one_batch ? 1 : fetch_bytes();
     request.max_wait_ms = fetch.wants_one_batch ? 0 : window_.wait_ms(std::min(options_.max_wait_ms, limits::kMaxFetchWaitMs), partitions_.size());
     request.any_replica = !options_.labels.empty() && now_ms >= partition->leader_until_ms;
+    if (partition->version.is_version_2(now_ms)) {
+        // A search needs only the batch's header, and must not wait for a transaction.
+        request.isolation = fetch.wants_one_batch ? Isolation::uncommitted : options_.isolation;
+        request.as_stored = true;
+    }
     auto route = request.any_replica ? connection_.to_nearest(*partition->topic, partition->index, options_.labels)
                                      : connection_.to_leader(*partition->topic, partition->index);
     const auto expected_bytes = partition->reader.is_behind() ? partition->answer_bytes : 0;
     expected_bytes_ += expected_bytes;
     window_.on_sent(lane);
+    const Sent sent{fetch, lane, request.any_replica, request.isolation.has_value(), expected_bytes};
     connection_.send(
         request, {}, request.max_wait_ms + connection_.options().request_timeout_ms,
-        [this, partition, id = fetch.id, any_replica = request.any_replica, lane, expected_bytes](Reply& reply) {
-            on_answer(partition, id, any_replica, lane, reply, expected_bytes);
-        },
+        [this, partition, sent](Reply& reply) { on_answer(partition, sent, reply); },
         std::move(route));
 }
 
-void Consumer::Impl::on_answer(const PartitionPtr& partition, std::uint64_t id, bool any_replica, Lane lane, Reply& reply, std::size_t expected_bytes) {
+void Consumer::Impl::on_answer(const PartitionPtr& partition, const Sent& sent, Reply& reply) {
     std::size_t answer_bytes = 0;
     for (const auto& frame : reply.frames) answer_bytes += frame.size();
-    auto answer = read_answer(reply, partition->topic, partition->index);  // checksums, outside the lock
+    auto answer = read_fetch_answer(reply, partition->topic, partition->index, options_.isolation);  // checksums, outside the lock
     const auto now = Connection::now_ms();
     const std::lock_guard lock(mutex_);
-    const bool asked_too_much = window_.on_response(lane, answer.status.code == ErrorCode::busy);
+    const bool asked_too_much = window_.on_response(sent.lane, answer.status.code == ErrorCode::busy);
     look_ = true;
     if (partition->dropped) return;
-    expected_bytes_ -= expected_bytes;
+    expected_bytes_ -= sent.expected_bytes;
     if (answer_bytes != 0) partition->answer_bytes = answer_bytes;
     const bool may_be_new = partition->reader.next_offset() == Offset{} && (partition->trouble.ok() || now < partition->trouble_since_ms + kNewPartitionGraceMs);
     if (answer.status.code == ErrorCode::unknown_partition && may_be_new) answer.status.code = ErrorCode::not_leader;
-    if (any_replica && !answer.status.ok()) partition->leader_until_ms = now + kLeaderInsteadMs;
-    if (!any_replica && answer.status.code == ErrorCode::not_leader) partition->leader_until_ms = 0;
-    if (!asked_too_much) set_trouble(*partition, answer.status, now);
+    answer.must_repeat = partition->version.must_repeat(now, sent.is_version_2, sent.fetch.offset, answer.status.code);
+    if (!answer.must_repeat) {
+        if (sent.any_replica && !answer.status.ok()) partition->leader_until_ms = now + kLeaderInsteadMs;
+        if (!sent.any_replica && answer.status.code == ErrorCode::not_leader) partition->leader_until_ms = 0;
+        if (!asked_too_much) set_trouble(*partition, answer.status, now);
+        set_held(*partition, answer.batches.empty() ? answer.held_from : std::nullopt, now);
+    }
     PartitionReader::Output output;
-    partition->reader.on_answer(now, id, std::move(answer), output);
+    partition->reader.on_answer(now, sent.fetch.id, std::move(answer), output);
     if (partition->reader.stopped()) set_trouble(*partition, {}, now);  // it is told as a problem, and keeps nobody waiting
     if (output.batches.empty() && output.problems.empty()) return;
     if (window_.is_sweeping(partitions_.size()) && !std::exchange(partition->is_in_active_queue, true)) active_.push_back(partition);
-    // A few compressed bytes may be many records: each poll() unpacks one such batch.
+    queue_output(partition, std::move(output));
+}
+
+// A few compressed bytes may be many records: each poll() unpacks one such batch. Empty batches only move the position.
+void Consumer::Impl::queue_output(const PartitionPtr& partition, PartitionReader::Output output) {
     Ready ready;
+    ReadPosition passed;
+    const auto position_at = [&passed](Offset offset) { return offset == passed.next ? passed : ReadPosition{offset}; };
     for (auto& batch : output.batches) {
-        const bool is_compressed = batch.header.codec != Codec::none;
-        if (!ready.output.batches.empty() && (is_compressed || ready.output.batches.back().header.codec != Codec::none))
-            hand_over(partition, std::exchange(ready, {}), batch.header.base_offset);
-        ready.bytes += batch.bytes.size();
-        ready.output.batches.push_back(std::move(batch));
+        const BatchHeader header = batch.header;
+        if (!header.is_empty) {
+            if (!ready.output.batches.empty() && (header.codec != Codec::none || ready.output.batches.back().header.codec != Codec::none))
+                hand_over(partition, std::exchange(ready, {}), position_at(header.base_offset));
+            ready.bytes += batch.bytes.size();
+            ready.output.batches.push_back(std::move(batch));
+        }
+        passed = {header.end_offset(), header.epoch};
     }
     ready.output.problems = std::move(output.problems);
-    hand_over(partition, std::move(ready), partition->reader.next_offset());
-    arrived_.notify_all();
+    hand_over(partition, std::move(ready), position_at(partition->reader.next_offset()));
 }
 
 // The first failure since the last good response is kept.
@@ -300,23 +305,36 @@ void Consumer::Impl::set_trouble(Partition& partition, const Status& status, std
     partition.trouble_since_ms = now_ms;
 }
 
-void Consumer::Impl::hand_over(const PartitionPtr& partition, Ready ready, Offset end) {
+void Consumer::Impl::set_held(Partition& partition, std::optional<Offset> from, std::uint64_t now_ms) {
+    if (from == partition.held_from) return;
+    if (partition.held_from) --held_count_;
+    if (from) ++held_count_;
+    partition.held_from = from;
+    partition.held_since_ms = now_ms;
+}
+
+// poll() is not woken for offsets without records: a caller may take an empty result for an expired time-out.
+void Consumer::Impl::hand_over(const PartitionPtr& partition, Ready ready, ReadPosition end) {
+    if (ready.output.batches.empty() && ready.output.problems.empty()) {
+        (partition->last_ready != nullptr ? partition->last_ready->end : partition->position) = end;
+        return;
+    }
     ready.partition = partition;
     ready.end = end;
     ready_bytes_ += ready.bytes;
-    ready_.push_back(std::move(ready));
+    partition->last_ready = &ready_.emplace_back(std::move(ready));
+    arrived_.notify_all();
 }
 
 Batches Consumer::Impl::poll_batches(std::uint32_t timeout_ms) {
     std::unique_lock lock(mutex_);
     if (!arrived_.wait_for(lock, std::chrono::milliseconds(timeout_ms), [this] { return !ready_.empty(); })) return {};
     auto ready = std::move(ready_.front());
+    if (ready.partition->last_ready == &ready_.front()) ready.partition->last_ready = nullptr;
     ready_.pop_front();
     const bool was_full = is_full();
     ready_bytes_ -= ready.bytes;
-    const auto& batches = ready.output.batches;
-    const bool ends_with_batch = !batches.empty() && batches.back().header.end_offset() == ready.end;
-    if (ready.end != ready.partition->position.next) ready.partition->position = {ready.end, ends_with_batch ? batches.back().header.epoch : Epoch{}};
+    if (ready.end.next != ready.partition->position.next) ready.partition->position = ready.end;
     if (was_full) look_ = true;
     lock.unlock();
     if (was_full) connection_.wake();
@@ -352,19 +370,28 @@ std::vector<Assignment> Consumer::Impl::positions() const {
     return out;
 }
 
+Consumer::Trouble Consumer::Impl::Partition::trouble_now() const {
+    if (!trouble.ok()) return {trouble, Connection::now_ms() - trouble_since_ms};
+    if (!held_from) return {};
+    return {{ErrorCode::transaction_pending, "an open transaction holds back the records of " + *topic + " partition " + std::to_string(index.value) +
+                                                 " from offset " + std::to_string(held_from->value)},
+            Connection::now_ms() - held_since_ms};
+}
+
 Consumer::Trouble Consumer::Impl::trouble() const {
     const std::lock_guard lock(mutex_);
-    if (troubled_count_ == 0) return {};
-    const Partition* worst = nullptr;
-    for (const auto& each : partitions_)
-        if (!each->trouble.ok() && (worst == nullptr || each->trouble_since_ms < worst->trouble_since_ms)) worst = each.get();
-    return worst == nullptr ? Trouble{} : worst->trouble_now();
+    if (troubled_count_ == 0 && held_count_ == 0) return {};
+    const auto since_ms = [this](const PartitionPtr& each) {
+        if (troubled_count_ > 0) return each->trouble.ok() ? kNever : each->trouble_since_ms;
+        return each->held_from ? each->held_since_ms : kNever;
+    };
+    return (*std::ranges::min_element(partitions_, {}, since_ms))->trouble_now();
 }
 
 Consumer::Trouble Consumer::Impl::trouble(std::string_view topic, PartitionIndex index) const {
     const std::lock_guard lock(mutex_);
     const Partition* partition = find(topic, index);
-    return partition == nullptr || partition->trouble.ok() ? Trouble{} : partition->trouble_now();
+    return partition == nullptr ? Trouble{} : partition->trouble_now();
 }
 
 Consumer::Consumer(ConnectOptions connect, ConsumerOptions options)
@@ -395,7 +422,7 @@ Records Consumer::poll(std::uint32_t timeout_ms) {
     records.problems_ = std::move(fetched.problems);
     records.batches_ = std::move(fetched.batches);
     std::size_t count = 0;
-    for (const auto& batch : records.batches_) count += batch.header.count;
+    for (const auto& batch : records.batches_) count += batch.header.records;
     records.records_.reserve(std::min<std::size_t>(count, limits::kMaxRecordsPerBatch));
     for (const auto& batch : records.batches_) records.unpack(batch);
     return records;
@@ -417,6 +444,15 @@ void Records::unpack(const FetchedBatch& batch) {
     if (!scratch.empty()) {
         decompressed_.push_back(SharedBytes::take(std::move(scratch)));
         bytes = decompressed_.back().view();
+    }
+    if (batch.header.version != 1) {
+        RecordCursor cursor(batch.header, bytes);
+        for (; cursor.next(record); record.offset = cursor.offset() + 1) {
+            record.offset = cursor.offset();
+            if (record.offset >= batch.from) records_.push_back(record);
+        }
+        if (!cursor.status().ok()) give_up(cursor.status());
+        return;
     }
     MsgpackReader reader(bytes);
     for (std::uint32_t i = 0; i < batch.header.count; ++i) {

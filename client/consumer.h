@@ -10,6 +10,7 @@
 //
 // Within a partition records come in the order of their offsets, each once: lost connections, restarts and changes of leader neither
 // skip nor repeat any. Where records are gone (damaged on disk, removed by retention) the gap is reported, never passed over silently.
+// Offsets need not be consecutive: transaction markers, aborted records and compaction leave offsets without a record, and those are no gaps.
 #pragma once
 
 #include <cstdint>
@@ -23,6 +24,7 @@
 #include "client/connect_options.h"
 #include "schema/bytes.h"
 #include "schema/ids.h"
+#include "schema/isolation.h"
 #include "schema/limits.h"
 #include "schema/record_batch.h"
 #include "schema/status.h"
@@ -39,6 +41,8 @@ struct ConsumerOptions {
     // Where a log was cut off, or began anew on another disk, other records have the offsets that were read. Then a partition is stopped, with offset_out_of_range; or, with this,
     // reading goes on with the first of them, perhaps at a lower offset, and a problem tells of it.
     bool follows_new_log = false;
+    // committed: no aborted records, and none from the first record of an open transaction on until it has ended.
+    Isolation isolation = Isolation::committed;
 };
 
 // Where to begin in a partition.
@@ -52,10 +56,11 @@ struct StartAt {
     TopicId topic{};
 
     static StartAt beginning() { return {Kind::beginning, 0}; }
-    static StartAt end() { return {Kind::end, 0}; }  // only what comes from now on
+    static StartAt end() { return {Kind::end, 0}; }  // only what comes, or is committed, from now on
     static StartAt offset(Offset at) { return {Kind::offset, at.value}; }
     static StartAt position(ReadPosition at, TopicId topic = {}) { return {Kind::offset, at.next.value, at.last_epoch, topic}; }
-    static StartAt before_end(std::uint64_t records) { return {Kind::before_end, records}; }  // the last so many records
+    // The last so many records. Counting them reads them; beyond 256 MB or half of the time-out, each further offset counts as a record.
+    static StartAt before_end(std::uint64_t records) { return {Kind::before_end, records}; }
     static StartAt time(std::uint64_t unix_ms) { return {Kind::time, unix_ms}; }  // the first record not older than that
 };
 
@@ -83,7 +88,10 @@ struct ConsumerProblem {
     bool has_gone_back() const { return !stopped && to < from; }
 };
 
-// A batch as it was fetched, verified: for those who pass batches on or unpack them their own way.
+// A batch as it was fetched, verified: for those who pass batches on or unpack them their own way. It holds at least one record.
+//
+// for_each_record() and RecordCursor read any batch. batch_body() with `header.count` calls of read_record() reads only those of `header.version` 1.
+// Version 2 comes from transactions, compaction, Kafka's clients, append times, gzip, snappy, and nil or more than 64 headers.
 struct FetchedBatch {
     std::shared_ptr<const std::string> topic;
     PartitionIndex partition;
@@ -143,13 +151,15 @@ class Consumer {
 
     // Is there anything for poll() to return without waiting?
     bool has_more() const;
-    // The offset of the next record that poll() will return; nullopt if the partition is not assigned.
+    // poll() has returned all records before this offset, and none from it on; nullopt if the partition is not assigned. It passes offsets without a
+    // record by itself, also between two calls of poll(), so it reaches the end of a log that ends with markers.
     std::optional<Offset> position(std::string_view topic, PartitionIndex partition) const;
     // The same as assign() takes it, with the leader epoch and the topic id.
     std::optional<StartAt> resume_point(std::string_view topic, PartitionIndex partition) const;
     // Of all partitions, as assign() takes them: to go on here later.
     std::vector<Assignment> positions() const;
-    // What keeps records from coming, and for how long; ok if nothing does. It is retried all the while.
+    // What keeps records from coming, and for how long; ok if nothing does. It is retried all the while. transaction_pending is no failure: an open
+    // transaction holds records back. It is reported only if nothing else is wrong.
     struct Trouble {
         Status status;
         std::uint64_t for_ms = 0;

@@ -1,7 +1,9 @@
 // What a fetch has brought. Internal to libsedge.
 #pragma once
 
+#include <memory>
 #include <optional>
+#include <string>
 #include <vector>
 
 #include "client/consumer.h"
@@ -18,6 +20,12 @@ struct FetchAnswer {
     Offset end;
     TopicId topic_id;  // all zeros: an older node that does not tell
     std::vector<FetchedBatch> batches;
+    std::optional<Offset> held_from{};  // an open transaction keeps this reader from the offsets from here on
+    bool must_repeat = false;           // it tells nothing: the fetch has to be sent in another protocol version
 };
+
+struct Reply;
+// Checks every batch of the response to a fetch. What follows a bad batch is left out: its place is not known.
+FetchAnswer read_fetch_answer(Reply& reply, const std::shared_ptr<const std::string>& topic, PartitionIndex partition, Isolation isolation);
 
 }  // namespace sedge

@@ -62,6 +62,7 @@ bool PartitionReader::settle(std::uint64_t now_ms, Open& open, Output& out) {
         no_guess_for_ = kNoGuessAfterMiss;
         return false;
     }
+    if (open.answer->must_repeat) return false;
     if (is_other_topic(open.answer->topic_id)) {
         stop({ErrorCode::unknown_topic, "the topic was deleted, and another one of its name was made"}, out);
         return false;
@@ -147,7 +148,7 @@ bool PartitionReader::may_take(const FetchAnswer& answer, Output& out) {
 bool PartitionReader::take_batches(Open& open, Output& out) {
     auto& answer = *open.answer;
     const auto before = next_offset_;
-    if (answer.status.ok()) known_end_ = answer.end;
+    if (answer.status.ok()) known_end_ = answer.held_from.value_or(answer.end);
     for (auto& batch : answer.batches) {
         if (batch.header.end_offset() <= next_offset_) continue;
         if (batch.header.base_offset > next_offset_)

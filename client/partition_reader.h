@@ -5,7 +5,7 @@
 // except those reported. An answer counts only if it joins on there; anything else is fetched again.
 //
 // To keep the pipe full, more fetches are sent before the first is answered. Where they should begin is not known for sure: the
-// guess is that the next answers have as many records as the last ones had. A guess that was too far leaves a gap, and its answer is
+// guess is that the next answers span as many offsets as the last ones did. A guess that was too far leaves a gap, and its answer is
 // thrown away; after one of those, or when the node has no memory for it, no guesses are made for a while.
 //
 // A topic's only disk may be replaced, and with durability=os a power cut may take the end of a log: then other records get its offsets, in another
@@ -84,7 +84,7 @@ class PartitionReader {
     std::optional<PartingSearch> search_;  // for where to go on in another log
     std::deque<Open> open_;             // in the order of their offsets
     std::uint64_t last_id_ = 0;
-    std::uint64_t last_count_ = 0;      // records of the last answer
+    std::uint64_t last_count_ = 0;      // offsets of the last answer
     std::uint32_t same_count_ = 0;      // answers in a row that had as many
     std::uint32_t no_guess_for_ = 0;    // answers
     std::uint64_t paused_until_ms_ = 0;

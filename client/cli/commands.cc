@@ -113,7 +113,7 @@ void add_produce_command(CLI::App& app, Context& context) {
     produce_command->add_option("-H,--header", arguments->headers, "A header of every record; may be repeated")
         ->allow_extra_args(false)->type_name("NAME=VALUE");
     produce_command->add_option("-z,--compression", arguments->compression, "Compress batches (default: none)")
-        ->type_name("zstd|lz4")->transform(CLI::IsMember({"none", "zstd", "lz4"}, CLI::ignore_case));
+        ->type_name("zstd|lz4|gzip|snappy")->transform(CLI::IsMember({"none", "zstd", "lz4", "gzip", "snappy"}, CLI::ignore_case));
     produce_command->add_option("--acks", arguments->acks, "Who must store a record before it is acknowledged: nobody, the leader, or all in-sync replicas")
         ->type_name("0|1|all")->transform(CLI::IsMember({"0", "1", "all", "-1"}, CLI::ignore_case))->capture_default_str();
     produce_command->add_flag("-v,--verbose", arguments->verbose, "Print each acknowledgement");
@@ -136,6 +136,9 @@ void add_consume_command(CLI::App& app, Context& context) {
     consume_command->add_option("-f,--format", arguments->format,
                                 "%t topic, %p partition, %o offset, %T timestamp, %k key, %v value, %h headers, \\n, \\t")
         ->capture_default_str();
+    consume_command->add_option("--isolation", arguments->isolation,
+                                "committed: skip aborted transactions, and wait for open ones. uncommitted: print their records too")
+        ->type_name("committed|uncommitted")->transform(CLI::IsMember({"committed", "uncommitted"}, CLI::ignore_case))->capture_default_str();
     consume_command->add_option("--label", arguments->labels,
                                 "Client location, such as --label site=oslo --label rack=2, widest first; reads go to the nearest in-sync replica")
         ->allow_extra_args(false)->type_name("KEY=VALUE");

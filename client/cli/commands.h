@@ -49,7 +49,7 @@ struct ProduceArguments {
     std::optional<std::string> key_delimiter;  // -K: each line is key, delimiter, value
     std::optional<std::uint32_t> partition;
     std::vector<std::string> headers;          // "k=v"
-    std::string compression;                   // "", "zstd", "lz4"
+    std::string compression;                   // "", "zstd", "lz4", "gzip", "snappy"
     std::string acks = "all";
     bool verbose = false;
 };
@@ -66,6 +66,7 @@ struct ConsumeArguments {
     std::string format = "%v\\n";
     std::optional<std::string> group;      // -g: as a member of it
     std::vector<std::string> labels;       // "k=v": where this consumer is
+    std::string isolation = "committed";
 };
 int consume(const Context& context, const ConsumeArguments& arguments);
 

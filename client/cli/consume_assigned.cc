@@ -1,5 +1,6 @@
 // Records of the partitions that the user chose.
 #include <algorithm>
+#include <tuple>
 
 #include "client/cli/consume_source.h"
 
@@ -34,12 +35,17 @@ class AssignedSource final : public RecordSource {
         Consumer::Trouble worst = ends.empty() ? consumer_.trouble() : Consumer::Trouble{};
         for (const auto& [place, end] : ends) {
             auto trouble = consumer_.trouble(place.first, PartitionIndex{place.second});
-            if (!trouble.status.ok() && (worst.status.ok() || trouble.for_ms > worst.for_ms)) worst = std::move(trouble);
+            if (weight(trouble) > weight(worst)) worst = std::move(trouble);
         }
         return {std::move(worst.status), worst.for_ms};
     }
 
   private:
+    // A failure comes before an open transaction, and an older one before a newer one.
+    static std::tuple<bool, bool, std::uint64_t> weight(const Consumer::Trouble& trouble) {
+        return {!trouble.status.ok(), trouble.status.code != ErrorCode::transaction_pending, trouble.for_ms};
+    }
+
     bool has_reached(const Ends::value_type& end) const { return *consumer_.position(end.first.first, PartitionIndex{end.first.second}) >= end.second; }
 
     const std::uint32_t timeout_ms_;

@@ -33,7 +33,7 @@ constexpr std::uint64_t kLongestCheckPauseMs = 2'000;
 class ConsumeRun {
   public:
     ConsumeRun(const Context& context, const ConsumeArguments& arguments, ConsumePlan plan)
-        : context_(context), arguments_(arguments), plan_(std::move(plan)), stops_(arguments.stop_at_end, plan_.until, arguments.group.has_value()),
+        : context_(context), arguments_(arguments), plan_(std::move(plan)), stops_(arguments.stop_at_end, plan_.until, arguments.group.has_value(), plan_.consumer.isolation),
           output_(STDOUT_FILENO, arguments.group.has_value()), printer_(output_, plan_.format, arguments.count) {}
 
     int run() {
@@ -55,12 +55,15 @@ class ConsumeRun {
         Admin admin(context_.connect_options(), context_.timeout_ms);
         admin.accept_offsets_of_replicas(!arguments_.labels.empty());
         std::vector<Place> places;
+        bool has_held_records = false;
         for (const std::string& topic : plan_.topics) {
             const auto chosen = choose_partitions(context_, admin, arguments_, plan_.start, topic);
             if (!chosen.ok()) return report_failure(context_, "consume " + topic, chosen.status(), admin.last_node());
             if (chosen->has_left_out) code_ = kLeftUndone;
+            has_held_records = has_held_records || chosen->has_held_records;
             for (const PartitionIndex partition : chosen->partitions) places.emplace_back(topic, partition.value);
         }
+        if (has_held_records && arguments_.stop_at_end && reads_committed()) note_held_records(admin, places);
         open_partitions_.insert(places.begin(), places.end());
         context_.prefer_node(admin.last_node());
         source_ = make_source();
@@ -75,6 +78,8 @@ class ConsumeRun {
         const auto on_taken = [this](const std::set<Place>& places, bool still_own) { hand_over(places, still_own); };
         return read_as_member(context_, {*arguments_.group, plan_.topics, plan_.start, !plan_.until, on_taken, plan_.consumer});
     }
+
+    bool reads_committed() const { return plan_.consumer.isolation == Isolation::committed; }
 
     std::string what() const { return "consume " + join(plan_.topics, " "); }
 
@@ -186,9 +191,10 @@ class ConsumeRun {
             if (!stops_.is_bounded() || stops_.remaining().contains(place)) places.push_back(place);
         Admin admin(context_.connect_options(), context_.timeout_ms);
         admin.accept_offsets_of_replicas(!arguments_.labels.empty());
-        const auto ends = offsets_in(admin, places, StartAt::end());
+        const auto ends = offsets_in(admin, places, StartAt::end(), plan_.consumer.isolation);
         if (!ends.ok()) return give_up(ends.status());
         is_over_ = !source_->expects_records(*ends);
+        if (is_over_ && reads_committed() && !told_ && !arguments_.stop_at_end) note_held_records(admin, places);
         last_record_ms_ = monotonic_ms();
     }
 
@@ -228,10 +234,11 @@ class ConsumeRun {
             told_ = false;
             return;
         }
-        const bool is_too_long = trouble.hope == RecordSource::Hope::for_a_while && has_end() && trouble.for_ms >= context_.timeout_ms;
+        const bool is_held = trouble.status.code == ErrorCode::transaction_pending;  // until its time-out at the latest
+        const bool is_too_long = !is_held && trouble.hope == RecordSource::Hope::for_a_while && has_end() && trouble.for_ms >= context_.timeout_ms;
         if (trouble.hope == RecordSource::Hope::none || is_too_long) return give_up(trouble.status);
         if (!told_ && trouble.for_ms >= kTellTroubleMs) {
-            complain("waiting: " + trouble.status.message);
+            complain("waiting: " + trouble.status.message + (is_held ? kHeldRecordsAdvice : ""));
             told_ = true;
         }
     }

@@ -41,6 +41,7 @@ class GroupSource final : public RecordSource {
             if (still_own) (void)commit(kHandOverCommitMs);
             // Whoever has them next may go elsewhere, and this member may get them back.
             for (const Place& place : places) read_.erase(place);
+            for (const Place& place : places) polled_.erase(place);
         };
         options_.consumer = std::move(options.consumer);
     }
@@ -51,8 +52,10 @@ class GroupSource final : public RecordSource {
         if (!consumer_) consumer_.emplace(context_.connect_options(), group_, topics_, options_);
         commit_regularly();
         Records records = consumer_->poll(timeout_ms);
+        note_polled(records);
+        const bool was_held = is_held();
         trouble_ = consumer_->trouble();
-        if (trouble_.ok() || !records.empty())  // what keeps one partition does not keep the others
+        if (trouble_.ok() || !records.empty() || is_held() != was_held)  // what keeps one partition does not keep the others
             trouble_since_ms_.reset();
         else if (!trouble_since_ms_)
             trouble_since_ms_ = monotonic_ms();
@@ -108,9 +111,19 @@ class GroupSource final : public RecordSource {
         must_ask_ends_again_ = may_move_ends_;
     }
 
-    Status commit_read() override { return commit(trouble_.ok() ? context_.timeout_ms : kCommitBesideMs); }
+    Status commit_read() override { return commit(trouble_.ok() || is_held() ? context_.timeout_ms : kCommitBesideMs); }
 
   private:
+    bool is_held() const { return trouble_.code == ErrorCode::transaction_pending; }
+
+    void note_polled(const Records& records) {
+        for (const ConsumerProblem& each : records.problems())
+            if (!each.stopped) polled_[{each.topic, each.partition.value}] = each.to;
+        if (records.empty()) return;
+        Offset& end = polled_[{std::string(records[0].topic), records[0].partition.value}];
+        end = std::max(end, records[records.size() - 1].offset + 1);
+    }
+
     void remove_own(Ends& ends) {
         has_work_ = false;
         const std::vector<GroupPosition> own = positions();
@@ -157,8 +170,15 @@ class GroupSource final : public RecordSource {
 
     std::vector<GroupPosition> own_read() const {
         std::vector<GroupPosition> read;
-        for (const GroupPosition& each : positions())
-            if (const auto next = read_.find(place_of(each)); next != read_.end()) read.push_back({each.topic, each.partition, next->second});
+        for (const GroupPosition& each : positions()) {
+            const auto next = read_.find(place_of(each));
+            const auto polled = polled_.find(place_of(each));
+            // Between the last polled record and the position lie only markers and other offsets without a record.
+            if (polled == polled_.end() || (next != read_.end() && next->second >= polled->second))
+                read.push_back(each);
+            else if (next != read_.end())
+                read.push_back({each.topic, each.partition, next->second});
+        }
         return read;
     }
 
@@ -168,7 +188,7 @@ class GroupSource final : public RecordSource {
     }
 
     void commit_regularly() {
-        if (monotonic_ms() < commit_ms_ || read_.empty()) return;
+        if (monotonic_ms() < commit_ms_) return;
         (void)consumer_->commit_async(own_read());
         commit_ms_ = monotonic_ms() + kCommitEveryMs;
     }
@@ -177,7 +197,7 @@ class GroupSource final : public RecordSource {
     bool move_to_now(Ends& ends) {
         std::vector<Place> places;
         for (const auto& entry : ends) places.push_back(entry.first);
-        auto now = offsets_in(admin_, places, StartAt::end());
+        auto now = offsets_in(admin_, places, StartAt::end(), options_.consumer.isolation);
         if (now.ok()) ends = std::move(*now);
         return now.ok();
     }
@@ -199,6 +219,7 @@ class GroupSource final : public RecordSource {
     Admin admin_;
     std::optional<GroupConsumer> consumer_;
     Offsets read_;                               // the next offset after what the reader of standard output has taken
+    Offsets polled_;                             // the same after the records and gaps that poll() has returned
     Offsets committed_;                          // by all members, when they were last asked for
     std::map<std::string, Result<TopicInfo>> described_;  // during one remove_reached()
     std::uint64_t commit_ms_ = 0;

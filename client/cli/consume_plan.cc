@@ -1,9 +1,11 @@
 #include "client/cli/consume_plan.h"
 
 #include <algorithm>
+#include <map>
 #include <set>
 #include <utility>
 
+#include "client/cli/complaint.h"
 #include "client/cli/parse.h"
 #include "schema/quantity.h"
 
@@ -75,6 +77,7 @@ Result<ConsumePlan> plan_consume(const ConsumeArguments& arguments, bool json) {
         if (!label) return wrong_option("'" + text + "' is not key=value, for example --label site=oslo");
         plan.consumer.labels.push_back(std::move(*label));
     }
+    plan.consumer.isolation = arguments.isolation == "uncommitted" ? Isolation::uncommitted : Isolation::committed;
     // In a new log the consumer would wait for ever for an offset of the old one.
     plan.consumer.follows_new_log = !arguments.stop_at_end && !plan.until;
     return plan;
@@ -85,6 +88,7 @@ Result<ChosenPartitions> choose_partitions(const Context& context, Admin& admin,
     const auto described = admin.describe_topic_for(Operation::read, topic);
     if (!described.ok()) return with_suggestion(admin, described.status(), topic);
     ChosenPartitions chosen;
+    chosen.has_held_records = std::ranges::any_of(described->partitions, [](const PartitionInfo& each) { return each.stable_end.has_value(); });
     std::set<std::uint32_t> seen;
     for (const std::uint32_t index : arguments.partitions) {
         if (index >= described->partitions.size()) return no_such_partition(index, described->partitions.size());
@@ -100,6 +104,21 @@ Result<ChosenPartitions> choose_partitions(const Context& context, Admin& admin,
     Status status = check_not_beyond_end(admin, topic, chosen.partitions, Offset{start.value}, advice);
     if (!status.ok()) return status;
     return chosen;
+}
+
+void note_held_records(Admin& admin, const std::vector<Place>& places) {
+    std::map<std::string, Result<TopicInfo>> topics;
+    std::string first;
+    std::size_t count = 0;
+    for (const auto& [name, index] : places) {
+        if (!topics.contains(name)) topics.emplace(name, admin.describe_topic(name));
+        const Result<TopicInfo>& topic = topics.at(name);
+        const auto held_from = topic.ok() && index < topic->partitions.size() ? topic->partitions[index].stable_end : std::nullopt;
+        if (held_from && count++ == 0) first = name + " partition " + std::to_string(index) + " from offset " + std::to_string(held_from->value);
+    }
+    if (count == 0) return;
+    const std::string others = count == 1 ? "" : count == 2 ? ", and of 1 more partition" : ", and of " + std::to_string(count - 1) + " more partitions";
+    complain("note: an open transaction holds back the records of " + first + others + kHeldRecordsAdvice);
 }
 
 }  // namespace sedge::cli

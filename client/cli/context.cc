@@ -50,6 +50,7 @@ std::string hint_for(const Context& context, const Status& status) {
             return context.keys ? "" : "use --mesh-key DIR/mesh.key --identity DIR/NAME.key_secret, or set SEDGE_MESH_KEY and SEDGE_IDENTITY";
         case ErrorCode::unknown_user: return "see `sedge user list`";
         case ErrorCode::user_exists: return "change its key, password or quotas with `sedge user alter`";
+        case ErrorCode::unsupported_version:
         case ErrorCode::unknown_api: return "the node is older than this command; see `sedge cluster info`";
         case ErrorCode::unreachable: return "is sedged running there? choose other nodes with --nodes HOST:PORT or SEDGE_NODES";
         case ErrorCode::timed_out:
@@ -61,6 +62,12 @@ std::string hint_for(const Context& context, const Status& status) {
         case ErrorCode::unknown_partition: return "see `sedge topic describe`";
         case ErrorCode::busy: return "the node is at the limit of its memory; try again shortly";
         case ErrorCode::disk_full: return "free space on the node's disk, or lower the topics' retention";
+        case ErrorCode::fenced: return "another process has started with the same id; give each process an id of its own";
+        case ErrorCode::stale_producer_epoch:
+        case ErrorCode::transaction_aborted: return "if the transaction has timed out, give it longer with --transaction-timeout";
+        case ErrorCode::transaction_pending: return "see `sedge transaction list` and `sedge cluster health`";
+        case ErrorCode::unknown_transaction: return "see `sedge transaction list --all`";
+        case ErrorCode::invalid_record: return "a compacted topic needs a key in each record: use -k, -K, or \"key\" with --input json";
         case ErrorCode::unconfirmed:
         case ErrorCode::not_leader:
         case ErrorCode::not_enough_replicas: return "see `sedge cluster health`";
@@ -70,7 +77,7 @@ std::string hint_for(const Context& context, const Status& status) {
 
 // The client finds most of these itself, without asking a node.
 bool is_about_input(ErrorCode code) {
-    return code == ErrorCode::bad_request || code == ErrorCode::record_too_large || code == ErrorCode::invalid_topic_name;
+    return code == ErrorCode::bad_request || code == ErrorCode::record_too_large || code == ErrorCode::invalid_topic_name || code == ErrorCode::invalid_record;
 }
 
 std::uint32_t look_for_nodes_ms(const std::vector<std::string>& nodes) {
@@ -115,7 +122,7 @@ Status no_such_partition(std::uint32_t partition, std::size_t partitions) {
 }
 
 Status check_not_beyond_end(Admin& admin, const std::string& topic, const std::vector<PartitionIndex>& partitions, Offset offset, std::string_view advice) {
-    const auto ends = admin.end_offsets(topic, partitions);
+    const auto ends = admin.end_offsets(topic, partitions, Isolation::uncommitted);
     if (!ends.ok()) return ends.status();
     for (std::size_t i = 0; i < partitions.size(); ++i) {
         if (offset <= (*ends)[i]) continue;
@@ -131,6 +138,7 @@ int exit_code_of(const Status& status) {
     switch (status.code) {
         case ErrorCode::ok: return kDone;
         case ErrorCode::unreachable: return kUnreachable;
+        case ErrorCode::transaction_pending:
         case ErrorCode::unconfirmed:
         case ErrorCode::timed_out: return kTimedOut;
         default: return kRefused;

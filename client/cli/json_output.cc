@@ -36,6 +36,7 @@ Json partition_json(const PartitionInfo& partition, bool with_offsets) {
     json["start"] = partition.start.value;
     json["end"] = partition.end.value;
     json["high_watermark"] = partition.high_watermark.value;
+    if (partition.stable_end) json["stable_end"] = partition.stable_end->value;
     json["bytes"] = partition.bytes;
     return json;
 }
@@ -56,13 +57,16 @@ Json topic_json(const TopicInfo& topic, bool with_details) {
     return json;
 }
 
+std::optional<ByteView> value_of_header(const RecordHeader& header) { return header.is_nil ? std::nullopt : std::optional(header.value); }
+
 // A name may come twice: then it has a list of values.
 void add_header(Json& headers, const RecordHeader& header) {
     Json one;
-    put_bytes(one, std::string(header.name), header.value);
+    put_bytes(one, std::string(header.name), value_of_header(header));
     const std::string& name = one.begin().key();
+    const bool is_new = !headers.contains(name);
     Json& known = headers[name];
-    if (known.is_null())
+    if (is_new)
         known = one.begin().value();
     else if (known.is_array())
         known.push_back(one.begin().value());
@@ -214,7 +218,7 @@ void append_json(const ConsumerRecord& record, std::string& out) {
     if (needs_header_list(record.headers)) {
         for (const auto& header : record.headers) {
             Json entry{{"name", header.name}};
-            put_bytes(entry, "value", header.value);
+            put_bytes(entry, "value", value_of_header(header));
             json["header_list"].push_back(std::move(entry));
         }
     }

@@ -72,10 +72,17 @@ std::string check(const ProduceArguments& arguments) {
 
 std::uint32_t delivery_timeout_ms(const Context& context) { return context.timeout_given ? context.timeout_ms : kDeliveryTimeoutMs; }
 
+Codec codec_called(std::string_view name) {
+    if (name == "zstd") return Codec::zstd;
+    if (name == "lz4") return Codec::lz4;
+    if (name == "gzip") return Codec::gzip;
+    return name == "snappy" ? Codec::snappy : Codec::none;
+}
+
 ProducerOptions options_for(const Context& context, const ProduceArguments& arguments) {
     ProducerOptions options;
     options.acks = parse_acks(arguments.acks);
-    options.codec = arguments.compression == "zstd" ? Codec::zstd : arguments.compression == "lz4" ? Codec::lz4 : Codec::none;
+    options.codec = codec_called(arguments.compression);
     options.linger_ms = kLingerMs;
     options.delivery_timeout_ms = delivery_timeout_ms(context);
     options.when_full = ProducerOptions::WhenFull::refuse;  // the waiting is ours: it ends with a signal

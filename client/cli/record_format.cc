@@ -18,7 +18,8 @@ void append_headers(const ConsumerRecord& record, std::string& out) {
     for (const auto& header : record.headers) {
         if (!first) out += ',';
         first = false;
-        out.append(header.name).append("=").append(as_text(header.value));
+        out.append(header.name);
+        if (!header.is_nil) out.append("=").append(as_text(header.value));
     }
 }
 

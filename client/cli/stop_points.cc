@@ -11,13 +11,13 @@ constexpr Offset kNoStop{UINT64_MAX};
 
 }  // namespace
 
-Result<Offsets> offsets_in(Admin& admin, const std::vector<Place>& places, StartAt at) {
+Result<Offsets> offsets_in(Admin& admin, const std::vector<Place>& places, StartAt at, Isolation isolation) {
     Offsets offsets;
     for (auto next = places.begin(); next != places.end();) {
         const std::string& topic = next->first;
         std::vector<PartitionIndex> partitions;
         for (; next != places.end() && next->first == topic; ++next) partitions.push_back({next->second});
-        const auto found = admin.offsets_at(topic, partitions, at);
+        const auto found = admin.offsets_at(topic, partitions, at, isolation);
         if (!found.ok()) return found.status();
         for (std::size_t i = 0; i < partitions.size(); ++i) offsets[{topic, partitions[i].value}] = (*found)[i];
     }
@@ -28,7 +28,7 @@ Status StopPoints::begin(Admin& admin, const std::vector<Place>& places) {
     if (!is_bounded()) return {};
     for (const Place& place : places) remaining_[place] = kNoStop;
     if (stops_at_end_) {
-        const auto ends = offsets_in(admin, places, StartAt::end());
+        const auto ends = offsets_in(admin, places, StartAt::end(), isolation_);
         if (!ends.ok()) return ends.status();
         for (const auto& [place, end] : *ends) lower(place, end, !is_member_);
     }
@@ -45,7 +45,7 @@ Status StopPoints::resolve_until(Admin& admin) {
     std::vector<Place> places;
     places.reserve(remaining_.size());
     for (const auto& entry : remaining_) places.push_back(entry.first);
-    const auto stops = offsets_in(admin, places, *until_);
+    const auto stops = offsets_in(admin, places, *until_, isolation_);
     if (!stops.ok()) return stops.status();
     for (const auto& [place, stop] : *stops) lower(place, stop, true);
     return {};

@@ -10,13 +10,13 @@
 namespace sedge::cli {
 
 // The offsets that `at` stands for in `places`, which are grouped by topic.
-Result<Offsets> offsets_in(Admin& admin, const std::vector<Place>& places, StartAt at);
+Result<Offsets> offsets_in(Admin& admin, const std::vector<Place>& places, StartAt at, Isolation isolation);
 
 class StopPoints {
   public:
     // A group gives a record to one member only, so a member also prints records that arrived after its start.
-    StopPoints(bool stops_at_end, std::optional<StartAt> until, bool is_member)
-        : stops_at_end_(stops_at_end), is_member_(is_member), until_(until) {}
+    StopPoints(bool stops_at_end, std::optional<StartAt> until, bool is_member, Isolation isolation)
+        : stops_at_end_(stops_at_end), is_member_(is_member), isolation_(isolation), until_(until) {}
 
     bool is_bounded() const { return stops_at_end_ || until_.has_value(); }
     Status begin(Admin& admin, const std::vector<Place>& places);
@@ -35,6 +35,7 @@ class StopPoints {
 
     const bool stops_at_end_;
     const bool is_member_;
+    const Isolation isolation_;
     const std::optional<StartAt> until_;
     std::optional<std::uint64_t> future_until_ms_;  // no offset stands for this time yet
     Offsets remaining_;

@@ -35,6 +35,8 @@ std::string partition_table(const TopicInfo& topic, Display display) {
     const bool has_moves = std::ranges::any_of(topic.partitions, [](const PartitionInfo& each) { return !each.moving_to.empty(); });
     std::vector<std::string> titles{"PARTITION", "LEADER", "EPOCH", "REPLICAS", "ISR", "START", "END", "HIGH_WATERMARK", "BYTES"};
     if (has_moves) titles.emplace_back("MOVING_TO");
+    const bool has_held = std::ranges::any_of(topic.partitions, [](const PartitionInfo& each) { return each.stable_end.has_value(); });
+    if (has_held) titles.emplace_back("STABLE_END");
     Table table(std::move(titles));
     for (const auto& partition : topic.partitions) {
         std::vector<std::string> cells{std::to_string(partition.partition.value), partition.leader.value_or("none"), std::to_string(partition.epoch.value),
@@ -42,6 +44,7 @@ std::string partition_table(const TopicInfo& topic, Display display) {
                                        std::to_string(partition.end.value), std::to_string(partition.high_watermark.value),
                                        display != Display::pipe ? human_bytes(partition.bytes) : std::to_string(partition.bytes)};
         if (has_moves) cells.push_back(partition.moving_to.empty() ? "-" : join(partition.moving_to));
+        if (has_held) cells.push_back(std::to_string(partition.stable_end.value_or(partition.high_watermark).value));
         table.row(std::move(cells), !partition.leader ? Tone::bad : partition.isr.size() < partition.replicas.size() ? Tone::warning : Tone::plain);
     }
     return table.text(display);

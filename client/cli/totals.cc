@@ -27,7 +27,8 @@ std::optional<std::uint64_t> lag_of(const DescribeGroupResponse& group, const To
         if (!topic.ok() || committed.partition.value >= topic->partitions.size()) continue;  // deleted
         const PartitionInfo& partition = topic->partitions[committed.partition.value];
         if (!partition.leader) return std::nullopt;
-        lag += partition.high_watermark - std::min(partition.high_watermark, committed.offset);
+        const Offset end = partition.stable_end.value_or(partition.high_watermark);
+        lag += end - std::min(end, committed.offset);
     }
     return lag;
 }
