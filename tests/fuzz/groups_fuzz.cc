@@ -1,22 +1,32 @@
 // Records of the consumer groups' topic, as a new coordinator reads them.
-#include "node/core/groups/group_records.h"
+#include "node/core/groups/classic/consumer_protocol.h"
+#include "node/core/groups/group_snapshot.h"
+#include "node/core/groups/group_views.h"
 #include "tests/fuzz/fuzz_input.h"
 
 using namespace sedge;
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+    // The same bytes as a Kafka consumer's subscription and assignment.
+    if (const auto topics = node::read_consumer_subscription(fuzz_bytes(data, size))) fuzz_require(topics->size() < size);
+    if (const auto partitions = node::read_consumer_assignment(fuzz_bytes(data, size))) fuzz_require(partitions->size() < size);
+
     constexpr std::string_view kName = "group";
-    node::ConsumerGroups groups;
-    const bool makes_sense = node::apply_group_record(groups, kName, fuzz_bytes(data, size));
-    if (groups.empty()) return 0;
+    const node::Catalogue catalogue;
+    node::GroupStore store(catalogue, {});
+    const bool makes_sense = store.apply(kName, fuzz_bytes(data, size));
+    if (store.groups().empty()) return 0;
     fuzz_require(makes_sense, "what makes no sense changes nothing");
+    const node::ConsumerGroup& group = store.group(kName);
+    fuzz_require(node::describe_group(store, group).members.size() == store.usage().members);
 
     // What was read and is written again says the same.
-    const node::ConsumerGroup& group = groups.at(std::string(kName));
-    const std::vector<std::pair<PartitionId, ReadPosition>> offsets(group.committed.begin(), group.committed.end());
-    node::ConsumerGroups again;
-    fuzz_require(node::apply_group_record(again, kName, node::encode_members_record(group.members)));
-    fuzz_require(node::apply_group_record(again, kName, node::encode_offsets_record(offsets)));
-    fuzz_require(again.size() == 1 && again.begin()->second.members == group.members && again.begin()->second.committed == group.committed);
+    node::GroupStore again(catalogue, {});
+    node::GroupSnapshotCursor cursor;
+    while (const auto record = node::next_snapshot_record(store, cursor)) fuzz_require(again.apply(record->group, record->value));
+    const node::ConsumerGroup& copy = again.group(kName);
+    fuzz_require(again.groups().size() == 1 && copy.members == group.members && copy.committed == group.committed);
+    fuzz_require(copy.metadata == group.metadata && copy.classic == group.classic);
+    fuzz_require(again.usage().metadata_bytes == store.usage().metadata_bytes);
     return 0;
 }

@@ -79,14 +79,56 @@ void take_back_what_it_loses(Share& share) {
 
 }  // namespace
 
-void share_out(GroupMembers& members, const FindPartitions& find) {
+const GroupMember* GroupMembers::find(std::string_view id) const {
+    const auto found = by_id.find(id);
+    return found == by_id.end() ? nullptr : &found->second;
+}
+
+const std::string* GroupMembers::holder_of(std::string_view instance) const {
+    for (const auto& [id, member] : by_id)
+        if (!instance.empty() && member.instance == instance) return &id;
+    return nullptr;
+}
+
+Status instance_fenced(std::string_view instance) {
+    return {ErrorCode::fenced, "another process has joined the group as instance '" + std::string(instance) + "', and reads its partitions now"};
+}
+
+std::string_view ConsumerGroup::metadata_of(const PartitionId& partition) const {
+    const auto found = metadata.find(partition);
+    return found == metadata.end() ? std::string_view() : found->second;
+}
+
+void ConsumerGroup::set_offset(const PartitionId& partition, ReadPosition position, std::string_view text) {
+    committed.insert_or_assign(partition, position);
+    metadata_bytes = metadata_bytes - metadata_of(partition).size() + text.size();
+    metadata.erase(partition);
+    if (!text.empty()) metadata.emplace(partition, text);
+}
+
+void ConsumerGroup::erase_offset(const PartitionId& partition) {
+    metadata_bytes -= metadata_of(partition).size();
+    metadata.erase(partition);
+    committed.erase(partition);
+}
+
+void share_out(GroupMembers& members, const FindPartitions& find, const PatternMatches& matches) {
     std::vector<Share> shares;
     shares.reserve(members.by_id.size());
     std::map<std::string_view, std::vector<Share*>> readers;  // by topic
     std::map<PartitionId, Share*> owners;
     for (auto& [id, member] : members.by_id) {
         Share& share = shares.emplace_back(Share{&member});
-        for (const std::string& topic : member.topics) readers[topic].push_back(&share);
+        const auto add_reader = [&](std::string_view topic) {
+            std::vector<Share*>& known = readers[topic];
+            if (known.empty() || known.back() != &share) known.push_back(&share);  // two of its patterns may match
+        };
+        for (const std::string& topic : member.topics) {
+            if (const auto matched = matches.find(topic); matched != matches.end())
+                std::ranges::for_each(matched->second, add_reader);
+            else
+                add_reader(topic);
+        }
         for (const auto& [partition, since] : member.assigned) owners.emplace(partition, &share);
     }
 

@@ -12,6 +12,7 @@
 #include <string_view>
 #include <vector>
 
+#include "node/core/groups/classic/classic_group.h"
 #include "schema/ids.h"
 
 namespace sedge::node {
@@ -21,9 +22,11 @@ struct GroupMember {
 
     std::uint64_t epoch = 0;            // of what it is to be told
     std::uint32_t session_ms = 0;       // it is gone once it has said nothing for so long
-    std::vector<std::string> topics;    // that it reads
+    std::vector<std::string> topics;    // that it reads: names and patterns
     Partitions assigned;                // its own
     Partitions letting_go;              // were, until it has acted on `epoch`
+    std::string instance{};             // the name of a static member
+    std::vector<std::string> former_ids{};  // the last few that the instance had; a late join with one of them is fenced
 
     // Has the member owned the partition ever since it acted on `asked_epoch`? If not, the commit is from before the partition was another
     // member's.
@@ -39,8 +42,13 @@ struct GroupMembers {
     std::uint64_t epoch = 0;            // the highest of any member since there are some
     std::map<std::string, GroupMember, std::less<>> by_id;
 
+    const GroupMember* find(std::string_view id) const;
+    // The id of the static member with this name; null if there is none.
+    const std::string* holder_of(std::string_view instance) const;
     bool operator==(const GroupMembers&) const = default;
 };
+
+Status instance_fenced(std::string_view instance);
 
 using PartitionCounts = std::map<TopicId, std::uint32_t>;
 
@@ -50,7 +58,19 @@ struct ConsumerGroup {
     // How many partitions each topic had when the group began to read it. All records of a partition that was added
     // later are new to the group, so it starts there at offset 0, even if its members would start at the end.
     PartitionCounts first_partitions;
+    std::map<PartitionId, std::string> metadata{};  // of the committed offsets that have some
+    std::size_t metadata_bytes = 0;
+    // At most one of `members` and `classic` has members. While the group is native, `classic` keeps only its generation.
+    ClassicGroup classic{};
+    std::size_t classic_bytes = 0;  // the size of its record
+    std::uint64_t idle_ms = 0;      // see group_expiry.h
+    bool is_active = true;          // since GroupExpiry last looked; not stored
 
+    std::size_t member_count() const { return members.by_id.size() + classic.members.size(); }
+    bool is_empty() const { return members.by_id.empty() && committed.empty() && !classic.exists(); }
+    std::string_view metadata_of(const PartitionId& partition) const;
+    void set_offset(const PartitionId& partition, ReadPosition position, std::string_view text);
+    void erase_offset(const PartitionId& partition);
     bool has_commits_in(TopicId topic) const {
         const auto first = committed.lower_bound(PartitionId{topic, PartitionIndex{0}});
         return first != committed.end() && first->first.topic == topic;
@@ -70,9 +90,11 @@ struct TopicPartitions {
 };
 // nullopt: there is no such topic.
 using FindPartitions = std::function<std::optional<TopicPartitions>(std::string_view topic)>;
+// The names of the topics that each pattern matches.
+using PatternMatches = std::map<std::string, std::vector<std::string_view>, std::less<>>;
 
 // Goes as far towards an even share for everybody as can be gone at once; who owns a partition keeps it if that is fair. Members whose partitions
 // change get a new epoch. To be called again whenever a member has let go of something.
-void share_out(GroupMembers& members, const FindPartitions& find);
+void share_out(GroupMembers& members, const FindPartitions& find, const PatternMatches& matches = {});
 
 }  // namespace sedge::node

@@ -2,30 +2,22 @@
 
 #include <set>
 
+#include "node/core/base/overloaded.h"
+#include "node/core/groups/group_views.h"
+#include "node/core/groups/subscriptions.h"
+#include "schema/topic_pattern.h"
+
 namespace sedge::node {
 namespace {
 
-constexpr std::size_t kOffsetsPerRecord = 1'000;  // of a snapshot
 constexpr std::size_t kLeastPartitionBytes = 20;  // of a record, for each partition that it shares out
 constexpr std::size_t kSharedPerTick = 20'000;    // partitions, which take some 50 ms; then others have their turn
 // A new coordinator may hear of a topic later than of what was committed there: by then it knows which ones are deleted.
 constexpr std::uint64_t kHearOfTopicsMs = 60'000;
 // A member has let go of partitions, and there was no time or room to note that: it says so again after this time, since others wait for them.
 constexpr std::uint32_t kSayAgainMs = 100;
-
-Status unknown_group(std::string_view name) { return {ErrorCode::unknown_group, "there is no group '" + std::string(name) + "'"}; }
-
-Status unknown_member(std::string_view group) {
-    return {ErrorCode::unknown_member, "group '" + std::string(group) + "' does not know this member any more: it owns nothing, and may join anew"};
-}
-
-Status too_much(std::string_view what) {
-    return {ErrorCode::busy, "the consumer groups have too many " + std::string(what) + "; delete groups that nobody needs"};
-}
-
-Status in_use(std::string_view name) {
-    return {ErrorCode::group_in_use, "group '" + std::string(name) + "' has members that are reading; stop them first"};
-}
+constexpr std::size_t kMatchesPerPartition = 32;  // comparisons with a pattern that take as long as sharing out a partition
+constexpr std::size_t kFormerIds = 4;             // that a static member remembers
 
 std::size_t room_taken_by(const GroupMembers& members) {
     std::size_t room = 0;
@@ -40,36 +32,61 @@ std::vector<std::string> sorted(const std::vector<std::string_view>& topics) {
 
 }  // namespace
 
+GroupCoordinator::GroupCoordinator(const Catalogue& topics, GroupLimits limits, GroupSettings settings)
+    : topics_(topics), store_(topics, limits), watch_(store_, settings.listener), offsets_(store_, watch_), classic_(store_, settings.random_seed),
+      expiry_(store_, settings.expiry_ms, settings.listener) {}
+
 void GroupCoordinator::begin(std::uint64_t now_ms) {
     last_tick_ms_ = now_ms;
     forget_ms_ = now_ms + kHearOfTopicsMs;
     wake_at(forget_ms_);
-    for (const auto& [name, group] : groups_) {
-        committed_ += group.committed.size();
+    for (const auto& [name, group] : groups()) {
         if (!group.members.by_id.empty()) room_taken_in_all_ += room_taken_[name] = room_taken_by(group.members);
         for (const auto& [id, member] : group.members.by_id) {
             sessions_[{name, id}].ends_ms = now_ms + member.session_ms;
             wake_at(now_ms + member.session_ms);
         }
     }
+    classic_.begin(now_ms);
+    expiry_.begin(now_ms);
+    wake_for_parts();
 }
 
 GroupCoordinator::Output GroupCoordinator::on_request(std::uint64_t now_ms, Asker from, const RequestBody& request, GroupRoom room) {
-    room_ = std::move(room);
-    Status status;
-    if (const auto* heartbeat_request = std::get_if<GroupHeartbeatRequest>(&request))
-        status = heartbeat(now_ms, from, *heartbeat_request);
-    else if (const auto* commit_request = std::get_if<CommitOffsetsRequest>(&request))
-        status = commit(from, *commit_request);
-    else if (const auto* describe_request = std::get_if<DescribeGroupRequest>(&request))
-        status = describe(from, *describe_request);
-    else if (const auto* delete_request = std::get_if<DeleteGroupRequest>(&request))
-        status = remove(from, *delete_request);
-    else
-        list(from);
-    if (!status.ok()) out_.replies.push_back({std::move(from), ErrorResponse{std::move(status), {}, {}, {}}});
-    return std::exchange(out_, {});
+    store_.begin_call(std::move(room));
+    if (Status status = serve(now_ms, from, request); !status.ok()) store_.reject(std::move(from), std::move(status));
+    wake_for_parts();
+    return store_.end_call();
 }
+
+Status GroupCoordinator::serve(std::uint64_t now_ms, const Asker& from, const RequestBody& request) {
+    return std::visit(Overloaded{
+        [&](const GroupHeartbeatRequest& body) { return heartbeat(now_ms, from, body); },
+        [&](const CommitOffsetsRequest& body) {
+            Status status = offsets_.commit(now_ms, from, body);
+            if (status.ok() && body.is_classic) classic_.renew_session(now_ms, body.group, body.member);
+            return status;
+        },
+        [&](const DeleteOffsetsRequest& body) { return offsets_.remove(from, body); },
+        [&](const JoinGroupRequest& body) { return classic_.join(now_ms, from, body); },
+        [&](const SyncGroupRequest& body) { return classic_.sync(now_ms, from, body); },
+        [&](const ClassicHeartbeatRequest& body) { return classic_.heartbeat(now_ms, from, body); },
+        [&](const LeaveGroupRequest& body) { return classic_.leave(now_ms, from, body); },
+        [&](const DeleteGroupRequest& body) { return remove(from, body); },
+        [&](const DescribeGroupRequest& body) {
+            if (!store_.has(body.group)) return unknown_group(body.group);
+            store_.reply(from, describe_group(store_, store_.group(body.group)));
+            return Status();
+        },
+        [&](const ListGroupsRequest&) {
+            store_.reply(from, list_groups(store_));
+            return Status();
+        },
+        [](const auto&) { return Status{ErrorCode::unknown_api, "the request is not about groups"}; },
+    }, request);
+}
+
+void GroupCoordinator::wake_for_parts() { wake_at(std::min({classic_.next_tick_ms(), expiry_.next_tick_ms(), watch_.next_tick_ms()})); }
 
 // --- Members ---
 
@@ -77,33 +94,32 @@ Status GroupCoordinator::heartbeat(std::uint64_t now_ms, const Asker& from, cons
     if (request.member.empty()) return {ErrorCode::bad_request, "field 'member' is empty: a member draws a name for itself when it joins"};
     if (request.leave) return leave(now_ms, from, request);
     const std::string name(request.group);
-    auto group = groups_.find(name);
-    const GroupMember* known = nullptr;
-    if (group != groups_.end())
-        if (const auto found = group->second.members.by_id.find(request.member); found != group->second.members.by_id.end()) known = &found->second;
-    if (known == nullptr ? request.epoch != 0 : request.epoch > known->epoch) return unknown_member(name);
+    const GroupMembers& before = store_.group(name).members;
+    const GroupMember* known = before.find(request.member);
+    if (known == nullptr && request.epoch != 0 && before.holder_of(request.instance) != nullptr) return instance_fenced(request.instance);
+    if (known == nullptr ? request.epoch != 0 : request.epoch > known->epoch) return unknown_group_member(name);
     if (known == nullptr) {
         wake_at(now_ms);  // then more may join
         if (Status status = join(name, request); !status.ok()) return status;
     } else if (request.epoch == known->epoch && !known->letting_go.empty() && shared_since_tick_ < kSharedPerTick) {
         wake_at(now_ms);
-        GroupMembers members = group->second.members;
+        GroupMembers members = before;
         members.by_id.find(request.member)->second.letting_go.clear();
         (void)change_members(name, std::move(members));  // if it cannot be stored now, the member will say so again
     }
 
-    group = groups_.find(name);
-    const GroupMember& member = group->second.members.by_id.find(request.member)->second;
+    const ConsumerGroup& group = store_.group(name);
+    const GroupMember& member = *group.members.find(request.member);
     Session& session = sessions_[{name, std::string(request.member)}];
     session.ends_ms = now_ms + member.session_ms;
     wake_at(session.ends_ms);
     // Only the newest request of a member is worth waiting for.
-    if (session.waiting) out_.replies.push_back({std::exchange(session.waiting, std::nullopt)->from, told(group->second, member)});
+    if (session.waiting) store_.reply(std::exchange(session.waiting, std::nullopt)->from, told(group, member));
     // A node that sent this on knows only the session that it names, and gives up soon after a third of that.
     std::uint32_t wait_ms = std::min(request.max_wait_ms, longest_wait_ms(std::min(member.session_ms, request.session_ms)));
     if (!member.letting_go.empty()) wait_ms = std::min(wait_ms, kSayAgainMs);
     if (request.epoch != member.epoch || wait_ms == 0) {
-        out_.replies.push_back({from, told(group->second, member)});
+        store_.reply(from, told(group, member));
         return {};
     }
     session.waiting = Waiting{from, now_ms + wait_ms, member.epoch};
@@ -113,21 +129,51 @@ Status GroupCoordinator::heartbeat(std::uint64_t now_ms, const Asker& from, cons
 
 // What it reads, and how long it may be silent, stays as it is now: a late copy of this request must not change it back.
 Status GroupCoordinator::join(const std::string& name, const GroupHeartbeatRequest& request) {
-    if (!request.topics || request.topics->empty()) return {ErrorCode::bad_request, "who joins a group names the 'topics' that it wants to read"};
-    for (const std::string_view topic : *request.topics)
-        if (Status status = check_topic_name(topic); !status.ok()) return status;
-    if (shared_since_tick_ >= kSharedPerTick) return {ErrorCode::busy, "too many members join at once; try again"};
-    const auto group = groups_.find(name);
-    if (group == groups_.end() && groups_.size() >= limits_.groups) return too_much("groups");
-    if (sessions_.size() >= limits_.members) return too_much("members");
-    GroupMembers members = group == groups_.end() ? GroupMembers{} : group->second.members;
+    if (Status status = check_join(request); !status.ok()) return status;
+    GroupMembers members = store_.group(name).members;
+    if (const std::string* holder = members.holder_of(request.instance)) return replace_static(name, *holder, request);
+    if (Status status = store_.check_group_limit(name); !status.ok()) return status;
+    if (store_.usage().members >= store_.limits().members) return groups_have_too_many("members");
     if (members.by_id.size() >= limits::kMaxGroupMembers)
         return {ErrorCode::busy, "group '" + name + "' has " + std::to_string(limits::kMaxGroupMembers) + " members already"};
     GroupMember member;
     member.session_ms = request.session_ms;
     member.topics = sorted(*request.topics);
+    member.instance = request.instance;
     members.by_id.emplace(request.member, std::move(member));
     return change_members(name, std::move(members));
+}
+
+Status GroupCoordinator::check_join(const GroupHeartbeatRequest& request) const {
+    if (!request.topics || request.topics->empty()) return {ErrorCode::bad_request, "who joins a group names the 'topics' that it wants to read"};
+    for (const std::string_view topic : *request.topics)
+        if (Status status = check_subscription(topic); !status.ok()) return status;
+    if (!request.instance.empty())
+        if (Status status = check_free_name(request.instance, "the name of an instance"); !status.ok()) return status;
+    const bool has_new_form = !request.instance.empty() || std::ranges::any_of(*request.topics, is_topic_pattern);
+    if (has_new_form && !store_.room().new_forms.ok()) return store_.room().new_forms;
+    if (!store_.group(request.group).classic.members.empty())
+        return {ErrorCode::inconsistent_protocol, "group '" + std::string(request.group) + "' has members that use Kafka's protocol; stop them first"};
+    if (shared_since_tick_ >= kSharedPerTick) return {ErrorCode::busy, "too many members join at once; try again"};
+    return {};
+}
+
+// The new process gets the old one's partitions at once. The old one may still be reading them, but its id can commit nothing any more.
+Status GroupCoordinator::replace_static(const std::string& name, const std::string& old_id, const GroupHeartbeatRequest& request) {
+    GroupMembers members = store_.group(name).members;
+    GroupMember member = std::move(members.by_id.extract(old_id).mapped());
+    if (std::ranges::count(member.former_ids, request.member) > 0) return instance_fenced(request.instance);
+    if (member.former_ids.size() >= kFormerIds) member.former_ids.erase(member.former_ids.begin());
+    member.former_ids.push_back(old_id);
+    member.epoch = ++members.epoch;
+    member.session_ms = request.session_ms;
+    member.topics = sorted(*request.topics);
+    member.letting_go.clear();
+    members.by_id.emplace(request.member, std::move(member));
+    if (Status status = change_members(name, std::move(members)); !status.ok()) return status;
+    const auto session = sessions_.extract({name, old_id});
+    if (const auto& waiting = session.mapped().waiting) store_.reject(waiting->from, instance_fenced(request.instance));
+    return {};
 }
 
 Status GroupCoordinator::leave(std::uint64_t now_ms, const Asker& from, const GroupHeartbeatRequest& request) {
@@ -135,17 +181,17 @@ Status GroupCoordinator::leave(std::uint64_t now_ms, const Asker& from, const Gr
     const auto session = sessions_.find({name, std::string(request.member)});
     if (session != sessions_.end()) {
         const bool is_later = shared_since_tick_ >= kSharedPerTick;  // the next tick puts out all of these together
-        GroupMembers members = groups_.find(name)->second.members;
+        GroupMembers members = store_.group(name).members;
         members.by_id.erase(members.by_id.find(request.member));
         if (Status status = is_later ? Status() : change_members(name, std::move(members)); !status.ok()) return status;
-        if (session->second.waiting) out_.replies.push_back({std::exchange(session->second.waiting, std::nullopt)->from, GroupHeartbeatResponse{}});
+        if (session->second.waiting) store_.reply(std::exchange(session->second.waiting, std::nullopt)->from, GroupHeartbeatResponse{});
         session->second.ends_ms = now_ms;
         if (is_later)
             wake_at(now_ms);
         else
             sessions_.erase(session);
     }
-    out_.replies.push_back({from, GroupHeartbeatResponse{}});
+    store_.reply(from, GroupHeartbeatResponse{});
     return {};
 }
 
@@ -156,67 +202,74 @@ std::size_t GroupCoordinator::room_wanted(const GroupMembers& members) const {
         topics.insert(member.topics.begin(), member.topics.end());
         room += member.topics.size();
     }
+    for (const auto& [pattern, names] : match_patterns(topics_, members)) topics.insert(names.begin(), names.end());
     for (const std::string_view topic : topics)
-        if (const auto found = find_topic(topic)) room += found->partitions;
+        if (const auto found = store_.find_topic(topic)) room += found->partitions;
     return room;
+}
+
+// In partitions, see kSharedPerTick.
+std::size_t GroupCoordinator::sharing_cost(const GroupMembers& members) const {
+    return room_wanted(members) + matching_cost(topics_, members) / kMatchesPerPartition;
 }
 
 bool GroupCoordinator::has_room_for(const GroupMembers& members, const std::string& name) const {
     const auto before = room_taken_.find(name);
     const std::size_t own = before == room_taken_.end() ? 0 : before->second;
     const std::size_t wanted = room_wanted(members);
-    return wanted <= own || room_taken_in_all_ - own + wanted <= limits_.partitions;
+    return wanted <= own || room_taken_in_all_ - own + wanted <= store_.limits().partitions;
 }
 
 std::optional<Buffer> GroupCoordinator::share(GroupMembers members, const FindPartitions& find, bool wants_more) const {
-    share_out(members, find);
+    share_out(members, find, match_patterns(topics_, members));
     Buffer value = encode_members_record(members);
     const std::size_t bytes = wants_more ? largest_members_record(std::move(members)) : value.size();
-    return bytes <= limits_.record_bytes ? std::optional(std::move(value)) : std::nullopt;
+    return bytes <= store_.limits().record_bytes ? std::optional(std::move(value)) : std::nullopt;
 }
 
 std::optional<Buffer> GroupCoordinator::share_all(const std::string& name, const GroupMembers& members) const {
     if (!has_room_for(members, name)) return std::nullopt;
-    return share(members, [this](std::string_view topic) { return find_topic(topic); }, true);
+    return share(members, [this](std::string_view topic) { return store_.find_topic(topic); }, true);
 }
 
 // Where there is no room for a new topic, its readers go on with the others.
 std::optional<Buffer> GroupCoordinator::share_what_it_has(const std::string& name, const GroupMembers& members) {
     is_short_of_room_ = true;
     std::set<TopicId> known;
-    for (const auto& [id, member] : groups_.find(name)->second.members.by_id)
+    for (const auto& [id, member] : store_.group(name).members.by_id)
         for (const GroupMember::Partitions* held : {&member.assigned, &member.letting_go})
             for (const auto& [partition, since] : *held) known.insert(partition.topic);
     return share(members, [&](std::string_view topic) {
-        const auto found = find_topic(topic);
+        const auto found = store_.find_topic(topic);
         return found && known.contains(found->topic) ? found : std::nullopt;
     }, false);
 }
 
 Status GroupCoordinator::change_members(const std::string& name, GroupMembers members) {
+    if (count_patterns(members) > kMaxGroupPatterns)
+        return {ErrorCode::invalid_config, "the members of a group have at most " + std::to_string(kMaxGroupPatterns) + " different patterns"};
     // What cannot fit is not even tried: it would be again and again.
-    if (!room_.has_all() && room_wanted(members) > room_.record_bytes / kLeastPartitionBytes) return room_.refusal;
-    shared_since_tick_ += room_wanted(members);
+    if (!store_.room().has_all() && room_wanted(members) > store_.room().record_bytes / kLeastPartitionBytes) return store_.room().refusal;
+    shared_since_tick_ += sharing_cost(members);
     std::optional<Buffer> shared = share_all(name, members);
     if (!shared) {
-        const auto group = groups_.find(name);
+        const auto group = groups().find(name);
         Buffer as_asked = encode_members_record(members);
-        const bool gives_back = group != groups_.end() && as_asked.size() <= encode_members_record(group->second.members).size();
-        if (!gives_back) return too_much("partitions");
+        const bool gives_back = group != groups().end() && as_asked.size() <= encode_members_record(group->second.members).size();
+        if (!gives_back) return groups_have_too_many("partitions");
         shared = share_what_it_has(name, members);
         if (!shared) shared = std::move(as_asked);
     }
-    if (shared->size() > room_.record_bytes) return room_.refusal;
+    if (shared->size() > store_.room().record_bytes) return store_.room().refusal;
     store_members(name, std::move(*shared));
     return {};
 }
 
 void GroupCoordinator::store_members(const std::string& name, Buffer value) {
-    apply_group_record(groups_, name, value);
-    out_.records.push_back({name, std::move(value)});
-    const auto group = groups_.find(name);
+    store_.store(name, std::move(value));
+    const auto group = groups().find(name);
     std::size_t& room = room_taken_[name];
-    const std::size_t before = std::exchange(room, group == groups_.end() ? 0 : room_taken_by(group->second.members));
+    const std::size_t before = std::exchange(room, group == groups().end() ? 0 : room_taken_by(group->second.members));
     room_taken_in_all_ = room_taken_in_all_ - before + room;
     if (room < before && is_short_of_room_) is_to_share_again_ = true;  // others may get what they could not have before
     if (room == 0) room_taken_.erase(name);
@@ -225,22 +278,22 @@ void GroupCoordinator::store_members(const std::string& name, Buffer value) {
 
 // Those who are to be told something else than they know.
 void GroupCoordinator::answer_waiting(const std::string& name) {
-    const auto group = groups_.find(name);
-    if (group == groups_.end()) return;
+    const auto group = groups().find(name);
+    if (group == groups().end()) return;
     for (auto session = sessions_.lower_bound({name, {}}); session != sessions_.end() && session->first.first == name; ++session) {
         const auto member = group->second.members.by_id.find(session->first.second);
         const auto& waiting = session->second.waiting;
         if (!waiting || member == group->second.members.by_id.end() || waiting->epoch == member->second.epoch) continue;
-        out_.replies.push_back({std::exchange(session->second.waiting, std::nullopt)->from, told(group->second, member->second)});
+        store_.reply(std::exchange(session->second.waiting, std::nullopt)->from, told(group->second, member->second));
     }
 }
 
 GroupHeartbeatResponse GroupCoordinator::told(const ConsumerGroup& group, const GroupMember& member) const {
     GroupHeartbeatResponse response{member.epoch, {}};
     for (const auto& [id, since] : member.assigned) {
-        std::string topic = name_of(id);
+        std::string topic = store_.topic_name(id);
         if (topic.empty()) continue;  // it has just been deleted: the next tick takes it back
-        response.partitions.push_back({std::move(topic), id.partition, group.resume_position(id)});
+        response.partitions.push_back({std::move(topic), id.partition, group.resume_position(id), std::string(group.metadata_of(id))});
     }
     return response;
 }
@@ -249,12 +302,15 @@ std::vector<GroupCoordinator::Asker> GroupCoordinator::take_waiting() {
     std::vector<Asker> askers;
     for (auto& [key, session] : sessions_)
         if (session.waiting) askers.push_back(std::exchange(session.waiting, std::nullopt)->from);
+    std::vector<std::pair<Asker, Status>> classic;
+    classic_.reject_waiting([](const Asker&, std::string_view) { return Status{ErrorCode::not_leader}; }, classic);
+    for (auto& [asker, status] : classic) askers.push_back(std::move(asker));
     return askers;
 }
 
 GroupHeartbeatResponse GroupCoordinator::assignment_of(std::string_view group, std::string_view member) const {
-    const auto found = groups_.find(group);
-    if (found == groups_.end()) return {};
+    const auto found = groups().find(group);
+    if (found == groups().end()) return {};
     const auto known = found->second.members.by_id.find(member);
     return known == found->second.members.by_id.end() ? GroupHeartbeatResponse{} : told(found->second, known->second);
 }
@@ -263,99 +319,28 @@ std::vector<std::pair<GroupCoordinator::Asker, Status>> GroupCoordinator::reject
     std::vector<std::pair<Asker, Status>> rejected;
     for (auto& [key, session] : sessions_) {
         if (!session.waiting) continue;
-        const ConsumerGroup& group = groups_.find(key.first)->second;
+        const ConsumerGroup& group = store_.group(key.first);
         Status status = check(session.waiting->from, key.first, told(group, group.members.by_id.find(key.second)->second));
         if (!status.ok()) rejected.emplace_back(std::exchange(session.waiting, std::nullopt)->from, std::move(status));
     }
+    classic_.reject_waiting([&](const Asker& asker, std::string_view group) { return check(asker, group, {}); }, rejected);
+    wake_for_parts();
     return rejected;
 }
 
 // --- Offsets ---
 
-Status GroupCoordinator::commit(const Asker& from, const CommitOffsetsRequest& request) {
-    const auto found = groups_.find(request.group);
-    static const ConsumerGroup kNoGroup;
-    const ConsumerGroup& group = found == groups_.end() ? kNoGroup : found->second;
-    const auto member = group.members.by_id.find(request.member);
-    const bool is_member = member != group.members.by_id.end();
-    if (!request.member.empty() && !is_member) return unknown_member(request.group);
-    if (request.member.empty() && !group.members.by_id.empty()) return in_use(request.group);
-
-    std::map<PartitionId, ReadPosition> changes;
-    PartitionCounts first_partitions;  // stored with the first commit in each topic
-    std::size_t more = 0;
-    for (const GroupOffset& each : request.offsets) {
-        const auto topic = find_topic(each.topic);
-        const PartitionId id{topic ? topic->topic : TopicId{}, each.partition};
-        if (is_member && !member->second.may_commit(id, request.epoch))
-            return {ErrorCode::not_assigned, "partition " + std::to_string(each.partition.value) + " of topic '" + std::string(excerpt(each.topic)) +
-                                                 "' is not this member's; nothing was committed"};
-        if (!topic) return {ErrorCode::unknown_topic, "there is no topic '" + std::string(excerpt(each.topic)) + "'"};
-        if (each.partition.value >= topic->partitions)
-            return {ErrorCode::unknown_partition,
-                    "topic '" + std::string(each.topic) + "' has partitions 0 to " + std::to_string(topic->partitions - 1)};
-        const auto known = group.committed.find(id);
-        const bool is_first = known == group.committed.end();
-        const ReadPosition position{each.offset, each.last_epoch};
-        if (!is_first && (request.rewind ? known->second == position : known->second.next >= position.next)) continue;
-        const auto [change, is_new] = changes.try_emplace(id, position);
-        if (position.next > change->second.next) change->second = position;  // a partition may be named twice
-        if (is_first && is_new) ++more;
-        if (!is_first || group.has_commits_in(id.topic)) continue;
-        const auto noted = group.first_partitions.find(id.topic);
-        first_partitions[id.topic] = noted != group.first_partitions.end() ? noted->second : topic->partitions;
-    }
-    if (!changes.empty()) {
-        if (found == groups_.end() && groups_.size() >= limits_.groups) return too_much("groups");
-        if (more > 0 && committed_ + more > limits_.offsets) return too_much("committed offsets");
-        const std::size_t before = group.committed.size();
-        Buffer value = encode_offsets_record(std::vector<std::pair<PartitionId, ReadPosition>>(changes.begin(), changes.end()), first_partitions);
-        if (value.size() > room_.record_bytes) return room_.refusal;
-        apply_group_record(groups_, request.group, value);
-        committed_ += groups_.find(request.group)->second.committed.size() - before;
-        out_.records.push_back({std::string(request.group), std::move(value)});
-    }
-    out_.replies.push_back({from, CommitOffsetsResponse{}});
-    return {};
-}
-
-// --- For people ---
-
-void GroupCoordinator::list(const Asker& from) {
-    ListGroupsResponse response;
-    for (const auto& [name, group] : groups_) response.groups.push_back({name, static_cast<std::uint32_t>(group.members.by_id.size())});
-    out_.replies.push_back({from, std::move(response)});
-}
-
-Status GroupCoordinator::describe(const Asker& from, const DescribeGroupRequest& request) {
-    const auto group = groups_.find(request.group);
-    if (group == groups_.end()) return unknown_group(request.group);
-    DescribeGroupResponse response;
-    for (const auto& [id, member] : group->second.members.by_id) {
-        GroupMemberInfo& info = response.members.emplace_back(GroupMemberInfo{id, member.topics, {}});
-        for (const auto& [partition, since] : member.assigned)
-            if (std::string topic = name_of(partition); !topic.empty()) info.partitions.emplace_back(std::move(topic), partition.partition);
-    }
-    auto offsets = group->second.committed;
-    for (const auto& [id, first] : group->second.first_partitions) {  // the group starts at 0 in partitions added since
-        const Topic* topic = topics_.find(id);
-        for (std::uint32_t i = first; topic != nullptr && i < topic->description.partitions; ++i) offsets.try_emplace({id, PartitionIndex{i}});
-    }
-    for (const auto& [id, position] : offsets)
-        if (std::string topic = name_of(id); !topic.empty()) response.offsets.push_back({std::move(topic), id.partition, position.next});
-    out_.replies.push_back({from, std::move(response)});
-    return {};
+void GroupCoordinator::apply_offsets(std::uint64_t /*now_ms*/, const Record& record) {
+    store_.apply(record.group, record.value);
+    wake_for_parts();
 }
 
 Status GroupCoordinator::remove(const Asker& from, const DeleteGroupRequest& request) {
-    const auto group = groups_.find(request.group);
-    if (group == groups_.end()) return unknown_group(request.group);
-    if (!group->second.members.by_id.empty()) return in_use(request.group);
-    if (room_.record_bytes == 0) return room_.refusal;
-    committed_ -= group->second.committed.size();
-    groups_.erase(group);
-    out_.records.push_back({std::string(request.group), encode_group_deleted()});
-    out_.replies.push_back({from, DeleteGroupResponse{}});
+    if (!store_.has(request.group)) return unknown_group(request.group);
+    if (store_.group(request.group).member_count() > 0) return group_in_use(request.group);
+    if (store_.room().record_bytes == 0) return store_.room().refusal;
+    store_.store(request.group, encode_group_deleted());
+    store_.reply(from, DeleteGroupResponse{});
     return {};
 }
 
@@ -363,15 +348,22 @@ Status GroupCoordinator::remove(const Asker& from, const DeleteGroupRequest& req
 
 GroupCoordinator::Output GroupCoordinator::on_tick(std::uint64_t now_ms, GroupRoom room) {
     if (now_ms < next_tick_ms()) return {};
-    room_ = std::move(room);
+    store_.begin_call(std::move(room));
     last_tick_ms_ = now_ms;
     next_tick_ms_ = UINT64_MAX;
     shared_since_tick_ = 0;
     look_at_sessions(now_ms);
-    if (room_.has_all() && !has_followed_topics()) follow_topics(now_ms);
-    if (now_ms >= forget_ms_) forget_deleted_topics();
+    if (store_.room().has_all() && !has_followed_topics()) follow_topics(now_ms);
+    if (now_ms >= forget_ms_) {
+        forget_ms_ = UINT64_MAX;
+        store_.forget_deleted_topics();
+    }
+    classic_.on_tick(now_ms);
+    expiry_.on_tick(now_ms);
+    watch_.on_tick(now_ms);
     wake_at(forget_ms_);
-    return std::exchange(out_, {});
+    wake_for_parts();
+    return store_.end_call();
 }
 
 void GroupCoordinator::look_at_sessions(std::uint64_t now_ms) {
@@ -379,15 +371,15 @@ void GroupCoordinator::look_at_sessions(std::uint64_t now_ms) {
     for (auto& [key, session] : sessions_) {
         const auto& [name, id] = key;
         if (session.waiting && session.waiting->until_ms <= now_ms) {
-            const ConsumerGroup& group = groups_.find(name)->second;
-            out_.replies.push_back({std::exchange(session.waiting, std::nullopt)->from, told(group, group.members.by_id.find(id)->second)});
+            const ConsumerGroup& group = store_.group(name);
+            store_.reply(std::exchange(session.waiting, std::nullopt)->from, told(group, group.members.by_id.find(id)->second));
         }
         if (session.waiting) wake_at(session.waiting->until_ms);
         if (session.ends_ms <= now_ms) silent[name].push_back(id);
         wake_at(session.ends_ms);
     }
     for (const auto& [name, ids] : silent) {
-        GroupMembers members = groups_.find(name)->second.members;
+        GroupMembers members = store_.group(name).members;
         for (const std::string& id : ids) members.by_id.erase(id);
         if (!change_members(name, std::move(members)).ok()) continue;  // they are put out once there is room to say so
         for (const std::string& id : ids) sessions_.erase({name, id});
@@ -402,14 +394,14 @@ void GroupCoordinator::follow_topics(std::uint64_t now_ms) {
     }
     forget_ms_ = std::min(forget_ms_, now_ms + kHearOfTopicsMs);
     std::size_t done = 0;
-    for (auto group = groups_.lower_bound(follow_from_); group != groups_.end(); ++group) {
+    for (auto group = groups().lower_bound(follow_from_); group != groups().end(); ++group) {
         if (done >= kSharedPerTick) {
             follow_from_ = group->first;
             return;
         }
         const std::string& name = group->first;
         const GroupMembers& members = group->second.members;
-        done += 1 + room_wanted(members);
+        done += 1 + sharing_cost(members);
         if (members.by_id.empty()) continue;
         std::optional<Buffer> value = share_all(name, members);
         if (!value) value = share_what_it_has(name, members);
@@ -417,48 +409,6 @@ void GroupCoordinator::follow_topics(std::uint64_t now_ms) {
     }
     follow_from_.clear();
     topics_seen_ = topics_followed_;
-}
-
-void GroupCoordinator::forget_deleted_topics() {
-    forget_ms_ = UINT64_MAX;
-    for (auto group = groups_.begin(); group != groups_.end();) {
-        committed_ -= std::erase_if(group->second.committed, [&](const auto& each) { return topics_.find(each.first.topic) == nullptr; });
-        std::erase_if(group->second.first_partitions, [&](const auto& each) { return topics_.find(each.first) == nullptr; });
-        const bool is_empty = group->second.committed.empty() && group->second.members.by_id.empty();
-        group = is_empty ? groups_.erase(group) : std::next(group);
-    }
-}
-
-std::optional<GroupCoordinator::Record> GroupCoordinator::next_of_snapshot(SnapshotCursor& cursor) const {
-    for (auto each = groups_.lower_bound(cursor.group); each != groups_.end(); ++each) {
-        const auto& [name, group] = *each;
-        if (name != cursor.group || !cursor.committed) {
-            cursor = {name, PartitionId{}};
-            if (!group.members.by_id.empty()) return Record{name, encode_members_record(group.members)};
-        }
-        std::vector<std::pair<PartitionId, ReadPosition>> offsets;
-        auto next = group.committed.lower_bound(*cursor.committed);
-        while (next != group.committed.end() && offsets.size() < kOffsetsPerRecord) offsets.emplace_back(*next++);
-        if (offsets.empty()) continue;
-        cursor.committed = offsets.back().first;
-        ++cursor.committed->partition.value;
-        PartitionCounts first_partitions;
-        for (const auto& [id, position] : offsets)
-            if (const auto noted = group.first_partitions.find(id.topic); noted != group.first_partitions.end()) first_partitions.insert(*noted);
-        return Record{name, encode_offsets_record(offsets, first_partitions)};
-    }
-    return std::nullopt;
-}
-
-std::optional<TopicPartitions> GroupCoordinator::find_topic(std::string_view name) const {
-    const Topic* topic = topics_.find(name);
-    if (topic == nullptr) return std::nullopt;
-    return TopicPartitions{topic->description.id, topic->description.partitions};
-}
-
-std::string GroupCoordinator::name_of(const PartitionId& partition) const {
-    const Topic* topic = topics_.find(partition.topic);
-    return topic == nullptr ? std::string() : topic->description.name;
 }
 
 }  // namespace sedge::node

@@ -4,6 +4,8 @@
 // counted from when it sent the heartbeat; a new coordinator gives everybody that time anew before it takes anything away. So no partition ever
 // has two owners, whatever is late or lost. Every answer rests on the records before it: the caller lets none go before those are committed, and
 // before this node is sure that it still led after it was asked.
+//
+// This class keeps the members of native groups. Its parts keep the offsets, the classic groups and the expiry, all in one GroupStore.
 #pragma once
 
 #include <algorithm>
@@ -17,55 +19,37 @@
 
 #include "node/core/log/catalogue.h"
 #include "node/core/base/effects.h"
-#include "node/core/groups/group_records.h"
+#include "node/core/groups/classic/classic_coordinator.h"
+#include "node/core/groups/group_expiry.h"
+#include "node/core/groups/group_offsets.h"
+#include "node/core/groups/group_snapshot.h"
 #include "node/core/requests/heartbeat_wait.h"
 #include "schema/request.h"
 #include "schema/response.h"
 
 namespace sedge::node {
 
-struct GroupLimits {
-    std::size_t record_bytes = 0;   // that the members of one group may take
-    // Over all groups:
-    std::size_t groups = 0;
-    std::size_t members = 0;
-    std::size_t partitions = 0;     // shared out; each topic that a member names counts as one more
-    std::size_t offsets = 0;        // committed
-};
-
-// What there is for records at the moment. What is larger is refused with `refusal`, and nothing changes.
-struct GroupRoom {
-    std::size_t record_bytes = SIZE_MAX;
-    Status refusal{};
-    bool has_all() const { return record_bytes == SIZE_MAX; }
+struct GroupSettings {
+    std::uint64_t expiry_ms = UINT64_MAX;  // see group_expiry.h
+    std::uint64_t random_seed = 0;         // for the ids of classic members
+    GroupListener* listener = nullptr;
 };
 
 class GroupCoordinator {
   public:
-    struct Asker {
-        ConnectionId from;
-        std::uint64_t correlation_id = 0;
-    };
-    struct Reply {
-        Asker to;
-        ResponseBody body;
-    };
-    struct Record {
-        std::string group;
-        Buffer value;
-    };
-    // To be stored in this order, and then answered.
-    struct Output {
-        std::vector<Record> records;
-        std::vector<Reply> replies;
-    };
+    using Asker = GroupAsker;
+    using Reply = GroupReply;
+    using Record = GroupRecord;
+    using Output = GroupOutput;
 
     // `topics` outlives this. Members lose the partitions of a topic that is not in it. What is committed there is kept for a minute: this node may
     // hear of a new topic late.
-    GroupCoordinator(const Catalogue& topics, GroupLimits limits) : topics_(topics), limits_(limits) {}
+    GroupCoordinator(const Catalogue& topics, GroupLimits limits, GroupSettings settings = {});
+    GroupCoordinator(const GroupCoordinator&) = delete;
+    GroupCoordinator& operator=(const GroupCoordinator&) = delete;
 
     // A record of the groups' topic, from its start on. False: it makes no sense, and is passed over.
-    bool restore(std::string_view group, ByteView value) { return apply_group_record(groups_, group, value); }
+    bool restore(std::string_view group, ByteView value) { return store_.apply(group, value); }
     // All records have been restored.
     void begin(std::uint64_t now_ms);
 
@@ -75,24 +59,25 @@ class GroupCoordinator {
     std::uint64_t next_tick_ms() const {
         return has_followed_topics() ? next_tick_ms_ : std::min(next_tick_ms_, last_tick_ms_ + kTickMs);
     }
-    // Whose heartbeats wait: they have to ask the next coordinator.
+    // Whose heartbeats, joins and syncs wait: they have to ask the next coordinator.
     std::vector<Asker> take_waiting();
     // Empty if there is no such member.
     GroupHeartbeatResponse assignment_of(std::string_view group, std::string_view member) const;
-    // Ends the waiting heartbeats for which `check` returns an error, and returns those errors. `check` gets the group and the member's assignment.
+    // Ends the waiting requests for which `check` returns an error, and returns those errors. `check` gets the group and the member's assignment.
     using WaitingCheck = std::function<Status(const Asker&, std::string_view, const GroupHeartbeatResponse&)>;
     std::vector<std::pair<Asker, Status>> reject_waiting(const WaitingCheck& check);
 
-    // A snapshot says everything that is known once more, a record at a time. Groups may change between them: together with the records of those
-    // changes they can take the place of all earlier ones.
-    struct SnapshotCursor {
-        std::string group;                     // this one, or the next that there is
-        std::optional<PartitionId> committed;  // from here on; absent: its members come first
-    };
-    // Moves the cursor behind it. nullopt: that was all.
-    std::optional<Record> next_of_snapshot(SnapshotCursor& cursor) const;
-    const ConsumerGroups& groups() const { return groups_; }
-    std::size_t members() const { return sessions_.size(); }
+    // May a transaction commit these offsets now? Checks the member, its epoch or generation, its partitions, and the limits.
+    Status check_offsets(const TransactionOffsets& offsets) const { return offsets_.check(offsets); }
+    // The record that overwrites the group's offsets with these, whoever its members are by now. It omits deleted topics; nullopt if nothing is left.
+    std::optional<Record> offsets_record(const TransactionOffsets& offsets) const { return offsets_.record_of(offsets); }
+    // Call it once that record is appended to the log.
+    void apply_offsets(std::uint64_t now_ms, const Record& record);
+
+    using SnapshotCursor = GroupSnapshotCursor;
+    std::optional<Record> next_of_snapshot(SnapshotCursor& cursor) const { return next_snapshot_record(store_, cursor); }
+    const ConsumerGroups& groups() const { return store_.groups(); }
+    std::size_t members() const { return store_.usage().members; }
 
   private:
     static constexpr std::uint64_t kTickMs = 50;  // many members are looked at together
@@ -109,13 +94,13 @@ class GroupCoordinator {
     };
     using SessionKey = std::pair<std::string, std::string>;  // group, member
 
+    Status serve(std::uint64_t now_ms, const Asker& from, const RequestBody& request);
     Status heartbeat(std::uint64_t now_ms, const Asker& from, const GroupHeartbeatRequest& request);
     Status join(const std::string& group, const GroupHeartbeatRequest& request);
+    Status check_join(const GroupHeartbeatRequest& request) const;
+    Status replace_static(const std::string& group, const std::string& old_id, const GroupHeartbeatRequest& request);
     Status leave(std::uint64_t now_ms, const Asker& from, const GroupHeartbeatRequest& request);
-    Status commit(const Asker& from, const CommitOffsetsRequest& request);
-    Status describe(const Asker& from, const DescribeGroupRequest& request);
     Status remove(const Asker& from, const DeleteGroupRequest& request);
-    void list(const Asker& from);
 
     // Shares out anew, stores what has changed, and tells the members who wait. An error: nothing has changed. Who only gives something back
     // (`members` takes no more room than before) succeeds wherever it can be stored.
@@ -129,19 +114,20 @@ class GroupCoordinator {
     void look_at_sessions(std::uint64_t now_ms);
     bool has_followed_topics() const { return topics_seen_ == topics_.changes() && !is_to_share_again_ && follow_from_.empty(); }
     void follow_topics(std::uint64_t now_ms);
-    void forget_deleted_topics();
     bool has_room_for(const GroupMembers& members, const std::string& group) const;
     std::size_t room_wanted(const GroupMembers& members) const;
+    std::size_t sharing_cost(const GroupMembers& members) const;
     GroupHeartbeatResponse told(const ConsumerGroup& group, const GroupMember& member) const;
-    std::optional<TopicPartitions> find_topic(std::string_view name) const;
-    std::string name_of(const PartitionId& partition) const;  // its topic's; empty: it is gone
+    void wake_for_parts();
     void wake_at(std::uint64_t ms) { next_tick_ms_ = std::min(next_tick_ms_, std::max(ms, last_tick_ms_ + kTickMs)); }
 
     const Catalogue& topics_;
-    const GroupLimits limits_;
-    ConsumerGroups groups_;
+    GroupStore store_;
+    CommitWatch watch_;
+    GroupOffsets offsets_;
+    ClassicCoordinator classic_;
+    GroupExpiry expiry_;
     std::map<SessionKey, Session> sessions_;
-    std::size_t committed_ = 0;              // offsets, over all groups
     std::map<std::string, std::size_t, std::less<>> room_taken_;  // by each group, see GroupLimits::partitions
     std::size_t room_taken_in_all_ = 0;
     std::uint64_t topics_seen_ = 0;          // Catalogue::changes() that every group has followed
@@ -152,10 +138,6 @@ class GroupCoordinator {
     std::size_t shared_since_tick_ = 0;      // partitions, for members that came and went
     std::uint64_t forget_ms_ = UINT64_MAX;   // when the offsets of deleted topics go
     std::uint64_t last_tick_ms_ = 0, next_tick_ms_ = UINT64_MAX;
-
-    // Of the call under way.
-    GroupRoom room_;
-    Output out_;
 };
 
 }  // namespace sedge::node

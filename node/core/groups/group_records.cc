@@ -11,9 +11,11 @@
 namespace sedge::node {
 namespace {
 
-enum class Kind : std::uint8_t { members = 1, offsets = 2, deleted = 3 };
+// The kinds from 16 on are those of transactions.
+enum class Kind : std::uint8_t { members = 1, offsets = 2, deleted = 3, offsets_deleted = 4, classic = 5, idle = 6 };
 
 constexpr std::uint32_t kMemberFields = 6;
+constexpr std::uint32_t kStaticMemberFields = 8;
 
 void write_partitions(MsgpackWriter& writer, const GroupMember::Partitions& partitions) {
     writer.array(static_cast<std::uint32_t>(partitions.size()));
@@ -48,6 +50,16 @@ bool read_topics(MsgpackReader& reader, std::vector<std::string>& topics) {
     return true;
 }
 
+// Reads what follows the first kMemberFields.
+bool read_instance(MsgpackReader& reader, std::uint32_t fields, GroupMember& member) {
+    if (fields < kStaticMemberFields) return reader.skip(fields - kMemberFields);
+    const auto instance = reader.str();
+    if (!instance || !read_topics(reader, member.former_ids)) return false;
+    member.instance = *instance;
+    if (instance->empty()) member.former_ids.clear();
+    return reader.skip(fields - kStaticMemberFields);
+}
+
 std::optional<GroupMembers> read_members(MsgpackReader& reader) {
     GroupMembers members;
     const auto epoch = reader.uint();
@@ -62,7 +74,7 @@ std::optional<GroupMembers> read_members(MsgpackReader& reader) {
         const auto session_ms = reader.uint();
         GroupMember member;
         if (!id || !member_epoch || !session_ms || *session_ms > limits::kMaxSessionMs || !read_topics(reader, member.topics) ||
-            !read_partitions(reader, member.assigned) || !read_partitions(reader, member.letting_go) || !reader.skip(*fields - kMemberFields))
+            !read_partitions(reader, member.assigned) || !read_partitions(reader, member.letting_go) || !read_instance(reader, *fields, member))
             return std::nullopt;
         member.epoch = *member_epoch;
         member.session_ms = static_cast<std::uint32_t>(*session_ms);
@@ -71,16 +83,17 @@ std::optional<GroupMembers> read_members(MsgpackReader& reader) {
     return members;
 }
 
-std::optional<std::vector<std::pair<PartitionId, ReadPosition>>> read_offsets(MsgpackReader& reader) {
-    std::vector<std::pair<PartitionId, ReadPosition>> offsets;
+std::optional<std::vector<StoredOffset>> read_offsets(MsgpackReader& reader) {
+    std::vector<StoredOffset> offsets;
     const auto size = reader.array();
     if (!size) return std::nullopt;
     for (std::uint32_t i = 0; i < *size; ++i) {
-        auto& [id, position] = offsets.emplace_back();
+        auto& [id, position, metadata] = offsets.emplace_back();
         std::uint32_t fields = 0;
         std::uint64_t last_epoch = 0;
         const bool is_whole = reader.read_array(fields) && fields >= 3 && read(reader, id) && reader.read_uint(position.next.value) &&
-                              (fields == 3 || reader.read_uint(last_epoch)) && reader.skip(fields - std::min(fields, 4u));
+                              (fields == 3 || reader.read_uint(last_epoch)) && (fields <= 4 || reader.read_str(metadata)) &&
+                              reader.skip(fields - std::min(fields, 5u));
         if (!is_whole || last_epoch > UINT32_MAX) return std::nullopt;
         position.last_epoch.value = static_cast<std::uint32_t>(last_epoch);
     }
@@ -101,6 +114,15 @@ std::optional<PartitionCounts> read_partition_counts(MsgpackReader& reader) {
     return counts;
 }
 
+std::optional<std::vector<PartitionId>> read_partition_ids(MsgpackReader& reader) {
+    std::vector<PartitionId> ids;
+    const auto size = reader.array();
+    if (!size || *size % 2 != 0) return std::nullopt;
+    for (std::uint32_t i = 0; i < *size; i += 2)
+        if (!read(reader, ids.emplace_back())) return std::nullopt;
+    return ids;
+}
+
 void count_partition(PartitionCounts& counts, const PartitionId& id) {
     counts[id.topic] = std::max(counts[id.topic], id.partition.value + 1);
 }
@@ -116,6 +138,30 @@ void note_assigned_topics(ConsumerGroup& group) {
     group.first_partitions.merge(assigned);
 }
 
+void set_members(ConsumerGroup& group, GroupMembers members) {
+    group.members = std::move(members);
+    note_assigned_topics(group);
+    if (group.members.by_id.empty()) return;
+    group.classic = {.protocol_type = {}, .generation = group.classic.generation};
+    group.classic_bytes = 0;
+}
+
+void set_classic(ConsumerGroup& group, ClassicGroup classic, std::size_t bytes) {
+    group.classic = std::move(classic);
+    group.classic_bytes = group.classic.exists() ? bytes : 0;
+    if (!group.classic.exists()) return;
+    group.members = {};
+    group.first_partitions.clear();  // Kafka's clients choose by themselves where they start in a new partition
+}
+
+// Begins a record with one field besides its kind.
+MsgpackWriter begin_record(Buffer& out, Kind kind) {
+    MsgpackWriter writer(out);
+    writer.array(2);
+    writer.uint(static_cast<std::uint64_t>(kind));
+    return writer;
+}
+
 }  // namespace
 
 Buffer encode_members_record(const GroupMembers& members) {
@@ -126,7 +172,7 @@ Buffer encode_members_record(const GroupMembers& members) {
     writer.uint(members.epoch);
     writer.array(static_cast<std::uint32_t>(members.by_id.size()));
     for (const auto& [id, member] : members.by_id) {
-        writer.array(kMemberFields);
+        writer.array(member.instance.empty() ? kMemberFields : kStaticMemberFields);
         writer.str(id);
         writer.uint(member.epoch);
         writer.uint(member.session_ms);
@@ -134,6 +180,10 @@ Buffer encode_members_record(const GroupMembers& members) {
         for (const std::string& topic : member.topics) writer.str(topic);
         write_partitions(writer, member.assigned);
         write_partitions(writer, member.letting_go);
+        if (member.instance.empty()) continue;
+        writer.str(member.instance);
+        writer.array(static_cast<std::uint32_t>(member.former_ids.size()));
+        for (const std::string& former : member.former_ids) writer.str(former);
     }
     return out;
 }
@@ -149,18 +199,18 @@ std::size_t largest_members_record(GroupMembers members) {
     return encode_members_record(members).size();
 }
 
-Buffer encode_offsets_record(std::span<const std::pair<PartitionId, ReadPosition>> offsets,
-                             const PartitionCounts& first_partitions) {
+Buffer encode_offsets_record(std::span<const StoredOffset> offsets, const PartitionCounts& first_partitions) {
     Buffer out;
     MsgpackWriter writer(out);
     writer.array(first_partitions.empty() ? 2 : 3);
     writer.uint(static_cast<std::uint64_t>(Kind::offsets));
     writer.array(static_cast<std::uint32_t>(offsets.size()));
-    for (const auto& [id, position] : offsets) {
-        writer.array(4);
+    for (const auto& [id, position, metadata] : offsets) {
+        writer.array(metadata.empty() ? 4 : 5);
         write(writer, id);
         writer.uint(position.next.value);
         writer.uint(position.last_epoch.value);
+        if (!metadata.empty()) writer.str(metadata);
     }
     if (first_partitions.empty()) return out;
     writer.array(static_cast<std::uint32_t>(first_partitions.size()));
@@ -179,11 +229,32 @@ Buffer encode_group_deleted() {
     return out;
 }
 
+Buffer encode_offsets_deleted(const std::set<PartitionId>& partitions) {
+    Buffer out;
+    MsgpackWriter writer = begin_record(out, Kind::offsets_deleted);
+    writer.array(static_cast<std::uint32_t>(2 * partitions.size()));
+    for (const PartitionId& id : partitions) write(writer, id);
+    return out;
+}
+
+Buffer encode_classic_record(const ClassicGroup& group) {
+    Buffer out;
+    MsgpackWriter writer = begin_record(out, Kind::classic);
+    write_classic_group(writer, group);
+    return out;
+}
+
+Buffer encode_idle_record(std::uint64_t idle_ms) {
+    Buffer out;
+    begin_record(out, Kind::idle).uint(idle_ms);
+    return out;
+}
+
 bool apply_group_record(ConsumerGroups& groups, std::string_view name, ByteView value) {
     MsgpackReader reader(value);
     const auto fields = reader.array();
     const auto kind = fields ? reader.uint() : std::nullopt;
-    if (!kind) return false;
+    if (!kind || *kind > UINT8_MAX) return false;
     const auto group_of = [&]() -> ConsumerGroup& {
         const auto found = groups.find(name);
         return found != groups.end() ? found->second : groups.emplace(std::string(name), ConsumerGroup{}).first->second;
@@ -192,8 +263,7 @@ bool apply_group_record(ConsumerGroups& groups, std::string_view name, ByteView 
         case Kind::members: {
             auto members = *fields >= 3 ? read_members(reader) : std::nullopt;
             if (!members) return false;
-            group_of().members = std::move(*members);
-            note_assigned_topics(group_of());
+            set_members(group_of(), std::move(*members));
             break;
         }
         case Kind::offsets: {
@@ -203,8 +273,29 @@ bool apply_group_record(ConsumerGroups& groups, std::string_view name, ByteView 
             ConsumerGroup& group = group_of();
             for (const auto& [topic, count] : *counts) group.first_partitions[topic] = count;
             // Release 0.1 wrote no counts. Such a group gets them with its next assignment or commit.
-            for (const auto& [id, position] : *offsets) group.committed.insert_or_assign(id, position);
+            for (const auto& [id, position, metadata] : *offsets) group.set_offset(id, position, metadata);
             break;
+        }
+        case Kind::offsets_deleted: {
+            const auto ids = *fields >= 2 ? read_partition_ids(reader) : std::nullopt;
+            if (!ids) return false;
+            ConsumerGroup& group = group_of();
+            for (const PartitionId& id : *ids) {
+                group.erase_offset(id);
+                group.first_partitions.erase(id.topic);
+            }
+            break;
+        }
+        case Kind::classic: {
+            auto classic = *fields >= 2 ? read_classic_group(reader) : std::nullopt;
+            if (!classic) return false;
+            set_classic(group_of(), std::move(*classic), value.size());
+            break;
+        }
+        case Kind::idle: {
+            const auto idle_ms = *fields >= 2 ? reader.uint() : std::nullopt;
+            if (const auto found = groups.find(name); idle_ms && found != groups.end()) found->second.idle_ms = *idle_ms;
+            return idle_ms.has_value();
         }
         case Kind::deleted:
             if (const auto found = groups.find(name); found != groups.end()) groups.erase(found);
@@ -212,7 +303,9 @@ bool apply_group_record(ConsumerGroups& groups, std::string_view name, ByteView 
         default: return false;
     }
     const auto changed = groups.find(name);
-    if (changed->second.members.by_id.empty() && changed->second.committed.empty()) groups.erase(changed);
+    changed->second.idle_ms = 0;
+    changed->second.is_active = true;
+    if (changed->second.is_empty()) groups.erase(changed);
     return true;
 }
 

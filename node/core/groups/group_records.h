@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <map>
+#include <set>
 #include <span>
 #include <string>
 #include <utility>
@@ -19,12 +20,20 @@ using ConsumerGroups = std::map<std::string, ConsumerGroup, std::less<>>;
 Buffer encode_members_record(const GroupMembers& members);
 // The record's size once its epochs have grown.
 std::size_t largest_members_record(GroupMembers members);
+struct StoredOffset {
+    PartitionId partition;
+    ReadPosition position;
+    std::string_view metadata{};
+};
 // Each replaces what was committed of its partition, and each count the group's `first_partitions` of its topic.
-Buffer encode_offsets_record(std::span<const std::pair<PartitionId, ReadPosition>> offsets,
-                             const PartitionCounts& first_partitions = {});
+Buffer encode_offsets_record(std::span<const StoredOffset> offsets, const PartitionCounts& first_partitions = {});
 Buffer encode_group_deleted();
+// These need feature level 2, as do metadata, patterns and static members.
+Buffer encode_offsets_deleted(const std::set<PartitionId>& partitions);
+Buffer encode_classic_record(const ClassicGroup& group);
+Buffer encode_idle_record(std::uint64_t idle_ms);
 
-// Does to `groups` what the record says. A group that has neither members nor offsets is not there. False: the value is no such record, and
+// Does to `groups` what the record says. A native group that has neither members nor offsets is not there. False: the value is no such record, and
 // nothing has changed.
 bool apply_group_record(ConsumerGroups& groups, std::string_view group, ByteView value);
 

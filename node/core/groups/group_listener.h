@@ -1,0 +1,28 @@
+// The coordinator's calls to the node's monitoring.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string_view>
+
+#include "schema/ids.h"
+
+namespace sedge::node {
+
+struct KnownLogEnd {
+    Offset offset;
+    bool is_current = false;  // false: another node reported it, perhaps some seconds ago
+};
+
+class GroupListener {
+  public:
+    // nullopt if this node has no recent knowledge of the partition.
+    virtual std::optional<KnownLogEnd> log_end(const PartitionId& partition) const = 0;
+    virtual void on_commit_beyond_end(std::string_view group, std::string_view warning) = 0;
+    virtual void on_group_expired(std::string_view group, std::uint64_t idle_ms) = 0;
+
+  protected:
+    ~GroupListener() = default;
+};
+
+}  // namespace sedge::node

@@ -1,0 +1,197 @@
+#include "node/core/groups/group_offsets.h"
+
+#include <algorithm>
+#include <set>
+#include <type_traits>
+#include <utility>
+#include <vector>
+
+#include "node/core/groups/classic/consumer_protocol.h"
+#include "schema/topic_pattern.h"
+
+namespace sedge::node {
+namespace {
+
+// Kafka's rules. A transaction may commit for a member that it does not name, as Kafka's older producers do.
+Status check_classic_committer(const ClassicGroup& group, std::string_view member, std::string_view instance,
+                               std::uint64_t generation, bool is_transactional) {
+    if (member.empty() && instance.empty()) {
+        if (is_transactional || group.members.empty()) return {};
+        return {ErrorCode::unknown_member, "the group has members, and only they may commit"};
+    }
+    Status status = group.check_member(member, instance, generation);
+    if (!status.ok() || is_transactional || group.state != ClassicState::syncing) return status;
+    return {ErrorCode::rebalancing, "the group waits for its assignment; commit again afterwards"};
+}
+
+Status offset_not_assigned(const GroupOffset& offset) {
+    return {ErrorCode::not_assigned, "partition " + std::to_string(offset.partition.value) + " of topic '" +
+                                         std::string(excerpt(offset.topic)) +
+                                         "' is not this member's; nothing was committed"};
+}
+
+// The names and patterns that the members subscribe to. nullopt: a classic member's subscription is unreadable.
+std::optional<std::set<std::string>> subscriptions_of(const ConsumerGroup& group) {
+    std::set<std::string> all;
+    for (const auto& [id, member] : group.members.by_id) all.insert(member.topics.begin(), member.topics.end());
+    for (const auto& [id, member] : group.classic.members) {
+        const auto topics = read_consumer_subscription(member.protocols.front().metadata);
+        if (group.classic.protocol_type != kConsumerProtocolType || !topics) return std::nullopt;
+        all.insert(topics->begin(), topics->end());
+    }
+    return all;
+}
+
+}  // namespace
+
+Buffer GroupOffsets::Changes::encode() const {
+    std::vector<StoredOffset> list;
+    list.reserve(offsets.size());
+    for (const auto& [id, offset] : offsets) list.push_back(offset);
+    return encode_offsets_record(list, first_partitions);
+}
+
+template <class Request>
+Status GroupOffsets::check_commit(const Request& request) const {
+    const ConsumerGroup& group = store_.group(request.group);
+    const GroupMember* member = nullptr;
+    if (request.is_classic) {
+        if (request.member.empty() && !group.members.by_id.empty()) return group_in_use(request.group);
+        Status status = check_classic_committer(group.classic, request.member, request.instance, request.epoch,
+                                                std::is_same_v<Request, TransactionOffsets>);
+        if (!status.ok()) return status;
+    } else if (request.member.empty()) {
+        if (group.member_count() > 0) return group_in_use(request.group);
+    } else {
+        member = group.members.find(request.member);
+        if (member == nullptr && group.members.holder_of(request.instance) != nullptr)
+            return instance_fenced(request.instance);
+        if (member == nullptr) return unknown_group_member(request.group);
+    }
+    for (const GroupOffset& each : request.offsets) {
+        const auto topic = store_.find_topic(each.topic);
+        if (member != nullptr && !member->may_commit({topic ? topic->topic : TopicId{}, each.partition}, request.epoch))
+            return offset_not_assigned(each);
+        if (Status status = check_partition(each); !status.ok()) return status;
+    }
+    return {};
+}
+
+Status GroupOffsets::check_partition(const GroupOffset& offset) const {
+    const auto topic = store_.find_topic(offset.topic);
+    if (!topic) return {ErrorCode::unknown_topic, "there is no topic '" + std::string(excerpt(offset.topic)) + "'"};
+    if (offset.partition.value >= topic->partitions)
+        return {ErrorCode::unknown_partition, "topic '" + std::string(offset.topic) + "' has partitions 0 to " +
+                                                  std::to_string(topic->partitions - 1)};
+    if (offset.metadata.size() > limits::kMaxCommitMetadataBytes)
+        return {ErrorCode::record_too_large,
+                "the metadata of an offset has at most " + std::to_string(limits::kMaxCommitMetadataBytes) + " bytes"};
+    return {};
+}
+
+template <class Request>
+GroupOffsets::Changes GroupOffsets::changes_of(const Request& request, bool overwrites) const {
+    const ConsumerGroup& group = store_.group(request.group);
+    Changes changes;
+    for (const GroupOffset& each : request.offsets) {
+        const auto topic = store_.find_topic(each.topic);
+        if (!topic || each.partition.value >= topic->partitions) continue;
+        const StoredOffset wanted{{topic->topic, each.partition}, {each.offset, each.last_epoch}, each.metadata};
+        const auto known = group.committed.find(wanted.partition);
+        if (known != group.committed.end()) {
+            const bool has_same_metadata = group.metadata_of(wanted.partition) == each.metadata;
+            const bool adds_nothing = known->second.next == each.offset && (has_same_metadata || each.metadata.empty());
+            const bool is_late = known->second.next > each.offset || adds_nothing;
+            if (overwrites ? known->second == wanted.position && has_same_metadata : is_late) continue;
+        }
+        // A request may name a partition twice.
+        StoredOffset& change = changes.offsets.try_emplace(wanted.partition, wanted).first->second;
+        if (request.is_classic || each.offset > change.position.next) change = wanted;
+        // Kafka's clients choose by themselves where they start in a new partition.
+        if (request.is_classic || group.has_commits_in(topic->topic)) continue;
+        const auto noted = group.first_partitions.find(topic->topic);
+        changes.first_partitions[topic->topic] =
+            noted != group.first_partitions.end() ? noted->second : topic->partitions;
+    }
+    return changes;
+}
+
+Status GroupOffsets::check_limits(std::string_view name, const Changes& changes) const {
+    if (changes.offsets.empty()) return {};
+    if (Status status = store_.check_group_limit(name); !status.ok()) return status;
+    const ConsumerGroup& group = store_.group(name);
+    std::size_t more = 0, new_bytes = 0, old_bytes = 0;
+    for (const auto& [id, offset] : changes.offsets) {
+        if (!group.committed.contains(id)) ++more;
+        new_bytes += offset.metadata.size();
+        old_bytes += group.metadata_of(id).size();
+    }
+    const GroupLimits& most = store_.limits();
+    if (more > 0 && store_.usage().offsets + more > most.offsets) return groups_have_too_many("committed offsets");
+    if (new_bytes > old_bytes && store_.usage().metadata_bytes + (new_bytes - old_bytes) > most.metadata_bytes)
+        return groups_have_too_many("bytes of metadata");
+    if (new_bytes > 0 && changes.encode().size() > most.record_bytes)
+        return {ErrorCode::record_too_large, "the offsets of one commit, with their metadata, take at most " +
+                                                 std::to_string(most.record_bytes) + " bytes; commit fewer at a time"};
+    return {};
+}
+
+Status GroupOffsets::commit(std::uint64_t now_ms, const GroupAsker& from, const CommitOffsetsRequest& request) {
+    if (Status status = check_commit(request); !status.ok()) return status;
+    const GroupRoom& room = store_.room();
+    const auto has_metadata = [](const GroupOffset& each) { return !each.metadata.empty(); };
+    if (!room.new_forms.ok() && std::ranges::any_of(request.offsets, has_metadata)) return room.new_forms;
+    const Changes changes = changes_of(request, request.rewind || request.is_classic);
+    if (Status status = check_limits(request.group, changes); !status.ok()) return status;
+    // A commit that changes no offset still restarts the group's idle time.
+    if (!changes.offsets.empty() || store_.group(request.group).idle_ms > 0) {
+        Buffer value = changes.encode();
+        if (value.size() > room.record_bytes) return room.refusal;
+        store_.store(request.group, std::move(value));
+    }
+    store_.set_active(request.group, true);
+    store_.reply(from, CommitOffsetsResponse{watch_.on_commit(now_ms, request.group, request.offsets)});
+    return {};
+}
+
+Status GroupOffsets::check(const TransactionOffsets& request) const {
+    const Status status = check_commit(request);
+    return status.ok() ? check_limits(request.group, changes_of(request, true)) : status;
+}
+
+std::optional<GroupRecord> GroupOffsets::record_of(const TransactionOffsets& request) const {
+    const Changes changes = changes_of(request, true);
+    if (changes.offsets.empty() && !store_.has(request.group)) return std::nullopt;
+    return GroupRecord{std::string(request.group), changes.encode()};
+}
+
+Status GroupOffsets::remove(const GroupAsker& from, const DeleteOffsetsRequest& request) {
+    if (!store_.has(request.group)) return unknown_group(request.group);
+    const ConsumerGroup& group = store_.group(request.group);
+    const auto subscriptions = subscriptions_of(group);
+    if (!subscriptions) return group_in_use(request.group);
+    std::set<std::string_view> checked;
+    std::set<PartitionId> deleted;
+    for (const NamedPartition& each : request.partitions) {
+        const auto topic = store_.find_topic(each.topic);
+        if (!topic) continue;
+        const auto reads_it = [&](const std::string& text) { return subscription_matches(text, each.topic); };
+        if (checked.insert(each.topic).second && std::ranges::any_of(*subscriptions, reads_it))
+            return {ErrorCode::group_in_use, "members of group '" + std::string(request.group) + "' read topic '" +
+                                                 std::string(each.topic) + "'; stop them first"};
+        if (const PartitionId id{topic->topic, each.partition}; group.committed.contains(id)) deleted.insert(id);
+    }
+    if (!deleted.empty()) {
+        const GroupRoom& room = store_.room();
+        if (!room.new_forms.ok()) return room.new_forms;
+        Buffer value = encode_offsets_deleted(deleted);
+        if (value.size() > room.record_bytes) return room.refusal;
+        if (value.size() > store_.limits().record_bytes)
+            return {ErrorCode::record_too_large, "too many partitions for one request; delete fewer at a time"};
+        store_.store(request.group, std::move(value));
+    }
+    store_.reply(from, CommitOffsetsResponse{});
+    return {};
+}
+
+}  // namespace sedge::node

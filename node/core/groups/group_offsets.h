@@ -1,0 +1,48 @@
+// The committed offsets of native and classic groups: who may commit, and what a commit stores.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <span>
+#include <string_view>
+
+#include "node/core/groups/commit_watch.h"
+#include "node/core/groups/group_store.h"
+#include "schema/request.h"
+
+namespace sedge::node {
+
+class GroupOffsets {
+  public:
+    GroupOffsets(GroupStore& store, CommitWatch& watch) : store_(store), watch_(watch) {}
+
+    // Each of these two replies, unless it returns an error.
+    Status commit(std::uint64_t now_ms, const GroupAsker& from, const CommitOffsetsRequest& request);
+    Status remove(const GroupAsker& from, const DeleteOffsetsRequest& request);
+
+    // See GroupCoordinator::check_offsets() and offsets_record().
+    Status check(const TransactionOffsets& request) const;
+    std::optional<GroupRecord> record_of(const TransactionOffsets& request) const;
+
+  private:
+    // The offsets that a commit changes.
+    struct Changes {
+        std::map<PartitionId, StoredOffset> offsets;
+        PartitionCounts first_partitions;  // stored with the first commit in each topic
+        Buffer encode() const;
+    };
+
+    // `Request` is CommitOffsetsRequest or TransactionOffsets.
+    template <class Request>
+    Status check_commit(const Request& request) const;
+    Status check_partition(const GroupOffset& offset) const;
+    template <class Request>
+    Changes changes_of(const Request& request, bool overwrites) const;
+    Status check_limits(std::string_view group, const Changes& changes) const;
+
+    GroupStore& store_;
+    CommitWatch& watch_;
+};
+
+}  // namespace sedge::node
