@@ -5,18 +5,11 @@
 
 #include <algorithm>
 #include <array>
-#include <condition_variable>
-#include <map>
-#include <mutex>
 #include <random>
-#include <set>
 
-#include "client/commit_size.h"
-#include "client/connection.h"
-#include "client/group_session.h"
-#include "client/in_turns.h"
-#include "client/never.h"
+#include "client/group_consumer_impl.h"
 #include "client/start_offsets.h"
+#include "schema/topic_pattern.h"
 
 namespace sedge {
 namespace {
@@ -25,9 +18,6 @@ constexpr std::uint32_t kLookAtGroupMs = 100;   // while poll() waits for record
 constexpr std::uint32_t kLastWordMs = 2'000;    // to commit what goes to others, and to leave
 constexpr std::uint32_t kStartMs = 1'000;       // to ask where to begin in partitions of which nothing is committed; then to commit it
 constexpr std::uint32_t kLongestStartPauseMs = 10'000;
-
-using Place = std::pair<std::string, std::uint32_t>;  // topic, partition
-using Positions = std::map<Place, ReadPosition>;
 
 // "edge-1-5eed0123456789ab": for people to recognise, and for nobody else to have.
 std::string draw_name() {
@@ -49,7 +39,7 @@ std::uint64_t session_clock_ms() {
     return static_cast<std::uint64_t>(now.tv_sec) * 1'000 + static_cast<std::uint64_t>(now.tv_nsec) / 1'000'000;
 }
 
-std::vector<GroupPosition> as_list(const Positions& positions) {
+std::vector<GroupPosition> as_list(const std::map<std::pair<std::string, std::uint32_t>, ReadPosition>& positions) {
     std::vector<GroupPosition> out;
     for (const auto& [place, at] : positions) out.push_back({place.first, PartitionIndex{place.second}, at.next});
     return out;
@@ -58,98 +48,21 @@ std::vector<GroupPosition> as_list(const Positions& positions) {
 GroupOptions complete(GroupOptions options) {
     options.session_ms = std::clamp(options.session_ms, limits::kMinSessionMs, limits::kMaxSessionMs);
     options.consumer.follows_new_log = true;  // there may be nobody to ask
+    if (options.transactional) options.commit_every_ms = 0;
     return options;
 }
 
 }  // namespace
 
-// The connection's thread sends the heartbeats, the application's acts on what they bring.
-class GroupConsumer::Impl final : public Connection::Worker {
-  public:
-    Impl(ConnectOptions connect, std::string group, std::vector<std::string> topics, GroupOptions options)
-        : options_(complete(std::move(options))), group_(std::move(group)), topics_(std::move(topics)),
-          session_(options_.session_ms, options_.max_poll_interval_ms, session_clock_ms(), draw_name),
-          consumer_(connect, options_.consumer), connection_(std::move(connect), this) {}
-    ~Impl() override { leave(); }
+GroupConsumer::Impl::Impl(ConnectOptions connect, std::string group, std::vector<std::string> topics, GroupOptions options)
+    : options_(complete(std::move(options))), group_(std::move(group)), topics_(std::move(topics)),
+      session_(options_.session_ms, options_.max_poll_interval_ms, session_clock_ms(), draw_name),
+      consumer_(connect, options_.consumer), connection_(std::move(connect), this) {}
 
-    Records poll(std::uint32_t timeout_ms);
-    Status commit(const Positions& next, std::uint32_t timeout_ms);
-    void commit_in_background(const Positions& next);
-    void set_paused(bool is_paused) { is_paused_ = is_paused; }
-    Positions positions() const;
-    Result<Positions> own_positions_up_to(const std::vector<GroupPosition>& next) const;
-    bool is_member() const;
-    Status trouble() const;
-    std::uint64_t work(std::uint64_t now_ms) override;
-
-  private:
-    void look_for_topics();
-    void heartbeat(const GroupSession::Heartbeat& heartbeat);
-    bool owns() const {
-        const std::lock_guard lock(mutex_);
-        return session_.member() == reading_as_ && session_.owns(session_clock_ms());
-    }
-    void read_again();
-    void note_dealt_with();
-    void wait_for_news(std::uint32_t timeout_ms);
-    void say_that_it_polls();
-    Records take_refusal();
-    void follow_group();
-    void keep_committed();
-    void take_over_committed(std::vector<Assignment>& fresh, std::vector<Assignment>& found);
-    void tell_what_goes(const std::vector<OwnedPartition>& stays);
-    void read_only(const std::vector<OwnedPartition>& partitions);
-    void find_starts(std::vector<Assignment> fresh, std::vector<Assignment>& found);
-    void commit_beginnings();
-    void look_at_problems(const Records& records);
-    void go_back(const Place& place, Offset to);
-    void commit_now_and_then();
-    // Of these positions, what is not committed yet; as many as go into one request.
-    struct Commit {
-        Positions next;
-        std::set<Place> gone_back;     // when it was made
-        CommitOffsetsRequest request;  // points into `next`
-    };
-    Commit make_commit(Positions next) const;
-    std::size_t offsets_per_commit() const;
-    void on_committed(const Commit& commit, const Status& status);
-    void leave();
-
-    const GroupOptions options_;
-    const std::string group_;
-    const std::vector<std::string> topics_;
-
-    mutable std::mutex mutex_;
-    std::condition_variable news_;
-    GroupSession session_;
-    // With what is committed of each. Entries change on the application's thread only, offsets also when a commit is answered.
-    std::map<Place, std::optional<ReadPosition>> owned_;
-    std::set<Place> gone_back_;           // where reading went back below what the group has committed: the next commit has to say so
-    mutable Place committed_last_;        // where a commit that had no room for all ended
-    Status missing_topic_;
-    Status commit_failure_;               // of the last commit
-    bool is_committing_ = false;
-    bool is_leaving_ = false;
-
-    std::uint64_t looked_at_routes_ = 0;  // the connection's thread only
-
-    // The application's thread only:
-    std::string reading_as_;              // the member that they were given to
-    Positions dealt_with_;
-    std::optional<Place> last_polled_;    // the one partition that the last poll() has moved beyond dealt_with_
-    bool is_paused_ = false;
-    std::uint64_t next_commit_ms_ = 0;
-    Status start_failure_;                // some cannot be read yet: nobody says where they begin
-    std::uint64_t start_again_ms_ = kNever;
-    std::uint32_t start_pause_ms_ = 0;
-    bool has_stopped_ = false;            // the consumer has given up a partition that may be read again later
-    // What it committed in earlier memberships, and in which topic: the group may lose that, with the disk of the only node that kept it.
-    std::map<Place, std::pair<ReadPosition, TopicId>> committed_before_;
-    Positions begun_;                     // where this member was the first to read a log, until that is committed
-    std::uint64_t commit_begun_ms_ = 0;   // not before
-    Consumer consumer_;
-    Connection connection_;               // last: its thread uses the above
-};
+bool GroupConsumer::Impl::owns() const {
+    const std::lock_guard lock(mutex_);
+    return session_.member() == reading_as_ && session_.owns(session_clock_ms());
+}
 
 // --- Heartbeats ---
 
@@ -173,6 +86,7 @@ void GroupConsumer::Impl::look_for_topics() {
     looked_at_routes_ = connection_.routes_version();
     Status missing;
     for (const std::string& topic : topics_) {
+        if (is_topic_pattern(topic)) continue;
         connection_.want(topic);
         if (connection_.is_missing(topic)) missing = {ErrorCode::unknown_topic, "there is no topic '" + topic + "'; it is read once it was made"};
     }
@@ -181,7 +95,7 @@ void GroupConsumer::Impl::look_for_topics() {
 }
 
 void GroupConsumer::Impl::heartbeat(const GroupSession::Heartbeat& heartbeat) {
-    GroupHeartbeatRequest request{group_, heartbeat.member, heartbeat.epoch, {}, options_.session_ms, heartbeat.max_wait_ms, heartbeat.leaves};
+    GroupHeartbeatRequest request{group_, heartbeat.member, heartbeat.epoch, {}, options_.session_ms, heartbeat.max_wait_ms, heartbeat.leaves, options_.instance};
     // With the topics, a node refuses the heartbeat once the user may not read them. The session then ends, and others get the partitions.
     if (!heartbeat.leaves) request.topics.emplace(topics_.begin(), topics_.end());
     connection_.send(request, {}, heartbeat.max_wait_ms + session_.patience_ms(), [this, heartbeat](Reply& reply) {
@@ -201,7 +115,10 @@ void GroupConsumer::Impl::leave() {
         is_leaving_ = true;  // no heartbeat may follow: it would join again
         member = session_.member();
     }
-    if (options_.commit_every_ms != 0) (void)commit(dealt_with_, kLastWordMs);
+    Positions done = positions();  // they may have passed markers since
+    if (last_polled_ && dealt_with_.contains(*last_polled_)) done[*last_polled_] = dealt_with_.at(*last_polled_);
+    if (options_.commit_every_ms != 0) (void)commit(done, kLastWordMs);
+    if (!options_.instance.empty()) return;
     (void)connection_.call_until(GroupHeartbeatRequest{group_, member, 0, {}, options_.session_ms, 0, true}, kLastWordMs);
 }
 
@@ -213,7 +130,7 @@ Records GroupConsumer::Impl::poll(std::uint32_t timeout_ms) {
     for (;;) {
         say_that_it_polls();
         if (Records refused = take_refusal(); !refused.problems().empty()) return refused;
-        follow_group();
+        if (before_transaction_.empty()) follow_group();
         commit_beginnings();
         commit_now_and_then();
         const std::uint64_t now_ms = Connection::now_ms();
@@ -226,14 +143,19 @@ Records GroupConsumer::Impl::poll(std::uint32_t timeout_ms) {
         }
         Records records = consumer_.poll(wait_ms);
         if (!owns() && !(records.empty() && records.problems().empty())) {  // the process was stopped meanwhile, and others may have them by now
-            read_again();
+            read_from(dealt_with_);  // what the last poll() returned was dealt with, and nothing after it
             continue;
         }
         look_at_problems(records);
+        apply_expiry_policy(records);
         if (!records.empty())
             last_polled_.emplace(records[0].topic, records[0].partition.value);
         else if (!records.problems().empty())
             last_polled_.emplace(records.problems().front().topic, records.problems().front().partition.value);
+        if (options_.transactional && !records.empty()) {
+            before_transaction_.try_emplace(*last_polled_, dealt_with_[*last_polled_]);
+            polled_in_transaction_[*last_polled_] = records[records.size() - 1].offset + 1;
+        }
         if (last_polled_ || left_ms == 0) return records;
     }
 }
@@ -243,13 +165,18 @@ void GroupConsumer::Impl::note_dealt_with() {
     const std::optional<Place> place = std::exchange(last_polled_, std::nullopt);
     const auto entry = place ? dealt_with_.find(*place) : dealt_with_.end();
     if (entry == dealt_with_.end()) return;
+    if (const auto halted = halted_.find(*place); halted != halted_.end()) entry->second = halted->second;
     if (const auto at = consumer_.resume_point(place->first, PartitionIndex{place->second})) entry->second = {Offset{at->value}, at->last_epoch};
 }
 
-// What the last poll() returned was dealt with, and nothing after it.
-void GroupConsumer::Impl::read_again() {
+void GroupConsumer::Impl::read_from(const Positions& next) {
     std::vector<Assignment> from;
-    for (const auto& [place, at] : dealt_with_) from.push_back({place.first, PartitionIndex{place.second}, StartAt::position(at)});
+    for (const auto& [place, at] : next) from.push_back({place.first, PartitionIndex{place.second}, StartAt::position(at)});
+    assign(std::move(from));
+}
+
+void GroupConsumer::Impl::assign(std::vector<Assignment> from) {
+    std::erase_if(from, [this](const Assignment& each) { return halted_.contains({each.topic, each.partition.value}); });
     (void)consumer_.assign(from);  // offsets need no answer from anybody
 }
 
@@ -270,6 +197,8 @@ void GroupConsumer::Impl::say_that_it_polls() {
 Records GroupConsumer::Impl::take_refusal() {
     std::unique_lock lock(mutex_);
     Status refusal = session_.take_refusal();
+    if (!before_transaction_.empty() && session_.member() != reading_as_ && !std::exchange(has_reported_loss_, true) && refusal.ok())
+        refusal = {ErrorCode::unknown_member, "this member has lost its partitions during a transaction; abort the transaction"};
     lock.unlock();
     Records records;
     if (refusal.ok()) return records;
@@ -295,7 +224,7 @@ void GroupConsumer::Impl::follow_group() {
     }
     if (!has_news && Connection::now_ms() < start_again_ms_) return;
     if (has_news) tell_what_goes(told.partitions);
-    if (has_news && options_.commit_every_ms != 0) (void)commit(dealt_with_, kLastWordMs);  // the last word on what goes to others
+    if (has_news && options_.commit_every_ms != 0) (void)commit(positions(), kLastWordMs);  // the last word on what goes to others
     read_only(told.partitions);
     lock.lock();
     if (session_.member() == member) session_.acted(told.epoch);
@@ -359,6 +288,7 @@ void GroupConsumer::Impl::read_only(const std::vector<OwnedPartition>& partition
         const auto position = before.find(place);
         const auto so_far = owned_.find(place);
         owned[place] = so_far != owned_.end() ? so_far->second : each.committed;
+        if (so_far == owned_.end() && !each.metadata.empty()) metadata_[place] = each.metadata;
         if (position != before.end() || each.committed)
             known.push_back({each.topic, each.partition, StartAt::position(position != before.end() ? position->second : *each.committed)});
         else
@@ -370,11 +300,13 @@ void GroupConsumer::Impl::read_only(const std::vector<OwnedPartition>& partition
     // To assign them drops what was fetched ahead, so not without need.
     const bool is_same = known.size() == began && known.size() == before.size() && owned.size() == owned_.size() &&
                          std::all_of(known.begin(), known.end(), [&](const Assignment& each) { return before.contains({each.topic, each.partition.value}); });
-    if (!is_same || has_stopped_) (void)consumer_.assign(known);  // offsets need no answer from anybody
+    std::erase_if(halted_, [&](const auto& each) { return !owned.contains(each.first); });
+    if (!is_same || has_stopped_) assign(std::move(known));
     has_stopped_ = false;
     lock.lock();
     owned_ = std::move(owned);
     std::erase_if(gone_back_, [this](const Place& place) { return !owned_.contains(place); });
+    std::erase_if(metadata_, [this](const auto& each) { return !owned_.contains(each.first); });
     lock.unlock();
     dealt_with_ = positions();
 }
@@ -383,7 +315,7 @@ void GroupConsumer::Impl::read_only(const std::vector<OwnedPartition>& partition
 void GroupConsumer::Impl::find_starts(std::vector<Assignment> fresh, std::vector<Assignment>& found) {
     start_failure_ = {};
     take_over_committed(fresh, found);
-    const auto starts = fresh.empty() ? std::vector<Result<Offset>>() : start_offsets(connection_, fresh, kStartMs);
+    const auto starts = fresh.empty() ? std::vector<Result<Offset>>() : start_offsets(connection_, fresh, kStartMs, nullptr, false, options_.consumer.isolation);
     for (std::size_t i = 0; i < starts.size(); ++i) {
         if (!starts[i].ok()) {
             start_failure_ = starts[i].status();
@@ -415,6 +347,32 @@ void GroupConsumer::Impl::look_at_problems(const Records& records) {
     }
 }
 
+// The consumer has moved on to the log's start already, which is what IfExpired::start wants.
+void GroupConsumer::Impl::apply_expiry_policy(Records& records) {
+    const auto gap = std::ranges::find_if(records.problems_, [](const ConsumerProblem& each) {
+        return each.status.code == ErrorCode::offset_out_of_range && !each.stopped && each.from < each.to;
+    });
+    if (options_.if_expired == IfExpired::start || gap == records.problems_.end()) return;
+    std::erase_if(records.records_, [&](const ConsumerRecord& each) { return each.offset >= gap->from; });
+    records.problems_.erase(gap + 1, records.problems_.end());
+    const Place place{gap->topic, gap->partition.value};
+    Positions next = positions();
+    next[place] = {gap->from};
+    if (options_.if_expired == IfExpired::stop) {
+        gap->stopped = true;
+        gap->status.message = "offsets " + std::to_string(gap->from.value) + " to " + std::to_string(gap->to.value - 1) +
+                              " were removed before the group read them; stop its members, and choose a new offset with `sedge group seek`";
+        halted_[place] = next[place];
+    } else if (const auto end = start_offsets(connection_, {{gap->topic, gap->partition, StartAt::end()}}, kStartMs, nullptr, false, options_.consumer.isolation); end.front().ok()) {
+        gap->to = std::max(gap->to, *end.front());
+        gap->status.message = "the first were removed before the group read them, and the member skips the rest up to the end";
+        next[place] = {gap->to};
+    } else {
+        records.problems_.pop_back();  // the consumer finds the gap again
+    }
+    read_from(next);
+}
+
 void GroupConsumer::Impl::go_back(const Place& place, Offset to) {
     begun_[place] = {to};
     commit_begun_ms_ = 0;
@@ -425,27 +383,13 @@ void GroupConsumer::Impl::go_back(const Place& place, Offset to) {
     gone_back_.insert(place);
 }
 
-Positions GroupConsumer::Impl::positions() const {
-    Positions out;
+GroupConsumer::Impl::Positions GroupConsumer::Impl::positions() const {
+    Positions out = halted_;
     const std::vector<Assignment> read = consumer_.positions();
     const std::lock_guard lock(mutex_);
     for (const auto& [topic, partition, start] : read)
         if (const Place place{topic, partition.value}; owned_.contains(place)) out[place] = {Offset{start.value}, start.last_epoch};
     return out;
-}
-
-Result<Positions> GroupConsumer::Impl::own_positions_up_to(const std::vector<GroupPosition>& next) const {
-    const Positions own = positions();
-    Positions offsets;
-    for (const GroupPosition& each : next) {
-        const Place place{each.topic, each.partition.value};
-        const auto position = own.find(place);
-        if (position == own.end())
-            return Status{ErrorCode::not_assigned,
-                          "partition " + std::to_string(each.partition.value) + " of topic '" + each.topic + "' is not this member's"};
-        offsets[place] = each.next < position->second.next ? ReadPosition{each.next} : position->second;
-    }
-    return offsets;
 }
 
 bool GroupConsumer::Impl::is_member() const {
@@ -458,82 +402,9 @@ Status GroupConsumer::Impl::trouble() const {
     if (!session_.failure().ok()) return session_.failure();
     if (!start_failure_.ok()) return start_failure_;
     if (!commit_failure_.ok()) return commit_failure_;
+    if (!halted_.empty())
+        return {ErrorCode::offset_out_of_range, "unread records of topic '" + halted_.begin()->first.first + "' were removed; see `sedge group seek`"};
     return missing_topic_.ok() ? consumer_.trouble().status : missing_topic_;
-}
-
-// --- Committing ---
-
-GroupConsumer::Impl::Commit GroupConsumer::Impl::make_commit(Positions next) const {
-    Commit commit;
-    commit.next = std::move(next);
-    commit.request.group = group_;
-    commit.request.member = reading_as_;
-    const std::lock_guard lock(mutex_);
-    commit.request.epoch = session_.acted_on();
-    commit.gone_back = gone_back_;
-    std::erase_if(commit.next, [this](const auto& each) {
-        const auto owned = owned_.find(each.first);
-        return owned == owned_.end() || (owned->second && each.second.next <= owned->second->next);
-    });
-    keep_next(commit.next, offsets_per_commit(), committed_last_);
-    for (const auto& [place, at] : commit.next) {
-        commit.request.offsets.push_back({place.first, PartitionIndex{place.second}, at.next, at.last_epoch});
-        commit.request.rewind = commit.request.rewind || gone_back_.contains(place);
-    }
-    return commit;
-}
-
-std::size_t GroupConsumer::Impl::offsets_per_commit() const {
-    std::size_t most = limits::kMaxCommittedAtOnce;
-    for (const std::string& topic : topics_) most = std::min(most, most_offsets_per_commit(topic));
-    return most;
-}
-
-void GroupConsumer::Impl::on_committed(const Commit& commit, const Status& status) {
-    const std::lock_guard lock(mutex_);
-    // Others have these partitions now: that is no trouble.
-    const bool is_too_late = status.code == ErrorCode::unknown_member || status.code == ErrorCode::not_assigned;
-    commit_failure_ = is_too_late ? Status{} : status;
-    if (!status.ok()) return;
-    for (const auto& [place, at] : commit.next) {
-        const auto owned = owned_.find(place);
-        if (owned == owned_.end() || (owned->second && at.next <= owned->second->next)) continue;
-        if (gone_back_.contains(place) && !commit.gone_back.contains(place)) continue;  // it has gone back since
-        gone_back_.erase(place);
-        owned->second = at;
-    }
-}
-
-Status GroupConsumer::Impl::commit(const Positions& next, std::uint32_t timeout_ms) {
-    for (std::size_t requests = 0; requests < next.size() / offsets_per_commit() + 2; ++requests) {
-        const Commit commit = make_commit(next);
-        if (commit.request.offsets.empty()) break;
-        const Reply reply = connection_.call_until(commit.request, timeout_ms);
-        on_committed(commit, reply.status);
-        if (!reply.status.ok()) return reply.status;
-    }
-    return {};
-}
-
-// Beside the application's work. If it fails, the next one covers it.
-void GroupConsumer::Impl::commit_now_and_then() {
-    const std::uint64_t now_ms = Connection::now_ms();
-    if (options_.commit_every_ms == 0 || now_ms < next_commit_ms_) return;
-    next_commit_ms_ = now_ms + options_.commit_every_ms;
-    commit_in_background(dealt_with_);
-}
-
-void GroupConsumer::Impl::commit_in_background(const Positions& next) {
-    const auto commit = std::make_shared<const Commit>(make_commit(next));
-    {
-        const std::lock_guard lock(mutex_);
-        if (commit->request.offsets.empty() || std::exchange(is_committing_, true)) return;
-    }
-    connection_.send(commit->request, {}, 0, [this, commit](Reply& reply) {
-        on_committed(*commit, reply.status);
-        const std::lock_guard lock(mutex_);
-        is_committing_ = false;
-    });
 }
 
 // --- The front ---
@@ -543,17 +414,14 @@ GroupConsumer::GroupConsumer(ConnectOptions connect, std::string group, std::vec
 GroupConsumer::~GroupConsumer() = default;
 
 Records GroupConsumer::poll(std::uint32_t timeout_ms) { return impl_->poll(timeout_ms); }
-Status GroupConsumer::commit(std::uint32_t timeout_ms) { return impl_->commit(impl_->positions(), timeout_ms); }
-Status GroupConsumer::commit(const std::vector<GroupPosition>& next, std::uint32_t timeout_ms) {
-    const auto offsets = impl_->own_positions_up_to(next);
-    return offsets.ok() ? impl_->commit(*offsets, timeout_ms) : offsets.status();
-}
-Status GroupConsumer::commit_async(const std::vector<GroupPosition>& next) {
-    const auto offsets = impl_->own_positions_up_to(next);
-    if (!offsets.ok()) return offsets.status();
-    impl_->commit_in_background(*offsets);
-    return {};
-}
+Status GroupConsumer::commit(std::uint32_t timeout_ms) { return impl_->commit_for_application(nullptr, timeout_ms); }
+Status GroupConsumer::commit(const std::vector<GroupPosition>& next, std::uint32_t timeout_ms) { return impl_->commit_for_application(&next, timeout_ms); }
+Status GroupConsumer::commit_async(const std::vector<GroupPosition>& next) { return impl_->commit_for_application(&next, std::nullopt); }
+Result<GroupCommit> GroupConsumer::offsets_for_transaction() const { return impl_->offsets_for_transaction(); }
+void GroupConsumer::on_transaction_committed(const GroupCommit& commit) { impl_->on_transaction_committed(commit); }
+void GroupConsumer::rewind() { impl_->rewind(); }
+bool GroupConsumer::must_end_transaction() const { return impl_->must_end_transaction(); }
+std::vector<GroupPosition> GroupConsumer::committed() const { return impl_->committed(); }
 void GroupConsumer::pause() { impl_->set_paused(true); }
 void GroupConsumer::resume() { impl_->set_paused(false); }
 std::vector<GroupPosition> GroupConsumer::positions() const { return as_list(impl_->positions()); }

@@ -17,7 +17,7 @@ constexpr std::uint64_t kUsablePercent = 95;
 }  // namespace
 
 std::optional<GroupSession::Heartbeat> GroupSession::next(std::uint64_t now_ms) {
-    if (has_left_ || is_asking_ || !refusal_.ok() || now_ms < next_ms_) return std::nullopt;
+    if (is_silent() || now_ms < next_ms_) return std::nullopt;
     is_asking_ = true;
     if (is_abandoned(now_ms)) {
         const Heartbeat last{member_, 0, 0, now_ms, true};
@@ -31,7 +31,7 @@ std::optional<GroupSession::Heartbeat> GroupSession::next(std::uint64_t now_ms) 
 
 std::uint32_t GroupSession::patience_ms() const { return session_ms_ / kHeartbeatsPerSession; }
 
-std::uint64_t GroupSession::next_ms() const { return has_left_ || is_asking_ || !refusal_.ok() ? kNever : next_ms_; }
+std::uint64_t GroupSession::next_ms() const { return is_silent() ? kNever : next_ms_; }
 
 bool GroupSession::on_poll(std::uint64_t now_ms) {
     polled_ms_ = now_ms;
@@ -60,6 +60,10 @@ void GroupSession::on_answer(std::uint64_t now_ms, const Heartbeat& asked, const
     if (status.code == ErrorCode::not_authorized || status.code == ErrorCode::invalid_config) {
         refusal_ = status;
         next_ms_ = now_ms + kAgainAfterRefusalMs;
+    }
+    if (status.code == ErrorCode::fenced) {  // to join again would fence the successor in turn
+        refusal_ = status;
+        return forget();
     }
     if (status.code != ErrorCode::unknown_member) return;
     failure_ = before.code == ErrorCode::not_authorized ? before : Status{};

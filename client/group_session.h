@@ -55,11 +55,13 @@ class GroupSession {
     const std::string& member() const { return member_; }
     // Why the mesh does not take the heartbeats; ok if it does.
     const Status& failure() const { return failure_; }
-    // Returns, once, a failure that no retry can cure: a missing permission, or unusable keys. No heartbeat is sent until it was taken.
+    // Returns, once, a failure that no retry can cure: a missing permission, unusable keys, or `fenced`. No heartbeat is sent until it was taken,
+    // and none at all after `fenced`.
     Status take_refusal() { return std::exchange(refusal_, {}); }
 
   private:
     bool is_abandoned(std::uint64_t now_ms) const { return max_poll_interval_ms_ != 0 && now_ms >= polled_ms_ + max_poll_interval_ms_; }
+    bool is_silent() const { return has_left_ || is_asking_ || !refusal_.ok() || failure_.code == ErrorCode::fenced; }
     void forget();
 
     const std::uint32_t session_ms_;
