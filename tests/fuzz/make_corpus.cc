@@ -214,7 +214,16 @@ void add_groups(const Corpus& corpus) {
     members.by_id["member"] = {5, 10'000, {"topic"}, {{first, 3}}, {{second, 4}}};
     members.by_id["other"] = {4, 1'000, {"topic", "unknown"}, {}, {}};
     corpus.add("groups", "members", node::encode_members_record(members));
-    corpus.add("groups", "offsets", node::encode_offsets_record(std::vector{std::pair(first, ReadPosition{Offset{7}, Epoch{2}}), std::pair(second, ReadPosition{Offset{300}})}));
+    corpus.add("groups", "offsets", node::encode_offsets_record(std::vector<node::StoredOffset>{{first, {Offset{7}, Epoch{2}}}, {second, {Offset{300}}}}));
+    corpus.add("groups", "metadata", node::encode_offsets_record(std::vector<node::StoredOffset>{{first, {Offset{7}}, "note"}}));
+    corpus.add("groups", "offsets_deleted", node::encode_offsets_deleted({first, second}));
+    corpus.add("groups", "idle", node::encode_idle_record(60'000));
+    corpus.add("groups", "static_member", node::encode_members_record({1, {{"b", {1, 10'000, {"plant.*"}, {{first, 1}}, {}, "edge", {"a"}}}}}));
+    Buffer assignment;  // of Kafka's consumer protocol: partition 3 of topic "t"
+    for (const int each : {0, 0, 0, 0, 0, 1, 0, 1, 116, 0, 0, 0, 1, 0, 0, 0, 3}) assignment.push_back(static_cast<std::byte>(each));
+    corpus.add("groups", "assignment", assignment);
+    const node::ClassicMember classic{"edge", "client", "host", 10'000, 30'000, {{"range", assignment}}, assignment};
+    corpus.add("groups", "classic", node::encode_classic_record({"consumer", "range", "a", 1, node::ClassicState::stable, {{"a", classic}}}));
     corpus.add("groups", "deleted", node::encode_group_deleted());
 }
 

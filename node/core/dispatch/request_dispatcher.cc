@@ -85,7 +85,8 @@ void RequestDispatcher::serve(Now now, const ConnectionId& from, const Request& 
                        if (admit_other(from, id)) health_.on_cluster_health(now, from, id);
                    },
                    [&](const OneOf<GroupHeartbeatRequest, CommitOffsetsRequest, ListGroupsRequest, DescribeGroupRequest,
-                                   DeleteGroupRequest> auto&) {
+                                   DeleteGroupRequest, JoinGroupRequest, SyncGroupRequest, ClassicHeartbeatRequest,
+                                   LeaveGroupRequest, DeleteOffsetsRequest> auto&) {
                        if (admit_other(from, id)) groups_.on_request(now, from, request);
                    },
                    [&](const CreateTopicRequest& body) {
@@ -127,8 +128,7 @@ void RequestDispatcher::serve(Now now, const ConnectionId& from, const Request& 
                    },
                    [&](const OneOf<ProduceManyRequest, FetchManyRequest, CompactRequest, InitTransactionsRequest,
                                    AddToTransactionRequest, EndTransactionRequest, ListTransactionsRequest,
-                                   AbortTransactionRequest, JoinGroupRequest, SyncGroupRequest, ClassicHeartbeatRequest,
-                                   LeaveGroupRequest, DeleteOffsetsRequest> auto&) {
+                                   AbortTransactionRequest> auto&) {
                        responder_.reject(from, id, {ErrorCode::unknown_api, "this node does not serve the api"});
                    },
                },

@@ -39,12 +39,16 @@ std::optional<RouteTarget> route_target(const RequestBody& body) {
                 return RouteTarget{
                     kGroupsTopic, {}, std::min(heartbeat.max_wait_ms, longest_wait_ms(heartbeat.session_ms))};
             },
-            [](const OneOf<CommitOffsetsRequest, ListGroupsRequest, DescribeGroupRequest, DeleteGroupRequest,
-                           JoinGroupRequest, SyncGroupRequest, ClassicHeartbeatRequest, LeaveGroupRequest,
-                           DeleteOffsetsRequest, InitTransactionsRequest, AddToTransactionRequest,
-                           EndTransactionRequest, ListTransactionsRequest, AbortTransactionRequest> auto&) -> Target {
-                return RouteTarget{kGroupsTopic};
+            [](const JoinGroupRequest& join) -> Target {
+                return RouteTarget{kGroupsTopic, {}, longest_join_wait_ms(join.rebalance_ms)};
             },
+            [](const SyncGroupRequest&) -> Target {
+                return RouteTarget{kGroupsTopic, {}, kLongestSyncWaitMs};
+            },
+            [](const OneOf<CommitOffsetsRequest, ListGroupsRequest, DescribeGroupRequest, DeleteGroupRequest,
+                           ClassicHeartbeatRequest, LeaveGroupRequest, DeleteOffsetsRequest, InitTransactionsRequest,
+                           AddToTransactionRequest, EndTransactionRequest, ListTransactionsRequest,
+                           AbortTransactionRequest> auto&) -> Target { return RouteTarget{kGroupsTopic}; },
             // Each part is routed by itself.
             [](const OneOf<ProduceManyRequest, FetchManyRequest> auto&) -> Target { return std::nullopt; },
             [](const OneOf<HelloRequest, MetadataRequest, DescribeTopicRequest, ClusterInfoRequest,
