@@ -51,7 +51,13 @@ class ClientAccounts {
         std::size_t outstanding_bytes = 0;
         std::size_t waiting = 0;
     };
-    using Accounts = std::unordered_map<ConnectionId, Account, ConnectionIdHash>;
+    // The parts of a request are charged to the request's sender.
+    struct SameClient {
+        bool operator()(const ConnectionId& a, const ConnectionId& b) const {
+            return a.id == b.id && a.origin == b.origin && a.principal == b.principal;
+        }
+    };
+    using Accounts = std::unordered_map<ConnectionId, Account, ConnectionIdHash, SameClient>;
     std::size_t outstanding_of(const ConnectionId& client) const;
     void forget_if_settled(Accounts::iterator account);
 

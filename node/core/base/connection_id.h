@@ -33,6 +33,9 @@ struct Origin {
     auto operator<=>(const Origin&) const = default;
 };
 
+// The requests that the core splits into one request for each partition.
+enum class PartOf : std::uint8_t { nothing, produce_many, fetch_many };
+
 // Two ids are equal only if all their fields are: a port must report a response as taken with the id that the
 // response was sent to. Copying allocates only for an `id` that is longer than those that libzmq generates.
 struct ConnectionId {
@@ -40,6 +43,8 @@ struct ConnectionId {
     std::string id;
     Origin origin = {};
     Principal principal = {};  // as the client port has authenticated it
+    // Marks a request that the core has made for this sender. Its response goes to a PartListener, never to a port.
+    PartOf part_of = PartOf::nothing;
 
     // A request that `node` forwarded. The response carries `ticket` back; 0 means that the node wants no response.
     static ConnectionId forwarded(NodeId node, std::uint64_t ticket) {
@@ -48,6 +53,7 @@ struct ConnectionId {
         return {std::move(id), {.kind = Origin::Kind::forwarded, .node = node}};
     }
     static ConnectionId internal() { return {{}, {.kind = Origin::Kind::internal}}; }
+    ConnectionId as_part_of(PartOf request) const { return {id, origin, principal, request}; }
 
     bool is_client() const { return origin.kind == Origin::Kind::client; }
     bool is_forwarded() const { return origin.kind == Origin::Kind::forwarded; }

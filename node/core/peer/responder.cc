@@ -32,6 +32,7 @@ Send Responder::encode(const ConnectionId& to, std::uint64_t correlation_id, con
 }
 
 void Responder::respond(const ConnectionId& to, std::uint64_t correlation_id, const ResponseBody& body) {
+    if (to.part_of != PartOf::nothing) return listener_of(to).on_part(correlation_id, body);
     Send send = encode(to, correlation_id, body);
     if (send.header.size() > limits::kMaxFrameBytes) {
         return reject(to, correlation_id,
@@ -55,7 +56,10 @@ void Responder::reject(const ConnectionId& to, std::uint64_t correlation_id, Sta
 }
 
 void Responder::deliver(Send send) {
-    if (send.to.is_client()) {
+    if (send.to.part_of != PartOf::nothing) {
+        PartListener& listener = listener_of(send.to);
+        listener.on_encoded_part(std::move(send));
+    } else if (send.to.is_client()) {
         send.reply_bytes = send.header.size();
         for (const SharedBytes& each : send.body) send.reply_bytes += each.size();
         accounts_.on_sent(send.to, send.reply_bytes);

@@ -18,11 +18,24 @@
 
 namespace sedge::node {
 
+// Gathers the responses to the parts of requests, see ConnectionId::part_of. A call comes from the middle of the work
+// of the service that responds, so the listener must not call that service.
+class PartListener {
+  public:
+    virtual ~PartListener() = default;
+    virtual void on_part(std::uint64_t correlation_id, const ResponseBody& response) = 0;
+    virtual void on_encoded_part(Send response) = 0;
+};
+
 class Responder {
   public:
     Responder(const BrokerOptions& options, const Lifecycle& lifecycle, PeerSender& peers, std::vector<Send>& effects);
     // Required before the first reject().
     void connect(LimitListener& limits) { limits_ = &limits; }
+    void connect(PartListener& produce_many, PartListener& fetch_many) {
+        produce_many_ = &produce_many;
+        fetch_many_ = &fetch_many;
+    }
 
     // A response that does not fit a frame becomes the error record_too_large.
     void respond(const ConnectionId& to, std::uint64_t correlation_id, const ResponseBody& body);
@@ -42,11 +55,17 @@ class Responder {
     const ClientAccounts& accounts() const { return accounts_; }
 
   private:
+    PartListener& listener_of(const ConnectionId& part) const {
+        return *(part.part_of == PartOf::produce_many ? produce_many_ : fetch_many_);
+    }
+
     const BrokerOptions& options_;
     const Lifecycle& lifecycle_;
     PeerSender& peers_;
     std::vector<Send>& effects_;
     LimitListener* limits_ = nullptr;
+    PartListener* produce_many_ = nullptr;
+    PartListener* fetch_many_ = nullptr;
     ClientAccounts accounts_;
     std::map<ErrorCode, std::uint64_t> errors_;
 };

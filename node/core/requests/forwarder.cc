@@ -22,30 +22,48 @@ bool Forwarder::has_capacity_for(std::size_t requests) const {
 
 Status Forwarder::forward(Now now, const ConnectionId& from, const Request& request, InboundMessage& message,
                           const Hop& hop) {
-    const bool is_long_poll = hop.wait_ms > 0;
-    assert(from.is_client());  // a request makes at most one hop
-    assert(hop.expects_response || !is_long_poll);
-    // Long polls may take only half of the capacity, so that waiting consumers cannot lock out producers.
-    if (!has_capacity_for(1) || (is_long_poll && long_polls_ >= mesh_limits::kMaxForwarded / 2))
-        return {ErrorCode::busy, "too many requests wait for other nodes; try again"};
-    if (!hop.is_produce && !responder_.accounts().may_ask(from)) return unread_answers();
-    if (is_long_poll && !responder_.accounts().begin_wait(from))
-        return {ErrorCode::busy, "too many requests wait; wait for their answers first"};
-
     // One surplus frame is enough for the target to reject the request, and leaves space for the envelope.
     const std::size_t count = std::min(message.frames(), kMaxRequestFrames + 1);
     std::vector<SharedBytes> frames;
     frames.reserve(count);
     for (std::size_t i = 0; i < count; ++i) frames.push_back(message.share(i));
-    const std::uint64_t deadline_ms =
-        now.monotonic_ms + hop.wait_ms +
-        cluster_.links().slowest_timeout_ms(mesh_limits::kForwardPatienceMs, RoundTrips::forwarded);
+    const Result<std::uint64_t> ticket = forward(now, from, request, std::move(frames), hop);
+    return ticket.ok() ? Status{} : ticket.status();
+}
+
+Result<std::uint64_t> Forwarder::forward(Now now, const ConnectionId& from, const Request& request,
+                                         std::vector<SharedBytes> frames, const Hop& hop) {
+    const bool is_long_poll = hop.wait_ms > 0;
+    assert(from.is_client());  // a request makes at most one hop
+    assert(hop.expects_response || !is_long_poll);
+    // Long polls may take only half of the capacity, so that waiting consumers cannot lock out producers.
+    if (!has_capacity_for(1) || (is_long_poll && long_polls_ >= mesh_limits::kMaxForwarded / 2))
+        return Status{ErrorCode::busy, "too many requests wait for other nodes; try again"};
+    if (!hop.is_produce && !responder_.accounts().may_ask(from)) return unread_answers();
+    if (is_long_poll && !responder_.accounts().begin_wait(from))
+        return Status{ErrorCode::busy, "too many requests wait; wait for their answers first"};
+
+    const std::uint64_t deadline_ms = now.monotonic_ms + hop.wait_ms + patience_ms();
     const std::uint64_t ticket =
         hop.expects_response
             ? track({hop.to, deadline_ms, from, request.correlation_id, is_long_poll, access_of(from, request.body)})
             : 0;
     send(hop.to, ticket, std::move(frames));
-    return {};
+    return ticket;
+}
+
+std::uint64_t Forwarder::patience_ms() const {
+    return cluster_.links().slowest_timeout_ms(mesh_limits::kForwardPatienceMs, RoundTrips::forwarded);
+}
+
+void Forwarder::end_wait(Now now, std::uint64_t ticket) {
+    const auto found = in_flight_.find(ticket);
+    if (found == in_flight_.end()) return;
+    InFlight& request = found->second;
+    request.deadline_ms = std::min(request.deadline_ms, now.monotonic_ms + patience_ms());
+    Buffer encoded;
+    encode_request(request.correlation_id, FetchManyRequest{}, encoded);
+    send(request.to, ticket, {SharedBytes::take(std::move(encoded))});
 }
 
 std::unique_ptr<ForwardedAccess> Forwarder::access_of(const ConnectionId& from, const RequestBody& request) const {
@@ -94,6 +112,10 @@ void Forwarder::on_response(const PeerEnvelope& envelope, InboundMessage& messag
     const InFlight request = untrack(found);
     const MutableBytes header = message.bytes(1);
     if (request.listener != nullptr) return request.listener->on_query_response(request.query, request.to, header);
+    // The listener finds a part by the id in its response.
+    if (request.from.part_of != PartOf::nothing && response_correlation_id(header) != request.correlation_id)
+        return responder_.reject(request.from, request.correlation_id,
+                                 {ErrorCode::timed_out, "the leader's response does not parse; try again"});
 
     const auto filtered = request.access ? request.access->filter(authorizer_, request.from, header) : std::nullopt;
     if (const auto* error = filtered ? std::get_if<ErrorResponse>(&*filtered) : nullptr)

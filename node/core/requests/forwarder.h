@@ -58,6 +58,11 @@ class Forwarder {
 
     // Forwards the message unchanged and relays the response to the client. After an error nothing was sent.
     Status forward(Now now, const ConnectionId& from, const Request& request, InboundMessage& message, const Hop& hop);
+    // The same for a request that this node has made for the client. Returns its ticket, or 0 if it has no response.
+    Result<std::uint64_t> forward(Now now, const ConnectionId& from, const Request& request,
+                                  std::vector<SharedBytes> frames, const Hop& hop);
+    // Tells the target of a forwarded fetch_many to respond now: an empty fetch_many with the same ticket does that.
+    void end_wait(Now now, std::uint64_t ticket);
     // Sends a request of this node to each of `nodes`, and returns the number of the query. `listener` gets one call
     // for each node, never from within this call.
     std::uint64_t query(std::uint64_t deadline_ms, const std::vector<NodeId>& nodes, std::uint64_t correlation_id,
@@ -92,6 +97,7 @@ class Forwarder {
 
     std::uint64_t track(InFlight request);
     InFlight untrack(Requests::iterator request);
+    std::uint64_t patience_ms() const;
     std::unique_ptr<ForwardedAccess> access_of(const ConnectionId& from, const RequestBody& request) const;
     void send(NodeId to, std::uint64_t ticket, std::vector<SharedBytes> frames);
 

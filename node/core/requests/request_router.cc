@@ -80,40 +80,44 @@ RequestRouter::RequestRouter(const BrokerOptions& options, const Catalogue& cata
 
 bool RequestRouter::route_elsewhere(Now now, const ConnectionId& from, const Request& request,
                                     InboundMessage& message) {
-    const auto target = route_target(request.body);
-    if (!target) return false;
-    const Topic* topic = catalogue_.find(target->topic);
-    if (topic == nullptr || (topic->is_local && !topic->is_ending)) return false;
+    Route found = route(now, from, request.body);
+    if (found.is_here()) return false;
     const auto* produce = std::get_if<ProduceRequest>(&request.body);
     const bool expects_response = produce == nullptr || produce->acks != Acks::none;
-    if (topic->is_ending) {
-        const Status ending{ErrorCode::not_leader, node_name(options_) + " is removing an outdated topic; try again"};
-        if (expects_response) responder_.reject(from, request.correlation_id, ending);
-        return true;
+    if (found.leader) {
+        found.error = forwarder_.forward(now, from, request, message,
+                                         {*found.leader, found.wait_ms, produce != nullptr, expects_response});
     }
+    if (!found.error.ok() && expects_response) responder_.reject(from, request.correlation_id, std::move(found.error));
+    return true;
+}
+
+RequestRouter::Route RequestRouter::route(Now now, const ConnectionId& from, const RequestBody& request) const {
+    const auto not_leader = [](std::string message) { return Route{{ErrorCode::not_leader, std::move(message)}}; };
+    const auto target = route_target(request);
+    if (!target) return {};
+    const Topic* topic = catalogue_.find(target->topic);
+    if (topic == nullptr || (topic->is_local && !topic->is_ending)) return {};
+    if (topic->is_ending) return not_leader(node_name(options_) + " is removing an outdated topic; try again");
+    const auto* produce = std::get_if<ProduceRequest>(&request);
     const PartitionIndex index = produce != nullptr ? choose_partition(from, *produce, *topic) : target->partition;
-    if (index.value >= topic->partitions.size() || directory_.leads_here(*topic, index)) return false;
-    const auto* fetch = std::get_if<FetchRequest>(&request.body);
-    if (fetch != nullptr && may_serve_as_follower(now, *fetch, *topic->partitions[index.value])) return false;
+    if (index.value >= topic->partitions.size() || directory_.leads_here(*topic, index)) return {};
+    const auto* fetch = std::get_if<FetchRequest>(&request);
+    if (fetch != nullptr && may_serve_as_follower(now, *fetch, *topic->partitions[index.value])) return {};
     const auto leader = remote_leader(*topic, index);
     // A follower's offsets may be far behind, so only a reader that has no other way gets them.
-    const auto* list = std::get_if<ListOffsetsRequest>(&request.body);
+    const auto* list = std::get_if<ListOffsetsRequest>(&request);
     if (list != nullptr && list->any_replica && !leader && !cluster_.has_just_started(now) &&
         directory_.has_lost_leader(now, *topic->partitions[index.value]))
-        return false;
+        return {};
 
-    Status status;
-    if (!leader)
-        status = {ErrorCode::not_leader, partition_text(*topic, index) +
-                                             " has no leader at the moment; try again, or see `sedge cluster health`"};
-    else if (!from.is_client())
-        status = {ErrorCode::not_leader,
-                  node_name(options_) + " does not lead " + partition_text(*topic, index) + "; ask again"};
-    else
-        status = forwarder_.forward(now, from, request, message,
-                                    {*leader, target->wait_ms, produce != nullptr, expects_response});
-    if (!status.ok() && expects_response) responder_.reject(from, request.correlation_id, std::move(status));
-    return true;
+    if (!leader) {
+        return not_leader(partition_text(*topic, index) +
+                          " has no leader at the moment; try again, or see `sedge cluster health`");
+    }
+    if (!from.is_client())
+        return not_leader(node_name(options_) + " does not lead " + partition_text(*topic, index) + "; ask again");
+    return {{}, leader, target->wait_ms};
 }
 
 // Only the leader can judge an offset outside this log, because the records may just not have arrived here yet.

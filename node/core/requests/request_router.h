@@ -14,6 +14,15 @@ namespace sedge::node {
 
 class RequestRouter {
   public:
+    // Where a request is served. Without an error and without a leader, this node serves it.
+    struct Route {
+        Status error{};
+        std::optional<NodeId> leader{};
+        std::uint64_t wait_ms = 0;  // see Forwarder::Hop
+
+        bool is_here() const { return error.ok() && !leader; }
+    };
+
     RequestRouter(const BrokerOptions& options, const Catalogue& catalogue, Responder& responder,
                   const WriteQueue& writes, const Cluster& cluster, const PartitionDirectory& directory,
                   Forwarder& forwarder);
@@ -21,6 +30,8 @@ class RequestRouter {
     // True if the request needs another node, and has been forwarded or rejected. False if this node must serve it:
     // then its partition does not exist, is led here, or is followed here by a replica that the fetch allows.
     bool route_elsewhere(Now now, const ConnectionId& from, const Request& request, InboundMessage& message);
+    // The same decision, which the caller carries out.
+    Route route(Now now, const ConnectionId& from, const RequestBody& request) const;
     // The partition for a produce request. Consecutive calls for one request agree.
     PartitionIndex choose_partition(const ConnectionId& from, const ProduceRequest& request, const Topic& topic) const;
     // The partition's leader, if that is another node and alive.

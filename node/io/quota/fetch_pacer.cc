@@ -11,6 +11,8 @@ namespace {
 
 // A response that leaves does not wake the event loop, so the loop has to look.
 constexpr std::uint64_t kQueueReviewIntervalMs = 10;
+// Of all remembered requests. A fetch_many can have megabytes.
+constexpr std::size_t kMaxRememberedBytes = 8u << 20;
 
 }  // namespace
 
@@ -34,14 +36,21 @@ void FetchPacer::announce_if_fetch(const Request& request, std::uint64_t rate) {
     if (request.message->frames() == 0) return;
     const auto decoded = decode_request(request.message->bytes(0));
     const auto* header = std::get_if<sedge::Request>(&decoded);
-    const auto* fetch = header != nullptr ? std::get_if<FetchRequest>(&header->body) : nullptr;
-    if (fetch == nullptr || fetch->topic.size() > limits::kMaxTopicNameBytes) return;
-    std::size_t all_fetches = 0;
-    for (const auto& [principal, each] : queues_) all_fetches += each.size();
-    if (all_fetches >= kMaxFetches) return;
+    if (header == nullptr) return;
+    const auto* fetch = std::get_if<FetchRequest>(&header->body);
+    const auto* many = std::get_if<FetchManyRequest>(&header->body);
+    if (many == nullptr && (fetch == nullptr || fetch->topic.size() > limits::kMaxTopicNameBytes)) return;
+    std::size_t all_fetches = 0, all_bytes = header->header_bytes;
+    for (const auto& [principal, each] : queues_) {
+        all_fetches += each.size();
+        all_bytes += each.request_bytes();
+    }
+    if (all_fetches >= kMaxFetches || all_bytes > kMaxRememberedBytes) return;
     FetchQueue& queue = queues_[request.from.principal];
     queue.set_rate(rate);
-    if (queue.size() < kMaxFetchesPerUser) queue.on_fetch(request.from, header->correlation_id, *fetch);
+    if (queue.size() >= kMaxFetchesPerUser) return;
+    if (many != nullptr) return queue.on_fetch(request.from, header->correlation_id, *many);
+    queue.on_fetch(request.from, header->correlation_id, *fetch);
 }
 
 bool FetchPacer::send(Send&& response, std::uint64_t now_ms) {

@@ -13,15 +13,24 @@ constexpr std::size_t kOverheadDivisor = 16;
 
 }  // namespace
 
-void FetchQueue::on_fetch(const ConnectionId& from, std::uint64_t correlation_id, const FetchRequest& fetch) {
+template <class Request>
+void FetchQueue::remember(const ConnectionId& from, std::uint64_t correlation_id, Request repeat) {
     const auto [added, is_new] = connections_[from].fetches.try_emplace(correlation_id);
     if (!is_new) return;  // the client breaks the protocol, and cannot tell the two responses apart anyway
     ++size_;
     // A repeated fetch is known to find records. A smaller response reaches the client sooner.
-    FetchRequest repeat = fetch;
     repeat.max_wait_ms = 0;
-    repeat.max_bytes = static_cast<std::uint32_t>(std::min<std::size_t>(fetch.max_bytes, window_bytes()));
+    repeat.max_bytes = static_cast<std::uint32_t>(std::min<std::size_t>(repeat.max_bytes, window_bytes()));
     encode_request(correlation_id, repeat, added->second.repeat);
+    request_bytes_ += added->second.repeat.size();
+}
+
+void FetchQueue::on_fetch(const ConnectionId& from, std::uint64_t correlation_id, const FetchRequest& fetch) {
+    remember(from, correlation_id, fetch);
+}
+
+void FetchQueue::on_fetch(const ConnectionId& from, std::uint64_t correlation_id, const FetchManyRequest& fetch) {
+    remember(from, correlation_id, fetch);
 }
 
 bool FetchQueue::on_response(const ConnectionId& to, std::uint64_t correlation_id, std::size_t bytes,
@@ -38,6 +47,7 @@ bool FetchQueue::on_response(const ConnectionId& to, std::uint64_t correlation_i
             return false;
         }
         connection.reserved_bytes -= fetch->second.discarded_bytes;
+        request_bytes_ -= fetch->second.repeat.size();
         connection.fetches.erase(fetch);
         --size_;
     }
@@ -98,7 +108,8 @@ std::optional<FetchQueue::Repeat> FetchQueue::next_repeat(std::uint64_t now_ms) 
     connection.waiting.pop_front();
     if (!connection.waiting.empty()) turns_.push_back(entry);
     connection.reserved_bytes += fetch.discarded_bytes;
-    return Repeat{entry->first, std::move(fetch.repeat)};
+    request_bytes_ -= fetch.repeat.size();
+    return Repeat{entry->first, std::exchange(fetch.repeat, {})};
 }
 
 std::size_t FetchQueue::window_bytes() const {

@@ -38,6 +38,7 @@ class FetchQueue {
 
     // The core is about to serve this fetch. The response to a fetch that was not announced here never waits.
     void on_fetch(const ConnectionId& from, std::uint64_t correlation_id, const FetchRequest& fetch);
+    void on_fetch(const ConnectionId& from, std::uint64_t correlation_id, const FetchManyRequest& fetch);
     // For every response to the user. False: the caller must discard it.
     [[nodiscard]] bool on_response(const ConnectionId& to, std::uint64_t correlation_id, std::size_t bytes,
                                    std::uint64_t now_ms);
@@ -52,6 +53,8 @@ class FetchQueue {
     bool has_waiting() const { return !turns_.empty(); }
     // The fetches that wait here or in the core.
     std::size_t size() const { return size_; }
+    // The memory that their requests take.
+    std::size_t request_bytes() const { return request_bytes_; }
     bool is_empty() const { return connections_.empty() && untracked_bytes_ == 0; }
 
   private:
@@ -71,6 +74,8 @@ class FetchQueue {
     };
     using Connections = std::map<ConnectionId, Connection>;
 
+    template <class Request>
+    void remember(const ConnectionId& from, std::uint64_t correlation_id, Request repeat);
     bool must_wait(const Connection& connection, std::size_t bytes, std::uint64_t now_ms) const;
     void on_sent(Connection& connection, std::size_t bytes, std::uint64_t now_ms);
     std::size_t window_bytes() const;
@@ -82,6 +87,7 @@ class FetchQueue {
     Connections connections_;
     std::deque<Connections::iterator> turns_;  // the connections with waiting fetches
     std::size_t size_ = 0;
+    std::size_t request_bytes_ = 0;
     std::size_t untracked_bytes_ = 0;  // as of `untracked_ms_`
     std::uint64_t untracked_ms_ = 0;
 };

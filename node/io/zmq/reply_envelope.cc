@@ -31,8 +31,17 @@ std::size_t count_envelope_frames(ZmqInbound& message) {
     return 0;
 }
 
-void require_response(Request request, ZmqInbound& message) {
-    std::get<ProduceRequest>(request.body).acks = Acks::leader;
+// Null unless the request stores records.
+Acks* acks_of(RequestBody& request) {
+    if (auto* produce = std::get_if<ProduceRequest>(&request)) return &produce->acks;
+    if (auto* many = std::get_if<ProduceManyRequest>(&request)) return &many->acks;
+    return nullptr;
+}
+
+void require_response(Request& request, ZmqInbound& message) {
+    Acks* acks = acks_of(request.body);
+    if (acks == nullptr || *acks != Acks::none) return;
+    *acks = Acks::leader;
     Buffer frame;
     encode_request(request.correlation_id, request.body, frame);
     const ByteView body = message.bytes(0).subspan(request.header_bytes);
@@ -55,10 +64,9 @@ bool open_envelope(std::string_view routing_id, ZmqInbound& message, ConnectionI
     const bool is_req_socket = message.is_from_req_socket();
     const bool waits_for_response = is_req_socket || frames > 1;  // a proxy hides the type of the original socket
     message.drop_front(frames);
-    const auto decoded = decode_request(message.bytes(0));
-    const auto* request = std::get_if<Request>(&decoded);
-    const auto* produce = request != nullptr ? std::get_if<ProduceRequest>(&request->body) : nullptr;
-    if (waits_for_response && produce != nullptr && produce->acks == Acks::none) require_response(*request, message);
+    auto decoded = decode_request(message.bytes(0));
+    auto* request = std::get_if<Request>(&decoded);
+    if (waits_for_response && request != nullptr) require_response(*request, message);
     return !is_req_socket || has_correlation_id(decoded);
 }
 

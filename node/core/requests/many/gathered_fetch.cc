@@ -1,0 +1,166 @@
+#include "node/core/requests/many/gathered_fetch.h"
+
+#include <algorithm>
+#include <iterator>
+#include <string_view>
+#include <utility>
+
+#include "node/core/base/frames.h"
+#include "node/core/requests/many/partition_watches.h"
+#include "node/core/requests/many/parts.h"
+#include "schema/to_size.h"
+
+namespace sedge::node {
+namespace {
+
+// The bytes of the leading whole batches that fit into `max_bytes`.
+std::size_t fitting_bytes(ByteView frame, std::size_t max_bytes) {
+    if (frame.size() <= max_bytes) return frame.size();
+    std::size_t bytes = 0;
+    while (true) {
+        const auto header = read_batch_header(frame.subspan(bytes));
+        if (!header.ok() || bytes + header->size_bytes > max_bytes) return bytes;
+        bytes += header->size_bytes;
+    }
+}
+
+std::size_t first_batch_bytes(const std::vector<SharedBytes>& frames) {
+    if (frames.empty()) return 0;
+    const auto header = read_batch_header(frames.front().view());
+    return header.ok() ? header->size_bytes : frames.front().size();
+}
+
+std::vector<SharedBytes> leading_batches(const std::vector<SharedBytes>& frames, std::size_t max_bytes) {
+    std::vector<SharedBytes> kept;
+    for (const SharedBytes& frame : frames) {
+        const std::size_t bytes = fitting_bytes(frame.view(), max_bytes);
+        if (bytes == frame.size()) {
+            kept.push_back(frame);
+            max_bytes -= bytes;
+            continue;
+        }
+        // A share would keep the rest of the frame in memory, which no account knows of.
+        if (bytes != 0) kept.push_back(SharedBytes::copy_of(frame.view().first(bytes)));
+        break;
+    }
+    return kept;
+}
+
+}  // namespace
+
+void shuffle(std::vector<GatheredFetch::Place>& places, Random& random) {
+    for (std::size_t left = places.size(); left > 1; --left)
+        std::swap(places[left - 1], places[to_size(random.below(left))]);
+}
+
+GatheredFetch::GatheredFetch(const FetchManyRequest& request)
+    : found_(request.partitions.size()),
+      isolation_(request.isolation),
+      any_replica_(request.any_replica),
+      as_stored_(request.as_stored) {
+    parts_.reserve(request.partitions.size());
+    for (const FetchPart& part : request.partitions) {
+        // One byte too many keeps an overlong name from matching a topic.
+        const std::string_view topic = part.topic.substr(0, limits::kMaxTopicNameBytes + 1);
+        if (topics_.empty() || topics_.back() != topic) topics_.emplace_back(topic);
+        parts_.push_back({static_cast<std::uint32_t>(topics_.size() - 1), part.partition, part.offset, part.max_bytes});
+    }
+}
+
+FetchRequest GatheredFetch::single_request(Place place) const {
+    const Part& part = parts_[place];
+    return {topics_[part.topic], part.partition, part.offset, part.max_bytes, 0, false,
+            any_replica_,        isolation_,     as_stored_};
+}
+
+FetchManyRequest GatheredFetch::request_for(const std::vector<Place>& places) const {
+    FetchManyRequest request{{}, 0, 0, isolation_, any_replica_, as_stored_};
+    request.partitions.reserve(places.size());
+    for (const Place place : places) {
+        const Part& part = parts_[place];
+        request.partitions.push_back({topics_[part.topic], part.partition, part.offset, part.max_bytes});
+    }
+    return request;
+}
+
+void GatheredFetch::set_offsets(Place place, const Partition& partition) {
+    FetchedPart& found = found_[place];
+    found.start = partition.start;
+    found.end = partition.end;
+    found.high_watermark = partition.high_watermark;
+    found.stable_end = stable_end_of(partition);
+    found.topic_id = partition.id.topic;
+}
+
+std::size_t GatheredFetch::set_fetched(Place place, const FetchResponse& response, std::vector<SharedBytes> batches) {
+    if (has_failed(place)) return 0;  // the client has lost its permission during the read
+    FetchedPart& found = found_[place];
+    found.start = response.start;
+    found.end = response.end;
+    found.high_watermark = response.high_watermark;
+    found.stable_end = response.stable_end.value_or(response.high_watermark);
+    found.topic_id = response.topic_id;
+    keep(place, std::move(batches));
+    return first_batch_bytes(parts_[place].batches);
+}
+
+bool GatheredFetch::set_fetched(const std::vector<Place>& places, FetchManyResponse response,
+                                const std::vector<SharedBytes>& body) {
+    if (response.partitions.size() != places.size()) return false;
+    std::size_t frame = 0, at = 0;
+    for (std::size_t i = 0; i < places.size(); ++i) {
+        FetchedPart& part = response.partitions[i];
+        std::vector<SharedBytes> batches;
+        for (std::size_t left = std::exchange(part.size, 0); left != 0;) {
+            if (frame == body.size()) return false;
+            const std::size_t bytes = std::min(left, body[frame].size() - at);
+            if (bytes != 0) batches.push_back(body[frame].part(at, bytes));
+            left -= bytes;
+            at += bytes;
+            if (at != body[frame].size()) continue;
+            ++frame;
+            at = 0;
+        }
+        if (part.error != ErrorCode::ok) {
+            set_error(places[i], {part.error, std::move(part.message)}, part.next_offset);
+            continue;
+        }
+        found_[places[i]] = std::move(part);
+        keep(places[i], std::move(batches));
+    }
+    return true;
+}
+
+void GatheredFetch::set_error(Place place, const Status& status, std::optional<Offset> next_offset) {
+    keep(place, {});
+    found_[place] = {status.code, ++errors_ <= kMaxPartMessages ? status.message : std::string(), next_offset};
+}
+
+void GatheredFetch::keep(Place place, std::vector<SharedBytes> batches) {
+    std::size_t bytes = 0;
+    for (const SharedBytes& each : batches) bytes += each.size();
+    batch_bytes_ = batch_bytes_ - found_[place].size + bytes;
+    found_[place].size = static_cast<std::uint32_t>(bytes);
+    parts_[place].batches = std::move(batches);
+}
+
+void GatheredFetch::trim(std::size_t max_bytes, Random& random) {
+    std::vector<Place> turns;
+    for (std::size_t i = 0; i < parts_.size(); ++i)
+        if (found_[i].size != 0) turns.push_back(static_cast<Place>(i));
+    shuffle(turns, random);
+    std::size_t left = std::max(max_bytes, first_batch_bytes(parts_[turns.front()].batches));
+    for (const Place place : turns) {
+        keep(place, leading_batches(parts_[place].batches, left));
+        left -= found_[place].size;
+    }
+}
+
+GatheredFetch::Assembled GatheredFetch::assemble(std::size_t max_bytes, Random& random) {
+    if (batch_bytes_ > max_bytes) trim(max_bytes, random);
+    std::vector<SharedBytes> body;
+    for (Part& part : parts_) std::ranges::move(part.batches, std::back_inserter(body));
+    return {{std::move(found_)}, join_frames(std::move(body), kMaxBodyFrames)};
+}
+
+}  // namespace sedge::node

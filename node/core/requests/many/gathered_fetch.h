@@ -1,0 +1,78 @@
+// The parts of one fetch_many and what has been found for them, until they become its response.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "node/core/base/random.h"
+#include "node/core/log/partition.h"
+#include "schema/request.h"
+#include "schema/response.h"
+
+namespace sedge::node {
+
+class GatheredFetch {
+  public:
+    // The position of a part in the request.
+    using Place = std::uint16_t;
+
+    struct Assembled {
+        FetchManyResponse response;
+        std::vector<SharedBytes> body;
+    };
+
+    explicit GatheredFetch(const FetchManyRequest& request);
+
+    std::size_t size() const { return parts_.size(); }
+    Isolation isolation() const { return isolation_; }
+    // The views in these requests live as long as this object. Neither request waits.
+    FetchRequest single_request(Place place) const;
+    FetchManyRequest request_for(const std::vector<Place>& places) const;
+
+    void set_offsets(Place place, const Partition& partition);
+    // Returns the size of the first batch; 0 if there is none.
+    std::size_t set_fetched(Place place, const FetchResponse& response, std::vector<SharedBytes> batches);
+    // Takes the response to request_for(places). False if it does not match that request.
+    bool set_fetched(const std::vector<Place>& places, FetchManyResponse response,
+                     const std::vector<SharedBytes>& body);
+    // Replaces all that was found for the part.
+    void set_error(Place place, const Status& status, std::optional<Offset> next_offset = std::nullopt);
+
+    ErrorCode error_of(Place place) const { return found_[place].error; }
+    bool has_failed(Place place) const { return error_of(place) != ErrorCode::ok; }
+    bool has_errors() const { return errors_ != 0; }
+    std::size_t batch_bytes() const { return batch_bytes_; }
+
+    // Keeps whole batches up to `max_bytes`, and at least one. The parts get their turns in a random order, so that
+    // none starves. The object is spent afterwards.
+    Assembled assemble(std::size_t max_bytes, Random& random);
+
+  private:
+    struct Part {
+        std::uint32_t topic = 0;  // an index into topics_
+        PartitionIndex partition;
+        Offset offset;
+        std::uint32_t max_bytes = 0;
+        std::vector<SharedBytes> batches{};
+    };
+
+    void keep(Place place, std::vector<SharedBytes> batches);
+    void trim(std::size_t max_bytes, Random& random);
+
+    std::vector<std::string> topics_;
+    std::vector<Part> parts_;
+    std::vector<FetchedPart> found_;
+    Isolation isolation_;
+    bool any_replica_;
+    bool as_stored_;
+    std::size_t batch_bytes_ = 0;
+    std::size_t errors_ = 0;
+};
+
+// Puts the places into a random order.
+void shuffle(std::vector<GatheredFetch::Place>& places, Random& random);
+
+}  // namespace sedge::node
