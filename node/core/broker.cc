@@ -56,6 +56,7 @@ void Broker::begin_shutdown(Now now) {
     p.replicas.begin_shutdown(now);
     p.clock.mark_while_idle(now);
     p.fetch.begin_shutdown();
+    p.fetch_many.begin_shutdown();
 }
 
 // --- Events ---
@@ -163,7 +164,7 @@ std::uint64_t Broker::next_tick_ms() const {
                      p.group_log.next_tick_ms(), p.health.next_tick_ms(), p.integrity.next_tick_ms(),
                      p.monitor.next_tick_ms(), p.fetch.next_tick_ms(), p.retention.next_tick_ms(),
                      p.user_applier.next_tick_ms(), p.user_proposer.next_tick_ms(), p.access_log.next_tick_ms(),
-                     p.purges.next_tick_ms(), p.reclaimer.next_tick_ms()});
+                     p.fetch_many.next_tick_ms(), p.purges.next_tick_ms(), p.reclaimer.next_tick_ms()});
 }
 
 // --- The end of a loop iteration ---
@@ -172,6 +173,7 @@ void Broker::take_effects(Now now, Effects& out) {
     Parts& p = *parts_;
     settle_membership(now);
     settle_registers(now);
+    p.fetch_many.resume(now);
     p.disks.store_marks(now);
     p.replicas.flush();
     p.group_log.release_responses(now);
@@ -216,6 +218,7 @@ void Broker::settle_registers(Now now) {
         p.register_updates.apply_updates(now);
         if (const std::set<Principal> revoked = p.users.take_revoked(); !revoked.empty()) {
             p.fetch.on_revoked(revoked);
+            p.fetch_many.on_revoked(revoked);
             p.group_log.on_revoked();
             p.forwarder.on_revoked(revoked);
         }

@@ -41,7 +41,8 @@ std::vector<Metric> Broker::metrics() const {
     add_gauge(out, "sedge_segment_used_bytes", "Bytes used of the open journal segment, at most",
               p.writes.segment().used_bytes());
     add_gauge(out, "sedge_queued_reads", "Reads that wait for their turn at the disk", p.fetch.queued_reads());
-    add_gauge(out, "sedge_waiting_fetches", "Fetches that wait for records", p.fetch.waiting_fetches());
+    add_gauge(out, "sedge_waiting_fetches", "Fetches that wait for records",
+              p.fetch.waiting_fetches() + p.fetch_many.waiting_fetches());
     add_gauge(out, "sedge_reply_bytes", "Bytes of answers that clients have not taken yet",
               p.responder.accounts().outstanding_bytes());
     add_gauge(out, "sedge_disk_full", "1 while the next log segment cannot be made",

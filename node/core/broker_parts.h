@@ -25,14 +25,16 @@ struct Broker::Parts {
         cluster.connect(forgetting_rules);
         peers.connect(fencing);
         responder.connect(events);
+        responder.connect(produce_many, fetch_many);
         writes.connect(appender, checkpointer, completion);
         appender.connect(replicas);
         fencing.connect(replicas);
         joins.connect(events);
-        replicas.connect({&fetch, &monitor, &integrity, &group_log});
+        replicas.connect({&fetch_many, &monitor, &integrity, &group_log});
         applier.add_listener(monitor);
         applier.add_listener(integrity);
         applier.add_listener(fetch);
+        applier.add_listener(fetch_many);
         applier.add_listener(move_reporter);
     }
     // The parts refer to each other.
@@ -110,11 +112,13 @@ struct Broker::Parts {
     RequestRouter router{options, catalogue, responder, writes, cluster, directory, forwarder};
     ProduceService produce{options, lifecycle, catalogue, responder, writes, appender, replicas, router, cluster};
     FetchService fetch{options, lifecycle, catalogue, responder, reads, replicas, integrity, authorizer, directory};
+    ProduceManyService produce_many{responder, authorizer, forwarder, router, produce};
+    FetchManyService fetch_many{options, lifecycle, catalogue, responder, authorizer, forwarder, router, fetch};
     QuorumService quorum{options, catalogue, random, cluster, responder, survey, recovery, effects.remarks};
     MetadataService metadata{options,   lifecycle, catalogue, responder, cluster,   fencing,
                              directory, describer, forwarder, router,    authorizer};
     MoveService moves{catalogue, responder, cluster, proposer, replicas.moves(), forwarder, router, authorizer};
-    WriteCompletion completion{catalogue, acceptor, disks, replicas, fetch};
+    WriteCompletion completion{catalogue, acceptor, disks, replicas, fetch_many};
 
     // --- Consumer groups ---
     GroupLog group_log{options, lifecycle, catalogue, responder, reads,
@@ -140,9 +144,9 @@ struct Broker::Parts {
     // --- Dispatch ---
     RegisterDispatcher register_updates{cluster,      fencing,  replicas,     applier,
                                         user_applier, balancer, stale_topics, quorum};
-    RequestDispatcher requests{options,    lifecycle,    responder,   recovery, topics, moves,
-                               router,     produce,      fetch,       metadata, groups, health,
-                               authorizer, user_service, diagnostics, balancer, quorum, purges};
+    RequestDispatcher requests{options,     lifecycle, responder, recovery, topics,       moves,      router,
+                               produce,     fetch,     metadata,  groups,   health,       authorizer, user_service,
+                               diagnostics, balancer,  quorum,    purges,   produce_many, fetch_many};
     PeerDispatcher peer_messages{options,      lifecycle, notes,    cluster,  acceptor, gossiper, clock,
                                  incarnations, fencing,   joins,    recovery, replicas, stream,   forwarder,
                                  integrity,    monitor,   requests, balancer, survey,   purges};

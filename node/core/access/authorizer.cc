@@ -155,7 +155,8 @@ bool Authorizer::admit_member(const ConnectionId& from, const Request& request,
 bool Authorizer::refuse(const ConnectionId& from, const Request& request, Status status) {
     log_.on_refusal(from, api_name(request.body), status.message);
     const auto* produce = std::get_if<ProduceRequest>(&request.body);
-    if (produce != nullptr && produce->acks == Acks::none) {
+    const auto* many = std::get_if<ProduceManyRequest>(&request.body);
+    if ((produce != nullptr && produce->acks == Acks::none) || (many != nullptr && many->acks == Acks::none)) {
         responder_.count_error(status.code);
     } else {
         responder_.reject(from, request.correlation_id, std::move(status));

@@ -10,7 +10,8 @@ RequestDispatcher::RequestDispatcher(const BrokerOptions& options, const Lifecyc
                                      RequestRouter& router, ProduceService& produce, FetchService& fetch,
                                      MetadataService& metadata, GroupService& groups, HealthService& health,
                                      Authorizer& authorizer, UserService& users, DiagnosticsService& diagnostics,
-                                     Balancer& balancer, QuorumService& quorum, PurgeService& purges)
+                                     Balancer& balancer, QuorumService& quorum, PurgeService& purges,
+                                     ProduceManyService& produce_many, FetchManyService& fetch_many)
     : options_(options),
       lifecycle_(lifecycle),
       responder_(responder),
@@ -28,7 +29,9 @@ RequestDispatcher::RequestDispatcher(const BrokerOptions& options, const Lifecyc
       diagnostics_(diagnostics),
       balancer_(balancer),
       quorum_(quorum),
-      purges_(purges) {}
+      purges_(purges),
+      produce_many_(produce_many),
+      fetch_many_(fetch_many) {}
 
 void RequestDispatcher::on_request(Now now, const ConnectionId& from, InboundMessage& message) {
     if (message.frames() == 0) {
@@ -66,6 +69,8 @@ void RequestDispatcher::serve(Now now, const ConnectionId& from, const Request& 
                    [&](const FetchRequest& body) {
                        if (admit_fetch(from, id)) fetch_.on_fetch(now, from, id, body);
                    },
+                   [&](const ProduceManyRequest&) { produce_many_.on_request(now, from, request, message); },
+                   [&](const FetchManyRequest& body) { fetch_many_.on_request(now, from, id, body); },
                    [&](const ListOffsetsRequest& body) {
                        if (admit_other(from, id)) fetch_.on_list_offsets(from, id, body);
                    },
@@ -126,7 +131,7 @@ void RequestDispatcher::serve(Now now, const ConnectionId& from, const Request& 
                                    RemovePermissionRequest> auto& body) {
                        if (admit_admin(from, id)) users_.on_edit(now, from, id, user_edit_of(body));
                    },
-                   [&](const OneOf<ProduceManyRequest, FetchManyRequest, CompactRequest, InitTransactionsRequest,
+                   [&](const OneOf<CompactRequest, InitTransactionsRequest,
                                    AddToTransactionRequest, EndTransactionRequest, ListTransactionsRequest,
                                    AbortTransactionRequest> auto&) {
                        responder_.reject(from, id, {ErrorCode::unknown_api, "this node does not serve the api"});

@@ -13,6 +13,8 @@
 #include "node/core/health/health_service.h"
 #include "node/core/replication/unclean_recovery.h"
 #include "node/core/requests/fetch_service.h"
+#include "node/core/requests/many/fetch_many_service.h"
+#include "node/core/requests/many/produce_many_service.h"
 #include "node/core/requests/metadata_service.h"
 #include "node/core/requests/move_service.h"
 #include "node/core/requests/produce_service.h"
@@ -34,7 +36,8 @@ class RequestDispatcher {
                       UncleanRecovery& recovery, TopicManager& topics, MoveService& moves, RequestRouter& router,
                       ProduceService& produce, FetchService& fetch, MetadataService& metadata, GroupService& groups,
                       HealthService& health, Authorizer& authorizer, UserService& users,
-                      DiagnosticsService& diagnostics, Balancer& balancer, QuorumService& quorum, PurgeService& purges);
+                      DiagnosticsService& diagnostics, Balancer& balancer, QuorumService& quorum, PurgeService& purges,
+                      ProduceManyService& produce_many, FetchManyService& fetch_many);
 
     void on_request(Now now, const ConnectionId& from, InboundMessage& message);
     const Counters& counters() const { return counters_; }
@@ -65,6 +68,8 @@ class RequestDispatcher {
     Balancer& balancer_;
     QuorumService& quorum_;
     PurgeService& purges_;
+    ProduceManyService& produce_many_;
+    FetchManyService& fetch_many_;
 
     Counters counters_;
 };
