@@ -5,6 +5,7 @@
 // readers could see a value appear and vanish.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <optional>
@@ -62,6 +63,8 @@ class RegisterProposer {
     std::uint64_t newer_voter_set() const { return newer_voter_set_; }
     // Start the next proposer of this node above it.
     std::uint64_t highest_counter() const { return highest_counter_; }
+    // The next attempt begins above `counter`. Without it, a rival that proposes during each back-off would outbid every attempt.
+    void note_counter(std::uint64_t counter) { highest_counter_ = std::max(highest_counter_, counter); }
 
   private:
     enum class Phase : std::uint8_t { preparing, accepting, waiting };

@@ -358,6 +358,7 @@ void Registers::on_tick(std::uint64_t now_ms) {
             continue;
         }
         std::vector<AddressedRequest> requests;
+        found->second.proposer.note_counter(s.counter);
         found->second.proposer.on_tick(now_ms, requests);
         s.send_requests(requests);
         s.settle(now_ms, key);
