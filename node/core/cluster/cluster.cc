@@ -99,8 +99,9 @@ bool Cluster::is_gone(Now now, NodeId node, std::uint64_t nonce) const {
 
 bool Cluster::is_replaced_by_namesake(NodeId node) const {
     const Member* known = member(node);
-    const Member* namesake = known == nullptr ? nullptr : member(known->facts.name);
-    return namesake != nullptr && namesake->id != node && namesake->is_living();
+    // After a restart, a node and its predecessor may both be remembered as living, and then both become suspects.
+    const Member* namesake = known == nullptr || known->is_living() ? nullptr : member(known->facts.name);
+    return namesake != nullptr && namesake->id != node && namesake->state == MemberState::alive;
 }
 
 std::uint64_t Cluster::request_timeout_ms() const {

@@ -57,7 +57,7 @@ class Cluster final : public PeerAddresses {
     bool is_alive(NodeId id) const;
     // True if the node is dead, or still unknown long after startup. With a `nonce`, also if it has restarted since.
     bool is_gone(Now now, NodeId node, std::uint64_t nonce = 0) const;
-    // True if another node is alive under this node's name.
+    // True if the node is dead, and another node is alive under its name.
     bool is_replaced_by_namesake(NodeId node) const;
     // False while the node's disk is full or stalled.
     bool can_store(NodeId node) const { return node == options_.node_id ? can_store_ : !cannot_store_.contains(node); }

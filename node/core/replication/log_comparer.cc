@@ -81,7 +81,7 @@ IsrWitness LogComparer::witness_of(Now now, const Topic& topic, const Partition&
     // This node may never have known a replaced node's name. The node is replaced if living nodes hold all the names.
     const auto is_held = [this](const std::string& name) {
         const Member* holder = cluster_.member(name);
-        return holder != nullptr && holder->is_living();
+        return holder != nullptr && holder->state == MemberState::alive;
     };
     const bool is_replaced_unseen =
         is_gone && cluster_.member(replica.node) == nullptr &&
