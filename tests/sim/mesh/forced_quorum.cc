@@ -190,14 +190,19 @@ class ForcedQuorumWorld {
     }
 
     void force() {
-        const auto note_outcome = [this](const Response* response) {
-            mesh_.note("another operator is told: " + (response == nullptr ? "nothing" : status_in(*response).message));
+        const auto request_at = [this](std::size_t index) {
+            mesh_.request(index, ForceQuorumRequest{true}, {}, [this, index](const Response* response) {
+                // The node may have stored the new generation, and lost power before it could say so.
+                if (response == nullptr) in_forced_quorum_.insert(index);
+                mesh_.note("another operator is told: " +
+                           (response == nullptr ? "nothing" : status_in(*response).message));
+            });
         };
         if (random_.one_in(3)) {
             mark("concurrent requests to force");
-            mesh_.request(any_of(survivors_), ForceQuorumRequest{true}, {}, note_outcome);
+            request_at(any_of(survivors_));
         }
-        if (random_.one_in(4)) mesh_.request(any_of(lost_), ForceQuorumRequest{true}, {}, note_outcome);
+        if (random_.one_in(4)) request_at(any_of(lost_));
         // After a lost response, the mesh has a majority again and refuses.
         demand("no quorum can be forced", [&] {
             const Status status = status_in(mesh_.call(any_of(survivors_), ForceQuorumRequest{true}));
@@ -333,7 +338,7 @@ class ForcedQuorumWorld {
     node::Generation forced_;
     bool are_producers_running_ = true;
     bool is_settled_ = false;                 // the survivors have one generation
-    std::set<std::size_t> in_forced_quorum_;  // the nodes that have logged so
+    std::set<std::size_t> in_forced_quorum_;  // the nodes that have logged so, or whose response was lost
     bool has_rivals_ = false;
     bool has_kept_topic_ = false;
     bool is_deletion_over_ = false;  // of that topic, by the lost nodes
