@@ -28,17 +28,15 @@ std::optional<ByteView> optional_bytes(const std::optional<std::string>& text) {
 }
 
 RecordView view_of_record(const JsonRecord& record, std::uint64_t wall_ms) {
-    RecordView view{
-        record.timestamp_ms.value_or(wall_ms), optional_bytes(record.key), optional_bytes(record.value), {}};
-    for (const auto& [name, value] : record.headers) view.headers.push_back({name, as_bytes(value)});
-    return view;
+    return {record.timestamp_ms.value_or(wall_ms), optional_bytes(record.key), optional_bytes(record.value),
+            header_views(record)};
 }
 
 std::size_t bytes_of(const std::vector<JsonRecord>& records) {
     std::size_t bytes = 0;
     for (const JsonRecord& record : records) {
         bytes += sizeof record + (record.key ? record.key->size() : 0) + (record.value ? record.value->size() : 0);
-        for (const auto& [name, value] : record.headers) bytes += name.size() + value.size();
+        for (const auto& [name, value] : record.headers) bytes += name.size() + (value ? value->size() : 0);
     }
     return bytes;
 }
@@ -91,9 +89,9 @@ void RecordWrite::send_plain() {
     Buffer headers;
     MsgpackWriter writer(headers);
     writer.map(static_cast<std::uint32_t>(record.headers.size()));
-    for (const auto& [name, value] : record.headers) {
-        writer.str(name);
-        writer.bin(as_bytes(value));
+    for (const RecordHeader& header : header_views(record)) {
+        writer.str(header.name);
+        writer.bin(header.value);
     }
     if (!record.headers.empty()) request.headers = headers;
     call_.ask<ProduceResponse>(request, [this, self = shared_from_this()](const ProduceResponse& place) {
@@ -187,7 +185,8 @@ void produce(ApiCall& call) {
         call.hold(bytes - body_bytes);
         if (!call.environment().has_memory()) return call.respond(out_of_memory());
     }
-    const bool is_plain = is_small && records->size() == 1 && (records->front().key || records->front().value);
+    const bool is_plain = is_small && records->size() == 1 && (records->front().key || records->front().value) &&
+                          std::ranges::none_of(header_views(records->front()), &RecordHeader::is_nil);
     const auto write = std::make_shared<RecordWrite>(call, request, std::move(*records));
     if (is_plain) return write->send_plain();
     choose_partitions(call, request.topic, Operation::write, request.partition,

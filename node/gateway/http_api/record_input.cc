@@ -51,7 +51,8 @@ Status RecordCollector::add(JsonRecord record) {
     }
     // The query's key and headers are copied into every record, so the size of the body is no bound.
     bytes_ += (record.key ? record.key->size() : 0) + (record.value ? record.value->size() : 0);
-    for (const auto& header : record.headers) bytes_ += sizeof header + header.first.size() + header.second.size();
+    for (const auto& header : record.headers)
+        bytes_ += sizeof header + header.first.size() + (header.second ? header.second->size() : 0);
     if (records_.size() == http_limits::kMaxRecords || bytes_ > 2 * http_limits::kMaxBodyBytes) {
         return {ErrorCode::record_too_large, "a request has at most " + std::to_string(http_limits::kMaxRecords) +
                                                  " records, of " + format_size_bytes(2 * http_limits::kMaxBodyBytes) +
