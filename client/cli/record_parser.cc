@@ -133,9 +133,8 @@ Status RecordParser::parse_json_line(std::string_view line) {
         note_once(Note::timestamp_unit, "\"timestamp_ms\": " + std::to_string(*json_.timestamp_ms) +
                                             " is stored as milliseconds but looks like another unit; "
                                             "the field \"timestamp\" takes s, ms, us and ns");
-    record_.headers.clear();
-    for (const auto* headers : {&json_.headers, &fixed_headers_})
-        for (const auto& [name, value] : *headers) record_.headers.push_back({name, as_bytes(value)});
+    record_.headers = header_views(json_);
+    for (const auto& [name, value] : fixed_headers_) record_.headers.push_back({name, as_bytes(value)});
     return {};
 }
 

@@ -40,8 +40,7 @@ Status read_bytes(std::string_view name, const JsonNode& node, std::optional<std
 Status add_json_header(std::string_view name, std::string_view field, const JsonNode& node, JsonRecord& record) {
     std::optional<std::string> value;
     if (Status status = read_bytes(field, node, value); !status.ok()) return status;
-    if (!value) return refuse_field(name, "is a header, and a header cannot be null");
-    record.headers.emplace_back(name, std::move(*value));
+    record.headers.emplace_back(name, std::move(value));
     return {};
 }
 
@@ -133,6 +132,14 @@ Result<JsonRecord> record_from_json(const JsonNode& object, std::uint64_t now_ms
     if (headers != nullptr)
         if (Status status = read_headers(*headers, record); !status.ok()) return status;
     return record;
+}
+
+std::vector<RecordHeader> header_views(const JsonRecord& record) {
+    std::vector<RecordHeader> views;
+    views.reserve(record.headers.size());
+    for (const auto& [name, value] : record.headers)
+        views.push_back({name, value ? as_bytes(*value) : ByteView{}, !value});
+    return views;
 }
 
 std::optional<std::string> decode_base64(std::string_view text) {

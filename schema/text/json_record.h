@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "schema/record_batch.h"
 #include "schema/status.h"
 #include "schema/text/json_tree.h"
 
@@ -16,7 +17,7 @@ namespace sedge {
 struct JsonRecord {
     std::optional<std::string> key;
     std::optional<std::string> value;
-    std::vector<std::pair<std::string, std::string>> headers;
+    std::vector<std::pair<std::string, std::optional<std::string>>> headers;
     std::optional<std::uint64_t> timestamp_ms;
 };
 
@@ -25,6 +26,9 @@ struct JsonRecord {
 // string is stored as its JSON text. topic, partition and offset are ignored. Any other field is an error, so that
 // no data is dropped silently; its message ends with `advice`.
 Result<JsonRecord> record_from_json(const JsonNode& object, std::uint64_t now_ms, std::string_view advice);
+
+// The record's headers as views.
+std::vector<RecordHeader> header_views(const JsonRecord& record);
 
 // Standard or URL-safe alphabet, with or without padding; nullopt if the text is not base64.
 std::optional<std::string> decode_base64(std::string_view text);

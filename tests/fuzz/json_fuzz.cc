@@ -33,7 +33,7 @@ void check_record(std::string_view line) {
     consumed.timestamp_ms = record->timestamp_ms.value_or(0);
     consumed.key = view_of(record->key);
     consumed.value = view_of(record->value);
-    for (const auto& [name, value] : record->headers) consumed.headers.push_back({name, as_bytes(value)});
+    consumed.headers = header_views(*record);
     std::string printed;
     cli::append_json(consumed, printed);
     const auto again = cli::parse_json_record(printed);

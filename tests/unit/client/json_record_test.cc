@@ -28,7 +28,8 @@ TEST_CASE("timestamps and headers as other tools write them", "[json_record]") {
     for (const std::string field : {R"("timestamp_ms": 1.7408304e12)", R"("timestamp": 1740830400.0)",
                                     R"("timestamp": "2025-03-01T12:00:00Z")", R"("timestamp_ms": "1740830400000")"})
         CHECK(must_parse(R"({"value": "", )" + field + "}").timestamp_ms == 1'740'830'400'000);
-    CHECK(must_parse(R"({"value": "", "headers": [{"key": "a", "value": "1"}]})").headers == HeaderTexts{{"a", "1"}});
+    CHECK(must_parse(R"({"value": "", "headers": [{"key": "a", "value": "1"}]})").headers ==
+          decltype(JsonRecord::headers){{"a", "1"}});
 }
 
 TEST_CASE("a line that would lose data is refused with its cause", "[json_record]") {
@@ -38,7 +39,6 @@ TEST_CASE("a line that would lose data is refused with its cause", "[json_record
                                {R"({"value": "a", "value_base64": "YQ=="})", "twice"},
                                {R"({"value_base64": "Y"})", "not base64"},
                                {R"({"value": "a", "timestamp_ms": -1})", "milliseconds"},
-                               {R"({"value": "a", "headers": {"h": null}})", "null"},
                                {R"({"value": "a"}{"value": "b"})", "one JSON object"},
                                {std::string(R"({"value": "a"})") + '\0' + "x", "zero byte"},
                                {R"([{"value": "a"}])", "one JSON object"},
@@ -62,12 +62,12 @@ TEST_CASE("random records survive the way through JSON, and damaged lines do no 
     const std::vector<std::string> names{"a", "b", "a_base64", ""};
     for (int round = 0; round < 1'000; ++round) {
         JsonRecord sent{draw_field(), draw_field(), {}, random()};
-        while (random() % 3 != 0) sent.headers.emplace_back(names[random() % names.size()], draw_bytes());
+        while (random() % 3 != 0) sent.headers.emplace_back(names[random() % names.size()], draw_field());
         ConsumerRecord record;
         record.timestamp_ms = sent.timestamp_ms.value_or(0);
         if (sent.key) record.key = as_bytes(*sent.key);
         if (sent.value) record.value = as_bytes(*sent.value);
-        for (const auto& [name, value] : sent.headers) record.headers.push_back({name, as_bytes(value)});
+        record.headers = header_views(sent);
         std::string line;
         append_json(record, line);
         const JsonRecord back = must_parse(line);
