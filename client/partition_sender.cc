@@ -32,15 +32,17 @@ PartitionSender::PartitionSender(Options options, Transmit transmit, Deliver del
 
 bool PartitionSender::has_room() const {
     // Without sequences, order is kept by one batch at a time.
-    const std::uint64_t most = options_.producer_id.value == 0 ? 1 : options_.max_in_flight;
+    const std::uint64_t most = has_sequences() ? options_.max_in_flight : 1;
     return !recovering_ && (in_flight_.empty() || next_number_ - in_flight_.front()->number < most);
 }
 
 void PartitionSender::send(std::unique_ptr<OutgoingBatch> batch) {
+    if (std::exchange(transaction_, batch->transaction) != batch->transaction) next_sequence_ = 0;
     batch->sequence = next_sequence_;
     batch->number = next_number_++;
-    if (options_.producer_id.value != 0) {
-        batch->builder.set_producer(options_.producer_id, epoch_, next_sequence_);
+    if (has_sequences()) {
+        const TransactionStamp sender = options_.is_transactional ? transaction_ : TransactionStamp{options_.producer_id, epoch_};
+        batch->builder.set_producer(sender.producer_id, sender.epoch, next_sequence_);
         next_sequence_ = advance(next_sequence_, batch->count());
     }
     batch->bytes = SharedBytes::take(batch->builder.finish());
@@ -50,6 +52,7 @@ void PartitionSender::send(std::unique_ptr<OutgoingBatch> batch) {
 
 void PartitionSender::transmit(OutgoingBatch& batch) {
     batch.attempt = ++last_attempt_;
+    batch.was_first = &batch == in_flight_.front().get();
     if (++batch.attempts > 1) ++retries_;
     transmit_(batch, batch.attempt);
 }
@@ -71,7 +74,7 @@ void PartitionSender::on_answer(std::uint64_t now_ms, std::uint64_t attempt, con
     }
     // Behind a batch that failed for another reason all others are out of sequence: that reason is what is to be told.
     if (!is_about_sequence(status.code) || &batch == in_flight_.front().get()) last_failure_ = status;
-    if (is_about_sequence(status.code) && options_.producer_id.value != 0) {
+    if (is_about_sequence(status.code) && has_sequences()) {
         on_sequence_refused(batch, status);
         return;
     }
@@ -93,6 +96,10 @@ void PartitionSender::on_answer(std::uint64_t now_ms, std::uint64_t attempt, con
 void PartitionSender::on_sequence_refused(OutgoingBatch& batch, const Status& status) {
     recovering_ = true;
     if (&batch != in_flight_.front().get()) return;  // an older one has yet to come; then this one is taken
+    if (options_.is_transactional) {
+        if (batch.was_first) give_up(0, status);  // otherwise it may only have overtaken an older one
+        return;
+    }
     // Behind a batch that was given up a refusal says nothing new: the given-up one may still arrive late, and an earlier attempt of
     // this one behind it (found by a storm, seed 30084).
     if (batch.after_gap) return;
@@ -152,6 +159,11 @@ std::uint64_t PartitionSender::work(std::uint64_t now_ms) {
 }
 
 void PartitionSender::restart_numbering() {
+    if (options_.is_transactional) {
+        abandon({ErrorCode::transaction_aborted, "an earlier batch of the transaction failed: " + last_failure_.message});
+        gap_ = false;
+        return;
+    }
     const Status unclear{ErrorCode::timed_out, "may be stored or not: an earlier batch of this partition failed: " + last_failure_.message};
     if (options_.producer_id.value != 0) {
         for (std::size_t i = 0; i < in_flight_.size();) {

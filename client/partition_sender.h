@@ -8,6 +8,8 @@
 //    again, oldest first, with the sequences that they had. The node recognises those it has, and so keeps the order.
 //  - A batch that is given up leaves a gap in the sequence. What follows goes on in a new producer epoch from 0 - unless it may have
 //    been stored under its old number: then it is given up too, because under a new one it might be stored twice.
+//  - A transactional batch is never renumbered. It has its transaction's epoch, in which sequences start at 0, and what follows a gap is
+//    given up. The owner lets the next transaction begin only when the sender is idle.
 #pragma once
 
 #include <algorithm>
@@ -19,6 +21,7 @@
 #include <vector>
 
 #include "client/producer.h"
+#include "client/transaction_state.h"
 #include "schema/bytes.h"
 #include "schema/record_batch.h"
 #include "schema/response.h"
@@ -39,6 +42,7 @@ struct OutgoingBatch {
     std::uint64_t flushes_before = 0;  // calls of flush() by the time that it was begun
     std::uint64_t leaves_ms = 0;   // when its linger ends
     std::uint64_t deadline_ms = 0; // when it is given up
+    TransactionStamp transaction;  // of a transactional producer
 
     SharedBytes bytes;             // finished
     std::uint32_t sequence = 0;
@@ -47,6 +51,7 @@ struct OutgoingBatch {
     std::uint64_t attempt = 0;     // the one under way; 0: none
     bool maybe_stored = false;     // an earlier attempt had no answer
     bool after_gap = false;        // a batch before it was given up: it needs a new number
+    bool was_first = false;        // all batches before it were settled when its latest attempt left
     std::uint32_t count() const { return static_cast<std::uint32_t>(reports.size()); }
 };
 
@@ -57,6 +62,7 @@ class PartitionSender {
         std::size_t max_in_flight = 5;
         std::uint32_t retry_min_ms = 20;
         std::uint32_t retry_max_ms = 1'000;
+        bool is_transactional = false;     // then the batches name the producer id and the epoch
     };
     // Sends the batch's bytes. The answer comes to on_answer() with `attempt`.
     using Transmit = std::function<void(const OutgoingBatch& batch, std::uint64_t attempt)>;
@@ -88,6 +94,7 @@ class PartitionSender {
     std::uint64_t retries() const { return retries_; }
 
   private:
+    bool has_sequences() const { return options_.producer_id.value != 0 || options_.is_transactional; }
     void transmit(OutgoingBatch& batch);
     void on_sequence_refused(OutgoingBatch& batch, const Status& status);
     void give_up(std::size_t index, const Status& status);
@@ -99,6 +106,7 @@ class PartitionSender {
     const Deliver deliver_;
     std::deque<std::unique_ptr<OutgoingBatch>> in_flight_;  // in order of sequence
     std::uint32_t epoch_ = 0;
+    TransactionStamp transaction_;
     std::uint32_t next_sequence_ = 0;
     std::uint64_t next_number_ = 0;
     std::uint64_t last_attempt_ = 0;

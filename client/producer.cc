@@ -26,17 +26,18 @@ constexpr std::uint64_t kLookForPartitionAgainMs = 1'000;
 constexpr std::uint64_t kLeaderlessMs = 1'000;
 // By one record. The next one goes on from there.
 constexpr std::uint32_t kMostPassedOver = 16;
+constexpr std::uint32_t kLastAbortMs = 2'000;
 
 std::uint64_t unix_now_ms() {
     const auto since = std::chrono::system_clock::now().time_since_epoch();
     return static_cast<std::uint64_t>(std::chrono::duration_cast<std::chrono::milliseconds>(since).count());
 }
 
-ProducerId random_producer_id() {
+std::uint64_t random_above_zero() {
     std::random_device device;
     for (;;) {
-        const auto id = (std::uint64_t{device()} << 32) | device();
-        if (id != 0) return ProducerId{id};
+        const auto number = (std::uint64_t{device()} << 32) | device();
+        if (number != 0) return number;
     }
 }
 
@@ -53,6 +54,10 @@ std::size_t max_batch_bytes_of(const TopicInfo& topic) {
     return static_cast<std::size_t>(std::clamp<std::uint64_t>(bytes, limits::kMinBatchBytes, limits::kMaxBatchBytes));
 }
 
+bool is_compacted(const TopicInfo& topic) {
+    return std::ranges::any_of(topic.config, [](const auto& each) { return each.first == "cleanup" && each.second.find("compact") != std::string::npos; });
+}
+
 // Not without answers: a refusal would go unnoticed, and everything behind it be refused for the gap.
 bool is_idempotent(const ProducerOptions& options) { return options.idempotent && options.acks != Acks::none; }
 
@@ -60,12 +65,37 @@ bool is_idempotent(const ProducerOptions& options) { return options.idempotent &
 
 Producer::Impl::Impl(ConnectOptions connect, ProducerOptions options)
     : options_(std::move(options)),
-      producer_id_(is_idempotent(options_) ? random_producer_id() : ProducerId{}),
+      producer_id_(is_idempotent(options_) && !is_transactional() ? ProducerId{random_above_zero()} : ProducerId{}),
       partitioner_(options_.partitioner ? options_.partitioner : make_key_hash_partitioner()),
+      transaction_({options_.transactional_id, random_above_zero(), options_.transaction_timeout_ms}, options_.waits_for_markers),
       connection_(std::move(connect), this) {}
+
+Producer::Impl::~Impl() {
+    {
+        Lock lock(mutex_);
+        transaction_.abort({});
+        wait_until_settled(lock, kLastAbortMs);
+    }
+    abandon();
+}
 
 Status Producer::Impl::send(const ProducerRecord& record, DeliveryCallback done) {
     Lock lock(mutex_);
+    if (is_transactional() && !transaction_.is_open()) return transaction_.refusal();
+    bool wake = false;
+    Status status = accept(lock, record, std::move(done), wake);
+    // An application that overlooks the failure must not commit the other records.
+    if (!status.ok() && status.code != ErrorCode::busy && is_transactional()) {
+        transaction_.abort(status);
+        wake = true;
+    }
+    lock.unlock();
+    if (wake) connection_.wake();
+    return status;
+}
+
+// Sets `wake` if the connection's thread should look.
+Status Producer::Impl::accept(Lock& lock, const ProducerRecord& record, DeliveryCallback&& done, bool& wake) {
     const auto found = find_topic(lock, record.topic);
     if (!found.ok()) return found.status();
     Topic& topic = **found;
@@ -80,16 +110,20 @@ Status Producer::Impl::send(const ProducerRecord& record, DeliveryCallback done)
     const auto index = record.partition ? *record.partition : choose(topic, record.key);
     if (index.value >= topic.partition_count)
         return {ErrorCode::unknown_partition, "the partitioner chose " + std::to_string(index.value)};
-    const bool wake = append(topic, *topic.partitions[index.value], record, bytes, std::move(done));
-    lock.unlock();
-    if (wake) connection_.wake();
+    Partition& partition = *topic.partitions[index.value];
+    if (is_transactional()) {
+        if (!transaction_.is_open()) return transaction_.refusal();  // it has ended while the lock was released
+        if (!partition.filling)
+            if (status = transaction_.add_partition({partition.topic, index}); !status.ok()) return status;
+    }
+    wake = append(topic, partition, record, bytes, std::move(done));
     return {};
 }
 
 bool Producer::Impl::may_look_up_after(Topic& topic, const Status& refusal) {
     const std::uint64_t now_ms = Connection::now_ms();
     if (refusal.code == ErrorCode::record_too_large) return now_ms >= topic.looked_up_ms + kLookUpAgainMs;
-    if (refusal.code != ErrorCode::unknown_partition || now_ms < topic.look_for_partition_ms) return false;
+    if ((refusal.code != ErrorCode::unknown_partition && refusal.code != ErrorCode::invalid_record) || now_ms < topic.look_for_partition_ms) return false;
     topic.look_for_partition_ms = now_ms + kLookForPartitionAgainMs;
     return true;
 }
@@ -116,9 +150,10 @@ Status Producer::Impl::check(const Topic& topic, const ProducerRecord& record, s
     if (payload > topic.max_record_bytes)
         return {ErrorCode::record_too_large, "a record of " + std::to_string(payload) + " bytes; topic " + topic.name + " takes up to " +
                                                  std::to_string(topic.max_record_bytes)};
-    if (record.headers.size() > limits::kMaxRecordHeaders)
-        return {ErrorCode::record_too_large, "more than " + std::to_string(limits::kMaxRecordHeaders) + " headers"};
+    if (record.headers.size() > limits::kMaxVersion2Headers)
+        return {ErrorCode::record_too_large, "more than " + std::to_string(limits::kMaxVersion2Headers) + " headers"};
     // The node would refuse the whole batch.
+    if (topic.needs_keys && !record.key) return {ErrorCode::invalid_record, "topic " + topic.name + " is compacted, and takes no record without a key"};
     for (const auto& header : record.headers)
         if (!is_utf8(as_bytes(header.name))) return {ErrorCode::bad_request, "the name of a header is not UTF-8"};
     if (record.partition && record.partition->value >= topic.partition_count)
@@ -158,6 +193,7 @@ Status Producer::Impl::look_up(Lock& lock, const std::string& name) {
     topic.batch_bytes = std::min(options_.batch_bytes, most);
     topic.max_record_bytes = most - kBatchHeaderBytes - kRecordFramingBytes;
     set_shape(topic, {answer->topic.id, static_cast<std::uint32_t>(answer->topic.partitions.size())});
+    topic.needs_keys = is_compacted(answer->topic);
     topic.stale = false;
     topic.looked_up_ms = Connection::now_ms();
     for (std::size_t i = 0; i < answer->topic.partitions.size(); ++i)
@@ -182,6 +218,7 @@ std::unique_ptr<Producer::Impl::Partition> Producer::Impl::make_partition(const 
     partition->index = PartitionIndex{index};
     PartitionSender::Options options;
     options.producer_id = producer_id_;
+    options.is_transactional = is_transactional();
     options.max_in_flight = std::clamp<std::size_t>(options_.batches_in_flight, 1, limits::kBatchesInFlight);
     auto* self = partition.get();
     partition->sender = std::make_unique<PartitionSender>(
@@ -227,6 +264,10 @@ bool Producer::Impl::append(Topic& topic, Partition& partition, const ProducerRe
         partition.filling->builder.reserve(std::min(topic.batch_bytes, partition.last_bytes + partition.last_bytes / 8));
         partition.filling->reports.reserve(partition.last_count);
         partition.filling->flushes_before = flushes_;
+        if (is_transactional()) {
+            partition.filling->transaction = transaction_.stamp();
+            partition.filling->builder.set_transactional();
+        }
         ++unreported_batches_[flushes_];
         partition.filling->leaves_ms = now + options_.linger_ms;
         partition.filling->deadline_ms = now + options_.delivery_timeout_ms;

@@ -9,6 +9,14 @@
 // Records gather in a batch per partition, which leaves when it is full or `linger_ms` old. Batches of one partition are stored in
 // the order of sending and never twice: after a lost answer, a restart or a change of leader they are sent again with the same
 // sequence numbers, which the mesh recognises. Every accepted record is reported exactly once: acknowledged, or failed.
+//
+// With ProducerOptions::transactional_id every record belongs to a transaction, which committed readers see entirely or not at all:
+//
+//     if (const auto begun = producer.begin_transaction(); !begun.ok()) return complain(begun.message);
+//     producer.send({.topic = "orders", .value = order});
+//     producer.send({.topic = "stock", .value = change});
+//     const auto result = producer.commit_transaction();
+//     if (!result.is_committed()) complain(result.cause.message);  // result.outcome says what to do
 #pragma once
 
 #include <cstdint>
@@ -16,18 +24,23 @@
 #include <future>
 #include <memory>
 #include <optional>
+#include <string>
 #include <string_view>
 #include <vector>
 
 #include "client/connect_options.h"
 #include "client/partitioner.h"
+#include "client/transaction_result.h"
 #include "schema/bytes.h"
 #include "schema/ids.h"
+#include "schema/limits.h"
 #include "schema/record_batch.h"
 #include "schema/request.h"
 #include "schema/status.h"
 
 namespace sedge {
+
+class GroupConsumer;
 
 struct ProducerOptions {
     // What an acknowledgement means. none: the node has read the batch, but may have refused it. leader: the leader has stored it.
@@ -45,6 +58,12 @@ struct ProducerOptions {
     // Without it a record may be stored twice after a lost answer; then one batch is in flight, to keep the order.
     bool idempotent = true;                // not with Acks::none
     std::shared_ptr<Partitioner> partitioner{};  // null: make_key_hash_partitioner()
+    // Not empty: the producer is transactional. Keep the id over restarts, and give each running producer its own: a new holder fences the old one.
+    std::string transactional_id{};
+    // The mesh aborts a transaction that is still open so long after its first record; 100 ms to 1 h.
+    std::uint32_t transaction_timeout_ms = limits::kDefaultTransactionTimeoutMs;
+    // A commit or abort returns only once readers can see its effect, or after a few seconds. Otherwise they see it a moment later.
+    bool waits_for_markers = false;
 };
 
 // Views only: the producer has copied what it needs when send() returns.
@@ -60,7 +79,7 @@ struct ProducerRecord {
 
 // What became of one record.
 struct Delivery {
-    Status status;                    // ok: acknowledged
+    Status status;                    // ok: acknowledged. In a transaction that is not yet committed
     std::string_view topic;           // lives until the callback returns; with a future: as long as the producer
     PartitionIndex partition;
     Offset offset;                    // when acknowledged; not known with Acks::none
@@ -87,13 +106,14 @@ class Producer {
   public:
     // Does not wait for a connection: the first send() to a topic does.
     explicit Producer(ConnectOptions connect = {}, ProducerOptions options = {});
-    // Reports what is not yet acknowledged as failed. Call flush() first.
+    // Reports what is not yet acknowledged as failed. Call flush() first. Aborts an open transaction, and waits up to 2 s for the coordinator.
     ~Producer();
     Producer(const Producer&) = delete;
     Producer& operator=(const Producer&) = delete;
 
     // Accepts a record; `done`, if any, is called once. A failure here means that the record was not accepted and nothing is called:
-    // busy (the buffer is full), record_too_large, unknown_topic, unknown_partition, unreachable, timed_out.
+    // busy (the buffer is full), record_too_large, unknown_topic, unknown_partition, unreachable, timed_out, invalid_record (no key for a
+    // compacted topic). In a transaction any failure but `busy` aborts it, as does a failed delivery; further records then get transaction_aborted.
     // The first record of a topic waits until the topic is known.
     Status send(const ProducerRecord& record, DeliveryCallback done = {});
     // As send(), with a future. What send() would refuse is in the Delivery too.
@@ -106,6 +126,20 @@ class Producer {
     Status flush(std::uint32_t timeout_ms);
     // Reports everything that is not acknowledged as failed, now.
     void abandon();
+
+    // Call the following from one thread at a time, and never from a callback.
+    //
+    // The first call registers the transactional id, which fences its earlier holder and aborts the transaction that it left open. After a failure no
+    // transaction is open; call again if is_retriable(code).
+    Status begin_transaction(std::uint32_t timeout_ms = 30'000);
+    // The same for read-transform-write. The commit also commits the offsets of all that `consumer` has returned, and an abort or a failure here
+    // rewinds it, so that poll() returns those records again. It needs GroupOptions::transactional, and must live until the transaction has a result.
+    Status begin_transaction(GroupConsumer& consumer, std::uint32_t timeout_ms = 30'000);
+    // Flushes and commits. After `unknown` the producer keeps trying, and the next call waits for the same commit. A transaction without records and
+    // offsets needs no request.
+    TransactionResult commit_transaction(std::uint32_t timeout_ms = 30'000);
+    // Fails the records that are not yet acknowledged, and aborts. If a commit has already been sent, it returns that commit's result instead.
+    TransactionResult abort_transaction(std::uint32_t timeout_ms = 30'000);
 
     ProducerStats stats() const;
 

@@ -1,7 +1,7 @@
 // What is behind a Producer. Internal to libsedge.
 //
-// Two threads meet here. Under `mutex_`: topics, the batches that are filling or wait, the buffer, the counters. On the connection's
-// thread only, without the lock: the senders, which number, transmit and settle batches.
+// Two threads meet here. Under `mutex_`: topics, the batches that are filling or wait, the buffer, the counters, the transaction. On the
+// connection's thread only, without the lock: the senders, which number, transmit and settle batches.
 #pragma once
 
 #include <atomic>
@@ -19,16 +19,18 @@
 #include <vector>
 
 #include "client/connection.h"
+#include "client/group_consumer.h"
 #include "client/never.h"
 #include "client/partition_sender.h"
 #include "client/producer.h"
+#include "client/transaction_state.h"
 
 namespace sedge {
 
 class Producer::Impl final : public Connection::Worker {
   public:
     Impl(ConnectOptions connect, ProducerOptions options);
-    ~Impl() override { abandon(); }
+    ~Impl() override;
     Impl(const Impl&) = delete;
     Impl& operator=(const Impl&) = delete;
 
@@ -36,6 +38,8 @@ class Producer::Impl final : public Connection::Worker {
     void push();
     Status flush(std::uint32_t timeout_ms);
     void abandon();
+    Status begin_transaction(GroupConsumer* consumer, std::uint32_t timeout_ms);
+    TransactionResult end_transaction(bool commits, std::uint32_t timeout_ms);
     ProducerStats stats() const;
     std::uint64_t work(std::uint64_t now_ms) override;
 
@@ -60,6 +64,7 @@ class Producer::Impl final : public Connection::Worker {
         std::size_t batch_bytes = 0;
         std::size_t max_record_bytes = 0;
         std::uint32_t partition_count = 0;
+        bool needs_keys = false;
         bool stale = false;  // look it up again before the next record
         std::uint64_t looked_up_ms = 0;
         std::uint64_t look_for_partition_ms = 0;  // a record for a partition beyond the count causes no look-up before
@@ -70,6 +75,7 @@ class Producer::Impl final : public Connection::Worker {
     bool on_own_thread() const { return own_thread_.load(std::memory_order_relaxed) == std::this_thread::get_id(); }
 
     // --- The application's threads (producer.cc) ---
+    Status accept(Lock& lock, const ProducerRecord& record, DeliveryCallback&& done, bool& wake);
     Result<Topic*> find_topic(Lock& lock, std::string_view name);
     Status look_up(Lock& lock, const std::string& name);
     std::unique_ptr<Partition> make_partition(const Topic& topic, std::uint32_t index);
@@ -94,9 +100,16 @@ class Producer::Impl final : public Connection::Worker {
     void transmit(Partition& partition, const OutgoingBatch& batch, std::uint64_t attempt);
     void transmit_unanswered(Partition& partition, const ProduceRequest& request, const OutgoingBatch& batch, std::uint64_t attempt);
     void deliver(const Partition& partition, OutgoingBatch& batch, const Status& status, const ProduceResponse* stored);
-    void abandon_all();
+    void fail_batches(const Status& why);
     // Its partitions or limits may be others by now.
     void look_up_again(std::string_view topic);
+
+    // --- Transactions (producer_transactions.cc) ---
+    bool is_transactional() const { return !options_.transactional_id.empty(); }
+    Status register_id(Lock& lock, std::uint32_t timeout_ms);
+    void wait_until_settled(Lock& lock, std::uint32_t timeout_ms);
+    void start_commit(const Lock& held);
+    std::uint64_t send_end_request(const Lock& held, std::uint64_t now_ms);  // on the connection's thread; returns as work() does
 
     const ProducerOptions options_;
     const ProducerId producer_id_;
@@ -110,6 +123,10 @@ class Producer::Impl final : public Connection::Worker {
     std::uint64_t flushes_ = 0;                                // calls of flush() so far
     std::map<std::uint64_t, std::size_t> unreported_batches_;  // by the number of flushes before
     bool abandoning_ = false;
+    TransactionState transaction_;
+    std::condition_variable settled_;  // the coordinator has responded
+    GroupConsumer* group_ = nullptr;   // whose offsets belong to the transaction
+    GroupCommit group_commit_;         // transaction_ points into it
 
     std::vector<Partition*> working_;  // the connection's thread's copy of active_
     std::uint64_t followed_routes_ = 0;  // the routes_version() in which that thread last looked for new partitions

@@ -10,16 +10,22 @@ namespace sedge {
 std::uint64_t Producer::Impl::work(std::uint64_t now_ms) {
     own_thread_.store(std::this_thread::get_id(), std::memory_order_relaxed);
     bool abandon = false;
+    Status aborted;
     {
         const Lock lock(mutex_);
         follow_growth();
         working_ = active_;
         abandon = abandoning_;
+        if (transaction_.drops_batches()) aborted = transaction_.refusal();
     }
     if (abandon) {
-        abandon_all();
-        return kNever;
+        fail_batches({ErrorCode::shutting_down, "given up before it was acknowledged"});
+        const Lock lock(mutex_);
+        abandoning_ = false;
+        changed_.notify_all();
+        return is_transactional() ? now_ms : kNever;
     }
+    if (!aborted.ok()) fail_batches(aborted);
     auto next = kNever;
     for (auto* partition : working_) next = std::min(next, work_on(*partition, now_ms));
     const Lock lock(mutex_);
@@ -30,7 +36,7 @@ std::uint64_t Producer::Impl::work(std::uint64_t now_ms) {
             return idle;
         });
     }
-    return next;
+    return is_transactional() ? std::min(next, send_end_request(lock, now_ms)) : next;
 }
 
 void Producer::Impl::follow_growth() {
@@ -68,6 +74,7 @@ std::uint64_t Producer::Impl::work_on(Partition& partition, std::uint64_t now_ms
 // The next batch that should leave now, if there is one.
 std::unique_ptr<OutgoingBatch> Producer::Impl::take_ready(Partition& partition, std::uint64_t now_ms, std::uint64_t& next_ms) {
     const Lock lock(mutex_);
+    if (transaction_.drops_batches()) return nullptr;
     if (partition.complete.empty()) {
         if (!partition.filling) return nullptr;
         const auto leaves = partition.filling->leaves_ms;
@@ -148,10 +155,12 @@ void Producer::Impl::deliver(const Partition& partition, OutgoingBatch& batch, c
         delivery.tag = report.tag;
         if (report.done) report.done(delivery);
     }
-    // The last one: the topic may take smaller batches than before.
-    if (status.code == ErrorCode::unknown_topic || status.code == ErrorCode::unknown_partition || status.code == ErrorCode::record_too_large)
+    // The last two: the topic may take smaller batches than before, or need keys.
+    if (status.code == ErrorCode::unknown_topic || status.code == ErrorCode::unknown_partition || status.code == ErrorCode::record_too_large ||
+        status.code == ErrorCode::invalid_record)
         look_up_again(partition.topic);
     const Lock lock(mutex_);
+    if (!status.ok()) transaction_.abort(status);
     if (const auto found = unreported_batches_.find(batch.flushes_before); --found->second == 0) unreported_batches_.erase(found);
     (status.ok() ? stats_.acknowledged : stats_.failed) += batch.count();
     stats_.buffered_bytes -= batch.budget_bytes;
@@ -163,8 +172,7 @@ void Producer::Impl::look_up_again(std::string_view topic) {
     topics_.find(std::string(topic))->second.stale = true;
 }
 
-void Producer::Impl::abandon_all() {
-    const Status closed{ErrorCode::shutting_down, "given up before it was acknowledged"};
+void Producer::Impl::fail_batches(const Status& why) {
     for (auto* partition : working_) {
         std::deque<std::unique_ptr<OutgoingBatch>> unsent;
         {
@@ -173,12 +181,9 @@ void Producer::Impl::abandon_all() {
             partition->complete.clear();
             if (partition->filling) unsent.push_back(std::move(partition->filling));
         }
-        partition->sender->abandon(closed);
-        for (auto& batch : unsent) deliver(*partition, *batch, closed, nullptr);
+        partition->sender->abandon(why);
+        for (auto& batch : unsent) deliver(*partition, *batch, why, nullptr);
     }
-    const Lock lock(mutex_);
-    abandoning_ = false;
-    changed_.notify_all();
 }
 
 }  // namespace sedge

@@ -59,4 +59,6 @@ GOALS = {
     "P15 group": Goal(None, 1.05, True),
     "P15 replicas": Goal(None, 1.05, True),
     "P15 os": Goal(None, 1.05, True),
+    "P16": Goal(0.4, 0.8),
+    "P16 replicas": Goal(None, 0.8),
 }

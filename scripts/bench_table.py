@@ -260,6 +260,17 @@ class Bench:
         for (case, work), wear in zip(CASES.items(), wears):
             self.add_ratio("P15" if case == "fsync" else f"P15 {case}", f"bytes written for {work}", wear.by_process, page_bytes, " B")
 
+    def p16(self):
+        words = ("transactions", "--records", max(2_000, self.size // BYTES_PER_REQUEST))
+        work = "transactions of 1,000 records of 100 B over 10 partitions, beside flushes"
+        with Node(self.programs, self.directory) as node:
+            self.warm_up(node)
+            got = self.measure(*words, node=node)
+        self.add_ratio("P16", work, got["records_per_s"], got["limit"]["records_per_s"], "/s")
+        with BenchMesh(self.programs, self.directory) as mesh:
+            got = self.measure(*words, "--replicas", 3, node=mesh.nodes[0])
+        self.add_ratio("P16 replicas", "the same with three replicas", got["records_per_s"], got["limit"]["records_per_s"], "/s")
+
     def print_table(self):
         heads = ("id", "work", "figure", "limit", "ratio", "floor", "aim", "reached")
         widths = [max(len(str(row[i])) for row in (heads, *self.rows)) for i in range(len(heads))]
@@ -279,7 +290,7 @@ def main():
     options = parser.parse_args()
     bench = Bench(options)
     rows = {"P1": bench.p1, "P2": bench.p2, "P3": bench.p3, "P4": bench.p4, "P5": bench.p5, "P6": bench.p6, "P7": bench.p7, "P8": bench.p8, "P9": bench.p9, "P10": bench.p10,
-            "P11": bench.p11, "P12": bench.p12, "P13": bench.p13, "P14": bench.p14, "P15": bench.p15}
+            "P11": bench.p11, "P12": bench.p12, "P13": bench.p13, "P14": bench.p14, "P15": bench.p15, "P16": bench.p16}
     wanted = [name.strip().upper() for name in options.only.split(",") if name.strip()] or list(rows)
     unknown = [name for name in wanted if name not in rows]
     if unknown:

@@ -17,6 +17,7 @@ struct BenchArguments {
     std::uint32_t batch_bytes = 0;
     std::uint32_t in_flight = 0;      // requests that wait for their answer
     std::uint32_t partitions = 0;
+    std::uint32_t transaction_records = 1'000;
     std::uint32_t rounds = 5;         // limit and work take turns; the medians count
     std::uint32_t warm_up = 0;        // rounds of the work before, which do not count
     std::string acks = "all";
@@ -36,6 +37,7 @@ int bench_produce(const Context& context, const BenchArguments& arguments);
 int bench_consume(const Context& context, const BenchArguments& arguments);
 int bench_latency(const Context& context, const BenchArguments& arguments);
 int bench_partitions(const Context& context, const BenchArguments& arguments);
+int bench_transactions(const Context& context, const BenchArguments& arguments);
 int bench_restart(const Context& context, const BenchArguments& arguments);
 
 }  // namespace sedge::cli

@@ -108,6 +108,12 @@ void add_bench_commands(CLI::App& app, Context& context) {
     add_batch_options(*partitions, arguments);
     partitions->add_option("--partitions", arguments->partitions, "Number of partitions (default: set by the benchmark)");
 
+    auto* transactions = add_verb(*bench, context, arguments, "transactions", "Publish in transactions, and the same records without", "transactions --partitions 10", if_accepted<bench_transactions>);
+    add_work_options(*transactions, arguments);
+    transactions->add_option("--partitions", arguments->partitions, "Partitions that each transaction writes to (default: 10)");
+    transactions->add_option("--transaction-records", arguments->transaction_records, "Records in each transaction")->capture_default_str()->check(CLI::Range(1u, 100'000'000u));
+    transactions->add_flag("--per-request", arguments->per_request)->group(kHidden);
+
     auto* restart = add_verb(*bench, context, arguments, "restart", "Start a temporary node, fill it, kill it with -9, and time its next start", "restart --size 10GB", bench_restart);
     restart->add_option("--sedged", arguments->sedged, "The daemon to start (default: sedged in the directory of this program)")->type_name("PATH");
     for (auto* verb : {limits, restart}) {

@@ -30,7 +30,9 @@ constexpr const char* kGroupNotes =
 constexpr const char* kProduceNotes =
     "Values are sent byte for byte, including a \\r before the \\n; for a file from Windows, -D '\\r\\n' drops it. With -K or --input json, blank "
     "lines and byte order marks are skipped. UTF-16 text is converted to UTF-8, except with --input raw. A line that is not acknowledged is "
-    "reported by its number, the following lines are still sent, and the exit code is 5.";
+    "reported by its number, the following lines are still sent, and the exit code is 5.\n\n"
+    "With --transactional-id, readers see all records or none. The transaction commits at the end of the input (exit code 0). A signal, a failed "
+    "line or its time-out aborts it (5), and so does a newer producer with the same id (1). Exit code 4 leaves the outcome unknown.";
 
 // Every other command takes -n for --nodes.
 CLI::Validator record_count() {
@@ -116,6 +118,10 @@ void add_produce_command(CLI::App& app, Context& context) {
         ->type_name("zstd|lz4|gzip|snappy")->transform(CLI::IsMember({"none", "zstd", "lz4", "gzip", "snappy"}, CLI::ignore_case));
     produce_command->add_option("--acks", arguments->acks, "Who must store a record before it is acknowledged: nobody, the leader, or all in-sync replicas")
         ->type_name("0|1|all")->transform(CLI::IsMember({"0", "1", "all", "-1"}, CLI::ignore_case))->capture_default_str();
+    auto* id = produce_command->add_option("--transactional-id", arguments->transactional_id,
+                                           "Publish all records in one transaction; fences an earlier producer with this id")->type_name("ID");
+    produce_command->add_option("--transaction-timeout", arguments->transaction_timeout,
+                                "The mesh aborts the transaction this long after its first record; at most 1h (default: 1m)")->type_name("DURATION")->needs(id);
     produce_command->add_flag("-v,--verbose", arguments->verbose, "Print each acknowledgement");
     run(produce_command, context, arguments, produce);
 }

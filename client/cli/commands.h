@@ -52,6 +52,8 @@ struct ProduceArguments {
     std::string compression;                   // "", "zstd", "lz4", "gzip", "snappy"
     std::string acks = "all";
     bool verbose = false;
+    std::optional<std::string> transactional_id;
+    std::optional<std::string> transaction_timeout;  // a duration
 };
 int produce(const Context& context, const ProduceArguments& arguments);
 

@@ -19,6 +19,7 @@
 #include "client/cli/parse.h"
 #include "client/cli/scaling/commands.h"
 #include "client/cli/security/commands.h"
+#include "client/cli/transactions/commands.h"
 #include "client/cli/usage_errors.h"
 #include "schema/ipc_address.h"
 #include "schema/quantity.h"
@@ -109,6 +110,7 @@ int run(int argc, char** argv) {
     add_produce_command(app, context);
     add_consume_command(app, context);
     add_group_commands(app, context);
+    add_transaction_commands(app, context);
     add_cluster_commands(app, context);
     add_scaling_commands(app, context);
     add_security_commands(app, context);

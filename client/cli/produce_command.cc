@@ -22,6 +22,7 @@
 #include "client/cli/parse.h"
 #include "client/cli/record_parser.h"
 #include "client/cli/stop_signal.h"
+#include "client/cli/transactions/produce_transaction.h"
 #include "client/event_fd.h"
 #include "client/partitioner.h"
 #include "client/producer.h"
@@ -47,13 +48,14 @@ struct Outcome {
     Status untold_failure;         // the first since the user was told of some
     std::string acknowledgements;  // text for -v, not yet printed
     EventFd has_text;              // tells the reading loop to print it, or of a failure
-    std::atomic<bool> is_refused{false};  // not_authorized: no further record would be accepted
+    std::atomic<bool> is_refused{false};  // not_authorized, or the transaction is lost: no further record would be accepted
+    bool is_transactional = false;
 
     void fail(std::uint64_t line, const Status& status) {
         const std::lock_guard lock(mutex);
         if (failed.count() == 0) first_failure = status;
-        failed.add(line);
-        if (status.code == ErrorCode::not_authorized && !is_refused.exchange(true)) {
+        if (status.code != ErrorCode::transaction_aborted) failed.add(line);  // no fault of this line
+        if ((is_transactional || status.code == ErrorCode::not_authorized) && !is_refused.exchange(true)) {
             first_failure = status;
             has_text.signal();
         }
@@ -66,6 +68,7 @@ struct Outcome {
 // What to say with an option that makes no sense; empty if all do.
 std::string check(const ProduceArguments& arguments) {
     if (arguments.verbose && arguments.acks == "0") return "-v prints acknowledgements, and --acks 0 asks for none";
+    if (std::string problem = check_transaction_arguments(arguments); !problem.empty()) return problem;
     const std::string wrong = check_input_options(arguments);
     return wrong.empty() ? check_input_files(arguments.files) : wrong;
 }
@@ -87,12 +90,14 @@ ProducerOptions options_for(const Context& context, const ProduceArguments& argu
     options.delivery_timeout_ms = delivery_timeout_ms(context);
     options.when_full = ProducerOptions::WhenFull::refuse;  // the waiting is ours: it ends with a signal
     options.partitioner = make_key_hash_partitioner(std::random_device{}());  // shells run this once for each record
+    set_transaction_options(arguments, options);
     return options;
 }
 
-// The first record of a topic waits for a node in send(), where no signal ends it. So it is sent again instead.
-ConnectOptions impatient(ConnectOptions options) {
-    options.connect_timeout_ms = std::min(options.connect_timeout_ms, kSendWaitsMs);
+// The first record of a topic waits for a node in send(), where no signal ends it. So it is sent again instead; but not in a transaction, which
+// the first failure aborts.
+ConnectOptions impatient(ConnectOptions options, const ProduceArguments& arguments) {
+    if (!arguments.transactional_id) options.connect_timeout_ms = std::min(options.connect_timeout_ms, kSendWaitsMs);
     return options;
 }
 
@@ -103,18 +108,24 @@ class ProduceRun {
           arguments_(arguments),
           input_(arguments.files, record_delimiter(arguments), arguments.input == "json" ? kMaxJsonLineBytes : limits::kMaxBatchBytes),
           parser_(arguments),
-          producer_(impatient(context.connect_options()), options_for(context, arguments)) {}
+          producer_(impatient(context.connect_options(), arguments), options_for(context, arguments)) {
+        outcome_.is_transactional = arguments.transactional_id.has_value();
+    }
     ~ProduceRun() { producer_.abandon(); }
     ProduceRun(const ProduceRun&) = delete;
     ProduceRun& operator=(const ProduceRun&) = delete;
 
     int run() {
+        if (const Status begun = arguments_.transactional_id ? producer_.begin_transaction(context_.timeout_ms) : Status{}; !begun.ok())
+            return report_failure(context_, "begin transaction " + *arguments_.transactional_id, begun);
+        catch_stop_signals();
         while (stop_signals() == 0 && !hopeless_) {
             send_lines();
             if (ended_ || hopeless_) break;
             if (wait_for_input()) input_.fill();
             hopeless_ = outcome_.is_refused;
         }
+        if (arguments_.transactional_id) return end_transaction(*arguments_.transactional_id);
         // Whoever types the lines, or follows a log, has sent them all when a signal comes.
         if (!last_sent_line_ && !ended_ && input_.has_more()) last_sent_line_ = input_.line_number();
         settle();
@@ -134,6 +145,7 @@ class ProduceRun {
                 case LineReader::Next::wait: return;
                 case LineReader::Next::end: ended_ = true; return;
             }
+            if (outcome_.is_transactional && (outcome_.is_refused || input_.has_failed())) hopeless_ = true;
         }
     }
 
@@ -257,6 +269,27 @@ class ProduceRun {
         clear_progress();
     }
 
+    int end_transaction(const std::string& id) {
+        const auto may_commit = [this] { return ended_ && stop_signals() == 0 && !outcome_.is_refused && !input_.has_failed(); };
+        while (may_commit() && !producer_.flush(kFlushSliceMs).ok()) {
+            print_acknowledgements();
+            draw_progress();
+        }
+        const bool commits = may_commit();
+        if (!commits) release_stop_signals();  // the transaction cannot commit any more, so a further one may end the program
+        const TransactionResult result = commits ? commit_produced(producer_, delivery_timeout_ms(context_)) : producer_.abort_transaction(context_.timeout_ms);
+        print_acknowledgements();
+        clear_progress();
+        const std::uint64_t records = producer_.stats().acknowledged;
+        const std::lock_guard lock(outcome_.mutex);
+        // A line that could not be parsed has never reached the producer.
+        const Status& cause = result.cause.ok() && outcome_.failed.count() > 0 ? outcome_.first_failure : result.cause;
+        if (!cause.ok()) report_failure(context_, "produce to " + arguments_.topic, cause);
+        if (outcome_.failed.count() > 0 && result.outcome == TransactionOutcome::aborted) complain(failed_text());
+        if (!commits && stop_signals() != 0) complain("stopped by a signal");
+        return report_transaction(context_, id, {result.outcome, cause, result.maybe_committed}, records);
+    }
+
     void clear_progress() {
         if (std::exchange(drew_progress_, false)) std::fputs("\r\x1b[K", stderr);
     }
@@ -320,7 +353,6 @@ int produce(const Context& context, const ProduceArguments& arguments) {
                                   no_such_partition(*arguments.partition, topic->partitions.size()), admin.last_node());
         preferring.prefer_node(admin.last_node());
     }
-    catch_stop_signals();
     std::signal(SIGPIPE, SIG_IGN);  // nobody reads what -v prints: the records are to be sent all the same
     return ProduceRun(preferring, arguments).run();
 }

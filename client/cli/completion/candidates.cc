@@ -112,7 +112,7 @@ std::vector<std::string> fixed_values(const CLI::Option& option) {
 
 Completion::Source source_called(std::string_view noun) {
     using enum Completion::Source;
-    constexpr std::array<std::pair<std::string_view, Completion::Source>, 7> kSources{{
+    constexpr std::array<std::pair<std::string_view, Completion::Source>, 8> kSources{{
         {"file", files},
         {"path", files},
         {"dir", directories},
@@ -120,6 +120,7 @@ Completion::Source source_called(std::string_view noun) {
         {"group", groups},
         {"node", nodes},
         {"user", users},
+        {"transaction", transactions},
     }};
     const auto* found = std::ranges::find_if(kSources, [&](const auto& each) { return each.first == noun; });
     return found == kSources.end() ? none : found->second;

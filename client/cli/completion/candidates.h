@@ -3,9 +3,8 @@
 //
 //   fixed values    a CLI::IsMember validator, or a type name such as "zstd|lz4"
 //   paths           the type name FILE, PATH or DIR, or an argument called `file` or `dir`
-//   names           the type name TOPIC, GROUP, NODE or USER; an option or argument called so; or the argument `name`
-//   of
-//                   a command such as `topic delete`
+//   names           the type name TOPIC, GROUP, NODE, USER or TRANSACTION; an option or argument called so; or the
+//                   argument `name` of a command such as `topic delete`
 #pragma once
 
 #include <cstdint>
@@ -26,7 +25,7 @@ struct Candidate {
 
 struct Completion {
     // Where further candidates come from. The shell lists paths, and the mesh lists names.
-    enum class Source : std::uint8_t { none, files, directories, topics, groups, nodes, users };
+    enum class Source : std::uint8_t { none, files, directories, topics, groups, nodes, users, transactions };
 
     Source source = Source::none;
     std::vector<Candidate> candidates;  // not yet filtered by `typed`

@@ -52,6 +52,9 @@ std::vector<std::string> request_names(Admin& admin, Completion::Source source) 
         if (const auto info = admin.cluster_info(); info.ok()) return names_of_items(info->nodes, &NodeInfo::name);
     } else if (source == users) {
         if (const auto listed = admin.list_users(); listed.ok()) return names_of_items(*listed, &UserInfo::name);
+    } else if (source == transactions) {
+        if (const auto listed = admin.list_transactions(); listed.ok())
+            return names_of_items(*listed, &TransactionInfo::transactional_id);
     }
     return {};
 }

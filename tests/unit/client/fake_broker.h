@@ -94,6 +94,8 @@ class FakeBroker {
     std::atomic<bool> hold{false};             // reads nothing: a node that hangs
     std::atomic<int> produce_takes_ms{0};      // a slow link: the next request arrives so much later
     std::atomic<bool> is_cut_off{false};       // from the other nodes: it calls them dead, and takes no records
+    std::atomic<bool> is_release_0_1{false};   // refuses reads of version 2
+    std::atomic<int> refuse_ends{0};           // of transactions: noted, and refused with `refusal`
 
     void forget_producers() {
         const std::lock_guard lock(mutex_);
@@ -151,9 +153,29 @@ class FakeBroker {
                 std::uint64_t timestamp_ms = 1'000) {
         BatchBuilder builder;
         for (const auto& value : values) builder.add(timestamp_ms, std::nullopt, as_bytes(value));
-        const std::lock_guard lock(mutex_);
-        store(topics_[topic].partitions[partition], builder.finish());
+        append_batch(topic, builder.finish(), partition);
     }
+    void append_batch(const std::string& topic, Buffer batch, std::uint32_t partition = 0) {
+        const std::lock_guard lock(mutex_);
+        store(topics_[topic].partitions[partition], std::move(batch));
+    }
+    // Committed readers end here; nullopt: no transaction is open.
+    void set_stable_end(const std::string& topic, std::optional<Offset> end) {
+        const std::lock_guard lock(mutex_);
+        topics_[topic].partitions[0].stable_end = end;
+    }
+    std::vector<BatchHeader> headers(const std::string& topic, std::uint32_t partition = 0) {
+        const std::lock_guard lock(mutex_);
+        std::vector<BatchHeader> out;
+        for (const auto& batch : topics_[topic].partitions[partition].batches) out.push_back(*read_batch_header(batch));
+        return out;
+    }
+    // Each end_transaction, as "commit 0 t/0 t/1 g:t/0@5": the epoch, the partitions and the offsets. It writes no markers.
+    std::vector<std::string> ends() {
+        const std::lock_guard lock(mutex_);
+        return ends_;
+    }
+    static constexpr ProducerId kTransactionalProducer{77};
 
   private:
     struct Remembered {
@@ -173,6 +195,8 @@ class FakeBroker {
         Offset end;
         std::pair<Offset, Offset> damaged{};
         std::map<std::uint64_t, ProducerState> producers;
+        std::optional<Offset> stable_end;
+        Offset end_for(std::optional<Isolation> isolation) const { return isolation == Isolation::uncommitted ? end : stable_end.value_or(end); }
     };
     struct Topic {
         std::vector<Partition> partitions;
@@ -331,7 +355,20 @@ class FakeBroker {
         const auto* partition = find(asked.topic, asked.partition);
         if (partition == nullptr) return refuse(peer, id, ErrorCode::unknown_topic);
         if (static_cast<int>(asked.partition.value) == refused_partition) return refuse(peer, id, ErrorCode::not_leader);
-        answer(peer, id, ListOffsetsResponse{asked.at == ListOffsetsRequest::At::start ? partition->start : partition->end});
+        if (is_release_0_1 && asked.isolation) return refuse(peer, id, ErrorCode::unsupported_version);
+        answer(peer, id, ListOffsetsResponse{asked.at == ListOffsetsRequest::At::start ? partition->start : partition->end_for(asked.isolation)});
+    }
+    void handle(const std::string& peer, std::uint64_t id, const InitTransactionsRequest&, const Buffer&) {
+        answer(peer, id, TransactionResponse{kTransactionalProducer, 0});
+    }
+    void handle(const std::string& peer, std::uint64_t id, const EndTransactionRequest& asked, const Buffer&) {
+        const auto name = [](const auto& place) { return std::string(place.topic) + "/" + std::to_string(place.partition.value); };
+        std::string& text = ends_.emplace_back((asked.commit ? "commit " : "abort ") + std::to_string(asked.epoch));
+        for (const NamedPartition& each : asked.partitions) text += " " + name(each);
+        for (const TransactionOffsets& group : asked.groups)
+            for (const GroupOffset& each : group.offsets) text += " " + std::string(group.group) + ":" + name(each) + "@" + std::to_string(each.offset.value);
+        if (count_down(refuse_ends)) return refuse(peer, id, refusal);
+        answer(peer, id, TransactionResponse{kTransactionalProducer, asked.epoch + 1});
     }
     void handle(const std::string& peer, std::uint64_t id, const HelloRequest&, const Buffer&) {
         ++greetings_;
@@ -404,6 +441,7 @@ class FakeBroker {
 
     void handle(const std::string& peer, std::uint64_t id, const FetchRequest& asked, const Buffer&) {
         if (refused_partition == static_cast<int>(asked.partition.value)) return refuse(peer, id, ErrorCode::not_leader);
+        if (is_release_0_1 && asked.isolation) return refuse(peer, id, ErrorCode::unsupported_version);
         ++fetches_;
         const auto until = std::chrono::steady_clock::now() + std::chrono::milliseconds(asked.max_wait_ms);
         WaitingFetch waiting{peer, id, std::string(asked.topic), asked, until};
@@ -418,12 +456,13 @@ class FakeBroker {
         if (at > partition->end) return refuse(fetch.peer, fetch.id, ErrorCode::offset_out_of_range, partition->start), true;
         if (at >= partition->damaged.first && at < partition->damaged.second)
             return refuse(fetch.peer, fetch.id, ErrorCode::damaged, partition->damaged.second), true;
-        if (at == partition->end && !overdue) return false;
+        const Offset end = partition->end_for(fetch.request.isolation);
+        if (at >= end && !overdue) return false;
         std::vector<Buffer> frames;
         std::size_t bytes = 0;
         for (const auto& batch : partition->batches) {
             const auto header = read_batch_header(batch);
-            if (header->end_offset() <= at) continue;
+            if (header->end_offset() <= at || header->base_offset >= end) continue;
             if (header->base_offset >= partition->damaged.first && header->base_offset < partition->damaged.second) break;
             if (bytes > 0 && bytes + batch.size() > fetch.request.max_bytes) break;
             bytes += batch.size();
@@ -433,6 +472,7 @@ class FakeBroker {
         FetchResponse response;
         response.start = partition->start;
         response.end = response.high_watermark = partition->end;
+        if (fetch.request.isolation) response.stable_end = partition->end_for(Isolation::committed);
         response.topic_id = id_of(fetch.topic);
         answer(fetch.peer, fetch.id, response, frames);
         return true;
@@ -448,6 +488,7 @@ class FakeBroker {
     std::mutex& mutex_ = mesh_->mutex;
     std::map<std::string, Topic>& topics_ = mesh_->topics;
     std::vector<WaitingFetch> waiting_;
+    std::vector<std::string> ends_;
     std::chrono::steady_clock::time_point link_free_at_{};
     std::atomic<std::size_t> duplicates_{0};
     std::atomic<std::size_t> fetches_{0};

@@ -1,0 +1,15 @@
+// `sedge transaction list|abort`.
+#pragma once
+
+#include "client/cli/context.h"
+
+namespace CLI {
+class App;
+}
+
+namespace sedge::cli {
+
+// `context` outlives `app`.
+void add_transaction_commands(CLI::App& app, Context& context);
+
+}  // namespace sedge::cli
