@@ -12,7 +12,7 @@ import msgpack
 import sedge
 import zmq
 
-from harness.node import PATIENCE_S
+from harness.node import PATIENCE_S, wait_until
 
 ROOT = Path(__file__).resolve().parents[2]
 
@@ -35,6 +35,26 @@ def take(consumer, count):
 
 def values(records):
     return [record.value for record in records]
+
+
+def read_to_end(address, topic, isolation="committed"):
+    """As read_all, for a topic whose offsets do not all hold a record. It waits until no transaction is unfinished."""
+    with sedge.Admin(address, timeout=PATIENCE_S) as admin:
+        wait_until(lambda: not admin.list_transactions(), "the transactions end")
+        wait_until(
+            lambda: all(each.stable_end == each.end for each in admin.describe_topic(topic).partitions),
+            "the markers are stored",
+        )
+        ends = admin.list_offsets(topic)
+    records = []
+    with sedge.Consumer(address, topic, isolation=isolation, timeout=PATIENCE_S) as consumer:
+
+        def is_at_end():
+            records.extend(consumer.poll(0, max_records=10**6))
+            return all(offset >= ends[partition] for partition, offset in consumer.positions().items())
+
+        wait_until(is_at_end, "the consumer reaches the end")
+    return records
 
 
 def read_all(address, topic, **keys):
@@ -75,6 +95,8 @@ class TamperingProxy:
     """
 
     def __init__(self, node_address):
+        self.newest_version = 2
+        """With 1, the proxy rejects requests as a node of release 0.1 does."""
         self.on_request = lambda api, fields: None
         self.on_response = lambda api, frames: frames
         self._node_address = node_address
@@ -108,8 +130,8 @@ class TamperingProxy:
     def _pass_request(self, client, *frames):
         unpacker = msgpack.Unpacker()
         unpacker.feed(frames[0])
-        _, api, correlation_id, fields = unpacker.unpack()
-        verdict = self.on_request(api, fields)
+        version, api, correlation_id, fields = unpacker.unpack()
+        verdict = self.on_request(api, fields) if version <= self.newest_version else "unsupported_version"
         if verdict is None:
             self._apis[client, correlation_id] = api
             self._back_of(client).send_multipart(frames)

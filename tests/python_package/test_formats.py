@@ -21,7 +21,7 @@ from sedge._consuming.fetcher import decode_fetched
 from sedge._consuming.session import decode_assignment
 from sedge._net.addresses import parse_nodes
 from sedge._net.keys import load_keys, parse_certificate
-from sedge._wire import batches, compression, limits, messages
+from sedge._wire import batches, compression, limits, messages, versions
 from sedge.partitioners import murmur2
 
 from harness.keys import KeyPair
@@ -49,7 +49,13 @@ def decode(frame):
 
 
 def batch_of(data, count=1, codec=0):
-    return stamp(batches.encode_batch(batches.Body(data, codec, count, 0, 0), 0, 0, 0))
+    return stamp(batches.encode_batch(batches.Body(data, codec, count, 0, 0), batches.Numbering(), 0))
+
+
+def sparse_batch(rows, span, flags=0, extension=b""):
+    """Of version 2, at offset 100, with timestamps from 1000 to 2000."""
+    head = struct.pack("<IIQQIIBBHIQIIQQ", 0, 0, 100, 0, 1, 0, 2, 0, flags, span, 7, 0, 0, 1000, 2000)
+    return stamp(head + struct.pack("<II", len(rows), len(extension)) + extension + b"".join(map(msgpack.packb, rows)))
 
 
 def mutate(generator, data):
@@ -100,8 +106,9 @@ def test_hash_vectors():
 
 
 def test_message_vectors():
-    for data, (_, api, correlation_id, fields) in vectors("requests"):
-        assert msgpack.unpackb(messages.encode_request(api, correlation_id, fields)) == msgpack.unpackb(data)
+    for data, (version, api, correlation_id, fields) in vectors("requests"):
+        assert versions.lowest_version(api, fields) <= version
+        assert msgpack.unpackb(messages.encode_request(version, api, correlation_id, fields)) == msgpack.unpackb(data)
     for data, (_, correlation_id, code, fields) in vectors("responses"):
         decoded_id, outcome = messages.decode_response([data])
         assert decoded_id == correlation_id
@@ -120,7 +127,7 @@ def test_batch_vectors():
         if meaning["codec"] == "none" and not meaning["append_time_ms"]:
             base = meaning["base_timestamp_ms"]
             rows = [(r.timestamp_ms - base, r.key, r.value, *([r.headers] if r.headers else [])) for r in records]
-            numbering = meaning["producer_id"], meaning["producer_epoch"], meaning["base_sequence"]
+            numbering = batches.Numbering(meaning["producer_id"], meaning["producer_epoch"]), meaning["base_sequence"]
             assert batches.encode_batch(batches.encode_rows(msgpack.Packer(), rows, base), *numbering) == data
 
 
@@ -128,14 +135,54 @@ def test_keys_and_values_may_be_msgpack_strings_that_are_not_utf8():
     assert decode(batch_of(b"\x93\x00\xa1\xff\xa2ok"))[0][3:5] == (b"\xff", b"ok")
 
 
+def test_sparse_batches_give_each_record_its_offset():
+    generator = random.Random(4)
+    for _ in range(30):
+        span = generator.choice([1, 5, 700])
+        deltas = sorted(generator.sample(range(span), generator.randint(1, span)))
+        rows = [
+            [1, None, b"%d" % delta, *([[["h", None]], delta] if delta != before + 1 else [])]
+            for before, delta in zip([-1, *deltas], deltas, strict=False)
+        ]
+        (batch,) = batches.split_batches(sparse_batch(rows, span, extension=generator.choice([b"", b"\x80"])))
+        first = generator.randrange(span)
+        records = [each for piece in batches.decode_records(batch, "t", 0, 100 + first) for each in piece]
+        assert [(each.offset, each.value) for each in records] == [(100 + d, b"%d" % d) for d in deltas if d >= first]
+        assert {each.headers for each in records} <= {(), (("h", None),)}
+
+
+def test_markers_holes_and_append_times():
+    commit_marker, hole = sparse_batch([], 1, flags=2 | 8 | 16), sparse_batch([], 2**32 - 1, flags=16)
+    assert decode(commit_marker + hole) == []
+    assert [decode(sparse_batch([[5, None, None]], 1, flags))[0].timestamp_ms for flags in (0, 64)] == [1005, 2000]
+
+
+@pytest.mark.parametrize(
+    ("rows", "span", "flags"),
+    [
+        ([[0, None, None, [], 3]], 3, 0),
+        ([[0, None, None, [], 2], [0, None, None]], 3, 0),
+        ([[0, None, None, [], 1], [0, None, None, [], 1]], 3, 0),
+        ([[0, None, None, [], -1]], 3, 0),
+        ([[0, None, None]], 1, 16),
+        ([[0, None, None]], 1, 32),
+        ([], 1, 0),
+    ],
+)
+def test_inconsistent_batches_of_version_2_are_refused(rows, span, flags):
+    with pytest.raises(sedge.CorruptBatchError):
+        decode(sparse_batch(rows, span, flags))
+
+
 def test_damaged_batches_raise_only_corrupt_batch():
     generator, samples, rejected = random.Random(1), [stamp(data) for data, _ in vectors("batches")], 0
+    samples.append(sparse_batch([[0, b"k", b"v" * 40], [0, None, None, [["h", None]], 4]], 9, 8, b"\x80"))
     for _ in range(3000):
         damaged = mutate(generator, generator.choice(samples))
         try:
             for record in decode(stamp(damaged) if len(damaged) > 32 and generator.random() < 0.9 else damaged):
                 assert {type(record.key), type(record.value)} <= {bytes, type(None)}
-                assert all((type(name), type(value)) == (str, bytes) for name, value in record.headers)
+                assert all(type(name) is str and isinstance(value, bytes | None) for name, value in record.headers)
         except sedge.CorruptBatchError:
             rejected += 1
     assert 500 < rejected < 2900
@@ -170,6 +217,7 @@ def test_damaged_responses_raise_only_protocol_error():
         lambda response: decoding.decode_group("g", response.fields),
         lambda response: decoding.decode_cluster(response.fields),
         lambda response: decoding.decode_health(response.fields),
+        lambda response: [decoding.decode_transaction(each) for each in response.fields.children("transactions")],
         lambda response: [decoding.decode_recovered(each) for each in response.fields.children("partitions")],
         lambda response: decode_assignment("m", response.fields),
         decode_fetched,

@@ -97,18 +97,18 @@ def test_send_refuses_what_cannot_be_stored(node, admin, name):
             ({"key": {}}, TypeError, "key must be"),
             ({"headers": {"a": 1}}, TypeError, "header's value"),
             ({"headers": "ab"}, TypeError, "headers must be"),
-            ({"headers": [("a", b"")] * 65}, sedge.RecordTooLargeError, "65 headers"),
+            ({"headers": [("a", b"")] * 4097}, sedge.RecordTooLargeError, "4097 headers"),
             ({"timestamp_ms": 1.5}, TypeError, "timestamp_ms must be an int"),
             ({"partition": -1}, ValueError, "at least 0"),
             ({"partition": 1}, sedge.UnknownPartitionError, "no partition 1"),
-            ({"value": bytes(4005)}, sedge.RecordTooLargeError, "takes 4004"),
+            ({"value": bytes(3997)}, sedge.RecordTooLargeError, "takes 3996"),
             ({"topic": "a b"}, sedge.InvalidTopicNameError, "'a b'"),
             ({"topic": [name]}, TypeError, "topic name must be a str"),
             ({"topic": "missing"}, sedge.UnknownTopicError, "missing"),
         ):
             with pytest.raises(error, match=message):
                 producer.send(**{"topic": name, **arguments})
-        assert producer.send(name, random.Random(1).randbytes(4004)).result().offset == 0
+        assert producer.send(name, random.Random(1).randbytes(3996)).result().offset == 0
         admin.alter_topic(name, {"max_batch_bytes": "4MB"})
         assert producer.send(name, bytes(4_000_000)).result().offset == 1
     with pytest.raises(sedge.ClosedError):

@@ -4,9 +4,11 @@ import math
 import re
 from collections.abc import Collection
 
+from ._wire import limits
 from .errors import InvalidTopicNameError
 
 _NAME = re.compile(r"[a-zA-Z0-9._-]{1,249}")
+_CONTROL = re.compile(r"[\x00-\x1f\x7f]")
 _NAME_RULE = "1 to 249 characters from a-z A-Z 0-9 . _ -, and neither '.' nor '..'"
 
 
@@ -22,19 +24,36 @@ def check_text(name: str, value: object) -> str:
 
 def check_topic(topic: object) -> str:
     name = check_text("a topic name", topic)
-    if not _is_name(name):
+    if not is_name(name):
         raise InvalidTopicNameError(f"invalid topic name {name[:300]!r}: use {_NAME_RULE}")
     return name
 
 
+def check_topic_or_pattern(topic: object) -> str:
+    pattern = check_text("a topic name", topic)
+    if "*" not in pattern:
+        return check_topic(pattern)
+    if not is_name(pattern.replace("*", "x")):
+        raise InvalidTopicNameError(f"invalid pattern {pattern[:300]!r}: use '*' for any text, and {_NAME_RULE}")
+    return pattern
+
+
+def check_free_name(name: str, value: object) -> str:
+    text = check_text(name, value)
+    if not 1 <= len(text.encode()) <= limits.FREE_NAME_BYTES or _CONTROL.search(text):
+        rule = f"1 to {limits.FREE_NAME_BYTES} bytes without control characters"
+        raise ValueError(f"{name} must have {rule}, not {text[:300]!r}")
+    return text
+
+
 def check_group(group: object) -> str:
     name = check_text("a group name", group)
-    if not _is_name(name):
+    if not is_name(name):
         raise ValueError(f"invalid group name {name[:300]!r}: use {_NAME_RULE}")
     return name
 
 
-def _is_name(name: str) -> bool:
+def is_name(name: str) -> bool:
     return _NAME.fullmatch(name) is not None and name not in (".", "..")
 
 

@@ -29,7 +29,7 @@ def _blocking(
 
 
 class Admin(AdminBase):
-    """Manages topics, groups and users, and reports on the mesh. Thread-safe.
+    """Manages topics, groups, transactions and users, and reports on the mesh. Thread-safe.
 
     with sedge.Admin("127.0.0.1:7701") as admin:
         admin.create_topic("readings", partitions=4, exist_ok=True)
@@ -44,12 +44,16 @@ class Admin(AdminBase):
     list_topics = _blocking(AdminOperations.list_topics)
     list_offsets = _blocking(AdminOperations.list_offsets)
     purge_topic = _blocking(AdminOperations.purge_topic)
+    compact_topic = _blocking(AdminOperations.compact_topic)
     recover_topic = _blocking(AdminOperations.recover_topic)
 
     list_groups = _blocking(AdminOperations.list_groups)
     describe_group = _blocking(AdminOperations.describe_group)
     seek_group = _blocking(AdminOperations.seek_group)
     delete_group = _blocking(AdminOperations.delete_group)
+
+    list_transactions = _blocking(AdminOperations.list_transactions)
+    abort_transaction = _blocking(AdminOperations.abort_transaction)
 
     cluster_info = _blocking(AdminOperations.cluster_info)
     cluster_health = _blocking(AdminOperations.cluster_health)

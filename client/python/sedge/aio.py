@@ -2,23 +2,26 @@
 
 Every method can be cancelled. A cancelled send() has not accepted its record, and a cancelled read has consumed none.
 A cancelled commit() or admin request may still take effect; a cancelled seek() or close() completes in the background.
+A cancelled transaction is aborted, unless its commit has begun; that completes in the background.
 """
 
 from __future__ import annotations
 
 import math
-from collections.abc import AsyncIterator
+from collections.abc import AsyncIterator, Sequence
 from types import TracebackType
 
 from ._admin.operations import AdminOperations
 from ._arguments import check_int, check_seconds
 from ._consuming.base import DEFAULT_MAX_RECORDS, ConsumerBase, Pair
+from ._consuming.offsets import Metadata
 from ._producing.base import MUST_WAIT, ProducerBase
 from ._producing.futures import AsyncDeliveryFuture
 from ._producing.record_parts import Headers
+from ._transactions.base import TransactionBase
 from .records import ByPartition, Delivery, Record, Start
 
-__all__ = ["Admin", "AsyncDeliveryFuture", "Consumer", "Producer"]
+__all__ = ["Admin", "AsyncDeliveryFuture", "Consumer", "Producer", "Transaction"]
 
 _SENDS_PER_TIME_CHECK = 256
 
@@ -69,6 +72,10 @@ class Producer(ProducerBase[AsyncDeliveryFuture]):
         """Returns when the record is acknowledged. If this is cancelled, the record may still be stored."""
         return await (await self.send(topic, value, key, headers, partition, timestamp_ms))
 
+    def transaction(self, *consumers: Consumer) -> Transaction:
+        """For an `async with` block. See sedge.Producer.transaction."""
+        return Transaction(self, consumers)
+
     async def flush(self, timeout: float | None = None) -> None:
         """See sedge.Producer.flush."""
         await self._flush(timeout)
@@ -78,6 +85,48 @@ class Producer(ProducerBase[AsyncDeliveryFuture]):
         await self._close(timeout)
 
     async def __aenter__(self) -> Producer:
+        return self
+
+    async def __aexit__(
+        self, kind: type[BaseException] | None, error: BaseException | None, traceback: TracebackType | None
+    ) -> None:
+        await self._exit(error)
+
+
+class Transaction(TransactionBase):
+    """See sedge.Transaction.
+
+    async with producer.transaction(consumer) as transaction:
+        for record in await consumer.poll(timeout=1):
+            await transaction.send("alarms", record.value, key=record.key)
+    """
+
+    def __init__(self, producer: Producer, consumers: Sequence[Consumer]) -> None:
+        super().__init__(producer, consumers)
+        self._producer = producer
+
+    async def send(
+        self,
+        topic: str,
+        value: object = None,
+        key: object = None,
+        headers: Headers | None = None,
+        partition: int | None = None,
+        timestamp_ms: int | None = None,
+    ) -> AsyncDeliveryFuture:
+        """See sedge.Transaction.send."""
+        self._check_open()
+        return await self._producer.send(topic, value, key, headers, partition, timestamp_ms)
+
+    async def commit(self, *, metadata: Metadata | None = None) -> None:
+        """See sedge.Transaction.commit."""
+        await self._commit(metadata)
+
+    async def abort(self) -> None:
+        await self._abort()
+
+    async def __aenter__(self) -> Transaction:
+        await self._begin()
         return self
 
     async def __aexit__(
@@ -138,9 +187,9 @@ class Consumer(ConsumerBase):
         check_int("max_records", max_records, 1)
         return self._take(await self._next_cursor(check_seconds("timeout", timeout)), max_records)
 
-    async def commit(self, offsets: ByPartition[int] | None = None) -> None:
+    async def commit(self, offsets: ByPartition[int] | None = None, *, metadata: Metadata | None = None) -> None:
         """See sedge.Consumer.commit."""
-        await self._commit(offsets)
+        await self._commit(offsets, metadata)
 
     async def seek(self, topic: str, partition: int, to: Start) -> None:
         """See sedge.Consumer.seek."""

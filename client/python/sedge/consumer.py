@@ -7,6 +7,7 @@ from collections.abc import Iterator
 
 from ._arguments import check_int, check_seconds
 from ._consuming.base import DEFAULT_MAX_RECORDS, ConsumerBase, Pair
+from ._consuming.offsets import Metadata
 from ._runtime.waiting import BlockingWaiter, run_blocking
 from .records import ByPartition, Record, Start
 
@@ -62,12 +63,13 @@ class Consumer(ConsumerBase):
         check_int("max_records", max_records, 1)
         return self._take(run_blocking(self._next_cursor(check_seconds("timeout", timeout))), max_records)
 
-    def commit(self, offsets: ByPartition[int] | None = None) -> None:
+    def commit(self, offsets: ByPartition[int] | None = None, *, metadata: Metadata | None = None) -> None:
         """Commits all records returned so far, or the given offsets, each of which names the next record to read.
 
+        `metadata` is a text that the group stores with each offset, or a dict from (topic, partition) to such texts.
         UnknownMemberError and NotAssignedError mean that another member has taken over, and gets these records again.
         """
-        run_blocking(self._commit(offsets))
+        run_blocking(self._commit(offsets, metadata))
 
     def seek(self, topic: str, partition: int, to: Start) -> None:
         """Continues elsewhere in an assigned partition. A group's committed offset follows, also backwards."""
@@ -81,7 +83,10 @@ class Consumer(ConsumerBase):
         run_blocking(self._set_paused(partitions, False))
 
     def close(self) -> None:
-        """Commits the finished records if auto_commit is on, and leaves the group. Takes at most about 10 seconds."""
+        """Commits the finished records if auto_commit is on, and leaves the group. Takes at most about 10 seconds.
+
+        A member with `instance` does not leave, so that its partitions wait for its restart.
+        """
         run_blocking(self._stop_io(math.inf))
 
     def __enter__(self) -> Consumer:

@@ -1,6 +1,6 @@
 """What Admin reports about topics, groups, nodes and users."""
 
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
 from .records import TopicPartition
 
@@ -18,6 +18,8 @@ class PartitionInfo:
     size_bytes: int
     moving_to: tuple[str, ...] = ()
     """During a move, the replicas that will remain; `replicas` then has the old and the new ones."""
+    stable_end: int = 0
+    """Readers of committed records stop here. An open transaction keeps it below the high watermark."""
 
 
 @dataclass(frozen=True)
@@ -39,6 +41,8 @@ class RecoveredPartition:
 class GroupSummary:
     name: str
     members: int
+    protocol_type: str | None = None
+    """For a group of Kafka clients, such as "consumer" or "connect"."""
 
 
 @dataclass(frozen=True)
@@ -46,6 +50,7 @@ class MemberInfo:
     name: str
     topics: tuple[str, ...]
     partitions: tuple[TopicPartition, ...]
+    instance: str | None = None
 
 
 @dataclass(frozen=True)
@@ -53,6 +58,33 @@ class GroupInfo:
     name: str
     members: tuple[MemberInfo, ...]
     offsets: dict[TopicPartition, int]
+    metadata: dict[TopicPartition, str] = field(default_factory=dict)
+    """Of the commits that have any."""
+    protocol_type: str | None = None
+    """As in GroupSummary."""
+
+
+@dataclass(frozen=True)
+class TransactionInfo:
+    transactional_id: str
+    producer_id: int
+    epoch: int
+    state: str
+    """One of "idle", "open", "committing" and "aborting"."""
+    age_ms: int
+    timeout_ms: int
+    partitions: tuple[TopicPartition, ...]
+
+
+@dataclass(frozen=True)
+class Compacted:
+    """A partition after a pass of compaction."""
+
+    up_to: int
+    """Below this offset each key has one record."""
+    size_bytes: int
+    reason: str
+    """Why the pass ended before the end of the log; empty if it did not."""
 
 
 @dataclass(frozen=True)

@@ -141,6 +141,53 @@ class GroupInUseError(SedgeError):
     code = "group_in_use"
 
 
+class RebalancingError(SedgeError):
+    code = "rebalancing"
+
+
+class StaleGenerationError(SedgeError):
+    code = "stale_generation"
+
+
+class InconsistentProtocolError(SedgeError):
+    """The group's members are Kafka clients."""
+
+    code = "inconsistent_protocol"
+
+
+class InvalidRecordError(SedgeError):
+    """The topic does not take the record, such as one without a key in a compacted topic."""
+
+    code = "invalid_record"
+
+
+class TransactionAbortedError(SedgeError):
+    """Nothing of the transaction took effect. The producer can go on with the next one."""
+
+    code = "transaction_aborted"
+
+
+class FencedError(SedgeError):
+    """A newer client has taken the transactional id or the instance name. This client must stop."""
+
+    code = "fenced"
+
+
+class CommitUnknownError(SedgeError):
+    """The transaction may be committed or not. Call its commit() again, or close the producer and its consumers."""
+
+    code = "commit_unknown"
+    outcome_unknown = True
+
+
+class TransactionPendingError(RetriableError):
+    code = "transaction_pending"
+
+
+class UnknownTransactionError(SedgeError):
+    code = "unknown_transaction"
+
+
 class NotAuthorizedError(SedgeError):
     """The user lacks a permission. The message has the command that grants it."""
 

@@ -2,12 +2,16 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from types import TracebackType
 
+from ._consuming.offsets import Metadata
 from ._producing.base import MUST_WAIT, ProducerBase
 from ._producing.futures import DeliveryFuture
 from ._producing.record_parts import Headers
 from ._runtime.waiting import BlockingWaiter, run_blocking
+from ._transactions.base import TransactionBase
+from .consumer import Consumer
 
 
 class Producer(ProducerBase[DeliveryFuture]):
@@ -44,6 +48,13 @@ class Producer(ProducerBase[DeliveryFuture]):
             pass
         return run_blocking(self._append_waiting(topic, value, key, headers, partition, timestamp_ms))
 
+    def transaction(self, *consumers: Consumer) -> Transaction:
+        """For a `with` block, whose records take effect together with the consumers' offsets, or not at all.
+
+        The producer needs `transactional_id`, and each consumer a `group` and `auto_commit=False`.
+        """
+        return Transaction(self, consumers)
+
     def flush(self, timeout: float | None = None) -> None:
         """Waits for all records sent until now.
 
@@ -57,6 +68,58 @@ class Producer(ProducerBase[DeliveryFuture]):
         run_blocking(self._close(timeout))
 
     def __enter__(self) -> Producer:
+        return self
+
+    def __exit__(
+        self, kind: type[BaseException] | None, error: BaseException | None, traceback: TracebackType | None
+    ) -> None:
+        run_blocking(self._exit(error))
+
+
+class Transaction(TransactionBase):
+    """Commits at the end of its `with` block, and aborts if an exception ends the block.
+
+        with producer.transaction(consumer) as transaction:
+            for record in consumer.poll(timeout=1):
+                transaction.send("alarms", record.value, key=record.key)
+
+    A commit covers all records that the consumers have returned. An abort takes them back to their committed offsets.
+    """
+
+    def __init__(self, producer: Producer, consumers: Sequence[Consumer]) -> None:
+        super().__init__(producer, consumers)
+        self._producer = producer
+
+    def send(
+        self,
+        topic: str,
+        value: object = None,
+        key: object = None,
+        headers: Headers | None = None,
+        partition: int | None = None,
+        timestamp_ms: int | None = None,
+    ) -> DeliveryFuture:
+        """See Producer.send. The future says that the record is stored, not that it is committed."""
+        self._check_open()
+        return self._producer.send(topic, value, key, headers, partition, timestamp_ms)
+
+    def commit(self, *, metadata: Metadata | None = None) -> None:
+        """Waits for the records, and commits before the block ends. `metadata` is that of Consumer.commit.
+
+        Raises:
+            TransactionAbortedError: Nothing took effect. Go on with the next transaction.
+            FencedError: A newer producer has the transactional id. Stop.
+            CommitUnknownError: The mesh did not respond. Call this again, or stop.
+            SedgeError: Nothing took effect, and the same records would fail again.
+        """
+        run_blocking(self._commit(metadata))
+
+    def abort(self) -> None:
+        """Aborts without an exception."""
+        run_blocking(self._abort())
+
+    def __enter__(self) -> Transaction:
+        run_blocking(self._begin())
         return self
 
     def __exit__(

@@ -7,6 +7,9 @@ from typing import Any, Literal, NamedTuple, TypeVar
 Start = Literal["beginning", "end"] | int | datetime
 """A place in a partition. An int is an offset or, if negative, that many records before the end."""
 
+Isolation = Literal["committed", "uncommitted"]
+"""Whether a reader leaves out the records of open and aborted transactions, or sees them."""
+
 
 class TopicPartition(NamedTuple):
     topic: str
@@ -29,7 +32,7 @@ class Record(NamedTuple):
     offset: int
     key: Any
     value: Any
-    headers: tuple[tuple[str, bytes], ...]
+    headers: tuple[tuple[str, bytes | None], ...]
     timestamp_ms: int
 
 
@@ -42,6 +45,13 @@ class Delivery(NamedTuple):
     """-1 with acks=0."""
     copies: int
     """The number of disks known to have fsynced the record."""
+
+
+class Committed(NamedTuple):
+    """Where a group continues in a partition."""
+
+    offset: int
+    metadata: str = ""
 
 
 class Gap(NamedTuple):

@@ -2,12 +2,14 @@
 
 from collections.abc import Mapping
 
+from .._arguments import check_int, check_topic
 from .._net.keys import KeyPath
 from .._net.router import Attempts
 from .._runtime.client import DEFAULT_NODES, DEFAULT_TIMEOUT_S, Client, Nodes
 from .._wire.fields import Fields
 from ..descriptions import TopicInfo
 from ..errors import SedgeError
+from ..records import TopicPartition
 from .decoding import decode_topic
 
 
@@ -47,6 +49,13 @@ class AdminBase(Client):
         response = await self._run(self._router.call("describe_topic", {"topic": topic}, expects_topic=expects_topic))
         return decode_topic(response.fields.child("topic"))
 
+    async def _choose_partitions(self, topic: str, partition: int | None) -> list[TopicPartition]:
+        """That one, or else all."""
+        if partition is not None:
+            return [TopicPartition(check_topic(topic), check_int("partition", partition))]
+        count = len((await self._describe(check_topic(topic), expects_topic=False)).partitions)
+        return [TopicPartition(topic, index) for index in range(count)]
+
     async def _delete(self, api: str, fields: Mapping[str, object], missing: type[SedgeError]) -> None:
         attempts = Attempts()
         try:
@@ -55,13 +64,13 @@ class AdminBase(Client):
             if not attempts.outcome_unknown:  # otherwise an attempt whose response was lost has deleted it
                 raise
 
-    async def _list(self, api: str, array: str) -> list[Fields]:
-        """All pages of a list whose entries have names."""
+    async def _list(self, api: str, array: str, name: str = "name", **fields: object) -> list[Fields]:
+        """All pages of a list that is sorted by its entries' field `name`."""
         found, after = [], ""
         while True:
-            page = await self._call(api, {"after": after})
+            page = await self._call(api, {"after": after, **fields})
             entries = page.children(array)
             found += entries
-            if not (page.get("more", bool, False) and entries and entries[-1].get("name", str) > after):
+            if not (page.get("more", bool, False) and entries and entries[-1].get(name, str) > after):
                 return found
-            after = entries[-1].get("name", str)
+            after = entries[-1].get(name, str)

@@ -5,6 +5,7 @@ from ..descriptions import (
     ClusterHealth,
     ClusterInfo,
     GroupInfo,
+    GroupSummary,
     MemberInfo,
     Move,
     Moves,
@@ -14,6 +15,7 @@ from ..descriptions import (
     Problem,
     RecoveredPartition,
     TopicInfo,
+    TransactionInfo,
     UserInfo,
 )
 from ..errors import ProtocolError
@@ -39,6 +41,7 @@ def _decode_partition(fields: Fields) -> PartitionInfo:
         high_watermark=fields.get("high_watermark", int, 0),
         size_bytes=fields.get("bytes", int, 0),
         moving_to=fields.texts("moving_to"),
+        stable_end=fields.get("stable_end", int, fields.get("high_watermark", int, 0)),
     )
 
 
@@ -49,12 +52,36 @@ def decode_recovered(fields: Fields) -> RecoveredPartition:
 
 def decode_group(name: str, fields: Fields) -> GroupInfo:
     offsets = {TopicPartition(topic, index): offset for topic, index, offset in fields.rows("offsets", str, int, int)}
-    return GroupInfo(name, tuple(map(_decode_member, fields.children("members"))), offsets)
+    details = zip(offsets, fields.rows("offset_details", int, str), strict=False)
+    metadata = {partition: text for partition, (_, text) in details if text}
+    members = tuple(map(_decode_member, fields.children("members")))
+    return GroupInfo(name, members, offsets, metadata, _decode_protocol_type(fields))
+
+
+def decode_group_summary(fields: Fields) -> GroupSummary:
+    return GroupSummary(fields.get("group", str), fields.get("members", int), _decode_protocol_type(fields))
+
+
+def _decode_protocol_type(group: Fields) -> str | None:
+    return Fields(group.get("classic", dict, {})).optional("protocol_type", str)
 
 
 def _decode_member(fields: Fields) -> MemberInfo:
     partitions = tuple(TopicPartition(*row) for row in fields.rows("partitions", str, int))
-    return MemberInfo(fields.get("member", str), fields.texts("topics"), partitions)
+    return MemberInfo(fields.get("member", str), fields.texts("topics"), partitions, fields.optional("instance", str))
+
+
+def decode_transaction(fields: Fields) -> TransactionInfo:
+    partitions = fields.children("partitions")
+    return TransactionInfo(
+        transactional_id=fields.get("transactional_id", str),
+        producer_id=fields.get("producer_id", int),
+        epoch=fields.get("epoch", int),
+        state=fields.get("state", str),
+        age_ms=fields.get("age_ms", int),
+        timeout_ms=fields.get("timeout_ms", int),
+        partitions=tuple(TopicPartition(each.get("topic", str), each.get("partition", int)) for each in partitions),
+    )
 
 
 def decode_cluster(fields: Fields) -> ClusterInfo:

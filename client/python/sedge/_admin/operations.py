@@ -1,23 +1,47 @@
 """The admin requests. sedge.aio.Admin inherits these coroutines, and sedge.Admin wraps them."""
 
+import asyncio
 import os
 from collections.abc import Mapping
+from time import monotonic
 from typing import Literal
 
-from .._arguments import check_choice, check_group, check_int, check_text, check_topic, wrong_type
+from .._arguments import check_choice, check_free_name, check_int, check_seconds, check_text, check_topic, wrong_type
 from .._consuming.offsets import check_partition, check_start, resolve_all, resolve_start
 from .._net.keys import KeyPath, public_key_from
 from .._net.router import Attempts
+from .._runtime.pacing import log
 from .._wire import limits
-from ..descriptions import ClusterHealth, ClusterInfo, GroupInfo, GroupSummary, RecoveredPartition, TopicInfo, UserInfo
-from ..errors import TopicExistsError, UnknownGroupError, UnknownTopicError, UnknownUserError
-from ..records import ByPartition, Start, TopicPartition
-from .decoding import decode_cluster, decode_group, decode_health, decode_recovered, decode_topic, decode_user
+from ..descriptions import (
+    ClusterHealth,
+    ClusterInfo,
+    Compacted,
+    GroupInfo,
+    GroupSummary,
+    RecoveredPartition,
+    TopicInfo,
+    TransactionInfo,
+    UserInfo,
+)
+from ..errors import TimedOutError, TopicExistsError, UnknownGroupError, UnknownTopicError, UnknownUserError
+from ..records import ByPartition, Isolation, Start, TopicPartition
+from .decoding import (
+    decode_cluster,
+    decode_group,
+    decode_group_summary,
+    decode_health,
+    decode_recovered,
+    decode_topic,
+    decode_transaction,
+    decode_user,
+)
 from .passwords import derive_verifiers
 from .scaling import ScalingOperations
 
 Config = Mapping[str, str | int]
 Operation = Literal["read", "write", "manage"]
+
+_POLL_COMPACTION_S = 0.1
 
 
 class AdminOperations(ScalingOperations):
@@ -72,27 +96,42 @@ class AdminOperations(ScalingOperations):
     async def list_topics(self) -> list[str]:
         return sorted(each.get("name", str) for each in await self._list("metadata", "topics"))
 
-    async def list_offsets(self, topic: str, at: Start = "end") -> dict[TopicPartition, int]:
-        """The offset of a place in each partition. "end" is the offset of the next record."""
+    async def list_offsets(
+        self, topic: str, at: Start = "end", *, isolation: Isolation = "committed"
+    ) -> dict[TopicPartition, int]:
+        """The offset of a place in each partition. "end" is where a consumer with that isolation would stop now."""
         place = check_start("at", at)
-        count = len((await self._describe(check_topic(topic), expects_topic=False)).partitions)
-        return await self._run(resolve_all(self._router, [TopicPartition(topic, i) for i in range(count)], place))
+        check_choice("isolation", isolation, ("committed", "uncommitted"))
+        return await self._run(resolve_all(self._router, await self._choose_partitions(topic, None), place, isolation))
 
     async def purge_topic(
         self, topic: str, before: Start = "end", *, partition: int | None = None
     ) -> dict[TopicPartition, int]:
         """Deletes the records before a place, in one partition or in all. Returns the new start offsets."""
         place = check_start("before", before)
-        if partition is None:
-            indexes = list(range(len((await self._describe(check_topic(topic), expects_topic=False)).partitions)))
-        else:
-            indexes = [check_int("partition", partition)]
-        partitions = [TopicPartition(check_topic(topic), index) for index in indexes]
-        offsets = await self._run(resolve_all(self._router, partitions, place))
+        offsets = await self._run(resolve_all(self._router, await self._choose_partitions(topic, partition), place))
         for each, offset in offsets.items():
             fields = {"topic": topic, "partition": each.partition, "before": offset}
             offsets[each] = (await self._call("purge", fields)).get("offset", int)
         return offsets
+
+    async def compact_topic(
+        self, topic: str, *, partition: int | None = None, timeout: float | None = None
+    ) -> dict[TopicPartition, Compacted]:
+        """Compacts one partition or all of them now, and waits. After the timeout a pass that has begun goes on."""
+        deadline = monotonic() + check_seconds("timeout", timeout)
+        compacted = {}
+        for each in await self._choose_partitions(topic, partition):
+            fields = each._asdict()
+            while not (progress := await self._call("compact", fields)).get("done", bool):
+                if monotonic() >= deadline:
+                    reason = progress.optional("reason", str) or "the pass is under way"
+                    raise TimedOutError(f"{each} is not compacted after {timeout:g} s: {reason}")
+                fields["up_to"] = progress.get("up_to", int)
+                await self._run(asyncio.sleep(_POLL_COMPACTION_S))
+            up_to, size = progress.get("up_to", int), progress.get("bytes", int)
+            compacted[each] = Compacted(up_to, size, progress.get("reason", str, ""))
+        return compacted
 
     async def recover_topic(
         self, topic: str, *, accept_loss: bool, partition: int | None = None, damaged: bool = False
@@ -105,14 +144,14 @@ class AdminOperations(ScalingOperations):
 
     async def list_groups(self) -> list[GroupSummary]:
         groups = (await self._call("list_groups", {})).children("groups")
-        return [GroupSummary(each.get("group", str), each.get("members", int)) for each in groups]
+        return [decode_group_summary(each) for each in groups]
 
     async def describe_group(self, group: str) -> GroupInfo:
-        return decode_group(group, await self._call("describe_group", {"group": check_group(group)}))
+        return decode_group(group, await self._call("describe_group", {"group": check_free_name("group", group)}))
 
     async def seek_group(self, group: str, offsets: ByPartition[Start]) -> None:
         """Sets the committed offsets of a group that has no members."""
-        check_group(group)
+        check_free_name("group", group)
         if not isinstance(offsets, Mapping):
             raise wrong_type("offsets", "a dict from (topic, partition) to an offset", offsets)
         rows = []
@@ -122,10 +161,23 @@ class AdminOperations(ScalingOperations):
             rows.append([*partition, offset])
         for first in range(0, len(rows), limits.OFFSETS_PER_COMMIT):
             part = rows[first : first + limits.OFFSETS_PER_COMMIT]
-            await self._call("commit_offsets", {"group": group, "offsets": part, "rewind": True})
+            response = await self._call("commit_offsets", {"group": group, "offsets": part, "rewind": True})
+            if warning := response.optional("warning", str):
+                log.warning("group %r: %s", group, warning)
 
     async def delete_group(self, group: str) -> None:
-        await self._delete("delete_group", {"group": check_group(group)}, UnknownGroupError)
+        await self._delete("delete_group", {"group": check_free_name("group", group)}, UnknownGroupError)
+
+    async def list_transactions(self, *, idle: bool = False) -> list[TransactionInfo]:
+        """The unfinished transactions; with `idle`, also the transactional ids that have none."""
+        found = await self._list("list_transactions", "transactions", "transactional_id", all=idle)
+        return [decode_transaction(each) for each in found]
+
+    async def abort_transaction(self, transactional_id: str) -> TransactionInfo | None:
+        """Aborts the id's open transaction, and returns it. None if it has none. Its producer can go on."""
+        fields = {"transactional_id": check_free_name("transactional_id", transactional_id)}
+        aborted = (await self._call("abort_transaction", fields)).children("transactions")
+        return decode_transaction(aborted[0]) if aborted else None
 
     async def cluster_info(self) -> ClusterInfo:
         return decode_cluster(await self._call("cluster_info", {}))
@@ -169,17 +221,29 @@ class AdminOperations(ScalingOperations):
         return [decode_user(each) for each in await self._list("list_users", "users")]
 
     async def add_permission(
-        self, user: str, operation: Operation, *, topic: str | None = None, group: str | None = None
+        self,
+        user: str,
+        operation: Operation,
+        *,
+        topic: str | None = None,
+        group: str | None = None,
+        transaction: str | None = None,
     ) -> UserInfo:
-        """Give either `topic` or `group`: a name, or a prefix followed by "*"."""
-        fields = _encode_permission(user, operation, topic, group)
+        """Give one of `topic`, `group` and `transaction`: a name, or a prefix followed by "*"."""
+        fields = _encode_permission(user, operation, topic=topic, group=group, transaction=transaction)
         return decode_user((await self._call("add_permission", fields)).child("user"))
 
     async def remove_permission(
-        self, user: str, operation: Operation, *, topic: str | None = None, group: str | None = None
+        self,
+        user: str,
+        operation: Operation,
+        *,
+        topic: str | None = None,
+        group: str | None = None,
+        transaction: str | None = None,
     ) -> UserInfo:
         """Removes exactly this permission, if the user has it."""
-        fields = _encode_permission(user, operation, topic, group)
+        fields = _encode_permission(user, operation, topic=topic, group=group, transaction=transaction)
         return decode_user((await self._call("remove_permission", fields)).child("user"))
 
 
@@ -212,11 +276,12 @@ def _encode_user(
     return fields
 
 
-def _encode_permission(user: str, operation: Operation, topic: str | None, group: str | None) -> dict[str, object]:
+def _encode_permission(user: str, operation: Operation, **resources: str | None) -> dict[str, object]:
     check_choice("operation", operation, ("read", "write", "manage"))
-    if (topic is None) == (group is None):
-        raise ValueError("give either topic= or group=")
-    resource, pattern = ("topic", topic) if group is None else ("group", group)
+    given = [each for each in resources.items() if each[1] is not None]
+    if len(given) != 1:
+        raise ValueError("give one of topic=, group= and transaction=")
+    resource, pattern = given[0]
     return {
         "user": check_text("user", user),
         "operation": operation,

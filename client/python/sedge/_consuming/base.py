@@ -6,21 +6,33 @@ from collections.abc import Callable, Coroutine, Iterable, Mapping
 from time import monotonic
 from typing import Any
 
-from .._arguments import check_callables, check_group, check_int, check_topic, wrong_type
+from .._arguments import (
+    check_callables,
+    check_choice,
+    check_free_name,
+    check_group,
+    check_int,
+    check_topic_or_pattern,
+    wrong_type,
+)
 from .._net.keys import KeyPath
 from .._runtime.client import DEFAULT_NODES, DEFAULT_TIMEOUT_S, Client, Nodes
 from .._runtime.promise import Job
+from .._transactions.work import State, Work
 from .._wire import limits
 from .._wire.messages import restate
-from ..errors import ClosedError, DeserializationError, NotAssignedError, SedgeError
-from ..records import ByPartition, Gap, Record, Start, TopicPartition
+from ..errors import ClosedError, CommitUnknownError, DeserializationError, FencedError, NotAssignedError, SedgeError
+from ..records import ByPartition, Committed, Gap, Isolation, Record, Start, TopicPartition
+from .committer import Positions, Texts
 from .fetcher import Fetcher
 from .handout import Deserializer, Handout
 from .inbox import Inbox
-from .member import GroupOptions, Member
-from .offsets import check_partition, check_start
+from .member import Member
+from .offsets import Metadata, check_metadata, check_partition, check_start
 from .progress import Cursor, Position, Progress
+from .reader import IfExpired, ReadOptions
 from .service import ConsumerService
+from .session import GroupOptions
 
 Pair = tuple[str, int]
 PartitionCallback = Callable[[list[TopicPartition]], object]
@@ -35,8 +47,11 @@ class ConsumerBase(Client):
         topics: str | Iterable[str] = (),
         *,
         group: str | None = None,
+        instance: str | None = None,
         start: Start = "beginning",
         partitions: Iterable[Pair] | ByPartition[Start] = (),
+        isolation: Isolation = "committed",
+        if_expired: IfExpired = "start",
         auto_commit: bool = True,
         commit_every_ms: int = 5_000,
         session_ms: int = 10_000,
@@ -56,10 +71,14 @@ class ConsumerBase(Client):
 
         Args:
             nodes: "host:port", several separated by commas, or a list. One reachable node is enough.
-            topics: Without a group, the consumer reads all their partitions, including those added later.
+            topics: Without a group, the consumer reads all their partitions, including those added later. With a
+                group they may be patterns, in which "*" stands for any text.
             group: Share the partitions with this group's members, and continue at its committed offsets.
+            instance: A name that stays the same over restarts. A restart within session_ms moves no partition.
             start: Where to begin in a partition that has no committed offset.
             partitions: Without a group: (topic, partition) pairs to read, or a dict from such pairs to their starts.
+            isolation: "uncommitted" also reads the records of open and aborted transactions.
+            if_expired: If retention has removed the next record, continue at the "start" or the "end", or "stop".
             auto_commit: Commit finished records regularly, before a partition moves, and on close().
             commit_every_ms: The interval of automatic commits.
             session_ms: A member that is unreachable for this long loses its partitions.
@@ -81,14 +100,16 @@ class ConsumerBase(Client):
         self._topics, self._partitions = _check_topics(topics), _check_partitions(partitions)
         if not self._topics and not self._partitions:
             raise ValueError('a consumer needs something to read, such as topics=["readings"]')
-        start = check_start("start", start)
-        fetch_bytes = check_int("fetch_bytes", fetch_bytes, 1, limits.BATCH_BYTES)
+        check_choice("isolation", isolation, ("committed", "uncommitted"))
+        check_choice("if_expired", if_expired, ("start", "end", "stop"))
+        check_int("fetch_bytes", fetch_bytes, 1, limits.BATCH_BYTES)
+        reading = ReadOptions(check_start("start", start), isolation, if_expired, fetch_bytes, group is not None)
         self._inbox = Inbox(self._io, check_int("buffer_bytes", buffer_bytes, 1))
         interval = check_int("commit_every_ms", commit_every_ms, 1) / 1000 if auto_commit else None
-        options = None if group is None else self._check_group(group, session_ms, interval)
+        options = self._check_group(group, instance, session_ms, interval)
 
         router = self._new_router(direct)
-        self._fetcher = Fetcher(router, self._inbox, fetch_bytes, start, is_in_group=options is not None)
+        self._fetcher = Fetcher(router, self._inbox, reading)
         self._member: Member | None = None
         if options is not None:
             self._member = Member(self._new_router(direct=False), self._fetcher, options, self._inbox.interrupt)
@@ -98,6 +119,8 @@ class ConsumerBase(Client):
         self._announced: dict[TopicPartition, Progress] = {}  # what the callbacks have reported as assigned
         self._change: Job[None] | None = None
         self._starting: Job[None] | None = None
+        self._work: Work | None = None  # the transaction whose outcome the positions do not reflect yet
+        self._offered: tuple[Positions, Texts] = {}, {}  # what that transaction commits
         self._is_reading = False
         self._inbox.has_news = True
         self._start_io(self._service)
@@ -106,13 +129,21 @@ class ConsumerBase(Client):
     def _on_created(self) -> None:
         pass
 
-    def _check_group(self, group: str, session_ms: int, commit_interval: float | None) -> GroupOptions:
+    def _check_group(
+        self, group: str | None, instance: str | None, session_ms: int, commit_interval: float | None
+    ) -> GroupOptions | None:
+        if group is None:
+            if instance is not None or any("*" in topic for topic in self._topics):
+                raise ValueError(f"{'a pattern in topics' if instance is None else 'instance='} needs group=")
+            return None
+        if instance is not None:
+            check_free_name("instance", instance)
         if self._partitions:
             raise ValueError("the group assigns the partitions; give either group= or partitions=")
         if len(self._topics) > limits.GROUP_TOPICS:
             raise ValueError(f"a group member can read {limits.GROUP_TOPICS} topics, not {len(self._topics)}")
         check_int("session_ms", session_ms, limits.MIN_SESSION_MS, limits.MAX_SESSION_MS)
-        return GroupOptions(check_group(group), self._topics, session_ms, commit_interval)
+        return GroupOptions(check_group(group), self._topics, instance, session_ms, commit_interval)
 
     def assignment(self) -> list[TopicPartition]:
         """The partitions that this consumer reads. In a group they change only while the application reads."""
@@ -121,6 +152,12 @@ class ConsumerBase(Client):
     def positions(self) -> dict[TopicPartition, int]:
         """The offset of the next record in each partition. Pass this as `partitions=` to continue there later."""
         return {progress.partition: position.offset for progress, position in self._handed_positions().items()}
+
+    def committed(self) -> dict[TopicPartition, Committed]:
+        """The group's offset and metadata in each assigned partition, as far as this member knows them."""
+        self._require_member()
+        known = ((each, each.committed) for each in self._fetcher.assigned.values())
+        return {each.partition: Committed(position.offset, each.metadata) for each, position in known if position}
 
     def _begin_start(self) -> None:
         """Does nothing if starting has succeeded, or is under way."""
@@ -134,6 +171,8 @@ class ConsumerBase(Client):
         self._io.check_open()
         self._begin_start()
         await self._finish_change()
+        if self._follow_transaction():
+            await self._finish_change()
 
     def _take(self, cursor: Cursor | None, max_records: int) -> list[Record]:
         try:
@@ -187,6 +226,8 @@ class ConsumerBase(Client):
     async def _handle_news(self) -> None:
         self._inbox.has_news = False
         try:
+            if self._follow_transaction():
+                return  # that sets the news again
             await self._announce_assigned()
             if self._member is not None:
                 await self._follow_group(self._member)
@@ -206,12 +247,15 @@ class ConsumerBase(Client):
 
     async def _follow_group(self, member: Member) -> None:
         session = member.session
-        refusal, session.refusal = session.refusal, None
-        if refusal is not None:
+        if (refusal := session.refusal) is not None:
+            if not isinstance(refusal, FencedError):
+                session.refusal = None
             raise restate(refusal)
         if not session.has_new_assignment:
             return
         assignment = session.offered
+        if self._work is not None and member.would_lose_records(assignment):
+            return  # the end of the transaction brings the news again
         try:
             if (revoked := member.revoked_by(assignment)) and self._on_revoke is not None:
                 await self._waiter.call_back(self._on_revoke, sorted(revoked))
@@ -254,9 +298,15 @@ class ConsumerBase(Client):
         chosen = [self._progress_of(each) for each in partitions or self._fetcher.assigned]
         await self._make_change(self._service.set_paused(chosen, is_paused))
 
-    async def _commit(self, offsets: ByPartition[int] | None) -> None:
+    def _require_member(self) -> Member:
         if self._member is None:
             raise RuntimeError("only a consumer with group= can commit; without one, save positions() yourself")
+        return self._member
+
+    async def _commit(self, offsets: ByPartition[int] | None, metadata: Metadata | None) -> None:
+        member = self._require_member()
+        if self._work is not None and self._work.is_running:
+            raise RuntimeError("this consumer is in a transaction, which commits its offsets")
         await self._start()
         positions = self._handed_positions()
         if offsets is None:
@@ -266,7 +316,42 @@ class ConsumerBase(Client):
             positions = {each: _position_up_to(positions.get(each), each, offset) for each, offset in chosen.items()}
         else:
             raise wrong_type("offsets", "a dict from (topic, partition) to the next offset", offsets)
-        await self._run(self._member.commit(positions))
+        await self._run(member.commit(positions, check_metadata(metadata, [each.partition for each in positions])))
+
+    def _check_transactional(self) -> None:
+        if self._member is None or self._member.commits_automatically:
+            raise ValueError("a transaction commits the offsets of a consumer with group= and auto_commit=False")
+
+    async def _enlist(self, work: Work) -> None:
+        """From now until the transaction has ended, no partition with uncommitted records is handed over."""
+        await self._start()
+        if self._work is not None:
+            raise RuntimeError("a consumer can be in one transaction at a time")
+        self._work = work
+
+    async def _offsets_to_commit(self, metadata: Metadata | None) -> dict[str, object] | None:
+        await self._start()
+        handed = self._handed_positions()
+        texts = check_metadata(metadata, [each.partition for each in handed])
+        positions = {
+            each: position
+            for each, position in handed.items()
+            if (position != each.committed or each.partition in texts) and not each.is_topic_deleted
+        }
+        self._offered = positions, texts
+        return self._require_member().encode_for_transaction(positions, texts)
+
+    def _follow_transaction(self) -> bool:
+        """If the transaction has ended, begins to apply its outcome and returns true."""
+        work = self._work
+        if work is None or work.is_running:
+            return False
+        if not work.is_decided:
+            raise CommitUnknownError("this consumer's transaction may be committed or not; call its commit() again")
+        member, is_committed = self._require_member(), work.state is State.COMMITTED
+        self._begin_change(member.on_transaction_committed(*self._offered) if is_committed else member.rewind())
+        self._work, self._offered = None, ({}, {})
+        return True
 
     def _handed_positions(self) -> dict[Progress, Position]:
         assigned = self._fetcher.assigned.values()
@@ -291,7 +376,7 @@ def _position_up_to(handed: Position | None, progress: Progress, offset: int) ->
 def _check_topics(topics: str | Iterable[str]) -> list[str]:
     if isinstance(topics, bytes) or not isinstance(topics, Iterable):
         raise wrong_type("topics", "a topic name or a list of them", topics)
-    return list(dict.fromkeys(map(check_topic, [topics] if isinstance(topics, str) else topics)))
+    return list(dict.fromkeys(map(check_topic_or_pattern, [topics] if isinstance(topics, str) else topics)))
 
 
 def _check_partitions(

@@ -12,11 +12,11 @@ from .._runtime.pacing import Backoff, Signal, log, spawn
 from .._wire.batches import split_batches
 from .._wire.messages import Response
 from ..errors import DamagedError, OffsetOutOfRangeError, RetriableError, SedgeError, UnknownTopicError
-from ..records import Start, TopicPartition
+from ..records import Isolation, Start, TopicPartition
 from .inbox import Inbox
 from .offsets import resolve_start
 from .progress import Cursor, Position, Progress
-from .reader import Fetched, PartitionReader
+from .reader import Fetched, PartitionReader, ReadOptions
 
 # A partition with a backlog gets a full response at once, so only a few of those fetches may be open.
 _BACKLOG_FETCHES = 8
@@ -29,18 +29,19 @@ _WARN_EVERY_S = 60.0
 def decode_fetched(response: Response) -> Fetched:
     fields = response.fields
     batches = [batch for frame in response.bodies for batch in split_batches(frame)]
-    offsets = (fields.get(name, int) for name in ("start", "end", "high_watermark"))
-    return Fetched(fields.get("topic_id", bytes), next(offsets), next(offsets), next(offsets), batches)
+    start, end, high_watermark = (fields.get(name, int) for name in ("start", "end", "high_watermark"))
+    stable_end = fields.get("stable_end", int, high_watermark)
+    return Fetched(fields.get("topic_id", bytes), start, end, high_watermark, stable_end, batches)
 
 
 class Fetcher:
-    def __init__(self, router: Router, inbox: Inbox, fetch_bytes: int, start: Start, is_in_group: bool) -> None:
+    def __init__(self, router: Router, inbox: Inbox, options: ReadOptions) -> None:
         self.assigned: dict[TopicPartition, Progress] = {}
         """Replaced and never changed, so that any thread can read it."""
         self.topic_ids_at_join: dict[str, bytes] = {}
         self.on_start_found: Callable[[Progress], None] = lambda _: None
-        self._router, self._inbox, self._fetch_bytes, self._start = router, inbox, fetch_bytes, start
-        self._is_in_group = is_in_group
+        self._router, self._inbox, self._options = router, inbox, options
+        self._fetch_bytes = fetch_bytes = options.fetch_bytes
         self._readers: dict[Progress, asyncio.Task[None]] = {}
         self._backlog_fetches = asyncio.Semaphore(max(1, min(inbox.capacity_bytes // fetch_bytes, _BACKLOG_FETCHES)))
         self._waiting_fetches = asyncio.Semaphore(_WAITING_FETCHES)
@@ -80,15 +81,17 @@ class Fetcher:
         emit = functools.partial(self._inbox.put, progress, progress.generation)
         if progress.cursor is None:
             try:
-                progress.cursor = Cursor.at(Position(await self._find_start(progress.partition)))
+                start = Position(await self._find_start(progress.partition))
             except SedgeError as error:
                 error.topic, error.partition = progress.partition
                 emit(error)
                 return
             finally:
                 self._start_found.notify()
+            progress.cursor = Cursor.at(start)
+            progress.mark_committed(start, "")
             self.on_start_found(progress)
-        await PartitionReader(self, progress, progress.cursor.handed_position(), self._is_in_group, emit).run()
+        await PartitionReader(self, progress, progress.cursor.handed_position(), self._options, emit).run()
 
     async def _find_start(self, partition: TopicPartition) -> int:
         backoff, began = Backoff(), monotonic()
@@ -97,14 +100,15 @@ class Fetcher:
                 async with self._waiting_fetches:
                     return await self._resolve_start(partition)
             except (RetriableError, UnknownTopicError) as error:
-                if isinstance(error, UnknownTopicError) and not self._is_in_group:
+                if isinstance(error, UnknownTopicError) and not self._options.is_in_group:
                     raise
                 self.on_trouble(partition, error, monotonic() - began)
                 await backoff.pause(error)
 
     async def _resolve_start(self, partition: TopicPartition) -> int:
-        offset = await resolve_start(self._router, partition, self._start)
-        if not self._is_in_group or self._start == "beginning" or isinstance(self._start, datetime):
+        start = self._options.start
+        offset = await self.resolve(partition, start)
+        if not self._options.is_in_group or start == "beginning" or isinstance(start, datetime):
             return offset
         try:
             topic_id = (await self._request(partition, offset, 1, 0)).topic_id
@@ -113,7 +117,10 @@ class Fetcher:
         if topic_id == self.topic_ids_at_join.get(partition.topic):
             return offset
         # All records of this topic are newer than the consumer, so "end" must not skip them.
-        return await resolve_start(self._router, partition, "beginning")
+        return await self.resolve(partition, "beginning")
+
+    async def resolve(self, partition: TopicPartition, start: Start) -> int:
+        return await resolve_start(self._router, partition, start, self._options.isolation)
 
     async def fetch(self, partition: TopicPartition, offset: int, is_caught_up: bool) -> Fetched:
         if is_caught_up:
@@ -137,14 +144,17 @@ class Fetcher:
 
     async def probe(self, partition: TopicPartition, offset: int) -> Fetched:
         async with self._waiting_fetches:
-            return await self._request(partition, offset, 1, 0)
+            return await self._request(partition, offset, 1, 0, "uncommitted")
 
     def on_trouble(self, partition: TopicPartition, error: SedgeError, seconds: float) -> None:
         if seconds >= _WARN_AFTER_S and monotonic() >= self._warned_at + _WARN_EVERY_S:
             self._warned_at = monotonic()
             log.warning("cannot read %s, still trying: %s", partition, error)
 
-    async def _request(self, partition: TopicPartition, offset: int, max_bytes: int, wait_ms: int) -> Fetched:
+    async def _request(
+        self, partition: TopicPartition, offset: int, max_bytes: int, wait_ms: int, isolation: Isolation | None = None
+    ) -> Fetched:
         topic, index = partition
         fields = {"topic": topic, "partition": index, "offset": offset, "max_bytes": max_bytes, "max_wait_ms": wait_ms}
+        fields["isolation"] = isolation or self._options.isolation
         return decode_fetched(await self._router.request("fetch", fields, partition=partition, hold=wait_ms / 1000))

@@ -43,7 +43,7 @@ class Handout:
         if item is None or isinstance(notice := item.content, Batch):
             return None
         if isinstance(notice, Gap):
-            item.progress.cursor = Cursor.at(Position(notice.to_offset))
+            self._unfinished.append(item.progress.skip_to(Position(notice.to_offset)))
         self._inbox.pop()
         return notice
 
@@ -73,8 +73,7 @@ class Handout:
         for progress in assigned:
             cursor = progress.cursor
             if cursor is not None and cursor.handed_position() != cursor.finished_position():
-                cursor.release_records()
-                progress.cursor = Cursor.at(cursor.finished_position())
+                progress.move_to(cursor.finished_position())
                 rewound.append(progress)
         return rewound
 
@@ -113,12 +112,18 @@ class Handout:
             if decoding is None or decoding[0] is not batch:
                 decoding = batch, decode_records(batch, *item.progress.partition, start.offset)
             try:
-                cursor = Cursor(next(decoding[1]), batch.epoch, start, previous.finished_position())
+                records = next(decoding[1], None)
             except CorruptBatchError as error:
                 error.topic, error.partition = item.progress.partition
                 error.next_offset = batch.end_offset
                 inbox.replace_first(error)
                 return False
+            if records is None:  # the rest of the batch is a marker, or was aborted or compacted
+                skipped = item.progress.skip_to(Position(batch.end_offset, batch.epoch))
+                if skipped.finished_position() != skipped.handed_position():
+                    self._unfinished.append(skipped)
+                continue
+            cursor = Cursor(records, batch.epoch, start, previous.finished_position())
             inbox.current.release_records()
             self._unfinished.append(inbox.current)
             item.progress.cursor = inbox.current = cursor

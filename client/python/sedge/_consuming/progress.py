@@ -4,6 +4,7 @@ A record is *handed* when the application gets it. It is *finished* when the app
 commit(). Only finished records are committed automatically.
 """
 
+from collections.abc import Sequence
 from typing import NamedTuple
 
 from ..records import Record, TopicPartition
@@ -16,10 +17,15 @@ class Position(NamedTuple):
     """The leader epoch of the record before it; 0 if unknown."""
 
 
+def _offsets_of(records: list[Record]) -> Sequence[int]:
+    span = range(records[0].offset, records[-1].offset + 1) if records else range(0)
+    return span if len(span) == len(records) else [record.offset for record in records]
+
+
 class Cursor:
     """Consecutive records of one batch. The application's thread advances it, and the I/O thread only reads it."""
 
-    __slots__ = ("_before", "_epoch", "_first_offset", "_start", "finished", "handed", "limit", "records")
+    __slots__ = ("_before", "_epoch", "_offsets", "_start", "finished", "handed", "limit", "records")
 
     def __init__(self, records: list[Record], epoch: int, start: Position, finished_before: Position) -> None:
         self.records = records
@@ -27,7 +33,7 @@ class Cursor:
         """Counts of `records`."""
         self.limit = len(records)
         """Handing out stops here. Any thread may set it to 0, to make the application check for news."""
-        self._first_offset = records[0].offset if records else 0
+        self._offsets = _offsets_of(records)
         self._epoch, self._start, self._before = epoch, start, finished_before
 
     @staticmethod
@@ -35,11 +41,11 @@ class Cursor:
         return Cursor([], 0, position, position)
 
     def handed_position(self) -> Position:
-        return Position(self._first_offset + self.handed, self._epoch) if self.handed else self._start
+        return Position(self._offsets[self.handed - 1] + 1, self._epoch) if self.handed else self._start
 
     def finished_position(self) -> Position:
         finished = self.finished
-        return Position(self._first_offset + finished, self._epoch) if finished else self._before
+        return Position(self._offsets[finished - 1] + 1, self._epoch) if finished else self._before
 
     def finish(self) -> None:
         self._before, self.finished = self._start, self.handed
@@ -52,7 +58,7 @@ class Cursor:
 class Progress:
     """One assigned partition."""
 
-    def __init__(self, partition: TopicPartition, position: Position | None = None) -> None:
+    def __init__(self, partition: TopicPartition, position: Position | None = None, metadata: str = "") -> None:
         self.partition = partition
         self.cursor = None if position is None else Cursor.at(position)
         """None until the starting offset is known."""
@@ -61,3 +67,31 @@ class Progress:
         self.is_paused = False
         self.topic_id = b""
         self.is_topic_deleted = False
+        self.committed = position
+        """What the group has for certain, or else where reading began. An aborted transaction returns there."""
+        self.metadata = metadata
+        self._settled_offset = None if position is None else position.offset
+
+    @property
+    def has_uncommitted_records(self) -> bool:
+        """Offsets without a record do not count."""
+        if self.cursor is None or self.committed is None:
+            return False
+        return self.cursor.handed_position().offset not in (self.committed.offset, self._settled_offset)
+
+    def mark_committed(self, position: Position, metadata: str) -> None:
+        self.committed, self.metadata, self._settled_offset = position, metadata, position.offset
+
+    def skip_to(self, position: Position) -> Cursor:
+        """Passes offsets without a record. They count as finished together with the records before them."""
+        assert self.cursor is not None
+        handed, finished = self.cursor.handed_position(), self.cursor.finished_position()
+        if not self.has_uncommitted_records:
+            self._settled_offset = position.offset
+        self.cursor = Cursor([], 0, position, position if finished == handed else finished)
+        return self.cursor
+
+    def move_to(self, position: Position) -> None:
+        if self.cursor is not None:
+            self.cursor.release_records()
+        self.cursor = Cursor.at(position)

@@ -8,7 +8,7 @@ the epoch changes, and after each failure.
 import asyncio
 from collections.abc import Callable
 from time import monotonic
-from typing import NamedTuple, Protocol
+from typing import Literal, NamedTuple, Protocol
 
 from .._net.router import NEW_PARTITION_GRACE_S, NEW_TOPIC_GRACE_S
 from .._runtime.pacing import Backoff, log
@@ -23,7 +23,7 @@ from ..errors import (
     UnknownPartitionError,
     UnknownTopicError,
 )
-from ..records import Gap, TopicPartition
+from ..records import Gap, Isolation, Start, TopicPartition
 from .inbox import Content
 from .progress import Position, Progress
 
@@ -32,11 +32,23 @@ _RETRY_REPORTED_S = 10.0
 _REPLACED = "the log was truncated or replaced, and no longer has the records that were read"
 
 
+IfExpired = Literal["start", "end", "stop"]
+
+
+class ReadOptions(NamedTuple):
+    start: Start
+    isolation: Isolation
+    if_expired: IfExpired
+    fetch_bytes: int
+    is_in_group: bool
+
+
 class Fetched(NamedTuple):
     topic_id: bytes
     start: int
     end: int
     high_watermark: int
+    stable_end: int
     batches: list[Batch]
 
 
@@ -45,6 +57,8 @@ class Source(Protocol):
 
     async def probe(self, partition: TopicPartition, offset: int) -> Fetched:
         """Fetches one batch without waiting for it."""
+
+    async def resolve(self, partition: TopicPartition, start: Start) -> int: ...
 
     def on_trouble(self, partition: TopicPartition, error: SedgeError, seconds: float) -> None: ...
 
@@ -60,10 +74,11 @@ class PartitionReader:
         source: Source,
         progress: Progress,
         start: Position,
-        is_in_group: bool,
+        options: ReadOptions,
         emit: Callable[[Content], None],
     ) -> None:
-        self._source, self._progress, self._is_in_group, self._emit = source, progress, is_in_group, emit
+        self._source, self._progress, self._options, self._emit = source, progress, options, emit
+        self._is_in_group = options.is_in_group
         self._partition = progress.partition
         self._position = start
         self._is_verified = self._is_caught_up = False
@@ -123,8 +138,10 @@ class PartitionReader:
             fetched = self._check_topic(await self._source.fetch(self._partition, offset, self._is_caught_up))
         except (DamagedError, OffsetOutOfRangeError) as error:
             if error.next_offset is not None and error.next_offset > offset:
-                is_damage = isinstance(error, DamagedError)
-                self._jump(error.next_offset, str(error) if is_damage else "retention removed the records")
+                if isinstance(error, DamagedError):
+                    self._jump(error.next_offset, str(error))
+                else:
+                    await self._pass_expired(error.next_offset)
                 return
             if isinstance(error, DamagedError):
                 raise
@@ -138,7 +155,20 @@ class PartitionReader:
             if batch.end_offset > self._position.offset:
                 self._emit(batch)
                 self._position = Position(batch.end_offset, batch.epoch)
-        self._is_caught_up = not batches or self._position.offset >= fetched.high_watermark
+        end = fetched.stable_end if self._options.isolation == "committed" else fetched.high_watermark
+        self._is_caught_up = not batches or self._position.offset >= end
+
+    async def _pass_expired(self, log_start: int) -> None:
+        if self._options.if_expired == "stop":
+            error = OffsetOutOfRangeError(
+                f"{self._partition} cannot continue at offset {self._position.offset}: retention removed the records "
+                f"before offset {log_start}; seek() goes on"
+            )
+            error.next_offset = log_start
+            raise error
+        goes_to_end = self._options.if_expired == "end"
+        offset = await self._source.resolve(self._partition, "end") if goes_to_end else log_start
+        self._jump(offset, "retention removed the records")
 
     async def _verify_position(self) -> None:
         offset, epoch = self._position

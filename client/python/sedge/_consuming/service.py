@@ -10,7 +10,7 @@ from .fetcher import Fetcher
 from .inbox import Inbox
 from .member import Member
 from .offsets import resolve_start
-from .progress import Cursor, Position, Progress
+from .progress import Position, Progress
 
 
 class ConsumerService:
@@ -48,17 +48,15 @@ class ConsumerService:
         self._inbox.interrupt()
 
     async def _new_progress(self, partition: TopicPartition, start: Start | None) -> Progress:
-        return Progress(
-            partition, None if start is None else Position(await resolve_start(self._router, partition, start))
-        )
+        return Progress(partition, None if start is None else Position(await self._fetcher.resolve(partition, start)))
 
     async def seek(self, progress: Progress, to: Start) -> None:
-        offset = await resolve_start(self._router, progress.partition, to)
-        if offset == to and offset > (end := await resolve_start(self._router, progress.partition, "end")):
-            raise OffsetOutOfRangeError(f"cannot seek to offset {offset}: {progress.partition} ends at {end}")
-        if progress.cursor is not None:
-            progress.cursor.release_records()
-        progress.cursor, progress.topic_id = Cursor.at(Position(offset)), b""
+        partition = progress.partition
+        offset = await self._fetcher.resolve(partition, to)
+        if offset == to and offset > (end := await resolve_start(self._router, partition, "end", "uncommitted")):
+            raise OffsetOutOfRangeError(f"cannot seek to offset {offset}: {partition} ends at {end}")
+        progress.move_to(Position(offset))
+        progress.topic_id = b""
         self._fetcher.restart(progress)
 
     async def fetch_again(self, partitions: list[Progress]) -> None:

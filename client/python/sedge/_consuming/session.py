@@ -14,7 +14,7 @@ from typing import NamedTuple
 from .._net.router import Router
 from .._runtime.pacing import Signal, log
 from .._wire.fields import Fields
-from ..errors import RetriableError, SedgeError, UnknownMemberError
+from ..errors import FencedError, RetriableError, SedgeError, UnknownMemberError
 from ..records import TopicPartition
 from .progress import Position
 
@@ -31,42 +31,58 @@ if hasattr(time, "CLOCK_BOOTTIME"):
     session_clock = functools.partial(time.clock_gettime, time.CLOCK_BOOTTIME)
 
 
+class GroupOptions(NamedTuple):
+    name: str
+    topics: list[str]
+    """Names and patterns."""
+    instance: str | None
+    session_ms: int
+    commit_interval: float | None
+    """In seconds. None without automatic commits."""
+
+    def identify(self, member: str, epoch: int) -> dict[str, object]:
+        """The fields with which a request names its member."""
+        static = {} if self.instance is None else {"instance": self.instance}
+        return {"group": self.name, "member": member, "epoch": epoch, **static}
+
+
 class Assignment(NamedTuple):
     member: str
     epoch: int
     """0 until the coordinator has responded to this member."""
     committed: dict[TopicPartition, Position | None]
+    metadata: dict[TopicPartition, str]
 
 
 def decode_assignment(member: str, fields: Fields) -> Assignment:
-    rows = fields.rows("partitions", str, int, int, int, nullable_from=2)
+    rows = fields.rows("partitions", str, int, int, int, str, nullable_from=2)
     committed = {
         TopicPartition(topic, index): None if offset is None else Position(offset, epoch or 0)
-        for topic, index, offset, epoch in rows
+        for topic, index, offset, epoch, _ in rows
     }
-    return Assignment(member, fields.get("epoch", int), committed)
+    metadata = {TopicPartition(topic, index): text for topic, index, _, _, text in rows if text}
+    return Assignment(member, fields.get("epoch", int), committed, metadata)
 
 
 def _new_member() -> Assignment:
     host = re.sub(r"[^!-~]", "?", socket.gethostname())[:64]
-    return Assignment(f"{host}-{secrets.token_hex(8)}", 0, {})
+    return Assignment(f"{host}-{secrets.token_hex(8)}", 0, {}, {})
 
 
 class Session:
-    def __init__(
-        self, router: Router, group: str, topics: list[str], session_ms: int, on_change: Callable[[], None]
-    ) -> None:
+    def __init__(self, router: Router, options: GroupOptions, on_change: Callable[[], None]) -> None:
         """`on_change` is called when the assignment, its validity or `refusal` changes."""
         self.offered = _new_member()
         """The coordinator's latest assignment."""
         self.applied = self.offered
         """The assignment that the consumer reads."""
         self.refusal: SedgeError | None = None
-        """An error that retries cannot resolve. The application takes it from here."""
+        """An error that retries cannot resolve. The application takes it from here, but FencedError stays."""
         self.changed = Signal()
-        self._router, self._group, self._topics, self._session_ms = router, group, topics, session_ms
+        self._router, self._options = router, options
+        self._group, self._session_ms = options.name, options.session_ms
         self._on_change = on_change
-        self._interval = session_ms / 1000 / _HEARTBEATS_PER_SESSION
+        self._interval = options.session_ms / 1000 / _HEARTBEATS_PER_SESSION
         self._valid_until = -math.inf
         self._expiry: asyncio.TimerHandle | None = None
         self._failure: SedgeError | None = None
@@ -108,6 +124,10 @@ class Session:
                 log.warning("group %r has removed this member, which joins again", self._group)
                 self._start_over()
                 await asyncio.sleep(_RETRY_S)
+            except FencedError as error:  # joining again would take the partitions from the newer process
+                self._failure = self.refusal = error
+                self._start_over()
+                return
             except RetriableError as error:
                 self._failure = error
                 await asyncio.sleep(_RETRY_S)
@@ -120,8 +140,8 @@ class Session:
         """Call it after keep_alive() was cancelled, because a later heartbeat would join again."""
         member, has_failed_to_join = self.offered.member, self.offered.epoch == 0 and self._failure is not None
         self._start_over()
-        if has_failed_to_join:
-            return
+        if has_failed_to_join or self._options.instance is not None:
+            return  # a static member's partitions wait for its restart
         with contextlib.suppress(SedgeError):  # the session then expires by itself
             fields = {"group": self._group, "member": member, "leave": True}
             await self._router.call("group_heartbeat", fields, timeout=self.patience)
@@ -131,10 +151,8 @@ class Session:
         epoch = self.applied.epoch if self.applied.member == member else 0
         wait = 0.0 if self.has_new_assignment or self._failure or epoch == 0 else self._interval
         fields: dict[str, object] = {
-            "group": self._group,
-            "member": member,
-            "epoch": epoch,
-            "topics": self._topics,  # every time, so that a member that may no longer read them loses its partitions
+            **self._options.identify(member, epoch),
+            "topics": self._options.topics,  # every time: a member that may no longer read them loses its partitions
             "session_ms": self._session_ms,
             "max_wait_ms": int(wait * 1000),
         }

@@ -16,7 +16,7 @@ from .._runtime.pacing import log
 from .._runtime.promise import Promise
 from .._wire.batches import Row, encode_rows
 from ..descriptions import TopicInfo
-from ..errors import RecordTooLargeError, SedgeError
+from ..errors import InvalidRecordError, RecordTooLargeError, SedgeError
 from ..records import TopicPartition
 from .batch import OutgoingBatch, Stored
 from .failures import UnseenFailures, count_records
@@ -47,6 +47,9 @@ class Accumulator(Generic[FutureT]):
     ) -> None:
         """`wake` is called on the I/O thread when a queue has something new."""
         self.failures = UnseenFailures()
+        self.on_new_batch: Callable[[TopicPartition], None] = lambda _: None
+        """Called under the lock. It may raise, and the record is then not accepted."""
+        self.on_failure: Callable[[SedgeError], None] = lambda _: None
         self._io, self._options, self._future_type, self._wake = io, options, future_type, wake
         self._partitioner = options.partitioner
         self._lock = io.lock
@@ -77,7 +80,7 @@ class Accumulator(Generic[FutureT]):
                 key = to_bytes("key", key, _SERIALIZER_HINT.format("key"))
             size += len(key)
         if headers is not None:
-            pairs, header_bytes = to_header_pairs(headers)
+            pairs, header_bytes, needs_version_2 = to_header_pairs(headers)
             size += header_bytes
         if timestamp_ms is None:
             timestamp_ms = time_ns() // 1_000_000
@@ -87,6 +90,9 @@ class Accumulator(Generic[FutureT]):
             queues = self._topics[topic]
         except (KeyError, TypeError):
             raise TopicNotDescribed from None
+        if key is None and queues.needs_keys:
+            # The node would reject the whole batch, with the records of other calls.
+            raise InvalidRecordError(f"topic {topic!r} is compacted, so each record needs a key")
         if partition is not None:
             queue = queues.queue_at(partition)
         elif self._partitioner is not None:
@@ -103,7 +109,11 @@ class Accumulator(Generic[FutureT]):
                 batch = self._make_space(queues, queue, size)
             batch.free_bytes -= size
             delta = timestamp_ms - batch.base_timestamp_ms
-            row: Row = (delta, key, value) if headers is None else (delta, key, value, pairs)
+            if headers is None:
+                row: Row = (delta, key, value)
+            else:
+                row = (delta, key, value, pairs)
+                batch.needs_version_2 |= needs_version_2
             future._batch, future._index = batch, len(batch.rows)
             batch.rows.append(row)
         return future
@@ -127,6 +137,7 @@ class Accumulator(Generic[FutureT]):
             self.hurry_all()
             raise BufferFull(self._space_freed)
         if batch is None:
+            self.on_new_batch(queue.partition)
             batch = OutgoingBatch(self, queue.partition, self._options.linger, self._options.delivery_timeout)
             self._unfinished[batch] = None
             queue.filling = batch
@@ -139,7 +150,8 @@ class Accumulator(Generic[FutureT]):
 
     def _seal(self, queue: PartitionQueue, batch: OutgoingBatch) -> None:
         if batch.rows:  # KeyboardInterrupt in append() can leave a batch empty
-            batch.body = encode_rows(self._packer, batch.rows, batch.base_timestamp_ms)
+            body = encode_rows(self._packer, batch.rows, batch.base_timestamp_ms)
+            batch.body = body._replace(needs_version_2=True) if batch.needs_version_2 else body
         batch.count, batch.send_at = len(batch.rows), 0.0
         queue.filling = None
         queue.sealed.append(batch)
@@ -213,7 +225,8 @@ class Accumulator(Generic[FutureT]):
             if seconds > 0 and (queues := self._topics.get(queue.partition.topic)):
                 queues.move_on_from(queue)
 
-    def finish(self, batch: OutgoingBatch, outcome: Stored | SedgeError) -> None:
+    def finish(self, batch: OutgoingBatch, outcome: Stored | SedgeError, is_withdrawn: bool = False) -> None:
+        """The error of a withdrawn batch reaches only its records' futures."""
         batch.body, batch.encoded = None, b""
         with self._lock:
             del self._unfinished[batch]
@@ -222,8 +235,10 @@ class Accumulator(Generic[FutureT]):
         if isinstance(outcome, SedgeError) and batch.count > 0:
             outcome.topic, outcome.partition = batch.partition
             outcome.outcome_unknown = batch.maybe_stored
-            self.failures.add(batch, outcome)
-            log.error("%s for %s failed: %s", count_records(batch.count), batch.partition, outcome)
+            if not is_withdrawn:
+                self.failures.add(batch, outcome)
+                log.error("%s for %s failed: %s", count_records(batch.count), batch.partition, outcome)
+                self.on_failure(outcome)
         batch.outcome.fulfil(outcome)
         if space_freed is not None:
             space_freed.fulfil(None)

@@ -5,12 +5,14 @@ from collections.abc import Callable
 from time import monotonic
 from typing import Any, Generic, Literal
 
-from .._arguments import check_callables, check_choice, check_int, check_seconds, check_topic
+from .._arguments import check_callables, check_choice, check_free_name, check_int, check_seconds, check_topic
 from .._net.keys import KeyPath
+from .._net.router import Router
 from .._runtime.client import DEFAULT_NODES, DEFAULT_TIMEOUT_S, Client, Nodes
+from .._transactions.transactor import Transactor
 from .._wire import limits
 from .._wire.compression import CODECS
-from ..errors import BufferFullError, RecordTooLargeError, UnknownPartitionError
+from ..errors import BufferFullError, InvalidRecordError, RecordTooLargeError, UnknownPartitionError
 from ..partitioners import Partitioner
 from .accumulator import BufferFull, TopicNotDescribed
 from .futures import FutureT
@@ -18,8 +20,8 @@ from .options import ProducerOptions
 from .record_parts import Data, Headers
 from .service import ProducerService
 
-MUST_WAIT = (TopicNotDescribed, BufferFull, RecordTooLargeError, UnknownPartitionError)
-"""After these, send() continues with _append_waiting(). The last two may come from an outdated description."""
+MUST_WAIT = (TopicNotDescribed, BufferFull, RecordTooLargeError, UnknownPartitionError, InvalidRecordError)
+"""After these, send() continues with _append_waiting(). The last three may come from an outdated description."""
 
 _DESCRIBE_AGAIN_AFTER_S = 1.0
 _INTERRUPTED_CLOSE_S = 2.0
@@ -34,6 +36,8 @@ class ProducerBase(Client, Generic[FutureT]):
         *,
         acks: Literal["all", 1, 0] = "all",
         idempotent: bool = True,
+        transactional_id: str | None = None,
+        transaction_timeout_ms: int = 60_000,
         compression: Literal["zstd", "lz4", "none"] | None = None,
         linger_ms: int = 5,
         batch_bytes: int = 256 << 10,
@@ -54,12 +58,15 @@ class ProducerBase(Client, Generic[FutureT]):
             nodes: "host:port", several separated by commas, or a list. One reachable node is enough.
             acks: Wait for "all" in-sync replicas, for the leader (1), or only until the node has read the batch (0).
             idempotent: Store each record once despite retries. Ignored with acks=0.
+            transactional_id: Send records in transactions. The first one fences the id's earlier producer.
+            transaction_timeout_ms: The mesh aborts a transaction this long after its first batch.
             compression: The codec of the batches.
             linger_ms: How long a batch waits for more records. Waiting for a record's future ends that time.
             batch_bytes: A batch is sent when it has this size, or the topic's max_batch_bytes if that is less.
             buffer_bytes: The limit for unacknowledged records.
             when_full: At that limit, send() waits for up to delivery_timeout_ms, or raises BufferFullError.
-            delivery_timeout_ms: A record that keeps failing is given up this long after send().
+            delivery_timeout_ms: A record that keeps failing is given up this long after send(). The requests
+                that begin and commit a transaction are retried for as long.
             partitioner: Replaces the default, which hashes keys and spreads other records batch by batch.
             key_serializer: Converts a key that is not None to bytes.
             value_serializer: Converts a value that is not None to bytes.
@@ -85,9 +92,21 @@ class ProducerBase(Client, Generic[FutureT]):
             partitioner=partitioner,
         )
         self._key_serializer, self._value_serializer = key_serializer, value_serializer
-        self._service = ProducerService(self._io, self._new_router(direct), self._options, self._future_type)
+        router = self._new_router(direct)
+        self._service = ProducerService(self._io, router, self._options, self._future_type)
         self._accumulator = self._service.accumulator
-        self._start_io(self._service)
+        self._transactor: Transactor | None = None
+        if transactional_id is not None:
+            self._transactor = self._new_transactor(router, transactional_id, transaction_timeout_ms)
+        self._start_io(self._transactor or self._service)
+
+    def _new_transactor(self, router: Router, name: str, timeout_ms: int) -> Transactor:
+        if self._options.acks != "all" or not self._options.idempotent:
+            raise ValueError('transactional_id= needs acks="all" and idempotent=True')
+        check_free_name("transactional_id", name)
+        bounds = limits.MIN_TRANSACTION_TIMEOUT_MS, limits.MAX_TRANSACTION_TIMEOUT_MS
+        check_int("transaction_timeout_ms", timeout_ms, *bounds)
+        return Transactor(self._io, router, self._service, name, timeout_ms, self._options.delivery_timeout)
 
     async def _append_waiting(
         self,
@@ -107,7 +126,7 @@ class ProducerBase(Client, Generic[FutureT]):
                 space_freed = None
             except BufferFull as full:
                 space_freed = full.space_freed
-            except (RecordTooLargeError, UnknownPartitionError) as error:
+            except (RecordTooLargeError, UnknownPartitionError, InvalidRecordError) as error:
                 # The topic may have grown a moment ago, so a missing partition is always worth one look.
                 is_first_look = isinstance(error, UnknownPartitionError) and not has_described
                 is_recent = self._accumulator.description_age(topic) < _DESCRIBE_AGAIN_AFTER_S

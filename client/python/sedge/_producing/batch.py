@@ -37,6 +37,7 @@ class OutgoingBatch:
 
         # While it fills:
         self.rows: list[Row] = []
+        self.needs_version_2 = False
         self.base_timestamp_ms = int(time() * 1000)
         self.reserved_bytes = 0
         """The batch's share of the producer's buffer."""

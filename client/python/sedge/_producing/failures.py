@@ -31,11 +31,15 @@ class UnseenFailures:
                 if len(seen) == batch.count:
                     del self._batches[batch]
 
+    def forget(self) -> None:
+        with self._lock:
+            self._batches, self._overflow = {}, None
+
     def raise_and_forget(self) -> None:
         with self._lock:
             unseen = [(error, batch.count - len(seen)) for batch, (error, seen) in self._batches.items()]
             unseen += [self._overflow] if self._overflow else []
-            self._batches, self._overflow = {}, None
+            self.forget()
         if unseen:
             first = unseen[0][0]
             summary = restate(first, f"{count_records(sum(count for _, count in unseen))} failed: {first}")

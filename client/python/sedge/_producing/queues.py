@@ -9,7 +9,7 @@ from time import monotonic
 
 from .._arguments import check_int
 from .._wire import limits
-from .._wire.batches import HEADER_BYTES
+from .._wire.batches import VERSION_2_HEADER_BYTES
 from ..descriptions import TopicInfo
 from ..errors import UnknownPartitionError
 from ..partitioners import partition_for_key
@@ -37,8 +37,9 @@ class TopicQueues:
     def __init__(self, info: TopicInfo, queues: list[PartitionQueue], batch_bytes: int) -> None:
         self.name, self.id = info.name, info.id
         self.queues = queues
+        self.needs_keys = "compact" in info.config.get("cleanup", "")
         self.described_at = monotonic()
-        self.max_body_bytes = _max_batch_bytes(info) - HEADER_BYTES
+        self.max_body_bytes = _max_batch_bytes(info) - VERSION_2_HEADER_BYTES
         self.body_bytes = min(batch_bytes, self.max_body_bytes)
         self.by_key: dict[bytes, PartitionQueue] = {}
         """A cache, because murmur2 in Python costs more than the rest of send()."""

@@ -7,6 +7,7 @@ These rules make retries safe:
 - After a failure nothing is sent until all responses are in. Then the unacknowledged batches go again, unchanged.
 - A batch that is given up leaves a gap in the sequence. The later ones continue from 0 in a new epoch, unless they may
   be stored under their old numbers. Those are given up too, because they could otherwise be stored twice.
+  In a transaction all later batches are given up, because only the coordinator can raise the epoch.
 """
 
 import asyncio
@@ -20,7 +21,7 @@ from .._net.channel import Channel
 from .._net.router import NEW_TOPIC_GRACE_S, REQUEST_TIMEOUT_S, Router
 from .._runtime.pacing import Backoff, Signal, log, spawn
 from .._wire import limits
-from .._wire.batches import SEQUENCE_MODULUS, encode_batch
+from .._wire.batches import SEQUENCE_MODULUS, Numbering, encode_batch
 from .._wire.compression import compress
 from .._wire.messages import Outcome, restate
 from ..errors import (
@@ -49,16 +50,15 @@ class PartitionSender:
         source: Accumulator[Any],
         queue: PartitionQueue,
         options: ProducerOptions,
-        producer_id: int,
+        numbering: Numbering,
         describe_again: Callable[[str], Awaitable[None]],
     ) -> None:
-        """`producer_id` is 0 without idempotence."""
         self.last_error: SedgeError | None = None
         self._router, self._source, self._queue, self._options = router, source, queue, options
         self._partition = queue.partition
-        self._producer_id, self._describe_again = producer_id, describe_again
-        self._window = limits.BATCHES_IN_FLIGHT if producer_id else 1
-        self._epoch = self._next_sequence = self._next_number = 0
+        self._numbering, self._describe_again = numbering, describe_again
+        self._window = limits.BATCHES_IN_FLIGHT if numbering.producer_id else 1
+        self._next_sequence = self._next_number = 0
         self._unacknowledged: deque[OutgoingBatch] = deque()
         self._backoff = Backoff()
         self._changed = Signal()
@@ -123,7 +123,7 @@ class PartitionSender:
 
     def _assign_sequence(self, batch: OutgoingBatch) -> None:
         assert batch.body is not None
-        numbering = (self._producer_id, self._epoch, self._next_sequence) if self._producer_id else (0, 0, 0)
+        numbering = (self._numbering, self._next_sequence) if self._numbering.producer_id else (Numbering(), 0)
         batch.encoded, batch.number = encode_batch(batch.body, *numbering), self._next_number
         self._next_sequence = (self._next_sequence + batch.count) % SEQUENCE_MODULUS
         self._next_number += 1
@@ -134,7 +134,7 @@ class PartitionSender:
         if self._options.acks == 0:
             # The response to a request behind the batch shows that the node has read it, which gives back-pressure.
             channel.send("produce", {**place, "acks": 0}, batch.encoded)
-            response = channel.request("list_offsets", place, timeout)
+            response = channel.request("list_offsets", {**place, "at": "start"}, timeout)
         else:
             response = channel.request("produce", {**place, "acks": self._options.acks}, timeout, batch.encoded)
         response.add_done_callback(self._changed.notify)
@@ -175,6 +175,7 @@ class PartitionSender:
             self._give_up_older_than(math.inf, error)
         overdue = TimedOutError(f"not acknowledged within {self._options.delivery_timeout:g} s: {error}")
         self._give_up_older_than(monotonic(), overdue)
+        await asyncio.sleep(0)  # a transaction that is doomed now stops this sender here
         if (oldest := self._oldest()) and (isinstance(error, RetriableError) or self._unacknowledged):
             await self._backoff.pause(error, at_most=oldest.deadline - monotonic())
 
@@ -184,9 +185,10 @@ class PartitionSender:
         if isinstance(error, RetriableError) or (may_be_new and monotonic() < oldest.first_sent_at + NEW_TOPIC_GRACE_S):
             return
         await self._describe_again(self._partition.topic)  # it may have been altered, or created anew
-        if isinstance(error, OutOfOrderSequenceError) or (
+        is_certain_gap = isinstance(error, OutOfOrderSequenceError) or (
             isinstance(error, UnknownProducerError) and not oldest.maybe_stored
-        ):
+        )
+        if is_certain_gap and not self._numbering.is_transactional:
             self._start_new_epoch(gap_may_be_stored=False)
         else:
             self._source.finish(self._unacknowledged.popleft(), error)
@@ -205,7 +207,9 @@ class PartitionSender:
 
     def _start_new_epoch(self, gap_may_be_stored: bool) -> None:
         """If the gap is certain, the node has rejected every later batch as out of order."""
-        self._epoch, self._next_sequence = self._epoch + 1, 0
+        if self._numbering.is_transactional:
+            return  # the failure has doomed the transaction, which stops this sender and withdraws its batches
+        self._numbering, self._next_sequence = self._numbering._replace(epoch=self._numbering.epoch + 1), 0
         later, self._unacknowledged = self._unacknowledged, deque()
         for batch in later:
             if gap_may_be_stored and batch.maybe_stored:

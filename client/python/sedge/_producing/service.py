@@ -9,6 +9,8 @@ from .._admin.decoding import decode_topic
 from .._net.router import Router
 from .._runtime.io_thread import IoThread
 from .._runtime.pacing import Signal, spawn
+from .._wire.batches import Numbering
+from .._wire.messages import restate
 from ..errors import ClosedError, SedgeError, TimedOutError
 from ..records import TopicPartition
 from .accumulator import Accumulator
@@ -26,7 +28,7 @@ class ProducerService(Generic[FutureT]):
     def __init__(self, io: IoThread, router: Router, options: ProducerOptions, future_type: type[FutureT]) -> None:
         self.accumulator = Accumulator(io, options, future_type, self._wake)
         self._router, self._options = router, options
-        self._producer_id = 1 + secrets.randbelow(2**64 - 1) if options.idempotent else 0
+        self._numbering = Numbering(1 + secrets.randbelow(2**64 - 1) if options.idempotent else 0)
         self._senders: dict[TopicPartition, PartitionSender] = {}
 
     async def describe(self, topic: str) -> None:
@@ -58,6 +60,22 @@ class ProducerService(Generic[FutureT]):
                     raise error
                 await finished.wait(deadline - monotonic())
 
+    def renumber(self, numbering: Numbering) -> None:
+        """Later batches start at sequence 0. Requires that no batch is unfinished."""
+        self._stop_senders()
+        self._numbering = numbering
+
+    def withdraw(self, error: SedgeError) -> None:
+        """Fails all unfinished batches without waiting for their responses."""
+        self._stop_senders()
+        for batch in self.accumulator.seal_all():
+            self.accumulator.finish(batch, restate(error), is_withdrawn=True)
+
+    def _stop_senders(self) -> None:
+        for sender in self._senders.values():
+            sender.stop()
+        self._senders.clear()
+
     async def finish(self) -> None:
         try:
             await self.flush(float("inf"))
@@ -79,7 +97,7 @@ class ProducerService(Generic[FutureT]):
     def _wake(self, queue: PartitionQueue) -> None:
         if queue.partition not in self._senders:
             sender = PartitionSender(
-                self._router, self.accumulator, queue, self._options, self._producer_id, self._describe_again
+                self._router, self.accumulator, queue, self._options, self._numbering, self._describe_again
             )
             self._senders[queue.partition] = sender
         self._senders[queue.partition].wake()

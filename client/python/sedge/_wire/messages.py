@@ -8,7 +8,6 @@ import msgpack
 from .. import errors
 from .fields import Fields, expect
 
-PROTOCOL_VERSION = 1
 _SMALL_HEADER_BYTES = 1024
 
 _ERROR_CLASSES = {
@@ -26,8 +25,8 @@ class Response(NamedTuple):
 Outcome = Response | errors.SedgeError
 
 
-def encode_request(api: str, correlation_id: int, fields: Mapping[str, object]) -> bytes:
-    header: bytes = msgpack.packb([PROTOCOL_VERSION, api, correlation_id, fields])
+def encode_request(version: int, api: str, correlation_id: int, fields: Mapping[str, object]) -> bytes:
+    header: bytes = msgpack.packb([version, api, correlation_id, fields])
     return header
 
 

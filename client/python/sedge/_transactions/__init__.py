@@ -1,0 +1,1 @@
+"""Transactions, which join a producer and group consumers."""
