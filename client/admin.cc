@@ -185,10 +185,11 @@ Status Admin::seek_group(std::string_view group, const std::vector<CommittedOffs
     request.rewind = true;
     std::size_t most = limits::kMaxCommittedAtOnce;
     for (const auto& each : offsets) most = std::min(most, most_offsets_per_commit(each.topic));
+    if (std::ranges::any_of(offsets, [](const auto& each) { return !each.metadata.empty(); })) most = kOffsetsWithMetadataPerCommit;
     auto next = offsets.begin();
     do {
         request.offsets.clear();
-        for (; next != offsets.end() && request.offsets.size() < most; ++next) request.offsets.push_back({next->topic, next->partition, next->offset});
+        for (; next != offsets.end() && request.offsets.size() < most; ++next) request.offsets.push_back({next->topic, next->partition, next->offset, {}, next->metadata});
         if (const auto answer = impl_->ask<CommitOffsetsResponse>(request); !answer.ok()) return answer.status();
     } while (next != offsets.end());
     return {};

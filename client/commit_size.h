@@ -9,6 +9,9 @@
 
 namespace sedge {
 
+// With the longest metadata they still fit into one of the coordinator's records.
+inline constexpr std::size_t kOffsetsWithMetadataPerCommit = 24;
+
 // Each offset repeats its topic's name, so with a long name the request header fills up before the limit on the count.
 inline std::size_t most_offsets_per_commit(std::string_view topic) {
     constexpr std::size_t kOverheadBytes = 32;

@@ -60,6 +60,7 @@ inline constexpr auto kDaemonVariables = std::to_array<std::string_view>({
     "SEDGE_SCRUB_RATE",
     "SEDGE_DEFAULT_REPLICAS",
     "SEDGE_REBUILD_AFTER",
+    "SEDGE_GROUP_EXPIRY",
     "SEDGE_MAX_DISK",
     "SEDGE_WHEN_FULL",
     "SEDGE_HTTP_API",

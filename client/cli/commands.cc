@@ -130,7 +130,7 @@ void add_consume_command(CLI::App& app, Context& context) {
     const auto arguments = std::make_shared<ConsumeArguments>();
     auto* consume_command = add(app, "consume", "Print the records of one or more topics", "sedge consume readings -o -10 -e -f '%p %o %k %v\\n'",
                                 std::string(kPositionNotes) + "\n\n" + kGroupNotes);
-    consume_command->add_option("topic", arguments->topics, "The topics")->required();
+    consume_command->add_option("topic", arguments->topics, "The topics, or patterns such as 'plant.*'; a group also reads later matches")->required();
     consume_command->add_option("-p,--partition", arguments->partitions, "Only these partitions, for example 0,2 (default: all)")
         ->delimiter(',')->allow_extra_args(false)->transform(whole_number());
     consume_command->add_option("-o,--offset", arguments->from, "Where to begin")->type_name("POSITION")->capture_default_str();
@@ -151,6 +151,13 @@ void add_consume_command(CLI::App& app, Context& context) {
     consume_command->add_option("-g,--group", arguments->group,
                                 "Join this consumer group: members share the partitions and resume at the committed offsets; "
                                 "-o applies only to partitions without one")->type_name("NAME");
+    consume_command->add_option("--instance", arguments->instance,
+                                "With -g: keep this member's partitions for a restart with the same name, until the session times out")->type_name("NAME");
+    consume_command->add_option("--session-timeout", arguments->session_timeout,
+                                "With -g: a member that is silent for so long loses its partitions (default: 10s)")->type_name("DURATION");
+    consume_command->add_option("--if-expired", arguments->if_expired,
+                                "With -g: where to go on if records were removed before the group read them (default: start)")
+        ->type_name("start|end|stop")->transform(CLI::IsMember({"start", "end", "stop"}, CLI::ignore_case));
     run(consume_command, context, arguments, consume);
 }
 

@@ -67,6 +67,7 @@ struct ConsumeArguments {
     bool stop_at_end = false;
     std::string format = "%v\\n";
     std::optional<std::string> group;      // -g: as a member of it
+    std::optional<std::string> instance, session_timeout, if_expired;  // of that member
     std::vector<std::string> labels;       // "k=v": where this consumer is
     std::string isolation = "committed";
 };

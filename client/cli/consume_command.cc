@@ -12,6 +12,7 @@
 #include "client/cli/complaint.h"
 #include "client/cli/consume_plan.h"
 #include "client/cli/consume_source.h"
+#include "client/cli/group_plan.h"
 #include "client/cli/output.h"
 #include "client/cli/record_printer.h"
 #include "client/cli/stop_points.h"
@@ -56,7 +57,10 @@ class ConsumeRun {
         admin.accept_offsets_of_replicas(!arguments_.labels.empty());
         std::vector<Place> places;
         bool has_held_records = false;
-        for (const std::string& topic : plan_.topics) {
+        waits_for_topics_ = arguments_.group && !stops_.is_bounded() && has_topic_pattern(plan_.topics);
+        const auto topics = expand_patterns(admin, plan_.topics, waits_for_topics_);
+        if (!topics.ok()) return report_failure(context_, what(), topics.status(), admin.last_node());
+        for (const std::string& topic : *topics) {
             const auto chosen = choose_partitions(context_, admin, arguments_, plan_.start, topic);
             if (!chosen.ok()) return report_failure(context_, "consume " + topic, chosen.status(), admin.last_node());
             if (chosen->has_left_out) code_ = kLeftUndone;
@@ -66,17 +70,17 @@ class ConsumeRun {
         if (has_held_records && arguments_.stop_at_end && reads_committed()) note_held_records(admin, places);
         open_partitions_.insert(places.begin(), places.end());
         context_.prefer_node(admin.last_node());
-        source_ = make_source();
+        source_ = make_source(*topics);
         Status status = source_->begin(places);
         if (status.ok()) status = stops_.begin(admin, places);  // not before: "the last 10" are counted from an end that may have moved on
         return status.ok() ? kDone : report_failure(context_, what(), status, admin.last_node());
     }
 
-    std::unique_ptr<RecordSource> make_source() {
+    std::unique_ptr<RecordSource> make_source(const std::vector<std::string>& topics) {
         const bool follows_topics = arguments_.partitions.empty() && !stops_.is_bounded();
-        if (!arguments_.group) return read_assigned(context_, plan_.start, plan_.consumer, follows_topics ? plan_.topics : std::vector<std::string>());
+        if (!arguments_.group) return read_assigned(context_, plan_.start, plan_.consumer, follows_topics ? topics : std::vector<std::string>());
         const auto on_taken = [this](const std::set<Place>& places, bool still_own) { hand_over(places, still_own); };
-        return read_as_member(context_, {*arguments_.group, plan_.topics, plan_.start, !plan_.until, on_taken, plan_.consumer});
+        return read_as_member(context_, {*arguments_.group, plan_.topics, plan_.start, !plan_.until, on_taken, plan_.consumer, plan_.membership});
     }
 
     bool reads_committed() const { return plan_.consumer.isolation == Isolation::committed; }
@@ -159,7 +163,7 @@ class ConsumeRun {
     bool has_end() const { return stops_.is_bounded() || arguments_.count || plan_.wait_ms; }
 
     bool finished() {
-        return is_over_ || printer_.has_printed_enough() || open_partitions_.empty() || (stops_.is_bounded() && stops_.remaining().empty());
+        return is_over_ || printer_.has_printed_enough() || (open_partitions_.empty() && !waits_for_topics_) || (stops_.is_bounded() && stops_.remaining().empty());
     }
 
     bool is_time_to_check() {
@@ -205,7 +209,7 @@ class ConsumeRun {
     }
 
     void tell(const ConsumerProblem& problem) {
-        if (problem.status.code == ErrorCode::not_authorized) {
+        if (problem.status.code == ErrorCode::not_authorized || problem.topic.empty()) {
             if (!is_over_) give_up(problem.status);  // once, not for each partition
             return;
         }
@@ -258,6 +262,7 @@ class ConsumeRun {
     bool was_idle_ = false;  // the last poll returned no records
     bool is_over_ = false;   // --wait has expired, or the run has given up
     bool has_handed_over_ = false;
+    bool waits_for_topics_ = false;  // that match a pattern
     bool told_ = false;
 };
 

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "client/cli/complaint.h"
+#include "client/cli/group_plan.h"
 #include "client/cli/parse.h"
 #include "schema/quantity.h"
 
@@ -72,6 +73,9 @@ Result<ConsumePlan> plan_consume(const ConsumeArguments& arguments, bool json) {
     plan.start = *start;
     if (Status status = plan_stop(arguments, plan); !status.ok()) return status;
     if (Status status = check_group_options(arguments, plan.topics.size()); !status.ok()) return status;
+    auto membership = plan_membership(arguments);
+    if (!membership.ok()) return membership.status();
+    plan.membership = std::move(*membership);
     for (const std::string& text : arguments.labels) {
         auto label = parse_pair(text);
         if (!label) return wrong_option("'" + text + "' is not key=value, for example --label site=oslo");
@@ -88,7 +92,8 @@ Result<ChosenPartitions> choose_partitions(const Context& context, Admin& admin,
     const auto described = admin.describe_topic_for(Operation::read, topic);
     if (!described.ok()) return with_suggestion(admin, described.status(), topic);
     ChosenPartitions chosen;
-    chosen.has_held_records = std::ranges::any_of(described->partitions, [](const PartitionInfo& each) { return each.stable_end.has_value(); });
+    chosen.has_held_records = std::ranges::any_of(
+        described->partitions, [](const PartitionInfo& each) { return each.stable_end.has_value(); });
     std::set<std::uint32_t> seen;
     for (const std::uint32_t index : arguments.partitions) {
         if (index >= described->partitions.size()) return no_such_partition(index, described->partitions.size());
@@ -113,11 +118,15 @@ void note_held_records(Admin& admin, const std::vector<Place>& places) {
     for (const auto& [name, index] : places) {
         if (!topics.contains(name)) topics.emplace(name, admin.describe_topic(name));
         const Result<TopicInfo>& topic = topics.at(name);
-        const auto held_from = topic.ok() && index < topic->partitions.size() ? topic->partitions[index].stable_end : std::nullopt;
-        if (held_from && count++ == 0) first = name + " partition " + std::to_string(index) + " from offset " + std::to_string(held_from->value);
+        const auto held_from =
+            topic.ok() && index < topic->partitions.size() ? topic->partitions[index].stable_end : std::nullopt;
+        if (held_from && count++ == 0)
+            first = name + " partition " + std::to_string(index) + " from offset " + std::to_string(held_from->value);
     }
     if (count == 0) return;
-    const std::string others = count == 1 ? "" : count == 2 ? ", and of 1 more partition" : ", and of " + std::to_string(count - 1) + " more partitions";
+    const std::string others = count == 1   ? ""
+                               : count == 2 ? ", and of 1 more partition"
+                                            : ", and of " + std::to_string(count - 1) + " more partitions";
     complain("note: an open transaction holds back the records of " + first + others + kHeldRecordsAdvice);
 }
 

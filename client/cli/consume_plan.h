@@ -10,6 +10,7 @@
 #include "client/cli/commands.h"
 #include "client/cli/place.h"
 #include "client/cli/record_format.h"
+#include "client/group_consumer.h"
 
 namespace sedge::cli {
 
@@ -20,6 +21,7 @@ struct ConsumePlan {
     std::optional<StartAt> until;
     std::optional<std::uint64_t> wait_ms;
     ConsumerOptions consumer;
+    GroupOptions membership;
 };
 
 // A failure is a usage error.
@@ -27,7 +29,7 @@ Result<ConsumePlan> plan_consume(const ConsumeArguments& arguments, bool json);
 
 struct ChosenPartitions {
     std::vector<PartitionIndex> partitions;
-    bool has_left_out = false;  // with -e: some have no leader, which was reported on stderr
+    bool has_left_out = false;      // with -e: some have no leader, which was reported on stderr
     bool has_held_records = false;  // an open transaction holds records of the topic back
 };
 Result<ChosenPartitions> choose_partitions(const Context& context, Admin& admin, const ConsumeArguments& arguments,

@@ -12,6 +12,7 @@
 #include "client/cli/context.h"
 #include "client/cli/place.h"
 #include "client/consumer.h"
+#include "client/group_consumer.h"
 #include "schema/ids.h"
 #include "schema/status.h"
 
@@ -67,6 +68,7 @@ struct MemberOptions {
     // Called by poll() and keep_alive() before partitions go to other members. While they are `still_own`, what it passes to on_read() is committed.
     std::function<void(const std::set<Place>& places, bool still_own)> on_taken;
     ConsumerOptions consumer;
+    GroupOptions membership;  // what the options for members have set
 };
 // Joins the group with the first poll(): nobody is disturbed if all has been read.
 std::unique_ptr<RecordSource> read_as_member(const Context& context, MemberOptions options);

@@ -100,19 +100,25 @@ std::string json_of(const std::vector<TopicInfo>& topics, const Totals& bytes) {
 std::string json_of(const std::vector<GroupSummary>& groups, const Totals& lags) {
     Json json;
     json["groups"] = Json::array();
-    for (std::size_t i = 0; i < groups.size(); ++i)
+    for (std::size_t i = 0; i < groups.size(); ++i) {
         json["groups"].push_back({{"group", groups[i].group}, {"members", groups[i].members}, {"lag", total_json(lags[i])}});
+        if (groups[i].classic) json["groups"].back()["classic"] = true;
+    }
     return document(json);
 }
 
 std::string json_of(std::string_view group, const DescribeGroupResponse& description, const std::vector<GroupLag>& lags) {
     Json json;
     json["group"] = group;
+    if (const auto& classic = description.classic)
+        json["classic"] = {{"protocol_type", classic->protocol_type}, {"protocol", classic->protocol}, {"state", classic->state}, {"generation", classic->generation}};
     json["members"] = Json::array();
     for (const auto& member : description.members) {
         Json entry{{"member", member.member}, {"topics", member.topics}, {"partitions", Json::array()}};
         for (const auto& [topic, partition] : member.partitions)
             entry["partitions"].push_back(Json{{"topic", topic}, {"partition", partition.value}});
+        if (!member.instance.empty()) entry["instance"] = member.instance;
+        if (member.classic) entry["client"] = {{"id", member.classic->client_id}, {"host", member.classic->client_host}};
         json["members"].push_back(std::move(entry));
     }
     json["partitions"] = Json::array();
@@ -124,6 +130,7 @@ std::string json_of(std::string_view group, const DescribeGroupResponse& descrip
         partition["end"] = each.end ? Json(each.end->value) : Json(nullptr);
         partition["lag"] = each.lag() ? Json(*each.lag()) : Json(nullptr);
         partition["member"] = each.member.empty() ? Json(nullptr) : Json(each.member);
+        if (!each.metadata.empty()) partition["metadata"] = each.metadata;
         json["partitions"].push_back(std::move(partition));
     }
     return document(json);

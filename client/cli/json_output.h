@@ -22,6 +22,7 @@ struct GroupLag {
     std::optional<Offset> committed;
     std::optional<Offset> end;  // absent: nobody leads it at the moment
     std::string member;         // who reads it; empty: nobody
+    std::string metadata{};     // of the commit
 
     std::optional<std::uint64_t> lag() const {
         return committed && end ? std::optional(end->value - std::min(end->value, committed->value)) : std::nullopt;

@@ -73,6 +73,12 @@ endforeach()
 add_test(NAME sim.old_disks COMMAND sedge-mesh-sim --scenario old_disks --seeds 40)
 set_tests_properties(sim.old_disks PROPERTIES TIMEOUT 600 LABELS "sim")
 
+# Groups whose members are fenced.
+foreach(scenario static_members classic_members)
+    add_test(NAME sim.${scenario} COMMAND sedge-mesh-sim --scenario ${scenario} --seeds 20)
+    set_tests_properties(sim.${scenario} PROPERTIES TIMEOUT 600 LABELS "sim")
+endforeach()
+
 # Partitions that move.
 add_test(NAME sim.moves COMMAND sedge-mesh-sim --scenario moves --seeds 80)
 add_test(NAME sim.moving_groups COMMAND sedge-mesh-sim --scenario moving_groups --seeds 10)

@@ -44,6 +44,14 @@ void EventLog::on_topic_deleted(const TopicDescription& topic) {
     out_.push_back(info_line("topic_deleted", {{"topic", topic.name}}));
 }
 
+void EventLog::on_commit_beyond_end(std::string_view group, std::string_view warning) {
+    out_.push_back({"commit_beyond_end", std::string(warning), false, true, {{"group", std::string(group)}}});
+}
+
+void EventLog::on_group_expired(std::string_view group, std::uint64_t idle_ms) {
+    out_.push_back(info_line("group_expired", {{"group", std::string(group)}, {"idle_ms", std::to_string(idle_ms)}}));
+}
+
 void EventLog::on_repaired(std::string partition, Offset from, Offset to, std::string source) {
     out_.push_back(info_line("records_repaired", {{"partition", std::move(partition)},
                                                   {"from", std::to_string(from.value)},

@@ -35,6 +35,8 @@ class EventLog final : public LimitListener {
     // `limit` names the limit or the error code. `reason` is the text that the client or peer got.
     void on_limit(std::string_view limit, std::string_view reason) override;
     void on_repaired(std::string partition, Offset from, Offset to, std::string source);
+    void on_commit_beyond_end(std::string_view group, std::string_view warning);
+    void on_group_expired(std::string_view group, std::uint64_t idle_ms);
 
     void on_tick(std::uint64_t now_ms);
     std::uint64_t next_tick_ms() const { return std::min(next_leaders_ms_, next_limits_ms_); }

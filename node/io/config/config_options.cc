@@ -7,8 +7,8 @@
 #include <limits>
 #include <utility>
 
-#include "node/core/membership/gossip_message.h"
 #include "node/core/log/topic_config_names.h"
+#include "node/core/membership/gossip_message.h"
 #include "node/io/config/http_options.h"
 #include "node/io/config/security_options.h"
 #include "node/io/os/segment_size.h"
@@ -22,10 +22,11 @@ namespace sedge::node {
 namespace {
 
 constexpr std::uint64_t kMiB = 1u << 20;
-// A node has four labels of its own, but reserving a fourth place would reject configurations that the first release accepts.
-// Cluster::set_own_label() leaves out the least important one when all four are set.
+// A node has four labels of its own, but reserving a fourth place would reject configurations that the first release
+// accepts. Cluster::set_own_label() leaves out the least important one when all four are set.
 constexpr std::size_t kReservedLabels = 3;
-constexpr std::uint64_t kLeastSegmentBytes = 8 * kMiB;  // batches of nearly the largest size still fit beside a checkpoint
+constexpr std::uint64_t kLeastSegmentBytes =
+    8 * kMiB;  // batches of nearly the largest size still fit beside a checkpoint
 
 std::string in_quotes(std::string_view text) {
     std::string out = "\"";
@@ -43,9 +44,11 @@ std::string in_quotes(std::string_view text) {
 
 Status check_name(std::string_view name, std::string_view what) {
     constexpr std::string_view kAllowed = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-";
-    if (!name.empty() && name.size() <= limits::kMaxNodeNameBytes && name.find_first_not_of(kAllowed) == std::string_view::npos) return {};
-    return invalid_config(in_quotes(name) + " is not a " + std::string(what) + ": letters, digits and . _ - only, at most " +
-                   std::to_string(limits::kMaxNodeNameBytes));
+    if (!name.empty() && name.size() <= limits::kMaxNodeNameBytes &&
+        name.find_first_not_of(kAllowed) == std::string_view::npos)
+        return {};
+    return invalid_config(in_quotes(name) + " is not a " + std::string(what) +
+                          ": letters, digits and . _ - only, at most " + std::to_string(limits::kMaxNodeNameBytes));
 }
 
 template <auto Member>
@@ -100,7 +103,8 @@ std::string show_budget_count(const NodeConfig& config) {
 
 Status check_range(std::string_view value, std::uint64_t bytes, std::uint64_t least, std::uint64_t most) {
     if (bytes >= least && bytes <= most) return {};
-    return invalid_config(in_quotes(value) + " is not from " + format_size_bytes(least) + " to " + format_size_bytes(most));
+    return invalid_config(in_quotes(value) + " is not from " + format_size_bytes(least) + " to " +
+                          format_size_bytes(most));
 }
 
 template <auto Member, std::uint64_t least, std::uint64_t most>
@@ -120,9 +124,11 @@ template <auto Member, std::uint64_t least_ms>
 Status set_budget_ms(NodeConfig& config, std::string_view value) {
     const auto duration_ms = parse_time_span_ms(value);
     if (!duration_ms.ok()) return duration_ms.status();
-    if (std::cmp_less(*duration_ms, least_ms)) return invalid_config(in_quotes(value) + " is less than " + format_duration_ms(least_ms));
+    if (std::cmp_less(*duration_ms, least_ms))
+        return invalid_config(in_quotes(value) + " is less than " + format_duration_ms(least_ms));
     constexpr std::uint64_t kCenturyMs = 36'500ull * 86'400'000;  // times are added to it
-    if (*duration_ms > kCenturyMs) return invalid_config(in_quotes(value) + " is more than " + format_duration_ms(kCenturyMs));
+    if (*duration_ms > kCenturyMs)
+        return invalid_config(in_quotes(value) + " is more than " + format_duration_ms(kCenturyMs));
     config.broker.*Member = *duration_ms;
     return {};
 }
@@ -136,7 +142,8 @@ Status set_gossip_ms(NodeConfig& config, std::string_view value) {
     const auto duration_ms = parse_time_span_ms(value);
     if (!duration_ms.ok()) return duration_ms.status();
     if (*duration_ms < least_ms || *duration_ms > most_ms)
-        return invalid_config(in_quotes(value) + " is not from " + format_duration_ms(least_ms) + " to " + format_duration_ms(most_ms));
+        return invalid_config(in_quotes(value) + " is not from " + format_duration_ms(least_ms) + " to " +
+                              format_duration_ms(most_ms));
     config.broker.membership.*Member = *duration_ms;
     return {};
 }
@@ -145,14 +152,16 @@ std::string show_gossip_ms(const NodeConfig& config) {
     return in_quotes(format_duration_ms(config.broker.membership.*Member));
 }
 
-Status set_rebuild_after(NodeConfig& config, std::string_view value) {
+template <std::uint64_t BrokerOptions::*Field>
+Status set_time_or_off(NodeConfig& config, std::string_view value) {
     if (value != "off" && value != "never" && !means_unlimited(value))
-        return set_budget_ms<&BrokerOptions::rebuild_after_ms, 1'000>(config, value);
-    config.broker.rebuild_after_ms = UINT64_MAX;
+        return set_budget_ms<Field, 1'000>(config, value);
+    config.broker.*Field = UINT64_MAX;
     return {};
 }
-std::string show_rebuild_after(const NodeConfig& config) {
-    return config.broker.rebuild_after_ms == UINT64_MAX ? "\"off\"" : show_budget_ms<&BrokerOptions::rebuild_after_ms>(config);
+template <std::uint64_t BrokerOptions::*Field>
+std::string show_time_or_off(const NodeConfig& config) {
+    return config.broker.*Field == UINT64_MAX ? "\"off\"" : show_budget_ms<Field>(config);
 }
 
 Status set_isr_wait(NodeConfig& config, std::string_view value) {
@@ -161,7 +170,8 @@ Status set_isr_wait(NodeConfig& config, std::string_view value) {
     return {};
 }
 std::string show_isr_wait(const NodeConfig& config) {
-    return config.broker.isr_wait_ms == UINT64_MAX ? "\"forever\"" : show_budget_ms<&BrokerOptions::isr_wait_ms>(config);
+    return config.broker.isr_wait_ms == UINT64_MAX ? "\"forever\""
+                                                   : show_budget_ms<&BrokerOptions::isr_wait_ms>(config);
 }
 
 Status set_voters(NodeConfig& config, std::string_view value) {
@@ -173,10 +183,12 @@ Status set_voters(NodeConfig& config, std::string_view value) {
 Status set_data(NodeConfig& config, std::string_view value) {
     if (value.empty()) return invalid_config("a directory is needed, for example /var/lib/sedge");
     // The node would create a directory with this odd name and start empty.
-    const bool is_odd = value.find_first_of("~$\"' ") == 0 || value.ends_with(' ') || value.starts_with("\u00a0") || value.ends_with("\u00a0") ||
+    const bool is_odd = value.find_first_of("~$\"' ") == 0 || value.ends_with(' ') || value.starts_with("\u00a0") ||
+                        value.ends_with("\u00a0") ||
                         std::any_of(value.begin(), value.end(), [](unsigned char c) { return c < ' '; });
     if (is_odd && ::access(std::string(value).c_str(), F_OK) != 0)
-        return invalid_config(in_quotes(value) + " has a ~ or $ that no shell expanded, or stray quotes, spaces or control characters; " +
+        return invalid_config(in_quotes(value) +
+                              " has a ~ or $ that no shell expanded, or stray quotes, spaces or control characters; " +
                               "give the full path, or create the directory if this is its name");
     config.data_directory = value;
     return {};
@@ -200,7 +212,8 @@ Status add_join(NodeConfig& config, std::string_view value) {
     if (!address.ok()) return address.status();
     // Peers are one port above.
     if (address->port == 0 || address->port == std::numeric_limits<std::uint16_t>::max())
-        return invalid_config(in_quotes(value) + " is not the address that a member's clients use, for example 10.0.0.2:7701");
+        return invalid_config(in_quotes(value) +
+                              " is not the address that a member's clients use, for example 10.0.0.2:7701");
     config.join.push_back(std::move(*address));
     return {};
 }
@@ -218,15 +231,19 @@ std::string show_admin_keys(const NodeConfig& config) {
 
 Status add_label(NodeConfig& config, std::string_view value) {
     const auto equals = value.find('=');
-    if (equals == std::string_view::npos) return invalid_config(in_quotes(value) + " is not KEY=VALUE, for example site=oslo");
+    if (equals == std::string_view::npos)
+        return invalid_config(in_quotes(value) + " is not KEY=VALUE, for example site=oslo");
     const auto key = value.substr(0, equals);
     if (auto status = check_name(key, "label's key"); !status.ok()) return status;
     // As peers take them: others would not hear of this node.
-    if (key.starts_with("sedge.")) return invalid_config("label " + in_quotes(key) + ": keys that begin with 'sedge.' are the node's own");
+    if (key.starts_with("sedge."))
+        return invalid_config("label " + in_quotes(key) + ": keys that begin with 'sedge.' are the node's own");
     if (value.size() - equals - 1 > gossip_limits::kMaxTextBytes)
-        return invalid_config("label " + in_quotes(key) + ": its value may have " + std::to_string(gossip_limits::kMaxTextBytes) + " bytes at most");
+        return invalid_config("label " + in_quotes(key) + ": its value may have " +
+                              std::to_string(gossip_limits::kMaxTextBytes) + " bytes at most");
     if (config.labels.size() + kReservedLabels >= gossip_limits::kMaxLabels)
-        return invalid_config("label " + in_quotes(key) + ": a node has " + std::to_string(gossip_limits::kMaxLabels - kReservedLabels) + " labels at most");
+        return invalid_config("label " + in_quotes(key) + ": a node has " +
+                              std::to_string(gossip_limits::kMaxLabels - kReservedLabels) + " labels at most");
     for (const auto& [existing, unused] : config.labels)
         if (existing == key) return invalid_config("label " + in_quotes(key) + " is given twice");
     config.labels.emplace_back(key, value.substr(equals + 1));
@@ -290,68 +307,84 @@ using N = NodeConfig;
 constexpr std::uint64_t kMostBudgetBytes = 64ull << 30;
 
 const std::array kOptions{
-    ConfigOption{"data", "--data", Kind::one, "DIR", "the directory that holds everything the node must remember (default: /var/lib/sedge)", set_data,
+    ConfigOption{"data", "--data", Kind::one, "DIR",
+                 "the directory that holds everything the node must remember (default: /var/lib/sedge)", set_data,
                  [](const N& c) { return in_quotes(c.data_directory); }},
-    ConfigOption{"listen", "--listen", Kind::one, "HOST:PORT", "where clients connect (default: 127.0.0.1:7701)", set_address<&N::listen>,
-                 [](const N& c) { return in_quotes(to_string(c.listen)); }},
-    ConfigOption{"ipc_listen", "--ipc-listen", Kind::one, "PATH", "a unix socket for clients on this machine, who use ipc://PATH (default: none)",
-                 set_ipc_listen, [](const N& c) { return in_quotes(c.ipc_listen); }},
-    ConfigOption{"advertise", "--advertise", Kind::one, "HOST:PORT", "the address at which others reach this node, as behind NAT (default: --listen)",
-                 set_address<&N::advertise>,
-                 [](const N& c) { return in_quotes(to_string(c.advertised(c.listen))); }},
+    ConfigOption{"listen", "--listen", Kind::one, "HOST:PORT", "where clients connect (default: 127.0.0.1:7701)",
+                 set_address<&N::listen>, [](const N& c) { return in_quotes(to_string(c.listen)); }},
+    ConfigOption{"ipc_listen", "--ipc-listen", Kind::one, "PATH",
+                 "a unix socket for clients on this machine, who use ipc://PATH (default: none)", set_ipc_listen,
+                 [](const N& c) { return in_quotes(c.ipc_listen); }},
+    ConfigOption{"advertise", "--advertise", Kind::one, "HOST:PORT",
+                 "the address at which others reach this node, as behind NAT (default: --listen)",
+                 set_address<&N::advertise>, [](const N& c) { return in_quotes(to_string(c.advertised(c.listen))); }},
     ConfigOption{"advertise_peer", "--advertise-peer", Kind::one, "HOST:PORT",
-                 "the address at which other nodes reach the peer port (default: --advertise, port + 1)", set_address<&N::advertise_peer>,
+                 "the address at which other nodes reach the peer port (default: --advertise, port + 1)",
+                 set_address<&N::advertise_peer>,
                  [](const N& c) { return in_quotes(to_string(c.advertised_peer(c.listen, c.peer_address()))); }},
     ConfigOption{"advertise_stream", "--advertise-stream", Kind::one, "HOST:PORT",
                  "the address at which other nodes reach the stream port (default: --advertise-peer, port + 1)",
                  set_address<&N::advertise_stream>,
                  [](const N& c) {
                      const HostPort peers = c.peer_address();
-                     return in_quotes(to_string(c.advertised_stream(c.advertised_peer(c.listen, peers), peers, c.stream_address())));
+                     return in_quotes(
+                         to_string(c.advertised_stream(c.advertised_peer(c.listen, peers), peers, c.stream_address())));
                  }},
     ConfigOption{"peer_listen", "--peer-listen", Kind::one, "HOST:PORT", "where peers connect (default: port + 1)",
                  set_address<&N::peer_listen>, show_address<&N::peer_address>},
     ConfigOption{"stream_listen", "--stream-listen", Kind::one, "HOST:PORT",
                  "where followers subscribe to new records (default: port + 2)", set_address<&N::stream_listen>,
                  show_address<&N::stream_address>},
-    ConfigOption{"http_listen", "--http-listen", Kind::one, "HOST:PORT", "the console, the JSON API, /healthz and /metrics (default: port + 79)",
-                 set_address<&N::http_listen>, show_address<&N::http_address>},
+    ConfigOption{"http_listen", "--http-listen", Kind::one, "HOST:PORT",
+                 "the console, the JSON API, /healthz and /metrics (default: port + 79)", set_address<&N::http_listen>,
+                 show_address<&N::http_address>},
     ConfigOption{"http", "--http", Kind::one, "true|false", "whether to serve HTTP", set_flag<&N::http>,
                  show_flag<&N::http>},
     ConfigOption{"http_api", "--http-api", Kind::one, "auto|local|open|off",
-                 "who gets the console and the JSON API; auto: this machine, and with keys and TLS others too; open: others even without keys",
+                 "who gets the console and the JSON API; auto: this machine, and with keys and TLS others too; open: "
+                 "others even without keys",
                  set_http_api, show_http_api},
-    ConfigOption{"http_hosts", "--http-host", Kind::list, "NAME", "a further DNS name of the console and the API, as behind a proxy (repeatable)",
-                 add_http_host, show_http_hosts, [](N& c) { c.http_policy.hosts.clear(); }},
+    ConfigOption{"http_hosts", "--http-host", Kind::list, "NAME",
+                 "a further DNS name of the console and the API, as behind a proxy (repeatable)", add_http_host,
+                 show_http_hosts, [](N& c) { c.http_policy.hosts.clear(); }},
     ConfigOption{"http_monitoring", "--http-monitoring", Kind::one, "open|guarded|off",
-                 "who gets /healthz and /metrics; guarded: only those who get the API", set_http_monitoring, show_http_monitoring},
-    ConfigOption{"tls_cert", "--tls-cert", Kind::one, "FILE", "the node's TLS certificate and its chain, as PEM; SIGHUP reads it again (default: none)",
+                 "who gets /healthz and /metrics; guarded: only those who get the API", set_http_monitoring,
+                 show_http_monitoring},
+    ConfigOption{"tls_cert", "--tls-cert", Kind::one, "FILE",
+                 "the node's TLS certificate and its chain, as PEM; SIGHUP reads it again (default: none)",
                  set_tls_file<&TlsFiles::certificate>, [](const N& c) { return in_quotes(c.tls_files.certificate); }},
-    ConfigOption{"tls_key", "--tls-key", Kind::one, "FILE", "the private key of that certificate (default: none)", set_tls_file<&TlsFiles::key>,
-                 [](const N& c) { return in_quotes(c.tls_files.key); }},
+    ConfigOption{"tls_key", "--tls-key", Kind::one, "FILE", "the private key of that certificate (default: none)",
+                 set_tls_file<&TlsFiles::key>, [](const N& c) { return in_quotes(c.tls_files.key); }},
     ConfigOption{"tls_client_ca", "--tls-client-ca", Kind::one, "FILE",
                  "accept client certificates of this CA; their common name is the user, or admin (default: none)",
                  set_tls_file<&TlsFiles::client_ca>, [](const N& c) { return in_quotes(c.tls_files.client_ca); }},
-    ConfigOption{"join", "--join", Kind::list, "HOST:PORT", "a member of the mesh to join, where its clients connect (repeatable)", add_join, show_join,
+    ConfigOption{"join", "--join", Kind::list, "HOST:PORT",
+                 "a member of the mesh to join, where its clients connect (repeatable)", add_join, show_join,
                  [](N& c) { c.join.clear(); }},
-    ConfigOption{"name", "--name", Kind::one, "NAME", "the node's name (default: the host's; fixed once it has a mesh)", set_name,
-                 [](const N& c) { return in_quotes(c.name); }},
-    ConfigOption{"labels", "--label", Kind::list, "KEY=VALUE", "what clients may choose nodes by, as site=oslo (repeatable)",
-                 add_label, show_labels, [](N& c) { c.labels.clear(); }},
-    ConfigOption{"mesh_secret", "--mesh-secret", Kind::one, "FILE",
-                 "mesh.key_secret from `sedge security init`: encrypts all connections and requires keys (default: none)", set_mesh_secret,
-                 [](const N& c) { return in_quotes(c.mesh_secret_file); }},
-    ConfigOption{"admin_key", "--admin-key", Kind::list, "FILE", "admin.key, the public key of the user who may do everything (repeatable)",
-                 add_admin_key, show_admin_keys, clear_admin_keys},
-    ConfigOption{"allow_plain", "--allow-plain", Kind::flag, "", "also serve clients and nodes without keys, while a running mesh is being secured",
-                 set_allow_plain, [](const N& c) { return std::string(c.security.allows_plain ? "true" : "false"); }},
+    ConfigOption{"name", "--name", Kind::one, "NAME", "the node's name (default: the host's; fixed once it has a mesh)",
+                 set_name, [](const N& c) { return in_quotes(c.name); }},
+    ConfigOption{"labels", "--label", Kind::list, "KEY=VALUE",
+                 "what clients may choose nodes by, as site=oslo (repeatable)", add_label, show_labels,
+                 [](N& c) { c.labels.clear(); }},
+    ConfigOption{
+        "mesh_secret", "--mesh-secret", Kind::one, "FILE",
+        "mesh.key_secret from `sedge security init`: encrypts all connections and requires keys (default: none)",
+        set_mesh_secret, [](const N& c) { return in_quotes(c.mesh_secret_file); }},
+    ConfigOption{"admin_key", "--admin-key", Kind::list, "FILE",
+                 "admin.key, the public key of the user who may do everything (repeatable)", add_admin_key,
+                 show_admin_keys, clear_admin_keys},
+    ConfigOption{"allow_plain", "--allow-plain", Kind::flag, "",
+                 "also serve clients and nodes without keys, while a running mesh is being secured", set_allow_plain,
+                 [](const N& c) { return std::string(c.security.allows_plain ? "true" : "false"); }},
     ConfigOption{"previous_mesh_secret", "--previous-mesh-secret", Kind::one, "FILE",
-                 "also serve clients and nodes with this mesh key, while it is being replaced (default: none)", set_previous_mesh_secret,
-                 [](const N& c) { return in_quotes(c.previous_mesh_secret_file); }},
-    ConfigOption{"voters", "--voters", Kind::one, "1|3|5", "how many nodes are to vote, once there are as many; the same on every node",
-                 set_voters, show_budget_count<&B::voters>},
-    ConfigOption{"probe_interval", "--probe-interval", Kind::one, "DURATION", "how often another node is asked whether it lives",
-                 set_gossip_ms<&M::probe_interval_ms, 20, 60'000>, show_gossip_ms<&M::probe_interval_ms>},
+                 "also serve clients and nodes with this mesh key, while it is being replaced (default: none)",
+                 set_previous_mesh_secret, [](const N& c) { return in_quotes(c.previous_mesh_secret_file); }},
+    ConfigOption{"voters", "--voters", Kind::one, "1|3|5",
+                 "how many nodes are to vote, once there are as many; the same on every node", set_voters,
+                 show_budget_count<&B::voters>},
+    ConfigOption{"probe_interval", "--probe-interval", Kind::one, "DURATION",
+                 "how often another node is asked whether it lives", set_gossip_ms<&M::probe_interval_ms, 20, 60'000>,
+                 show_gossip_ms<&M::probe_interval_ms>},
     ConfigOption{"probe_timeout", "--probe-timeout", Kind::one, "DURATION",
                  "how long it may take to answer, or longer on a long link; less than probe_interval",
                  set_gossip_ms<&M::ping_timeout_ms, 10, 30'000>, show_gossip_ms<&M::ping_timeout_ms>},
@@ -359,68 +392,89 @@ const std::array kOptions{
                  "a node whose connection broke counts as dead after it, unless it answers",
                  set_gossip_ms<&M::broken_connection_ms, 20, 60'000>, show_gossip_ms<&M::broken_connection_ms>},
     ConfigOption{"digest_interval", "--digest-interval", Kind::one, "DURATION",
-                 "how often two nodes compare what they know of the mesh", set_gossip_ms<&M::digest_interval_ms, 100, 3'600'000>,
-                 show_gossip_ms<&M::digest_interval_ms>},
-    ConfigOption{"replica_lag", "--replica-lag", Kind::one, "DURATION", "a replica that is behind for so long leaves the in-sync ones",
-                 set_budget_ms<&B::replica_lag_ms, 500>, show_budget_ms<&B::replica_lag_ms>},
-    ConfigOption{"isr_wait", "--isr-wait", Kind::one, "DURATION|forever",
-                 "how long a restarted replica waits to compare its log with another in-sync replica before it leads alone", set_isr_wait,
-                 show_isr_wait},
+                 "how often two nodes compare what they know of the mesh",
+                 set_gossip_ms<&M::digest_interval_ms, 100, 3'600'000>, show_gossip_ms<&M::digest_interval_ms>},
+    ConfigOption{"replica_lag", "--replica-lag", Kind::one, "DURATION",
+                 "a replica that is behind for so long leaves the in-sync ones", set_budget_ms<&B::replica_lag_ms, 500>,
+                 show_budget_ms<&B::replica_lag_ms>},
+    ConfigOption{
+        "isr_wait", "--isr-wait", Kind::one, "DURATION|forever",
+        "how long a restarted replica waits to compare its log with another in-sync replica before it leads alone",
+        set_isr_wait, show_isr_wait},
     ConfigOption{"rebuild_after", "--rebuild-after", Kind::one, "DURATION|off",
-                 "other nodes take over the replicas of a node that is away for so long", set_rebuild_after, show_rebuild_after},
+                 "other nodes take over the replicas of a node that is away for so long",
+                 set_time_or_off<&B::rebuild_after_ms>, show_time_or_off<&B::rebuild_after_ms>},
+    ConfigOption{"group_expiry", "--group-expiry", Kind::one, "DURATION|off",
+                 "delete a consumer group that has had neither members nor commits for so long",
+                 set_time_or_off<&B::group_expiry_ms>, show_time_or_off<&B::group_expiry_ms>},
     ConfigOption{"replace_voter", "--replace-voter", Kind::one, "DURATION",
-                 "a voter that is dead for so long gives its vote to another node", set_budget_ms<&B::replace_voter_ms, 1'000>,
-                 show_budget_ms<&B::replace_voter_ms>},
+                 "a voter that is dead for so long gives its vote to another node",
+                 set_budget_ms<&B::replace_voter_ms, 1'000>, show_budget_ms<&B::replace_voter_ms>},
     ConfigOption{"log_level", "--log-level", Kind::one, "LEVEL", "debug, info, warning or error; SIGHUP reads it again",
                  set_log_level_option, [](const N& c) { return in_quotes(to_string(c.log_level)); }},
     ConfigOption{"trust_clock", "--trust-clock", Kind::flag, "",
-                 "retention by time runs even if the system does not call its clock synchronised", set_flag<&N::trust_clock>,
-                 show_flag<&N::trust_clock>},
+                 "retention by time runs even if the system does not call its clock synchronised",
+                 set_flag<&N::trust_clock>, show_flag<&N::trust_clock>},
     ConfigOption{"busy_poll", "--busy-poll", Kind::one, "true|false",
-                 "stay awake between single records that are synced within 0.5 ms: faster answers for more processor time (default: true)",
+                 "stay awake between single records that are synced within 0.5 ms: faster answers for more processor "
+                 "time (default: true)",
                  set_flag<&N::busy_poll>, show_flag<&N::busy_poll>},
     ConfigOption{"max_connections", "--max-connections", Kind::one, "N", "clients connected at once; more have to wait",
                  set_number<&N::max_connections, 1, 100'000>, show_number<&N::max_connections>},
-    ConfigOption{"max_disk", "--max-disk", Kind::one, "SIZE", "the most that the data directory may take (default: off)", set_max_disk, show_max_disk},
+    ConfigOption{"max_disk", "--max-disk", Kind::one, "SIZE",
+                 "the most that the data directory may take (default: off)", set_max_disk, show_max_disk},
     ConfigOption{"when_full", "--when-full", Kind::one, "refuse|drop-oldest",
-                 "at max_disk or on a full disk: refuse new records, or drop the oldest (default: refuse)", set_when_full,
+                 "at max_disk or on a full disk: refuse new records, or drop the oldest (default: refuse)",
+                 set_when_full,
                  [](const N& c) { return in_quotes(c.broker.drops_oldest_when_full ? "drop-oldest" : "refuse"); }},
     ConfigOption{"segment_bytes", "--segment-bytes", Kind::one, "SIZE",
-                 "the size of a journal segment (default: auto, a hundredth of the disk, 16MB to 256MB)", set_segment_bytes, show_segment_bytes},
+                 "the size of a journal segment (default: auto, a hundredth of the disk, 16MB to 256MB)",
+                 set_segment_bytes, show_segment_bytes},
     ConfigOption{"cut_off_bytes", "--cut-off-bytes", Kind::one, "SIZE",
                  "files with records that were cut off after a leader died; the oldest go. 0: none are kept",
                  set_budget_bytes<&B::cut_off_bytes, 0, kMostBudgetBytes>, show_budget_bytes<&B::cut_off_bytes>},
-    ConfigOption{"move_rate", "--move-rate", Kind::one, "SIZE", "bytes a second that the node sends to the new replicas of moves; 0 is no limit",
-                 set_budget_bytes<&B::move_bytes_per_second, 0, kMostBudgetBytes>, show_budget_bytes<&B::move_bytes_per_second>},
-    ConfigOption{"scrub_rate", "--scrub-rate", Kind::one, "SIZE", "bytes a second that the background scrub verifies; 0 turns it off",
-                 set_budget_bytes<&B::scrub_bytes_per_second, 0, kMostBudgetBytes>, show_budget_bytes<&B::scrub_bytes_per_second>},
+    ConfigOption{"move_rate", "--move-rate", Kind::one, "SIZE",
+                 "bytes a second that the node sends to the new replicas of moves; 0 is no limit",
+                 set_budget_bytes<&B::move_bytes_per_second, 0, kMostBudgetBytes>,
+                 show_budget_bytes<&B::move_bytes_per_second>},
+    ConfigOption{"scrub_rate", "--scrub-rate", Kind::one, "SIZE",
+                 "bytes a second that the background scrub verifies; 0 turns it off",
+                 set_budget_bytes<&B::scrub_bytes_per_second, 0, kMostBudgetBytes>,
+                 show_budget_bytes<&B::scrub_bytes_per_second>},
     ConfigOption{"read_threads", "--read-threads", Kind::one, "N", "threads that read old records from the disk",
                  set_number<&N::read_threads, 1, 16>, show_number<&N::read_threads>},
     ConfigOption{"recent_bytes", "--recent-bytes", Kind::one, "SIZE", "newest records kept in memory for consumers",
                  set_budget_bytes<&B::recent_bytes, 0, kMostBudgetBytes>, show_budget_bytes<&B::recent_bytes>},
     ConfigOption{"max_unsynced_bytes", "--max-unsynced-bytes", Kind::one, "SIZE",
                  "records accepted but not yet on the disk; above it clients have to wait",
-                 set_budget_bytes<&B::max_unsynced_bytes, kMiB, kMostBudgetBytes>, show_budget_bytes<&B::max_unsynced_bytes>},
+                 set_budget_bytes<&B::max_unsynced_bytes, kMiB, kMostBudgetBytes>,
+                 show_budget_bytes<&B::max_unsynced_bytes>},
     ConfigOption{"max_reply_bytes", "--max-reply-bytes", Kind::one, "SIZE", "unread responses of all clients",
                  set_budget_bytes<&B::max_reply_bytes, kMiB, kMostBudgetBytes>, show_budget_bytes<&B::max_reply_bytes>},
     ConfigOption{"max_reply_bytes_per_connection", "--max-reply-bytes-per-connection", Kind::one, "SIZE",
-                 "unread responses of one client", set_budget_bytes<&B::max_reply_bytes_per_connection, kMiB, kMostBudgetBytes>,
+                 "unread responses of one client",
+                 set_budget_bytes<&B::max_reply_bytes_per_connection, kMiB, kMostBudgetBytes>,
                  show_budget_bytes<&B::max_reply_bytes_per_connection>},
-    ConfigOption{"max_waiting_fetches", "--max-waiting-fetches", Kind::one, "N", "fetches that wait for records, in all",
-                 set_budget_count<&B::max_waiting_fetches, 1, 10'000'000>, show_budget_count<&B::max_waiting_fetches>},
+    ConfigOption{"max_waiting_fetches", "--max-waiting-fetches", Kind::one, "N",
+                 "fetches that wait for records, in all", set_budget_count<&B::max_waiting_fetches, 1, 10'000'000>,
+                 show_budget_count<&B::max_waiting_fetches>},
     ConfigOption{"max_waiting_fetches_per_connection", "--max-waiting-fetches-per-connection", Kind::one, "N",
-                 "fetches of one client that wait for records", set_budget_count<&B::max_waiting_fetches_per_connection, 1, 1'000'000>,
+                 "fetches of one client that wait for records",
+                 set_budget_count<&B::max_waiting_fetches_per_connection, 1, 1'000'000>,
                  show_budget_count<&B::max_waiting_fetches_per_connection>},
     ConfigOption{"max_producers_per_partition", "--max-producers-per-partition", Kind::one, "N",
                  "idempotent producers remembered in each partition",
                  set_budget_count<&B::max_producers_per_partition, 1, 1'000'000>,
                  show_budget_count<&B::max_producers_per_partition>},
-    ConfigOption{"producer_expiry", "--producer-expiry", Kind::one, "DURATION", "an idle producer is forgotten after it",
-                 set_budget_ms<&B::producer_expiry_ms, 60'000>, show_budget_ms<&B::producer_expiry_ms>},
-    ConfigOption{"default_replicas", "--default-replicas", Kind::one, "N", "the replicas of new topics that name no number",
-                 set_budget_count<&B::default_replicas, 1, limits::kMaxReplicas>, show_budget_count<&B::default_replicas>},
-    ConfigOption{"default_retention", "--default-retention", Kind::one, "DURATION", "the retention of new topics that set none",
-                 set_budget_ms<&B::default_retention_ms, 1'000>, show_budget_ms<&B::default_retention_ms>},
+    ConfigOption{"producer_expiry", "--producer-expiry", Kind::one, "DURATION",
+                 "an idle producer is forgotten after it", set_budget_ms<&B::producer_expiry_ms, 60'000>,
+                 show_budget_ms<&B::producer_expiry_ms>},
+    ConfigOption{
+        "default_replicas", "--default-replicas", Kind::one, "N", "the replicas of new topics that name no number",
+        set_budget_count<&B::default_replicas, 1, limits::kMaxReplicas>, show_budget_count<&B::default_replicas>},
+    ConfigOption{"default_retention", "--default-retention", Kind::one, "DURATION",
+                 "the retention of new topics that set none", set_budget_ms<&B::default_retention_ms, 1'000>,
+                 show_budget_ms<&B::default_retention_ms>},
     ConfigOption{"segment_max_age", "--segment-max-age", Kind::one, "DURATION",
                  "a journal file is finished after it, so that old records can leave the disk",
                  set_budget_ms<&B::segment_max_age_ms, 1'000>, show_budget_ms<&B::segment_max_age_ms>},
@@ -429,7 +483,9 @@ const std::array kOptions{
                  show_budget_ms<&B::retention_check_interval_ms>},
 };
 
-bool is_wildcard(const HostPort& address) { return address.host == "*" || address.host == "0.0.0.0" || address.host == "::"; }
+bool is_wildcard(const HostPort& address) {
+    return address.host == "*" || address.host == "0.0.0.0" || address.host == "::";
+}
 
 bool collide(const HostPort& a, const HostPort& b) {
     return a.port == b.port && a.port != 0 && (a.host == b.host || is_wildcard(a) || is_wildcard(b));
@@ -439,7 +495,9 @@ bool collide(const HostPort& a, const HostPort& b) {
 
 HostPort NodeConfig::http_address() const { return http_listen.value_or(port_above(listen, kHttpPortDistance)); }
 HostPort NodeConfig::peer_address() const { return peer_listen.value_or(port_above(listen, kPeerPortDistance)); }
-HostPort NodeConfig::stream_address() const { return stream_listen.value_or(HostPort{peer_address().host, port_above(listen, kStreamPortDistance).port}); }
+HostPort NodeConfig::stream_address() const {
+    return stream_listen.value_or(HostPort{peer_address().host, port_above(listen, kStreamPortDistance).port});
+}
 HostPort NodeConfig::advertised(HostPort listening) const {
     HostPort address = advertise.value_or(std::move(listening));
     if (is_wildcard(address)) address.host = name;
@@ -482,15 +540,19 @@ std::optional<ConfigConflict> find_conflict(const NodeConfig& config) {
     if (config.http && !config.http_listen && ports_above < kHttpPortDistance)
         return ConfigConflict{{"listen"}, "the port leaves no room for HTTP at port + 79; use 65456 or less"};
     if (ports_above < kStreamPortDistance)
-        return ConfigConflict{{"listen"}, "the port leaves no room for other nodes at port + 1 and + 2; use 65533 or less"};
+        return ConfigConflict{{"listen"},
+                              "the port leaves no room for other nodes at port + 1 and + 2; use 65533 or less"};
     if (config.broker.membership.ping_timeout_ms >= config.broker.membership.probe_interval_ms)
         return ConfigConflict{{"probe_timeout", "probe_interval"}, "the first must be less than the second"};
     if (config.broker.max_reply_bytes_per_connection > config.broker.max_reply_bytes)
-        return ConfigConflict{{"max_reply_bytes_per_connection", "max_reply_bytes"}, "the first must not be more than the second"};
+        return ConfigConflict{{"max_reply_bytes_per_connection", "max_reply_bytes"},
+                              "the first must not be more than the second"};
     constexpr const char* kOwnPorts = "each needs a port of its own";
     if (collide(config.peer_address(), config.listen)) return ConfigConflict{{"peer_listen", "listen"}, kOwnPorts};
-    if (config.http && collide(config.http_address(), config.listen)) return ConfigConflict{{"http_listen", "listen"}, kOwnPorts};
-    if (config.http && collide(config.http_address(), config.peer_address())) return ConfigConflict{{"http_listen", "peer_listen"}, kOwnPorts};
+    if (config.http && collide(config.http_address(), config.listen))
+        return ConfigConflict{{"http_listen", "listen"}, kOwnPorts};
+    if (config.http && collide(config.http_address(), config.peer_address()))
+        return ConfigConflict{{"http_listen", "peer_listen"}, kOwnPorts};
     return find_security_conflict(config);
 }
 

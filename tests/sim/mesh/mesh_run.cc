@@ -33,6 +33,8 @@ constexpr std::array kBugs{
     MeshBugName{MeshBug::skip_repair, "skip_repair", "rot"},
     MeshBugName{MeshBug::refill_unverified, "refill_unverified", "rot"},
     MeshBugName{MeshBug::give_away_early, "give_away_early", "rebalance"},
+    MeshBugName{MeshBug::unfenced_instance, "unfenced_instance", "static_members"},
+    MeshBugName{MeshBug::unfenced_generation, "unfenced_generation", "classic_members"},
     MeshBugName{MeshBug::lead_without_comparing, "lead_without_comparing", "lying_disk"},
     MeshBugName{MeshBug::copy_no_votes, "copy_no_votes", "lying_disk"},
     MeshBugName{MeshBug::ignore_stalled_stream, "ignore_stalled_stream", "blocked_stream"},

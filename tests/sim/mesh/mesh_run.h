@@ -37,6 +37,8 @@ enum class MeshBug : std::uint8_t {
     skip_repair,              // a replica calls a damaged batch repaired without writing it
     refill_unverified,        // a follower discards its damaged log although the leader has not read its own
     give_away_early,          // a partition goes to another member of its group before the one who had it has let go
+    unfenced_instance,        // a static member that was replaced can still commit
+    unfenced_generation,      // so can a member of a classic group's earlier generation
     lead_without_comparing,   // a restarted replica leads at once, whatever the other logs of the ISR hold
     copy_no_votes,            // a restarted voter learns nothing from the other voters
     ignore_stalled_stream,    // a leader takes what it has published for delivered

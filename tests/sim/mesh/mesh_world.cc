@@ -5,6 +5,7 @@
 
 #include "node/core/groups/group_records.h"
 #include "tests/sim/effects_fingerprint.h"
+#include "tests/sim/mesh/mesh_fenced_members.h"
 #include "tests/sim/mesh/mesh_group_member.h"
 #include "tests/sim/mesh/mesh_restorer.h"
 #include "tests/sim/mesh/register_rules.h"
@@ -112,6 +113,10 @@ void MeshWorld::make_clients() {
         }
     }
     if (!scenario_.has_group) return;
+    if (scenario_.has_static_members || scenario_.has_classic_members)
+        return add_fenced_members(clients_, random_, client_world_, topics_, scenario_.has_classic_members,
+                                  options_.bug == MeshBug::unfenced_instance || options_.bug == MeshBug::unfenced_generation,
+                                  [this] { check_feature_level("a static or classic member joins"); });
     for (std::uint64_t i = random_.between(1, 4); i > 0; --i)
         clients_.push_back(std::make_unique<MeshGroupMember>("m" + std::to_string(i), random_.fork(), client_world_, group_, topics_));
 }
