@@ -10,9 +10,6 @@
 namespace sedge {
 namespace {
 
-// With the longest metadata they still fit into one of the coordinator's records.
-constexpr std::size_t kOffsetsWithMetadataPerCommit = 24;
-
 template <class Map>
 std::string_view text_at(const Map& texts, const typename Map::key_type& place) {
     const auto found = texts.find(place);

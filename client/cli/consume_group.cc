@@ -6,8 +6,10 @@
 #include "client/admin.h"
 #include "client/cli/clocks.h"
 #include "client/cli/consume_source.h"
+#include "client/cli/group_plan.h"
 #include "client/cli/stop_points.h"
 #include "client/group_consumer.h"
+#include "schema/topic_pattern.h"
 
 namespace sedge::cli {
 namespace {
@@ -21,7 +23,8 @@ constexpr std::uint32_t kHandOverCommitMs = 2'000;
 
 // Transient failures have other codes, and so has everything that a partition's reader tells as a problem.
 bool is_final(ErrorCode code) {
-    return code == ErrorCode::bad_request || code == ErrorCode::unknown_api || code == ErrorCode::unsupported_version || code == ErrorCode::not_authorized;
+    return code == ErrorCode::bad_request || code == ErrorCode::unknown_api || code == ErrorCode::unsupported_version || code == ErrorCode::not_authorized ||
+           code == ErrorCode::inconsistent_protocol || code == ErrorCode::fenced;
 }
 
 Place place_of(const GroupPosition& position) { return {position.topic, position.partition.value}; }
@@ -30,7 +33,7 @@ class GroupSource final : public RecordSource {
   public:
     GroupSource(const Context& context, MemberOptions options)
         : context_(context), topics_(std::move(options.topics)), group_(std::move(options.group)), may_move_ends_(options.may_move_ends),
-          admin_(context.connect_options(), std::min(context.timeout_ms, kAskGroupMs)) {
+          options_(std::move(options.membership)), admin_(context.connect_options(), std::min(context.timeout_ms, kAskGroupMs)) {
         options_.fresh = options.start;
         must_ask_ends_again_ = may_move_ends_ && options.start.kind == StartAt::Kind::before_end;
         options_.commit_every_ms = 0;  // the library would commit what only lies in the pipe
@@ -149,7 +152,8 @@ class GroupSource final : public RecordSource {
         if (!group.ok()) return;
         Offsets offsets;
         for (const CommittedOffset& each : group->offsets)
-            if (std::find(topics_.begin(), topics_.end(), each.topic) != topics_.end()) offsets[{each.topic, each.partition.value}] = each.offset;
+            if (std::ranges::any_of(topics_, [&](const std::string& text) { return subscription_matches(text, each.topic); }))
+                offsets[{each.topic, each.partition.value}] = each.offset;
         if (std::exchange(committed_, offsets) != offsets) others_moved_ms_ = monotonic_ms();
         std::erase_if(ends, [&](const auto& entry) {
             const auto offset = offsets.find(entry.first);
@@ -204,7 +208,7 @@ class GroupSource final : public RecordSource {
 
     // Whoever has no partitions hears nothing of it when the topic is deleted.
     void look_for_topic() {
-        if (monotonic_ms() < look_for_topic_ms_) return;
+        if (monotonic_ms() < look_for_topic_ms_ || has_topic_pattern(topics_)) return;
         const auto topics = positions().empty() ? admin_.describe_topics(topics_) : std::vector<Result<TopicInfo>>();
         look_for_topic_ms_ = monotonic_ms() + kLookForTopicEveryMs;
         const auto is_gone = [](const auto& topic) { return !topic.ok() && topic.status().code == ErrorCode::unknown_topic; };

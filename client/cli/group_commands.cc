@@ -1,4 +1,5 @@
 // `sedge group ...`: the work.
+#include <algorithm>
 #include <map>
 #include <optional>
 #include <type_traits>
@@ -12,6 +13,7 @@
 #include "client/cli/place.h"
 #include "client/cli/table.h"
 #include "client/cli/totals.h"
+#include "schema/printable.h"
 
 namespace sedge::cli {
 namespace {
@@ -25,7 +27,11 @@ std::vector<GroupLag> partitions_of(const DescribeGroupResponse& group) {
         lag.partition = partition;
         return lag;
     };
-    for (const auto& each : group.offsets) lag_of(each.topic, each.partition).committed = each.offset;
+    for (const auto& each : group.offsets) {
+        GroupLag& lag = lag_of(each.topic, each.partition);
+        lag.committed = each.offset;
+        lag.metadata = each.metadata;
+    }
     for (const auto& member : group.members)
         for (const auto& [topic, partition] : member.partitions) lag_of(topic, partition).member = member.member;
     std::vector<GroupLag> out;
@@ -43,8 +49,13 @@ Status add_ends(Admin& admin, std::vector<GroupLag>& lags) {
             if (!described.ok() && !is_deleted) return described.status();
             topic = is_deleted ? TopicInfo{lag.topic, {}, {}, {}} : std::move(*described);
         }
-        for (const PartitionInfo& each : topic->partitions)
-            if (each.partition == lag.partition && each.leader) lag.end = each.high_watermark;
+        for (const PartitionInfo& each : topic->partitions) {
+            if (each.partition != lag.partition || !each.leader) continue;
+            lag.end = each.stable_end.value_or(each.high_watermark);
+            if (lag.committed > each.end)
+                complain("note: the committed offset " + std::to_string(lag.committed->value) + " of " + lag.topic + " partition " +
+                         std::to_string(lag.partition.value) + " is beyond its end, " + std::to_string(each.end.value) + "; see `sedge group seek`");
+        }
     }
     return {};
 }
@@ -58,18 +69,35 @@ std::string text_or(const std::optional<Number>& number, const char* absent) {
         return std::to_string(*number);
 }
 
+// The table has the last of these columns only if `has_last`.
+std::vector<std::string> cells(std::vector<std::string> all, bool has_last) {
+    if (!has_last) all.pop_back();
+    return all;
+}
+
 std::string table_of_members(const Context& context, const std::vector<GroupMemberInfo>& members) {
-    Table table({"MEMBER", "TOPICS", "PARTITIONS"});
-    for (const auto& each : members) table.row({each.member, join(each.topics), std::to_string(each.partitions.size())});
+    const bool has_static = std::ranges::any_of(members, [](const GroupMemberInfo& each) { return !each.instance.empty(); });
+    Table table(cells({"MEMBER", "TOPICS", "PARTITIONS", "INSTANCE"}, has_static));
+    for (const auto& each : members)
+        table.row(cells({each.member, join(each.topics), std::to_string(each.partitions.size()), each.instance.empty() ? "none" : each.instance}, has_static));
     return table.text(context.display);
 }
 
 std::string table_of_partitions(const Context& context, const std::vector<GroupLag>& lags) {
-    Table table({"TOPIC", "PARTITION", "COMMITTED", "END", "LAG", "MEMBER"});
-    for (const GroupLag& each : lags)
-        table.row({each.topic, std::to_string(each.partition.value), text_or(each.committed, "none"), text_or(each.end, "?"),
-                   text_or(each.lag(), "?"), each.member.empty() ? "none" : each.member});
+    const bool has_metadata = std::ranges::any_of(lags, [](const GroupLag& each) { return !each.metadata.empty(); });
+    Table table(cells({"TOPIC", "PARTITION", "COMMITTED", "END", "LAG", "MEMBER", "METADATA"}, has_metadata));
+    for (const GroupLag& each : lags) {
+        const std::string shown(excerpt(each.metadata));  // --json has all of it
+        table.row(cells({each.topic, std::to_string(each.partition.value), text_or(each.committed, "none"), text_or(each.end, "?"), text_or(each.lag(), "?"),
+                         each.member.empty() ? "none" : each.member, shown.size() < each.metadata.size() ? shown + "..." : shown}, has_metadata));
+    }
     return table.text(context.display);
+}
+
+std::string lines_of_classic(const ClassicGroupInfo& group) {
+    const std::string protocol = group.protocol.empty() ? "" : ", " + group.protocol;
+    return "kind     Kafka (" + printable(group.protocol_type + protocol) + ")\nstate    " + printable(group.state) + ", generation " +
+           std::to_string(group.generation) + "\n";
 }
 
 Result<std::vector<PartitionIndex>> chosen_partitions(Admin& admin, const GroupArguments& arguments) {
@@ -120,6 +148,7 @@ int group_describe(const Context& context, const GroupArguments& arguments) {
     if (const Status status = add_ends(admin, lags); !status.ok()) return report_failure(context, what, status, admin.last_node());
     if (context.json) return print(json_of(arguments.name, *group, lags)) ? kDone : kLeftUndone;
     std::string text = "group    " + arguments.name + "\nmembers  " + std::to_string(group->members.size()) + "\n";
+    if (group->classic) text += lines_of_classic(*group->classic);
     if (!group->members.empty()) text += "\n" + table_of_members(context, group->members);
     if (!lags.empty()) text += "\n" + table_of_partitions(context, lags);
     return print(text) ? kDone : kLeftUndone;

@@ -14,6 +14,8 @@ namespace {
 constexpr std::uint64_t kLogEndsSeed = 0x656e6473;
 // A new topic has this long to elect its leaders and fill its ISRs before health reports it.
 constexpr std::uint64_t kNewTopicMs = 5'000, kNewTopicMsPerPartition = 5;
+// A client could otherwise fill the log with its commits.
+constexpr std::uint64_t kCommitWarningIntervalMs = 10'000;
 
 }  // namespace
 
@@ -78,6 +80,28 @@ void Monitor::track_group_lag(Now now) {
 void Monitor::add_lag_metrics(std::vector<Metric>& out) const {
     if (const GroupCoordinator* coordinator = groups_.loaded_coordinator())
         add_group_lag(catalogue_, coordinator->groups(), log_ends_, out);
+}
+
+std::optional<KnownLogEnd> Monitor::log_end(const PartitionId& id) const {
+    const Partition* partition = catalogue_.find(id);
+    if (partition == nullptr) return std::nullopt;
+    const Topic& topic = *catalogue_.find(id.topic);
+    if (directory_.leads_here(topic, id.partition)) return KnownLogEnd{partition->end, true};
+    const auto leader = directory_.leader_of(topic, id.partition);
+    if (!leader || !cluster_.is_alive(*leader) || cluster_.feature_level() < kFeatureLevel2) return std::nullopt;
+    const auto heard = log_ends_.find(topic, *partition);
+    return heard ? std::optional(KnownLogEnd{heard->high_watermark, false}) : std::nullopt;
+}
+
+// The time of the next check stands for the present, to within a second.
+void Monitor::on_commit_beyond_end(std::string_view group, std::string_view warning) {
+    if (next_check_ms_ < next_commit_warning_ms_) return;
+    next_commit_warning_ms_ = next_check_ms_ + kCommitWarningIntervalMs;
+    events_.on_commit_beyond_end(group, warning);
+}
+
+void Monitor::on_group_expired(std::string_view group, std::uint64_t idle_ms) {
+    events_.on_group_expired(group, idle_ms);
 }
 
 // --- Events ---

@@ -7,6 +7,7 @@
 
 #include "node/core/base/metric.h"
 #include "node/core/cluster/member_store.h"
+#include "node/core/groups/group_listener.h"
 #include "node/core/groups/group_log.h"
 #include "node/core/health/event_log.h"
 #include "node/core/health/log_ends.h"
@@ -15,7 +16,7 @@
 
 namespace sedge::node {
 
-class Monitor final : public TopicListener, public PartitionRegisterListener {
+class Monitor final : public TopicListener, public PartitionRegisterListener, private GroupListener {
   public:
     Monitor(const BrokerOptions& options, const Lifecycle& lifecycle, Catalogue& catalogue, PeerSender& peers,
             const Cluster& cluster, const MemberStore& members, const LogAppender& appender,
@@ -39,6 +40,9 @@ class Monitor final : public TopicListener, public PartitionRegisterListener {
   private:
     void check_producer_limit();
     void track_group_lag(Now now);
+    std::optional<KnownLogEnd> log_end(const PartitionId& id) const override;
+    void on_commit_beyond_end(std::string_view group, std::string_view warning) override;
+    void on_group_expired(std::string_view group, std::uint64_t idle_ms) override;
 
     const BrokerOptions& options_;
     const Lifecycle& lifecycle_;
@@ -53,6 +57,7 @@ class Monitor final : public TopicListener, public PartitionRegisterListener {
 
     LogEnds log_ends_;
     std::uint64_t next_check_ms_ = 0;
+    std::uint64_t next_commit_warning_ms_ = 0;
     bool has_groups_topic_ = false;
     bool was_at_producer_limit_ = false;
 };
