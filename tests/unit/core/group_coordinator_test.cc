@@ -3,101 +3,9 @@
 #include <algorithm>
 #include <catch2/catch.hpp>
 
-namespace sedge::node {
-namespace {
+#include "tests/unit/core/coordinator_world.h"
 
-constexpr std::uint64_t kMinuteMs = 60'000;
-constexpr GroupLimits kRoomy{512u << 10, 1'000, 1'000, 100'000, 100'000};
-const GroupRoom kCannotStore{0, {ErrorCode::busy, "no room"}};
-
-TopicDescription described(std::string name, std::uint32_t partitions = 1) {
-    TopicDescription topic;
-    std::copy_n(as_bytes(name).begin(), std::min<std::size_t>(name.size(), 16), reinterpret_cast<std::byte*>(topic.id.bytes.data()));
-    topic.name = std::move(name);
-    topic.partitions = partitions;
-    return topic;
-}
-
-GroupHeartbeatRequest joins(std::string_view member, std::vector<std::string_view> topics, std::string_view group = "g") {
-    return {group, member, 0, std::move(topics), limits::kDefaultSessionMs, 0, false};
-}
-
-GroupHeartbeatRequest has_acted(std::string_view member, std::uint64_t epoch) {
-    return {"g", member, epoch, {}, limits::kDefaultSessionMs, 0, false};
-}
-
-GroupHeartbeatRequest leaves(std::string_view member) { return {"g", member, 0, {}, limits::kDefaultSessionMs, 0, true}; }
-
-CommitOffsetsRequest commits(std::string_view member, std::uint64_t epoch, std::vector<GroupOffset> offsets) {
-    return {"g", member, epoch, std::move(offsets), false};
-}
-
-// A coordinator whose records are all stored, its clock, and its successor.
-class Coordinating {
-  public:
-    explicit Coordinating(GroupLimits limits = kRoomy) : limits_(limits), coordinator(std::make_unique<GroupCoordinator>(topics, limits)) {
-        coordinator->begin(now_ms);
-    }
-
-    ResponseBody ask(const RequestBody& request, const GroupRoom& room = {}) {
-        const GroupCoordinator::Asker asker = next_asker();
-        keep(coordinator->on_request(now_ms, asker, request, room));
-        const auto answer = take(asker);
-        REQUIRE(answer);
-        return *answer;
-    }
-    ErrorCode error_of(const RequestBody& request, const GroupRoom& room = {}) {
-        const ResponseBody answer = ask(request, room);
-        const auto* failure = std::get_if<ErrorResponse>(&answer);
-        return failure == nullptr ? ErrorCode::ok : failure->status.code;
-    }
-    GroupHeartbeatResponse told(const GroupHeartbeatRequest& request) {
-        const ResponseBody answer = ask(request);
-        REQUIRE(std::holds_alternative<GroupHeartbeatResponse>(answer));
-        return std::get<GroupHeartbeatResponse>(answer);
-    }
-    // Of a heartbeat that waits.
-    GroupCoordinator::Asker wait(GroupHeartbeatRequest request) {
-        request.max_wait_ms = limits::kDefaultSessionMs;
-        const GroupCoordinator::Asker asker = next_asker();
-        keep(coordinator->on_request(now_ms, asker, request, {}));
-        return asker;
-    }
-    std::optional<ResponseBody> take(const GroupCoordinator::Asker& asker) {
-        const auto found = answers_.find(asker.correlation_id);
-        return found == answers_.end() ? std::nullopt : std::optional(found->second);
-    }
-    void pass(std::uint64_t time_ms, const GroupRoom& room = {}) {
-        now_ms += time_ms;
-        keep(coordinator->on_tick(now_ms, room));
-    }
-    // Another node, with `topics` as they are now, takes over.
-    void fail_over() {
-        coordinator = std::make_unique<GroupCoordinator>(topics, limits_);
-        for (const GroupCoordinator::Record& each : log_) REQUIRE(coordinator->restore(each.group, each.value));
-        coordinator->begin(now_ms);
-    }
-    std::size_t owned_by(const std::string& member) const { return coordinator->groups().at("g").members.by_id.at(member).assigned.size(); }
-
-  private:
-    GroupCoordinator::Asker next_asker() { return {ConnectionId{"c"}, ++last_id_}; }
-    void keep(GroupCoordinator::Output out) {
-        for (GroupCoordinator::Record& each : out.records) log_.push_back(std::move(each));
-        for (GroupCoordinator::Reply& each : out.replies) REQUIRE(answers_.emplace(each.to.correlation_id, std::move(each.body)).second);
-    }
-
-    const GroupLimits limits_;
-    std::vector<GroupCoordinator::Record> log_;
-    std::map<std::uint64_t, ResponseBody> answers_;
-    std::uint64_t last_id_ = 0;
-
-  public:
-    std::uint64_t now_ms = 1'000;
-    Catalogue topics;
-    std::unique_ptr<GroupCoordinator> coordinator;
-};
-
-}  // namespace
+namespace sedge::node::coordinator_test {
 
 TEST_CASE("a coordinator that has not heard of a topic yet keeps what is committed there", "[group_coordinator]") {
     Coordinating node;
@@ -375,4 +283,4 @@ TEST_CASE("a late commit is refused once the partition was another member's, tho
     CHECK(node.error_of(commits("b", first, {{"t", {}, Offset{9}}})) == ErrorCode::not_assigned);
 }
 
-}  // namespace sedge::node
+}  // namespace sedge::node::coordinator_test
