@@ -27,30 +27,39 @@ bool read_extension_field(MsgpackReader& reader, BatchExtension& extension) {
     std::string_view name;
     if (!reader.read_str(name)) return false;
     if (name == "origin") return read_batch_origin(reader, extension.origin.emplace());
-    if (name == "aborted") return reader.read_blob(extension.aborted);
     return reader.skip();
+}
+
+// Writes the first 72 bytes of a batch that is complete otherwise.
+void seal_batch(const BatchHeader& header, std::uint8_t version, MutableBytes bytes) {
+    namespace at = batch_layout;
+    store_le(bytes, at::kSizeAt, static_cast<std::uint32_t>(bytes.size()));
+    store_le(bytes, at::kVersionAt, version);
+    store_le(bytes, at::kCodecAt, static_cast<std::uint8_t>(header.is_empty ? Codec::none : header.codec));
+    store_le(bytes, at::kFlagsAt, version == 1 ? std::uint16_t{0} : at::flags_of(header));
+    store_le(bytes, at::kCountAt, header.count);
+    store_le(bytes, at::kProducerIdAt, header.producer_id.value);
+    store_le(bytes, at::kProducerEpochAt, header.producer_epoch);
+    store_le(bytes, at::kBaseSequenceAt, header.base_sequence);
+    store_le(bytes, at::kBaseTimestampAt, header.base_timestamp_ms);
+    store_le(bytes, at::kMaxTimestampAt, header.max_timestamp_ms);
+    store_le(bytes, at::kCrcAt, crc32c(bytes.subspan(at::kVersionAt)));
+    stamp_batch(bytes, header.base_offset, header.append_time_ms, header.epoch);
 }
 
 }  // namespace
 
 Buffer encode_extension(const BatchExtension& extension) {
     Buffer bytes;
-    const std::uint32_t fields = (extension.origin ? 1U : 0U) + (extension.aborted.empty() ? 0U : 1U);
-    if (fields == 0) return bytes;
+    if (!extension.origin) return bytes;
     MsgpackWriter writer(bytes);
-    writer.map(fields);
-    if (extension.origin) {
-        writer.str("origin");
-        writer.array(4);
-        writer.str(extension.origin->mesh_id);
-        writer.str(extension.origin->topic);
-        writer.uint(extension.origin->partition.value);
-        writer.uint(extension.origin->base_offset.value);
-    }
-    if (!extension.aborted.empty()) {
-        writer.str("aborted");
-        writer.bin(extension.aborted);
-    }
+    writer.map(1);
+    writer.str("origin");
+    writer.array(4);
+    writer.str(extension.origin->mesh_id);
+    writer.str(extension.origin->topic);
+    writer.uint(extension.origin->partition.value);
+    writer.uint(extension.origin->base_offset.value);
     return bytes;
 }
 
@@ -76,27 +85,26 @@ Buffer assemble_batch(BatchHeader header, ByteView extension, ByteView body) {
     batch.insert(batch.end(), extension.begin(), extension.end());
     batch.insert(batch.end(), body.begin(), body.end());
     const MutableBytes bytes(batch);
-    store_le(bytes, at::kSizeAt, static_cast<std::uint32_t>(batch.size()));
-    store_le(bytes, at::kVersionAt, std::uint8_t{2});
-    store_le(bytes, at::kCodecAt, static_cast<std::uint8_t>(header.is_empty ? Codec::none : header.codec));
-    store_le(bytes, at::kFlagsAt, at::flags_of(header));
-    store_le(bytes, at::kCountAt, header.count);
-    store_le(bytes, at::kProducerIdAt, header.producer_id.value);
-    store_le(bytes, at::kProducerEpochAt, header.producer_epoch);
-    store_le(bytes, at::kBaseSequenceAt, header.base_sequence);
-    store_le(bytes, at::kBaseTimestampAt, header.base_timestamp_ms);
-    store_le(bytes, at::kMaxTimestampAt, header.max_timestamp_ms);
     store_le(bytes, at::kRecordsAt, header.records);
     store_le(bytes, at::kExtensionSizeAt, static_cast<std::uint32_t>(extension.size()));
-    store_le(bytes, at::kCrcAt, crc32c(ByteView(batch).subspan(at::kVersionAt)));
-    stamp_batch(bytes, header.base_offset, header.append_time_ms, header.epoch);
+    seal_batch(header, 2, bytes);
+    return batch;
+}
+
+Buffer assemble_version_1_batch(const BatchHeader& header, ByteView body) {
+    assert(header.records == header.count && header.codec <= Codec::lz4 && !header.has_kafka_records);
+    Buffer batch;
+    batch.reserve(kBatchHeaderBytes + body.size());
+    batch.resize(kBatchHeaderBytes);
+    batch.insert(batch.end(), body.begin(), body.end());
+    seal_batch(header, 1, batch);
     return batch;
 }
 
 Buffer emptied_batch(BatchHeader header) {
     header.records = 0;
     header.base_timestamp_ms = header.max_timestamp_ms = 0;
-    header.has_kafka_records = header.has_append_time = header.lists_aborted = false;
+    header.has_kafka_records = header.has_append_time = false;
     return assemble_batch(header, {}, {});
 }
 

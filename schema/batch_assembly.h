@@ -23,7 +23,7 @@ struct BatchOrigin {
 // What a batch says beside its header and its records. The views point into the batch.
 struct BatchExtension {
     std::optional<BatchOrigin> origin{};
-    ByteView aborted{};  // with BatchHeader::lists_aborted; only nodes read it
+};
 };
 
 // Empty if the extension has nothing to say.
@@ -34,6 +34,9 @@ Result<BatchExtension> read_extension(const BatchHeader& header, ByteView batch)
 // A checksummed batch, stamped with the header's base offset, append time and epoch. `body` holds `header.records`
 // records and is compressed with `header.codec`. The version, the sizes and `is_empty` follow from the arguments.
 Buffer assemble_batch(BatchHeader header, ByteView extension, ByteView body);
+
+// The same in version 1, whose rules the header and the body must keep. The flags of version 2 are dropped.
+Buffer assemble_version_1_batch(const BatchHeader& header, ByteView body);
 
 // The batch without its records. It keeps its offsets, its stamp, and its place among its producer's batches.
 Buffer emptied_batch(BatchHeader header);

@@ -14,7 +14,7 @@ struct Flag {
 constexpr std::array kFlags = {
     Flag{8, &BatchHeader::is_transactional},   Flag{16, &BatchHeader::is_empty},
     Flag{32, &BatchHeader::has_kafka_records}, Flag{64, &BatchHeader::has_append_time},
-    Flag{128, &BatchHeader::keeps_epoch},      Flag{256, &BatchHeader::lists_aborted},
+    Flag{128, &BatchHeader::keeps_epoch},
 };
 
 }  // namespace
@@ -35,7 +35,7 @@ bool apply_flags(std::uint16_t flags, BatchHeader& header) {
     if (flags_of(header) != flags) return false;
     if (header.is_transactional && header.producer_id == ProducerId{}) return false;
     if (header.marker != Marker::none) return header.is_transactional && header.is_empty && header.count == 1;
-    return !header.keeps_epoch && !header.lists_aborted;
+    return !header.keeps_epoch;
 }
 
 }  // namespace sedge::batch_layout

@@ -103,6 +103,15 @@ Result<BatchHeader> check_appended_batch(ByteView bytes) {
     return check_batch(bytes);
 }
 
+bool has_only_version_1(ByteView batches) {
+    for (std::size_t at = 0; at + kBatchHeaderBytes < batches.size();) {
+        const auto size = load_le<std::uint32_t>(batches, at + kSizeAt);
+        if (load_le<std::uint8_t>(batches, at + kVersionAt) != 1 || size <= kBatchHeaderBytes || size > batches.size() - at) return false;
+        at += size;
+    }
+    return true;
+}
+
 void stamp_batch(MutableBytes batch, Offset base_offset, std::uint64_t append_time_ms, Epoch epoch) {
     assert(batch.size() >= kBatchHeaderBytes);
     store_le(batch, kBaseOffsetAt, base_offset.value);

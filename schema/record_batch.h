@@ -78,7 +78,6 @@ struct BatchHeader {
     bool has_kafka_records = false;
     bool has_append_time = false;    // every record's timestamp is max_timestamp_ms, which the leader has set
     bool keeps_epoch = false;        // a marker after which the producer stays in its epoch; base_sequence then numbers its transactions
-    bool lists_aborted = false;      // a marker whose extension lists earlier aborted transactions
     // In version 2 these lie behind the first 72 bytes, so parse_batch_header() leaves them 0.
     std::uint32_t records = 0;
     std::uint32_t extension_bytes = 0;
@@ -113,6 +112,9 @@ Result<BatchHeader> check_batch(ByteView bytes);
 
 // As check_batch, and leader_crc too: for batches read from a disk or received from a leader.
 Result<BatchHeader> check_appended_batch(ByteView bytes);
+
+// True if all of these verified batches have version 1. Much cheaper than reading their headers.
+bool has_only_version_1(ByteView batches);
 
 // Patches what the leader decides (base_offset, append_time_ms, epoch, leader_crc) into a batch of at least a header.
 void stamp_batch(MutableBytes batch, Offset base_offset, std::uint64_t append_time_ms, Epoch epoch);

@@ -19,14 +19,24 @@ constexpr std::size_t kVersionAt = 4, kCrcAt = 8, kHeaderBytes = 12;
 
 std::uint32_t size_of(const auto& list) { return static_cast<std::uint32_t>(list.size()); }
 
+// A producer's batches and, in one further field, its marker.
+std::uint32_t history_fields(const ProducerTable::Producer& producer) { return 3 * producer.known + (producer.marker_end == Offset{} ? 0 : 1); }
+
+void write_history(MsgpackWriter& writer, const ProducerTable::Producer& producer) {
+    for (const ProducerTable::Batch& batch : producer.batches())
+        write_uints(writer, {batch.base_sequence, batch.count, batch.base_offset.value});
+    if (producer.marker_end == Offset{}) return;
+    writer.array(3);
+    write_uints(writer, {producer.marker_end.value, producer.marker_number, static_cast<std::uint64_t>(producer.ended_by)});
+}
+
 void write_producers(MsgpackWriter& writer, const ProducerTable& table) {
     writer.array(2 + size_of(table.producers()));
     write_uints(writer, {table.clock().passed_ms, table.clock().last_append_ms});
     for (const ProducerTable::Producer& producer : table.producers()) {
-        writer.array(3 + 3 * producer.known);
+        writer.array(3 + history_fields(producer));
         write_uints(writer, {producer.id.value, producer.epoch, producer.last_used_ms});
-        for (const ProducerTable::Batch& batch : producer.batches())
-            write_uints(writer, {batch.base_sequence, batch.count, batch.base_offset.value});
+        write_history(writer, producer);
     }
 }
 
@@ -49,13 +59,12 @@ void write_retention(MsgpackWriter& writer, const RetentionLog& log, bool with_r
 constexpr std::uint32_t kPlainFields = 6, kReplicatedFields = 10, kFieldsWithLost = 11, kFieldsWithDamage = 12;
 
 void write_undo(MsgpackWriter& writer, const ReplicaLog::Undo& undo) {
-    writer.array(undo.before ? 8 + 3 * undo.before->known : 6);
+    writer.array(undo.before ? 8 + history_fields(*undo.before) : 6);
     write_uints(writer, {undo.base.value, undo.size_bytes, undo.last_epoch.value, undo.producer.value, undo.clock.passed_ms,
                          undo.clock.last_append_ms});
     if (!undo.before) return;
     write_uints(writer, {undo.before->epoch, undo.before->last_used_ms});
-    for (const ProducerTable::Batch& batch : undo.before->batches())
-        write_uints(writer, {batch.base_sequence, batch.count, batch.base_offset.value});
+    write_history(writer, *undo.before);
 }
 
 void write_log(MsgpackWriter& writer, const ReplicaLog& log, Offset high_watermark) {
@@ -80,11 +89,13 @@ std::uint32_t fields_of(const ReplicaLog* log) {
 void write_partition(MsgpackWriter& writer, const Partition& partition, bool with_running_time) {
     constexpr std::uint64_t kNoLogId = 0;
     const ReplicaLog* log = partition.log.get();
-    writer.array(fields_of(log));
+    const Offset committed = log == nullptr ? partition.end : std::max(partition.high_watermark, log->stored_watermark);
+    writer.array(fields_of(log) + (partition.transactions == nullptr ? 0 : 1));
+    if (partition.transactions != nullptr) partition.transactions->write(writer, committed);
     write_uints(writer, {partition.start.value, partition.end.value, partition.last_epoch.value, log == nullptr ? kNoLogId : log->id.value});
     write_retention(writer, partition.retention, with_running_time);
     write_producers(writer, partition.producers);
-    if (log != nullptr) write_log(writer, *log, std::max(partition.high_watermark, log->stored_watermark));
+    if (log != nullptr) write_log(writer, *log, committed);
 }
 
 // Reads integers one after the other; false as soon as one is none, or does not fit.
@@ -99,18 +110,25 @@ bool read_uints(MsgpackReader& reader, Integers&... out) {
     return (read(out) && ...);
 }
 
-bool read_producer(MsgpackReader& reader, ProducerTable& table) {
-    constexpr std::uint32_t kMostFields = 3 + 3 * limits::kBatchesInFlight;
-    const auto fields = reader.array();
-    if (!fields || *fields < 6 || *fields > kMostFields || *fields % 3 != 0) return false;
-    ProducerTable::Producer producer;
-    if (!read_uints(reader, producer.id.value, producer.epoch, producer.last_used_ms)) return false;
-    for (std::uint32_t i = 1; i < *fields / 3; ++i) {
+bool read_history(MsgpackReader& reader, std::uint32_t fields, ProducerTable::Producer& producer) {
+    if (fields == 0 || fields % 3 == 2 || fields / 3 > limits::kBatchesInFlight) return false;
+    for (std::uint32_t i = 0; i < fields / 3; ++i) {
         ProducerTable::Batch batch;
         if (!read_uints(reader, batch.base_sequence, batch.count, batch.base_offset.value)) return false;
         producer.remember(batch);
     }
-    return table.restore(producer);
+    if (fields % 3 == 0) return true;
+    std::uint8_t ended_by = 0;
+    if (reader.array() != 3U || !read_uints(reader, producer.marker_end.value, producer.marker_number, ended_by)) return false;
+    producer.ended_by = static_cast<Marker>(ended_by);
+    return producer.marker_end != Offset{} && producer.ended_by <= Marker::abort;
+}
+
+bool read_producer(MsgpackReader& reader, ProducerTable& table) {
+    const auto fields = reader.array();
+    ProducerTable::Producer producer;
+    return fields && *fields > 3 && read_uints(reader, producer.id.value, producer.epoch, producer.last_used_ms) &&
+           read_history(reader, *fields - 3, producer) && table.restore(producer);
 }
 
 bool read_producers(MsgpackReader& reader, ProducerTable& table) {
@@ -152,16 +170,9 @@ bool read_undo(MsgpackReader& reader, ReplicaLog::Undo& undo) {
                                undo.clock.passed_ms, undo.clock.last_append_ms))
         return false;
     if (*fields == 6) return true;
-    if (*fields < 11 || (*fields - 8) % 3 != 0 || (*fields - 8) / 3 > limits::kBatchesInFlight) return false;
     ProducerTable::Producer& producer = undo.before.emplace();
     producer.id = undo.producer;
-    if (!read_uints(reader, producer.epoch, producer.last_used_ms)) return false;
-    for (std::uint32_t i = 0; i < (*fields - 8) / 3; ++i) {
-        ProducerTable::Batch batch;
-        if (!read_uints(reader, batch.base_sequence, batch.count, batch.base_offset.value)) return false;
-        producer.remember(batch);
-    }
-    return true;
+    return *fields > 8 && read_uints(reader, producer.epoch, producer.last_used_ms) && read_history(reader, *fields - 8, producer);
 }
 
 bool read_log(MsgpackReader& reader, Partition& partition) {
@@ -198,8 +209,13 @@ bool read_lost(MsgpackReader& reader, Partition& partition) {
 
 bool read_partition(MsgpackReader& reader, Partition& partition, bool with_running_time) {
     std::uint64_t log_id = 0;
-    const auto fields = reader.array();
-    if (fields != kPlainFields && (!fields || *fields < kReplicatedFields || *fields > kFieldsWithDamage)) return false;
+    std::uint32_t fields = reader.array().value_or(0);
+    if (fields > 0 && reader.peek() == MsgpackReader::Type::array) {
+        --fields;
+        partition.transactions = std::make_unique<TransactionLog>(Offset{});
+        if (!partition.transactions->read(reader)) return false;
+    }
+    if (fields != kPlainFields && (fields < kReplicatedFields || fields > kFieldsWithDamage)) return false;
     if (!read_uints(reader, partition.start.value, partition.end.value, partition.last_epoch.value, log_id)) return false;
     if (partition.start > partition.end) return false;
     partition.high_watermark = partition.end;
@@ -232,6 +248,7 @@ Buffer encode_producers_below(const ProducerTable& table, Offset end) {
     ProducerTable older;
     for (ProducerTable::Producer producer : table.producers()) {
         while (producer.known > 0 && producer.batches().back().base_offset >= end) --producer.known;
+        if (producer.marker_end > end) producer = {producer.id, producer.epoch, producer.last_used_ms, producer.known, producer.newest};
         // The clock stands at the newest of them, because the batches that follow advance it again.
         if (older.restore(producer)) older.restore_clock({producer.last_used_ms, 0});
     }

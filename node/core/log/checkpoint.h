@@ -6,7 +6,13 @@
 //   retention = [open_since_ms, base, bytes, newest_ms, ...]: a piece is three integers, base and newest_ms counted from the piece before
 //               version 2 (feature level 2) adds a second array behind it: [open_since_running_ms, running_ms of each piece, ...]
 //   producers = [passed_ms, last_append_ms, producer...], the one idle for the longest first
-//   producer  = [id, epoch, last_used_ms, base_sequence, count, base_offset, ...]
+//   producer  = [id, epoch, last_used_ms, base_sequence, count, base_offset, ...], and, if its epoch has a marker,
+//               [marker_end, marker_number, ended_by]
+//
+// A partition that has a TransactionLog (feature level 2) has it as a further field, before `start`:
+//   [records_end, from, to, reach, open, ended, aborted]; from, to and reach sum up the older aborted transactions
+//   open = [producer, epoch, first, end, began_ms, ...]; ended = the same, each with its marker's offset
+//   aborted = [producer, first, end - first, marker - end, ...]
 #pragma once
 
 #include "node/core/log/catalogue.h"

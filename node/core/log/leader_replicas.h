@@ -46,7 +46,9 @@ class LeaderReplicas {
             for (const Replica& each : *proposed_) visit(each);
     }
     // A new leader learns from the others what is committed. Until then the high watermark may be far too low.
-    bool knows_committed() const { return high_watermark_ >= epoch_start_ || !enough_in_sync(); }
+    bool has_reached_epoch_start() const { return high_watermark_ >= epoch_start_; }
+    // It knows all that it can: with too few logs in sync the high watermark does not move.
+    bool knows_committed() const { return has_reached_epoch_start() || !enough_in_sync(); }
     bool enough_in_sync() const { return chosen_.isr.size() >= min_insync_; }
     bool change_in_flight() const { return proposed_.has_value(); }
 

@@ -6,6 +6,17 @@
 #include "node/core/log/replica_role.h"
 
 namespace sedge::node {
+namespace {
+
+// Drops what no reader and no truncation needs any more.
+void settle_transactions(Partition& partition) {
+    if (partition.transactions == nullptr) return;
+    const Offset committed = partition.high_watermark;
+    partition.transactions->settle(partition.log == nullptr ? committed : std::min(committed, partition.log->stored_watermark));
+    if (partition.transactions->is_idle(partition.end)) partition.transactions.reset();
+}
+
+}  // namespace
 
 Partition::Partition(PartitionId partition_id) : id(partition_id) {}
 Partition::~Partition() = default;
@@ -14,6 +25,28 @@ bool Partition::is_leader() const { return role != nullptr && role->leads(); }
 
 bool Partition::is_learning_high_watermark() const {
     return role != nullptr && role->leader && !role->leader->replicas.knows_committed();
+}
+
+bool Partition::may_have_low_high_watermark() const {
+    return role != nullptr && role->leader && !role->leader->replicas.has_reached_epoch_start();
+}
+
+Offset Partition::stable_end() const {
+    return transactions == nullptr ? high_watermark : std::max(start, transactions->stable_end(high_watermark));
+}
+
+std::span<const OpenTransaction> Partition::open_transactions() const {
+    return transactions == nullptr ? std::span<const OpenTransaction>() : transactions->open();
+}
+
+const OpenTransaction* Partition::open_transaction(ProducerId producer, std::uint32_t epoch) const {
+    return transactions == nullptr ? nullptr : transactions->find(producer, epoch);
+}
+
+void Partition::forget_aborted_below(Offset to) {
+    ++rewrites;
+    if (transactions != nullptr) transactions->forget_aborted_below(to);
+    settle_transactions(*this);
 }
 
 void Partition::on_append(const BatchHeader& batch, const RetentionPolicy& policy, const ProducerLimits& limits,
@@ -30,6 +63,11 @@ void Partition::on_append(const BatchHeader& batch, const RetentionPolicy& polic
     end = std::max(end, batch.end_offset());
     last_epoch = epoch;
     retention.on_append(batch.base_offset, batch.size_bytes, batch.append_time_ms, policy, running_ms);
+    if (transactions == nullptr && TransactionLog::is_needed_for(batch)) transactions = std::make_unique<TransactionLog>(batch.base_offset);
+    if (transactions != nullptr) {
+        transactions->on_append(batch);
+        settle_transactions(*this);
+    }
     if (batch.producer_id == ProducerId{}) return;
     // When the node remembers too many in all, each partition makes room for a newcomer from its own, or new ones would remember nobody.
     std::size_t most = limits.per_partition;
@@ -39,13 +77,15 @@ void Partition::on_append(const BatchHeader& batch, const RetentionPolicy& polic
         most = std::min(most, size <= limits.fair_share ? limits.fair_share : size - (is_new ? 1 : 0));  // whoever has more shrinks, one by one
     }
     known_producers -= producers.size();
-    producers.on_append(batch, most, limits.expiry_ms);
+    producers.on_append(batch, most, limits.expiry_ms, transactions.get());
     known_producers += producers.size();
 }
 
 void Partition::move_start(Offset to) {
     start = to;
     retention.on_start_moved(to, end);
+    if (transactions != nullptr) transactions->move_start(to);
+    settle_transactions(*this);
     if (log == nullptr) return;
     // Only committed records go at the beginning, and a restart may not know yet that they were.
     high_watermark = std::max(high_watermark, to);
@@ -69,6 +109,7 @@ bool Partition::cut_off(Offset to, std::size_t& known_producers) {
     }
     known_producers += producers.size();
     log->lineage.truncate(to);
+    if (transactions != nullptr) transactions->truncate(to);
     std::erase_if(log->lost, [to](const ReplicaLog::Lost& lost) { return lost.from >= to; });
     std::erase_if(log->damage, [to](const ReplicaLog::Damage& damage) { return damage.from >= to; });
     if (!log->damage.empty()) log->damage.back().to = std::min(log->damage.back().to, to);
@@ -88,6 +129,8 @@ void Partition::begin_log(LogId log_id, Offset at, std::size_t& known_producers)
     log->stored_watermark = at;
     known_producers -= producers.size();
     producers = {};
+    transactions.reset();
+    ++rewrites;
     retention = {};
     recent.reset();
     last_epoch = {};
@@ -133,6 +176,7 @@ void Partition::give_up(Offset from, Offset to) {
 void Partition::on_watermark_stored(Offset to) {
     log->stored_watermark = std::max(log->stored_watermark, to);
     while (!log->undo.empty() && log->undo.front().base < log->stored_watermark) log->undo.pop_front();
+    settle_transactions(*this);
 }
 
 }  // namespace sedge::node

@@ -8,11 +8,13 @@
 #include <deque>
 #include <memory>
 #include <optional>
+#include <span>
 #include <vector>
 
 #include "node/core/log/partition_register.h"
 #include "node/core/log/producer_table.h"
 #include "node/core/log/retention.h"
+#include "node/core/log/transactions/transaction_log.h"
 #include "schema/bytes.h"
 #include "schema/ids.h"
 #include "schema/record_batch.h"
@@ -50,7 +52,10 @@ struct Partition {
     Epoch last_epoch;
     std::uint16_t life = 0;     // changes when a move converts or drops the log; see WrittenEnd
     bool is_elsewhere = false;  // only other nodes keep the partition
+    std::uint32_t rewrites = 0;  // changes when offsets that could be read get other content: by a new log, or by compaction
     ProducerTable producers;
+    // Null while the log has no open and no aborted transaction, and ends with a record.
+    std::unique_ptr<TransactionLog> transactions;
     RetentionLog retention;
 
     // The newest batches without gaps, oldest first, or null. RecentCache owns them.
@@ -74,6 +79,18 @@ struct Partition {
     bool is_leader() const;
     // True while this node is a new leader whose high watermark may still be far too low.
     bool is_learning_high_watermark() const;
+    // The same, also if too few replicas are in sync to learn it.
+    bool may_have_low_high_watermark() const;
+
+    // The last stable offset, from `start` to `high_watermark`: every transaction below it has ended.
+    Offset stable_end() const;
+    // The oldest first.
+    std::span<const OpenTransaction> open_transactions() const;
+    const OpenTransaction* open_transaction(ProducerId producer, std::uint32_t epoch) const;
+    // False if surely no batch in [from, to) is aborted.
+    bool may_have_aborted(Offset from, Offset to) const { return transactions != nullptr && transactions->aborted().may_overlap(from, to); }
+    // Compaction has removed the aborted records below `to`: reads that begin from now on do not find them.
+    void forget_aborted_below(Offset to);
 
     // A batch was appended: the state moves on by it. The same call restores it from the journal. `known_producers` counts those of all
     // partitions.

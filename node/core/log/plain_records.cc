@@ -54,13 +54,17 @@ void PlainRecordReader::forget() {
     body_ = {};
 }
 
-Status PlainRecordReader::read(std::span<const SharedBytes> batches, Offset from, std::size_t max_bytes, std::vector<PlainRecord>& out) {
+Result<Offset> PlainRecordReader::read(std::span<const SharedBytes> batches, Offset from, std::size_t max_bytes, std::vector<PlainRecord>& out) {
     std::size_t taken_bytes = 0;
     bool is_full = false;
-    const auto take = [&](Offset offset, const RecordView& record) {
+    bool is_version_1 = true;
+    Offset next = from;
+    const auto take = [&](Offset offset, RecordView& record) {
         // Their names were checked byte by byte, also if the record is not taken.
         for (const RecordHeader& header : record.headers) work_bytes_ += kRecordOverheadBytes + header.name.size();
         if (offset < from) return true;
+        if (!is_version_1) fitter_.fit(record, RecordForm::version_1);
+        next = offset;
         const std::size_t size = size_of(record);
         is_full = !out.empty() && (taken_bytes + size > max_bytes || out.size() >= limits::kMaxPlainRecords);
         if (is_full) return false;
@@ -69,22 +73,24 @@ Status PlainRecordReader::read(std::span<const SharedBytes> batches, Offset from
         return true;
     };
     for (const SharedBytes& each : batches) {
-        for (ByteView rest = each.view(); !rest.empty() && !is_full;) {
+        for (ByteView rest = each.view(); !rest.empty();) {
             const auto header = read_batch_header(rest);
             if (!header.ok()) return header.status();
-            if (header->end_offset() > from) {
-                if (work_bytes_ >= kWorkPerTurnBytes)
-                    return out.empty() ? Status{ErrorCode::busy, "too many large batches are being read as plain records; try again"} : Status{};
+            if (header->end_offset() > from && !header->is_empty) {
+                if (work_bytes_ >= kWorkPerTurnBytes && !out.empty()) return next;
+                if (work_bytes_ >= kWorkPerTurnBytes) return Status{ErrorCode::busy, "too many large batches are being read as plain records; try again"};
                 const auto body = body_of(*header, rest, each);
                 if (!body.ok()) return body.status();
-                if (from > header->base_offset) work_bytes_ += to_size(body->size() / header->count * (from - header->base_offset));
+                if (from > header->base_offset) work_bytes_ += to_size(body->size() * (from - header->base_offset) / header->count);
+                is_version_1 = header->version == 1;
                 if (Status status = for_each_record_of(*header, *body, take); !status.ok()) return status;
+                if (is_full) return next;
             }
+            next = std::max(next, header->end_offset());
             rest = rest.subspan(header->size_bytes);
         }
-        if (is_full) break;
     }
-    return {};
+    return next;
 }
 
 }  // namespace sedge::node

@@ -4,6 +4,7 @@
 #include <span>
 #include <vector>
 
+#include "node/core/log/conversion/record_fitting.h"
 #include "schema/bytes.h"
 #include "schema/record_batch.h"
 #include "schema/response.h"
@@ -18,7 +19,8 @@ class PlainRecordReader {
 
     // Appends the records from `from` on, up to limits::kMaxPlainRecords and about max_bytes of keys, values and headers; one at least.
     // `batches`: each one or more whole batches, checked. corrupt_batch if one does not parse after all; busy if this turn has done enough.
-    Status read(std::span<const SharedBytes> batches, Offset from, std::size_t max_bytes, std::vector<PlainRecord>& out);
+    // Returns the offset at which reading goes on, which lies behind any offsets that hold no record.
+    Result<Offset> read(std::span<const SharedBytes> batches, Offset from, std::size_t max_bytes, std::vector<PlainRecord>& out);
     // The last compressed batch is kept unpacked, since many may wait for the same one: until this is called.
     void end_turn();
 
@@ -28,6 +30,7 @@ class PlainRecordReader {
 
     SharedBytes packed_;  // whose address so belongs to nothing else
     Buffer body_;
+    RecordFitter fitter_;
     std::size_t work_bytes_ = 0;
 };
 

@@ -18,6 +18,8 @@
 
 namespace sedge::node {
 
+class TransactionLog;
+
 class ProducerTable {
   public:
     struct Batch {
@@ -30,8 +32,12 @@ class ProducerTable {
         ProducerId id;
         std::uint32_t epoch = 0;
         std::uint64_t last_used_ms = 0;  // by the table's own clock
-        std::uint32_t known = 0;         // of `newest`; 1 or more once it is in a table
+        std::uint32_t known = 0;         // of `newest`; 0 only if a marker is all that is known of the epoch
         std::array<Batch, limits::kBatchesInFlight> newest{};  // oldest first
+        // Of the epoch's transactions:
+        Offset marker_end{};               // of the newest marker; 0: there is none
+        std::uint32_t marker_number = 0;   // the highest number of a marker that keeps the epoch
+        Marker ended_by = Marker::none;    // the marker that has ended the epoch
 
         std::span<const Batch> batches() const { return {newest.data(), known}; }
         void remember(const Batch& batch);
@@ -49,8 +55,8 @@ class ProducerTable {
     // original's condition. Otherwise the error to answer.
     Status check(const BatchHeader& batch, std::optional<Batch>& original) const;
     // The batch was appended at its base_offset and append_time_ms. Those idle for longer than `expiry_ms` are forgotten, and the ones
-    // idle for the longest while more than `max_producers` (1 at least) are known.
-    void on_append(const BatchHeader& batch, std::size_t max_producers, std::uint64_t expiry_ms);
+    // idle for the longest while more than `max_producers` (1 at least) are known. A producer with an open transaction in `transactions` stays.
+    void on_append(const BatchHeader& batch, std::size_t max_producers, std::uint64_t expiry_ms, const TransactionLog* transactions = nullptr);
 
     // Takes back the newest batch of a producer: `before` is what find() said before it, and `clock` the clock then.
     void undo(ProducerId id, const std::optional<Producer>& before, const Clock& clock);
@@ -69,7 +75,7 @@ class ProducerTable {
         std::size_t operator()(ProducerId id) const { return static_cast<std::size_t>(id.value); }
     };
     void advance_clock(std::uint64_t append_time_ms);
-    void forget_idlest();
+    void forget_idle(std::size_t max_producers, std::uint64_t expiry_ms, const TransactionLog* transactions);
 
     std::list<Producer> producers_;
     std::unordered_map<ProducerId, std::list<Producer>::iterator, IdHash> by_id_;  // looked up, never iterated
