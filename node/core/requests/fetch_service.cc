@@ -2,11 +2,11 @@
 
 #include <algorithm>
 #include <cassert>
+#include <utility>
 
 #include "node/core/base/errors.h"
 #include "node/core/base/frames.h"
 #include "node/core/log/recent_cache.h"
-#include "node/core/requests/offset_gaps.h"
 
 namespace sedge::node {
 namespace {
@@ -14,6 +14,8 @@ namespace {
 // Bounds the memory of the running reads. A client that wants more fetches again.
 constexpr std::size_t kMaxDiskReadBytes = 1u << 20;
 constexpr std::uint64_t kFollowerCheckMs = 1'000;
+// Beyond so many reads without a record, a plain fetch of version 1 gets an error that says where to go on.
+constexpr std::uint32_t kMaxEmptyReads = 64;
 
 Status disk_read_failed() { return {ErrorCode::storage_failed, "the disk did not answer; try again"}; }
 
@@ -25,14 +27,24 @@ std::string records_text(Offset from, Offset end) {
     return "the records from offset " + std::to_string(from.value) + " to " + std::to_string(end.value - 1);
 }
 
-Status lost_records(Offset from, Offset end) {
-    return {ErrorCode::damaged, records_text(from, end) +
-                                    " are lost: every replica that had them is gone, or a restored backup lacked them"};
+// A response ends where the reader's view of the log does, or before that at the next lost records.
+Offset readable_end(const Partition& partition, const PendingFetch& fetch) {
+    return std::min(visible_end(partition, fetch.isolation), partition.next_lost(fetch.offset));
 }
 
-// A response ends at the high watermark, or before that at the next lost records.
-Offset readable_end(const Partition& partition, Offset from) {
-    return std::min(partition.high_watermark, partition.next_lost(from));
+// What list_offsets reports as the end. The records above the high watermark may never be committed.
+Offset listed_end(const Partition& partition, std::optional<Isolation> isolation) {
+    return isolation ? visible_end(partition, isolation) : version_1_end(partition);
+}
+
+// A new leader's high watermark may be below the previous leader's until its followers have reported.
+Status check_end_is_known(const BrokerOptions& options, const Partition& partition, bool accepts_older_end) {
+    if (partition.is_learning_high_watermark())
+        return {ErrorCode::not_leader,
+                node_name(options) + " has just taken over and does not know yet what is committed; try again"};
+    if (accepts_older_end || !partition.may_have_low_high_watermark()) return {};
+    return {ErrorCode::not_enough_replicas, node_name(options) + " has taken over, and cannot tell what is committed "
+                                            "until min_insync replicas are in sync; see `sedge cluster health`"};
 }
 
 }  // namespace
@@ -48,13 +60,15 @@ FetchService::FetchService(const BrokerOptions& options, const Lifecycle& lifecy
       replicas_(replicas),
       damage_(damage),
       authorizer_(authorizer),
-      directory_(directory) {}
+      directory_(directory),
+      committed_(catalogue, disk) {}
 
 // --- Requests ---
 
 void FetchService::on_fetch(Now now, const ConnectionId& from, std::uint64_t correlation_id,
                             const FetchRequest& request) {
     ++counters_.requests;
+    now_ = now;
     const Partition* partition = find_partition(from, correlation_id, request.topic, request.partition);
     if (partition == nullptr) return;
     const std::uint32_t wait_ms = std::min(request.max_wait_ms, limits::kMaxFetchWaitMs);
@@ -62,7 +76,8 @@ void FetchService::on_fetch(Now now, const ConnectionId& from, std::uint64_t cor
     const std::uint64_t last_ms = now.monotonic_ms + wait_ms;
     const bool is_follower = partition->is_replicated() && !partition->is_leader();
     const std::uint64_t deadline_ms = is_follower ? std::min(last_ms, now.monotonic_ms + kFollowerCheckMs) : last_ms;
-    serve({from, correlation_id, partition->id, request.offset, max_bytes, request.plain, deadline_ms, last_ms},
+    serve({from, correlation_id, partition->id, request.offset, max_bytes, request.plain, deadline_ms, last_ms,
+           request.isolation, request.as_stored, request.offset},
           wait_ms > 0 && !lifecycle_.is_shutting_down());
 }
 
@@ -72,15 +87,12 @@ void FetchService::on_list_offsets(const ConnectionId& from, std::uint64_t corre
     if (partition == nullptr) return;
     if (request.at == ListOffsetsRequest::At::start)
         return responder_.respond(from, correlation_id, ListOffsetsResponse{partition->start});
-    if (partition->is_learning_high_watermark())
-        return responder_.reject(
-            from, correlation_id,
-            {ErrorCode::not_leader,
-             node_name(options_) + " has just taken over and does not know yet what is committed; try again"});
-    // For consumers the log ends at the high watermark, because the records above it may never be committed.
-    if (request.at == ListOffsetsRequest::At::end || partition->start >= partition->high_watermark)
-        return responder_.respond(from, correlation_id, ListOffsetsResponse{partition->high_watermark});
-    queue_read(TimeLookup{from, correlation_id, partition->id, request.timestamp_ms});
+    if (Status status = check_end_is_known(options_, *partition, request.any_replica); !status.ok())
+        return responder_.reject(from, correlation_id, std::move(status));
+    const Offset end = listed_end(*partition, request.isolation);
+    if (request.at == ListOffsetsRequest::At::end || partition->start >= end)
+        return responder_.respond(from, correlation_id, ListOffsetsResponse{end});
+    queue_read(TimeLookup{from, correlation_id, partition->id, request.timestamp_ms, request.isolation});
 }
 
 Partition* FetchService::find_partition(const ConnectionId& from, std::uint64_t correlation_id,
@@ -106,7 +118,7 @@ Partition* FetchService::check_range(const PendingFetch& fetch) {
         reject(fetch, moved_away(options_));
         return nullptr;
     }
-    if (const auto next = partition->lost_until(fetch.offset); next && fetch.offset < partition->high_watermark) {
+    if (const auto next = partition->lost_until(fetch.offset); next && fetch.offset < visible_end(*partition, fetch.isolation)) {
         reject(fetch, lost_records(fetch.offset, *next), next);
         return nullptr;
     }
@@ -136,39 +148,63 @@ bool FetchService::is_still_allowed(const PendingFetch& fetch) {
 void FetchService::serve(PendingFetch fetch, bool may_wait) {
     Partition* partition = check_range(fetch);
     if (partition == nullptr) return;
-    if (fetch.offset >= partition->high_watermark) {
-        if (!may_wait) return respond(fetch, *partition, {});
+    if (fetch.offset >= visible_end(*partition, fetch.isolation)) {
+        if (!may_wait) {
+            respond(fetch, *partition, {});
+            return;
+        }
         if (!responder_.accounts().begin_wait(fetch.from))
             return reject(fetch, {ErrorCode::busy, "too many fetches wait; wait for their answers first"});
+        fetch.empty_reads = 0;
         return waiters_.add(*partition, std::move(fetch));
     }
     const std::size_t allowance = responder_.accounts().allowance(fetch.from);
     if (allowance == 0) return reject(fetch, unread_answers());
-    auto batches = RecentCache::read(*partition, fetch.offset, readable_end(*partition, fetch.offset),
-                                     std::min(fetch.max_bytes, allowance));
-    if (!batches.empty()) return respond(fetch, *partition, std::move(batches));
-    queue_read(std::move(fetch));
+    fetch.max_bytes = std::min(fetch.max_bytes, fetch.plain ? SIZE_MAX : allowance);
+    auto presentation = presenter_.present_kept(now_, fetch, *partition);
+    if (!presentation) {
+        auto batches = RecentCache::read(*partition, fetch.offset, readable_end(*partition, fetch),
+                                         std::min(fetch.max_bytes, allowance));
+        const bool sees_aborted = fetch.isolation == Isolation::uncommitted;
+        if (batches.empty() || !(sees_aborted || empty_aborted_batches(*partition, fetch.offset, batches)))
+            return queue_read(std::move(fetch));
+        presentation = presenter_.present(now_, fetch, *partition, std::move(batches));
+    }
+    if (!respond(fetch, *partition, std::move(*presentation))) serve(std::move(fetch), may_wait);
 }
 
-void FetchService::respond(const PendingFetch& fetch, const Partition& partition, std::vector<SharedBytes> batches) {
-    if (const auto next = cut_at_gap(batches)) return reject(fetch, lost_records(fetch.offset, *next), next);
-    FetchResponse response{partition.start, partition.end, partition.high_watermark, {}, partition.id.topic};
-    if (fetch.plain) {
-        const Status status = plain_records_.read(batches, fetch.offset, fetch.max_bytes, response.records);
-        if (status.code == ErrorCode::busy) return reject(fetch, status);
-        if (!status.ok()) return reject(fetch, {ErrorCode::damaged, "these records cannot be read: " + status.message});
+bool FetchService::respond(PendingFetch& fetch, const Partition& partition, Presentation presentation) {
+    const Offset next = presentation.next.value_or(fetch.offset);
+    // A plain response of version 1 cannot say where to go on, except by its last record.
+    if (presentation.status.ok() && !fetch.isolation && presentation.records.empty() && next > fetch.offset) {
+        fetch.offset = next;
+        if (++fetch.empty_reads <= kMaxEmptyReads) return false;
+        presentation.status = no_records_at(fetch.asked_offset, next);
     }
-    for (const SharedBytes& each : batches) counters_.bytes += each.size();
-    if (fetch.plain) return responder_.respond(fetch.from, fetch.correlation_id, std::move(response));
+    if (!presentation.status.ok()) {
+        reject(fetch, presentation.status, presentation.next);
+        return true;
+    }
+    FetchResponse response = describe_log(fetch, partition);
+    if (fetch.plain) {
+        if (fetch.isolation) response.next_offset = next;
+        counters_.bytes += presentation.stored_bytes;
+        response.records = std::move(presentation.records);
+        responder_.respond(fetch.from, fetch.correlation_id, std::move(response));
+        return true;
+    }
+    for (const SharedBytes& each : presentation.frames) counters_.bytes += each.size();
     Send send = Responder::encode(fetch.from, fetch.correlation_id, std::move(response));
-    send.body = join_frames(std::move(batches), kMaxBodyFrames);
+    send.body = join_frames(std::move(presentation.frames), kMaxBodyFrames);
     responder_.deliver(std::move(send));
+    return true;
 }
 
 // --- Fetches that wait for records ---
 
 void FetchService::on_high_watermark(Now now, Partition& partition) {
     if (partition.waiting_count == 0) return;
+    now_ = now;
     for (PendingFetch& fetch : waiters_.take(partition)) {
         responder_.accounts().end_wait(fetch.from);
         const bool may_wait = fetch.last_deadline_ms > now.monotonic_ms && !lifecycle_.is_shutting_down();
@@ -177,6 +213,8 @@ void FetchService::on_high_watermark(Now now, Partition& partition) {
 }
 
 void FetchService::on_tick(Now now) {
+    now_ = now;
+    presenter_.on_tick(now);
     for (PendingFetch& fetch : waiters_.take_expired(now.monotonic_ms, catalogue_)) {
         responder_.accounts().end_wait(fetch.from);
         const bool may_wait = fetch.last_deadline_ms > now.monotonic_ms;
@@ -250,8 +288,14 @@ bool FetchService::start(PendingFetch& fetch) {
         return false;
     }
     const std::size_t max_bytes = std::min({fetch.max_bytes, allowance, kMaxDiskReadBytes});
-    const std::uint64_t read_id = disk_.start(
-        ReadRecords{0, fetch.partition, fetch.offset, readable_end(*partition, fetch.offset), max_bytes}, *this);
+    const ReadRecords read{0, fetch.partition, fetch.offset, readable_end(*partition, fetch), max_bytes};
+    // The partition may have got a new log while the fetch was queued.
+    if (read.end <= read.offset) {
+        reject(fetch, moved_away(options_));
+        return false;
+    }
+    const std::uint64_t read_id =
+        fetch.isolation == Isolation::uncommitted ? disk_.start(read, *this) : committed_.start(read, *this);
     // The bytes are reserved now. Otherwise all of a client's pipelined fetches would be admitted at once.
     responder_.accounts().on_sent(fetch.from, max_bytes);
     running_.emplace(read_id, RunningRead{std::move(fetch), max_bytes});
@@ -265,8 +309,9 @@ bool FetchService::start(TimeLookup& lookup) {
         reject(lookup, topic_deleted());
         return false;
     }
-    const std::uint64_t read_id = disk_.start(
-        FindTime{0, lookup.partition, partition->start, partition->high_watermark, lookup.timestamp_ms}, *this);
+    const Offset end = listed_end(*partition, lookup.isolation);
+    const std::uint64_t read_id =
+        disk_.start(FindTime{0, lookup.partition, partition->start, end, lookup.timestamp_ms}, *this);
     running_.emplace(read_id, RunningRead{std::move(lookup), 0});
     ++counters_.disk_reads;
     return true;
@@ -275,6 +320,7 @@ bool FetchService::start(TimeLookup& lookup) {
 void FetchService::on_read(Now now, std::uint64_t read_id, ReadResult& result) {
     const auto done = running_.extract(read_id);
     assert(!done.empty());
+    now_ = now;
     const auto settle_and_finish = [&](const auto& request) {
         responder_.accounts().on_taken(request.from, done.mapped().reserved_bytes);
         responder_.accounts().end_wait(request.from);
@@ -284,11 +330,12 @@ void FetchService::on_read(Now now, std::uint64_t read_id, ReadResult& result) {
     start_queued_reads();
 }
 
-void FetchService::finish(Now now, const PendingFetch& fetch, ReadResult& result) {
+void FetchService::finish(Now now, PendingFetch fetch, ReadResult& result) {
     Partition* partition = is_still_allowed(fetch) ? check_range(fetch) : nullptr;
     if (partition == nullptr) return;
     if (result.outcome == ReadResult::Outcome::damaged) {
-        if (partition->is_replicated()) return reject(fetch, replicas_.on_damaged_fetch(now, *partition, fetch.offset));
+        if (partition->is_replicated())
+            return reject(fetch, replicas_.on_damaged_fetch(now, *partition, std::max(fetch.offset, result.offset)));
         const Offset next = std::max(result.next_offset, fetch.offset + 1);
         damage_.on_damage(now, *partition, fetch.offset, next);
         return reject(
@@ -297,7 +344,9 @@ void FetchService::finish(Now now, const PendingFetch& fetch, ReadResult& result
     }
     if (result.outcome == ReadResult::Outcome::failed || result.batches.empty())
         return reject(fetch, disk_read_failed());
-    respond(fetch, *partition, std::move(result.batches));
+    if (respond(fetch, *partition, presenter_.present(now, fetch, *partition, std::move(result.batches)))) return;
+    const bool may_wait = fetch.last_deadline_ms > now.monotonic_ms && !lifecycle_.is_shutting_down();
+    serve(std::move(fetch), may_wait);
 }
 
 void FetchService::finish(Now /*now*/, const TimeLookup& lookup, const ReadResult& result) {
@@ -309,7 +358,7 @@ void FetchService::finish(Now /*now*/, const TimeLookup& lookup, const ReadResul
     // The record has expired during the read, and the next one that is late enough need not be at the new start.
     if (found < partition->start) return queue_read(lookup);
     responder_.respond(lookup.from, lookup.correlation_id,
-                       ListOffsetsResponse{std::min(found, partition->high_watermark)});
+                       ListOffsetsResponse{std::min(found, listed_end(*partition, lookup.isolation))});
 }
 
 }  // namespace sedge::node

@@ -2,12 +2,14 @@
 // Owns the waiting fetches and the clients' disk reads, of which BrokerOptions::max_cold_reads run at a time.
 //
 // Invariants:
-//  - No response holds a record at or above the high watermark.
+//  - No response holds a record at or above the high watermark. Unless the reader asks for uncommitted records, none
+//    holds an aborted record, or one at or above the last stable offset.
 //  - A request that waits, for records or for the disk, counts as waiting on its client's account until it ends.
 //  - A request is checked again when its read starts and when it ends, because meanwhile its topic may be deleted,
 //    its log's start may move, and its client may lose the permission.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <deque>
 #include <map>
@@ -18,11 +20,12 @@
 #include "node/core/access/authorizer.h"
 #include "node/core/base/lifecycle.h"
 #include "node/core/journal/disk_reads.h"
-#include "node/core/log/plain_records.h"
+#include "node/core/log/transactions/committed_reads.h"
 #include "node/core/peer/responder.h"
 #include "node/core/replication/partition_directory.h"
 #include "node/core/replication/replica_listeners.h"
 #include "node/core/replication/replica_manager.h"
+#include "node/core/requests/fetch_presenter.h"
 #include "node/core/requests/fetch_waiters.h"
 #include "node/core/topics/topic_listener.h"
 #include "schema/request.h"
@@ -47,9 +50,11 @@ class FetchService final : public HighWatermarkListener, public TopicListener, p
     // Ends the waiting fetches that these principals may no longer make.
     void on_revoked(const std::set<Principal>& principals);
     void on_tick(Now now);
-    std::uint64_t next_tick_ms() const { return waiters_.next_deadline_ms().value_or(UINT64_MAX); }
-    // Renews the budget for decompressing the records of plain fetches.
-    void end_iteration() { plain_records_.end_turn(); }
+    std::uint64_t next_tick_ms() const {
+        return std::min(waiters_.next_deadline_ms().value_or(UINT64_MAX), presenter_.next_tick_ms());
+    }
+    // Renews the budgets for decompressing and converting records.
+    void end_iteration() { presenter_.end_iteration(); }
     // Responds to all fetches that wait for records.
     void begin_shutdown();
 
@@ -66,6 +71,7 @@ class FetchService final : public HighWatermarkListener, public TopicListener, p
         std::uint64_t correlation_id = 0;
         PartitionId partition;
         std::uint64_t timestamp_ms = 0;
+        std::optional<Isolation> isolation{};
     };
     using Read = std::variant<PendingFetch, TimeLookup>;
     struct RunningRead {
@@ -81,7 +87,8 @@ class FetchService final : public HighWatermarkListener, public TopicListener, p
     bool is_still_allowed(const PendingFetch& fetch);
     // Responds, starts a disk read, or (if `may_wait`) lets the fetch wait for records.
     void serve(PendingFetch fetch, bool may_wait);
-    void respond(const PendingFetch& fetch, const Partition& partition, std::vector<SharedBytes> batches);
+    // False if the fetch has only moved over offsets without records, and must be served again.
+    bool respond(PendingFetch& fetch, const Partition& partition, Presentation presentation);
     template <class Pending>
     void reject(const Pending& request, const Status& status, std::optional<Offset> next_offset = std::nullopt) {
         responder_.reject(request.from, request.correlation_id, status, next_offset);
@@ -93,7 +100,7 @@ class FetchService final : public HighWatermarkListener, public TopicListener, p
     bool start(PendingFetch& fetch);
     bool start(TimeLookup& lookup);
     void on_read(Now now, std::uint64_t read_id, ReadResult& result) override;
-    void finish(Now now, const PendingFetch& fetch, ReadResult& result);
+    void finish(Now now, PendingFetch fetch, ReadResult& result);
     void finish(Now now, const TimeLookup& lookup, const ReadResult& result);
 
     const BrokerOptions& options_;
@@ -109,8 +116,10 @@ class FetchService final : public HighWatermarkListener, public TopicListener, p
     FetchWaiters waiters_;
     std::deque<Read> queued_;
     std::map<std::uint64_t, RunningRead> running_;  // by read id
-    PlainRecordReader plain_records_;
+    CommittedReads committed_;
+    FetchPresenter presenter_;
     Counters counters_;
+    Now now_;  // of the last fetch, tick or read; only the age of converted batches depends on it
 };
 
 }  // namespace sedge::node

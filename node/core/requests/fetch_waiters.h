@@ -12,6 +12,7 @@
 #include "node/core/base/effects.h"
 #include "node/core/log/partition.h"
 #include "schema/ids.h"
+#include "schema/isolation.h"
 
 namespace sedge::node {
 
@@ -26,6 +27,11 @@ struct PendingFetch {
     std::uint64_t deadline_ms = 0;  // monotonic
     // Of a fetch at a follower, whose deadline is only the next check that the leader is still heard.
     std::uint64_t last_deadline_ms = 0;
+    std::optional<Isolation> isolation{};  // absent: a reader of version 1
+    bool as_stored = false;
+    // A plain fetch of version 1 moves `offset` over offsets that hold no record, with one read after the other.
+    Offset asked_offset{};
+    std::uint32_t empty_reads = 0;
 };
 
 class FetchWaiters {

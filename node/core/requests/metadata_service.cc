@@ -183,7 +183,8 @@ void MetadataService::on_query_response(std::uint64_t query, NodeId node, ByteVi
         const std::string name = cluster_.name_of(node);
         for (const PartitionInfo& each : reported->topic.partitions)
             if (each.leader == name && description.logs.size() < topic->partitions.size())
-                description.logs.push_back({each.partition, each.start, each.end, each.high_watermark, each.bytes});
+                description.logs.push_back(
+                    {each.partition, each.start, each.end, each.high_watermark, each.bytes, each.stable_end});
     }
     if (--description.awaited_leaders > 0) return;
     finish(description);
@@ -203,6 +204,7 @@ void MetadataService::finish(const PendingDescription& description) {
         partition.end = log.end;
         partition.high_watermark = log.high_watermark;
         partition.bytes = log.bytes;
+        partition.stable_end = log.stable_end;
     }
     responder_.respond(description.from, description.correlation_id, TopicResponse{std::move(info)});
 }

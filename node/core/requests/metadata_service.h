@@ -38,6 +38,7 @@ class MetadataService final : private QueryListener {
         PartitionIndex partition;
         Offset start, end, high_watermark;
         std::uint64_t bytes = 0;
+        std::optional<Offset> stable_end{};
     };
     struct PendingDescription {
         ConnectionId from;

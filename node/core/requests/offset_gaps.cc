@@ -27,7 +27,7 @@ Status check_gap_count(const Partition& partition, std::uint64_t segment_bytes, 
 }
 
 std::optional<Offset> cut_at_gap(std::vector<SharedBytes>& batches) {
-    constexpr std::size_t kGapBatchBytes = kBatchHeaderBytes + 1;  // smaller than any batch with a record
+    constexpr std::size_t kGapBatchBytes = kBatchHeaderBytes + 1;  // smaller than any other batch, of either version
     for (std::size_t frame = 0; frame < batches.size(); ++frame) {
         const ByteView bytes = batches[frame].view();
         for (std::size_t at = 0, size = 0; at + kGapBatchBytes <= bytes.size(); at += size) {

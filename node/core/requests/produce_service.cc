@@ -1,11 +1,13 @@
 #include "node/core/requests/produce_service.h"
 
-#include <algorithm>
 #include <cassert>
+#include <string>
+#include <utility>
 
 #include "node/core/base/errors.h"
 #include "node/core/base/frames.h"
 #include "node/core/log/lost_batches.h"
+#include "node/core/requests/client_batch.h"
 #include "node/core/requests/offset_gaps.h"
 #include "node/core/topics/internal_topics.h"
 #include "schema/msgpack.h"
@@ -28,12 +30,6 @@ void read_record_headers(ByteView bytes, std::vector<RecordHeader>& out) {
     }
 }
 
-Status too_large_for_topic(const Topic& topic) {
-    return {ErrorCode::record_too_large, "topic '" + topic.description.name + "' takes batches of at most " +
-                                             std::to_string(topic.description.config.max_batch_bytes) +
-                                             " bytes, header included"};
-}
-
 Status too_large_for_segment(const BrokerOptions& options) {
     return {ErrorCode::record_too_large,
             "the record or batch is larger than half a log segment of " + node_name(options)};
@@ -42,28 +38,6 @@ Status too_large_for_segment(const BrokerOptions& options) {
 Status ends_elsewhere(const Partition& partition, Offset expected) {
     return {ErrorCode::offset_out_of_range, "the partition ends at offset " + std::to_string(partition.end.value) +
                                                 ", not at " + std::to_string(expected.value) + "; nothing was stored"};
-}
-
-// The checks that do not depend on the partition's state. They parse every record, so that no consumer meets a
-// malformed one.
-Result<BatchHeader> check_client_batch(ByteView bytes, const Topic& topic) {
-    auto header = check_batch(bytes);
-    if (!header.ok()) return header;
-    if (header->version != 1) return Status{ErrorCode::corrupt_batch, "this node stores only batches of version 1"};
-    if (header->is_lost) return Status{ErrorCode::corrupt_batch, "the batch has unknown flags"};
-    if (header->size_bytes != bytes.size())
-        return Status{ErrorCode::corrupt_batch, "bytes follow the batch; a request has one batch"};
-    if (header->size_bytes > topic.description.config.max_batch_bytes) return too_large_for_topic(topic);
-    std::uint64_t latest_ms = 0;
-    const auto note_time = [&latest_ms](Offset, const RecordView& record) {
-        latest_ms = std::max(latest_ms, record.timestamp_ms);
-        return true;
-    };
-    if (Status status = for_each_record(bytes, note_time); !status.ok()) return status;
-    if (latest_ms != header->max_timestamp_ms)  // lookups by time rely on it
-        return Status{ErrorCode::corrupt_batch,
-                      "max_timestamp_ms must be the highest time of the batch's records, " + std::to_string(latest_ms)};
-    return header;
 }
 
 }  // namespace
@@ -133,11 +107,19 @@ Status ProduceService::produce_record(const Call& call, Topic& topic) {
         read_record_headers(*request.headers, headers_);
         record.headers = &headers_;
     }
+    if (!record.key && topic.description.config.compacts) return needs_key(topic);
     const std::size_t batch_bytes = kBatchHeaderBytes + Coalescer::size_bytes(record);
     if (batch_bytes > topic.description.config.max_batch_bytes) return too_large_for_topic(topic);
     if (!writes_.segment().is_storable(batch_bytes)) return too_large_for_segment(options_);
     Partition& partition = *topic.partition(router_.choose_partition(call.from, request, topic));
     if (Status status = replicas_.admit(call.now, topic, partition, request.acks); !status.ok()) return status;
+    if (topic.description.config.stamps_time) {
+        // The coalescer makes batches of version 1, which cannot say that the leader has set the time.
+        if (!request.headers) headers_.clear();
+        BatchBuilder builder;
+        builder.add(call.now.wall_ms, record.key, record.value, headers_);
+        return produce_with_time(call, topic, partition, builder.finish());
+    }
     const Offset offset = partition.end;
     if (Status status = appender_.append_record(call.now, topic, partition, record); !status.ok()) return status;
     acknowledge(call, topic, partition, offset, offset + 1, false);
@@ -147,8 +129,11 @@ Status ProduceService::produce_record(const Call& call, Topic& topic) {
 Status ProduceService::produce_batch(const Call& call, Topic& topic, InboundMessage& message, std::size_t frame,
                                      std::size_t at) {
     const ByteView bytes = message.bytes(frame).subspan(at);
-    const auto header = check_client_batch(bytes, topic);
+    const auto header = check_client_batch(bytes, topic, call.request);
     if (!header.ok()) return header.status();
+    if (header->version != 1) {
+        if (Status status = check_feature_level("store batches of version 2"); !status.ok()) return status;
+    }
     Partition& partition = *topic.partition(router_.choose_partition(call.from, call.request, topic));
     if (Status status = replicas_.admit(call.now, topic, partition, call.request.acks); !status.ok()) return status;
     if (header->producer_id != ProducerId{}) {
@@ -165,11 +150,32 @@ Status ProduceService::produce_batch(const Call& call, Topic& topic, InboundMess
     }
     if (const auto& expected = call.request.at_offset; expected && *expected != partition.end)
         return reject_by_log(call, partition, ends_elsewhere(partition, *expected));
+    if (Status status = appender_.open_transactions().admit(partition, *header); !status.ok()) return status;
+    if (topic.description.config.stamps_time && !call.request.at_offset)
+        return produce_with_time(call, topic, partition, bytes);
     if (!writes_.segment().is_storable(bytes.size())) return too_large_for_segment(options_);
     const auto appended = appender_.append_client_batch(call.now, topic, partition, message, frame, at);
     if (!appended.ok()) return appended.status();
     acknowledge(call, topic, partition, appended->base_offset, appended->end_offset(), false);
     return {};
+}
+
+Status ProduceService::produce_with_time(const Call& call, Topic& topic, Partition& partition, ByteView checked_batch) {
+    Buffer batch = with_append_time(*read_batch_header(checked_batch), checked_batch, call.now.wall_ms);
+    if (batch.size() > limits::kMaxBatchBytes) return too_large_for_topic(topic);
+    if (!writes_.segment().is_storable(batch.size())) return too_large_for_segment(options_);
+    const auto appended = appender_.append_own_batch(call.now, topic, partition, std::move(batch), RoomFor::records);
+    if (!appended.ok()) return appended.status();
+    acknowledge(call, topic, partition, appended->base_offset, appended->end_offset(), false, call.now.wall_ms);
+    return {};
+}
+
+Status ProduceService::check_feature_level(std::string_view what) const {
+    if (cluster_.feature_level() >= kFeatureLevel2) return {};
+    if (lowest_feature_level(cluster_.members()) >= kFeatureLevel2)
+        return {ErrorCode::busy, "the mesh is about to raise its feature level; try again"};
+    return {ErrorCode::invalid_config,
+            "a node of the mesh is too old to " + std::string(what) + "; upgrade all nodes first"};
 }
 
 void ProduceService::on_skip_offsets(Now now, const ConnectionId& from, std::uint64_t correlation_id,
@@ -187,11 +193,7 @@ Status ProduceService::skip(const Call& call, const SkipOffsetsRequest& request)
     if (is_internal_topic(request.topic)) return internal_topic_error();
     Partition* partition = topic->partition(request.partition);
     if (partition == nullptr) return no_partition(topic->description.name, topic->partitions.size());
-    if (cluster_.feature_level() < kFeatureLevel2) {
-        if (lowest_feature_level(cluster_.members()) >= kFeatureLevel2)
-            return {ErrorCode::busy, "the mesh is about to raise its feature level; try again"};
-        return {ErrorCode::invalid_config, "a node of the mesh is too old to skip offsets; upgrade all nodes first"};
-    }
+    if (Status status = check_feature_level("skip offsets"); !status.ok()) return status;
     if (Status status = replicas_.admit(call.now, *topic, *partition, Acks::all); !status.ok()) return status;
     // A repeated request finds the end at `to`. Its response waits as long as the first one's.
     const bool is_repeated = partition->end == request.to;
@@ -215,13 +217,13 @@ Status ProduceService::reject_by_log(const Call& call, Partition& partition, Sta
 }
 
 void ProduceService::acknowledge(const Call& call, const Topic& topic, Partition& partition, Offset base, Offset end,
-                                 bool is_duplicate) {
+                                 bool is_duplicate, std::uint64_t append_time_ms) {
     assert(base <= end && end <= partition.end);
     if (call.request.acks == Acks::none) return;
     // The copies that are sure to survive a power cut once this node's write is stored.
     const std::uint32_t durable_copies = topic.description.config.sync ? 1 : 0;
-    const ProduceResponse response{partition.id.partition, base, durable_copies, 1, is_duplicate};
-    const bool may_merge = call.request.merge_answers && !is_duplicate;
+    const ProduceResponse response{partition.id.partition, base, durable_copies, 1, is_duplicate, append_time_ms};
+    const bool may_merge = call.request.merge_answers && !is_duplicate && append_time_ms == 0;
     if (partition.is_replicated())
         replicas_.acknowledge(call.now, partition, call.from, call.correlation_id, call.request.acks, end, response,
                               may_merge);

@@ -6,6 +6,7 @@
 #pragma once
 
 #include <cstdint>
+#include <string_view>
 #include <vector>
 
 #include "node/core/base/lifecycle.h"
@@ -43,16 +44,19 @@ class ProduceService {
         const ProduceRequest& request;
     };
 
-    // After an error, these four have neither appended nor responded.
+    // After an error, these five have neither appended nor responded.
     Status produce(const Call& call, InboundMessage& message, std::size_t header_bytes);
     Status produce_record(const Call& call, Topic& topic);
     Status produce_batch(const Call& call, Topic& topic, InboundMessage& message, std::size_t frame, std::size_t at);
     Status skip(const Call& call, const SkipOffsetsRequest& request);
+    Status produce_with_time(const Call& call, Topic& topic, Partition& partition, ByteView checked_batch);
+    // `what` completes "too old to".
+    Status check_feature_level(std::string_view what) const;
     // For an error that rests on the state of the log, about which a replaced leader would be wrong.
     Status reject_by_log(const Call& call, Partition& partition, Status status);
     // Acknowledges the records in [base, end).
     void acknowledge(const Call& call, const Topic& topic, Partition& partition, Offset base, Offset end,
-                     bool is_duplicate);
+                     bool is_duplicate, std::uint64_t append_time_ms = 0);
 
     const BrokerOptions& options_;
     const Lifecycle& lifecycle_;

@@ -46,6 +46,7 @@ TopicInfo TopicDescriber::details(const Topic& topic) const {
         each.end = partition.end;
         each.high_watermark = partition.high_watermark;
         each.bytes = partition.retention.bytes();
+        if (partition.stable_end() < partition.high_watermark) each.stable_end = partition.stable_end();
     }
     return info;
 }

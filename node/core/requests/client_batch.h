@@ -1,0 +1,21 @@
+// What a leader checks of a client's batch before it looks at the partition's state, and what it changes in it.
+#pragma once
+
+#include <cstdint>
+
+#include "node/core/log/catalogue.h"
+#include "schema/request.h"
+
+namespace sedge::node {
+
+// Parses every record, so that no consumer meets a malformed one. A request with `at_offset` restores records as they
+// were: its batch may have offsets without records, and records without keys.
+Result<BatchHeader> check_client_batch(ByteView bytes, const Topic& topic, const ProduceRequest& request);
+
+// The checked batch in version 2, with `time_ms` as the time of all its records.
+Buffer with_append_time(BatchHeader header, ByteView batch, std::uint64_t time_ms);
+
+Status too_large_for_topic(const Topic& topic);
+Status needs_key(const Topic& topic);
+
+}  // namespace sedge::node
