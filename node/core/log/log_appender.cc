@@ -54,6 +54,7 @@ LogAppender::LogAppender(const BrokerOptions& options, Catalogue& catalogue, Ran
       writes_(writes),
       clock_(clock),
       producer_limits_(producer_limits_of(options)),
+      open_transactions_(options.segment_bytes),
       recent_(catalogue, options.recent_bytes) {}
 
 // --- Records ---
@@ -93,6 +94,20 @@ Result<BatchHeader> LogAppender::append_client_batch(Now now, Topic& topic, Part
     return header;
 }
 
+Result<BatchHeader> LogAppender::append_own_batch(Now now, Topic& topic, Partition& partition, Buffer batch,
+                                                  RoomFor purpose) {
+    assert(partition.role == nullptr || partition.role->leads());
+    const std::uint64_t entry_bytes = SegmentBudget::entry_bytes(batch.size());
+    if (Status status = writes_.ensure_capacity(now, entry_bytes, purpose); !status.ok()) return status;
+    flush(now, partition);
+    clock_.mark_before_append(now);
+    stamp_batch(batch, partition.end, clock_.append_time_ms(now), append_epoch(partition));
+    auto header = read_batch_header(batch);
+    writes_.reserve_records(entry_bytes, batch.size() + kWaitingRequestBytes);
+    append_batch(topic, partition, SharedBytes::take(std::move(batch)), *header);
+    return header;
+}
+
 Status LogAppender::append_replica_batch(Now now, Topic& topic, Partition& partition, const SharedBytes& frame,
                                          std::size_t at, const BatchHeader& header) {
     const Offset start = partition.start;
@@ -100,7 +115,8 @@ Status LogAppender::append_replica_batch(Now now, Topic& topic, Partition& parti
     assert(partition.role->follower && (holds_start ? start == partition.end : header.base_offset == partition.end));
     assert((partition.last_epoch <= header.epoch || header.is_lost) && header.epoch <= partition.role->epoch);
     // The follower may use the same reserve as the leader did.
-    const RoomFor purpose = topic.description.name == kGroupsTopic ? RoomFor::sharing : RoomFor::records;
+    RoomFor purpose = topic.description.name == kGroupsTopic ? RoomFor::sharing : RoomFor::records;
+    if (header.marker != Marker::none) purpose = RoomFor::upkeep;
     const std::size_t size = header.size_bytes;
     const std::uint64_t entry_bytes = SegmentBudget::entry_bytes(size);
     const Buffer producers = holds_start ? encode_producers_below(partition.producers, header.base_offset) : Buffer{};
@@ -150,11 +166,11 @@ void LogAppender::append_batch(Topic& topic, Partition& partition, SharedBytes b
     assert(partition.high_watermark <= header.base_offset);
     recent_.add(partition, header.base_offset, header.end_offset(), bytes);
     ++counters_.batches;
-    counters_.records += header.is_lost ? 0 : header.count;
+    counters_.records += header.records;
     counters_.bytes += header.size_bytes;
     report_when_durable(partition);
     writes_.append_records({EntryType::batch, partition.id, header.base_offset, std::move(bytes)},
-                           topic.description.config.sync || header.is_lost);
+                           topic.description.config.sync || header.is_lost || header.marker != Marker::none);
     if (partition.role == nullptr) return;
     listener_->on_replicated_append(partition);
     if (is_watermark_overdue(partition) && writes_.fits(kEmptyEntryBytes, RoomFor::upkeep)) store_watermark(partition);
@@ -179,6 +195,7 @@ void LogAppender::report_when_durable(Partition& partition) {
 void LogAppender::move_log_start(Partition& partition, Offset to) {
     assert(partition.start <= to && to <= partition.high_watermark);
     partition.move_start(to);
+    open_transactions_.update(partition);
     writes_.append({EntryType::log_start, partition.id, to, {}});
     writes_.release_when_durable({partition.id, to});
 }
@@ -279,8 +296,12 @@ void LogAppender::store_watermark(Partition& partition) {
 
 void LogAppender::on_checkpoint_restored() {
     known_producers_ = 0;
+    open_transactions_.clear();
     for (const auto& [name, topic] : catalogue_.topics()) {
-        for (const auto& partition : topic->partitions) known_producers_ += partition->producers.size();
+        for (const auto& partition : topic->partitions) {
+            known_producers_ += partition->producers.size();
+            open_transactions_.update(*partition);
+        }
     }
 }
 
@@ -288,9 +309,11 @@ void LogAppender::replay_batch(const Topic& topic, Partition& partition, const B
     ProducerLimits limits = producer_limits_;
     limits.fair_share = limits.in_all / catalogue_.partitions();
     partition.on_append(header, topic.retention(), limits, known_producers_, clock_.mark_ms());
+    if (header.is_transactional) open_transactions_.update(partition);
 }
 
 void LogAppender::replay_log_made(Partition& partition, LogId id, Offset at) {
+    open_transactions_.remove(partition.id);
     if (id == LogId{}) return partition.drop_log(known_producers_);
     partition.begin_log(id, at, known_producers_);
 }
@@ -303,12 +326,22 @@ bool LogAppender::replay_producers(Partition& partition, ByteView bytes) {
     return true;
 }
 
-bool LogAppender::replay_truncation(Partition& partition, Offset to) { return partition.cut_off(to, known_producers_); }
+bool LogAppender::replay_truncation(Partition& partition, Offset to) {
+    const bool is_done = partition.cut_off(to, known_producers_);
+    open_transactions_.update(partition);
+    return is_done;
+}
+
+void LogAppender::replay_log_start(Partition& partition, Offset to) {
+    partition.move_start(to);
+    open_transactions_.update(partition);
+}
 
 void LogAppender::replay_topic_deletion(const Topic& topic) {
     for (const auto& partition : topic.partitions) {
         assert(known_producers_ >= partition->producers.size());
         known_producers_ -= partition->producers.size();
+        open_transactions_.remove(partition->id);
     }
     catalogue_.remove(TopicId(topic.description.id));
 }

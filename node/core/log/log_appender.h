@@ -14,6 +14,7 @@
 #include "node/core/log/coalescer.h"
 #include "node/core/log/recent_cache.h"
 #include "node/core/log/record_clock.h"
+#include "node/core/log/transactions/open_transactions.h"
 
 namespace sedge::node {
 
@@ -42,6 +43,8 @@ class LogAppender final : public RecordBuffer {
     // Stamps and appends the verified batch that fills `frame` from byte `at` on. Returns the stamped header.
     Result<BatchHeader> append_client_batch(Now now, Topic& topic, Partition& partition, InboundMessage& message,
                                             std::size_t frame, std::size_t at);
+    // The same for a batch that this node has made, such as a marker.
+    Result<BatchHeader> append_own_batch(Now now, Topic& topic, Partition& partition, Buffer batch, RoomFor purpose);
     // Appends the leader's verified batch that begins at byte `at` of `frame`. After a purge, the first batch of a log
     // may begin below the log's start.
     Status append_replica_batch(Now now, Topic& topic, Partition& partition, const SharedBytes& frame, std::size_t at,
@@ -86,12 +89,14 @@ class LogAppender final : public RecordBuffer {
     void replay_log_made(Partition& partition, LogId id, Offset at);
     bool replay_producers(Partition& partition, ByteView bytes);
     bool replay_truncation(Partition& partition, Offset to);
+    void replay_log_start(Partition& partition, Offset to);
     void replay_topic_deletion(const Topic& topic);
 
     // --- State ---
     // Idempotent producers over all partitions.
     std::size_t known_producers() const { return known_producers_; }
     bool is_at_producer_limit() const { return known_producers_ >= producer_limits_.in_all; }
+    const OpenTransactions& open_transactions() const { return open_transactions_; }
     std::size_t recent_bytes() const { return recent_.bytes(); }
     const Counters& counters() const { return counters_; }
 
@@ -108,6 +113,7 @@ class LogAppender final : public RecordBuffer {
     AppendListener* listener_ = nullptr;
     const ProducerLimits producer_limits_;
     std::size_t known_producers_ = 0;
+    OpenTransactions open_transactions_;
     Coalescer coalescer_;
     RecentCache recent_;
     BytePool pool_;

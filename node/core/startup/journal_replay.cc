@@ -129,7 +129,7 @@ Status JournalReplay::restore_topic_deleted(const JournalEntry& entry) {
 Status JournalReplay::restore_log_start(const JournalEntry& entry) {
     Partition* partition = catalogue_.find(entry.partition);
     if (partition == nullptr || entry.base_offset > partition->end) return skip_gap();
-    if (entry.base_offset > partition->start) partition->move_start(entry.base_offset);
+    if (entry.base_offset > partition->start) appender_.replay_log_start(*partition, entry.base_offset);
     return {};
 }
 
