@@ -24,7 +24,6 @@ struct BatchOrigin {
 struct BatchExtension {
     std::optional<BatchOrigin> origin{};
 };
-};
 
 // Empty if the extension has nothing to say.
 Buffer encode_extension(const BatchExtension& extension);

@@ -13,8 +13,8 @@
 
 namespace sedge::node {
 
-// The end of the log for a reader of version 1. It lies before the markers and aborted records at the log's end, so that
-// a loop over the records reaches it.
+// The end of the log for a reader of version 1. It lies before the markers and aborted records at the log's end, so
+// that a loop over the records reaches it.
 Offset version_1_end(const Partition& partition);
 // Readers of that isolation get nothing from here on. Version 1, which has none, reads committed records.
 Offset visible_end(const Partition& partition, std::optional<Isolation> isolation);

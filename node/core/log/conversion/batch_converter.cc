@@ -171,8 +171,8 @@ Status convert_batch(const BatchHeader& header, ByteView batch, RecordForm form,
 bool needs_conversion(std::span<const SharedBytes> batches, RecordForm form) {
     if (std::ranges::all_of(batches, [](const SharedBytes& frame) { return has_only_version_1(frame.view()); }))
         return false;
-    return !for_each_batch(batches,
-                           [form](const BatchHeader& header, const SharedBytes&) { return is_understood(header, form); });
+    return !for_each_batch(
+        batches, [form](const BatchHeader& header, const SharedBytes&) { return is_understood(header, form); });
 }
 
 Result<ConvertedBatches> BatchConverter::convert(std::span<const SharedBytes> batches, Offset from, RecordForm form,

@@ -26,7 +26,8 @@ void replace_aborted(const Partition& partition, const MarkerSearch* search, std
     const AbortedRanges& aborted = partition.transactions->aborted();
     BatchFrames out;
     for_each_batch(batches, [&](const BatchHeader& header, const SharedBytes& batch) {
-        const bool is_summed_up = search != nullptr && aborted.summary().overlaps(header.base_offset, header.end_offset());
+        const bool is_summed_up =
+            search != nullptr && aborted.summary().overlaps(header.base_offset, header.end_offset());
         const auto verdict = is_summed_up ? search->verdict(header) : MarkerSearch::Verdict::not_found;
         if (verdict == MarkerSearch::Verdict::aborted || aborted.contains(header)) {
             out.add(SharedBytes::take(emptied_batch(header)));

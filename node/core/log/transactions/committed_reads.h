@@ -20,8 +20,8 @@ bool empty_aborted_batches(const Partition& partition, Offset from, std::vector<
 
 class CommittedReads final : private ReadOwner {
   public:
-    static constexpr std::size_t kMaxSearches = 32;     // kept between the reads of their readers
-    static constexpr std::size_t kMaxReadsAhead = 64;   // for one read
+    static constexpr std::size_t kMaxSearches = 32;    // kept between the reads of their readers
+    static constexpr std::size_t kMaxReadsAhead = 64;  // for one read
     static constexpr std::size_t kReadAheadBytes = 1U << 20U;
 
     CommittedReads(Catalogue& catalogue, DiskReads& disk) : catalogue_(catalogue), disk_(disk) {}

@@ -65,8 +65,8 @@ class MarkerSearch {
     std::uint64_t reach_;
     Offset from_, to_;  // the reader's batches
     Offset head_;
-    Offset follows_until_{UINT64_MAX};                        // transactions that begin from here on are not followed
-    PendingMap pending_;                                      // by producer and epoch
+    Offset follows_until_{UINT64_MAX};                         // transactions that begin from here on are not followed
+    PendingMap pending_;                                       // by producer and epoch
     std::map<std::pair<ProducerId, Offset>, Found> verdicts_;  // by producer and first offset
 };
 
