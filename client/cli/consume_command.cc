@@ -5,6 +5,7 @@
 #include <csignal>
 #include <memory>
 #include <set>
+#include <utility>
 
 #include "client/admin.h"
 #include "client/cli/clocks.h"
@@ -241,6 +242,7 @@ class ConsumeRun {
         const bool is_held = trouble.status.code == ErrorCode::transaction_pending;  // until its time-out at the latest
         const bool is_too_long = !is_held && trouble.hope == RecordSource::Hope::for_a_while && has_end() && trouble.for_ms >= context_.timeout_ms;
         if (trouble.hope == RecordSource::Hope::none || is_too_long) return give_up(trouble.status);
+        if (std::exchange(was_held_, is_held) != is_held) told_ = false;
         if (!told_ && trouble.for_ms >= kTellTroubleMs) {
             complain("waiting: " + trouble.status.message + (is_held ? kHeldRecordsAdvice : ""));
             told_ = true;
@@ -264,6 +266,7 @@ class ConsumeRun {
     bool has_handed_over_ = false;
     bool waits_for_topics_ = false;  // that match a pattern
     bool told_ = false;
+    bool was_held_ = false;  // the last trouble was an open transaction
 };
 
 }  // namespace

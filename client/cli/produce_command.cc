@@ -160,8 +160,8 @@ class ProduceRun {
             last_sent_line_ = line_number - 1;
         } else if (!status.ok()) {
             outcome_.fail(line_number, status);
-            // One record may be too large; but if there is no topic or no node, the next record fares no better.
-            hopeless_ = status.code != ErrorCode::record_too_large;
+            // One record may be too large, or lack its key; but if there is no topic or no node, the next record fares no better.
+            hopeless_ = status.code != ErrorCode::record_too_large && (status.code != ErrorCode::invalid_record || arguments_.input != "json");
         }
         if (line_number % kProgressEvery == 0) draw_progress();
     }
