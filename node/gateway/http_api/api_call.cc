@@ -12,7 +12,9 @@ namespace {
 // Of the requests that a node may forward to another one.
 bool only_reads(const RequestBody& request) {
     return std::holds_alternative<FetchRequest>(request) || std::holds_alternative<ListOffsetsRequest>(request) ||
-           std::holds_alternative<ListGroupsRequest>(request) || std::holds_alternative<DescribeGroupRequest>(request);
+           std::holds_alternative<ListGroupsRequest>(request) ||
+           std::holds_alternative<DescribeGroupRequest>(request) ||
+           std::holds_alternative<ListTransactionsRequest>(request);
 }
 
 }  // namespace

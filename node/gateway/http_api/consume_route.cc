@@ -19,6 +19,8 @@ constexpr std::uint32_t kWaitSliceMs = 1'000;
 // A node that is busy or stopping responds at once.
 constexpr std::uint64_t kMinRefetchMs = 100;
 constexpr std::uint64_t kMinFetchBytes = 16U << 10;
+// A read gives up on a partition after so many fetches of offsets without records. Its cursor is behind them.
+constexpr std::uint32_t kMaxEmptyFetches = 64;
 
 struct ReadOptions {
     TopicPosition position;  // of the partitions for which neither the cursor nor the group has an offset
@@ -41,6 +43,7 @@ ReadOptions read_options_of(ApiCall& call) {
         options.position = parse_position(call, "offset", offset);
     }
     options.partition = arguments.partition();
+    options.position.isolation = parse_isolation(call);
     options.group = arguments.text("group");
     options.wait_ms = arguments.duration_ms("wait", http_limits::kMaxWaitMs).value_or(0);
     options.limit = arguments.number("limit", 1, http_limits::kMaxRecords).value_or(http_limits::kDefaultReadRecords);
@@ -63,12 +66,12 @@ class RecordRead : public std::enable_shared_from_this<RecordRead> {
         bool has_offset = false;
         std::uint64_t quota = 0;  // the most records that it may add
         std::string output{};
+        std::optional<Offset> end{};  // where the read's isolation lets it end
+        std::uint32_t empty_fetches = 0;
+        Offset described_high_watermark{};
 
-        std::uint64_t lag() const {
-            return progress.high_watermark
-                       ? *progress.high_watermark - std::min(*progress.high_watermark, progress.next)
-                       : 0;
-        }
+        // In offsets, some of which may hold no record.
+        std::uint64_t lag() const { return end ? *end - std::min(*end, progress.next) : 0; }
     };
 
     void on_topic(const TopicInfo& topic, PartitionList partitions);
@@ -76,6 +79,7 @@ class RecordRead : public std::enable_shared_from_this<RecordRead> {
     void apply_group();
     void apply_position();
     void find_ends();
+    void set_end(Source& source, Offset end) const;
     std::vector<Source*> share_limit();
     void read_backlog();
     void fetch(Source& source, const ApiCall::Task& done);
@@ -122,8 +126,12 @@ void RecordRead::on_topic(const TopicInfo& topic, PartitionList partitions) {
                                                        std::to_string(http_limits::kMaxReadPartitions) +
                                                        " partitions; choose one with 'partition'"});
     }
-    for (const PartitionIndex each : partitions)
-        sources_.push_back({{each}, topic.partitions[each.value].leader.has_value()});
+    for (const PartitionIndex each : partitions) {
+        const PartitionInfo& described = topic.partitions[each.value];
+        sources_.push_back({{each}, described.leader.has_value()});
+        sources_.back().described_high_watermark = described.high_watermark;
+        sources_.back().progress.stable_end = described.stable_end;
+    }
     for (const PartitionOffset& each : named) set_offset(each.partition, each.offset);
     options_.group ? apply_group() : apply_position();
 }
@@ -169,12 +177,13 @@ void RecordRead::find_ends() {
     const auto self = shared_from_this();
     const auto find_end = [self, asked](std::size_t index, const ApiCall::Task& done) {
         Source& source = *asked[index];
-        const ListOffsetsRequest request{self->call_.name(), source.progress.partition};
+        ListOffsetsRequest request{self->call_.name(), source.progress.partition};
+        request.isolation = self->options_.position.isolation;
         self->call_.send(request, [self, &source, done](const Reply& reply) {
             if (const ErrorResponse* error = reply.error()) {
                 self->note_failure(source, error->status);
             } else {
-                source.progress.high_watermark = std::get<ListOffsetsResponse>(reply.body).offset;
+                self->set_end(source, std::get<ListOffsetsResponse>(reply.body).offset);
             }
             done();
         });
@@ -182,15 +191,22 @@ void RecordRead::find_ends() {
     call_.for_each(asked.size(), find_end, [self] { self->read_backlog(); });
 }
 
+void RecordRead::set_end(Source& source, Offset end) const {
+    ReadProgress& progress = source.progress;
+    source.end = progress.high_watermark = end;
+    if (options_.position.isolation != Isolation::committed || !progress.stable_end) return;
+    progress.stable_end = end;
+    progress.high_watermark = std::max(end, source.described_high_watermark);
+}
+
 // --- Reading ---
 
 // Shares the limit equally, and gives what one partition cannot use to the others. Returns the partitions to fetch,
-// which include those whose offset is beyond the high watermark: only the leader knows whether that is an error.
+// which include those whose offset is beyond the end: only the leader knows whether that is an error.
 std::vector<RecordRead::Source*> RecordRead::share_limit() {
     std::vector<Source*> behind;
     for (Source& source : sources_) {
-        if (source.progress.high_watermark.value_or(source.progress.next) != source.progress.next)
-            behind.push_back(&source);
+        if (source.end.value_or(source.progress.next) != source.progress.next) behind.push_back(&source);
     }
     std::ranges::stable_sort(behind, {}, &Source::lag);
     std::uint64_t left = options_.limit;
@@ -218,14 +234,26 @@ void RecordRead::read_backlog() {
 
 FetchRequest RecordRead::fetch_request(const Source& source, std::uint32_t wait_ms) const {
     const auto max_bytes = static_cast<std::uint32_t>(std::max(fetch_bytes_, kMinFetchBytes));
-    return {call_.name(), source.progress.partition, source.progress.next, max_bytes, wait_ms};
+    return {call_.name(),
+            source.progress.partition,
+            source.progress.next,
+            max_bytes,
+            wait_ms,
+            false,
+            false,
+            options_.position.isolation,
+            true};
 }
 
 void RecordRead::fetch(Source& source, const ApiCall::Task& done) {
     call_.send(fetch_request(source, 0), [this, self = shared_from_this(), &source, done](const Reply& reply) {
         const ErrorResponse* error = reply.error();
         if (error != nullptr && skip_missing(source, *error)) return fetch(source, done);
+        const Offset before = source.progress.next;
         error == nullptr ? take_records(source, reply) : note_failure(source, error->status);
+        const bool has_passed_hole = source.output.empty() && source.progress.next > before;
+        if (has_passed_hole && source.lag() != 0 && ++source.empty_fetches < kMaxEmptyFetches)
+            return fetch(source, done);
         done();
     });
 }
@@ -261,6 +289,7 @@ void RecordRead::take_records(Source& source, const Reply& reply) {
         return call_.fail({ErrorCode::unknown_topic, "the topic was deleted and created again during the read"});
     }
     source.progress.high_watermark = fetched.high_watermark;
+    source.progress.stable_end = fetched.stable_end;
     bool wants_more = true;
     for (const SharedBytes& frame : reply.frames) {
         for (ByteView rest = frame.view(); wants_more && !rest.empty();) {
@@ -273,6 +302,7 @@ void RecordRead::take_records(Source& source, const Reply& reply) {
                     return wants_more;
                 });
             if (!status.ok()) return note_failure(source, status);
+            if (wants_more) source.progress.next = std::max(source.progress.next, header->end_offset());
             rest = rest.subspan(header->size_bytes);
         }
     }

@@ -18,7 +18,11 @@ std::vector<PartitionLag> partitions_of_group(const DescribeGroupResponse& group
     const auto entry = [&found](const std::string& topic, PartitionIndex partition) -> PartitionLag& {
         return found.try_emplace({topic, partition}, PartitionLag{topic, partition}).first->second;
     };
-    for (const CommittedOffset& each : group.offsets) entry(each.topic, each.partition).committed = each.offset;
+    for (const CommittedOffset& each : group.offsets) {
+        PartitionLag& lag = entry(each.topic, each.partition);
+        lag.committed = each.offset;
+        lag.metadata = each.metadata;
+    }
     for (const GroupMemberInfo& member : group.members) {
         for (const auto& [topic, partition] : member.partitions) entry(topic, partition).member = member.member;
     }
@@ -42,7 +46,7 @@ void add_ends(ApiCall& call, const std::vector<PartitionLag*>& lags, ApiCall::Ta
                       for (PartitionLag* lag : of_topic) {
                           if (described == nullptr || !check_partition(described->topic, lag->partition).ok()) continue;
                           const PartitionInfo& partition = described->topic.partitions[lag->partition.value];
-                          if (partition.leader) lag->end = partition.high_watermark;
+                          if (partition.leader) lag->end = partition.stable_end.value_or(partition.high_watermark);
                       }
                       done();
                   });
@@ -82,7 +86,10 @@ void describe_groups(ApiCall& call, const std::shared_ptr<GroupPage>& page) {
     const auto describe = [&call, page](std::size_t index, const ApiCall::Task& done) {
         call.send(DescribeGroupRequest{page->groups[index].summary.group}, [page, index, done](const Reply& reply) {
             const auto* group = std::get_if<DescribeGroupResponse>(&reply.body);
-            if (group != nullptr) page->lags[index] = partitions_of_group(*group);
+            if (group != nullptr) {
+                page->lags[index] = partitions_of_group(*group);
+                for (PartitionLag& lag : page->lags[index]) std::string().swap(lag.metadata);  // a list shows none
+            }
             done();
         });
     };
@@ -111,8 +118,7 @@ void describe_group(ApiCall& call) {
         const auto lags = std::make_shared<std::vector<PartitionLag>>(partitions_of_group(group));
         std::vector<PartitionLag*> all;
         for (PartitionLag& lag : *lags) all.push_back(&lag);
-        add_ends(call, all,
-                 [&call, lags, members = group.members] { call.respond(group_json(call.name(), members, *lags)); });
+        add_ends(call, all, [&call, lags, group] { call.respond(group_json(call.name(), group, *lags)); });
     });
 }
 
@@ -138,11 +144,13 @@ void respond_with_committed(ApiCall& call, std::string_view topic, const OffsetL
     call.ask<DescribeGroupResponse>(DescribeGroupRequest{call.name()}, on_group);
 }
 
-void store_offsets(ApiCall& call, std::string_view topic, const OffsetList& offsets, bool may_rewind) {
+void store_offsets(ApiCall& call, std::string_view topic, const OffsetList& offsets, bool may_rewind,
+                   std::string_view metadata = {}) {
     CommitOffsetsRequest request;
     request.group = call.name();
     request.rewind = may_rewind;
-    for (const PartitionOffset& each : offsets) request.offsets.push_back({topic, each.partition, each.offset});
+    for (const PartitionOffset& each : offsets)
+        request.offsets.push_back({topic, each.partition, each.offset, {}, metadata});
     call.ask<CommitOffsetsResponse>(request, [&call, topic, offsets, may_rewind](const CommitOffsetsResponse&) {
         if (!may_rewind) return respond_with_committed(call, topic, offsets);
         call.respond(committed_json(call.name(), topic, offsets, false));
@@ -152,7 +160,9 @@ void store_offsets(ApiCall& call, std::string_view topic, const OffsetList& offs
 void commit_offsets(ApiCall& call) {
     const std::string_view topic = call.arguments().required_text("topic");
     const OffsetList offsets = parse_cursor(call, "next", call.arguments().required_text("next")).offsets;
-    check_not_beyond_end(call, topic, offsets, [&call, topic, offsets] { store_offsets(call, topic, offsets, false); });
+    const std::string_view metadata = call.arguments().text("metadata").value_or("");
+    check_not_beyond_end(call, topic, offsets,
+                         [&call, topic, offsets, metadata] { store_offsets(call, topic, offsets, false, metadata); });
 }
 
 void seek_group(ApiCall& call) {

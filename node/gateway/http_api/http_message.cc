@@ -52,14 +52,21 @@ int http_status_of(ErrorCode code) {
     switch (code) {
         case ErrorCode::bad_request:
         case ErrorCode::invalid_topic_name:
+        case ErrorCode::invalid_record:
         case ErrorCode::invalid_config: return 400;
         case ErrorCode::not_authorized: return 403;
         case ErrorCode::unknown_topic:
         case ErrorCode::unknown_partition:
         case ErrorCode::unknown_group:
+        case ErrorCode::unknown_transaction:
         case ErrorCode::unknown_user: return 404;
         case ErrorCode::topic_exists:
         case ErrorCode::user_exists:
+        case ErrorCode::fenced:
+        case ErrorCode::transaction_aborted:
+        case ErrorCode::rebalancing:
+        case ErrorCode::stale_generation:
+        case ErrorCode::inconsistent_protocol:
         case ErrorCode::group_in_use: return 409;
         case ErrorCode::record_too_large: return 413;
         case ErrorCode::offset_out_of_range: return 416;

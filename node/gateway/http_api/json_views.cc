@@ -65,6 +65,7 @@ Json partition_view(const PartitionInfo& partition) {
               {"end", partition.end.value},
               {"high_watermark", partition.high_watermark.value},
               {"bytes", partition.bytes}};
+    if (partition.stable_end) json["stable_end"] = partition.stable_end->value;
     if (!partition.moving_to.empty()) json["moving_to"] = partition.moving_to;
     return json;
 }
@@ -99,12 +100,17 @@ void put_bytes(Json& json, std::string_view name, const std::optional<ByteView>&
     json[field] = std::move(value);
 }
 
+std::optional<ByteView> header_value(const RecordHeader& header) {
+    return header.is_nil ? std::nullopt : std::optional(header.value);
+}
+
 Json headers_view(const std::vector<RecordHeader>& headers) {
     Json json = Json::object();
     for (const RecordHeader& header : headers) {
-        auto [field, value] = bytes_field(header.name, header.value);
+        auto [field, value] = bytes_field(header.name, header_value(header));
+        const bool is_repeated = json.contains(field);
         Json& known = json[field];
-        if (known.is_string()) known = Json::array({known});
+        if (is_repeated && !known.is_array()) known = Json::array({known});
         if (known.is_array()) {
             known.push_back(std::move(value));
         } else {
@@ -125,13 +131,39 @@ Json member_view(const GroupMemberInfo& member) {
     const auto place_view = [](const auto& each) {
         return Json{{"topic", each.first}, {"partition", each.second.value}};
     };
-    return {
+    Json json{
         {"member", member.member}, {"topics", member.topics}, {"partitions", array_of(member.partitions, place_view)}};
+    if (!member.instance.empty()) json["instance"] = member.instance;
+    if (member.classic) json["client_id"] = member.classic->client_id;
+    return json;
+}
+
+void put_classic(Json& json, const std::optional<ClassicGroupInfo>& group) {
+    if (!group) return;
+    json["classic"] = {{"protocol_type", group->protocol_type},
+                       {"protocol", group->protocol},
+                       {"state", group->state},
+                       {"generation", group->generation}};
+}
+
+Json transaction_view(const TransactionInfo& transaction) {
+    const auto place_view = [](const TransactionPartition& each) {
+        return Json{{"topic", each.topic}, {"partition", each.partition.value}};
+    };
+    return {{"transactional_id", transaction.transactional_id},
+            {"state", transaction.state},
+            {"producer_id", std::to_string(transaction.producer_id.value)},  // too large for a JSON reader's double
+            {"epoch", transaction.epoch},
+            {"age_ms", transaction.age_ms},
+            {"timeout_ms", transaction.timeout_ms},
+            {"partitions", array_of(transaction.partitions, place_view)}};
 }
 
 Json lag_view(const PartitionLag& lag) {
-    return {{"topic", lag.topic},      {"partition", lag.partition.value}, {"committed", or_null(lag.committed)},
-            {"end", or_null(lag.end)}, {"lag", or_null(lag.lag())},        {"member", or_null(lag.member)}};
+    Json json{{"topic", lag.topic},      {"partition", lag.partition.value}, {"committed", or_null(lag.committed)},
+              {"end", or_null(lag.end)}, {"lag", or_null(lag.lag())},        {"member", or_null(lag.member)}};
+    if (!lag.metadata.empty()) json["metadata"] = lag.metadata;
+    return json;
 }
 
 Json user_view(const UserInfo& user) {
@@ -232,6 +264,18 @@ std::string recovered_json(std::string_view topic, const RecoverTopicResponse& r
     return document({{"topic", topic}, {"recovered", array_of(recovered.partitions, view)}});
 }
 
+std::string compacted_json(std::string_view topic, std::span<const PartitionCompaction> partitions) {
+    const auto view = [](const PartitionCompaction& each) {
+        Json json{{"partition", each.partition.value}, {"done", each.is_done()}};
+        if (!each.progress) return json;
+        json["up_to"] = each.progress->up_to.value;
+        json["bytes"] = each.progress->bytes;
+        if (!each.progress->reason.empty()) json["reason"] = each.progress->reason;
+        return json;
+    };
+    return document({{"topic", topic}, {"partitions", array_of(partitions, view)}});
+}
+
 std::string offsets_json(std::string_view topic, const char* field, std::span<const PartitionOffset> offsets) {
     const auto view = [field](const PartitionOffset& each) {
         return Json{{"partition", each.partition.value}, {field, each.offset.value}};
@@ -253,7 +297,7 @@ std::string record_json(std::string_view topic, PartitionIndex partition, Offset
     if (needs_header_list(record.headers)) {
         json["header_list"] = array_of(record.headers, [](const RecordHeader& header) {
             Json entry{{"name", header.name}};
-            put_bytes(entry, "value", header.value);
+            put_bytes(entry, "value", header_value(header));
             return entry;
         });
     }
@@ -262,9 +306,11 @@ std::string record_json(std::string_view topic, PartitionIndex partition, Offset
 
 std::string records_json(const ReadSummary& summary, std::string_view records) {
     const auto progress_view = [](const ReadProgress& each) {
-        return Json{{"partition", each.partition.value},
-                    {"next_offset", each.next.value},
-                    {"high_watermark", or_null(each.high_watermark)}};
+        Json json{{"partition", each.partition.value},
+                  {"next_offset", each.next.value},
+                  {"high_watermark", or_null(each.high_watermark)}};
+        if (each.stable_end && each.stable_end < each.high_watermark) json["stable_end"] = each.stable_end->value;
+        return json;
     };
     const auto skipped_view = [](const SkippedOffsets& each) {
         return Json{{"partition", each.partition.value},
@@ -309,15 +355,18 @@ std::optional<std::uint64_t> PartitionLag::lag() const {
 
 std::string groups_json(std::span<const GroupTotal> groups, bool has_more) {
     const auto view = [](const GroupTotal& each) {
-        return Json{{"group", each.summary.group}, {"members", each.summary.members}, {"lag", or_null(each.lag)}};
+        Json json{{"group", each.summary.group}, {"members", each.summary.members}, {"lag", or_null(each.lag)}};
+        put_classic(json, each.summary.classic);
+        return json;
     };
     return document({{"groups", array_of(groups, view)}, {"more", has_more}});
 }
 
-std::string group_json(std::string_view group, std::span<const GroupMemberInfo> members,
-                       std::span<const PartitionLag> lags) {
-    return document(
-        {{"group", group}, {"members", array_of(members, member_view)}, {"partitions", array_of(lags, lag_view)}});
+std::string group_json(std::string_view name, const DescribeGroupResponse& group, std::span<const PartitionLag> lags) {
+    Json json{
+        {"group", name}, {"members", array_of(group.members, member_view)}, {"partitions", array_of(lags, lag_view)}};
+    put_classic(json, group.classic);
+    return document(json);
 }
 
 std::string committed_json(std::string_view group, std::string_view topic, std::span<const PartitionOffset> offsets,
@@ -331,6 +380,19 @@ std::string committed_json(std::string_view group, std::string_view topic, std::
 }
 
 std::string deleted_group_json(std::string_view group) { return document({{"deleted", group}}); }
+
+// --- Transactions ---
+
+std::string json_of(const ListTransactionsResponse& transactions) {
+    return document(
+        {{"transactions", array_of(transactions.transactions, transaction_view)}, {"more", transactions.more}});
+}
+
+std::string aborted_json(std::string_view transactional_id, const ListTransactionsResponse& aborted) {
+    Json json{{"transactional_id", transactional_id}, {"aborted", !aborted.transactions.empty()}};
+    if (!aborted.transactions.empty()) json["transaction"] = transaction_view(aborted.transactions.front());
+    return document(json);
+}
 
 // --- Users ---
 

@@ -41,6 +41,13 @@ std::string topic_json(const TopicInfo& topic, std::optional<bool> is_created = 
 std::string topics_json(std::span<const TopicInfo> topics, bool has_more);
 std::string deleted_topic_json(std::string_view topic);
 std::string recovered_json(std::string_view topic, const RecoverTopicResponse& recovered);
+struct PartitionCompaction {
+    PartitionIndex partition;
+    std::optional<CompactResponse> progress{};  // absent: its leader has not responded yet
+
+    bool is_done() const { return progress && progress->done; }
+};
+std::string compacted_json(std::string_view topic, std::span<const PartitionCompaction> partitions);
 // `field` names what the offsets are.
 std::string offsets_json(std::string_view topic, const char* field, std::span<const PartitionOffset> offsets);
 
@@ -49,6 +56,7 @@ struct ReadProgress {
     PartitionIndex partition;
     Offset next{};
     std::optional<Offset> high_watermark{};  // absent while the partition has no leader
+    std::optional<Offset> stable_end{};      // shown only below the high watermark
 };
 struct SkippedOffsets {
     PartitionIndex partition;
@@ -77,6 +85,7 @@ struct PartitionLag {
     std::optional<Offset> committed{};
     std::optional<Offset> end{};
     std::string member{};
+    std::string metadata{};
 
     std::optional<std::uint64_t> lag() const;
 };
@@ -86,11 +95,14 @@ struct GroupTotal {
 };
 
 std::string groups_json(std::span<const GroupTotal> groups, bool has_more);
-std::string group_json(std::string_view group, std::span<const GroupMemberInfo> members,
-                       std::span<const PartitionLag> lags);
+std::string group_json(std::string_view name, const DescribeGroupResponse& group, std::span<const PartitionLag> lags);
 std::string committed_json(std::string_view group, std::string_view topic, std::span<const PartitionOffset> offsets,
                            bool is_dry_run);
 std::string deleted_group_json(std::string_view group);
+
+// --- Transactions ---
+std::string json_of(const ListTransactionsResponse& transactions);
+std::string aborted_json(std::string_view transactional_id, const ListTransactionsResponse& aborted);
 
 // --- Users ---
 std::string json_of(const UserInfo& user);

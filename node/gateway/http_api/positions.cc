@@ -22,7 +22,8 @@ void find_offset(ApiCall& call, std::string_view topic, PartitionIndex partition
         find_offset(call, topic, partition, {Kind::earliest},
                     [wanted, then](Offset start) { then(std::max(start, wanted)); });
     };
-    call.ask<ListOffsetsResponse>(ListOffsetsRequest{topic, partition, at, position.value}, on_offset);
+    call.ask<ListOffsetsResponse>(ListOffsetsRequest{topic, partition, at, position.value, false, position.isolation},
+                                  on_offset);
 }
 
 }  // namespace
@@ -80,6 +81,11 @@ ReadCursor parse_cursor(ApiCall& call, std::string_view name, std::string_view t
     return cursor;
 }
 
+Isolation parse_isolation(ApiCall& call) {
+    const bool is_committed = call.arguments().choice("isolation", {"committed", "uncommitted"}) == "committed";
+    return is_committed ? Isolation::committed : Isolation::uncommitted;
+}
+
 // --- Lookups ---
 
 Status check_partition(const TopicInfo& topic, PartitionIndex partition) {
@@ -131,7 +137,7 @@ void check_not_beyond_end(ApiCall& call, std::string_view topic, const OffsetLis
         }
         then();
     };
-    find_offsets(call, topic, partitions, {TopicPosition::Kind::latest}, compare);
+    find_offsets(call, topic, partitions, {TopicPosition::Kind::latest, 0, Isolation::uncommitted}, compare);
 }
 
 }  // namespace sedge::gateway

@@ -18,6 +18,7 @@ struct TopicPosition {
     enum class Kind : std::uint8_t { earliest, latest, offset, before_end, time };
     Kind kind = Kind::earliest;
     std::uint64_t value = 0;
+    Isolation isolation = Isolation::committed;  // decides where a partition ends
 };
 
 // Where a reader continues: "0:120,1:98". After a read of all partitions it ends with ",rest", which stands for the
@@ -32,6 +33,7 @@ std::string cursor_text(const ReadCursor& cursor);
 // These report an error to the call's arguments, under `name`.
 TopicPosition parse_position(ApiCall& call, std::string_view name, std::string_view text);
 ReadCursor parse_cursor(ApiCall& call, std::string_view name, std::string_view text);
+Isolation parse_isolation(ApiCall& call);
 
 using PartitionList = std::vector<PartitionIndex>;
 using OffsetList = std::vector<PartitionOffset>;

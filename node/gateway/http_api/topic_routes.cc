@@ -105,7 +105,8 @@ void recover_topic(ApiCall& call) {
 // --- Offsets ---
 
 void list_offsets(ApiCall& call) {
-    const TopicPosition at = parse_position(call, "at", call.arguments().text("at").value_or("latest"));
+    TopicPosition at = parse_position(call, "at", call.arguments().text("at").value_or("latest"));
+    at.isolation = parse_isolation(call);
     const auto on_partitions = [&call, at](const TopicInfo&, const PartitionList& partitions) {
         find_offsets(call, call.name(), partitions, at, [&call](const OffsetList& offsets) {
             call.respond(offsets_json(call.name(), "offset", offsets));
@@ -136,6 +137,43 @@ void purge_topic(ApiCall& call) {
         }
         find_offsets(call, call.name(), partitions, before,
                      [&call](const OffsetList& offsets) { purge_partitions(call, offsets); });
+    };
+    choose_partitions(call, call.name(), Operation::manage, call.arguments().partition(), on_partitions);
+}
+
+// --- Compaction ---
+
+using Compactions = std::vector<PartitionCompaction>;
+
+void compact_partition(ApiCall& call, const std::shared_ptr<Compactions>& all, std::size_t index,
+                       const ApiCall::Task& done) {
+    constexpr std::uint64_t kAskAgainMs = 100;
+    const auto& [partition, progress] = (*all)[index];
+    const CompactRequest request{call.name(), partition, progress ? std::optional(progress->up_to) : std::nullopt};
+    call.ask<CompactResponse>(request, [&call, all, index, done](const CompactResponse& response) {
+        (*all)[index].progress = response;
+        if (response.done) return done();
+        call.run_at(call.now_ms() + kAskAgainMs,
+                    [&call, all, index, done] { compact_partition(call, all, index, done); });
+    });
+}
+
+// The passes that have begun go on after the response.
+void compact_topic(ApiCall& call) {
+    const std::uint64_t wait_ms =
+        call.arguments().duration_ms("wait", http_limits::kMaxWaitMs).value_or(http_limits::kDefaultCompactWaitMs);
+    const auto on_partitions = [&call, wait_ms](const TopicInfo&, const PartitionList& partitions) {
+        const auto all = std::make_shared<Compactions>();
+        for (const PartitionIndex each : partitions) all->push_back({each});
+        const auto respond = [&call, all] {
+            call.respond(compacted_json(call.name(), *all),
+                         std::ranges::all_of(*all, &PartitionCompaction::is_done) ? 200 : 202);
+        };
+        const auto step = [&call, all](std::size_t index, const ApiCall::Task& done) {
+            compact_partition(call, all, index, done);
+        };
+        call.for_each(all->size(), step, respond);
+        call.wait(std::max(wait_ms, http_limits::kMinCompactWaitMs), respond);
     };
     choose_partitions(call, call.name(), Operation::manage, call.arguments().partition(), on_partitions);
 }
@@ -173,6 +211,7 @@ constexpr Route kTopicRoutes[] = {
     {"DELETE", "/topics/{topic}", delete_topic},
     {"GET", "/topics/{topic}/offsets", list_offsets},
     {"POST", "/topics/{topic}/purge", purge_topic},
+    {"POST", "/topics/{topic}/compact", compact_topic},
     {"POST", "/topics/{topic}/recover", recover_topic},
     {"POST", "/topics/{topic}/partitions/{partition}/move", move_partition},
     {"POST", "/topics/{topic}/partitions/{partition}/skip", skip_offsets},

@@ -71,7 +71,7 @@ void change_permission(ApiCall& call) {
     const auto operation = operation_from(arguments.required_text("operation"));
     if (!operation) arguments.refuse("operation", "must be read, write or manage");
     const auto resource = resource_kind_from(arguments.required_text("resource"));
-    if (!resource) arguments.refuse("resource", "must be topic or group");
+    if (!resource) arguments.refuse("resource", "must be topic, group or transaction");
     call.relay<UserResponse>(Request{call.name(), operation.value_or(Operation::read),
                                      resource.value_or(ResourceKind::topic), arguments.required_text("pattern")});
 }

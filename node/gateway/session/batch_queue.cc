@@ -54,7 +54,21 @@ void BatchQueue::pop() {
 void BatchQueue::split_front(std::size_t max_batch_bytes) {
     BatchQueue parts(producer_);
     visit_own_batch(front().bytes, [&](const RecordView& record) { parts.add(record, max_batch_bytes); });
-    parts.close();
+    replace_front(parts);
+}
+
+std::uint32_t BatchQueue::drop_keyless_from_front() {
+    BatchQueue rest(producer_);
+    visit_own_batch(front().bytes, [&](const RecordView& record) {
+        if (record.key) rest.add(record, SIZE_MAX);
+    });
+    const std::uint32_t dropped = front().records - rest.open_.count();
+    replace_front(rest);
+    return dropped;
+}
+
+void BatchQueue::replace_front(BatchQueue& parts) {
+    if (!parts.open_.empty()) parts.close();
     pop();
     closed_.insert(closed_.begin(), std::make_move_iterator(parts.closed_.begin()),
                    std::make_move_iterator(parts.closed_.end()));

@@ -26,6 +26,8 @@ class BatchQueue {
     void pop();
     // Repacks the oldest batch into smaller ones.
     void split_front(std::size_t max_batch_bytes);
+    // Removes the records without a key from the oldest batch, and returns their number.
+    std::uint32_t drop_keyless_from_front();
     // Visits all records in order and leaves the queue empty.
     void drain(const std::function<void(const RecordView&)>& visit);
 
@@ -37,6 +39,7 @@ class BatchQueue {
 
   private:
     void close();
+    void replace_front(BatchQueue& parts);
 
     ProducerId producer_;
     std::deque<Batch> closed_;

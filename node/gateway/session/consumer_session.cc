@@ -147,29 +147,33 @@ const ConsumedRecord* ConsumerSession::next() {
 // False at the end of the batch. Only one batch at a time is decompressed.
 bool ConsumerSession::read_from_front(Partition& partition) {
     const auto& [first, batch] = buffered_.front();
+    const BatchHeader& header = batch.header;
     const auto skip_rest = [&, &ticket = first](const std::string& cause) {
-        on_discontinuity("skipped a batch at offset " + std::to_string(reader_offset_.value) + " of " + options_.topic +
-                         "/" + std::to_string(ticket.partition.value) + ": " + cause);
+        on_discontinuity("skipped a batch at offset " + std::to_string(header.base_offset.value) + " of " +
+                         options_.topic + "/" + std::to_string(ticket.partition.value) + ": " + cause);
         return false;
     };
     if (!reader_) {
-        reader_offset_ = batch.header.base_offset;
-        const auto body = batch_body(batch.header, batch.bytes.view(), decompressed_);
+        const auto body = batch_body(header, batch.bytes.view(), decompressed_);
         if (!body.ok()) return skip_rest(body.status().message);
-        reader_.emplace(*body);
+        reader_.emplace(header, *body);
     }
-    while (reader_offset_ < batch.header.end_offset()) {
-        if (!read_record(*reader_, batch.header.base_timestamp_ms, current_.record)) {
-            return skip_rest("a record is malformed");
-        }
-        const Offset offset = std::exchange(reader_offset_, reader_offset_ + 1);
+    const ReadPosition before = partition.handed_out.value_or(ReadPosition{});
+    while (reader_->next(current_.record)) {
+        const Offset offset = reader_->offset();
         if (offset < first.offset) continue;
         current_.ticket = {first.partition, offset, first.generation};
-        const ReadPosition before = partition.handed_out.value_or(ReadPosition{});
-        partition.handed_out = ReadPosition{offset + 1, batch.header.epoch};
+        partition.handed_out = ReadPosition{offset + 1, header.epoch};
+        const Epoch after_gap = offset > header.base_offset ? header.epoch : Epoch{};
         partition.unacknowledged.emplace_hint(partition.unacknowledged.end(), offset,
-                                              before.next == offset ? before.last_epoch : Epoch{});
+                                              before.next == offset ? before.last_epoch : after_gap);
         return true;
+    }
+    if (!reader_->status().ok()) return skip_rest(reader_->status().message);
+    // Otherwise a group would keep a lag behind a transaction's marker.
+    if (before.next < header.end_offset()) {
+        partition.handed_out = ReadPosition{header.end_offset(), header.epoch};
+        ++passed_holes_;
     }
     return false;
 }

@@ -16,7 +16,7 @@
 
 #include "node/gateway/session/partition_fetcher.h"
 #include "node/gateway/session/topic_lookup.h"
-#include "schema/msgpack.h"
+#include "schema/record_batch.h"
 
 namespace sedge::gateway {
 
@@ -77,8 +77,8 @@ class ConsumerSession final : private PartitionFetcher::Owner {
     // the latest.
     std::uint64_t poll(std::uint64_t now_ms);
 
-    // Changes when a partition's position is set or rewound.
-    std::uint64_t generation() const { return last_generation_; }
+    // Changes when a partition's position is set, is rewound, or passes offsets that hold no record.
+    std::uint64_t generation() const { return last_generation_ + passed_holes_; }
     const Counters& counters() const { return counters_; }
     // The oldest request that is failing.
     std::optional<Stall> stall() const;
@@ -115,12 +115,12 @@ class ConsumerSession final : private PartitionFetcher::Owner {
     std::uint32_t older_partitions_ = 0;  // this many existed before the session
     std::map<PartitionIndex, Partition> partitions_;
     std::uint64_t last_generation_ = 0;
+    std::uint64_t passed_holes_ = 0;
     PartitionIndex last_fetched_;
     std::uint64_t next_fetch_ms_ = kNeverMs;
     std::deque<BufferedBatch> buffered_;
     std::size_t buffered_bytes_ = 0;
-    std::optional<MsgpackReader> reader_;  // of the first buffered batch
-    Offset reader_offset_;
+    std::optional<RecordCursor> reader_;  // of the first buffered batch
     Buffer decompressed_;
     ConsumedRecord current_;
     Counters counters_;

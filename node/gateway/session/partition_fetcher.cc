@@ -27,12 +27,17 @@ void PartitionFetcher::fetch(std::uint32_t max_bytes, std::uint32_t max_wait_ms)
     const auto handler = [this](const Reply& reply) { on_reply(reply); };
     if (!position_) {
         const auto at = start_ == StartAt::end ? ListOffsetsRequest::At::end : ListOffsetsRequest::At::start;
-        call_.start(ListOffsetsRequest{topic_, partition_.partition, at}, handler);
-    } else if (search_) {
-        call_.start(FetchRequest{topic_, partition_.partition, search_->probe(), 1, 0}, handler);
-    } else {
-        call_.start(FetchRequest{topic_, partition_.partition, position_->next, max_bytes, max_wait_ms}, handler);
+        call_.start(ListOffsetsRequest{topic_, partition_.partition, at, 0, false, Isolation::committed}, handler);
+        return;
     }
+    FetchRequest request{topic_, partition_.partition, position_->next, max_bytes, max_wait_ms};
+    request.isolation = Isolation::committed;
+    request.as_stored = true;
+    if (search_) {
+        // A probe needs only a batch's epoch, also beyond the last stable offset.
+        request = {topic_, partition_.partition, search_->probe(), 1, 0, false, false, Isolation::uncommitted, true};
+    }
+    call_.start(request, handler);
 }
 
 void PartitionFetcher::on_reply(const Reply& reply) {
@@ -92,7 +97,7 @@ Status PartitionFetcher::on_fetched(const FetchResponse& response, const std::ve
         if (!owner_.on_batches(partition_.partition, position_->next, std::move(*batches))) return {};
         position_ = end;
     }
-    is_caught_up_ = position_->next >= response.high_watermark;
+    is_caught_up_ = position_->next >= response.stable_end.value_or(response.high_watermark);
     return {};
 }
 

@@ -1,4 +1,5 @@
-// Fetches the batches of one partition in order, and continues after records that have expired or are lost. Pure.
+// Fetches the committed batches of one partition in order, and continues after records that have expired or are lost.
+// A batch may have fewer records than offsets, or none. Pure.
 #pragma once
 
 #include <cstddef>
@@ -50,7 +51,7 @@ class PartitionFetcher {
     void fetch(std::uint32_t max_bytes, std::uint32_t max_wait_ms);
 
     bool is_pending() const { return call_.is_pending(); }
-    // Whether the last response reached the high watermark. The next fetch is then a long poll.
+    // Whether the last response reached the last stable offset. The next fetch is then a long poll.
     bool is_caught_up() const { return is_caught_up_; }
     bool has_position() const { return position_.has_value(); }
     const Retry& retry() const { return retry_; }

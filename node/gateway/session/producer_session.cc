@@ -143,6 +143,9 @@ void ProducerSession::on_reply(Partition& partition, const Reply& reply) {
 void ProducerSession::on_failure(std::uint64_t now_ms, Partition& partition, const Status& status) {
     switch (status.code) {
         case ErrorCode::record_too_large: return on_too_large(partition, status);
+        case ErrorCode::invalid_record:
+            if (drop_keyless(partition)) return;
+            break;
         case ErrorCode::unknown_topic:
         case ErrorCode::unknown_partition: lookup_.refresh(); break;
         // The topic was recreated, or the partition has lost or expired its record of this producer.
@@ -166,6 +169,16 @@ void ProducerSession::on_too_large(Partition& partition, const Status& status) {
     partition.queue.pop();
     --counters_.queued_records;
     count_oversized(status.message);
+}
+
+bool ProducerSession::drop_keyless(Partition& partition) {
+    const std::uint32_t dropped = partition.queue.drop_keyless_from_front();
+    if (dropped == 0) return false;
+    if (partition.may_be_stored) restart_sequence(partition);  // as in on_too_large()
+    partition.retry.on_success();
+    counters_.queued_records -= dropped;
+    counters_.keyless_records += dropped;
+    return true;
 }
 
 // A higher epoch starts at sequence 0, and fences late copies of earlier batches.

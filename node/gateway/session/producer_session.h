@@ -31,6 +31,7 @@ class ProducerSession {
         std::uint64_t stored_records = 0;
         std::uint64_t oversized_records = 0;  // dropped
         std::string last_oversize_cause;
+        std::uint64_t keyless_records = 0;  // dropped, because the topic is compacted
     };
 
     ProducerSession(RequestChannel& channel, Options options);
@@ -70,6 +71,8 @@ class ProducerSession {
     void on_reply(Partition& partition, const Reply& reply);
     void on_failure(std::uint64_t now_ms, Partition& partition, const Status& status);
     void on_too_large(Partition& partition, const Status& status);
+    // False if the oldest batch has no record without a key.
+    bool drop_keyless(Partition& partition);
     void restart_sequence(Partition& partition);
     void count_oversized(std::string cause);
 

@@ -40,6 +40,10 @@ BridgeStatus InputBridge::status() const {
     status.pending_records = counters.queued_records;
     status.malformed = {malformed_messages_, "a message has " + std::to_string(last_malformed_frames_) +
                                                  " frames; send a value, or a key and a value"};
+    if (counters.keyless_records != 0) {
+        const std::string cause = "the topic is compacted, so a message needs two frames: a key and a value";
+        status.malformed = {malformed_messages_ + counters.keyless_records, cause};
+    }
     status.oversized = {counters.oversized_records, counters.last_oversize_cause};
     status.stall = producer_.stall();
     return status;

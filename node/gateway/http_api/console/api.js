@@ -58,7 +58,7 @@ export async function get(path, query = {}, { signal, waitMs = 0 } = {}) {
 export const MAX_LISTED = 1000;
 
 /**
- * The pages of "topics" or "groups", joined.
+ * The pages of "topics", "groups" or "transactions", joined.
  * @param {string} list @param {string} nameField @returns {Promise<{items: object[], more: boolean}>}
  */
 export async function getList(list, nameField) {

@@ -34,11 +34,12 @@ export function groupsPage(history) {
 export function groupPage(history, name) {
   const element = html("div");
   async function refresh() {
-    const { members, partitions } = await get(["groups", name]);
+    const { members, partitions, classic } = await get(["groups", name]);
     const lags = partitions.map((each) => each.lag);
     const largest = lags.reduce((most, lag) => Math.max(most, lag ?? 0), 0);
     history.add(`lag:${name}`, sum(lags));
     update(element,
+      classic && html("p", { class: "hint" }, `A Kafka group (${classic.protocol_type}): ${classic.state}, generation ${classic.generation}.`),
       plot("Lag in records", history.series(`lag:${name}`), format.count),
       html("h2", {}, "Partitions"),
       table("Partitions", [
@@ -50,7 +51,7 @@ export function groupPage(history, name) {
       ], partitions, "The group has committed no offsets."),
       html("h2", {}, "Members"),
       table("Members", [
-        { title: "Member", cell: (each) => each.member },
+        { title: "Member", cell: (each) => [each.member, each.instance && ` (static: ${each.instance})`] },
         { title: "Topics", cell: (each) => each.topics.join(", ") },
         { title: "Partitions", numeric: true, cell: (each) => format.count(each.partitions.length) },
       ], members, "No member is reading."));

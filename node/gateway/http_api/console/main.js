@@ -8,6 +8,7 @@ import { meshPage } from "./mesh_page.js";
 import { recordsPage } from "./records_page.js";
 import { signInPage } from "./sign_in_page.js";
 import { topicPage, topicsPage } from "./topic_pages.js";
+import { transactionsPage } from "./transactions_page.js";
 
 /** @typedef {{title: string, element: HTMLElement, refresh?: () => Promise<void>, close?: () => void}} Page */
 
@@ -47,6 +48,7 @@ function pageAt([section, name, part]) {
   if (section === "topics" && part === "records") return recordsPage(name);
   if (section === "topics") return name ? topicPage(history, name) : topicsPage(history);
   if (section === "groups") return name ? groupPage(history, name) : groupsPage(history);
+  if (section === "transactions") return transactionsPage();
   return meshPage(history);
 }
 

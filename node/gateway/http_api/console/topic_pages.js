@@ -17,9 +17,9 @@ function stateBadge(partitions) {
   return badge("good", "in sync");
 }
 
-/** @param {object} topic */
-function recordCount({ partitions }) {
-  const isKnown = partitions.every((each) => each.high_watermark != null);
+/** Compaction leaves offsets without records. @param {object} topic */
+function recordCount({ partitions, config }) {
+  const isKnown = !config.cleanup?.includes("compact") && partitions.every((each) => each.high_watermark != null);
   return isKnown ? sum(partitions.map((each) => each.high_watermark - each.start)) : null;
 }
 
@@ -67,6 +67,18 @@ const PARTITION_COLUMNS = [
   { title: "Size", numeric: true, optional: true, cell: (each) => format.bytes(each.bytes) },
 ];
 
+const STABLE_END_COLUMN = { title: "Stable end", numeric: true, cell: (each) => format.count(each.stable_end ?? each.high_watermark) };
+
+/** @param {object[]} partitions */
+function partitionTable(partitions) {
+  if (partitions.every((each) => each.stable_end == null)) return table("Partitions", PARTITION_COLUMNS, partitions);
+  return [
+    table("Partitions", [...PARTITION_COLUMNS, STABLE_END_COLUMN], partitions),
+    html("p", { class: "hint" }, "Readers of committed records wait at the stable end for an ",
+      html("a", { href: address("transactions") }, "open transaction"), "."),
+  ];
+}
+
 const CONFIG_COLUMNS = [{ title: "Key", cell: ([key]) => key }, { title: "Value", cell: ([, value]) => value }];
 
 /** @param {History} history @param {string} name @returns {import("./main.js").Page} */
@@ -81,7 +93,7 @@ export function topicPage(history, name) {
         plot("Records written", history.series(`rate:${name}`), format.rate),
         plot("Size of one copy", history.series(`bytes:${name}`), format.bytes)),
       html("h2", {}, "Partitions"),
-      table("Partitions", PARTITION_COLUMNS, topic.partitions),
+      partitionTable(topic.partitions),
       html("h2", {}, "Configuration"),
       table("Configuration", CONFIG_COLUMNS, Object.entries(topic.config)));
   }
