@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "node/core/base/frames.h"
-#include "node/core/requests/many/partition_watches.h"
 #include "node/core/requests/many/parts.h"
 #include "schema/to_size.h"
 
@@ -88,7 +87,7 @@ void GatheredFetch::set_offsets(Place place, const Partition& partition) {
     found.start = partition.start;
     found.end = partition.end;
     found.high_watermark = partition.high_watermark;
-    found.stable_end = stable_end_of(partition);
+    found.stable_end = partition.stable_end();
     found.topic_id = partition.id.topic;
 }
 

@@ -1,13 +1,12 @@
 #include "node/core/requests/many/partition_watches.h"
 
-namespace sedge::node {
+#include "node/core/requests/fetch_presenter.h"
 
-Offset stable_end_of(const Partition& partition) { return partition.high_watermark; }
+namespace sedge::node {
 
 Prospect prospect_of(const Partition& partition, Offset offset, Isolation isolation) {
     if (partition.is_elsewhere || offset < partition.start || offset > partition.end) return Prospect::error;
-    const Offset end = isolation == Isolation::committed ? stable_end_of(partition) : partition.high_watermark;
-    return offset < end ? Prospect::records : Prospect::nothing;
+    return offset < visible_end(partition, isolation) ? Prospect::records : Prospect::nothing;
 }
 
 void PartitionWatches::add(std::uint64_t request, const PartitionId& partition, Offset offset, Isolation isolation) {

@@ -14,7 +14,6 @@ namespace sedge::node {
 // What a fetch at an offset would find.
 enum class Prospect : std::uint8_t { nothing, records, error };
 
-Offset stable_end_of(const Partition& partition);
 Prospect prospect_of(const Partition& partition, Offset offset, Isolation isolation);
 
 class PartitionWatches {
