@@ -20,13 +20,31 @@ std::size_t logged_bytes(std::size_t key_bytes, std::size_t value_bytes) {
     return kBatchHeaderBytes + key_bytes + value_bytes;
 }
 
+// On a full disk, members still come and go and transactions still abort, since others wait for both.
+RoomFor purpose_of(const RequestBody& request) {
+    const auto* end = std::get_if<EndTransactionRequest>(&request);
+    const bool adds_state = (end != nullptr && end->commit) || std::holds_alternative<CommitOffsetsRequest>(request) ||
+                            std::holds_alternative<InitTransactionsRequest>(request) ||
+                            std::holds_alternative<AddToTransactionRequest>(request);
+    return adds_state ? RoomFor::records : RoomFor::sharing;
+}
+
+// A group exists as soon as a transaction holds offsets of it.
+void add_pending_offsets(std::vector<TransactionPartition> pending, ResponseBody& response) {
+    if (pending.empty()) return;
+    const auto* error = std::get_if<ErrorResponse>(&response);
+    if (error != nullptr && error->status.code == ErrorCode::unknown_group) response = DescribeGroupResponse{};
+    if (auto* group = std::get_if<DescribeGroupResponse>(&response)) group->pending = std::move(pending);
+}
+
 Partition& log_of(const Topic& topic) { return *topic.partitions.front(); }
 
 }  // namespace
 
 GroupLog::GroupLog(const BrokerOptions& options, const Lifecycle& lifecycle, Catalogue& catalogue, Responder& responder,
                    DiskReads& disk, WriteQueue& writes, LogAppender& appender, ReplicaManager& replicas,
-                   DamageListener& damage, Authorizer& authorizer)
+                   DamageListener& damage, Authorizer& authorizer, const Cluster& cluster, Random& random,
+                   MarkerSender& markers, std::vector<Remark>& remarks)
     : options_(options),
       lifecycle_(lifecycle),
       catalogue_(catalogue),
@@ -37,6 +55,10 @@ GroupLog::GroupLog(const BrokerOptions& options, const Lifecycle& lifecycle, Cat
       replicas_(replicas),
       damage_(damage),
       authorizer_(authorizer),
+      cluster_(cluster),
+      random_(random),
+      markers_(markers),
+      transaction_events_(remarks),
       responses_(responder) {}
 
 // --- Leadership ---
@@ -54,10 +76,13 @@ void GroupLog::discard_coordinator() {
     const Term ended = std::exchange(term_, {});
     if (ended.coordinator == nullptr) return;
     const Status status{ErrorCode::unconfirmed,
-                        node_name(options_) +
-                            " does not coordinate the consumer groups any more; what was asked for may have been done"};
+                        node_name(options_) + " does not coordinate the consumer groups and transactions any more; "
+                                              "what was asked for may have been done"};
+    markers_.clear();
     responses_.reject_all(status);
     for (const GroupCoordinator::Asker& each : ended.coordinator->take_waiting())
+        responder_.reject(each.from, each.correlation_id, status);
+    for (const GroupCoordinator::Asker& each : ended.transactions->take_waiting())
         responder_.reject(each.from, each.correlation_id, status);
 }
 
@@ -71,7 +96,12 @@ bool GroupLog::load(Now now, Topic& topic) {
         discard_coordinator();
         const GroupLimits group_limits{max_record_bytes(), options_.max_groups, options_.max_group_members,
                                        options_.max_group_partitions, options_.max_group_offsets};
-        term_.coordinator = std::make_unique<GroupCoordinator>(catalogue_, group_limits);
+        term_.coordinator = std::make_unique<GroupCoordinator>(
+            catalogue_, group_limits, GroupSettings{options_.group_expiry_ms, options_.random_seed, listener_});
+        const TransactionLimits transaction_limits{max_record_bytes(), options_.max_transactional_ids,
+                                                   options_.transactional_id_expiry_ms};
+        term_.transactions = std::make_unique<TransactionCoordinator>(catalogue_, *term_.coordinator, random_,
+                                                                      transaction_events_, transaction_limits);
         term_.log = log.id;
         term_.epoch = appender_.append_epoch(log);
         term_.loaded_to = log.start;
@@ -85,7 +115,8 @@ void GroupLog::continue_loading(Now now, Partition& log) {
     if (const auto lost_to = log.lost_until(term_.loaded_to)) term_.loaded_to = *lost_to;
     if (term_.loaded_to >= log.end) {
         term_.is_loaded = true;
-        return term_.coordinator->begin(now.monotonic_ms);
+        term_.coordinator->begin(now.monotonic_ms);
+        return carry_out(now, *catalogue_.find(log.id.topic), term_.transactions->begin(now));
     }
     term_.next_read_ms = now.monotonic_ms + kGroupReadRetryMs;  // unless this read makes progress
     const Offset on_disk = log.is_replicated() ? ReplicaManager::durable_end(log) : log.high_watermark;
@@ -117,7 +148,8 @@ void GroupLog::replay(const std::vector<SharedBytes>& frames) {
     const auto restore = [this, from = term_.loaded_to](Offset offset, const RecordView& record) {
         if (offset < from || !record.key || !record.value) return true;
         term_.bytes_since_snapshot += logged_bytes(record.key->size(), record.value->size());
-        term_.coordinator->restore(as_text(*record.key), *record.value);
+        const std::string_view key = as_text(*record.key);
+        if (!term_.transactions->restore(key, *record.value)) term_.coordinator->restore(key, *record.value);
         return true;
     };
     for (const SharedBytes& frame : frames) {
@@ -141,12 +173,32 @@ void GroupLog::on_request(Now now, Topic& topic, const ConnectionId& from, const
             authorizer_.check_assignment(from, term_.coordinator->assignment_of(heartbeat->group, heartbeat->member));
         if (!status.ok()) return responder_.reject(from, request.correlation_id, std::move(status));
     }
-    const RoomFor purpose =
-        std::holds_alternative<CommitOffsetsRequest>(request.body) ? RoomFor::records : RoomFor::sharing;
-    GroupRoom capacity = ensure_capacity(now, topic, purpose);
-    carry_out(now, topic,
-              term_.coordinator->on_request(now.monotonic_ms, {from, request.correlation_id}, request.body,
-                                            std::move(capacity)));
+    GroupRoom capacity = ensure_capacity(now, topic, purpose_of(request.body));
+    const GroupCoordinator::Asker asker{from, request.correlation_id};
+    if (is_transaction_request(request.body))
+        return carry_out(now, topic, term_.transactions->on_request(now, asker, request.body, std::move(capacity)));
+    GroupCoordinator::Output output =
+        term_.coordinator->on_request(now.monotonic_ms, asker, request.body, std::move(capacity));
+    if (const auto* describe = std::get_if<DescribeGroupRequest>(&request.body))
+        add_pending_offsets(term_.transactions->table().pending_offsets(describe->group), output.replies.back().body);
+    carry_out(now, topic, std::move(output));
+}
+
+std::vector<ProducerName> GroupLog::on_open_transactions(Now now, Topic& topic, NodeId from,
+                                                         const std::vector<ReportedTransaction>& open) {
+    assert(term_.is_loaded);
+    GroupRoom capacity = ensure_capacity(now, topic, RoomFor::sharing);
+    TransactionCoordinator::Output output = term_.transactions->on_report(now, open, std::move(capacity));
+    std::vector<ProducerName> names = std::exchange(output.verdict.names, {});
+    carry_out(now, topic, std::move(output), from);
+    return names;
+}
+
+Status GroupLog::check_new_forms() const {
+    if (cluster_.feature_level() >= kFeatureLevel2) return {};
+    if (lowest_feature_level(cluster_.members()) >= kFeatureLevel2)
+        return {ErrorCode::busy, "the mesh is about to raise its feature level; try again"};
+    return {ErrorCode::invalid_config, "a node of the mesh is too old for this request; upgrade all nodes first"};
 }
 
 std::size_t GroupLog::max_record_bytes() const {
@@ -155,16 +207,16 @@ std::size_t GroupLog::max_record_bytes() const {
 
 // The coordinator must know beforehand how large a record can be stored, because it cannot take a decision back.
 GroupRoom GroupLog::ensure_capacity(Now now, const Topic& topic, RoomFor purpose) {
-    if (lifecycle_.is_shutting_down()) return {0, stopping(options_)};
+    if (lifecycle_.is_shutting_down()) return {0, stopping(options_), check_new_forms()};
     if (Status status = replicas_.admit(now, topic, log_of(topic), Acks::all); !status.ok())
-        return {0, std::move(status)};
+        return {0, std::move(status), check_new_forms()};
     Status status = writes_.ensure_capacity(now, SegmentBudget::entry_bytes(max_record_bytes()), RoomFor::records);
-    if (status.ok()) return {};
+    if (status.ok()) return {SIZE_MAX, {}, check_new_forms()};
     const std::uint64_t small_entry_bytes =
         SegmentBudget::entry_bytes(kMaxGroupRecordBytesOnFullDisk + kGroupRecordOverheadBytes);
     const bool fits_reserve =
         status.code == ErrorCode::disk_full && writes_.ensure_capacity(now, small_entry_bytes, purpose).ok();
-    return {fits_reserve ? kMaxGroupRecordBytesOnFullDisk : 0, std::move(status)};
+    return {fits_reserve ? kMaxGroupRecordBytesOnFullDisk : 0, std::move(status), check_new_forms()};
 }
 
 void GroupLog::carry_out(Now now, Topic& topic, GroupCoordinator::Output output) {
@@ -179,6 +231,17 @@ void GroupLog::carry_out(Now now, Topic& topic, GroupCoordinator::Output output)
     }
     if (!appended.ok()) return discard_coordinator();
     if (log.is_replicated() && !output.replies.empty()) replicas_.renew_lease(now, log);
+}
+
+void GroupLog::carry_out(Now now, Topic& topic, TransactionCoordinator::Output output, NodeId reporter) {
+    carry_out(now, topic, std::move(output.log));
+    if (!has_coordinator()) return;
+    Partition& log = log_of(topic);
+    for (MarkerJob& job : output.jobs) markers_.hold(std::move(job), log.end);
+    if (output.verdict.orders.empty()) return;
+    const std::uint64_t round = log.is_replicated() ? ReplicaManager::next_round(log) : 0;
+    markers_.hold(reporter, std::move(output.verdict.orders), log.end, round);
+    if (log.is_replicated()) replicas_.renew_lease(now, log);
 }
 
 Status GroupLog::append(Now now, Topic& topic, const GroupCoordinator::Record& record, RoomFor purpose) {
@@ -199,12 +262,24 @@ void GroupLog::on_revoked() {
         responder_.reject(asker.from, asker.correlation_id, std::move(status));
 }
 
-void GroupLog::release_responses(Now now) {
-    if (responses_.empty()) return;
+void GroupLog::release(Now now) {
+    const std::vector<MarkedPartition> marked = markers_.take_marked(now);
+    if (responses_.empty() && marked.empty() && markers_.is_idle()) return;
     const Partition* log = check_leadership();
     if (log == nullptr) return;
-    responses_.release(now, log->high_watermark,
-                       log->is_replicated() ? replicas_.confirmed_round(now, *log) : UINT64_MAX);
+    if (!marked.empty()) carry_out(now, *catalogue_.find(log->id.topic), term_.transactions->on_marked(now, marked));
+    const std::uint64_t round = log->is_replicated() ? replicas_.confirmed_round(now, *log) : UINT64_MAX;
+    responses_.release(now, log->high_watermark, round);
+    markers_.release(now, log->high_watermark, round);
+}
+
+void GroupLog::add_transaction_metrics(std::vector<Metric>& out) const {
+    transaction_events_.add_metrics(out);
+    if (!term_.is_loaded) return;
+    add_gauge(out, "sedge_transactional_ids", "Transactional ids, on the node that coordinates them",
+              term_.transactions->table().entries().size());
+    add_gauge(out, "sedge_pending_markers", "Markers of decided transactions that their partitions have yet to commit",
+              markers_.undelivered());
 }
 
 std::optional<std::uint64_t> GroupLog::oldest_delayed_response_ms(const PartitionId& partition) const {
@@ -221,14 +296,20 @@ void GroupLog::on_tick(Now now) {
         GroupRoom capacity = ensure_capacity(now, topic, RoomFor::sharing);
         carry_out(now, topic, term_.coordinator->on_tick(now.monotonic_ms, std::move(capacity)));
     }
-    if (term_.is_loaded) compact(now, topic);  // carry_out() may have discarded the coordinator
+    // Each carry_out() may discard the coordinator.
+    if (term_.is_loaded && now.monotonic_ms >= term_.transactions->next_tick_ms()) {
+        GroupRoom capacity = ensure_capacity(now, topic, RoomFor::sharing);
+        carry_out(now, topic, term_.transactions->on_tick(now, std::move(capacity)));
+    }
+    if (term_.is_loaded) compact(now, topic);
 }
 
 std::uint64_t GroupLog::next_tick_ms() const {
     if (!has_coordinator()) return UINT64_MAX;
     const std::uint64_t deadline_ms = responses_.next_deadline_ms();
     if (!lifecycle_.knows_all_topics()) return deadline_ms;
-    if (term_.is_loaded) return std::min(deadline_ms, term_.coordinator->next_tick_ms());
+    if (term_.is_loaded)
+        return std::min({deadline_ms, term_.coordinator->next_tick_ms(), term_.transactions->next_tick_ms()});
     return term_.read_id != 0 ? deadline_ms : std::min(deadline_ms, term_.next_read_ms);
 }
 
@@ -257,19 +338,27 @@ void GroupLog::compact(Now now, Topic& topic) {
 // Each tick writes only a part, because the whole snapshot may be larger than a segment.
 void GroupLog::continue_snapshot(Now now, Topic& topic, Snapshot& snapshot) {
     for (std::size_t written = 0; written < options_.group_log_bytes / 4;) {
-        GroupCoordinator::SnapshotCursor next = snapshot.cursor;
-        const auto record = term_.coordinator->next_of_snapshot(next);
+        Snapshot next = snapshot;
+        const auto record = next_of_snapshot(next);
         if (!record) {
             snapshot.end = log_of(topic).end;
             term_.bytes_since_snapshot = 0;
             return;
         }
         if (!append(now, topic, *record, RoomFor::records).ok()) return;
-        snapshot.cursor = std::move(next);
+        snapshot = std::move(next);
         const std::size_t bytes = logged_bytes(record->group.size(), record->value.size());
         written += bytes;
         term_.snapshot_bytes += bytes;
     }
+}
+
+std::optional<GroupCoordinator::Record> GroupLog::next_of_snapshot(Snapshot& snapshot) const {
+    if (!snapshot.last_id) {
+        if (auto record = term_.coordinator->next_of_snapshot(snapshot.cursor)) return record;
+        snapshot.last_id.emplace();
+    }
+    return term_.transactions->next_of_snapshot(*snapshot.last_id);
 }
 
 }  // namespace sedge::node

@@ -1,5 +1,6 @@
-// Runs the GroupCoordinator on the log of the groups' topic while this node leads that log: loads the coordinator from
-// the log, appends its decisions, delays its responses until they are committed, and compacts the log.
+// Runs the GroupCoordinator and the TransactionCoordinator, together "the coordinator", on the log of the groups' topic
+// while this node leads that log: loads the coordinator from the log, appends its decisions, delays its responses and
+// markers until those are committed, and compacts the log.
 //
 // Invariant: a coordinator belongs to one leader epoch of one log. It is discarded when this node loses the leadership,
 // and when an append fails, because it would then know more than the log does.
@@ -8,11 +9,15 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <string>
+#include <vector>
 
 #include "node/core/access/authorizer.h"
 #include "node/core/base/lifecycle.h"
 #include "node/core/groups/group_coordinator.h"
 #include "node/core/groups/group_responses.h"
+#include "node/core/groups/transactions/marker_sender.h"
+#include "node/core/groups/transactions/transaction_coordinator.h"
 #include "node/core/journal/disk_reads.h"
 #include "node/core/journal/write_queue.h"
 #include "node/core/log/log_appender.h"
@@ -25,16 +30,22 @@ class GroupLog final : public LeaseWaiter, private ReadOwner {
   public:
     GroupLog(const BrokerOptions& options, const Lifecycle& lifecycle, Catalogue& catalogue, Responder& responder,
              DiskReads& disk, WriteQueue& writes, LogAppender& appender, ReplicaManager& replicas,
-             DamageListener& damage, Authorizer& authorizer);
+             DamageListener& damage, Authorizer& authorizer, const Cluster& cluster, Random& random,
+             MarkerSender& markers, std::vector<Remark>& remarks);
+    // Call it before the first load().
+    void set_listener(GroupListener& listener) { listener_ = &listener; }
 
     // Starts or continues to load the coordinator, and returns true once it is loaded. This node must lead `topic`.
     bool load(Now now, Topic& topic);
     // Requires that load() has just returned true.
     void on_request(Now now, Topic& topic, const ConnectionId& from, const Request& request);
+    // Requires the same. Returns the transactional ids that the report asks for.
+    std::vector<ProducerName> on_open_transactions(Now now, Topic& topic, NodeId from,
+                                                   const std::vector<ReportedTransaction>& open);
     // Ends the waiting heartbeats whose clients may no longer read the group or an assigned topic.
     void on_revoked();
-    // Call it at the end of each loop iteration.
-    void release_responses(Now now);
+    // Sends the responses and markers that have become safe. Call it at the end of each loop iteration.
+    void release(Now now);
     void on_tick(Now now);
     std::uint64_t next_tick_ms() const;
 
@@ -42,19 +53,24 @@ class GroupLog final : public LeaseWaiter, private ReadOwner {
     bool has_coordinator() const { return term_.coordinator != nullptr; }
     // Null unless it is loaded.
     const GroupCoordinator* loaded_coordinator() const { return term_.is_loaded ? term_.coordinator.get() : nullptr; }
+    // An error while the mesh may not store the records of feature level 2.
+    Status check_new_forms() const;
+    void add_transaction_metrics(std::vector<Metric>& out) const;
     bool is_backlogged() const { return responses_.is_full(); }
     std::optional<std::uint64_t> oldest_delayed_response_ms(const PartitionId& partition) const override;
 
   private:
-    // All groups, written again at the end of the log. Once that is committed, the log starts at `begin`.
+    // All groups and transactional ids, written again at the end of the log. Once that is committed, the log starts at `begin`.
     struct Snapshot {
         Offset begin;
         GroupCoordinator::SnapshotCursor cursor = {};
+        std::optional<std::string> last_id = {};  // set once the groups are done
         std::optional<Offset> end = {};  // set once it is complete
     };
     // The state that is discarded with the coordinator.
     struct Term {
         std::unique_ptr<GroupCoordinator> coordinator;
+        std::unique_ptr<TransactionCoordinator> transactions;  // refers to `coordinator`
         PartitionId log;
         Epoch epoch;
         bool is_loaded = false;
@@ -77,9 +93,11 @@ class GroupLog final : public LeaseWaiter, private ReadOwner {
     std::size_t max_record_bytes() const;
     GroupRoom ensure_capacity(Now now, const Topic& topic, RoomFor purpose);
     void carry_out(Now now, Topic& topic, GroupCoordinator::Output output);
+    void carry_out(Now now, Topic& topic, TransactionCoordinator::Output output, NodeId reporter = {});
     Status append(Now now, Topic& topic, const GroupCoordinator::Record& record, RoomFor purpose);
     void compact(Now now, Topic& topic);
     void continue_snapshot(Now now, Topic& topic, Snapshot& snapshot);
+    std::optional<GroupCoordinator::Record> next_of_snapshot(Snapshot& snapshot) const;
 
     const BrokerOptions& options_;
     const Lifecycle& lifecycle_;
@@ -91,7 +109,12 @@ class GroupLog final : public LeaseWaiter, private ReadOwner {
     ReplicaManager& replicas_;
     DamageListener& damage_;
     Authorizer& authorizer_;
+    const Cluster& cluster_;
+    Random& random_;
+    MarkerSender& markers_;
+    GroupListener* listener_ = nullptr;
 
+    TransactionEvents transaction_events_;
     Term term_;
     GroupResponses responses_;
 };

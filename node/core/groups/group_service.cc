@@ -15,16 +15,20 @@ namespace {
 constexpr std::uint32_t kGroupsTopicReplicas = 3;  // if the mesh has that many nodes
 constexpr std::uint64_t kGroupsTopicRetryMs = 1'000;
 
-// A mesh without groups does not need the topic.
+// A mesh without groups and transactions does not need the topic. A running producer does: this node may just not have
+// heard of the topic yet.
 bool needs_groups_topic(const RequestBody& body) {
-    return std::holds_alternative<GroupHeartbeatRequest>(body) || std::holds_alternative<CommitOffsetsRequest>(body);
+    return std::holds_alternative<GroupHeartbeatRequest>(body) || std::holds_alternative<CommitOffsetsRequest>(body) ||
+           std::holds_alternative<JoinGroupRequest>(body) || std::holds_alternative<InitTransactionsRequest>(body) ||
+           std::holds_alternative<AddToTransactionRequest>(body) || std::holds_alternative<EndTransactionRequest>(body);
 }
 
 }  // namespace
 
 GroupService::GroupService(const BrokerOptions& options, const Lifecycle& lifecycle, Catalogue& catalogue,
                            Responder& responder, const Cluster& cluster, TopicManager& topics,
-                           const ProduceService& produce, GroupLog& log)
+                           const ProduceService& produce, GroupLog& log, const PartitionDirectory& directory,
+                           const OpenTransactionWatch& watch)
     : options_(options),
       lifecycle_(lifecycle),
       catalogue_(catalogue),
@@ -32,13 +36,18 @@ GroupService::GroupService(const BrokerOptions& options, const Lifecycle& lifecy
       cluster_(cluster),
       topics_(topics),
       produce_(produce),
-      log_(log) {}
+      log_(log),
+      directory_(directory),
+      watch_(watch) {}
 
 void GroupService::on_request(Now now, const ConnectionId& from, const Request& request) {
     const auto reject = [&](Status status) { responder_.reject(from, request.correlation_id, std::move(status)); };
     if (Status status = produce_.admit(from); !status.ok()) return reject(std::move(status));
     if (log_.is_backlogged())
         return reject({ErrorCode::busy, "too many answers about groups wait for the replicas; try again"});
+    if (std::holds_alternative<InitTransactionsRequest>(request.body)) {
+        if (Status status = log_.check_new_forms(); !status.ok()) return reject(std::move(status));
+    }
     Topic* topic = catalogue_.find(kGroupsTopic);
     if (topic == nullptr) {
         if (needs_groups_topic(request.body))
@@ -53,8 +62,21 @@ void GroupService::on_request(Now now, const ConnectionId& from, const Request& 
     log_.on_request(now, *topic, from, request);
 }
 
+std::vector<ProducerName> GroupService::on_open_transactions(Now now, NodeId from,
+                                                             const std::vector<ReportedTransaction>& open) {
+    if (lifecycle_.is_shutting_down()) return {};
+    Topic* topic = catalogue_.find(kGroupsTopic);
+    if (topic == nullptr && from == options_.node_id) create_topic(now);  // only a coordinator can end them
+    if (topic == nullptr || topic->is_ending || !directory_.leads_here(*topic, {}) || !log_.load(now, *topic)) return {};
+    return log_.on_open_transactions(now, *topic, from, open);
+}
+
 // Without the topic there are no groups, so an empty coordinator gives the right response.
 void GroupService::respond_without_groups(const ConnectionId& from, const Request& request) {
+    if (std::holds_alternative<ListTransactionsRequest>(request.body))
+        return responder_.respond(from, request.correlation_id, ListTransactionsResponse{});
+    if (const auto* abort = std::get_if<AbortTransactionRequest>(&request.body))
+        return responder_.reject(from, request.correlation_id, no_transactional_id(abort->transactional_id));
     GroupCoordinator empty(catalogue_, {});
     const GroupCoordinator::Output output = empty.on_request(0, {from, request.correlation_id}, request.body, {});
     assert(output.records.empty() && output.replies.size() == 1);
@@ -78,6 +100,7 @@ std::uint32_t GroupService::possible_replicas() const {
 }
 
 void GroupService::add_problems(std::vector<HealthProblem>& all) const {
+    watch_.add_problems(all);
     const Topic* topic = catalogue_.find(kGroupsTopic);
     if (topic == nullptr || topic->description.replicas > 1 || possible_replicas() == 1) return;
     all.push_back(

@@ -1,11 +1,12 @@
-// Serves the requests about consumer groups. The leader of the groups' topic coordinates all groups; this class admits
-// the requests that reach it, and creates that topic when it is first needed.
+// Serves the requests about consumer groups and transactions. The leader of the groups' topic coordinates all of them;
+// this class admits the requests and reports that reach it, and creates that topic when it is first needed.
 #pragma once
 
 #include <cstdint>
 #include <vector>
 
 #include "node/core/groups/group_log.h"
+#include "node/core/groups/transactions/open_transaction_watch.h"
 #include "node/core/requests/produce_service.h"
 #include "node/core/topics/topic_manager.h"
 
@@ -14,10 +15,13 @@ namespace sedge::node {
 class GroupService {
   public:
     GroupService(const BrokerOptions& options, const Lifecycle& lifecycle, Catalogue& catalogue, Responder& responder,
-                 const Cluster& cluster, TopicManager& topics, const ProduceService& produce, GroupLog& log);
+                 const Cluster& cluster, TopicManager& topics, const ProduceService& produce, GroupLog& log,
+                 const PartitionDirectory& directory, const OpenTransactionWatch& watch);
 
-    // Requires a request about groups which the router has left to this node.
+    // Requires a request about groups or transactions which the router has left to this node.
     void on_request(Now now, const ConnectionId& from, const Request& request);
+    // A leader's report, which is dropped unless this node can coordinate. Returns the ids that the report asks for.
+    std::vector<ProducerName> on_open_transactions(Now now, NodeId from, const std::vector<ReportedTransaction>& open);
     void add_problems(std::vector<HealthProblem>& all) const;
 
   private:
@@ -33,6 +37,8 @@ class GroupService {
     TopicManager& topics_;
     const ProduceService& produce_;
     GroupLog& log_;
+    const PartitionDirectory& directory_;
+    const OpenTransactionWatch& watch_;
 
     std::uint64_t next_creation_ms_ = 0;
 };
