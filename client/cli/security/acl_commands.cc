@@ -14,7 +14,9 @@ namespace {
 
 // As it is typed: "read --topic 'plant.*'".
 std::string permission_words(const Permission& permission) {
-    return std::string(to_string(permission.operation)) + " --" + std::string(to_string(permission.resource)) + " " +
+    const std::string_view flag =
+        permission.resource == ResourceKind::transaction ? "transactional-id" : to_string(permission.resource);
+    return std::string(to_string(permission.operation)) + " --" + std::string(flag) + " " +
            shell_word(permission.pattern);
 }
 
@@ -34,7 +36,10 @@ Result<std::vector<Permission>> permissions_in(const AclArguments& arguments) {
     };
     add_all(ResourceKind::topic, arguments.topics);
     add_all(ResourceKind::group, arguments.groups);
-    if (permissions.empty()) return Status{ErrorCode::bad_request, "give --topic PATTERN or --group PATTERN"};
+    add_all(ResourceKind::transaction, arguments.transactional_ids);
+    if (permissions.empty()) {
+        return Status{ErrorCode::bad_request, "give --topic PATTERN or --group PATTERN, or --transactional-id PATTERN"};
+    }
     for (const Permission& permission : permissions) {
         if (const Status status = check_pattern(permission.pattern); !status.ok()) {
             return Status{status.code, "'" + permission.pattern + "' is not a pattern: " + status.message};

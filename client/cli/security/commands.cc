@@ -13,10 +13,10 @@ constexpr const char* kUserNotes =
 
 constexpr const char* kAclNotes =
     "A PATTERN is a name, or a prefix followed by *; quote it, or the shell expands it.\n"
-    "  OPERATION   on a topic                   on a group\n"
-    "  read        consume                      join it and commit offsets\n"
-    "  write       produce                      commit offsets (group seek)\n"
-    "  manage      both; create, alter, delete  both; delete";
+    "  OPERATION   on a topic                   on a group                   on a transactional id\n"
+    "  read        consume                      join it and commit offsets   list its transactions\n"
+    "  write       produce                      commit offsets (group seek)  produce with it\n"
+    "  manage      both; create, alter, delete  both; delete                 both; abort its transaction";
 
 CLI::Validator bytes_per_second() {
     const auto to_number = [](std::string& text) {
@@ -59,6 +59,9 @@ void add_permission_options(CLI::App& command, AclArguments& arguments) {
         ->allow_extra_args(false)
         ->type_name("PATTERN");
     command.add_option("--group", arguments.groups, "On these consumer groups; may be repeated")
+        ->allow_extra_args(false)
+        ->type_name("PATTERN");
+    command.add_option("--transactional-id", arguments.transactional_ids, "On these transactional ids; may be repeated")
         ->allow_extra_args(false)
         ->type_name("PATTERN");
 }
@@ -110,7 +113,7 @@ void add_acl_commands(CLI::App& app, Context& context) {
     acl->require_subcommand(1);
     const auto arguments = std::make_shared<AclArguments>();
 
-    auto* allow = add(*acl, "allow", "Grant a user an operation on topics or groups",
+    auto* allow = add(*acl, "allow", "Grant a user an operation on topics, groups or transactional ids",
                       "sedge acl allow worker read --topic 'plant.*' --group alarms", kAclNotes);
     add_permission_options(*allow, *arguments);
     run(allow, context, arguments, acl_allow);

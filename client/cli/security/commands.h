@@ -42,6 +42,7 @@ struct AclArguments {
     std::string operation;
     std::vector<std::string> topics;  // patterns
     std::vector<std::string> groups;
+    std::vector<std::string> transactional_ids;
 };
 int acl_allow(const Context& context, const AclArguments& arguments);
 int acl_list(const Context& context, const AclArguments& arguments);

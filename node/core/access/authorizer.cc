@@ -61,8 +61,13 @@ class MissingPermission {
     Missing operator()(const InitTransactionsRequest& request) const {
         return unless_allowed({Operation::write, ResourceKind::transaction, request.transactional_id});
     }
-    Missing operator()(const OneOf<AddToTransactionRequest, EndTransactionRequest> auto& request) const {
+    template <OneOf<AddToTransactionRequest, EndTransactionRequest> Body>
+    Missing operator()(const Body& request) const {
         Missing missing = unless_allowed({Operation::write, ResourceKind::transaction, request.transactional_id});
+        // A producer must be able to abort after a refused write. An abort marks only partitions that hold its batches.
+        if constexpr (std::is_same_v<Body, EndTransactionRequest>) {
+            if (!request.commit) return missing;
+        }
         for (const NamedPartition& each : request.partitions) {
             if (!missing) missing = on_topic(Operation::write, each.topic);
         }
@@ -207,6 +212,8 @@ void Authorizer::filter_group_response(const ConnectionId& to, ResponseBody& res
                       [&](const GroupSummary& each) { return !may_see(to, ResourceKind::group, each.group); });
     } else if (auto* group = std::get_if<DescribeGroupResponse>(&response)) {
         hide_topics(to, *group);
+    } else if (auto* transactions = std::get_if<ListTransactionsResponse>(&response)) {
+        hide_transactions(to, *transactions);
     } else if (const auto* assignment = std::get_if<GroupHeartbeatResponse>(&response)) {
         if (Status status = check_assignment(to, *assignment); !status.ok()) {
             response = ErrorResponse{std::move(status), {}, {}, {}};
@@ -214,9 +221,21 @@ void Authorizer::filter_group_response(const ConnectionId& to, ResponseBody& res
     }
 }
 
+void Authorizer::hide_transactions(const ConnectionId& to, ListTransactionsResponse& list) const {
+    std::erase_if(list.transactions, [&](const TransactionInfo& each) {
+        return !may_see(to, ResourceKind::transaction, each.transactional_id);
+    });
+    for (TransactionInfo& transaction : list.transactions) {
+        std::erase_if(transaction.partitions,
+                      [&](const TransactionPartition& each) { return !may_see(to, ResourceKind::topic, each.topic); });
+    }
+    if (list.transactions.empty()) list.more = false;  // the client could not name the next page
+}
+
 void Authorizer::hide_topics(const ConnectionId& to, DescribeGroupResponse& group) const {
     const auto is_hidden = [&](const std::string& topic) { return !may_see(to, ResourceKind::topic, topic); };
     std::erase_if(group.offsets, [&](const CommittedOffset& each) { return is_hidden(each.topic); });
+    std::erase_if(group.pending, [&](const TransactionPartition& each) { return is_hidden(each.topic); });
     for (GroupMemberInfo& member : group.members) {
         std::erase_if(member.topics, is_hidden);
         std::erase_if(member.partitions, [&](const auto& each) { return is_hidden(each.first); });

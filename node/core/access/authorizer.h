@@ -55,6 +55,7 @@ class Authorizer {
     std::optional<std::string_view> forbidden_topic(const ConnectionId& from,
                                                     const GroupHeartbeatResponse& assignment) const;
     Status forbidden_assignment(const Principal& principal, std::string_view topic) const;
+    void hide_transactions(const ConnectionId& to, ListTransactionsResponse& list) const;
     void hide_topics(const ConnectionId& to, DescribeGroupResponse& group) const;
 
     const UserDirectory& users_;

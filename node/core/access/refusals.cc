@@ -1,8 +1,10 @@
 #include "node/core/access/refusals.h"
 
+#include <algorithm>
 #include <string>
 
 #include "schema/request.h"
+#include "schema/shell_word.h"
 
 namespace sedge::node {
 namespace {
@@ -20,12 +22,31 @@ std::string allow_command(std::string_view user, Operation operation, const Need
     return command.append(need.name.starts_with('-') ? "=" : " ").append(need.name);
 }
 
+// An id may hold characters that a pattern cannot. The suggestion then is the id's start, up to the first of them.
+std::string transaction_refusal(std::string_view user, bool is_user, const Need& need) {
+    const Operation operation = need.operation.value_or(Operation::write);
+    std::string text = is_user ? "user '" + std::string(user) + "'" : "a gateway";
+    text.append(operation == Operation::manage ? " may not manage" : " may not use");
+    text.append(" the transactional id '").append(need.name).append("'");
+    if (!is_user) return text + "; only the admin may";
+    std::string pattern(need.name);
+    if (!check_topic_name(pattern).ok()) {
+        const auto other = std::ranges::find_if(pattern, [](char c) { return !check_topic_name(std::string{'x', c}).ok(); });
+        pattern = std::string(pattern.begin(), other) + "*";
+    }
+    text.append("; the admin can allow it with `sedge acl allow ").append(user).append(" ").append(to_string(operation));
+    return text + " --transactional-id" + (pattern.starts_with('-') ? "=" : " ") + shell_word(pattern) + "`";
+}
+
 }  // namespace
 
 Status lacks_permission(const UserDirectory& users, const Principal& principal, const Need& need) {
     if (!users.is_valid(principal)) return invalid_principal(principal);
     const std::string_view user = users.name_of(principal);
     const bool is_user = principal.kind == Principal::Kind::user;
+    if (need.resource == ResourceKind::transaction) {
+        return {ErrorCode::not_authorized, transaction_refusal(user, is_user, need)};
+    }
     const bool is_legal = check_topic_name(need.name).ok();
     std::string text = is_user ? "user '" + std::string(user) + "'" : "a gateway";
     text.append(" may not ").append(verb_of(need.operation)).append(" ").append(to_string(need.resource));

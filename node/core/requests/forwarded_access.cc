@@ -17,7 +17,9 @@ std::optional<ForwardedAccess> ForwardedAccess::of(const RequestBody& request) {
         access.epoch_ = heartbeat->epoch;
         return access;
     }
-    if (std::holds_alternative<ListGroupsRequest>(request) || std::holds_alternative<DescribeGroupRequest>(request)) {
+    if (std::holds_alternative<ListGroupsRequest>(request) || std::holds_alternative<DescribeGroupRequest>(request) ||
+        std::holds_alternative<ListTransactionsRequest>(request) ||
+        std::holds_alternative<AbortTransactionRequest>(request)) {
         return ForwardedAccess(Kind::group_query, request);
     }
     return std::nullopt;
