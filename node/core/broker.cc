@@ -143,6 +143,7 @@ void Broker::on_tick(Now now) {
     p.access_log.on_tick(now.monotonic_ms);
     p.recovery.on_tick(now);
     p.group_log.on_tick(now);
+    p.transactions.on_tick(now);
     p.balancer.on_tick(now);
     p.health.on_tick(now);
     p.integrity.on_tick(now);
@@ -161,7 +162,7 @@ std::uint64_t Broker::next_tick_ms() const {
                      p.collector.next_tick_ms(), p.stale_topics.next_tick_ms(), p.quorum.next_tick_ms(),
                      p.stream.next_tick_ms(), p.replicas.next_tick_ms(), p.fencing.next_tick_ms(), p.forwarder.next_tick_ms(),
                      p.proposer.next_tick_ms(), p.topics.next_tick_ms(), p.recovery.next_tick_ms(),
-                     p.group_log.next_tick_ms(), p.health.next_tick_ms(), p.integrity.next_tick_ms(),
+                     p.group_log.next_tick_ms(), p.transactions.next_tick_ms(), p.health.next_tick_ms(), p.integrity.next_tick_ms(),
                      p.monitor.next_tick_ms(), p.fetch.next_tick_ms(), p.retention.next_tick_ms(),
                      p.user_applier.next_tick_ms(), p.user_proposer.next_tick_ms(), p.access_log.next_tick_ms(),
                      p.fetch_many.next_tick_ms(), p.purges.next_tick_ms(), p.reclaimer.next_tick_ms()});
@@ -176,7 +177,7 @@ void Broker::take_effects(Now now, Effects& out) {
     p.fetch_many.resume(now);
     p.disks.store_marks(now);
     p.replicas.flush();
-    p.group_log.release_responses(now);
+    p.transactions.end_iteration(now);
     p.writes.submit(now);
     p.replicas.stream(now);  // the followers write in parallel with this node
     p.replicas.flush();

@@ -56,6 +56,7 @@ std::vector<Metric> Broker::metrics() const {
     add_gauge(out, "sedge_under_replicated_partitions",
               "Partitions of the mesh with fewer living in-sync replicas than replicas",
               p.partition_health.under_replicated());
+    p.transactions.add_metrics(out);
     p.integrity.add_metrics(out);
     p.access_log.add_metrics(out);
     p.reclaimer.add_metrics(out);

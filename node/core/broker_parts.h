@@ -120,10 +120,16 @@ struct Broker::Parts {
     MoveService moves{catalogue, responder, cluster, proposer, replicas.moves(), forwarder, router, authorizer};
     WriteCompletion completion{catalogue, acceptor, disks, replicas, fetch_many};
 
-    // --- Consumer groups ---
-    GroupLog group_log{options, lifecycle, catalogue, responder, reads,
-                       writes,  appender,  replicas,  integrity, authorizer};
-    GroupService groups{options, lifecycle, catalogue, responder, cluster, topics, produce, group_log};
+    // --- Consumer groups and transactions ---
+    MarkerWriter marker_writer{options, lifecycle, catalogue, peers, writes, appender, directory, replicas};
+    MarkerSender marker_sender{options, catalogue, tickets, cluster, peers, directory, marker_writer};
+    OpenTransactionWatch transaction_watch{options, catalogue, appender, directory};
+    GroupLog group_log{options,  lifecycle, catalogue,  responder, reads,  writes,        appender,
+                       replicas, integrity, authorizer, cluster,   random, marker_sender, effects.remarks};
+    GroupService groups{options, lifecycle, catalogue, responder, cluster,
+                        topics,  produce,   group_log, directory, transaction_watch};
+    TransactionService transactions{options,       lifecycle,     catalogue,         peers,     directory,
+                                    marker_writer, marker_sender, transaction_watch, group_log, groups};
 
     // --- Which replicas move ---
     Balancer balancer{options,   lifecycle, catalogue, tickets,  cluster,  peers,
@@ -149,7 +155,7 @@ struct Broker::Parts {
                                diagnostics, balancer,  quorum,    purges,   produce_many, fetch_many};
     PeerDispatcher peer_messages{options,      lifecycle, notes,    cluster,  acceptor, gossiper, clock,
                                  incarnations, fencing,   joins,    recovery, replicas, stream,   forwarder,
-                                 integrity,    monitor,   requests, balancer, survey,   purges};
+                                 integrity,    monitor,   requests, balancer, survey,   purges,   transactions};
 };
 
 }  // namespace sedge::node

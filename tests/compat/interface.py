@@ -60,6 +60,7 @@ SETTINGS = {
     **dict.fromkeys(("segment_bytes", "cut_off_bytes", "recent_bytes", "max_unsynced_bytes"), "32MB"),
     **dict.fromkeys(("max_reply_bytes", "max_reply_bytes_per_connection"), "20MB"),
     **dict.fromkeys(("max_waiting_fetches", "max_waiting_fetches_per_connection"), 2000),
+    **{"max_transactional_ids": 500, "transactional_id_expiry": "3d", "transaction_warning": "20s"},
     **dict.fromkeys(("max_connections", "max_producers_per_partition"), 500),
     **{"data": "/srv/sedge", "name": "edge1", "probe_timeout": "50ms", "log_level": "debug", "voters": 3},
     **{"read_threads": 2, "http": False, "busy_poll": False, "trust_clock": True},

@@ -28,40 +28,48 @@ struct SecurityOptions {
 
 struct BrokerOptions {
     std::string node_name = "sedge";
-    std::string mesh_id;                  // 32 hex digits
-    std::string advertised_address;       // "tcp://host:port" for clients
+    std::string mesh_id;             // 32 hex digits
+    std::string advertised_address;  // "tcp://host:port" for clients
     std::string software = kSoftware;
     std::uint32_t feature_level = kNewestFeatureLevel;  // the highest that this node understands; tests lower it
-    std::uint64_t random_seed = 0;        // from the shell; the core draws topic ids from it
+    std::uint64_t random_seed = 0;                      // from the shell; the core draws topic ids from it
     // Who this node is in its mesh.
-    NodeId node_id{1};                    // random, made with the data directory
-    std::uint64_t start_nonce = 1;        // random, of this start of the process
-    std::uint64_t starts = 1;             // counts starts, durably
-    std::uint64_t machine_boot = 0;       // random, of this start of the machine; 0: not known
-    std::string peer_address;             // "tcp://host:port" for other nodes; empty: a node that no other can join
-    std::string stream_address;           // "tcp://host:port" for followers' subscriptions; empty: the node does not use the stream
+    NodeId node_id{1};               // random, made with the data directory
+    std::uint64_t start_nonce = 1;   // random, of this start of the process
+    std::uint64_t starts = 1;        // counts starts, durably
+    std::uint64_t machine_boot = 0;  // random, of this start of the machine; 0: not known
+    std::string peer_address;        // "tcp://host:port" for other nodes; empty: a node that no other can join
+    std::string
+        stream_address;  // "tcp://host:port" for followers' subscriptions; empty: the node does not use the stream
     std::vector<std::pair<std::string, std::string>> labels;
-    bool founds = true;                   // its mesh was founded by this node; false: it joined one
-    std::vector<std::string> join_addresses;  // where peers may be, "tcp://host:port"; asked while this node knows nobody
-    std::vector<Member> known_members;    // who let this node in; asked for all the others
+    bool founds = true;  // its mesh was founded by this node; false: it joined one
+    std::vector<std::string>
+        join_addresses;                 // where peers may be, "tcp://host:port"; asked while this node knows nobody
+    std::vector<Member> known_members;  // who let this node in; asked for all the others
     MembershipOptions membership;
     SecurityOptions security;
-    // Batches that this node takes, with acks=leader, for partitions where fewer than min_insync replicas are in sync. Every checkpoint holds what
-    // is needed to cut them off, and has to fit a segment of its followers, too, who may follow other leaders as well.
+    // Batches that this node takes, with acks=leader, for partitions where fewer than min_insync replicas are in sync.
+    // Every checkpoint holds what is needed to cut them off, and has to fit a segment of its followers, too, who may
+    // follow other leaders as well.
     std::size_t max_uncommitted_batches = 16'384;
-    std::uint64_t replica_lag_ms = 5'000; // a replica that is not up to date for so long leaves the ISR
-    // How long a restarted replica waits for another log of the ISR to compare with before it leads alone. UINT64_MAX: for ever.
+    std::uint64_t replica_lag_ms = 5'000;  // a replica that is not up to date for so long leaves the ISR
+    // How long a restarted replica waits for another log of the ISR to compare with before it leads alone. UINT64_MAX:
+    // for ever.
     std::uint64_t isr_wait_ms = 120'000;
-    std::uint64_t restore_leader_ms = 10'000;  // a leader that is not the preferred one gives way to it after this time in sync
-    std::uint64_t replace_voter_ms = 30'000;  // a voter that is dead for so long gives its vote to another node, if there is one
-    std::uint32_t default_replicas = 1;   // of a topic whose creator names no number
+    std::uint64_t restore_leader_ms =
+        10'000;  // a leader that is not the preferred one gives way to it after this time in sync
+    std::uint64_t replace_voter_ms =
+        30'000;  // a voter that is dead for so long gives its vote to another node, if there is one
+    std::uint32_t default_replicas = 1;               // of a topic whose creator names no number
     std::uint64_t move_bytes_per_second = 32u << 20;  // that this node sends for moves, unless a move names a rate
-    std::uint64_t rebuild_after_ms = UINT64_MAX;      // the replicas of a node that is dead for so long are rebuilt elsewhere
+    std::uint64_t rebuild_after_ms =
+        UINT64_MAX;                             // the replicas of a node that is dead for so long are rebuilt elsewhere
     std::size_t min_concurrent_elections = 32;  // see election_pacer.h
-    bool forgets_eagerly = false;         // tests: every deletion leads to a round of forgetting, see name_collector.h
-    std::size_t voters = 5;               // how many memories are to vote, once there are as many nodes: 1, 3 or 5
+    bool forgets_eagerly = false;  // tests: every deletion leads to a round of forgetting, see name_collector.h
+    std::size_t voters = 5;        // how many memories are to vote, once there are as many nodes: 1, 3 or 5
 
-    Epoch epoch{1};                       // of what this start of the process appends to partitions without replicas: no earlier start had it
+    Epoch epoch{
+        1};  // of what this start of the process appends to partitions without replicas: no earlier start had it
 
     // A journal segment takes writes until their journal_cost() sum reaches this; then the core rolls it.
     std::uint64_t segment_bytes = 256ull << 20;
@@ -94,8 +102,9 @@ struct BrokerOptions {
     std::uint64_t group_expiry_ms = UINT64_MAX;  // a group without members and commits for so long is deleted
     std::size_t max_transactional_ids = 10'000;
     std::uint64_t transactional_id_expiry_ms = 7ull * 24 * 3600 * 1000;
-    // Their topic is rewritten as a snapshot once it has grown by this much, or by four times the last snapshot if that is more.
-    // A quarter of it is written at each tick.
+    std::uint64_t transaction_warning_ms = 30'000;  // health names a transaction that is open for so long
+    // Their topic is rewritten as a snapshot once it has grown by this much, or by four times the last snapshot if that
+    // is more. A quarter of it is written at each tick.
     std::size_t group_log_bytes = 4u << 20;
     // Files with records that were cut off from this node's logs; the oldest go. 0: none are kept.
     std::uint64_t cut_off_bytes = 64u << 20;

@@ -10,7 +10,7 @@ PeerDispatcher::PeerDispatcher(const BrokerOptions& options, const Lifecycle& li
                                UncleanRecovery& recovery, ReplicaManager& replicas, StreamLane& stream,
                                Forwarder& forwarder, LogIntegrity& integrity, Monitor& monitor,
                                RequestDispatcher& requests, Balancer& balancer, SurvivorSurvey& survey,
-                               PurgeService& purges)
+                               PurgeService& purges, TransactionService& transactions)
     : options_(options),
       lifecycle_(lifecycle),
       notes_(notes),
@@ -30,7 +30,8 @@ PeerDispatcher::PeerDispatcher(const BrokerOptions& options, const Lifecycle& li
       requests_(requests),
       balancer_(balancer),
       survey_(survey),
-      purges_(purges) {}
+      purges_(purges),
+      transactions_(transactions) {}
 
 void PeerDispatcher::on_message(Now now, InboundMessage& message) {
     const auto envelope = message.frames() == 0 ? std::nullopt : decode_peer_envelope(message.bytes(0));
@@ -111,6 +112,10 @@ bool PeerDispatcher::dispatch(Now now, const PeerEnvelope& envelope, InboundMess
         case PeerKind::repair_request: return on_repair_request(envelope);
         case PeerKind::repair_reply: return on_repair_reply(now, envelope, message);
         case PeerKind::log_ends: return on_log_ends(now, envelope);
+
+        case PeerKind::open_transactions:
+        case PeerKind::marker_orders:
+        case PeerKind::marker_acks: return !are_both_admitted(envelope) || transactions_.on_peer_message(now, envelope);
 
         case PeerKind::load_question: return balancer_.survey().on_question(now, envelope);
         case PeerKind::load_report: return balancer_.survey().on_report(envelope);

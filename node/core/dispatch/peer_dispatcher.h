@@ -7,6 +7,7 @@
 #include "node/core/cluster/acceptor_store.h"
 #include "node/core/cluster/gossiper.h"
 #include "node/core/dispatch/request_dispatcher.h"
+#include "node/core/groups/transactions/transaction_service.h"
 #include "node/core/health/log_integrity.h"
 #include "node/core/health/monitor.h"
 #include "node/core/replication/stream_lane.h"
@@ -29,7 +30,7 @@ class PeerDispatcher {
                    const Incarnations& incarnations, StartupFencing& fencing, JoinService& joins,
                    UncleanRecovery& recovery, ReplicaManager& replicas, StreamLane& stream, Forwarder& forwarder,
                    LogIntegrity& integrity, Monitor& monitor, RequestDispatcher& requests, Balancer& balancer,
-                   SurvivorSurvey& survey, PurgeService& purges);
+                   SurvivorSurvey& survey, PurgeService& purges, TransactionService& transactions);
 
     void on_message(Now now, InboundMessage& message);
     // A message from a leader's stream port.
@@ -71,6 +72,7 @@ class PeerDispatcher {
     Balancer& balancer_;
     SurvivorSurvey& survey_;
     PurgeService& purges_;
+    TransactionService& transactions_;
 
     Counters counters_;
 };

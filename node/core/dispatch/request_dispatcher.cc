@@ -63,81 +63,81 @@ void RequestDispatcher::reject_undecodable(const ConnectionId& from, const Reque
 
 void RequestDispatcher::serve(Now now, const ConnectionId& from, const Request& request, InboundMessage& message) {
     const std::uint64_t id = request.correlation_id;
-    std::visit(Overloaded{
-                   // ProduceService admits its requests itself, because with acks=0 not even an error gets a response.
-                   [&](const ProduceRequest&) { produce_.on_produce(now, from, request, message); },
-                   [&](const FetchRequest& body) {
-                       if (admit_fetch(from, id)) fetch_.on_fetch(now, from, id, body);
-                   },
-                   [&](const ProduceManyRequest&) { produce_many_.on_request(now, from, request, message); },
-                   [&](const FetchManyRequest& body) { fetch_many_.on_request(now, from, id, body); },
-                   [&](const ListOffsetsRequest& body) {
-                       if (admit_other(from, id)) fetch_.on_list_offsets(from, id, body);
-                   },
-                   [&](const HelloRequest&) {
-                       if (admit_other(from, id)) metadata_.on_hello(from, id);
-                   },
-                   [&](const MetadataRequest& body) {
-                       if (admit_other(from, id)) metadata_.on_metadata(from, id, body);
-                   },
-                   [&](const DescribeTopicRequest& body) {
-                       if (admit_other(from, id)) metadata_.on_describe_topic(now, from, id, body);
-                   },
-                   [&](const ClusterInfoRequest&) {
-                       if (admit_other(from, id)) metadata_.on_cluster_info(from, id);
-                   },
-                   [&](const ClusterHealthRequest&) {
-                       if (admit_other(from, id)) health_.on_cluster_health(now, from, id);
-                   },
-                   [&](const OneOf<GroupHeartbeatRequest, CommitOffsetsRequest, ListGroupsRequest, DescribeGroupRequest,
-                                   DeleteGroupRequest, JoinGroupRequest, SyncGroupRequest, ClassicHeartbeatRequest,
-                                   LeaveGroupRequest, DeleteOffsetsRequest> auto&) {
-                       if (admit_other(from, id)) groups_.on_request(now, from, request);
-                   },
-                   [&](const CreateTopicRequest& body) {
-                       if (admit_admin(from, id)) topics_.on_create(now, from, id, body);
-                   },
-                   [&](const AlterTopicRequest& body) {
-                       if (admit_admin(from, id)) topics_.on_alter(now, from, id, body);
-                   },
-                   [&](const DeleteTopicRequest& body) {
-                       if (admit_admin(from, id)) topics_.on_delete(now, from, id, body);
-                   },
-                   [&](const RecoverTopicRequest& body) {
-                       if (admit_admin(from, id)) recovery_.on_recover_topic(now, from, id, body);
-                   },
-                   [&](const OneOf<MovePartitionRequest, CancelMovesRequest, ListMovesRequest> auto& body) {
-                       if (admit_admin(from, id)) moves_.on_request(now, from, id, body);
-                   },
-                   [&](const OneOf<RebalanceRequest, DrainNodeRequest, RemoveNodeRequest> auto& body) {
-                       if (admit_admin(from, id)) balancer_.requests().on_request(now, from, id, body);
-                   },
-                   [&](const ForceQuorumRequest& body) {
-                       if (admit_admin(from, id)) quorum_.on_force_quorum(now, from, id, body);
-                   },
-                   [&](const PurgeRequest& body) {
-                       if (admit_admin(from, id)) purges_.on_purge(now, from, id, body);
-                   },
-                   [&](const SkipOffsetsRequest& body) {
-                       if (admit_admin(from, id)) produce_.on_skip_offsets(now, from, id, body);
-                   },
-                   [&](const DiagnosticsRequest&) {
-                       if (admit_admin(from, id)) diagnostics_.on_request(now, from, request, message);
-                   },
-                   [&](const ListUsersRequest& body) {
-                       if (admit_other(from, id)) users_.on_list(now, from, id, body);
-                   },
-                   [&](const OneOf<AddUserRequest, AlterUserRequest, RemoveUserRequest, AddPermissionRequest,
-                                   RemovePermissionRequest> auto& body) {
-                       if (admit_admin(from, id)) users_.on_edit(now, from, id, user_edit_of(body));
-                   },
-                   [&](const OneOf<CompactRequest, InitTransactionsRequest,
-                                   AddToTransactionRequest, EndTransactionRequest, ListTransactionsRequest,
-                                   AbortTransactionRequest> auto&) {
-                       responder_.reject(from, id, {ErrorCode::unknown_api, "this node does not serve the api"});
-                   },
-               },
-               request.body);
+    std::visit(
+        Overloaded{
+            // ProduceService admits its requests itself, because with acks=0 not even an error gets a response.
+            [&](const ProduceRequest&) { produce_.on_produce(now, from, request, message); },
+            [&](const FetchRequest& body) {
+                if (admit_fetch(from, id)) fetch_.on_fetch(now, from, id, body);
+            },
+            [&](const ProduceManyRequest&) { produce_many_.on_request(now, from, request, message); },
+            [&](const FetchManyRequest& body) { fetch_many_.on_request(now, from, id, body); },
+            [&](const ListOffsetsRequest& body) {
+                if (admit_other(from, id)) fetch_.on_list_offsets(from, id, body);
+            },
+            [&](const HelloRequest&) {
+                if (admit_other(from, id)) metadata_.on_hello(from, id);
+            },
+            [&](const MetadataRequest& body) {
+                if (admit_other(from, id)) metadata_.on_metadata(from, id, body);
+            },
+            [&](const DescribeTopicRequest& body) {
+                if (admit_other(from, id)) metadata_.on_describe_topic(now, from, id, body);
+            },
+            [&](const ClusterInfoRequest&) {
+                if (admit_other(from, id)) metadata_.on_cluster_info(from, id);
+            },
+            [&](const ClusterHealthRequest&) {
+                if (admit_other(from, id)) health_.on_cluster_health(now, from, id);
+            },
+            [&](const OneOf<GroupHeartbeatRequest, CommitOffsetsRequest, ListGroupsRequest, DescribeGroupRequest,
+                            DeleteGroupRequest, JoinGroupRequest, SyncGroupRequest, ClassicHeartbeatRequest,
+                            LeaveGroupRequest, DeleteOffsetsRequest, InitTransactionsRequest, AddToTransactionRequest,
+                            EndTransactionRequest, ListTransactionsRequest, AbortTransactionRequest> auto&) {
+                if (admit_other(from, id)) groups_.on_request(now, from, request);
+            },
+            [&](const CreateTopicRequest& body) {
+                if (admit_admin(from, id)) topics_.on_create(now, from, id, body);
+            },
+            [&](const AlterTopicRequest& body) {
+                if (admit_admin(from, id)) topics_.on_alter(now, from, id, body);
+            },
+            [&](const DeleteTopicRequest& body) {
+                if (admit_admin(from, id)) topics_.on_delete(now, from, id, body);
+            },
+            [&](const RecoverTopicRequest& body) {
+                if (admit_admin(from, id)) recovery_.on_recover_topic(now, from, id, body);
+            },
+            [&](const OneOf<MovePartitionRequest, CancelMovesRequest, ListMovesRequest> auto& body) {
+                if (admit_admin(from, id)) moves_.on_request(now, from, id, body);
+            },
+            [&](const OneOf<RebalanceRequest, DrainNodeRequest, RemoveNodeRequest> auto& body) {
+                if (admit_admin(from, id)) balancer_.requests().on_request(now, from, id, body);
+            },
+            [&](const ForceQuorumRequest& body) {
+                if (admit_admin(from, id)) quorum_.on_force_quorum(now, from, id, body);
+            },
+            [&](const PurgeRequest& body) {
+                if (admit_admin(from, id)) purges_.on_purge(now, from, id, body);
+            },
+            [&](const SkipOffsetsRequest& body) {
+                if (admit_admin(from, id)) produce_.on_skip_offsets(now, from, id, body);
+            },
+            [&](const DiagnosticsRequest&) {
+                if (admit_admin(from, id)) diagnostics_.on_request(now, from, request, message);
+            },
+            [&](const ListUsersRequest& body) {
+                if (admit_other(from, id)) users_.on_list(now, from, id, body);
+            },
+            [&](const OneOf<AddUserRequest, AlterUserRequest, RemoveUserRequest, AddPermissionRequest,
+                            RemovePermissionRequest> auto& body) {
+                if (admit_admin(from, id)) users_.on_edit(now, from, id, user_edit_of(body));
+            },
+            [&](const OneOf<CompactRequest> auto&) {
+                responder_.reject(from, id, {ErrorCode::unknown_api, "this node does not serve the api"});
+            },
+        },
+        request.body);
 }
 
 bool RequestDispatcher::admit_fetch(const ConnectionId& from, std::uint64_t correlation_id) {
