@@ -276,8 +276,11 @@ void GroupLog::release(Now now) {
 void GroupLog::add_transaction_metrics(std::vector<Metric>& out) const {
     transaction_events_.add_metrics(out);
     if (!term_.is_loaded) return;
-    add_gauge(out, "sedge_transactional_ids", "Transactional ids, on the node that coordinates them",
-              term_.transactions->table().entries().size());
+    const TransactionTable::Entries& ids = term_.transactions->table().entries();
+    add_gauge(out, "sedge_transactional_ids", "Transactional ids, on the node that coordinates them", ids.size());
+    const auto unfinished = std::ranges::count_if(ids, [](const auto& each) { return !each.second.is_idle(); });
+    add_gauge(out, "sedge_unfinished_transactions", "Those of them with an open transaction, or markers to write",
+              static_cast<std::uint64_t>(unfinished));
     add_gauge(out, "sedge_pending_markers", "Markers of decided transactions that their partitions have yet to commit",
               markers_.undelivered());
 }
