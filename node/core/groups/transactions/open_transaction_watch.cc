@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "node/core/base/health_text.h"
+#include "schema/request.h"
 #include "schema/shell_word.h"
 
 namespace sedge::node {
