@@ -110,6 +110,7 @@ struct FetchResponse {
     // Only in the response to a request of version 2:
     std::optional<Offset> stable_end{};   // the last stable offset
     std::optional<Offset> next_offset{};  // where a plain fetch goes on; it lies behind offsets that hold no record
+    Offset tombstone_horizon{};           // compaction may have removed tombstones below it; it rises with each removal
 };
 
 struct ListOffsetsResponse {

@@ -199,6 +199,7 @@ bool read_fields(MsgpackReader& reader, FetchResponse& response) {
         if (name == "end") return read_offset(reader, response.end);
         if (name == "high_watermark") return read_offset(reader, response.high_watermark);
         if (name == "stable_end") return read_by_table(reader, response.stable_end);
+        if (name == "tombstone_horizon") return read_by_table(reader, response.tombstone_horizon);
         if (name == "next_offset") return read_by_table(reader, response.next_offset);
         if (name == "topic_id") return read_topic_id(reader, response.topic_id);
         if (name == "records")

@@ -112,7 +112,9 @@ struct ResponseFieldsWriter : FieldWriter {
     void operator()(const ProduceResponse&) {}  // ProduceAnswer, below
 
     void operator()(const FetchResponse& response) {
-        writer.map(5u + response.stable_end.has_value() + response.next_offset.has_value());
+        const bool has_horizon = response.tombstone_horizon != Offset{};
+        writer.map(5u + response.stable_end.has_value() + response.next_offset.has_value() + has_horizon);
+        if (has_horizon) field("tombstone_horizon", response.tombstone_horizon.value);
         unless_empty("stable_end", response.stable_end);
         unless_empty("next_offset", response.next_offset);
         field("start", response.start.value);

@@ -11,7 +11,7 @@ if(TARGET sedged)
     add_test(NAME python.client
              COMMAND ${pytest} --basetemp=${CMAKE_CURRENT_BINARY_DIR}/client
                      test_independent_client.py test_independent_producer.py test_independent_errors.py test_independent_direct.py
-                     test_independent_group.py
+                     test_independent_group.py test_independent_many.py
              WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
     set_tests_properties(python.client PROPERTIES TIMEOUT 300 RUN_SERIAL TRUE LABELS cluster
                          ENVIRONMENT "SEDGE_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY};PYTHONDONTWRITEBYTECODE=1")

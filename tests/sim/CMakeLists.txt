@@ -18,7 +18,7 @@ set_tests_properties(sim.seeds sim.long PROPERTIES PROCESSORS 2)
 set_tests_properties(sim.seeds sim.long sim.determinism sim.replay sim.planted_bugs PROPERTIES TIMEOUT 900 LABELS "sim")
 
 # Meshes of several nodes.
-file(GLOB mesh_sources CONFIGURE_DEPENDS mesh/*.cc)
+file(GLOB mesh_sources CONFIGURE_DEPENDS mesh/*.cc mesh/many/*.cc)
 add_executable(sedge-mesh-sim ${mesh_sources})
 target_compile_options(sedge-mesh-sim PRIVATE ${SEDGE_SIMULATED_OPTIONS})
 target_link_libraries(sedge-mesh-sim PRIVATE sedge_options sedge_core Threads::Threads)
@@ -97,6 +97,9 @@ set_tests_properties(sim.budget PROPERTIES TIMEOUT 600 LABELS "sim")
 # Skipped offsets, and appends at named offsets.
 add_test(NAME sim.restore COMMAND sedge-mesh-sim --scenario restore --seeds 30)
 set_tests_properties(sim.restore PROPERTIES TIMEOUT 600 LABELS "sim")
+
+add_test(NAME sim.many_partitions COMMAND sedge-mesh-sim --scenario many_partitions --seeds 20)
+set_tests_properties(sim.many_partitions PROPERTIES TIMEOUT 600 LABELS "sim")
 
 # Users, keys and permissions.
 add_test(NAME sim.users COMMAND sedge-mesh-sim --scenario users --seeds 30)

@@ -44,6 +44,8 @@ constexpr std::array kBugs{
     MeshBugName{MeshBug::fixed_timeouts, "fixed_timeouts", "long_links"},
     MeshBugName{MeshBug::unpaced_elections, "unpaced_elections", "wide_topic"},
     MeshBugName{MeshBug::ignore_at_offset, "ignore_at_offset", "restore"},
+    MeshBugName{MeshBug::parts_lose_acks, "parts_lose_acks", "many_partitions"},
+    MeshBugName{MeshBug::parts_in_arrival_order, "parts_in_arrival_order", "many_partitions"},
     MeshBugName{MeshBug::forget_removals, "forget_removals", "users"},
     MeshBugName{MeshBug::ignore_key_claims, "ignore_key_claims", "users"},
     MeshBugName{MeshBug::withhold_users, "withhold_users", "users"},

@@ -48,6 +48,8 @@ enum class MeshBug : std::uint8_t {
     fixed_timeouts,           // time-outs do not grow with the measured round trip
     unpaced_elections,        // a node proposes for all partitions at once
     ignore_at_offset,         // a leader appends a batch wherever its log ends
+    parts_lose_acks,          // the parts of a produce_many are acknowledged by the leader alone
+    parts_in_arrival_order,   // a response lists its parts as they finished
     forget_removals,          // a restart forgets that users were removed
     ignore_key_claims,        // a proposer does not hear that a key has an owner
     withhold_users,           // nodes do not pass on updates of users

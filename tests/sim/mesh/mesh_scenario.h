@@ -62,6 +62,7 @@ struct MeshScenario {
     bool has_users = false;                            // see user_ledger.h
     bool has_moves = false;                            // see mesh_mover.h
     bool alters_topics = false;                        // with has_moves
+    bool has_many_clients = false;                     // see many/many_clients.h
     bool has_budgets = false;                          // see mesh_budget.h
     bool has_retirements = false;                      // see mesh_retirements.cc
     bool has_restorers = false;                        // in place of producers; see mesh_restorer.h

@@ -5,6 +5,7 @@
 
 #include "node/core/groups/group_records.h"
 #include "tests/sim/effects_fingerprint.h"
+#include "tests/sim/mesh/many/many_clients.h"
 #include "tests/sim/mesh/mesh_fenced_members.h"
 #include "tests/sim/mesh/mesh_group_member.h"
 #include "tests/sim/mesh/mesh_restorer.h"
@@ -99,6 +100,7 @@ void MeshWorld::make_clients() {
     clients_.push_back(std::make_unique<MeshAdmin>(random_.fork(), client_world_, topics_));
     if (std::any_of(scenario_.faults.begin(), scenario_.faults.end(), [](const FaultWeight& each) { return each.fault == Fault::damage_last; }))
         clients_.push_back(std::make_unique<MeshRescuer>(random_.fork(), client_world_));
+    if (scenario_.has_many_clients) return add_many_clients(clients_, random_, client_world_, topics_, options_.bug);
     std::uint64_t id = 1;
     for (const MeshTopic& topic : topics_) {
         for (std::uint32_t partition = 0; partition < topic.partitions; ++partition) {
