@@ -3,7 +3,6 @@
 // The groups' offsets are read before the partitions' ends, so no group is ahead of the records.
 #include <algorithm>
 #include <map>
-#include <set>
 
 #include "client/cli/backup/commands.h"
 #include "client/cli/backup/partition_backup.h"
@@ -18,7 +17,7 @@ constexpr std::uint64_t kSaveManifestEveryMs = 2'000;
 constexpr int kMaxBackupRounds = 3;  // a topic that is created again or truncated meanwhile needs another
 
 using Outcome = PartitionBackup::Outcome;
-using GroupOffsets = std::map<std::string, Offset>;
+using GroupOffsets = std::map<std::string, CommittedOffset>;
 
 // The bytes of a partition from `from` on, if its records are of one size.
 std::uint64_t estimate_bytes(const PartitionInfo& partition, Offset from) {
@@ -33,6 +32,12 @@ bool may_hide_records(const TopicInfo& topic, const PartitionInfo& partition) {
     const auto setting = std::ranges::find(topic.config, "min_insync", &TopicConfig::value_type::first);
     return partition.leader && partition.high_watermark < partition.end && setting != topic.config.end() &&
            parse_whole_number(setting->second) > partition.isr.size();
+}
+
+const char* why_copied_anew(Outcome outcome) {
+    if (outcome == Outcome::truncated) return "has lost records that the backup has";
+    if (outcome == Outcome::recreated) return "was deleted and created again";
+    return "has dropped tombstones that the backup lacks (back up more often than its tombstone_retention)";
 }
 
 // A continued backup must not pass for whole if a file has gone or shrunk. Reading everything is left to --verify.
@@ -94,7 +99,7 @@ class BackupRun {
     std::mutex manifest_mutex_;  // while jobs run
     Manifest manifest_;
     std::map<std::string, std::size_t> newest_;  // the copy of each name
-    std::set<std::string> truncated_;            // topics whose newest copy must not be continued
+    std::map<std::string, Outcome> ended_;       // topics whose newest copy must not be continued, and why
     std::uint64_t copied_bytes_ = 0;
     bool has_save_failed_ = false;
 };
@@ -158,8 +163,7 @@ std::optional<BackupRun::Groups> BackupRun::read_groups() {
     for (std::size_t i = 0; i < names.size(); ++i) {
         if (!described[i].ok() && described[i].status().code == ErrorCode::unknown_group) continue;
         if (!described[i].ok()) return fail(described[i].status());
-        for (const CommittedOffset& each : described[i]->offsets)
-            groups[{each.topic, each.partition}][names[i]] = each.offset;
+        for (const CommittedOffset& each : described[i]->offsets) groups[{each.topic, each.partition}][names[i]] = each;
     }
     return groups;
 }
@@ -167,11 +171,10 @@ std::optional<BackupRun::Groups> BackupRun::read_groups() {
 // Finds or begins the topic's copy, and brings its description up to date.
 std::size_t BackupRun::copy_for(const TopicInfo& topic) {
     const auto [newest, is_new] = newest_.try_emplace(topic.name, manifest_.copies.size());
-    const bool is_truncated = truncated_.erase(topic.name) != 0;
-    if (!is_new && (is_truncated || manifest_.copies[newest->second].id != topic.id)) {
+    const auto ended = ended_.extract(topic.name);
+    if (!is_new && (ended || manifest_.copies[newest->second].id != topic.id)) {
         manifest_.copies[newest->second].state = CopyState::replaced;
-        report_.note("topic '" + topic.name + "' " +
-                     (is_truncated ? "has lost records that the backup has" : "was deleted and created again") +
+        report_.note("topic '" + topic.name + "' " + why_copied_anew(ended ? ended.mapped() : Outcome::recreated) +
                      ", so it is copied anew; `sedge restore --copy " + std::to_string(newest->second + 1) +
                      "` restores the earlier records");
         newest->second = manifest_.copies.size();
@@ -229,7 +232,7 @@ std::map<std::string, TopicId> BackupRun::copy_round(const std::map<std::string,
     for (const auto& [index, outcome] : worst) {
         TopicCopy& copy = manifest_.copies[index];
         if (outcome == Outcome::finished) copy.finished_ms = began_ms_;
-        if (outcome == Outcome::truncated) truncated_.insert(copy.name);
+        if (outcome >= Outcome::truncated) ended_[copy.name] = outcome;
         if (outcome > Outcome::failed) again[copy.name] = copy.id;
     }
     return again;
@@ -251,8 +254,12 @@ void BackupRun::run_jobs(std::vector<Job>& jobs, std::uint64_t total_bytes) {
                           .run(topic.finished_ms == 0);
         if (!job.groups || job.outcome > Outcome::failed) return;
         const std::lock_guard lock(manifest_mutex_);
-        listed.groups = std::move(*job.groups);
-        for (auto& [group, offset] : listed.groups) offset = std::min(offset, listed.end);
+        listed.groups.clear();
+        listed.group_metadata.clear();
+        for (const auto& [group, committed] : *job.groups) {
+            listed.groups[group] = std::min(committed.offset, listed.end);
+            if (!committed.metadata.empty()) listed.group_metadata[group] = committed.metadata;
+        }
     };
     std::uint64_t saved_ms = monotonic_ms();
     work.run(jobs.size(), run_job, [&] {

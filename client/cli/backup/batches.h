@@ -18,13 +18,15 @@ struct FetchedBatch {
 Result<std::vector<FetchedBatch>> batches_in(const std::vector<SharedBytes>& frames);
 
 // Packs the records from offset `from` on of adjacent batches into new batches, of at most `max_bytes` before
-// compression unless one record is larger. They are compressed if an input was, and stamped with their offsets.
+// compression unless one record is larger. They cover the same offsets, also those without a record. They are
+// compressed if an input was, are stamped with their offsets, and belong to no producer.
 Result<std::vector<Buffer>> repack(std::span<const Buffer> batches, Offset from, std::size_t max_bytes);
 
-// Clears the producer's id and sequence, which mean nothing in another mesh.
-void forget_producer(MutableBytes batch);
+// Clears the producer's id, sequence and transaction, which mean nothing in another mesh. A marker becomes a hole.
+// Requires a verified batch.
+void forget_producer(Buffer& batch);
 
-// True if both batches have a record at this offset, and the same one.
-bool have_same_record(ByteView one, ByteView other, Offset offset);
+// True if both batches cover this offset, and have the same record there or both none.
+bool agree_at(ByteView one, ByteView other, Offset offset);
 
 }  // namespace sedge::cli::backup

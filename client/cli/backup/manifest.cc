@@ -32,8 +32,36 @@ void write_numbers(MsgpackWriter& writer, std::initializer_list<std::uint64_t> n
     for (const std::uint64_t number : numbers) writer.uint(number);
 }
 
+bool has_format_2_fields(const PartitionCopy& partition) {
+    const auto has_free_name = [](const auto& group) { return !check_group_name(group.first).ok(); };
+    return partition.has_version_2_batches || partition.tombstone_horizon != Offset{} ||
+           !partition.group_metadata.empty() || std::ranges::any_of(partition.groups, has_free_name);
+}
+
+std::uint64_t format_of(const Manifest& manifest) {
+    const auto has_new_fields = [](const TopicCopy& copy) {
+        return std::ranges::any_of(copy.partitions, has_format_2_fields);
+    };
+    const auto has_new_permission = [](const UserInfo& user) {
+        return std::ranges::count(user.permissions, ResourceKind::transaction, &Permission::resource) != 0;
+    };
+    const bool is_new =
+        std::ranges::any_of(manifest.copies, has_new_fields) || std::ranges::any_of(manifest.users, has_new_permission);
+    return is_new ? 2 : 1;
+}
+
+void write_format_2_fields(FieldWriter& fields, const PartitionCopy& partition) {
+    fields.field("batch_version", partition.has_version_2_batches ? 2U : 1U);
+    fields.field("holes", partition.holes);
+    fields.field("tombstone_horizon", partition.tombstone_horizon.value);
+    fields.writer.str("group_metadata");
+    fields.writer.map(static_cast<std::uint32_t>(partition.group_metadata.size()));
+    for (const auto& [group, metadata] : partition.group_metadata) fields.field(group, metadata);
+}
+
 void write_partition_copy(FieldWriter& fields, const PartitionCopy& partition) {
-    fields.writer.map(7);
+    fields.writer.map(has_format_2_fields(partition) ? 11 : 7);
+    if (has_format_2_fields(partition)) write_format_2_fields(fields, partition);
     fields.field("start", partition.start.value);
     fields.field("end", partition.end.value);
     fields.field("last_epoch", partition.last_epoch.value);
@@ -119,21 +147,39 @@ bool has_ordered_ranges(const PartitionCopy& partition) {
     return std::max(files_end, gaps_end) == partition.end && partition.end <= kMaxOffset;
 }
 
+std::uint64_t offsets_in_batches(const PartitionCopy& partition) {
+    std::uint64_t count = partition.end - partition.start;
+    for (const Gap& gap : partition.gaps) count -= gap.to - gap.from;
+    return count;
+}
+
 bool read_partition_copy(MsgpackReader& reader, PartitionCopy& partition) {
     const auto read_group = [&](std::string_view group) {
-        return check_group_name(group).ok() && read_number(reader, partition.groups[std::string(group)].value);
+        return check_free_name(group, "a group").ok() &&
+               read_number(reader, partition.groups[std::string(group)].value);
     };
+    const auto read_metadata = [&](std::string_view group) {
+        std::string& metadata = partition.group_metadata[std::string(group)];
+        return read_string(reader, metadata) && !metadata.empty() && metadata.size() <= limits::kMaxCommitMetadataBytes;
+    };
+    std::uint32_t batch_version = 1;
     const bool is_read = read_each_field(reader, [&](std::string_view name) {
         if (name == "start") return read_number(reader, partition.start.value);
         if (name == "end") return read_number(reader, partition.end.value);
         if (name == "last_epoch") return read_number(reader, partition.last_epoch.value);
         if (name == "last_crc") return read_number(reader, partition.last_crc);
+        if (name == "batch_version") return read_number(reader, batch_version);
+        if (name == "holes") return read_number(reader, partition.holes);
+        if (name == "tombstone_horizon") return read_number(reader, partition.tombstone_horizon.value);
+        if (name == "group_metadata") return read_each_field(reader, read_metadata);
         if (name == "files") return read_list(reader, partition.files, read_record_file);
         if (name == "gaps") return read_list(reader, partition.gaps, read_gap);
         return name == "groups" ? read_each_field(reader, read_group) : reader.skip();
     });
+    partition.has_version_2_batches = batch_version > 1;
     const auto is_ahead = [&](const auto& group) { return group.second > partition.end; };
-    return is_read && has_ordered_ranges(partition) && std::ranges::none_of(partition.groups, is_ahead);
+    return is_read && has_ordered_ranges(partition) && std::ranges::none_of(partition.groups, is_ahead) &&
+           partition.holes <= offsets_in_batches(partition) && (partition.holes == 0 || batch_version > 1);
 }
 
 bool read_topic_id(MsgpackReader& reader, TopicId& id) {
@@ -194,11 +240,7 @@ Status bad_manifest(std::string why) { return {ErrorCode::damaged, std::move(why
 
 }  // namespace
 
-std::uint64_t PartitionCopy::records() const {
-    std::uint64_t count = end - start;
-    for (const Gap& gap : gaps) count -= gap.to - gap.from;
-    return count;
-}
+std::uint64_t PartitionCopy::records() const { return offsets_in_batches(*this) - holes; }
 
 std::uint64_t PartitionCopy::bytes() const {
     std::uint64_t sum = 0;
@@ -238,7 +280,7 @@ std::uint64_t TopicCopy::bytes() const {
 std::string_view to_string(CopyState state) { return kCopyStateNames.at(static_cast<std::size_t>(state)); }
 
 Buffer encode_manifest(const Manifest& manifest) {
-    const std::string first_line = std::string(kManifestMagic) + std::to_string(kFormatVersion) + "\n";
+    const std::string first_line = std::string(kManifestMagic) + std::to_string(format_of(manifest)) + "\n";
     Buffer out(as_bytes(first_line).begin(), as_bytes(first_line).end());
     FieldWriter fields{MsgpackWriter(out)};
     fields.writer.map(3);
@@ -268,7 +310,7 @@ Result<Manifest> decode_manifest(ByteView bytes) {
     if (crc32c(covered) != load_le<std::uint32_t>(bytes, covered.size()))
         return bad_manifest("is truncated or damaged: it does not match its checksum");
     Manifest manifest;
-    if (version != kFormatVersion || !read_manifest_body(covered.subspan(line_end + 1), manifest))
+    if (version.value_or(0) == 0 || !read_manifest_body(covered.subspan(line_end + 1), manifest))
         return bad_manifest("is malformed");
     return manifest;
 }

@@ -14,7 +14,8 @@
 
 namespace sedge::cli::backup {
 
-inline constexpr std::uint64_t kFormatVersion = 1;
+// The newest. A manifest has format 1 unless it needs more.
+inline constexpr std::uint64_t kFormatVersion = 2;
 inline constexpr std::uint64_t kMaxManifestBytes = 256U << 20U;
 // The highest offset that a mesh can skip to.
 inline constexpr Offset kMaxOffset{1ULL << 52U};
@@ -27,7 +28,7 @@ struct RecordFile {
     bool operator==(const RecordFile&) const = default;
 };
 
-// The offsets in [from, to) have no records.
+// The records in [from, to) are missing. Offsets that merely hold no record are covered by batches instead.
 struct Gap {
     Offset from;
     Offset to;
@@ -43,7 +44,11 @@ struct PartitionCopy {
     // Of the mesh's batch that ends at files.back().end. If it changes, the log was truncated.
     Epoch last_epoch{};
     std::uint32_t last_crc = 0;
-    std::map<std::string, Offset> groups{};  // committed offsets, at most `end`
+    std::map<std::string, Offset> groups{};               // committed offsets, at most `end`
+    std::map<std::string, std::string> group_metadata{};  // of those that have any
+    std::uint64_t holes = 0;                              // offsets in the batches that hold no record
+    bool has_version_2_batches = false;
+    Offset tombstone_horizon{};  // the mesh's, at the last fetch; see FetchResponse
     bool operator==(const PartitionCopy&) const = default;
 
     std::uint64_t records() const;
@@ -57,7 +62,7 @@ struct PartitionCopy {
 enum class CopyState : std::uint8_t {
     current,
     deleted,   // the mesh no longer has a topic of this name
-    replaced,  // the topic was created again or its log was truncated, and a later copy has the name
+    replaced,  // the copy could not be continued, and a later one has the name
 };
 std::string_view to_string(CopyState state);
 

@@ -65,13 +65,13 @@ Reply MeshCalls::attempt(const PartitionAddress& to, const RequestBody& request,
 }
 
 Reply MeshCalls::call(const PartitionAddress& to, const RequestBody& request, const SharedBytes& payload) {
-    const auto* fetch = std::get_if<FetchRequest>(&request);
+    const auto* read = std::get_if<FetchRequest>(&request);
     const std::uint64_t began_ms = monotonic_ms();
     const std::uint32_t limit_ms = patience_ms_;
     for (auto pause_ms = kFirstRetryPauseMs;; pause_ms = std::min(2 * pause_ms, kLongestRetryPauseMs)) {
         Reply reply = attempt(to, request, payload);
         // A fetch waits only for records that are known to be committed.
-        if (fetch != nullptr && fetch->max_wait_ms > 0 && reply.status.ok() && reply.frames.empty())
+        if (read != nullptr && read->max_wait_ms > 0 && reply.status.ok() && reply.frames.empty())
             reply.status = {ErrorCode::not_leader, "the leader does not serve records that were committed before"};
         const ErrorCode code = reply.status.code;
         const std::uint64_t waited_ms = monotonic_ms() - began_ms;
@@ -86,9 +86,21 @@ Reply MeshCalls::call(const PartitionAddress& to, const RequestBody& request, co
 }
 
 Result<Offset> MeshCalls::offset_of(const PartitionAddress& to, ListOffsetsRequest::At at) {
-    const Reply reply = call(to, ListOffsetsRequest{to.topic, to.partition, at, 0});
+    Reply reply = call(to, ListOffsetsRequest{to.topic, to.partition, at, 0, false, Isolation::committed});
+    if (reply.status.code == ErrorCode::unsupported_version)
+        reply = call(to, ListOffsetsRequest{to.topic, to.partition, at, 0});
     if (!reply.status.ok()) return reply.status;
     return std::get<ListOffsetsResponse>(reply.body).offset;
+}
+
+// While a mesh has a node of release 0.1, it has neither transactions nor compaction, and version 1 loses nothing.
+Reply MeshCalls::fetch(const PartitionAddress& to, Offset offset, std::uint32_t max_bytes, std::uint32_t max_wait_ms) {
+    const FetchRequest in_version_1{to.topic, to.partition, offset, max_bytes, max_wait_ms};
+    FetchRequest request = in_version_1;
+    request.isolation = Isolation::committed;
+    request.as_stored = true;
+    Reply reply = call(to, request);
+    return reply.status.code == ErrorCode::unsupported_version ? call(to, in_version_1) : std::move(reply);
 }
 
 // A leader that is cut off still responds to list_offsets, but rejects an offset only while it holds its lease.
@@ -98,7 +110,7 @@ Status MeshCalls::confirm_leader(const PartitionAddress& to) {
 }
 
 Reply MeshCalls::fetch_batch(const PartitionAddress& to, Offset offset) {
-    return call(to, FetchRequest{to.topic, to.partition, offset, 1, kLongestRetryPauseMs});
+    return fetch(to, offset, 1, kLongestRetryPauseMs);
 }
 
 Result<std::vector<UserInfo>> MeshCalls::users_with_passwords() {

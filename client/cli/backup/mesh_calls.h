@@ -31,7 +31,10 @@ class MeshCalls final : private Connection::Worker {
 
     // An empty topic: any node may serve the request.
     Reply call(const PartitionAddress& to, const RequestBody& request, const SharedBytes& payload = {});
+    // The end is the last stable offset.
     Result<Offset> offset_of(const PartitionAddress& to, ListOffsetsRequest::At at);
+    // Committed batches, as they are stored.
+    Reply fetch(const PartitionAddress& to, Offset offset, std::uint32_t max_bytes, std::uint32_t max_wait_ms = 0);
     // Succeeds once the partition's leader has proved that it has not been replaced.
     Status confirm_leader(const PartitionAddress& to);
     // The one batch that holds the offset. An empty response means that the offset is not committed yet, which a new

@@ -1,6 +1,9 @@
 #include "client/cli/backup/partition_backup.h"
 
+#include <algorithm>
+
 #include "client/cli/clocks.h"
+#include "schema/batch_assembly.h"
 
 namespace sedge::cli::backup {
 namespace {
@@ -16,6 +19,7 @@ PartitionBackup::PartitionBackup(const Surroundings& surroundings, PartitionAddr
     : with_(surroundings),
       address_(std::move(address)),
       topic_(topic),
+      place_(place),
       copy_(std::move(copy)),
       publish_(std::move(publish)),
       writer_(with_.directory, place, copy_) {}
@@ -48,12 +52,15 @@ PartitionBackup::Stop PartitionBackup::copy_records() {
 }
 
 PartitionBackup::Stop PartitionBackup::fetch_more(Offset until) {
-    const FetchRequest request{address_.topic, address_.partition, copy_.end, limits::kDefaultFetchBytes,
-                               copy_.end < until ? kWaitForCommittedMs : 0};
-    const Reply reply = with_.mesh.call(address_, request);
+    const Reply reply =
+        with_.mesh.fetch(address_, copy_.end, limits::kDefaultFetchBytes, copy_.end < until ? kWaitForCommittedMs : 0);
     if (!reply.status.ok()) return on_error(reply, until);
-    const TopicId& served = std::get<FetchResponse>(reply.body).topic_id;
-    if (served != topic_ && served != TopicId{}) return Outcome::recreated;
+    const auto& response = std::get<FetchResponse>(reply.body);
+    if (response.topic_id != topic_ && response.topic_id != TopicId{}) return Outcome::recreated;
+    // What the copy has read at an unchanged horizon holds no value whose tombstone is gone.
+    const Offset horizon = response.tombstone_horizon;
+    if (!copy_.files.empty() && horizon > std::max(copy_.end, copy_.tombstone_horizon)) return Outcome::compacted;
+    copy_.tombstone_horizon = horizon;
     const auto batches = batches_in(reply.frames);
     if (!batches.ok()) return fail(batches.status());
     // A log changes below its end only with a new epoch.
@@ -93,7 +100,7 @@ PartitionBackup::Stop PartitionBackup::store(const FetchedBatch& batch) {
     if (header.base_offset == copy_.end) {
         status = writer_.append(batch.bytes);
     } else {
-        // The log starts inside this batch, and the records that were purged must not return in a restore.
+        // The log starts inside this batch, or compaction has merged it with batches that the copy has.
         const Buffer whole(batch.bytes.begin(), batch.bytes.end());
         const auto rest = repack({&whole, 1}, copy_.end, limits::kDefaultBatchBytes);
         if (!rest.ok()) return fail(rest.status());
@@ -109,7 +116,7 @@ PartitionBackup::Stop PartitionBackup::store(const FetchedBatch& batch) {
 PartitionBackup::Stop PartitionBackup::check_last_batch() {
     if (copy_.files.empty()) return std::nullopt;
     const Offset end = copy_.files.back().end;
-    const Reply reply = with_.mesh.call(address_, FetchRequest{address_.topic, address_.partition, {end.value - 1}, 1});
+    const Reply reply = with_.mesh.fetch(address_, {end.value - 1}, 1);
     // If the batch has expired or is damaged, nothing contradicts the copy. A shorter log fails the next fetch.
     if (reply.status.code == ErrorCode::offset_out_of_range || reply.status.code == ErrorCode::damaged)
         return std::nullopt;
@@ -121,8 +128,23 @@ PartitionBackup::Stop PartitionBackup::check_last_batch() {
     // The offset is not committed yet at a new leader. Its records come with a new epoch, or match the copy.
     if (batches->empty()) return std::nullopt;
     const BatchHeader& header = batches->front().header;
-    const bool is_same = header.end_offset() == end && header.epoch == copy_.last_epoch && header.crc == copy_.last_crc;
-    return is_same ? Stop() : Outcome::truncated;
+    if (header.epoch != copy_.last_epoch) return Outcome::truncated;
+    return header.end_offset() == end && header.crc == copy_.last_crc ? Stop() : compare_last_offset(batches->front());
+}
+
+// Compaction rewrites batches. It keeps their epochs, and may remove a record but never changes one.
+PartitionBackup::Stop PartitionBackup::compare_last_offset(const FetchedBatch& batch) {
+    const Offset end = copy_.files.back().end;
+    const Offset last{end.value - 1};
+    if (!agree_at(batch.bytes, make_hole(last, 1, {}), last)) {
+        commit();
+        if (has_disk_failed_) return Outcome::failed;
+        const auto ours = RecordReader(with_.directory, place_, copy_, last).next();
+        if (!ours.ok()) return fail(ours.status());
+        if (!agree_at(batch.bytes, *ours, last)) return Outcome::truncated;
+    }
+    if (batch.header.end_offset() == end) copy_.last_crc = batch.header.crc;
+    return std::nullopt;
 }
 
 PartitionBackup::Stop PartitionBackup::fail(const Status& status) {

@@ -1,7 +1,11 @@
 // Copies the new records of one partition from the mesh into a backup.
 //
-// Invariant: the copy continues only while the mesh still has the batch with which the copy ends, or no longer has that
-// offset at all. A log that was truncated and has grown again therefore never mixes with its former records.
+// Invariants:
+//  - The copy continues only while the mesh still has the batch with which the copy ends, what compaction has left of
+//    it, or no longer has that offset at all. A log that was truncated and has grown again therefore never mixes with
+//    its former records.
+//  - The copy does not continue once compaction has removed tombstones beyond its end. It would keep the values that
+//    they deleted, and a restore would bring those back.
 #pragma once
 
 #include <functional>
@@ -16,13 +20,14 @@ namespace sedge::cli::backup {
 
 class PartitionBackup {
   public:
-    // From the best to the worst; after the last three, the topic has to be looked at again.
+    // From the best to the worst; after the last four, the topic has to be looked at again.
     enum class Outcome : std::uint8_t {
         finished,
         failed,     // the report says why
         deleted,    // the topic is gone
         recreated,  // another topic has its name
         truncated,  // the log has lost records that the copy has
+        compacted,  // the log has lost tombstones that the copy lacks
     };
 
     struct Surroundings {
@@ -47,6 +52,7 @@ class PartitionBackup {
     Stop on_error(const Reply& reply, Offset until);
     Stop store(const FetchedBatch& batch);
     Stop check_last_batch();
+    Stop compare_last_offset(const FetchedBatch& batch);
     Stop fail(const Status& status);
     Stop fail_on_disk(const Status& status);
     void commit();
@@ -54,6 +60,7 @@ class PartitionBackup {
     const Surroundings with_;
     const PartitionAddress address_;
     const TopicId topic_;
+    const PartitionPlace place_;
     PartitionCopy copy_;
     const std::function<void(const PartitionCopy&)> publish_;
     RecordWriter writer_;

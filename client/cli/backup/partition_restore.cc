@@ -41,20 +41,19 @@ Status PartitionRestore::check_record_before(Offset end) {
     if (end == Offset{}) return {};
     const Offset offset{end.value - 1};
     const Reply reply = mesh_.fetch_batch(address_, offset);
-    const bool has_record = offset >= copy_.start && copy_.gap_at(offset) == nullptr;
+    const bool is_in_batch = offset >= copy_.start && copy_.gap_at(offset) == nullptr;
     const bool is_deleted = reply.status.code == ErrorCode::offset_out_of_range && next_offset_of(reply) >= end;
     if (is_deleted && (end <= copy_.start || end == copy_.end)) return {};
     if (is_deleted) return {ErrorCode::topic_exists, "its offsets below " + std::to_string(end.value) + " are used up"};
-    if (reply.status.code == ErrorCode::damaged && next_offset_of(reply) && !has_record) return {};
+    if (reply.status.code == ErrorCode::damaged && next_offset_of(reply) && !is_in_batch) return {};
     if (!reply.status.ok()) return reply.status;
-    if (!has_record) return foreign_record(offset);
+    if (!is_in_batch) return foreign_record(offset);
 
     const auto theirs = batches_in(reply.frames);
     if (!theirs.ok()) return theirs.status();
     const auto ours = RecordReader(directory_, place_, copy_, offset).next();
     if (!ours.ok()) return ours.status();
-    return !theirs->empty() && have_same_record(theirs->front().bytes, *ours, offset) ? Status{}
-                                                                                      : foreign_record(offset);
+    return !theirs->empty() && agree_at(theirs->front().bytes, *ours, offset) ? Status{} : foreign_record(offset);
 }
 
 // --- Appending ---

@@ -26,6 +26,8 @@ Status RecordWriter::append(ByteView batch) {
     if (std::fwrite(batch.data(), batch.size(), 1, file_.get()) != 1) return write_failed();
     last = {last.bytes + batch.size(), crc32c(batch, last.crc), header->end_offset()};
     partition_.end = last.end;
+    partition_.holes += header->count - header->records;
+    partition_.has_version_2_batches = partition_.has_version_2_batches || header->version != 1;
     return {};
 }
 
@@ -120,7 +122,11 @@ Status verify_partition(const Directory& directory, PartitionPlace place, const 
             latest_ms = std::max(latest_ms, record.timestamp_ms);
             return true;
         });
-        if (const auto header = read_batch_header(*batch); !parsed.ok() || latest_ms != header->max_timestamp_ms) {
+        const auto header = read_batch_header(*batch);
+        // Compaction may have removed the newest record.
+        const bool has_right_time = header->records == header->count ? latest_ms == header->max_timestamp_ms
+                                                                     : latest_ms <= header->max_timestamp_ms;
+        if (!parsed.ok() || !has_right_time) {
             return {ErrorCode::damaged,
                     "the batch at offset " + std::to_string(header->base_offset.value) + " has malformed records"};
         }

@@ -120,8 +120,7 @@ std::uint64_t RestoreRun::restore_records() {
 void RestoreRun::read_back(const PartitionRestore& partition, const TopicId& id) {
     const PartitionCopy& copy = partition.copy();
     const std::string subject = partition.address().text();
-    const Reply reply = mesh_.call(
-        partition.address(), FetchRequest{partition.address().topic, partition.address().partition, copy.start, 1});
+    const Reply reply = mesh_.fetch(partition.address(), copy.start, 1);
     if (reply.status.code == ErrorCode::offset_out_of_range && next_offset_of(reply) > copy.start) {
         report_.problem(subject + ": the mesh has already deleted the restored " +
                         offsets_text({copy.start, next_offset_of(reply).value_or(copy.end)}) +
@@ -150,9 +149,11 @@ void RestoreRun::restore_groups() {
 Status RestoreRun::commit(const std::string& group, const std::vector<CommittedOffset>& offsets) {
     CommitOffsetsRequest request;
     request.group = group;
+    const bool has_metadata = std::ranges::any_of(offsets, [](const auto& each) { return !each.metadata.empty(); });
     for (const CommittedOffset& each : offsets) {
-        request.offsets.push_back({each.topic, each.partition, each.offset});
-        if (&each != &offsets.back() && request.offsets.size() < most_offsets_per_commit(each.topic)) continue;
+        request.offsets.push_back({each.topic, each.partition, each.offset, {}, each.metadata});
+        const std::size_t most = has_metadata ? kOffsetsWithMetadataPerCommit : most_offsets_per_commit(each.topic);
+        if (&each != &offsets.back() && request.offsets.size() < most) continue;
         if (Status status = mesh_.call({}, request).status; !status.ok()) return status;
         request.offsets.clear();
     }

@@ -43,7 +43,8 @@ TopicConfig restoring_config(const Manifest& manifest, std::size_t copy) {
     constexpr std::uint64_t kMarkBytes = 1'000'000'000'000'000'001;
     const std::uint64_t tag =
         crc32c(std::as_bytes(std::span(manifest.copies[copy].id.bytes)), static_cast<std::uint32_t>(copy));
-    return {{"retention", "-1"},
+    return {{"cleanup", "delete"},
+            {"retention", "-1"},
             {"retention_bytes", std::to_string(kMarkBytes + 2 * tag)},
             {"max_batch_bytes", std::to_string(limits::kMaxBatchBytes)},
             {"durability", "fsync"}};
@@ -57,8 +58,12 @@ std::string setting_of(const TopicConfig& config, std::string_view key) {
 std::map<std::string, std::vector<CommittedOffset>> group_offsets_of(const TopicCopy& copy) {
     std::map<std::string, std::vector<CommittedOffset>> groups;
     for (std::uint32_t index = 0; index < copy.partitions.size(); ++index) {
-        for (const auto& [group, offset] : copy.partitions[index].groups)
-            groups[group].push_back({copy.name, {index}, offset});
+        const PartitionCopy& partition = copy.partitions[index];
+        for (const auto& [group, offset] : partition.groups) {
+            const auto metadata = partition.group_metadata.find(group);
+            groups[group].push_back(
+                {copy.name, {index}, offset, {}, metadata == partition.group_metadata.end() ? "" : metadata->second});
+        }
     }
     return groups;
 }
@@ -198,7 +203,10 @@ Status RestorePlanner::choose_config(TopicPlan& topic) {
     }
     for (const std::string& setting : arguments_.config) {
         const std::size_t equals = setting.find('=');
-        const auto found = config.find(std::string(trimmed(setting.substr(0, equals))));
+        const std::string name(trimmed(setting.substr(0, equals)));
+        // A description leaves these out while they do not apply.
+        if (name == "tombstone_retention" || name == "compaction_lag" || name == "timestamps") config.try_emplace(name);
+        const auto found = config.find(name);
         if (equals == std::string::npos || found == config.end()) {
             std::vector<std::string> keys;
             for (const auto& [key, value] : copy.config) keys.push_back(key);
@@ -220,6 +228,7 @@ Status RestorePlanner::check_retention(const TopicPlan& topic, std::uint64_t lar
     const std::string setting = setting_of(topic.config, "retention_bytes");
     const auto limit = parse_size_bytes(setting);
     if (!limit || topic.stage == Stage::finished || is_overridden(arguments_, "retention_bytes")) return {};
+    if (setting_of(topic.config, "cleanup") == "compact") return {};  // retention does not apply
     const TopicCopy& copy = manifest_.copies[topic.copy];
     for (const PartitionCopy& partition : copy.partitions) {
         const std::uint64_t excess = partition.bytes() - std::min(partition.bytes(), *limit);

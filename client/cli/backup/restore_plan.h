@@ -32,8 +32,9 @@ struct RestorePlan {
     std::vector<UserInfo> users;  // as they are to become; without the permissions that the mesh has already
 };
 
-// The settings of a topic while it is restored: nothing expires, every batch fits, and an acknowledgement survives a
-// power cut. Its retention_bytes, far above any disk, is derived from the copy, and so marks the unfinished restore.
+// The settings of a topic while it is restored: nothing expires or is compacted, every batch fits, and an
+// acknowledgement survives a power cut. Its retention_bytes, far above any disk, is derived from the copy, and so marks
+// the unfinished restore.
 TopicConfig restoring_config(const Manifest& manifest, std::size_t copy);
 
 // Empty if the key is not set.

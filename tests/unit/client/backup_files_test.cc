@@ -4,6 +4,7 @@
 
 #include "client/cli/backup/batches.h"
 #include "client/cli/backup/record_files.h"
+#include "schema/batch_assembly.h"
 #include "tests/temporary_directory.h"
 
 namespace sedge::cli::backup {
@@ -104,6 +105,50 @@ TEST_CASE("repacking keeps each record at its offset, within the size", "[backup
         for (const Buffer& batch : packed) CHECK(batch.size() <= max_bytes);
         if (max_bytes > 200) CHECK(packed.size() <= 1);
     }
+}
+
+TEST_CASE("repacking covers the offsets that hold no record", "[backup_files]") {
+    std::mt19937 random(GENERATE(range(0U, 30U)));
+    std::vector<Buffer> batches;
+    Offset end{5};
+    for (int i = 0; i < 8; ++i) {
+        const std::uint32_t hole = random() % 8 == 0 ? UINT32_MAX : 1 + static_cast<std::uint32_t>(random() % 3);
+        batches.push_back(random() % 2 == 0 ? make_hole(end, hole, Epoch{1}) : numbered_batch(end, 3, Codec::gzip));
+        end = read_batch_header(batches.back())->end_offset();
+    }
+    const Offset from{5 + random() % 6};
+    const std::vector<Buffer> packed = repack(batches, from, random() % 2 == 0 ? 200 : 100'000).value();
+    CHECK(values_from(packed, {}) == values_from(batches, from));
+    Offset covered = from;
+    for (const Buffer& batch : packed) {
+        REQUIRE(read_batch_header(batch)->base_offset == covered);
+        covered = read_batch_header(batch)->end_offset();
+    }
+    CHECK(covered == end);
+    CHECK(agree_at(packed.back(), batches.back(), Offset{end.value - 1}));
+    CHECK(!agree_at(make_hole({9}, 1, {}), numbered_batch({9}, 1, Codec::none), {9}));
+}
+
+TEST_CASE("a manifest has format 2 only if it needs it", "[backup_files]") {
+    WrittenBackup backup(1);
+    const auto first_line = [&] {
+        const Manifest manifest{"mesh", {{.name = "t", .partitions = {backup.partition}}}};
+        const Buffer encoded = encode_manifest(manifest);
+        CHECK(decode_manifest(encoded).value() == manifest);
+        return std::string(as_text(encoded).substr(0, 14));
+    };
+    CHECK(first_line() == "sedge-backup 1");
+    const std::uint64_t records = backup.partition.records();
+    SECTION("holes") {
+        RecordWriter writer(backup.directory, {}, backup.partition);
+        REQUIRE(writer.append(make_hole(backup.partition.end, 4, Epoch{1})).ok());
+        REQUIRE(writer.sync().ok());
+    }
+    SECTION("a Kafka group's name") { backup.partition.groups["any name/1"] = backup.partition.end; }
+    SECTION("metadata") { backup.partition.group_metadata["g"] = "state"; }
+    CHECK(first_line() == "sedge-backup 2");
+    CHECK(backup.partition.records() == records);
+    CHECK(backup.verifies());
 }
 
 }  // namespace sedge::cli::backup
