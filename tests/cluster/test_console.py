@@ -6,8 +6,10 @@ import pytest
 from selenium.webdriver.common.keys import Keys
 from selenium.webdriver.support.select import Select
 
+from backup_support import numbered
 from harness import Client, Mesh, Sedge, wait_until
 from harness.browser import Browser, chromium_missing
+from open_transaction import open_transaction
 
 MARKUP = '<img src=x onerror="window.broken=1"><script>window.broken=1</script>&amp;'
 
@@ -186,3 +188,18 @@ def test_with_keys_a_user_signs_in_and_sees_only_its_topics(new_node, keys, brow
     sedge.run("user", "remove", "viewer")
     browser.wait_for("Sign in", "h1")
     assert browser.rows("Topics") == []
+
+
+def test_an_open_transaction_is_shown_and_holds_the_tail(filled, browser):
+    sedge = Sedge(filled)
+    with open_transaction(sedge, "t", MARKUP, numbered(250, 300)):
+        browser.open(filled, "transactions")
+        wait_until(lambda: [row[:2] for row in browser.rows("Transactions")] == [[MARKUP, "open"]], "the transaction")
+        browser.open(filled, "topics/t")
+        wait_until(lambda: [row[-1] for row in browser.rows("Partitions")] == ["250"], "the stable end")
+        browser.open(filled, "topics/t/records")
+        browser.wait_for("An open transaction holds back", "#reading")
+    browser.wait_for("New records appear", "#reading")
+    browser.open(filled, "topics")
+    browser.open(filled, "topics/t/records")
+    wait_until(lambda: values(browser)[:1] == ["249"], "the newest records before the aborted ones")
