@@ -61,6 +61,8 @@ inline constexpr auto kDaemonVariables = std::to_array<std::string_view>({
     "SEDGE_ISR_WAIT",
     "SEDGE_MOVE_RATE",
     "SEDGE_SCRUB_RATE",
+    "SEDGE_COMPACTION_RATE",
+    "SEDGE_COMPACTION_MEMORY",
     "SEDGE_DEFAULT_REPLICAS",
     "SEDGE_REBUILD_AFTER",
     "SEDGE_GROUP_EXPIRY",

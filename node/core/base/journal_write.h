@@ -25,23 +25,33 @@ enum class EntryType : std::uint8_t {
     topic_altered = 3,  // payload: the same
     topic_deleted = 4,  // payload: none; the records of the topic's partitions are dead from here on
     log_start = 5,      // base_offset: the partition's records below it are dead; payload: none
-    checkpoint = 6,     // payload: the whole state at this point of the stream, see checkpoint.h; first in every segment
+    checkpoint = 6,  // payload: the whole state at this point of the stream, see checkpoint.h; first in every segment
     // Of a partition that has replicas; payloads are in log_entries.h:
-    log_made = 7,       // base_offset: an empty log begins here, all records that came before are dead; payload: its log id, or 0 if it has moved away
-    truncated = 8,      // base_offset: the partition's records from it on are cut off; what is appended later takes their place
+    log_made = 7,  // base_offset: an empty log begins here, all records that came before are dead; payload: its log id,
+                   // or 0 if it has moved away
+    truncated =
+        8,  // base_offset: the partition's records from it on are cut off; what is appended later takes their place
     epoch_seen = 9,     // payload: an epoch; nothing is done in it before this is durable
     watermark = 10,     // base_offset: the high watermark, at least
-    records_lost = 15,  // payload: the batch that stands for lost records (make_lost_batch); what is stored at its offsets is read no more
-    log_adopted = 19,   // payload: the id with which a log that had no replicas becomes a replicated one. Feature level 2
-    producers_copied = 20,  // payload: the idempotent producers from before an empty log's start, see checkpoint.h. Feature level 2
+    records_lost = 15,  // payload: the batch that stands for lost records (make_lost_batch); what is stored at its
+                        // offsets is read no more
+    log_adopted =
+        19,  // payload: the id with which a log that had no replicas becomes a replicated one. Feature level 2
+    producers_copied =
+        20,  // payload: the idempotent producers from before an empty log's start, see checkpoint.h. Feature level 2
+    // Of any partition:
+    compacted = 21,  // payload: what compaction has made of the log, see compacted_log.h; repeated after each
+                     // checkpoint. Feature level 2
     // Of the node; the journal does not look into them:
     acceptor_made = 11,    // payload: the id of the memory that votes; what an earlier one promised is gone
     acceptor_record = 12,  // payload: one register's promise and value, see acceptor.h
     acceptor_fence = 13,   // payload: the newest configuration of voters seen
     members = 14,          // payload: who is in the mesh and where, so that a restart finds somebody
     disk_marks = 16,       // payload: how far the disks of others were heard to be, see node_life.h
-    machine_boot = 17,     // payload: during which start of the machine what follows is written; 0: the process has ended cleanly
-    running_time = 18,     // payload: the node's running time in ms, which dates the batches behind it; see running_clock.h. Feature level 2
+    machine_boot =
+        17,  // payload: during which start of the machine what follows is written; 0: the process has ended cleanly
+    running_time = 18,  // payload: the node's running time in ms, which dates the batches behind it; see
+                        // running_clock.h. Feature level 2
 };
 
 struct JournalEntry {
@@ -51,8 +61,8 @@ struct JournalEntry {
     SharedBytes payload;
 };
 
-// Stored in order and as a whole: after a crash either all entries of a write are there, or none. The entries of one write
-// may be committed together with later writes.
+// Stored in order and as a whole: after a crash either all entries of a write are there, or none. The entries of one
+// write may be committed together with later writes.
 struct JournalWrite {
     WriteToken token;
     // false: reported as stored once the system has it (durability=os); true: once it is on the disk.
@@ -64,9 +74,9 @@ struct JournalWrite {
     bool follows_purge = false;
 };
 
-// What a write takes of a segment at most. Deliberately an upper bound, the same in the core and in the journal, so that
-// both agree on when a segment is full: the value's header and entry headers, rounded up to pages, and a page for the tree.
-// Pages are as large as the machine's: 16 KB on some Raspberry Pis.
+// What a write takes of a segment at most. Deliberately an upper bound, the same in the core and in the journal, so
+// that both agree on when a segment is full: the value's header and entry headers, rounded up to pages, and a page for
+// the tree. Pages are as large as the machine's: 16 KB on some Raspberry Pis.
 inline constexpr std::uint64_t kJournalPageBytes = 4096;
 inline constexpr std::uint64_t kJournalValueHeaderBytes = 64;
 inline constexpr std::uint64_t kJournalEntryHeaderBytes = 64;
@@ -74,7 +84,8 @@ inline constexpr std::uint64_t kJournalEntryAlignment = 8;
 std::uint64_t journal_cost(const JournalWrite& write, std::uint64_t page_bytes = kJournalPageBytes);
 // Its parts: what one entry takes, and what a write takes whose entries take `entry_bytes` in all.
 constexpr std::uint64_t journal_entry_bytes(std::uint64_t payload_bytes) {
-    return kJournalEntryHeaderBytes + (payload_bytes + kJournalEntryAlignment - 1) / kJournalEntryAlignment * kJournalEntryAlignment;
+    return kJournalEntryHeaderBytes +
+           (payload_bytes + kJournalEntryAlignment - 1) / kJournalEntryAlignment * kJournalEntryAlignment;
 }
 std::uint64_t journal_cost_of(std::uint64_t entry_bytes, std::uint64_t page_bytes = kJournalPageBytes);
 
@@ -87,15 +98,15 @@ struct LogPrefix {
 
 // Room that the journal has. `next_segment_ready`: a roll will succeed without asking the file system for space.
 // `disk_full`: the next segment could not be made for want of space; the journal keeps trying.
-// `is_last`: no other can be made behind the one that is ready. It is for what a full node cannot do without, not for records: the next start
-// needs room for a segment of its own.
+// `is_last`: no other can be made behind the one that is ready. It is for what a full node cannot do without, not for
+// records: the next start needs room for a segment of its own.
 struct JournalRoom {
     bool next_segment_ready = false;
     bool disk_full = false;
     bool is_last = false;
     bool is_at_budget = false;  // the disk is full by BrokerOptions::max_disk_bytes, not by its size
-    // Only while the disk is full, and if the node drops its oldest records: those that must go now. Empty if nothing is left to drop; null while
-    // the journal is still freeing space.
+    // Only while the disk is full, and if the node drops its oldest records: those that must go now. Empty if nothing
+    // is left to drop; null while the journal is still freeing space.
     std::shared_ptr<const std::vector<LogPrefix>> oldest = {};
     bool operator==(const JournalRoom&) const = default;
 };

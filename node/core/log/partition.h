@@ -1,7 +1,7 @@
 // One partition's state: what its log holds, who wrote it, and its newest batches in memory.
 //
-// Invariant: start <= high_watermark <= end. `end` is where the next record goes, `high_watermark` the end of what is stored as the
-// topic asked for; consumers see nothing beyond it.
+// Invariant: start <= high_watermark <= end. `end` is where the next record goes, `high_watermark` the end of what is
+// stored as the topic asked for; consumers see nothing beyond it.
 #pragma once
 
 #include <cstdint>
@@ -11,6 +11,7 @@
 #include <span>
 #include <vector>
 
+#include "node/core/log/compacted/compacted_log.h"
 #include "node/core/log/partition_register.h"
 #include "node/core/log/producer_table.h"
 #include "node/core/log/retention.h"
@@ -69,9 +70,12 @@ struct Partition {
     std::vector<std::uint64_t> waiting_fetches;
     std::size_t waiting_count = 0;
 
-    // Present if the partition's log has replicas on other nodes: what survives a restart, and what this start of the process does.
+    // Present if the partition's log has replicas on other nodes: what survives a restart, and what this start of the
+    // process does.
     std::unique_ptr<ReplicaLog> log;
     std::unique_ptr<ReplicaRole> role;
+    // Present once compaction has changed the log, here or on a node that it was copied from. LogAppender maintains it.
+    std::unique_ptr<CompactedLog> compacted;
 
     // True if this node keeps one of several replicas of the partition.
     bool is_replicated() const { return role != nullptr; }
@@ -92,13 +96,14 @@ struct Partition {
     // Compaction has removed the aborted records below `to`: reads that begin from now on do not find them.
     void forget_aborted_below(Offset to);
 
-    // A batch was appended: the state moves on by it. The same call restores it from the journal. `known_producers` counts those of all
-    // partitions.
-    void on_append(const BatchHeader& batch, const RetentionPolicy& policy, const ProducerLimits& limits, std::size_t& known_producers,
-                   std::uint64_t running_ms = 0);
+    // A batch was appended: the state moves on by it. The same call restores it from the journal. `known_producers`
+    // counts those of all partitions.
+    void on_append(const BatchHeader& batch, const RetentionPolicy& policy, const ProducerLimits& limits,
+                   std::size_t& known_producers, std::uint64_t running_ms = 0);
     // The records below `to`, all of them committed, are gone.
     void move_start(Offset to);
-    // Cuts off the records from `to` on and takes back all that came with them. False if they were committed: nothing happens.
+    // Cuts off the records from `to` on and takes back all that came with them. False if they were committed: nothing
+    // happens.
     bool cut_off(Offset to, std::size_t& known_producers);
     // An empty log begins at `at`, as `id`; all that was is gone.
     void begin_log(LogId id, Offset at, std::size_t& known_producers);
@@ -106,7 +111,8 @@ struct Partition {
     void adopt_log(LogId id);
     // The partition has moved away: nothing of it remains here.
     void drop_log(std::size_t& known_producers);
-    // The end of the records that are lost at `offset`, if any are; and where, from `offset` on, the next lost ones begin: at `end` at most.
+    // The end of the records that are lost at `offset`, if any are; and where, from `offset` on, the next lost ones
+    // begin: at `end` at most.
     std::optional<Offset> lost_until(Offset offset) const;
     Offset next_lost(Offset offset) const;
     // Whole batches, all of one epoch, are lost from here on, whatever the disk has of them.

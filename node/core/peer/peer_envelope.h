@@ -50,6 +50,8 @@ enum class PeerKind : std::uint8_t {
     survey_page = 43,         // survey_messages.h; feature level 2
     start_request = 55,       // purge_service.h; feature level 2
     start_report = 56,        // purge_service.h; feature level 2
+    compact_request = 57,     // compact_service.h; feature level 2
+    compact_report = 58,      // compact_service.h; feature level 2
     stream_offer = 60,        // stream_messages.h; only between nodes that have a stream address
     stream_ack = 61,          // stream_messages.h
     publication = 62,         // stream_messages.h; on the stream port only, and to no node in particular
