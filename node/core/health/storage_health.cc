@@ -18,7 +18,7 @@ bool concerns_whole_files(const HealthProblem& problem) {
 }
 
 // The journal knows no names: the subject of its quarantine is "<topic id in hex>/<partition>".
-std::optional<PartitionId> quarantined_partition(const HealthProblem& problem) {
+std::optional<PartitionId> quarantined_partition(const HealthProblem& problem, Catalogue& catalogue) {
     PartitionId id;
     const std::string& subject = problem.subject;
     const std::size_t slash = 2 * id.topic.bytes.size();
@@ -28,6 +28,7 @@ std::optional<PartitionId> quarantined_partition(const HealthProblem& problem) {
     };
     for (std::size_t i = 0; i < id.topic.bytes.size(); ++i)
         if (!parse(2 * i, 2 * i + 2, id.topic.bytes[i], 16)) return std::nullopt;
+    if (const Topic* topic = catalogue.find_family(id.topic)) id.topic = topic->description.id;
     return parse(slash + 1, subject.size(), id.partition.value, 10) ? std::optional(id) : std::nullopt;
 }
 
@@ -56,7 +57,7 @@ void StorageHealth::on_journal_problems(std::vector<HealthProblem> problems) {
     for (const HealthProblem& each : journal_problems_) {
         if (concerns_whole_files(each) && file_problems_.emplace(each.kind, each.subject).second)
             has_new_file_problem = true;
-        if (const auto id = quarantined_partition(each))
+        if (const auto id = quarantined_partition(each, catalogue_))
             if (const Partition* partition = catalogue_.find(*id)) verify_once(*partition);
     }
     if (has_new_file_problem) verify_replicated_logs();
@@ -122,7 +123,7 @@ bool StorageHealth::may_be_damaged(const Partition& partition) const {
 
 bool StorageHealth::still_holds(const HealthProblem& problem) const {
     if (concerns_whole_files(problem)) return has_file_problems_;
-    const auto id = quarantined_partition(problem);
+    const auto id = quarantined_partition(problem, catalogue_);
     if (!id) return true;
     const Partition* partition = catalogue_.find(*id);
     if (partition == nullptr) return false;
@@ -135,7 +136,7 @@ void StorageHealth::add_problems(std::vector<HealthProblem>& all) const {
     for (const HealthProblem& each : journal_problems_) {
         if (!still_holds(each)) continue;
         all.push_back(each);
-        if (const auto id = quarantined_partition(each))
+        if (const auto id = quarantined_partition(each, catalogue_))
             all.back().message += " (topic '" + catalogue_.find(id->topic)->description.name + "')";
     }
     all.insert(all.end(), startup_problems_.begin(), startup_problems_.end());

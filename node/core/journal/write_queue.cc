@@ -24,6 +24,7 @@ bool entry_needs_sync(EntryType type) {
         // The journal reuses the files of released records.
         case EntryType::log_start:
         case EntryType::topic_deleted:
+        case EntryType::compacted:
         // Clients, peers or the next incarnation rely on these.
         case EntryType::checkpoint:
         case EntryType::topic_created:
@@ -143,6 +144,11 @@ void WriteQueue::append_records(JournalEntry entry, bool topic_syncs) {
 std::uint32_t WriteQueue::add_end(const WrittenEnd& written) {
     open_.ends.push_back(written);
     return static_cast<std::uint32_t>(open_.ends.size() - 1);
+}
+
+void WriteQueue::release_after_writes(const ReleaseRecords& records) {
+    if (has_entries()) return release_when_durable(records);
+    (submitted_.empty() ? releases_ : submitted_.back().releases).push_back(records);
 }
 
 void WriteQueue::respond_when_durable(const ConnectionId& to, std::uint64_t correlation_id, const ResponseBody& body) {

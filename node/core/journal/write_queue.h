@@ -23,6 +23,9 @@ namespace sedge::node {
 inline constexpr std::uint64_t kEmptyEntryBytes = journal_entry_bytes(0);
 inline constexpr std::uint64_t kNumberEntryBytes = journal_entry_bytes(sizeof(std::uint64_t));
 
+// Releases all records of a partition.
+inline constexpr Offset kAllOffsets{UINT64_MAX};
+
 // Holds records whose capacity is reserved, but which are not journal entries yet.
 class RecordBuffer {
   public:
@@ -98,6 +101,8 @@ class WriteQueue {
                                   const ProduceResponse& response, bool may_merge);
     void reply_when_durable(AcceptorMessage reply) { open_.acceptor_replies.push_back(std::move(reply)); }
     void release_when_durable(const ReleaseRecords& records) { open_.releases.push_back(records); }
+    // The same for records that no entry declares dead: the open batch may be empty.
+    void release_after_writes(const ReleaseRecords& records);
     void report_when_durable(Milestone milestone) { open_.milestones.push_back(milestone); }
 
     // --- Events ---
@@ -117,6 +122,10 @@ class WriteQueue {
     // --- State ---
     // Counts the batches from 1.
     std::uint64_t batch_number() const { return batch_number_; }
+    // True if the journal has reported the batch of this number as stored.
+    bool is_stored(std::uint64_t number) const {
+        return number < batch_number_ && (submitted_.empty() || submitted_.front().token.value > number);
+    }
     // True if the open batch will cause a write.
     bool has_entries() const { return !entries_.empty() || records_->has_buffered_records(); }
     bool is_idle() const { return submitted_.empty() && !has_open_work(); }

@@ -99,11 +99,18 @@ Partition* Catalogue::find(const PartitionId& id) {
     return topic == nullptr ? nullptr : topic->partition(id.partition);
 }
 
+Topic* Catalogue::find_family(TopicId id) {
+    if (Topic* topic = find(id)) return topic;
+    const auto found = by_family_.find(topic_family(id));
+    return found == by_family_.end() ? nullptr : found->second;
+}
+
 Topic& Catalogue::add(TopicDescription description) {
     auto topic = std::make_unique<Topic>();
     alter(*topic, std::move(description));
     Topic& stored = *topic;
     by_id_[stored.description.id] = &stored;
+    by_family_[topic_family(stored.description.id)] = &stored;
     by_name_[stored.description.name] = std::move(topic);
     return stored;
 }
@@ -121,6 +128,7 @@ void Catalogue::alter(Topic& topic, TopicDescription description) {
 
 void Catalogue::clear() {
     by_id_.clear();
+    by_family_.clear();
     by_name_.clear();
     last_found_ = nullptr;
     partitions_ = 0;
@@ -134,6 +142,7 @@ void Catalogue::remove(TopicId id) {
     partitions_ -= found->second->partitions.size();
     const std::string name = found->second->description.name;
     by_id_.erase(found);
+    by_family_.erase(topic_family(id));
     by_name_.erase(name);
     ++changes_;
 }

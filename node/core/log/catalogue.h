@@ -48,7 +48,9 @@ struct Topic {
 
     RetentionPolicy retention() const {
         const TopicConfig& config = description.config;
-        return config.deletes ? RetentionPolicy{config.retention_ms, config.retention_bytes} : RetentionPolicy{};
+        const std::uint64_t lag_ms = config.compacts ? config.compaction_lag_ms : 0;
+        if (!config.deletes) return {std::nullopt, std::nullopt, lag_ms};
+        return {config.retention_ms, config.retention_bytes, lag_ms};
     }
     Partition* partition(PartitionIndex index) {
         return index.value < partitions.size() ? partitions[index.value].get() : nullptr;
@@ -67,6 +69,8 @@ class Catalogue {
     Topic* find(TopicId id);
     const Topic* find(TopicId id) const;
     Partition* find(const PartitionId& id);
+    // The topic that has this id, or whose compacted copies may have it; see make_copy_id().
+    Topic* find_family(TopicId id);
     // Requires that neither the name nor the id is there yet.
     Topic& add(TopicDescription description);
     // Replaces the topic's description, and adds the partitions that are new. Requires that they do not get fewer.
@@ -84,6 +88,7 @@ class Catalogue {
   private:
     std::map<std::string, std::unique_ptr<Topic>, std::less<>> by_name_;
     std::unordered_map<TopicId, Topic*, TopicIdHash> by_id_;  // looked up, never iterated
+    std::unordered_map<std::uint64_t, Topic*> by_family_;     // likewise
     Topic* last_found_ = nullptr;  // clients ask for one topic many times in a row
     std::size_t partitions_ = 0;
     std::uint64_t changes_ = 0;

@@ -120,13 +120,16 @@ Status LogAppender::append_replica_batch(Now now, Topic& topic, Partition& parti
     const std::size_t size = header.size_bytes;
     const std::uint64_t entry_bytes = SegmentBudget::entry_bytes(size);
     const Buffer producers = holds_start ? encode_producers_below(partition.producers, header.base_offset) : Buffer{};
-    const std::uint64_t restart_bytes = kNumberEntryBytes + journal_entry_bytes(producers.size()) + kEmptyEntryBytes;
+    const std::uint64_t restart_bytes = kNumberEntryBytes + journal_entry_bytes(producers.size()) + kEmptyEntryBytes +
+                                        (partition.compacted ? journal_entry_bytes(kMaxCompactedLogBytes) : 0);
     const std::uint64_t all_bytes = entry_bytes + (holds_start ? restart_bytes : 0);
     if (Status status = writes_.ensure_capacity(now, all_bytes, purpose); !status.ok()) return status;
     if (holds_start) {
         // Within one write, the same log begins with the whole batch and then drops the purged part of it.
         writes_.append({EntryType::log_made, partition.id, header.base_offset, encode_number(partition.log->id.value)});
+        const auto mark = partition.compacted ? std::optional(partition.compacted->mark) : std::nullopt;
         replay_log_made(partition, partition.log->id, header.base_offset);
+        if (mark) store_mark(partition, *mark);
         if (!producers.empty()) copy_producers(partition, producers);
     }
     // Nothing is charged: the leaders' windows bound these bytes, and this node's clients need not wait for them.
@@ -194,17 +197,20 @@ void LogAppender::report_when_durable(Partition& partition) {
 
 void LogAppender::move_log_start(Partition& partition, Offset to) {
     assert(partition.start <= to && to <= partition.high_watermark);
-    partition.move_start(to);
-    open_transactions_.update(partition);
+    // The journal goes by the last release, and the records below the copy's end are dead already.
+    const Offset copy_end = partition.compacted ? partition.compacted->copy_end : Offset{};
+    release_copy(partition, to < copy_end ? to : kAllOffsets);
+    replay_log_start(partition, to);
     writes_.append({EntryType::log_start, partition.id, to, {}});
-    writes_.release_when_durable({partition.id, to});
+    writes_.release_when_durable({partition.id, std::max(to, copy_end)});
 }
 
 void LogAppender::delete_topic(Topic& topic) {
     writes_.append({EntryType::topic_deleted, {topic.description.id, {}}, {}, {}});
     for (const auto& partition : topic.partitions) {
         assert(!coalescer_.is_open(*partition));
-        writes_.release_when_durable({partition->id, Offset{UINT64_MAX}});
+        release_copy(*partition, kAllOffsets);
+        writes_.release_when_durable({partition->id, kAllOffsets});
     }
     replay_topic_deletion(topic);
 }
@@ -212,6 +218,7 @@ void LogAppender::delete_topic(Topic& topic) {
 void LogAppender::begin_log(Partition& partition, Offset at) {
     assert(!coalescer_.is_open(partition));
     const LogId id{random_.next()};
+    if (writes_.segment().is_open()) release_copy(partition, kAllOffsets);
     replay_log_made(partition, id, at);
     if (!writes_.segment().is_open()) return;
     writes_.append({EntryType::log_made, partition.id, at, encode_number(id.value)});
@@ -234,9 +241,10 @@ void LogAppender::adopt_log(Partition& partition) {
 
 void LogAppender::drop_log(Partition& partition) {
     assert(!coalescer_.is_open(partition) && partition.role == nullptr);
+    release_copy(partition, kAllOffsets);
     replay_log_made(partition, LogId{}, Offset{});
     writes_.append({EntryType::log_made, partition.id, {}, encode_number(0)});
-    writes_.release_when_durable({partition.id, Offset{UINT64_MAX}});
+    writes_.release_when_durable({partition.id, kAllOffsets});
 }
 
 bool LogAppender::truncate(Partition& partition, Offset to) {
@@ -292,6 +300,41 @@ void LogAppender::store_watermark(Partition& partition) {
     partition.on_watermark_stored(partition.high_watermark);
 }
 
+// --- Compaction ---
+
+Status LogAppender::append_to_copy(Now now, const PartitionId& copy, const SharedBytes& batch) {
+    const std::uint64_t entry_bytes = SegmentBudget::entry_bytes(batch.size());
+    if (Status status = writes_.ensure_capacity(now, entry_bytes, RoomFor::records); !status.ok()) return status;
+    writes_.reserve_records(entry_bytes, 0);
+    // The switch syncs the whole copy.
+    writes_.append_records({EntryType::batch, copy, parse_batch_header(batch.view())->base_offset, batch}, false);
+    return {};
+}
+
+void LogAppender::switch_to_copy(Partition& partition, const CompactedEntry& entry) {
+    assert(partition.start < entry.log.copy_end && entry.log.copy_end <= partition.high_watermark);
+    // No truncation may reach into the copy, nor take back a marker that the pass has relied on.
+    if (partition.log != nullptr && partition.log->stored_watermark < partition.high_watermark)
+        store_watermark(partition);
+    release_copy(partition, kAllOffsets);
+    replay_compacted(partition, entry);
+    writes_.append({EntryType::compacted, partition.id, {}, SharedBytes::take(encode_compacted(entry))});
+    writes_.release_when_durable({partition.id, entry.log.copy_end});
+    release_copy(partition, partition.start);
+}
+
+void LogAppender::store_mark(Partition& partition, const CompactionMark& mark) {
+    if (partition.compacted == nullptr) partition.compacted = std::make_unique<CompactedLog>();
+    partition.compacted->mark = mark;
+    writes_.append(
+        {EntryType::compacted, partition.id, {}, SharedBytes::take(encode_compacted({*partition.compacted}))});
+}
+
+void LogAppender::release_copy(const Partition& partition, Offset below) {
+    if (partition.compacted == nullptr || !partition.compacted->has_copy()) return;
+    writes_.release_when_durable({{partition.compacted->copy, partition.id.partition}, below});
+}
+
 // --- Replay ---
 
 void LogAppender::on_checkpoint_restored() {
@@ -314,8 +357,28 @@ void LogAppender::replay_batch(const Topic& topic, Partition& partition, const B
 
 void LogAppender::replay_log_made(Partition& partition, LogId id, Offset at) {
     open_transactions_.remove(partition.id);
+    partition.compacted.reset();
     if (id == LogId{}) return partition.drop_log(known_producers_);
     partition.begin_log(id, at, known_producers_);
+}
+
+void LogAppender::replay_log_start(Partition& partition, Offset to) {
+    const std::uint64_t bytes_before = partition.retention.bytes();
+    partition.move_start(to);
+    open_transactions_.update(partition);
+    CompactedLog* log = partition.compacted.get();
+    if (log == nullptr) return;
+    log->copy_bytes -= std::min(log->copy_bytes, bytes_before - partition.retention.bytes());
+    if (to >= log->copy_end) *log = {.mark = log->mark};
+    if (to >= log->mark.rewritten_to) partition.compacted.reset();
+}
+
+void LogAppender::replay_compacted(Partition& partition, const CompactedEntry& entry) {
+    partition.compacted = std::make_unique<CompactedLog>(entry.log);
+    for (const PieceSize& each : entry.pieces) partition.retention.resize(each.base, each.bytes);
+    // A follower must not get an old value from memory, and then miss its tombstone in the copy.
+    RecentCache::forget_below(partition, entry.log.copy_end);
+    partition.forget_aborted_below(entry.log.copy_end);
 }
 
 bool LogAppender::replay_producers(Partition& partition, ByteView bytes) {
@@ -330,11 +393,6 @@ bool LogAppender::replay_truncation(Partition& partition, Offset to) {
     const bool is_done = partition.cut_off(to, known_producers_);
     open_transactions_.update(partition);
     return is_done;
-}
-
-void LogAppender::replay_log_start(Partition& partition, Offset to) {
-    partition.move_start(to);
-    open_transactions_.update(partition);
 }
 
 void LogAppender::replay_topic_deletion(const Topic& topic) {

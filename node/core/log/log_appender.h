@@ -83,10 +83,20 @@ class LogAppender final : public RecordBuffer {
     // Has the open write batch report the log's present end, and its role's epoch, as durable.
     void report_when_durable(Partition& partition);
 
+    // --- Compaction ---
+    // Stores a batch of an unfinished copy, which belongs to no log yet.
+    Status append_to_copy(Now now, const PartitionId& copy, const SharedBytes& batch);
+    // The stored copy that `entry` names takes the place of the log's oldest records, which are released once the write
+    // is durable. Takes the capacity of an empty entry and of kMaxCompactedEntryBytes.
+    void switch_to_copy(Partition& partition, const CompactedEntry& entry);
+    // A follower notes how the records that it copies were compacted. Takes the capacity of kMaxCompactedLogBytes.
+    void store_mark(Partition& partition, const CompactionMark& mark);
+
     // --- Replay: the same changes without journal entries ---
     void on_checkpoint_restored();
     void replay_batch(const Topic& topic, Partition& partition, const BatchHeader& header);
     void replay_log_made(Partition& partition, LogId id, Offset at);
+    static void replay_compacted(Partition& partition, const CompactedEntry& entry);
     bool replay_producers(Partition& partition, ByteView bytes);
     bool replay_truncation(Partition& partition, Offset to);
     void replay_log_start(Partition& partition, Offset to);
@@ -104,6 +114,7 @@ class LogAppender final : public RecordBuffer {
     void append_coalesced(Now now, Topic& topic, Partition& partition, Buffer& batch);
     void append_batch(Topic& topic, Partition& partition, SharedBytes bytes, const BatchHeader& header);
     void store_watermark(Partition& partition);
+    void release_copy(const Partition& partition, Offset below);
 
     const BrokerOptions& options_;
     Catalogue& catalogue_;

@@ -30,6 +30,13 @@ void RecentCache::add(Partition& partition, Offset base, Offset end, SharedBytes
     while (used_bytes_ > budget_bytes_) evict_oldest();
 }
 
+void RecentCache::forget_below(Partition& partition, Offset to) {
+    while (partition.recent != nullptr && partition.recent->front()->base < to) {
+        partition.recent->pop_front();
+        if (partition.recent->empty()) partition.recent.reset();
+    }
+}
+
 void RecentCache::evict_oldest() {
     const Entry& oldest = order_.front();
     used_bytes_ -= oldest.batch.bytes.size() + kOverheadBytes;

@@ -20,6 +20,8 @@ class RecentCache {
     // `read_to`, if given: where they end.
     static std::vector<SharedBytes> read(const Partition& partition, Offset offset, Offset end, std::size_t max_bytes,
                                          Offset* read_to = nullptr);
+    // The partition's batches below `to` are read no more. Their memory returns in its turn.
+    static void forget_below(Partition& partition, Offset to);
 
     std::size_t bytes() const { return used_bytes_; }
 

@@ -52,16 +52,19 @@ bool read(MsgpackReader& reader, Follow& follow) {
 
 bool read(MsgpackReader& reader, Chunk& chunk) {
     const auto fields = reader.array();
-    if (fields != 11u && fields != 12u) return false;
+    if (fields != 11u && fields != 12u && fields != 15u) return false;
     if (!read(reader, chunk.partition) || !read(reader, chunk.epoch.value) || !read(reader, chunk.base.value) ||
         !read(reader, chunk.previous_epoch.value) || !read(reader, chunk.start.value) || !read(reader, chunk.end.value) ||
         !read(reader, chunk.high_watermark.value) || !read(reader, chunk.frames) || !read(reader, chunk.round))
         return false;
     if (!reader.nil() && !read(reader, chunk.lineage.emplace())) return false;
     if (fields == 11u) return true;
-    const ByteView producers = reader.bin().value_or(ByteView());
-    chunk.producers.assign(producers.begin(), producers.end());
-    return !producers.empty();
+    const auto producers = reader.bin();
+    if (!producers) return false;
+    chunk.producers.assign(producers->begin(), producers->end());
+    if (fields == 12u) return !producers->empty();
+    CompactionMark& mark = chunk.mark.emplace();
+    return read(reader, mark.rewritten_to.value) && read(reader, mark.horizon.value) && read(reader, mark.version);
 }
 
 bool read(MsgpackReader& reader, Progress& progress) {
@@ -99,7 +102,7 @@ void encode_chunks(const std::vector<Chunk>& chunks, Buffer& out) {
     MsgpackWriter writer(out);
     writer.array(static_cast<std::uint32_t>(chunks.size()));
     for (const Chunk& chunk : chunks) {
-        writer.array(chunk.producers.empty() ? 11 : 12);
+        writer.array(chunk.mark ? 15 : chunk.producers.empty() ? 11 : 12);
         write(writer, chunk.partition);
         write_uints(writer, {chunk.epoch.value, chunk.base.value, chunk.previous_epoch.value, chunk.start.value, chunk.end.value,
                              chunk.high_watermark.value, chunk.frames, chunk.round});
@@ -107,7 +110,8 @@ void encode_chunks(const std::vector<Chunk>& chunks, Buffer& out) {
             write(writer, *chunk.lineage);
         else
             writer.nil();
-        if (!chunk.producers.empty()) writer.bin(chunk.producers);
+        if (chunk.mark || !chunk.producers.empty()) writer.bin(chunk.producers);
+        if (chunk.mark) write_uints(writer, {chunk.mark->rewritten_to.value, chunk.mark->horizon.value, chunk.mark->version});
     }
 }
 

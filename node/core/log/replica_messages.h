@@ -9,6 +9,7 @@
 #include <optional>
 #include <vector>
 
+#include "node/core/log/compacted/compacted_log.h"
 #include "node/core/log/lineage.h"
 #include "node/core/log/partition_register.h"
 #include "schema/bytes.h"
@@ -38,6 +39,7 @@ struct Chunk {
     std::uint32_t frames = 0;
     std::uint64_t round = 0;         // comes back in Progress: then the follower was still in this epoch, see leader_lease.h
     Buffer producers{};              // with `lineage`, for an empty log: those from before `start`; see checkpoint.h. Feature level 2
+    std::optional<CompactionMark> mark{};  // if `base` is below its `rewritten_to`. Feature level 2
 };
 
 // "My log `log` holds everything below `end`, durably, in this epoch." `received`: the same, durable or not.

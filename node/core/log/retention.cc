@@ -6,6 +6,7 @@ namespace sedge::node {
 namespace {
 
 constexpr std::uint64_t kPiecesKept = 32;
+constexpr std::uint64_t kPiecesInLag = 8;
 constexpr std::uint64_t kLeastPieceBytes = 4096;
 constexpr std::uint64_t kUnboundedPieceBytes = 8ull << 20;
 constexpr std::uint64_t kUnboundedPieceMs = 24ull * 3600 * 1000;
@@ -16,7 +17,8 @@ std::uint64_t piece_bytes(const RetentionPolicy& policy, std::uint64_t total_byt
 }
 
 std::uint64_t piece_ms(const RetentionPolicy& policy) {
-    return policy.max_age_ms ? *policy.max_age_ms / kPiecesKept : kUnboundedPieceMs;
+    const std::uint64_t span_ms = policy.max_age_ms ? *policy.max_age_ms / kPiecesKept : kUnboundedPieceMs;
+    return policy.compaction_lag_ms == 0 ? span_ms : std::min(span_ms, policy.compaction_lag_ms / kPiecesInLag);
 }
 
 }  // namespace
@@ -51,6 +53,13 @@ void RetentionLog::undo(Offset base, std::uint64_t bytes) {
         total_bytes_ -= newest.bytes;
         pieces_.pop_back();
     }
+}
+
+void RetentionLog::resize(Offset base, std::uint64_t bytes) {
+    const auto piece = std::ranges::find(pieces_, base, &Piece::base);
+    if (piece == pieces_.end()) return;
+    total_bytes_ = total_bytes_ - piece->bytes + bytes;
+    piece->bytes = bytes;
 }
 
 // Two neighbours become one: the pair with the fewest bytes, without the open piece.

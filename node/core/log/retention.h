@@ -18,6 +18,7 @@ inline constexpr std::uint64_t kRunningTimeStepMs = 1'000;
 struct RetentionPolicy {
     std::optional<std::uint64_t> max_age_ms;  // nullopt: for ever
     std::optional<std::uint64_t> max_bytes;   // nullopt: no bound
+    std::uint64_t compaction_lag_ms = 0;      // the pieces also tell which records are older than this
 };
 
 class RetentionLog {
@@ -38,6 +39,8 @@ class RetentionLog {
     void undo(Offset base, std::uint64_t bytes);
     // Everything below `start` is gone; `end` is the end of the log.
     void on_start_moved(Offset start, Offset end);
+    // Compaction has changed the size of the piece that begins at `base`, if there is one.
+    void resize(Offset base, std::uint64_t bytes);
 
     // The lowest offset that must stay, not below `start`. What is not stored yet, from `stored_end` to the log's `end`, stays in any case.
     // `now_ms`: nullopt if nobody knows the time. A piece is also old enough once the node has run for its retention time (`running_ms`).

@@ -5,6 +5,8 @@
 #include <utility>
 
 #include "node/core/base/mesh_limits.h"
+#include "node/core/log/compacted/batch_rewriter.h"
+#include "node/core/log/compacted/compacted_copies.h"
 #include "node/core/log/lost_batches.h"
 #include "node/core/replication/own_replica.h"
 
@@ -158,7 +160,9 @@ bool Follower::rejoin(Now now, Partition& partition, const Chunk& chunk) {
     // Records that the leader's retention has passed are not worth a copy.
     if (!is_set_aside(partition, std::max({common, partition.start, chunk.start}))) return false;
     // Retention has passed the common end, or the leader's history lacks records that were committed here.
-    const bool cannot_continue = common < std::max({chunk.start, partition.start, partition.high_watermark});
+    // Rewritten batches were committed too, and cannot be cut in two.
+    const Offset committed = std::max(partition.high_watermark, std::min(rewritten_to(partition), partition.end));
+    const bool cannot_continue = common < std::max({chunk.start, partition.start, committed});
     // The producers are stored together with a new log id, so that no log joins the ISR without them.
     const bool lacks_producers = is_empty && !chunk.producers.empty() && partition.producers.size() == 0 &&
                                  !partition.role->chosen->in_sync(own_replica(options_, partition));
@@ -235,6 +239,7 @@ void Follower::store_chunk(Now now, Partition& partition, const Chunk& chunk, co
     Topic& topic = *catalogue_.find(partition.id.topic);
     const Offset end_before = partition.end;
     bool is_stored = chunk.base <= partition.end;
+    if (is_stored && !frames.empty() && !accept_mark(now, partition, chunk)) return;
     for (const SharedBytes& frame : frames) is_stored = is_stored && store_frame(now, topic, partition, frame);
     if (!is_stored) {
         ++counters_.gaps;
@@ -262,6 +267,33 @@ void Follower::store_chunk(Now now, Partition& partition, const Chunk& chunk, co
     if ((!has_appended || is_new_round) && follower.accepted) report_progress(now, partition);
 }
 
+// Notes how the chunk's records were compacted. False if this log cannot take them: the leader may have removed a
+// tombstone for a value that this log has, so the log begins anew.
+bool Follower::accept_mark(Now now, Partition& partition, const Chunk& chunk) {
+    if (!chunk.mark && partition.compacted == nullptr) return true;
+    const CompactionMark leader = chunk.mark.value_or(CompactionMark{});
+    const CompactionMark own = partition.compacted == nullptr ? CompactionMark{} : partition.compacted->mark;
+    const bool is_empty = partition.log->lineage.steps().empty();
+    const bool is_same_version = own.version == leader.version;
+    FollowerRole& follower = *partition.role->follower;
+    if (!is_empty && !is_same_version && partition.end < leader.horizon) {
+        follower.accepted = follower.rejoined = false;
+        begin_log(now, partition, chunk);
+        return false;
+    }
+    CompactionMark next = is_empty ? leader : own;
+    if (partition.end < leader.rewritten_to) next.rewritten_to = std::max(next.rewritten_to, leader.rewritten_to);
+    // Below its horizon the log becomes a mixture that no other log is.
+    if (!is_empty && !is_same_version && partition.end < own.horizon) next.version = Random(own.version ^ partition.log->id.value).next();
+    if (next == own) return true;
+    if (!writes_.ensure_capacity(now, journal_entry_bytes(kMaxCompactedLogBytes), RoomFor::records).ok()) {
+        follower.accepted = false;
+        return false;
+    }
+    appender_.store_mark(partition, next);
+    return true;
+}
+
 // Appends the batches that this log lacks. False if they do not continue the log, or if the disk has no capacity.
 bool Follower::store_frame(Now now, Topic& topic, Partition& partition, const SharedBytes& frame) {
     for (std::size_t at = 0; at < frame.size();) {
@@ -270,15 +302,27 @@ bool Follower::store_frame(Now now, Topic& topic, Partition& partition, const Sh
         if (header->end_offset() > partition.end) {
             // After a purge, a new log may begin inside a batch.
             const bool is_new = partition.start == partition.end && partition.log->lineage.steps().empty();
-            if (header->base_offset < partition.end && !is_new) return false;
             if (header->epoch < partition.last_epoch && !(header->is_lost && header->epoch == Epoch{})) return false;
-            if (!appender_.append_replica_batch(now, topic, partition, frame, at, *header).ok()) return false;
+            if (header->base_offset < partition.end && !is_new) {
+                if (header->is_lost || !store_tail(now, topic, partition, frame.part(at, header->size_bytes))) return false;
+            } else if (!appender_.append_replica_batch(now, topic, partition, frame, at, *header).ok()) {
+                return false;
+            }
         } else if (header->is_lost) {
             if (!declare_lost(now, partition, *header, frame.view().subspan(at, header->size_bytes))) return false;
         }
         at += header->size_bytes;
     }
     return true;
+}
+
+// This log ends inside a batch that the leader's compaction has merged.
+bool Follower::store_tail(Now now, Topic& topic, Partition& partition, const SharedBytes& batch) {
+    if (partition.end >= rewritten_to(partition)) return false;
+    const std::vector<SharedBytes> tail = batch_tail(batch, partition.end);
+    return !tail.empty() && std::ranges::all_of(tail, [&](const SharedBytes& each) {
+        return appender_.append_replica_batch(now, topic, partition, each, 0, *read_batch_header(each.view())).ok();
+    });
 }
 
 // The leader has declared records lost that this log has. False if the disk has no capacity; then the follower must

@@ -50,7 +50,9 @@ class Follower final : private ReadOwner {
     void on_read(Now now, std::uint64_t read_id, ReadResult& result) override;
     void begin_log(Now now, Partition& partition, const Chunk& chunk);
     void store_chunk(Now now, Partition& partition, const Chunk& chunk, const std::vector<SharedBytes>& frames);
+    bool accept_mark(Now now, Partition& partition, const Chunk& chunk);
     bool store_frame(Now now, Topic& topic, Partition& partition, const SharedBytes& frame);
+    bool store_tail(Now now, Topic& topic, Partition& partition, const SharedBytes& batch);
     bool declare_lost(Now now, Partition& partition, const BatchHeader& lost, ByteView bytes);
     void advance_high_watermark(Now now, Partition& partition);
 

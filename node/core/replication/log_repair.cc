@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "node/core/base/frames.h"
+#include "node/core/log/compacted/compacted_copies.h"
 #include "node/core/log/replica_role.h"
 #include "schema/record_batch.h"
 
@@ -129,6 +130,8 @@ void LogRepair::ask_next_source(std::uint64_t now_ms, Jobs::iterator job) {
     if (failed.request.kind == RepairRequest::Kind::verify) {
         on_checked(now_ms, failed, {});
     } else if (ReplicaLog::Damage* damage = damage_of(failed)) {
+        damage->needs_refill = failed.is_rewritten;
+        if (failed.is_rewritten) damage->was_refused = false;
         damage->retry_ms = now_ms + repair_limits::kRetryMs;
         damage->was_refused = damage->was_refused || failed.all_refused;
         if (failed.all_refused) split_damage(*catalogue_.find(job->first)->log, failed.readable_from);
@@ -151,6 +154,10 @@ void LogRepair::on_reply(std::uint64_t now_ms, NodeId from, const RepairReply& r
         jobs_.erase(found);
     } else if (damage_of(job) == nullptr) {
         jobs_.erase(found);
+    } else if (reply.is_intact && (batches.empty() || job.request.from < rewritten_to(*catalogue_.find(found->first)))) {
+        job.is_rewritten = true;
+        job.all_refused = false;
+        ask_next_source(now_ms, found);
     } else if (reply.is_intact && are_requested_batches(batches.view(), job.request)) {
         job.request.to = end_of_batches(job.request.from, {batches});
         const std::size_t bytes = batches.size();

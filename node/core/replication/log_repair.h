@@ -66,6 +66,7 @@ class LogRepair {
         std::vector<NodeId> sources;  // the last one is being asked
         std::uint64_t deadline_ms = 0;
         bool all_refused = true;    // no source has failed to reply
+        bool is_rewritten = false;  // a source has the records, but compaction has changed its batches or these
         Offset readable_from = {};  // the lowest offset behind request.from that a source may have
         std::uint64_t read_id = 0;  // of the write; 0: the job waits for a reply
     };

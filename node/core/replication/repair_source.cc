@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "node/core/base/frames.h"
+#include "node/core/log/compacted/compacted_copies.h"
 #include "node/core/log/replica_log.h"
 #include "node/core/log/replica_role.h"
 
@@ -70,7 +71,8 @@ bool RepairSource::on_read(Now now, std::uint64_t read_id, ReadResult& result) {
     const bool is_copy = request.kind == RepairRequest::Kind::copy;
     if (result.outcome == ReadResult::Outcome::found) {
         const Offset end = end_of_batches(request.from, result.batches);
-        if (!is_copy) result.batches.clear();
+        // Compaction has rewritten these batches, so they do not fit in the place of another log's.
+        if (!is_copy || request.from < rewritten_to(*partition)) result.batches.clear();
         reply(read.requester, {request.ticket, true, end}, join_frames(std::move(result.batches), 1));
         return true;
     }

@@ -6,6 +6,7 @@
 
 #include "node/core/base/frames.h"
 #include "node/core/base/mesh_limits.h"
+#include "node/core/log/compacted/compacted_copies.h"
 #include "node/core/log/lost_batches.h"
 #include "node/core/log/recent_cache.h"
 #include "node/core/replication/lane_choice.h"
@@ -41,6 +42,7 @@ Chunk chunk_header(const Partition& partition, Offset base, std::size_t frames, 
         .lineage = with_history ? std::optional(history) : std::nullopt,
         .frames = static_cast<std::uint32_t>(frames),
         .round = partition.role->leader->round,
+        .mark = base < rewritten_to(partition) ? std::optional(partition.compacted->mark) : std::nullopt,
     };
 }
 

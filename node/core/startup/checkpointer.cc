@@ -23,12 +23,23 @@ void Checkpointer::append_checkpoint(Now now, bool is_first) {
     acceptor_.append_checkpoint();
     members_.append_checkpoint();
     disks_.append_checkpoint();
+    append_compacted_logs();
     if (!is_first) return;
     // The logs that this incarnation has made at startup become durable with this write.
     for (const auto& [name, topic] : catalogue_.topics()) {
         for (const auto& partition : topic->partitions) {
             if (partition->role != nullptr && !partition->role->epoch_durable)
                 appender_.report_when_durable(*partition);
+        }
+    }
+}
+
+void Checkpointer::append_compacted_logs() {
+    for (const auto& [name, topic] : catalogue_.topics()) {
+        for (const auto& partition : topic->partitions) {
+            if (partition->compacted == nullptr) continue;
+            writes_.append(
+                {EntryType::compacted, partition->id, {}, SharedBytes::take(encode_compacted({*partition->compacted}))});
         }
     }
 }

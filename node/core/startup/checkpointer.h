@@ -16,6 +16,8 @@ class Checkpointer final : public CheckpointSource {
     void append_checkpoint(Now now, bool is_first) override;
 
   private:
+    void append_compacted_logs();
+
     const Catalogue& catalogue_;
     WriteQueue& writes_;
     AcceptorStore& acceptor_;

@@ -51,6 +51,7 @@ Status JournalReplay::restore_entry(const JournalEntry& entry, ByteView payload)
         case EntryType::topic_altered: return restore_topic_altered(entry, payload);
         case EntryType::topic_deleted: return restore_topic_deleted(entry);
         case EntryType::log_start: return restore_log_start(entry);
+        case EntryType::compacted: return restore_compacted(entry, payload);
         case EntryType::log_adopted: return restore_log_adopted(entry, payload);
         case EntryType::log_made:
         case EntryType::producers_copied:
@@ -81,6 +82,11 @@ Status JournalReplay::restore_batch(const JournalEntry& entry, ByteView payload)
     const auto header = parse_batch_header(payload);
     if (!header.ok()) return invalid_journal("a batch: " + header.status().message);
     Partition* partition = catalogue_.find(entry.partition);
+    // The batches of a copy change no state: its `compacted` entry does, if the pass got that far.
+    if (partition == nullptr && catalogue_.find(entry.partition.topic) == nullptr &&
+        catalogue_.find_family(entry.partition.topic) != nullptr) {
+        return {};
+    }
     if (partition == nullptr) return skip_gap();
     if (header->base_offset < partition->end) return invalid_journal("a batch below the end of its partition");
     if (header->base_offset > partition->end) {
@@ -130,6 +136,15 @@ Status JournalReplay::restore_log_start(const JournalEntry& entry) {
     Partition* partition = catalogue_.find(entry.partition);
     if (partition == nullptr || entry.base_offset > partition->end) return skip_gap();
     if (entry.base_offset > partition->start) appender_.replay_log_start(*partition, entry.base_offset);
+    return {};
+}
+
+Status JournalReplay::restore_compacted(const JournalEntry& entry, ByteView payload) {
+    const auto compacted = decode_compacted(payload);
+    if (!compacted) return invalid_journal("the state of a compacted log");
+    Partition* partition = catalogue_.find(entry.partition);
+    if (partition == nullptr) return skip_gap();
+    LogAppender::replay_compacted(*partition, *compacted);
     return {};
 }
 

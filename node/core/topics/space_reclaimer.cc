@@ -65,9 +65,10 @@ void SpaceReclaimer::drop(Now now, const std::vector<LogPrefix>& oldest) {
     for (const LogPrefix& each : oldest) {
         Partition* partition = catalogue_.find(each.partition);
         if (partition == nullptr) continue;
-        const std::string& topic = catalogue_.find(each.partition.topic)->description.name;
+        const TopicDescription& description = catalogue_.find(each.partition.topic)->description;
+        const std::string& topic = description.name;
         const Offset start = std::min(each.below, partition->high_watermark);
-        if (start <= partition->start || is_internal_topic(topic)) continue;
+        if (start <= partition->start || is_internal_topic(topic) || !description.config.deletes) continue;
         if (!writes_.ensure_capacity(now, kEmptyEntryBytes, RoomFor::deletion).ok()) break;
         dropped_records_ += start - partition->start;
         appender_.flush(now, *partition);

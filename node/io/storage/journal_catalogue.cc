@@ -47,8 +47,10 @@ void JournalCatalogue::seal(std::uint64_t segment_id, std::uint64_t used_bytes, 
 
 void JournalCatalogue::begin_logs(std::uint64_t segment_id, const std::vector<PartitionId>& partitions) {
     const std::lock_guard lock(mutex_);
-    for (const PartitionId& partition : partitions)
+    for (const PartitionId& partition : partitions) {
         if (is_held_before(partition, segment_id)) begun_in_[partition] = segment_id;
+        released_.erase(partition);  // the new log may begin below what compaction had released of the old one
+    }
 }
 
 void JournalCatalogue::release(const std::vector<ReleaseRecords>& releases) {

@@ -1,5 +1,6 @@
 #include "node/io/storage/segment_databases.h"
 
+#include <algorithm>
 #include <array>
 #include <cstring>
 #include <map>
@@ -20,6 +21,7 @@ constexpr std::uint64_t kRunsPerCommit = 16'384;
 constexpr std::uint64_t kStoredBytesPerRun = 66;
 constexpr std::uint64_t kStoredBytesPerLog = 32;
 constexpr std::uint64_t kStoredBytesPerLostRange = 20;
+constexpr std::uint64_t kStoredBytesPerCopy = 48;
 constexpr std::uint64_t kStoredBytesPerTopic = 64;
 constexpr std::uint64_t kFixedPages = 32;
 
@@ -47,10 +49,13 @@ Status write_index(const SegmentIndexBuilder& index, LmdbFile& file) {
     return status;
 }
 
+bool has_copy(const TopicTable::Log& log) { return log.copy_end > Offset{}; }
+
 Buffer encode_table_topic(const TopicId& id, const TopicTable::Topic& topic) {
     Buffer bytes;
     MsgpackWriter writer(bytes);
-    writer.map(2);
+    const auto copies = static_cast<std::uint32_t>(std::ranges::count_if(topic.logs, has_copy));
+    writer.map(copies == 0 ? 2 : 3);
     writer.str("id");
     writer.bin(std::as_bytes(std::span(id.bytes)));
     writer.str("partitions");
@@ -64,6 +69,16 @@ Buffer encode_table_topic(const TopicId& id, const TopicTable::Topic& topic) {
             writer.uint(from.value);
             writer.uint(to.value);
         }
+    }
+    if (copies == 0) return bytes;
+    writer.str("compacted");
+    writer.array(copies);
+    for (std::size_t i = 0; i < topic.logs.size(); ++i) {
+        if (!has_copy(topic.logs[i])) continue;
+        writer.array(3);
+        writer.uint(i);
+        writer.bin(std::as_bytes(std::span(topic.logs[i].copy.bytes)));
+        writer.uint(topic.logs[i].copy_end.value);
     }
     return bytes;
 }
@@ -102,6 +117,7 @@ std::uint64_t database_bytes(const SegmentDatabases& databases) {
         std::uint64_t entry_bytes = kStoredBytesPerTopic + topic.name.size();
         for (const TopicTable::Log& log : topic.logs) {
             entry_bytes += kStoredBytesPerLog + log.lost.size() * kStoredBytesPerLostRange;
+            if (has_copy(log)) entry_bytes += kStoredBytesPerCopy;
         }
         bytes += 2 * entry_bytes;  // a large entry may leave half of its pages unused
     }

@@ -24,6 +24,11 @@ void apply_to_log(const JournalEntry& entry, TopicTable::Log& log) {
     } else if (entry.type == EntryType::log_start) {
         log.start = std::max(log.start, std::min(offset, log.end));
         std::erase_if(log.lost, [&](const auto& range) { return range.second <= log.start; });
+        if (log.copy_end <= log.start) log.copy_end = {};
+    } else if (entry.type == EntryType::compacted) {
+        const CompactedLog compacted = decode_compacted(entry.payload.view()).value_or(CompactedEntry{}).log;
+        log.copy = compacted.copy;
+        log.copy_end = compacted.copy_end;
     } else if (entry.type == EntryType::truncated) {
         log.end = std::max(log.start, std::min(offset, log.end));
         std::erase_if(log.lost, [&](const auto& range) { return range.first >= log.end; });
@@ -55,6 +60,7 @@ void TopicTable::load(ByteView checkpoint) {
     for (const auto& [name, stored] : catalogue.topics()) {
         Topic& topic = topics_[stored->description.id];
         topic.name = name;
+        topic.deletes = stored->description.config.deletes;
         topic.logs.reserve(stored->partitions.size());
         for (const auto& partition : stored->partitions) {
             const ReplicaLog* replica = partition->log.get();
@@ -70,6 +76,7 @@ void TopicTable::describe(ByteView description) {
     if (!described) return;
     Topic& topic = topics_[described->id];
     topic.name = described->name;
+    topic.deletes = described->config.deletes;
     topic.logs.resize(described->partitions);
 }
 

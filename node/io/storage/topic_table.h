@@ -19,10 +19,13 @@ class TopicTable {
         Offset high_watermark;  // of a replicated log: as last stored, so the true one may be higher
         bool is_replicated = false;
         std::vector<std::pair<Offset, Offset>> lost;  // ranges [from, to) that were declared lost
+        TopicId copy{};                               // holds the records below `copy_end`; see compacted_log.h
+        Offset copy_end{};
     };
     struct Topic {
         std::string name;
         std::vector<Log> logs;  // by partition
+        bool deletes = true;    // TopicConfig::deletes
     };
 
     // Takes every entry in journal order. A checkpoint replaces the whole table.

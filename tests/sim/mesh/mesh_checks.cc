@@ -3,6 +3,7 @@
 
 #include "node/core/groups/group_records.h"
 #include "schema/record_batch.h"
+#include "tests/sim/mesh/compaction/mesh_records.h"
 #include "tests/sim/mesh/mesh_world.h"
 #include "tests/sim/violation.h"
 
@@ -16,6 +17,7 @@ void MeshWorld::on_written(const node::JournalEntry& entry) {
     known_topics_.on_written(entry);
     if (users_ && users_->on_written(entry)) check_feature_level("a user is stored");
     if (entry.type == EntryType::running_time) check_feature_level("running time is stored");
+    if (entry.type == EntryType::compacted) check_feature_level("a compacted log is stored");
     if (entry.type != EntryType::log_start) return;
     last_per_partition_us_ = clock_.now_us();  // retention wakes a quiet partition, and its next heartbeat reports the start
     const std::string& name = known_topics_.name_of(entry.partition.topic);
@@ -79,7 +81,7 @@ void MeshWorld::check_leaders(MeshNode& node) {
         if (options_.verbose) note_change(node, view);
         // A copied disk may have what its original then loses with the power: nobody is shown it, where there is one replica.
         const bool is_copied = double_ && &node == double_.get() && view.log == 0;
-        if (view.is_kept && !is_copied && !known_topics_.is_deleted(view.id.topic)) committed_.check(node, view);
+        if (view.is_kept && !is_copied && !known_topics_.is_deleted(view.id.topic) && !compaction_.watches(view.topic)) committed_.check(node, view);
         if (!view.leads) continue;
         const std::pair self{node.id(), node.nonce()};
         const auto [at, is_new] = leaders_.emplace(std::pair{view.id, view.epoch.value}, self);
@@ -135,7 +137,7 @@ bool holds(const MeshLog& log, std::uint64_t offset, const std::string& value) {
     if (at == log.begin()) return false;
     bool found = false;
     (void)for_each_record((--at)->second.view(), [&](Offset each, const RecordView& record) {
-        found = each.value == offset && as_text(*record.value) == value;
+        found = each.value == offset && label_of(record) == value;
         return each.value < offset;
     });
     return found;
@@ -209,6 +211,7 @@ bool MeshWorld::is_healthy(const MeshTopic& topic, std::string& why) const {
             if (view.leads) ++led[index.value];
             if (view.leads && view.isr.size() != node::replicas_of(*agreed, index).size()) return why += " has replicas out of sync", false;
             if (!view.is_kept && !node->disk().log(view.id).empty()) return why += " takes room on " + node->name() + ", which it has left", false;
+            if (!view.is_kept && node->disk().copies_of(view.id) > 0) return why += " has a copy on " + node->name() + ", which it has left", false;
             if (!view.is_kept) continue;
             if (node->disk().is_damaged(view.id)) return why += " stays damaged on " + node->name(), false;
             const auto [at, is_new] = ends.emplace(view.id.partition.value, view.end.value);
@@ -260,6 +263,11 @@ void MeshWorld::check_end() {
                     if (view.id == place && view.is_kept) logs.push_back(&node->disk().log(place)), start = std::max(start, view.start.value);
             const std::size_t replicas = node::replicas_of(*placement_.description(topic.name), place.partition).size();
             require(logs.size() == replicas, "a partition is not kept by as many nodes as it has replicas");
+            if (topic.compacts) {
+                for (const auto& node : nodes_)
+                    if (node::keeps(*placement_.description(topic.name), place.partition, node->name())) compaction_.check_end(*node, place);
+                logs = {&compaction_.originals(place)};
+            }
             history_.check_log(place, *logs.front(), leading_epochs(topic.name, partition)[id]);
             for (const MeshLog* log : logs) require(same_bytes(*log, *logs.front(), start), "replicas differ");
         }

@@ -3,6 +3,8 @@
 #include <algorithm>
 
 #include "schema/record_batch.h"
+#include "tests/sim/mesh/compaction/compaction_ledger.h"
+#include "tests/sim/mesh/compaction/mesh_records.h"
 #include "tests/sim/violation.h"
 
 namespace sedge::sim {
@@ -53,14 +55,14 @@ void MeshClient::on_answer(std::uint64_t now_us, const Buffer& header, ByteView 
 
 std::vector<std::pair<std::uint64_t, std::string>> MeshClient::records_of(const FetchResponse& fetched, std::uint64_t position) const {
     std::vector<std::pair<std::uint64_t, std::string>> records;
-    for (const PlainRecord& record : fetched.records) records.emplace_back(record.offset.value, as_text(*record.value));
+    for (const PlainRecord& record : fetched.records) records.emplace_back(record.offset.value, label_of(record));
     for (ByteView rest = body_; !rest.empty();) {
         const auto header = check_appended_batch(rest);
         require(header.ok(), "a consumer is given a batch that does not verify");
         require(!header->is_lost, "a consumer is given the note of a loss as a batch");
         require(header->end_offset() <= fetched.high_watermark, "a consumer is given a batch beyond the high watermark");
         const Status status = for_each_record(rest.first(header->size_bytes), [&](Offset offset, const RecordView& record) {
-            if (offset.value >= position) records.emplace_back(offset.value, as_text(*record.value));
+            if (offset.value >= position) records.emplace_back(offset.value, label_of(record));
             return true;
         });
         require(status.ok(), "a consumer is given a batch that does not parse");
@@ -68,6 +70,27 @@ std::vector<std::pair<std::uint64_t, std::string>> MeshClient::records_of(const 
         rest = rest.subspan(header->size_bytes);
     }
     return records;
+}
+
+bool MeshClient::is_compacted(const std::string& topic) const { return world_.compaction != nullptr && world_.compaction->watches(topic); }
+
+void MeshClient::pass_hole(const std::string& topic, std::uint32_t partition, std::uint64_t& position, std::uint64_t to) const {
+    if (!is_compacted(topic) || to <= position) return;
+    const auto& made = world_.topics->made(topic);
+    if (made.size() == 1) world_.compaction->passed_over({made.front(), PartitionIndex{partition}}, position, to);
+    position = to;
+}
+
+void MeshClient::pass_rest(const std::string& topic, std::uint32_t partition, std::uint64_t& position, const FetchResponse& fetched) const {
+    Offset end = fetched.next_offset.value_or(Offset{});
+    for (ByteView rest = body_; !rest.empty(); rest = rest.subspan(parse_batch_header(rest)->size_bytes)) end = parse_batch_header(rest)->end_offset();
+    pass_hole(topic, partition, position, end.value);
+}
+
+bool MeshClient::pass_hole(const std::string& topic, std::uint32_t partition, std::uint64_t& position, const ErrorResponse& failure) const {
+    if (!is_compacted(topic) || failure.status.code != ErrorCode::damaged || !failure.next_offset) return false;
+    pass_hole(topic, partition, position, failure.next_offset->value);
+    return true;
 }
 
 // --- Producer ---
@@ -78,7 +101,10 @@ void MeshProducer::make_batch() {
     values_.clear();
     for (std::uint64_t n = random_.between(1, 4); n > 0; --n) {
         values_.push_back(name_ + ":" + std::to_string(made_++));
-        builder.add(1'000, std::nullopt, as_bytes(values_.back()));
+        if (topic_.compacts)
+            add_keyed_record(builder, values_.back(), random_);
+        else
+            builder.add(1'000, std::nullopt, as_bytes(values_.back()));
     }
     batch_ = builder.finish();
 }
@@ -159,12 +185,14 @@ void MeshConsumer::ask(std::uint64_t now_us) {
     request.plain = random_.one_in(2);
     request.max_wait_ms = static_cast<std::uint32_t>(random_.below(150));
     request.any_replica = last_id_ % 2 == 1;  // by turns, so that it goes to and fro between followers and leaders
+    if (topic_.compacts && !random_.one_in(4)) request.isolation = Isolation::committed;
     send(now_us, request);
 }
 
 void MeshConsumer::on_response(std::uint64_t now_us, const Response& response) {
     if (const auto* failure = std::get_if<ErrorResponse>(&response.body)) {
         const ErrorCode code = failure->status.code;
+        if (pass_hole(topic_.name, partition_, position_, *failure)) return again_in(now_us, 1'000);
         if (const auto next = behind_lost(*failure)) {
             position_ = *next;
             return again_in(now_us, 1'000);
@@ -197,6 +225,7 @@ void MeshConsumer::on_response(std::uint64_t now_us, const Response& response) {
         if (!world_.history->shown_watermark(partition, fetched.high_watermark.value)) world_.mark("read from a leader that had to catch up");
     }
     for (const auto& [offset, value] : records_of(fetched, position_)) {
+        pass_hole(topic_.name, partition_, position_, offset);
         require(offset == position_, "a consumer is given another offset than the next");
         const auto topic = world_.topic_of(topic_.name, partition_, position_, value);
         if (!topic && !topic_.expires() && !world_.topics->may_be_gone(topic_)) violated("a consumer is shown '" + value + "' at " + std::to_string(position_) + ", which is in no log");
@@ -205,6 +234,9 @@ void MeshConsumer::on_response(std::uint64_t now_us, const Response& response) {
         ++world_.history->read;
         ++position_;
     }
+    pass_rest(topic_.name, partition_, position_, fetched);
+    // At the end of the log it would never meet what compaction has changed.
+    if (topic_.compacts && random_.one_in(40)) position_ = random_.between(std::min(fetched.start.value, position_), position_);
     again_in(now_us, random_.magnitude(1'000, 100'000));
 }
 
@@ -233,6 +265,7 @@ void MeshReader::ask(std::uint64_t now_us) {
     request.partition = partition_.partition;
     request.offset = Offset{position_};
     request.plain = random_.one_in(2);
+    if (is_compacted(topic_)) request.isolation = Isolation::committed;
     send(now_us, request);
     next_us_ = now_us + kMustAnswerWithinUs;
 }
@@ -258,11 +291,14 @@ void MeshReader::on_response(std::uint64_t now_us, const Response& response) {
         refused_ = failure->status.message;
         return again_in(now_us, 100'000);
     }
-    for (const auto& [offset, value] : records_of(std::get<FetchResponse>(response.body), position_)) {
+    const auto& fetched = std::get<FetchResponse>(response.body);
+    for (const auto& [offset, value] : records_of(fetched, position_)) {
+        pass_hole(topic_, partition_.partition.value, position_, offset);
         require(offset == position_, "a reader is given another offset than the next");
         world_.history->fixed(partition_, position_, value, "read in the end");
         ++position_;
     }
+    pass_rest(topic_, partition_.partition.value, position_, fetched);
     again_in(now_us, 1'000);
 }
 
@@ -316,6 +352,10 @@ void MeshAdmin::create(std::uint64_t now_us, const MeshTopic& topic) {
     CreateTopicRequest request{topic.name, topic.partitions, topic.replicas, {{"min_insync", min_insync}}};
     if (!topic.retention.empty()) request.config.emplace_back("retention", topic.retention);
     if (!topic.retention_bytes.empty()) request.config.emplace_back("retention_bytes", topic.retention_bytes);
+    const std::string tombstone_retention = std::to_string(topic.tombstone_ms) + "ms", lag = std::to_string(topic.compaction_lag_ms) + "ms";
+    if (topic.compacts)
+        request.config.insert(request.config.end(), {{"cleanup", topic.expires() ? "compact,delete" : "compact"},
+                                                     {"tombstone_retention", tombstone_retention}, {"compaction_lag", lag}});
     send(now_us, request);
 }
 

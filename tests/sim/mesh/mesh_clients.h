@@ -16,6 +16,8 @@
 
 namespace sedge::sim {
 
+class CompactionLedger;
+
 struct ClientWorld {
     std::function<void(std::size_t node, const std::string& client, Buffer header)> send;
     std::size_t nodes = 1;
@@ -24,6 +26,7 @@ struct ClientWorld {
     bool admin_rests = false;     // after a deletion, for so long that the name may be forgotten
     std::function<void(const std::string&)> note;
     MeshHistory* history = nullptr;
+    CompactionLedger* compaction = nullptr;  // if a topic is compacted
     const MeshTopics* topics = nullptr;
     std::function<void(const char*)> mark;
     // Which topic of this name holds, or held, the value at the offset.
@@ -49,6 +52,13 @@ class MeshClient {
   protected:
     // The offsets and values in the answer to a fetch from `position` on, whether it has plain records or batches.
     std::vector<std::pair<std::uint64_t, std::string>> records_of(const FetchResponse& fetched, std::uint64_t position) const;
+    // For a compacted topic, where offsets may have no record. Each moves `position` on, and checks what it passes.
+    bool is_compacted(const std::string& topic) const;
+    void pass_hole(const std::string& topic, std::uint32_t partition, std::uint64_t& position, std::uint64_t to) const;
+    // Behind the records of the answer at hand.
+    void pass_rest(const std::string& topic, std::uint32_t partition, std::uint64_t& position, const FetchResponse& fetched) const;
+    // False if the error does not stand for a hole, as it does in version 1.
+    bool pass_hole(const std::string& topic, std::uint32_t partition, std::uint64_t& position, const ErrorResponse& failure) const;
     ByteView body_;  // of the answer at hand
     virtual void ask(std::uint64_t now_us) = 0;
     virtual void on_silence(std::uint64_t now_us);

@@ -4,6 +4,7 @@
 
 #include "node/core/log/checkpoint.h"
 #include "node/core/base/log_entries.h"
+#include "node/core/log/compacted/compacted_copies.h"
 #include "node/core/log/replica_log.h"
 #include "schema/record_batch.h"
 
@@ -57,10 +58,12 @@ void MeshDisk::apply(const node::JournalEntry& entry, Logs& logs) {
         case EntryType::log_made:
             logs.batches[entry.partition].clear();
             logs.starts.erase(entry.partition);
+            logs.compacted.erase(entry.partition);
             logs.firsts[entry.partition] = entry.base_offset.value;
             logs.ids[entry.partition] = node::decode_number(entry.payload.view()).value_or(0);
             return;
         case EntryType::log_adopted: logs.ids[entry.partition] = node::decode_number(entry.payload.view()).value_or(0); return;
+        case EntryType::compacted: logs.compacted[entry.partition] = node::decode_compacted(entry.payload.view()).value().log; return;
         case EntryType::checkpoint: {  // logs may have got new ids
             node::Catalogue catalogue;
             if (!node::decode_checkpoint(entry.payload.view(), catalogue).ok()) return;
@@ -86,6 +89,7 @@ node::DiskMarks MeshDisk::marks() const {
 
 void MeshDisk::write(node::JournalWrite write, std::uint64_t due_us) {
     for (const node::JournalEntry& entry : write.entries) {
+        if (entry.type == EntryType::topic_created) topics_.insert(entry.partition.topic);
         for (const auto& [partition, log] : written_.batches) {
             const bool is_deleted = entry.type == EntryType::topic_deleted && partition.topic == entry.partition.topic;
             const bool expires = entry.type == EntryType::log_start && partition == entry.partition;
@@ -167,6 +171,52 @@ bool MeshDisk::has_unsynced(EntryType type) const {
     });
 }
 
+// --- Compaction ---
+
+namespace {
+
+bool is_same_family(const PartitionId& a, const PartitionId& b) {
+    return a.partition == b.partition && node::topic_family(a.topic) == node::topic_family(b.topic);
+}
+
+}  // namespace
+
+void MeshDisk::forget_below(const PartitionId& place, Offset below) {
+    MeshLog& log = index_[place];
+    const auto kept = batch_from(log, below.value);
+    const std::uint64_t kept_from = kept == log.end() ? below.value : kept->first;
+    log.erase(log.begin(), kept);
+    std::erase_if(damaged_, [&](const auto& each) { return each.first == place && each.second < kept_from; });
+    if (topics_.contains(place.topic) || below != Offset{UINT64_MAX}) return;
+    for (auto* logs : {&index_, &written_.batches, &stored_.batches}) logs->erase(place);
+}
+
+// A partition's own log may have begun anew since, which a journal knows too.
+void MeshDisk::release(const node::ReleaseRecords& records) {
+    const auto compacted = stored_.compacted.find(records.partition);
+    if (!topics_.contains(records.partition.topic)) return forget_below(records.partition, records.below);
+    if (compacted != stored_.compacted.end()) forget_below(records.partition, std::min(records.below, compacted->second.copy_end));
+}
+
+void MeshDisk::retain(const node::Catalogue& catalogue) {
+    for (const auto& [name, topic] : catalogue.topics()) topics_.insert(topic->description.id);
+    std::vector<node::ReleaseRecords> live;
+    node::add_compacted_copies(catalogue, live);
+    for (const node::ReleaseRecords& each : live) release(each);
+    for (const PartitionId& place : partitions())
+        if (!topics_.contains(place.topic) && std::ranges::count(live, place, &node::ReleaseRecords::partition) == 0) forget_below(place, Offset{UINT64_MAX});
+}
+
+PartitionId MeshDisk::place_of(const PartitionId& partition, std::uint64_t offset) const {
+    const auto found = written_.compacted.find(partition);
+    return found != written_.compacted.end() && offset < found->second.copy_end.value ? PartitionId{found->second.copy, partition.partition} : partition;
+}
+
+std::size_t MeshDisk::copies_of(const PartitionId& partition) const {
+    return static_cast<std::size_t>(
+        std::ranges::count_if(written_.batches, [&](const auto& each) { return each.first != partition && is_same_family(each.first, partition); }));
+}
+
 // --- Reading, and what may be wrong with it ---
 
 bool MeshDisk::damage(const PartitionId& partition, std::uint64_t offset) {
@@ -206,8 +256,7 @@ node::ReadResult MeshDisk::repair(const node::ReadRecords& wanted, bool really_w
 }
 
 bool MeshDisk::is_damaged(const PartitionId& partition) const {
-    const auto found = damaged_.lower_bound({partition, 0});
-    return found != damaged_.end() && found->first == partition;
+    return std::ranges::any_of(damaged_, [&](const auto& each) { return is_same_family(each.first, partition); });
 }
 
 void MeshDisk::lose_records() {

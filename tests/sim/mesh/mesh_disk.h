@@ -11,6 +11,7 @@
 
 #include "node/core/base/effects.h"
 #include "node/core/base/journal_write.h"
+#include "node/core/log/catalogue.h"
 #include "node/core/startup/node_life.h"
 #include "tests/sim/random.h"
 
@@ -34,6 +35,10 @@ class MeshDisk {
     node::ReadResult read(const node::ReadRecords& wanted, bool checks_sums) const;
     // Writes `wanted.replacement` over the batches that are damaged, as node/io/storage/batch_repair.h does.
     node::ReadResult repair(const node::ReadRecords& wanted, bool really_writes);
+    // Takes away what compaction has replaced. log() still has the partition's own batches.
+    void release(const node::ReleaseRecords& records);
+    // At a start: the same for all that the process does not know of, such as the copy of an unfinished pass.
+    void retain(const node::Catalogue& catalogue);
 
     // --- When it ends ---
     // Killed: the system keeps what it was given. Without power a part of that may be there all the same, in order.
@@ -60,6 +65,9 @@ class MeshDisk {
     // How many writes were ever synced, on this disk and on the one that it is a copy of.
     std::uint64_t commits() const { return commits_; }
     std::vector<PartitionId> partitions() const;
+    // The id under which a batch of the partition is stored: that of its compacted copy, or its own.
+    PartitionId place_of(const PartitionId& partition, std::uint64_t offset) const;
+    std::size_t copies_of(const PartitionId& partition) const;
     // The id of the log; 0: none is here.
     std::uint64_t log_id(const PartitionId& partition) const;
     const std::map<PartitionId, std::uint64_t>& log_ids() const { return written_.ids; }
@@ -68,7 +76,7 @@ class MeshDisk {
     bool has_unsynced(node::EntryType type) const;
     // A bit of the batch flips. False: it is not there, not synced, or was hit before.
     bool damage(const PartitionId& partition, std::uint64_t offset);
-    bool is_damaged(const PartitionId& partition) const;
+    bool is_damaged(const PartitionId& partition) const;  // or its copy
     bool is_damaged(const PartitionId& partition, std::uint64_t offset) const { return damaged_.contains({partition, offset}); }
     bool is_damaged() const { return !damaged_.empty(); }
     // As damage(), in a sector that cannot be written: only a new copy of the log helps.
@@ -93,6 +101,7 @@ class MeshDisk {
         std::map<PartitionId, std::uint64_t> ids;
         std::map<PartitionId, std::uint64_t> starts;  // where retention left them
         std::map<PartitionId, std::uint64_t> firsts;  // the same, or where the log was begun
+        std::map<PartitionId, node::CompactedLog> compacted;
         SharedBytes marks;  // the newest of them say it all
     };
     static const MeshLog& log_of(const std::map<PartitionId, MeshLog>& logs, const PartitionId& partition);
@@ -101,6 +110,7 @@ class MeshDisk {
     void bury(const PartitionId& partition, MeshLog::const_iterator from, MeshLog::const_iterator to);
     void store(const Write& write, const OnStored& on_stored);
     void index(const node::JournalEntry& entry);
+    void forget_below(const PartitionId& place, Offset below);
 
     std::vector<Write> writes_;  // since the newest checkpoint that was synced when the process started
     std::size_t synced_ = 0;     // how many of them
@@ -108,6 +118,7 @@ class MeshDisk {
     Logs written_, stored_;
     std::map<PartitionId, MeshLog> index_;  // where reads look
     std::map<PartitionId, MeshLog> buried_;
+    std::set<TopicId> topics_;  // all that were ever here; any other id is a copy's
     std::set<std::pair<PartitionId, std::uint64_t>> damaged_;  // by the first offset of the batch
     std::set<std::pair<PartitionId, std::uint64_t>> bad_sectors_;  // those that are among them cannot be repaired
 };

@@ -4,6 +4,7 @@
 #include <set>
 
 #include "schema/record_batch.h"
+#include "tests/sim/mesh/compaction/mesh_records.h"
 #include "tests/sim/violation.h"
 
 namespace sedge::sim {
@@ -93,7 +94,7 @@ void MeshHistory::check_log(const PartitionId& partition, const MeshLog& batches
         const Status status = for_each_record(batch.view(), [&](Offset offset, const RecordView& record) {
             if (offset.value != next) violated("there is a gap at " + place(partition, next));
             ++next;
-            const std::string value(as_text(*record.value));
+            const std::string value = label_of(record);
             if (!values.insert(value).second) violated("'" + value + "' is twice in " + short_name(partition));
             records.emplace(offset.value, value);
             return true;

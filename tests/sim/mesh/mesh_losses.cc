@@ -109,7 +109,12 @@ void MeshWorld::flip_bits() {
         // A log that is about to be dropped may become the only copy again, and no move verifies it (docs/moves.md).
         const auto agreed = placement_.description(topic.name);
         if (agreed && !node::keeps(*agreed, partition.partition, nodes_[victim]->name())) continue;
-        if (may_move(partition) || !is_kept_elsewhere(partition, victim, batch) || !disk.damage(partition, batch)) continue;
+        // A compacted batch is committed, so any whole log in sync has its records.
+        const PartitionId place = disk.place_of(partition, batch);
+        const auto stored = batch_from(disk.log(place), batch);
+        if (stored == disk.log(place).end() || may_move(partition)) continue;
+        if (!is_kept_elsewhere(partition, victim, place == partition ? std::optional(batch) : std::nullopt) || !disk.damage(place, stored->first)) continue;
+        if (place != partition) mark("flipped bits in compacted batches");
         mark("flipped bits");
         note("a bit flips on " + nodes_[victim]->name() + " at " + std::to_string(batch) + " of " + short_name(partition));
     }

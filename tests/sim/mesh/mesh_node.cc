@@ -9,6 +9,7 @@
 #include "node/core/log/checkpoint.h"
 #include "node/core/log/placement.h"
 #include "schema/record_batch.h"
+#include "tests/sim/mesh/compaction/mesh_compaction.h"
 #include "tests/sim/violation.h"
 #include "tests/sim/virtual_clock.h"
 
@@ -136,6 +137,8 @@ void MeshNode::start(node::Now now, const std::vector<node::Member>& known, cons
     options.scrub_min_pause_ms = 3'000;
     options.group_log_bytes = 4'000;
     options.recent_bytes = random_.one_in(3) ? 0 : 1u << 20;
+    if (options.random_seed % 3 == 0) options.compaction_memory_bytes = 1'000;  // a few dozen keys
+    if (options.random_seed % 2 == 0) options.compaction_bytes_per_second = 200'000;  // faults then meet a pass under way
     if (settings.has_default_timing) {
         const node::BrokerOptions defaults;
         options.membership = defaults.membership;
@@ -149,6 +152,7 @@ void MeshNode::start(node::Now now, const std::vector<node::Member>& known, cons
     last_words_.clear();
     broker_ = std::make_unique<node::Broker>(options);
     restore();
+    disk_.retain(broker_->catalogue());
     for (const auto& view : broker_->partitions())
         if (deleted_.contains(view.id.topic)) violated("topic " + view.topic + ", whose deletion was safe on the disk, is back after a restart of " + name_);
     broker_->on_synced(disk_.commits());
@@ -336,11 +340,13 @@ void MeshNode::carry_out(node::Now now, std::uint64_t now_us) {
             outbound_.to_client(send.to.id, std::move(send.header), std::move(body));
         }
         for (node::SendPeer& send : effects.peer_sends) {
+            if (bug_ == MeshBug::revive_deleted_key) hide_horizon(send);
             Frames frames{std::move(send.header)};
             for (const SharedBytes& each : send.body) frames.emplace_back(each.view().begin(), each.view().end());
             outbound_.to_peer(static_cast<std::size_t>(std::stoul(send.address.substr(6))), std::move(frames));
         }
         for (node::StreamEffect& effect : effects.stream) outbound_.to_stream(std::move(effect));
+        for (const node::ReleaseRecords& release : effects.releases) disk_.release(release);
         for (const node::ReleaseRecords& release : effects.releases)
             if (release.below == Offset{UINT64_MAX} && broker_->catalogue().find(release.partition.topic) == nullptr) deleted_.insert(release.partition.topic);
         effects.clear();

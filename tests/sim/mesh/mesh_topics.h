@@ -24,6 +24,8 @@ struct MeshTopic {
     bool comes_and_goes = false;
     bool stays = true;  // when the faults are over
     std::string retention = {}, retention_bytes = {};  // empty: longer than any run
+    bool compacts = false;
+    std::uint64_t tombstone_ms = 0, compaction_lag_ms = 0;
     bool expires() const { return !retention.empty() || !retention_bytes.empty(); }
 };
 

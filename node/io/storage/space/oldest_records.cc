@@ -8,18 +8,25 @@
 namespace sedge::node {
 namespace {
 
-// The end of the partition's log, or 0 if none of its records may be dropped.
-Offset droppable_end(const TopicTable& topics, const PartitionId& partition) {
-    const auto topic = topics.topics().find(partition.topic);
-    if (topic == topics.topics().end() || is_internal_topic(topic->second.name)) return {};
-    const auto& logs = topic->second.logs;
-    return partition.partition.value < logs.size() ? logs[partition.partition.value].end : Offset{};
+// The ends of the logs whose records may be dropped, by the id under which the journal stores those records.
+std::map<PartitionId, LogPrefix> droppable_logs(const TopicTable& topics) {
+    std::map<PartitionId, LogPrefix> logs;
+    for (const auto& [id, topic] : topics.topics()) {
+        if (is_internal_topic(topic.name) || !topic.deletes) continue;
+        for (PartitionIndex index{0}; index.value < topic.logs.size(); ++index.value) {
+            const TopicTable::Log& log = topic.logs[index.value];
+            logs[{id, index}] = {{id, index}, log.end};
+            if (log.start < log.copy_end) logs[{log.copy, index}] = {{id, index}, log.copy_end};
+        }
+    }
+    return logs;
 }
 
 }  // namespace
 
 std::vector<LogPrefix> oldest_records(const Manifest& manifest, const JournalCatalogue& catalogue,
                                       const TopicTable& topics, std::uint64_t wanted_bytes) {
+    const std::map<PartitionId, LogPrefix> logs = droppable_logs(topics);
     std::map<PartitionId, Offset> ends;
     std::uint64_t freed_bytes = 0;
     for (auto record = manifest.segments.begin(); record != manifest.segments.end() && freed_bytes < wanted_bytes;
@@ -27,10 +34,13 @@ std::vector<LogPrefix> oldest_records(const Manifest& manifest, const JournalCat
         const JournalCatalogue::Living living = catalogue.living_in(record->id);
         bool has_droppable = false;
         for (const ReleaseRecords& each : living.records) {
+            const auto log = logs.find(each.partition);
+            if (log == logs.end()) continue;
             // The segment may also hold records that were truncated since.
-            const Offset end = std::min(living.index->find(each.partition)->end, droppable_end(topics, each.partition));
+            const Offset end = std::min(living.index->find(each.partition)->end, log->second.below);
             if (end <= each.below) continue;
-            ends[each.partition] = end;
+            Offset& named = ends[log->second.partition];
+            named = each.partition == log->second.partition ? end : std::max(named, end);
             has_droppable = true;
         }
         if (has_droppable) freed_bytes += living.segment->file_bytes;

@@ -1,0 +1,247 @@
+#include "node/core/compaction/compactor.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace sedge::node {
+namespace {
+
+// A log gets a pass for less than this share of a segment only at a thorough review.
+constexpr std::uint64_t kMinDirtyShare = 256;
+constexpr std::uint64_t kThoroughReviewMs = 3'600'000;
+constexpr std::uint64_t kPassPauseMs = 50;
+// A pass counts as at least this much against the rate, because it costs a sync however small it is.
+constexpr std::uint64_t kMinPassChargeBytes = 64U << 10;
+// Ticks come late, so a step may use the time that passed unused just before it.
+constexpr std::uint64_t kPassCreditUs = 10'000;
+constexpr std::uint64_t kFirstPassRetryMs = 1'000, kMaxPassRetryMs = 300'000, kRequestedRetryMs = 2'000;
+// Copies that are thrown away must not wear the disk.
+constexpr std::uint64_t kWastedBytesPerMs = 256;
+constexpr std::uint64_t kLogPassesEveryMs = 60'000;
+constexpr std::size_t kMaxCompactionProblems = 10;
+
+}  // namespace
+
+Compactor::Compactor(const BrokerOptions& options, const Lifecycle& lifecycle, Catalogue& catalogue, DiskReads& disk,
+                     WriteQueue& writes, const RecordClock& clock, LogAppender& appender, DamageListener& damage,
+                     SpaceReclaimer& reclaimer, std::vector<Remark>& remarks)
+    : options_(options),
+      lifecycle_(lifecycle),
+      catalogue_(catalogue),
+      writes_(writes),
+      clock_(clock),
+      reclaimer_(reclaimer),
+      remarks_(remarks),
+      runner_(options, catalogue, disk, writes, appender, damage) {}
+
+void Compactor::start(Now now) {
+    next_review_ms_ = now.monotonic_ms + options_.retention_check_interval_ms;
+    next_thorough_ms_ = now.monotonic_ms + kThoroughReviewMs;
+}
+
+AgeClocks Compactor::clocks_at(Now now) const {
+    return {clock_.running_ms(now), clock_.is_wall_confirmed(now) ? std::optional(now.wall_ms) : std::nullopt};
+}
+
+// Startup fencing may still replace the logs.
+bool Compactor::may_work() const {
+    return lifecycle_.may_replicate() && !lifecycle_.is_shutting_down() && writes_.segment().is_open();
+}
+
+const Topic* Compactor::compacted_topic(const PartitionId& partition) const {
+    const Topic* topic = catalogue_.find(partition.topic);
+    return topic != nullptr && topic->description.config.compacts && !topic->is_ending ? topic : nullptr;
+}
+
+bool Compactor::must_wait(Now now, const PartitionId& partition) const {
+    const auto setback = setbacks_.find(partition);
+    return setback != setbacks_.end() && now.monotonic_ms < setback->second.retry_ms;
+}
+
+// --- Choosing ---
+
+std::uint64_t Compactor::next_tick_ms() const {
+    const bool has_work = runner_.is_running() ? runner_.can_step() : !queue_.empty() || !requests_.empty();
+    if (!has_work || !may_work()) return next_review_ms_;
+    return std::min(next_review_ms_, is_hurried() && !runner_.is_paused() ? 0 : next_step_us_ / 1000);
+}
+
+void Compactor::on_tick(Now now) {
+    // The rest of the open segment is the last chance for a pass to free space.
+    const bool is_short = writes_.segment().lacks_space();
+    const bool has_become_short = !std::exchange(was_short_of_space_, is_short) && is_short;
+    if (now.monotonic_ms >= next_review_ms_ || has_become_short) review(now);
+    if (!may_work() || now.monotonic_ms < next_tick_ms()) return;
+    if (!runner_.is_running()) begin_next(now);
+    if (runner_.can_step()) step(now);
+}
+
+void Compactor::review(Now now) {
+    if (now.monotonic_ms >= next_review_ms_) next_review_ms_ = now.monotonic_ms + options_.retention_check_interval_ms;
+    log_passes(now);
+    // Logs that were queued earlier come first, so that all get their turn.
+    const bool refills = queue_.empty();
+    const bool is_thorough = refills && now.monotonic_ms >= next_thorough_ms_;
+    if (is_thorough) next_thorough_ms_ = now.monotonic_ms + kThoroughReviewMs;
+    const AgeClocks clocks = clocks_at(now);
+    const std::uint64_t min_bytes = is_thorough ? 0 : options_.segment_bytes / kMinDirtyShare;
+    std::erase_if(setbacks_, [this](const auto& each) { return compacted_topic(each.first) == nullptr; });
+    dirty_bytes_ = 0;
+    for (const auto& [name, topic] : catalogue_.topics()) {
+        if (!topic->description.config.compacts) continue;
+        for (const auto& partition : topic->partitions) {
+            const Backlog backlog = backlog_of(*topic, *partition, clocks);
+            dirty_bytes_ += backlog.dirty_bytes;
+            if (must_wait(now, partition->id)) continue;
+            if (!is_worth_a_pass(backlog, min_bytes)) {
+                setbacks_.erase(partition->id);
+            } else if (refills) {
+                queue_.push_back(partition->id);
+            }
+        }
+    }
+}
+
+void Compactor::begin_next(Now now) {
+    const AgeClocks clocks = clocks_at(now);
+    const auto begins = [&](const PartitionId& id, const auto& is_wanted) {
+        const Topic* topic = compacted_topic(id);
+        if (topic == nullptr || must_wait(now, id)) return false;
+        const Partition& partition = *catalogue_.find(id);
+        const Backlog backlog = backlog_of(*topic, partition, clocks);
+        if (!is_wanted(backlog)) return false;
+        read_before_pass_ = runner_.counters().read_bytes;
+        runner_.begin(*topic, partition, backlog);
+        return true;
+    };
+    for (; !requests_.empty(); requests_.erase(requests_.begin())) {
+        const Offset up_to = requests_.begin()->second.up_to;
+        if (begins(requests_.begin()->first, [up_to](const Backlog& each) { return has_work_below(each, up_to); }))
+            return;
+    }
+    while (!queue_.empty()) {
+        const PartitionId id = queue_.front();
+        queue_.pop_front();
+        if (begins(id, [](const Backlog& each) { return is_worth_a_pass(each, 0); })) return;
+    }
+}
+
+// --- Stepping ---
+
+void Compactor::step(Now now) {
+    std::uint64_t bytes = runner_.step(now, clocks_at(now));
+    const auto report = runner_.take_report();
+    if (report) bytes += kMinPassChargeBytes;
+    const std::uint64_t now_us = now.monotonic_ms * 1000;
+    const std::uint64_t rate = options_.compaction_bytes_per_second;
+    if (runner_.is_paused()) {
+        next_step_us_ = now_us + kPassPauseMs * 1000;
+    } else if (rate != 0 && !is_hurried()) {
+        next_step_us_ = std::max(next_step_us_, now_us - std::min(now_us, kPassCreditUs)) + bytes * 1'000'000 / rate;
+    }
+    if (!report) return;
+    if (report->outcome == PassRunner::Outcome::switched) return on_switched(now, *report);
+    on_setback(now, *report);
+}
+
+void Compactor::on_switched(Now now, const PassRunner::Report& report) {
+    ++passes_;
+    removed_records_ += report.removed_records;
+    unlogged_ = {unlogged_.passes + 1, unlogged_.removed_records + report.removed_records,
+                 unlogged_.freed_bytes + report.freed_bytes};
+    has_unreclaimed_space_ = true;
+    setbacks_.erase(report.partition);
+    if (const auto request = requests_.find(report.partition); request != requests_.end())
+        request->second.bytes_read += runner_.counters().read_bytes - read_before_pass_;
+    const Topic& topic = *catalogue_.find(report.partition.topic);
+    // A log that is far behind does not wait for the next review.
+    const Backlog backlog = backlog_of(topic, *catalogue_.find(report.partition), clocks_at(now));
+    if (is_worth_a_pass(backlog, options_.segment_bytes)) queue_.push_back(report.partition);
+    if (report.given_up_offsets > 0) {
+        Remark remark{"damaged_records_dropped", "the log has no replica, so compaction went on without them"};
+        remark.fields = {{"partition", partition_name(topic, report.partition.partition)},
+                         {"offsets", std::to_string(report.given_up_offsets)}};
+        remarks_.push_back(std::move(remark));
+    }
+    log_passes(now);
+}
+
+void Compactor::on_setback(Now now, const PassRunner::Report& report) {
+    const Topic* topic = compacted_topic(report.partition);
+    if (topic == nullptr) return;
+    constexpr std::uint32_t kMaxDoublings = 16;
+    Setback& setback = setbacks_[report.partition];
+    const std::uint64_t wait_ms = std::min(kFirstPassRetryMs << std::min(setback.count, kMaxDoublings), kMaxPassRetryMs);
+    if (!report.reason.empty() && report.reason != setback.reason) {
+        Remark remark{"compaction_failed", report.reason};
+        remark.fields = {{"partition", partition_name(*topic, report.partition.partition)}};
+        if (setbacks_.size() <= kMaxCompactionProblems) remarks_.push_back(std::move(remark));
+    }
+    setback = {now.monotonic_ms, now.monotonic_ms + wait_ms + report.written_bytes / kWastedBytesPerMs,
+               report.reason.empty() ? 0 : setback.count + 1, report.outcome == PassRunner::Outcome::lacks_space,
+               report.reason};
+}
+
+void Compactor::log_passes(Now now) {
+    if (unlogged_.passes == 0 || now.monotonic_ms < next_log_ms_) return;
+    Remark remark{"compacted", "", false, false};
+    remark.fields = {{"passes", std::to_string(unlogged_.passes)},
+                     {"removed_records", std::to_string(unlogged_.removed_records)},
+                     {"freed_bytes", std::to_string(unlogged_.freed_bytes)}};
+    remarks_.push_back(std::move(remark));
+    unlogged_ = {};
+    next_log_ms_ = now.monotonic_ms + kLogPassesEveryMs;
+}
+
+// --- For an operator ---
+
+Offset Compactor::limit_of(Now now, const Topic& topic, const Partition& partition) const {
+    return backlog_of(topic, partition, clocks_at(now)).limit;
+}
+
+Compactor::Progress Compactor::request(Now now, const Topic& topic, const Partition& partition, Offset up_to) {
+    const Backlog backlog = backlog_of(topic, partition, clocks_at(now));
+    if (!has_work_below(backlog, up_to)) {
+        if (std::exchange(has_unreclaimed_space_, false)) reclaimer_.on_purged(now);
+        return {true};
+    }
+    Progress progress;
+    if (const auto found = setbacks_.find(partition.id); found != setbacks_.end()) {
+        Setback& setback = found->second;
+        setback.retry_ms = std::min(setback.retry_ms, setback.at_ms + kRequestedRetryMs);
+        if (must_wait(now, partition.id)) return {false, 0, 0, setback.reason};
+    }
+    Request& request = requests_[partition.id];
+    request.up_to = std::max(request.up_to, up_to);
+    progress.bytes_read = request.bytes_read + runner_.bytes_read_of(partition.id);
+    progress.bytes_total =
+        std::max(progress.bytes_read, request.bytes_read + backlog.clean_bytes + 2 * backlog.dirty_bytes);
+    return progress;
+}
+
+// Damage has a problem of its own.
+void Compactor::add_problems(std::vector<HealthProblem>& all) const {
+    std::size_t count = 0;
+    for (const auto& [id, setback] : setbacks_) {
+        const Topic* topic = compacted_topic(id);
+        if (topic == nullptr || !setback.lacks_space || ++count > kMaxCompactionProblems) continue;
+        all.push_back({"compaction_lacks_space", partition_name(*topic, id.partition),
+                       "compaction on node " + options_.node_name +
+                           " needs space for a copy of the latest values before it can free the rest. Free space or "
+                           "raise --max-disk; then it goes on by itself, or at once with: sedge topic compact " +
+                           topic->description.name});
+    }
+}
+
+void Compactor::add_metrics(std::vector<Metric>& out) const {
+    add_counter(out, "sedge_compaction_passes_total", "Passes of compaction that have finished", passes_);
+    add_counter(out, "sedge_compaction_read_bytes_total", "Bytes of records that compaction has read",
+                runner_.counters().read_bytes);
+    add_counter(out, "sedge_compaction_written_bytes_total", "Bytes of records that compaction has written",
+                runner_.counters().written_bytes);
+    add_counter(out, "sedge_compaction_removed_records_total", "Old values and tombstones that compaction has removed",
+                removed_records_);
+    add_gauge(out, "sedge_compaction_dirty_bytes", "Bytes of records that compaction has yet to see", dirty_bytes_);
+}
+
+}  // namespace sedge::node

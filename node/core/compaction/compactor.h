@@ -1,0 +1,99 @@
+// Decides which log gets the next pass, and when that pass takes its next step (docs/compaction.md).
+//
+// One pass runs at a time. Logs that are worth one take turns, behind those that an operator has asked for. The rate
+// limit does not apply while an operator waits or the disk is short of space.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "node/core/base/lifecycle.h"
+#include "node/core/base/metric.h"
+#include "node/core/compaction/pass_runner.h"
+#include "node/core/topics/space_reclaimer.h"
+
+namespace sedge::node {
+
+class Compactor {
+  public:
+    struct Progress {
+        bool is_done = false;
+        std::uint64_t bytes_read = 0;
+        std::uint64_t bytes_total = 0;  // an estimate
+        std::string obstacle{};         // why the log is not being compacted
+    };
+
+    Compactor(const BrokerOptions& options, const Lifecycle& lifecycle, Catalogue& catalogue, DiskReads& disk,
+              WriteQueue& writes, const RecordClock& clock, LogAppender& appender, DamageListener& damage,
+              SpaceReclaimer& reclaimer, std::vector<Remark>& remarks);
+
+    void start(Now now);
+    void on_tick(Now now);
+    std::uint64_t next_tick_ms() const;
+
+    // How far a pass could compact the log now.
+    Offset limit_of(Now now, const Topic& topic, const Partition& partition) const;
+    // Has the log of a compacted topic compacted up to an offset, at once. Call it again to learn the progress.
+    Progress request(Now now, const Topic& topic, const Partition& partition, Offset up_to);
+
+    void add_problems(std::vector<HealthProblem>& all) const;
+    void add_metrics(std::vector<Metric>& out) const;
+
+  private:
+    struct Request {
+        Offset up_to{};
+        std::uint64_t bytes_read = 0;  // by its finished passes
+    };
+    // A log whose last pass did not succeed.
+    struct Setback {
+        std::uint64_t at_ms = 0;
+        std::uint64_t retry_ms = 0;
+        std::uint32_t count = 0;
+        bool lacks_space = false;
+        std::string reason{};
+    };
+    // The passes that the next log line reports.
+    struct Unlogged {
+        std::uint64_t passes = 0, removed_records = 0, freed_bytes = 0;
+    };
+
+    AgeClocks clocks_at(Now now) const;
+    bool may_work() const;
+    bool is_hurried() const { return !requests_.empty() || writes_.segment().lacks_space(); }
+    bool must_wait(Now now, const PartitionId& partition) const;
+    // Null unless the partition exists and its topic is compacted.
+    const Topic* compacted_topic(const PartitionId& partition) const;
+    void review(Now now);
+    void begin_next(Now now);
+    void step(Now now);
+    void on_switched(Now now, const PassRunner::Report& report);
+    void on_setback(Now now, const PassRunner::Report& report);
+    void log_passes(Now now);
+
+    const BrokerOptions& options_;
+    const Lifecycle& lifecycle_;
+    Catalogue& catalogue_;
+    WriteQueue& writes_;
+    const RecordClock& clock_;
+    SpaceReclaimer& reclaimer_;
+    std::vector<Remark>& remarks_;
+    PassRunner runner_;
+
+    std::deque<PartitionId> queue_;
+    std::map<PartitionId, Request> requests_;
+    std::map<PartitionId, Setback> setbacks_;
+    std::uint64_t next_review_ms_ = 0;
+    std::uint64_t next_thorough_ms_ = 0;
+    std::uint64_t next_step_us_ = 0;
+    std::uint64_t read_before_pass_ = 0;
+    bool was_short_of_space_ = false;
+    bool has_unreclaimed_space_ = false;  // the open segment may hold records that passes have released
+    Unlogged unlogged_;
+    std::uint64_t next_log_ms_ = 0;
+    std::uint64_t passes_ = 0, removed_records_ = 0, dirty_bytes_ = 0;
+};
+
+}  // namespace sedge::node

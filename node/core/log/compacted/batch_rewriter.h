@@ -1,0 +1,87 @@
+// Makes the batches of a compacted log from the stored ones and the records that survive in them.
+//
+// The result covers the same offsets without a gap. Records keep their offset, timestamp, headers, encoding and codec.
+// Holes and small neighbours of one epoch merge into one batch, which names no producer.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <utility>
+#include <vector>
+
+#include "schema/bytes.h"
+#include "schema/record_batch.h"
+#include "schema/status.h"
+
+namespace sedge::node {
+
+inline constexpr std::size_t kMaxMergedBytes = 64U << 10;
+
+// A verified batch, and what is to remain of it.
+struct SiftedBatch {
+    SharedBytes bytes{};
+    BatchHeader header{};
+    ByteView body{};  // decompressed
+    Offset from{};    // the offsets to cover; all survivors lie within them
+    Offset to{};
+    bool keeps_producer = false;  // the batch keeps its producer and its sequence numbers, even without records
+    std::vector<bool> survives{};  // by record
+    std::uint32_t survivors = 0;
+    std::size_t survivor_bytes = 0;
+};
+
+// Decides for each record within [from, to) with `survives(offset, record, size in bytes)`.
+template <class Survives>
+Status sift(SiftedBatch& batch, Survives&& survives) {
+    RecordCursor cursor(batch.header, batch.body);
+    for (RecordView record; cursor.next(record);) {
+        const Offset offset = cursor.offset();
+        const bool stays = offset >= batch.from && offset < batch.to && survives(offset, record, cursor.bytes().size());
+        batch.survives.push_back(stays);
+        batch.survivors += stays ? 1 : 0;
+        batch.survivor_bytes += stays ? cursor.bytes().size() : 0;
+    }
+    return cursor.status();
+}
+
+class BatchRewriter {
+  public:
+    // `merged_bytes`: the size, before compression, up to which batches merge.
+    explicit BatchRewriter(std::size_t merged_bytes = kMaxMergedBytes) : merged_bytes_(merged_bytes) {}
+
+    // Takes batches in the order of their offsets.
+    void add(const SiftedBatch& batch);
+    void add_unchanged(SharedBytes batch);
+    // Nothing that follows merges with what came before.
+    void flush();
+
+    std::vector<SharedBytes> take() { return std::exchange(finished_, {}); }
+    // True once a single record did not fit a batch. The result is then incomplete.
+    bool has_failed() const { return has_failed_; }
+
+  private:
+    // A batch that is being built. Its `count` is 0 until it covers an offset.
+    struct Draft {
+        BatchHeader header{};
+        Buffer body{};
+        std::uint32_t next_delta = 0;
+
+        void add(const BatchHeader& source, Offset offset, const RecordView& record);
+        Buffer finish(ByteView extension) const;
+    };
+
+    bool add_alone(const SiftedBatch& batch);
+    bool can_merge(const SiftedBatch& batch) const;
+    void merge(const SiftedBatch& batch);
+    void cover(const BatchHeader& source, Offset from, Offset to);
+
+    std::size_t merged_bytes_;
+    Draft open_;
+    std::vector<SharedBytes> finished_;
+    bool has_failed_ = false;
+};
+
+// The part of a verified batch from an offset on, which lies inside it. Empty if the batch is malformed.
+std::vector<SharedBytes> batch_tail(const SharedBytes& batch, Offset from);
+
+}  // namespace sedge::node

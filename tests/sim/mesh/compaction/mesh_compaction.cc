@@ -1,0 +1,72 @@
+#include "tests/sim/mesh/compaction/mesh_compaction.h"
+
+#include "node/core/log/replica_messages.h"
+#include "tests/sim/mesh/mesh_world.h"
+#include "tests/sim/violation.h"
+
+namespace sedge::sim {
+namespace {
+
+// Compaction draws its own random numbers, so the worlds without it stay as they are.
+constexpr std::uint64_t kCompactionSeed = 0x636f6d70;
+
+}  // namespace
+
+// A quarter of the mixed worlds has a compacted topic, unless their nodes may never reach feature level 2.
+void MeshWorld::make_compaction() {
+    const bool is_chosen = &scenario_ == &mixed_scenario() && (options_.seed + 1) % 8 < 2;
+    if (!scenario_.has_compaction && !is_chosen) return;
+    if (!scenario_.has_compaction && nodes_.front()->feature_level < node::kFeatureLevel2) return;
+    for (const auto& each : nodes_) each->feature_level = node::kNewestFeatureLevel;
+    Random random(options_.seed ^ kCompactionSeed);
+    MeshTopic& topic = scenario_.has_compaction ? topics_.front() : topics_.back();
+    topic.compacts = true;
+    topic.tombstone_ms = options_.bug == MeshBug::drop_tombstone_early ? kMeshTombstoneMs / 3 : kMeshTombstoneMs;
+    topic.compaction_lag_ms = random.one_in(6) ? 1'000 : 0;
+    if (!topic.expires() && random.one_in(6)) topic.retention = "30d";  // only purges move its start
+    compaction_.watch(topic.name);
+    client_world_.compaction = &compaction_;
+    clients_.push_back(std::make_unique<MeshCompactor>(random.fork(), client_world_, topic));
+}
+
+void MeshCompactor::ask(std::uint64_t now_us) {
+    if (winding_down) {
+        next_us_ = UINT64_MAX;
+        return;
+    }
+    if (const auto below = std::exchange(purges_below_, std::nullopt))
+        return send(now_us, PurgeRequest{topic_.name, partition_, below});
+    if (!up_to_) partition_.value = static_cast<std::uint32_t>(random_.below(topic_.partitions));
+    send(now_us, CompactRequest{topic_.name, partition_, up_to_});
+}
+
+void MeshCompactor::on_response(std::uint64_t now_us, const Response& response) {
+    const auto* error = std::get_if<ErrorResponse>(&response.body);
+    if (error != nullptr && !is_passing(error->status.code) && error->status.code != ErrorCode::offset_out_of_range)
+        violated("a compaction or a purge fails: " + error->status.message);
+    const auto* progress = std::get_if<CompactResponse>(&response.body);
+    up_to_ = progress != nullptr && !progress->done ? std::optional(progress->up_to) : std::nullopt;
+    if (up_to_) return again_in(now_us, 1'000);
+    if (progress != nullptr) world_.mark("compactions requested");
+    if (progress != nullptr && topic_.expires() && random_.one_in(4))
+        purges_below_ = Offset{random_.below(progress->up_to.value + 1)};
+    node_ = random_.below(world_.nodes);
+    again_in(now_us, random_.magnitude(100'000, 3'000'000));
+}
+
+void hide_horizon(node::SendPeer& send) {
+    auto envelope = node::decode_peer_envelope(send.header);
+    if (!envelope || envelope->kind != node::PeerKind::chunks) return;
+    std::vector<node::Chunk> chunks = node::decode_chunks(envelope->payload).value();
+    for (node::Chunk& chunk : chunks) {
+        if (chunk.mark) chunk.mark->horizon = {};
+    }
+    Buffer payload;
+    node::encode_chunks(chunks, payload);
+    envelope->payload = payload;
+    Buffer header;
+    node::encode_peer_envelope(*envelope, header);
+    send.header = std::move(header);
+}
+
+}  // namespace sedge::sim
