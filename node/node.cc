@@ -4,6 +4,7 @@
 
 #include <utility>
 
+#include "node/core/log/compacted/compacted_copies.h"
 #include "node/core/membership/retirements.h"
 #include "node/io/advertised_peer.h"
 #include "node/io/config/http_options.h"
@@ -84,6 +85,7 @@ std::vector<ReleaseRecords> live_partitions(const Broker& broker) {
         const bool has_moved_away = partition.placement > 0 && !partition.is_kept && partition.end == Offset{};
         live.push_back({partition.id, has_moved_away ? Offset{UINT64_MAX} : partition.start});
     }
+    add_compacted_copies(broker.catalogue(), live);
     return live;
 }
 

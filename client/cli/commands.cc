@@ -5,6 +5,7 @@
 #include <memory>
 
 #include "client/cli/command_builder.h"
+#include "client/cli/compact_command.h"
 #include "client/cli/force_quorum_command.h"
 #include "client/cli/purge_command.h"
 #include "schema/limits.h"
@@ -86,6 +87,7 @@ void add_topic_commands(CLI::App& app, Context& context) {
     remove->add_flag("--accept-loss", arguments->accept_loss, "Required to delete __groups, which holds the committed offsets of all consumer groups");
     run(remove, context, arguments, topic_delete);
     add_purge_command(*topic, context);
+    add_compact_command(*topic, context);
 
     auto* recover = add(*topic, "recover", "Recover partitions whose in-sync replicas are all lost or damaged, from the best remaining replica",
                         "sedge topic recover readings -p 3 --accept-loss");

@@ -45,6 +45,7 @@ void Broker::start(Now now, JournalRoom room) {
     p.quorum.start();
     p.user_applier.start(now);
     p.retention.start(now);
+    p.compactor.start(now);
     p.integrity.start(now, p.replay.gaps());
     p.monitor.start(now);
     p.writes.open_first_segment(now);  // on a full disk, on_room() does it later
@@ -151,6 +152,8 @@ void Broker::on_tick(Now now) {
     p.fetch.on_tick(now);
     p.retention.on_tick(now);
     p.purges.on_tick(now);
+    p.compactor.on_tick(now);
+    p.compactions.on_tick(now);
     p.reclaimer.on_tick(now);
 }
 
@@ -165,7 +168,8 @@ std::uint64_t Broker::next_tick_ms() const {
                      p.group_log.next_tick_ms(), p.transactions.next_tick_ms(), p.health.next_tick_ms(), p.integrity.next_tick_ms(),
                      p.monitor.next_tick_ms(), p.fetch.next_tick_ms(), p.retention.next_tick_ms(),
                      p.user_applier.next_tick_ms(), p.user_proposer.next_tick_ms(), p.access_log.next_tick_ms(),
-                     p.fetch_many.next_tick_ms(), p.purges.next_tick_ms(), p.reclaimer.next_tick_ms()});
+                     p.fetch_many.next_tick_ms(), p.compactor.next_tick_ms(), p.compactions.next_tick_ms(),
+                     p.purges.next_tick_ms(), p.reclaimer.next_tick_ms()});
 }
 
 // --- The end of a loop iteration ---

@@ -61,6 +61,7 @@ std::vector<Metric> Broker::metrics() const {
     p.access_log.add_metrics(out);
     p.reclaimer.add_metrics(out);
     p.purges.add_metrics(out);
+    p.compactor.add_metrics(out);
     add_topic_bytes(p.catalogue, out);
     p.monitor.add_lag_metrics(out);
     add_mesh_metrics(out);

@@ -11,6 +11,7 @@
 #include "node/core/dispatch/peer_dispatcher.h"
 #include "node/core/dispatch/register_dispatcher.h"
 #include "node/core/dispatch/request_dispatcher.h"
+#include "node/core/log/compacted/compacted_copies.h"
 #include "node/core/replication/write_completion.h"
 #include "node/core/startup/checkpointer.h"
 #include "node/core/startup/journal_replay.h"
@@ -28,6 +29,7 @@ struct Broker::Parts {
         responder.connect(produce_many, fetch_many);
         writes.connect(appender, checkpointer, completion);
         appender.connect(replicas);
+        reads.connect(copies);
         fencing.connect(replicas);
         joins.connect(events);
         replicas.connect({&fetch_many, &monitor, &integrity, &group_log});
@@ -76,6 +78,7 @@ struct Broker::Parts {
     // --- Logs ---
     RecordClock clock{options, lifecycle, catalogue, cluster, writes, effects.remarks};
     LogAppender appender{options, catalogue, random, writes, clock};
+    CompactedCopies copies{catalogue};
 
     // --- Startup ---
     Checkpointer checkpointer{catalogue, writes, acceptor, members, clock, appender, disks};
@@ -120,6 +123,11 @@ struct Broker::Parts {
     MoveService moves{catalogue, responder, cluster, proposer, replicas.moves(), forwarder, router, authorizer};
     WriteCompletion completion{catalogue, acceptor, disks, replicas, fetch_many};
 
+    // --- Compaction ---
+    Compactor compactor{options, lifecycle, catalogue, reads,     writes,
+                        clock,   appender,  integrity, reclaimer, effects.remarks};
+    CompactService compactions{options, catalogue, cluster, peers, responder, writes, compactor};
+
     // --- Consumer groups and transactions ---
     MarkerWriter marker_writer{options, lifecycle, catalogue, peers, writes, appender, directory, replicas};
     MarkerSender marker_sender{options, catalogue, tickets, cluster, peers, directory, marker_writer};
@@ -140,9 +148,9 @@ struct Broker::Parts {
                     appender, directory, group_log, integrity, events};
     MemberHealth member_health{options, cluster, notes};
     PartitionHealth partition_health{options, catalogue, cluster, directory, describer};
-    HealthReporter reporter{options,       writes,           cluster,   voters,   incarnations, fencing,
-                            replicas,      stream,           retention, topics,   groups,       integrity,
-                            member_health, partition_health, balancer,  reclaimer};
+    HealthReporter reporter{options,       writes,           cluster,   voters,    incarnations, fencing,
+                            replicas,      stream,           retention, topics,    groups,       integrity,
+                            member_health, partition_health, balancer,  reclaimer, compactor};
     HealthNotes health_notes{options};
     HealthService health{options, lifecycle, responder, cluster, forwarder, reporter, health_notes, authorizer};
     DiagnosticsService diagnostics{options, responder, cluster, forwarder};
@@ -150,12 +158,13 @@ struct Broker::Parts {
     // --- Dispatch ---
     RegisterDispatcher register_updates{cluster,      fencing,  replicas,     applier,
                                         user_applier, balancer, stale_topics, quorum};
-    RequestDispatcher requests{options,     lifecycle, responder, recovery, topics,       moves,      router,
-                               produce,     fetch,     metadata,  groups,   health,       authorizer, user_service,
-                               diagnostics, balancer,  quorum,    purges,   produce_many, fetch_many};
+    RequestDispatcher requests{options,     lifecycle, responder, recovery, topics,      moves,        router,
+                               produce,     fetch,     metadata,  groups,   health,      authorizer,   user_service,
+                               diagnostics, balancer,  quorum,    purges,   compactions, produce_many, fetch_many};
     PeerDispatcher peer_messages{options,      lifecycle, notes,    cluster,  acceptor, gossiper, clock,
                                  incarnations, fencing,   joins,    recovery, replicas, stream,   forwarder,
-                                 integrity,    monitor,   requests, balancer, survey,   purges,   transactions};
+                                 integrity,    monitor,   requests, balancer, survey,   purges,   transactions,
+                                 compactions};
 };
 
 }  // namespace sedge::node

@@ -18,7 +18,7 @@ set_tests_properties(sim.seeds sim.long PROPERTIES PROCESSORS 2)
 set_tests_properties(sim.seeds sim.long sim.determinism sim.replay sim.planted_bugs PROPERTIES TIMEOUT 900 LABELS "sim")
 
 # Meshes of several nodes.
-file(GLOB mesh_sources CONFIGURE_DEPENDS mesh/*.cc mesh/many/*.cc)
+file(GLOB_RECURSE mesh_sources CONFIGURE_DEPENDS mesh/*.cc)
 add_executable(sedge-mesh-sim ${mesh_sources})
 target_compile_options(sedge-mesh-sim PRIVATE ${SEDGE_SIMULATED_OPTIONS})
 target_link_libraries(sedge-mesh-sim PRIVATE sedge_options sedge_core Threads::Threads)
@@ -93,6 +93,10 @@ endforeach()
 # Disk budgets and purges.
 add_test(NAME sim.budget COMMAND sedge-mesh-sim --scenario budget --seeds 30)
 set_tests_properties(sim.budget PROPERTIES TIMEOUT 600 LABELS "sim")
+
+# Compacted topics.
+add_test(NAME sim.compaction COMMAND sedge-mesh-sim --scenario compaction --seeds 30)
+set_tests_properties(sim.compaction PROPERTIES TIMEOUT 600 LABELS "sim")
 
 # Skipped offsets, and appends at named offsets.
 add_test(NAME sim.restore COMMAND sedge-mesh-sim --scenario restore --seeds 30)

@@ -10,7 +10,7 @@ PeerDispatcher::PeerDispatcher(const BrokerOptions& options, const Lifecycle& li
                                UncleanRecovery& recovery, ReplicaManager& replicas, StreamLane& stream,
                                Forwarder& forwarder, LogIntegrity& integrity, Monitor& monitor,
                                RequestDispatcher& requests, Balancer& balancer, SurvivorSurvey& survey,
-                               PurgeService& purges, TransactionService& transactions)
+                               PurgeService& purges, TransactionService& transactions, CompactService& compactions)
     : options_(options),
       lifecycle_(lifecycle),
       notes_(notes),
@@ -31,7 +31,8 @@ PeerDispatcher::PeerDispatcher(const BrokerOptions& options, const Lifecycle& li
       balancer_(balancer),
       survey_(survey),
       purges_(purges),
-      transactions_(transactions) {}
+      transactions_(transactions),
+      compactions_(compactions) {}
 
 void PeerDispatcher::on_message(Now now, InboundMessage& message) {
     const auto envelope = message.frames() == 0 ? std::nullopt : decode_peer_envelope(message.bytes(0));
@@ -99,6 +100,9 @@ bool PeerDispatcher::dispatch(Now now, const PeerEnvelope& envelope, InboundMess
             return reject_if_superseded(envelope) || replicas_.on_heartbeat(now, envelope);
         case PeerKind::start_request:
         case PeerKind::start_report: return !are_both_admitted(envelope) || purges_.on_peer_message(now, envelope);
+        case PeerKind::compact_request:
+        case PeerKind::compact_report:
+            return !are_both_admitted(envelope) || compactions_.on_peer_message(now, envelope);
         case PeerKind::log_question: return recovery_.on_log_question(envelope);
         case PeerKind::log_state: return replicas_.on_log_state(now, envelope);
 

@@ -6,6 +6,7 @@
 
 #include "node/core/cluster/acceptor_store.h"
 #include "node/core/cluster/gossiper.h"
+#include "node/core/compaction/compact_service.h"
 #include "node/core/dispatch/request_dispatcher.h"
 #include "node/core/groups/transactions/transaction_service.h"
 #include "node/core/health/log_integrity.h"
@@ -30,7 +31,8 @@ class PeerDispatcher {
                    const Incarnations& incarnations, StartupFencing& fencing, JoinService& joins,
                    UncleanRecovery& recovery, ReplicaManager& replicas, StreamLane& stream, Forwarder& forwarder,
                    LogIntegrity& integrity, Monitor& monitor, RequestDispatcher& requests, Balancer& balancer,
-                   SurvivorSurvey& survey, PurgeService& purges, TransactionService& transactions);
+                   SurvivorSurvey& survey, PurgeService& purges, TransactionService& transactions,
+                   CompactService& compactions);
 
     void on_message(Now now, InboundMessage& message);
     // A message from a leader's stream port.
@@ -73,6 +75,7 @@ class PeerDispatcher {
     SurvivorSurvey& survey_;
     PurgeService& purges_;
     TransactionService& transactions_;
+    CompactService& compactions_;
 
     Counters counters_;
 };

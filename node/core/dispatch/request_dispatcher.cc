@@ -11,7 +11,8 @@ RequestDispatcher::RequestDispatcher(const BrokerOptions& options, const Lifecyc
                                      MetadataService& metadata, GroupService& groups, HealthService& health,
                                      Authorizer& authorizer, UserService& users, DiagnosticsService& diagnostics,
                                      Balancer& balancer, QuorumService& quorum, PurgeService& purges,
-                                     ProduceManyService& produce_many, FetchManyService& fetch_many)
+                                     CompactService& compactions, ProduceManyService& produce_many,
+                                     FetchManyService& fetch_many)
     : options_(options),
       lifecycle_(lifecycle),
       responder_(responder),
@@ -30,6 +31,7 @@ RequestDispatcher::RequestDispatcher(const BrokerOptions& options, const Lifecyc
       balancer_(balancer),
       quorum_(quorum),
       purges_(purges),
+      compactions_(compactions),
       produce_many_(produce_many),
       fetch_many_(fetch_many) {}
 
@@ -133,8 +135,8 @@ void RequestDispatcher::serve(Now now, const ConnectionId& from, const Request& 
                             RemovePermissionRequest> auto& body) {
                 if (admit_admin(from, id)) users_.on_edit(now, from, id, user_edit_of(body));
             },
-            [&](const OneOf<CompactRequest> auto&) {
-                responder_.reject(from, id, {ErrorCode::unknown_api, "this node does not serve the api"});
+            [&](const CompactRequest& body) {
+                if (admit_admin(from, id)) compactions_.on_compact(now, from, id, body);
             },
         },
         request.body);

@@ -8,6 +8,7 @@
 #include "node/core/access/authorizer.h"
 #include "node/core/access/user_service.h"
 #include "node/core/balance/balancer.h"
+#include "node/core/compaction/compact_service.h"
 #include "node/core/groups/group_service.h"
 #include "node/core/health/diagnostics_service.h"
 #include "node/core/health/health_service.h"
@@ -37,7 +38,7 @@ class RequestDispatcher {
                       ProduceService& produce, FetchService& fetch, MetadataService& metadata, GroupService& groups,
                       HealthService& health, Authorizer& authorizer, UserService& users,
                       DiagnosticsService& diagnostics, Balancer& balancer, QuorumService& quorum, PurgeService& purges,
-                      ProduceManyService& produce_many, FetchManyService& fetch_many);
+                      CompactService& compactions, ProduceManyService& produce_many, FetchManyService& fetch_many);
 
     void on_request(Now now, const ConnectionId& from, InboundMessage& message);
     const Counters& counters() const { return counters_; }
@@ -68,6 +69,7 @@ class RequestDispatcher {
     Balancer& balancer_;
     QuorumService& quorum_;
     PurgeService& purges_;
+    CompactService& compactions_;
     ProduceManyService& produce_many_;
     FetchManyService& fetch_many_;
 

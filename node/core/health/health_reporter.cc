@@ -10,7 +10,7 @@ HealthReporter::HealthReporter(const BrokerOptions& options, const WriteQueue& w
                                const RetentionEnforcer& retention, const TopicManager& topics,
                                const GroupService& groups, const LogIntegrity& integrity, const MemberHealth& members,
                                const PartitionHealth& partitions, const Balancer& balancer,
-                               const SpaceReclaimer& reclaimer)
+                               const SpaceReclaimer& reclaimer, const Compactor& compactor)
     : options_(options),
       writes_(writes),
       cluster_(cluster),
@@ -26,7 +26,8 @@ HealthReporter::HealthReporter(const BrokerOptions& options, const WriteQueue& w
       members_(members),
       partitions_(partitions),
       balancer_(balancer),
-      reclaimer_(reclaimer) {}
+      reclaimer_(reclaimer),
+      compactor_(compactor) {}
 
 std::vector<HealthProblem> HealthReporter::problems(Now now) const {
     std::vector<HealthProblem> all;
@@ -34,6 +35,7 @@ std::vector<HealthProblem> HealthReporter::problems(Now now) const {
     if (writes_.segment().disk_full())
         all.push_back({std::string(kDiskFull), options_.node_name, writes_.full_disk_text() + "; reads go on"});
     reclaimer_.add_problems(now, all);
+    compactor_.add_problems(all);
     retention_.add_problems(all);
     for (const auto& [source, given] : of_shell_) all.insert(all.end(), given.begin(), given.end());
     if (!cluster_.has_started()) return all;

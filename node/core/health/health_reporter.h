@@ -10,6 +10,7 @@
 
 #include "node/core/balance/balancer.h"
 #include "node/core/cluster/voter_manager.h"
+#include "node/core/compaction/compactor.h"
 #include "node/core/groups/group_service.h"
 #include "node/core/health/log_integrity.h"
 #include "node/core/health/member_health.h"
@@ -30,7 +31,7 @@ class HealthReporter {
                    const ReplicaManager& replicas, const StreamLane& stream, const RetentionEnforcer& retention,
                    const TopicManager& topics, const GroupService& groups, const LogIntegrity& integrity,
                    const MemberHealth& members, const PartitionHealth& partitions, const Balancer& balancer,
-                   const SpaceReclaimer& reclaimer);
+                   const SpaceReclaimer& reclaimer, const Compactor& compactor);
 
     std::vector<HealthProblem> problems(Now now) const;
     // Replaces the problems of one source in the shell.
@@ -55,6 +56,7 @@ class HealthReporter {
     const PartitionHealth& partitions_;
     const Balancer& balancer_;
     const SpaceReclaimer& reclaimer_;
+    const Compactor& compactor_;
     std::map<std::string, std::vector<HealthProblem>> of_shell_;
 };
 

@@ -11,9 +11,10 @@ from pathlib import Path
 from end_cleanly import end_cleanly
 from harness import Keys, Nodes
 
-from . import churned, distant, failover, growth, refill, scaled, secured
+from . import churned, compacted, distant, failover, growth, refill, scaled, secured
 
-WORK = {**failover.WORK, **secured.WORK, **refill.WORK, **growth.WORK, **scaled.WORK, **distant.WORK, **churned.WORK}
+WORK = {**failover.WORK, **secured.WORK, **refill.WORK, **growth.WORK, **scaled.WORK, **distant.WORK, **churned.WORK,
+        **compacted.WORK}
 
 
 def parse_size(text):
@@ -52,7 +53,7 @@ def main():
     parser = argparse.ArgumentParser(prog="scripts/soak", description="What a mesh must survive again and again, with real nodes.")
     parser.add_argument("work", nargs="*", metavar="WORK", help=f"some of: {', '.join(WORK)}; default: all")
     parser.add_argument("--rounds", type=int, default=100, help="how often the leader fails, or all nodes are restarted (100)")
-    parser.add_argument("--size", type=parse_size, default="10GB", help="what a follower is refilled with (10GB)")
+    parser.add_argument("--size", type=parse_size, default="10GB", help="what a follower is refilled with, and what `compacted` writes (10GB)")
     parser.add_argument("--nodes", type=int, default=30, help="how far the mesh grows (30)")
     parser.add_argument("--minutes", type=float, default=10, help="how long `distant` works over long links (10)")
     parser.add_argument("--topics", type=int, default=100_000, help="how many topics `churned` creates and deletes (100000)")

@@ -73,6 +73,8 @@ constexpr std::array kRare{
     MeshMark{"fresh nodes under removed names", "a name is free again, and the old id stays out"},
     MeshMark{"replicas rebuilt", "a node that was given up may return at any time"},
     MeshMark{"rebalances with moves", "a plan meets moves, drains and failures"},
+    MeshMark{"compacted batches copied", "a follower that is behind gets other batches than were produced"},
+    MeshMark{"deleted keys without a trace", "a tombstone goes, and no older value stays"},
     MeshMark{"clean stops", "leadership is handed over first"},
 };
 

@@ -51,6 +51,8 @@ constexpr std::array kBugs{
     MeshBugName{MeshBug::withhold_users, "withhold_users", "users"},
     MeshBugName{MeshBug::skip_authorization, "skip_authorization", "users"},
     MeshBugName{MeshBug::forget_purge, "forget_purge", "budget"},
+    MeshBugName{MeshBug::drop_tombstone_early, "drop_tombstone_early", "compaction"},
+    MeshBugName{MeshBug::revive_deleted_key, "revive_deleted_key", "compaction"},
     MeshBugName{MeshBug::drop_newer_records, "drop_newer_records", "budget"},
     MeshBugName{MeshBug::drop_old_replica_early, "drop_old_replica_early", "moves"},
     MeshBugName{MeshBug::switch_before_catch_up, "switch_before_catch_up", "moves"},

@@ -55,6 +55,8 @@ enum class MeshBug : std::uint8_t {
     withhold_users,           // nodes do not pass on updates of users
     skip_authorization,       // a user's connection passes for the admin's
     forget_purge,             // a replica confirms a start offset that it does not store
+    drop_tombstone_early,     // nodes keep tombstones for a third of their time
+    revive_deleted_key,       // a follower continues although its leader has removed tombstones that it lacks
     drop_newer_records,       // a full journal names the records of its newest sealed segment
     drop_old_replica_early,   // a node deletes its log as soon as it learns that the partition moves away
     switch_before_catch_up,   // a leader takes the new replica of a move for complete

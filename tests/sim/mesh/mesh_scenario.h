@@ -66,6 +66,7 @@ struct MeshScenario {
     bool has_budgets = false;                          // see mesh_budget.h
     bool has_retirements = false;                      // see mesh_retirements.cc
     bool has_restorers = false;                        // in place of producers; see mesh_restorer.h
+    bool has_compaction = false;                       // see compaction/compaction_ledger.h
     bool has_static_members = false;                   // see mesh_fenced_members.h
     bool has_classic_members = false;                  // likewise
 };

@@ -48,6 +48,7 @@ MeshWorld::MeshWorld(const MeshOptions& options)
         if (begins_with_old_nodes) each->feature_level = node::kFirstFeatureLevel;
     make_stream();
     make_topics();
+    make_compaction();
     make_clients();
     make_mover();
     make_operator();
@@ -162,6 +163,7 @@ void MeshWorld::step() {
     }
     if (!node_at(node).last_words().empty()) return on_expelled(node);
     if (users_) users_->after_turn(node, node_at(node));
+    compaction_.after_turn(node_at(node), node == nodes_.size());
     if (++turns_ % (4 + scenario_.wide_partitions) == 0) check_leaders(node_at(node));
     if (node < nodes_.size() && (forgets_promise_ || fails_with_successor_)) watch_stories(node);
 }

@@ -15,6 +15,7 @@
 #include "node/core/peer/peer_envelope.h"
 #include "node/core/consensus/registers.h"
 #include "tests/sim/event_queue.h"
+#include "tests/sim/mesh/compaction/compaction_ledger.h"
 #include "tests/sim/mesh/group_ledger.h"
 #include "tests/sim/mesh/mesh_clients.h"
 #include "tests/sim/mesh/mesh_committed.h"
@@ -149,6 +150,9 @@ class MeshWorld {
     void check_purge(const MeshPurger::Target& target, Offset start);
     void check_log_start(std::size_t index, const node::JournalEntry& entry);
 
+    // --- Compacted topics (compaction/mesh_compaction.cc) ---
+    void make_compaction();
+
     // --- Users (mesh_users.cc) ---
     void make_user_clients();
     bool knows_its_users(std::string& why) const;
@@ -215,6 +219,7 @@ class MeshWorld {
     bool may_shrink_ = false;  // a removal was requested
     MeshHistory history_;
     MeshCommitted committed_;
+    CompactionLedger compaction_{known_topics_, clock_, [this](const char* what) { mark(what); }};
     GroupLedger group_;
     std::unique_ptr<StartLedger> starts_;  // only in a scenario with budgets
     std::unique_ptr<UserLedger> users_;  // only in a scenario with users
