@@ -90,7 +90,8 @@ std::string compactions_as_text(const std::vector<PartitionCompaction>& all) {
 }
 
 int report_compactions(const Context& context, const std::string& topic, const std::vector<PartitionCompaction>& all) {
-    int exit_code = print(context.json ? compactions_as_json(topic, all) : compactions_as_text(all)) ? kDone : kLeftUndone;
+    int exit_code =
+        print(context.json ? compactions_as_json(topic, all) : compactions_as_text(all)) ? kDone : kLeftUndone;
     for (const PartitionCompaction& each : all) {
         if (each.last.done) continue;
         complain("partition " + std::to_string(each.partition.value) + " is not compacted: " + each.last.reason);
@@ -107,7 +108,8 @@ int topic_compact(const Context& context, const CompactArguments& arguments) {
     const auto topic = admin.describe_topic(arguments.topic);
     if (!topic.ok()) return fail(with_suggestion(admin, topic.status(), arguments.topic));
     const std::size_t count = topic->partitions.size();
-    if (arguments.partition && *arguments.partition >= count) return fail(no_such_partition(*arguments.partition, count));
+    if (arguments.partition && *arguments.partition >= count)
+        return fail(no_such_partition(*arguments.partition, count));
     std::vector<PartitionCompaction> all;
     for (std::uint32_t i = 0; i < count; ++i) {
         if (arguments.partition.value_or(i) == i) all.push_back({PartitionIndex{i}, topic->partitions[i].bytes});

@@ -1,6 +1,7 @@
-// Checkpoints from a disk; the checksum is set right, so that the fuzzer gets past it.
+// Checkpoints and the entries of compacted logs from a disk; the checksum is set right, so that the fuzzer gets past it.
 #include "node/core/log/catalogue.h"
 #include "node/core/log/checkpoint.h"
+#include "node/core/log/compacted/compacted_log.h"
 #include "schema/crc32c.h"
 #include "schema/little_endian.h"
 #include "tests/fuzz/fuzz_input.h"
@@ -17,5 +18,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
         node::Catalogue second;
         fuzz_require(node::decode_checkpoint(node::encode_checkpoint(catalogue), second).ok());
     }
+    if (const auto entry = node::decode_compacted(bytes))
+        fuzz_require(node::decode_compacted(node::encode_compacted(*entry)) == entry);
     return 0;
 }

@@ -77,7 +77,7 @@ bool CompactService::settle(Now now, const Waiting& waiting) {
         return true;
     }
     const Compactor::Progress own = compactor_.request(now, *topic, *partition, waiting.up_to);
-    CompactResponse response{waiting.up_to,   own.is_done, own.bytes_read, own.bytes_total, partition->retention.bytes(),
+    CompactResponse response{waiting.up_to, own.is_done, own.bytes_read, own.bytes_total, partition->retention.bytes(),
                              own.obstacle};
     if (partition->is_replicated()) poll_followers(waiting, *partition, response);
     if (!response.done && now.monotonic_ms < waiting.deadline_ms) return false;
@@ -97,11 +97,12 @@ void CompactService::poll_followers(const Waiting& waiting, const Partition& par
         if (each.node == options_.node_id || state == FollowerState::done) continue;
         response.done = false;
         if (state == FollowerState::stuck && response.reason.empty()) {
-            response.reason =
-                "node " + std::string(cluster_.name_of(each.node)) + " cannot compact its replica; see: sedge cluster health";
+            response.reason = "node " + std::string(cluster_.name_of(each.node)) +
+                              " cannot compact its replica; see: sedge cluster health";
         }
-        peers_.send(each.node, PeerKind::compact_request,
-                    encode_compact_message({partition.id, partition.role->epoch, each.log, waiting.up_to, waiting.up_to}));
+        peers_.send(
+            each.node, PeerKind::compact_request,
+            encode_compact_message({partition.id, partition.role->epoch, each.log, waiting.up_to, waiting.up_to}));
     }
 }
 

@@ -39,10 +39,10 @@ struct PassResult {
     Offset end{};  // of the copy
     Offset dirty_from{};
     Offset records_end{};
-    Offset dropped_to{};                 // behind the last tombstone or marker that was removed; 0: none was
-    std::uint64_t sighted_bytes = 0;     // of the tombstones and markers that no earlier pass has seen
+    Offset dropped_to{};              // behind the last tombstone or marker that was removed; 0: none was
+    std::uint64_t sighted_bytes = 0;  // of the tombstones and markers that no earlier pass has seen
     std::uint64_t removed_records = 0;
-    bool has_aborted = false;            // aborted batches were read without their records
+    bool has_aborted = false;  // aborted batches were read without their records
     std::vector<Piece> pieces{};
 };
 

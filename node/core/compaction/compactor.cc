@@ -171,7 +171,8 @@ void Compactor::on_setback(Now now, const PassRunner::Report& report) {
     if (topic == nullptr) return;
     constexpr std::uint32_t kMaxDoublings = 16;
     Setback& setback = setbacks_[report.partition];
-    const std::uint64_t wait_ms = std::min(kFirstPassRetryMs << std::min(setback.count, kMaxDoublings), kMaxPassRetryMs);
+    const std::uint64_t wait_ms =
+        std::min(kFirstPassRetryMs << std::min(setback.count, kMaxDoublings), kMaxPassRetryMs);
     if (!report.reason.empty() && report.reason != setback.reason) {
         Remark remark{"compaction_failed", report.reason};
         remark.fields = {{"partition", partition_name(*topic, report.partition.partition)}};

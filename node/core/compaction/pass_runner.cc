@@ -66,7 +66,8 @@ Partition* PassRunner::partition_of_run() {
     if (partition->log != nullptr && partition->log->lost != run_->lost) return nullptr;
     run_->pass.on_start_moved(partition->start);
     const CompactionPass& pass = run_->pass;
-    const bool is_useless = !pass.is_scanning() && pass.result().dirty_from <= pass.plan().dirty_from && !run_->has_expired;
+    const bool is_useless =
+        !pass.is_scanning() && pass.result().dirty_from <= pass.plan().dirty_from && !run_->has_expired;
     return is_useless || pass.end() <= partition->start || pass.end() > partition->stable_end() ? nullptr : partition;
 }
 
@@ -198,8 +199,9 @@ void PassRunner::switch_to_copy(Now now, Partition& partition, const AgeClocks& 
     const std::uint64_t bytes_before = partition.retention.bytes();
     appender_.switch_to_copy(partition, conclude_pass(partition, run_->pass, run_->copy, random_.next(), clocks));
     const std::uint64_t freed_bytes = bytes_before - std::min(bytes_before, partition.retention.bytes());
-    report_ = Report{run_->partition, Outcome::switched, {}, run_->written_bytes, freed_bytes,
-                     run_->pass.result().removed_records, run_->given_up_offsets};
+    report_ = Report{run_->partition,       Outcome::switched, {},
+                     run_->written_bytes,   freed_bytes,       run_->pass.result().removed_records,
+                     run_->given_up_offsets};
     run_.reset();
 }
 

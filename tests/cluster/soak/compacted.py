@@ -63,7 +63,9 @@ def compacted(nodes: Nodes, options: argparse.Namespace) -> list[Row]:
             f"{most_bytes / 1e6:,.0f} MB",
             after <= most_bytes,
         ),
-        Row("anonymous memory", f"{memory.megabytes:.1f} MB", f"{MOST_MEMORY_MB} MB", memory.megabytes <= MOST_MEMORY_MB),
+        Row(
+            "anonymous memory", f"{memory.megabytes:.1f} MB", f"{MOST_MEMORY_MB} MB", memory.megabytes <= MOST_MEMORY_MB
+        ),
     ]
 
 

@@ -1,5 +1,7 @@
 // Compaction inside brokers: when it runs, what it waits for, and what replicas make of it.
 #include "node/core/log/catalogue.h"
+#include "node/core/log/replica_log.h"
+#include "node/core/log/replica_role.h"
 #include "tests/unit/core/mesh_shell.h"
 
 using namespace sedge;
@@ -51,7 +53,9 @@ struct CompactedMesh : MeshShell {
         now.wall_ms += time_ms;
         pass(50);
     }
-    double metric(std::string_view name) { return std::ranges::find(metrics = broker(leading).metrics(), name, &Metric::name)->value; }
+    double metric(std::string_view name) {
+        return std::ranges::find(metrics = broker(leading).metrics(), name, &Metric::name)->value;
+    }
 
     std::size_t leading = 0, following = 0;
     std::vector<Metric> metrics;
@@ -160,6 +164,7 @@ TEST_CASE("a mesh with a node of release 0.1 refuses compacted topics", "[broker
     mesh.feature_level[0] = kFirstFeatureLevel;
     for (std::size_t i = 0; i < 2; ++i) mesh.start(i);
     REQUIRE(mesh.until([&] { return mesh.error(mesh.ask(1, CreateTopicRequest{"t", 1, 2, {}})) == ErrorCode::ok; }));
-    CHECK(mesh.error(mesh.ask(1, CreateTopicRequest{"c", 1, 1, {{"cleanup", "compact"}}})) == ErrorCode::invalid_config);
+    CHECK(mesh.error(mesh.ask(1, CreateTopicRequest{"c", 1, 1, {{"cleanup", "compact"}}})) ==
+          ErrorCode::invalid_config);
     CHECK(mesh.error(mesh.ask(1, AlterTopicRequest{"t", {{"timestamps", "append"}}})) == ErrorCode::invalid_config);
 }

@@ -45,8 +45,9 @@ std::map<std::uint64_t, KeptRecord> kept_records(const PassLog& log) {
             std::string headers;
             for (const RecordHeader& each : record.headers)
                 headers += std::string(each.name) + (each.is_nil ? "-" : "=") + std::string(as_text(each.value));
-            records[offset.value] = {text_or_nil(record.key), text_or_nil(record.value), record.timestamp_ms, headers,
-                                     header->epoch,           header->codec,             header->has_kafka_records};
+            records[offset.value] = {
+                text_or_nil(record.key), text_or_nil(record.value), record.timestamp_ms, headers, header->epoch,
+                header->codec,           header->has_kafka_records};
             return record.timestamp_ms <= header->max_timestamp_ms;
         });
         REQUIRE(status.ok());
@@ -130,20 +131,24 @@ TEST_CASE("passes leave exactly the last record of each key, however little memo
         auto expected = kept_records(log);
         std::map<std::string, std::uint64_t> latest;
         for (const auto& [offset, record] : expected) latest[record.key.value_or("")] = offset;
-        std::erase_if(expected, [&](const auto& each) { return each.second.key && latest[*each.second.key] != each.first; });
+        std::erase_if(expected,
+                      [&](const auto& each) { return each.second.key && latest[*each.second.key] != each.first; });
 
         PassPlan plan{.memory_bytes = seed % 2 == 0 ? 500U : 50'000U, .merged_bytes = 200U << random.below(8)};
         const Offset end = end_of_pass_log(log);
         while (plan.dirty_from < end) {
             const PassResult result = run_pass(log, plan);
             REQUIRE(result.dirty_from > plan.dirty_from);
-            std::tie(plan.dirty_from, plan.copy_end, plan.records_end) = std::tie(result.dirty_from, result.end, result.records_end);
+            std::tie(plan.dirty_from, plan.copy_end, plan.records_end) =
+                std::tie(result.dirty_from, result.end, result.records_end);
         }
         REQUIRE(kept_records(log) == expected);
 
         plan.drop_below = end;
         const PassResult result = run_pass(log, plan);
-        std::erase_if(expected, [&](const auto& each) { return each.second.key && !each.second.value && each.first + 1 != end.value; });
+        std::erase_if(expected, [&](const auto& each) {
+            return each.second.key && !each.second.value && each.first + 1 != end.value;
+        });
         REQUIRE(kept_records(log) == expected);
         CHECK((result.dropped_to > Offset{} && end_of_pass_log(log) == end));
 
@@ -187,8 +192,10 @@ TEST_CASE("a batch that offset deltas would make too large is split", "[compacti
 
 TEST_CASE("the state of a compacted log fits its entry, and its oldest sighting keeps its time", "[compaction]") {
     constexpr Offset kLarge{UINT64_MAX - 100};
-    CompactedEntry entry{{TopicId{{1, 2}}, kLarge, kLarge.value, kLarge, kLarge, kLarge, {kLarge, kLarge, kLarge.value}}};
-    for (std::uint64_t i = 0; i < 50; ++i) entry.log.add_sighting({kLarge + i, 1ULL << 40, kLarge.value + i, kLarge.value});
+    CompactedEntry entry{
+        {TopicId{{1, 2}}, kLarge, kLarge.value, kLarge, kLarge, kLarge, {kLarge, kLarge, kLarge.value}}};
+    for (std::uint64_t i = 0; i < 50; ++i)
+        entry.log.add_sighting({kLarge + i, 1ULL << 40, kLarge.value + i, kLarge.value});
     CHECK(entry.log.sightings.size() == CompactedLog::kMaxSightings);
     CHECK(entry.log.sightings.front().running_ms == kLarge.value);
     CHECK(encode_compacted(entry).size() <= kMaxCompactedLogBytes);

@@ -24,7 +24,7 @@ struct SiftedBatch {
     ByteView body{};  // decompressed
     Offset from{};    // the offsets to cover; all survivors lie within them
     Offset to{};
-    bool keeps_producer = false;  // the batch keeps its producer and its sequence numbers, even without records
+    bool keeps_producer = false;   // the batch keeps its producer and its sequence numbers, even without records
     std::vector<bool> survives{};  // by record
     std::uint32_t survivors = 0;
     std::size_t survivor_bytes = 0;

@@ -74,10 +74,11 @@ std::optional<CompactedEntry> decode_compacted(ByteView bytes) {
     const auto copy = reader.array() == kCompactedFields ? reader.bin() : std::nullopt;
     if (!copy || copy->size() != log.copy.bytes.size()) return std::nullopt;
     std::memcpy(log.copy.bytes.data(), copy->data(), copy->size());
-    const bool is_read = read_compacted_numbers(reader, log.copy_end.value, log.copy_bytes, log.dirty_from.value,
-                                                log.records_end.value, log.expired_to.value,
-                                                log.mark.rewritten_to.value, log.mark.horizon.value, log.mark.version) &&
-                         read_sightings(reader, log.sightings) && read_piece_sizes(reader, entry.pieces);
+    const bool is_read =
+        read_compacted_numbers(reader, log.copy_end.value, log.copy_bytes, log.dirty_from.value, log.records_end.value,
+                               log.expired_to.value, log.mark.rewritten_to.value, log.mark.horizon.value,
+                               log.mark.version) &&
+        read_sightings(reader, log.sightings) && read_piece_sizes(reader, entry.pieces);
     if (!is_read || !reader.at_end()) return std::nullopt;
     return entry;
 }

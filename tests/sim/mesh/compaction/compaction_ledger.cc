@@ -70,7 +70,8 @@ void CompactionLedger::check_progress(const MeshNode& node, const node::Partitio
         }
         const auto original = model.originals.find(at->first);
         if (seen.checked <= model.first) continue;
-        if (original != model.originals.end() && std::ranges::equal(original->second.view(), at->second.view())) continue;
+        if (original != model.originals.end() && std::ranges::equal(original->second.view(), at->second.view()))
+            continue;
         if (partition.compacted == nullptr || header.base_offset >= partition.compacted->mark.rewritten_to)
             violated("committed records differ: " + compacted_place(node, partition, at->first));
         if (!std::exchange(is_rewritten, true) && !is_new) mark_("compacted batches copied");
@@ -124,7 +125,8 @@ void CompactionLedger::verify(const MeshNode& node, const node::Partition& parti
         require(header.ok(), "a compacted batch does not verify");
         for (const std::uint64_t offset : {header->base_offset.value, header->end_offset().value - 1}) {
             const auto original = offset < first ? model.originals.end() : batch_from(model.originals, offset);
-            if (original != model.originals.end() && parse_batch_header(original->second.view())->epoch != header->epoch)
+            if (original != model.originals.end() &&
+                parse_batch_header(original->second.view())->epoch != header->epoch)
                 violated("compaction has changed the epoch at " + compacted_place(node, partition, offset));
         }
         const Status status = for_each_record(batch.view(), [&](Offset offset, const RecordView& record) {
@@ -135,7 +137,8 @@ void CompactionLedger::verify(const MeshNode& node, const node::Partition& parti
                 violated("compaction has changed the record at " + compacted_place(node, partition, offset.value));
             const bool is_committed = known->second.state == Record::State::committed;
             if (!is_committed && !header->is_transactional)
-                violated("an uncommitted record passes for committed: " + compacted_place(node, partition, offset.value));
+                violated("an uncommitted record passes for committed: " +
+                         compacted_place(node, partition, offset.value));
             if (is_committed) latest[known->second.key] = offset.value;
             return true;
         });
@@ -181,7 +184,8 @@ void CompactionLedger::check_end(const MeshNode& node, const PartitionId& partit
         violated("the log does not end with the committed records: " + compacted_place(node, log, log.end.value));
     verify(node, log, log.end.value);
     // The current copy, and one that is being written or released.
-    if (node.disk().copies_of(partition) > 2) violated("dead copies of " + short_name(partition) + " stay on " + node.name());
+    if (node.disk().copies_of(partition) > 2)
+        violated("dead copies of " + short_name(partition) + " stay on " + node.name());
 }
 
 }  // namespace sedge::sim

@@ -54,7 +54,7 @@ class CompactionLedger {
         std::uint64_t end = 0;
         MeshLog originals;
         std::map<std::uint64_t, Record> records;
-        std::map<std::string, std::uint64_t> latest;  // by key
+        std::map<std::string, std::uint64_t> latest;                                         // by key
         std::map<std::pair<std::uint64_t, std::uint32_t>, std::vector<std::uint64_t>> open;  // by producer and epoch
     };
     // One log in one start of a process.
