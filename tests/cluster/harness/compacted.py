@@ -37,7 +37,7 @@ class Updates:
     def next_batch(self) -> bytes:
         first, self.count = self.count, self.count + BATCH_RECORDS
         chosen = self.random.choices(range(len(self.keys)), k=BATCH_RECORDS)
-        self.latest.update(zip(chosen, range(first, self.count)))
+        self.latest.update(zip(chosen, range(first, self.count), strict=True))
         starts = [self.heads[key] + number.to_bytes(8, "big") for number, key in enumerate(chosen, first)]
         header = struct.pack("<BBHIQIIQQ", 1, 0, 0, BATCH_RECORDS, PRODUCER_ID, 0, first, TIMESTAMP_MS, TIMESTAMP_MS)
         checked = header + self.padding.join([*starts, b""])
