@@ -44,13 +44,15 @@ struct CommandLine {
 };
 
 void declare_options(CLI::App& app, CommandLine& line) {
-    app.add_option("--config", line.config_file, "the configuration file (default: /etc/sedge/sedge.toml if it is there)")
+    app.add_option("--config", line.config_file,
+                   "the configuration file (default: /etc/sedge/sedge.toml if it is there)")
         ->type_name("FILE");
     for (const auto& option : config_options()) {
         auto& values = line.values[option.key];
         const std::string help(option.help);
         if (option.kind == ConfigOption::Kind::flag) {
-            app.add_flag_callback(std::string(option.option), [&values] { values = {"true"}; }, help);
+            app.add_flag_callback(
+                std::string(option.option), [&values] { values = {"true"}; }, help);
             continue;
         }
         auto* added = app.add_option(std::string(option.option), values, help);
@@ -66,9 +68,11 @@ void declare_options(CLI::App& app, CommandLine& line) {
     app.formatter_fn([](const CLI::App*, const std::string&, CLI::AppFormatMode) { return daemon_help(); });
 }
 
-// Of what the command line has that nobody asked for: an option if there is one, since the next word is probably its value.
+// Of what the command line has that nobody asked for: an option if there is one, since the next word is probably its
+// value.
 std::string unknown_word(const std::vector<std::string>& words) {
-    const auto option = std::find_if(words.begin(), words.end(), [](const std::string& word) { return word.starts_with('-'); });
+    const auto option =
+        std::find_if(words.begin(), words.end(), [](const std::string& word) { return word.starts_with('-'); });
     if (option == words.end()) return "what is '" + words.front() + "'? Options begin with --";
     std::vector<std::string_view> known{"--config", "--check", "--help", "--version"};
     for (const auto& each : config_options()) known.push_back(each.option);
@@ -112,14 +116,16 @@ std::vector<ConfigValue> with_origin(const std::vector<std::string>& texts, cons
 
 // A list is separated by commas, anything else is taken as it is.
 std::vector<ConfigValue> environment_values(const ConfigOption& option, std::string text) {
-    // An environment file from Windows leaves a carriage return. A data directory that was created with one keeps its name.
+    // An environment file from Windows leaves a carriage return. A data directory that was created with one keeps its
+    // name.
     if (text.ends_with('\r') && (option.key != "data" || ::access(text.c_str(), F_OK) != 0)) text.pop_back();
     const std::string origin = "environment " + environment_name(option);
     if (option.kind != ConfigOption::Kind::list) return {{text, origin}};
     std::vector<ConfigValue> values;
     std::istringstream parts(text);
     for (std::string part; std::getline(parts, part, ',');)
-        if (const auto first = part.find_first_not_of(' '); first != std::string::npos) values.push_back({part.substr(first), origin});
+        if (const auto first = part.find_first_not_of(' '); first != std::string::npos)
+            values.push_back({part.substr(first), origin});
     return values;
 }
 
@@ -128,8 +134,10 @@ void add_label_warnings(const std::vector<ConfigValue>& labels, std::vector<std:
         const std::string key = label.text.substr(0, label.text.find('='));
         const std::string place = printable(label.origin) + ": \"" + key + "\"";
         if (label.is_in_section && find_config_option(key) != nullptr)
-            warnings.push_back(place + " stands below [labels], so it is a label and not an option; options belong above that line");
-        if (!is_printable(label.text)) warnings.push_back(place + " has control characters or is not UTF-8: " + printable(label.text));
+            warnings.push_back(
+                place + " stands below [labels], so it is a label and not an option; options belong above that line");
+        if (!is_printable(label.text))
+            warnings.push_back(place + " has control characters or is not UTF-8: " + printable(label.text));
     }
 }
 
@@ -138,7 +146,8 @@ std::string host_name() {
     if (::gethostname(name, sizeof name - 1) != 0) return "sedge";
     std::string clean;
     for (const char c : std::string_view(name)) {
-        const bool allowed = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '-' || c == '.';
+        const bool allowed =
+            (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '-' || c == '.';
         clean += allowed ? c : '-';
     }
     return clean.empty() ? "sedge" : clean.substr(0, limits::kMaxNodeNameBytes);
@@ -152,7 +161,9 @@ std::string choose_file(const CommandLine& line, const Environment& environment)
 }
 
 std::string in_force(const Invocation& invocation, const std::map<std::string_view, std::string>& origins) {
-    std::string out = "# in force; read from: " + (invocation.config_file.empty() ? "no file" : printable(invocation.config_file)) + "\n";
+    std::string out =
+        "# in force; read from: " + (invocation.config_file.empty() ? "no file" : printable(invocation.config_file)) +
+        "\n";
     for (const auto& option : config_options()) {
         std::string line(option.key);
         line += " = " + option.show(invocation.config);
@@ -164,12 +175,14 @@ std::string in_force(const Invocation& invocation, const std::map<std::string_vi
 }
 
 // Each option with where it was set, if it was, and its value; then the remedy.
-std::string describe(const ConfigConflict& conflict, const NodeConfig& config, const std::map<std::string_view, std::string>& origins) {
+std::string describe(const ConfigConflict& conflict, const NodeConfig& config,
+                     const std::map<std::string_view, std::string>& origins) {
     std::string out;
     for (const std::string_view key : conflict.keys) {
         const auto origin = origins.find(key);
         if (!out.empty()) out += " and ";
-        out += (origin == origins.end() ? std::string(key) : origin->second) + " = " + find_config_option(key)->show(config);
+        out += (origin == origins.end() ? std::string(key) : origin->second) + " = " +
+               find_config_option(key)->show(config);
     }
     return out + ": " + std::string(conflict.remedy);
 }
@@ -217,8 +230,11 @@ Invocation read_invocation(const std::vector<std::string>& arguments, const Envi
     }
     if (const auto conflict = find_conflict(invocation.config))
         return usage_error(describe(*conflict, invocation.config, origins));
-    if (auto status = load_tls(invocation.config, invocation.warnings); !status.ok()) return usage_error(status.message);
-    if (auto status = check_disk_budget(invocation.config.broker.max_disk_bytes, invocation.config.segment_bytes); !status.ok())
+    if (auto status = load_tls(invocation.config, invocation.warnings); !status.ok())
+        return usage_error(status.message);
+    if (auto status = check_kafka_options(invocation.config); !status.ok()) return usage_error(status.message);
+    if (auto status = check_disk_budget(invocation.config.broker.max_disk_bytes, invocation.config.segment_bytes);
+        !status.ok())
         return usage_error(status.message);
     invocation.config.zmq_entries = std::move(file.zmq_entries);
     if (auto status = check_zmq_entries(invocation.config); !status.ok()) return usage_error(status.message);

@@ -12,6 +12,7 @@
 #include "node/gateway/http_api/http_policy.h"
 #include "node/gateway/zmq_plain/entry.h"
 #include "node/io/config/config_values.h"
+#include "node/io/config/kafka_options.h"
 #include "node/io/config/socket_security.h"
 #include "node/io/config/tls_context.h"
 #include "node/io/os/log.h"
@@ -27,14 +28,15 @@ struct NodeConfig {
     std::optional<HostPort> http_listen;    // port + 79
     std::string ipc_listen;                 // the path of a unix socket for clients; empty: none
     bool http = true;
-    gateway::HttpPolicy http_policy;        // as configured; see http_policy_of()
+    gateway::HttpPolicy http_policy;  // as configured; see http_policy_of()
+    KafkaOptions kafka;
     TlsFiles tls_files;
-    std::shared_ptr<const TlsContext> tls;  // loaded from them; null without TLS
-    std::optional<HostPort> advertise;      // what others are told; default: where the node listens
-    std::optional<HostPort> advertise_peer; // what other nodes are told; default: see advertised_peer()
+    std::shared_ptr<const TlsContext> tls;     // loaded from them; null without TLS
+    std::optional<HostPort> advertise;         // what others are told; default: where the node listens
+    std::optional<HostPort> advertise_peer;    // what other nodes are told; default: see advertised_peer()
     std::optional<HostPort> advertise_stream;  // default: see advertised_stream()
     std::vector<HostPort> join;
-    std::string name;                       // default: the host's name
+    std::string name;  // default: the host's name
     std::vector<std::pair<std::string, std::string>> labels;
     LogLevel log_level = LogLevel::info;
     bool trust_clock = false;
@@ -47,18 +49,20 @@ struct NodeConfig {
     std::string mesh_secret_file, previous_mesh_secret_file;  // where the keys were read from
     std::vector<std::string> admin_key_files;
     std::vector<gateway::ZmqEntry> zmq_entries;
-    BrokerOptions broker;                   // budgets only; names and ids are filled in at the start
+    BrokerOptions broker;  // budgets only; names and ids are filled in at the start
 
     HostPort http_address() const;
     HostPort peer_address() const;
     HostPort stream_address() const;
-    // What clients are told, if the node listens for them there. An address that means "every" is none to connect to: then its host is the node's
-    // name.
+    // What clients are told, if the node listens for them there. An address that means "every" is none to connect to:
+    // then its host is the node's name.
     HostPort advertised(HostPort listening) const;
-    // What other nodes are told, given the bound addresses: `advertise_peer`, or else the advertised host. A peer port that is one above the
-    // client port is advertised as one above the advertised port, so that a mapped range of ports works.
+    // What other nodes are told, given the bound addresses: `advertise_peer`, or else the advertised host. A peer port
+    // that is one above the client port is advertised as one above the advertised port, so that a mapped range of ports
+    // works.
     HostPort advertised_peer(const HostPort& clients, const HostPort& peers) const;
-    // What followers are told: `advertise_stream`, or else an address that relates to `told_peer` as the bound `stream` does to `peers`.
+    // What followers are told: `advertise_stream`, or else an address that relates to `told_peer` as the bound `stream`
+    // does to `peers`.
     HostPort advertised_stream(const HostPort& told_peer, const HostPort& peers, const HostPort& stream) const;
 };
 
@@ -66,9 +70,9 @@ struct NodeConfig {
 struct Invocation {
     enum class Action { run, check, exit };
     Action action = Action::run;
-    int exit_status = 0;       // of `exit`
-    std::string output;        // of `check` and `exit`: for stdout if the exit status is 0, else for stderr
-    std::string config_file;   // empty: none was read
+    int exit_status = 0;      // of `exit`
+    std::string output;       // of `check` and `exit`: for stdout if the exit status is 0, else for stderr
+    std::string config_file;  // empty: none was read
     NodeConfig config;
     std::vector<std::string> warnings;  // about settings that are valid but probably a mistake
 };
