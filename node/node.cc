@@ -6,12 +6,14 @@
 
 #include "node/core/log/compacted/compacted_copies.h"
 #include "node/core/membership/retirements.h"
+#include "node/gateway/kafka/kafka_limits.h"
 #include "node/io/advertised_peer.h"
 #include "node/io/config/http_options.h"
 #include "node/io/connection_limits.h"
 #include "node/io/gateway/zmq_plain_port.h"
 #include "node/io/http/metrics_text.h"
 #include "node/io/join.h"
+#include "node/io/kafka/kafka_server.h"
 #include "node/io/os/allocator.h"
 #include "node/io/os/file.h"
 #include "node/io/os/log.h"
@@ -108,6 +110,7 @@ Status Node::open() {
         config_, identity, client_address(),
         choose_peer_address(config_, client_address(), peer_address(), directory_->journal_path(), identity.node_id));
     broker.stream_address = choose_stream_address(config_, broker.peer_address, peer_address(), stream_->address());
+    if (kafka_) kafka_->add_label(broker.labels);
     if (auto status = find_mesh(broker); !status.ok()) return status;
     if (auto status = open_journal(broker); !status.ok()) return status;
     create_loop();
@@ -131,7 +134,9 @@ Status Node::open_directory() {
 }
 
 Status Node::open_ports() {
-    const ConnectionLimits limits = reserve_connections(config_.max_connections, max_peers_of(config_.zmq_entries));
+    const ConnectionLimits limits =
+        reserve_connections(config_.max_connections, max_peers_of(config_.zmq_entries),
+                            config_.kafka.listen ? gateway::kafka_limits::kMaxConnections : 0);
     ClientListenerOptions client_options;
     client_options.listen = config_.listen;
     client_options.ipc_path = config_.ipc_listen;
@@ -151,7 +156,16 @@ Status Node::open_ports() {
     if (!peers.ok()) return peers.status();
     peers_ = std::move(peers).value();
     stream_ = std::make_unique<StreamTransport>(*peers_, config_.stream_address(), limits.subscribers);
+    if (auto status = open_kafka_port(limits.kafka); !status.ok()) return status;
     return open_plain_port(limits.plain_share);
+}
+
+Status Node::open_kafka_port(std::size_t max_connections) {
+    if (!config_.kafka.listen) return {};
+    auto kafka = KafkaServer::open({config_, tls_, waker_, network_, quotas_}, max_connections);
+    if (!kafka.ok()) return kafka.status();
+    kafka_ = std::move(kafka).value();
+    return {};
 }
 
 Status Node::open_plain_port(double share_of_peers) {
@@ -284,6 +298,8 @@ void Node::create_loop() {
         ports.push_back(plain_.get());
     }
     if (http_) ports.push_back(http_->attach(*broker_));
+    const NodeIdentity& identity = directory_->identity();
+    if (kafka_) ports.push_back(kafka_->start(*broker_, identity.node_name, identity.mesh_id));
     const std::lock_guard lock(loop_mutex_);
     loop_ = std::make_unique<EventLoop>(options, std::move(hooks), *broker_, *journal_, std::move(ports), waker_,
                                         clock_, peers_.get(), stream_.get());
@@ -295,6 +311,7 @@ void Node::create_loop() {
 bool Node::run() {
     const bool is_clean = loop_->run();
     http_.reset();
+    kafka_.reset();
     if (plain_) plain_->report_stop();
     plain_.reset();
     paced_clients_.reset();
@@ -323,6 +340,7 @@ void Node::on_ready() {
                        {"clients", endpoint},
                        {"ipc", config_.ipc_listen.empty() ? "off" : "ipc://" + config_.ipc_listen},
                        {"http", http_ ? to_string(http_->address()) : "off"},
+                       {"kafka", kafka_ ? to_string(kafka_->address()) : "off"},
                        {"data", config_.data_directory},
                        {"keys", config_.security.keys ? "on" : "off"}});
     for (const HealthProblem& note : broker_->notes()) {
@@ -353,7 +371,8 @@ void Node::housekeeping(Now now) {
             {{"client", clients.incoming}, {"peer", peers.incoming}, {"stream", stream_->port_statistics()}}, metrics);
         if (plain_) plain_->add_metrics(metrics);
         quotas_.add_metrics(metrics);
-        http_->add_metrics(metrics);
+        if (http_) http_->add_metrics(metrics);
+        if (kafka_) kafka_->add_metrics(metrics);
         add_operator_metrics(problems, config_.data_directory, metrics);
         std::string text = metrics_text(metrics);
         if (broker_->wants_diagnostics()) {

@@ -25,6 +25,7 @@
 
 namespace sedge::node {
 
+class KafkaServer;
 class ZmqPlainPort;
 
 // Called on the thread that runs the node, except for `fatal`.
@@ -76,6 +77,7 @@ class Node {
     Status open_directory();
     Status open_ports();
     Admission client_admission();
+    Status open_kafka_port(std::size_t max_connections);
     Status open_plain_port(double share_of_peers);
     std::optional<UserQuotas::Profile> quota_profile(const Principal& principal) const;
     ClientPort* pace_clients();
@@ -108,7 +110,8 @@ class Node {
     std::unique_ptr<StreamTransport> stream_;
     std::unique_ptr<ZmqPlainPort> plain_;  // null without [[zmq_in]] and [[zmq_out]]
     std::unique_ptr<HttpServer> http_;
-    std::mutex loop_mutex_;  // orders request_stop() with the creation of the loop
+    std::unique_ptr<KafkaServer> kafka_;  // null without --kafka-listen
+    std::mutex loop_mutex_;               // orders request_stop() with the creation of the loop
     std::unique_ptr<EventLoop> loop_;
     std::atomic<bool> is_stop_requested_{false};
     bool is_stopping_ = false;

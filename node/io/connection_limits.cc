@@ -23,12 +23,16 @@ constexpr std::size_t kMaxFromNodes = kMaxIncomingPeers + StreamPort::kMaxConnec
 
 }  // namespace
 
-ConnectionLimits reserve_connections(std::size_t wanted_clients, std::size_t wanted_plain_peers) {
+ConnectionLimits reserve_connections(std::size_t wanted_clients, std::size_t wanted_plain_peers,
+                                     std::size_t wanted_kafka) {
     const std::size_t wanted_plain = kConnectionsPerPlainPeer * wanted_plain_peers;
     const std::size_t wanted =
         kReservedDescriptors + kDescriptorsPerConnection * (wanted_clients + wanted_plain + kMaxFromNodes);
-    const std::size_t descriptors = reserve_descriptors(wanted);
-    if (descriptors >= wanted) return {wanted_clients, kMaxIncomingPeers, StreamPort::kMaxConnections};
+    const std::size_t available = reserve_descriptors(wanted + wanted_kafka);
+    // A Kafka connection takes one descriptor. Where they are short, Kafka gets a quarter.
+    const std::size_t kafka = std::min(wanted_kafka, std::max(available / 4, available - std::min(wanted, available)));
+    const std::size_t descriptors = available - kafka;
+    if (descriptors >= wanted) return {wanted_clients, kMaxIncomingPeers, StreamPort::kMaxConnections, 1, kafka};
     const std::size_t connections =
         (descriptors - std::min(kReservedDescriptors, descriptors / 4)) / kDescriptorsPerConnection;
     const std::size_t from_nodes = std::min(kMaxFromNodes, connections / 4);
@@ -50,7 +54,7 @@ ConnectionLimits reserve_connections(std::size_t wanted_clients, std::size_t wan
     }
     const double plain_share =
         plain < wanted_plain ? static_cast<double>(plain) / static_cast<double>(wanted_plain) : 1;
-    return {clients, peers, from_nodes - peers, plain_share};
+    return {clients, peers, from_nodes - peers, plain_share, kafka};
 }
 
 }  // namespace sedge::node

@@ -76,6 +76,13 @@ void PasswordChecker::check(Attempt attempt, Done done) {
     if (queue_.size() == 1) hash_next();
 }
 
+Status PasswordChecker::judge_proof(const Attempt& attempt, bool is_correct) {
+    const std::uint64_t now_ms = coarse_monotonic_ms();
+    if (!by_user_.allows(user_key_of(attempt), now_ms) || !by_host_.allows(limiter_key_of(attempt.host), now_ms))
+        return too_many_failures();
+    return is_correct ? Status{} : refuse(attempt);
+}
+
 // The user's limit comes before the cache, which would otherwise test guesses at any rate. The host's limit comes after
 // it, so that one client behind a proxy does not lock out the users who have logged in.
 std::optional<Status> PasswordChecker::decide_without_hashing(const Attempt& attempt) {

@@ -41,6 +41,8 @@ class PasswordChecker {
 
     // `done` may run at once.
     void check(Attempt attempt, Done done);
+    // For SCRAM, where the caller has verified a proof and the attempt has no password. The same limits apply.
+    Status judge_proof(const Attempt& attempt, bool is_correct);
     // For a new password: its verifiers, as `sedge user add` makes them. `done` runs later.
     void derive(std::string password, std::function<void(Result<std::vector<ScramVerifier>>)> done);
     // Ends the hashing thread. No callback of check() runs afterwards.

@@ -1,0 +1,50 @@
+#include "node/gateway/kafka/apis/admin_entries.h"
+
+#include <utility>
+#include <vector>
+
+namespace sedge::gateway::kafka {
+
+void AdminEntry::fail(KafkaError code, std::string text) {
+    error = code;
+    message = std::move(text);
+    done();
+}
+
+void AdminEntry::conclude(const Reply& reply) {
+    if (const auto* const response = std::get_if<TopicResponse>(&reply.body)) {
+        const TopicInfo& topic = response->topic;
+        id = topic.id;
+        settings = topic.config;
+        partitions = topic.partitions.size();
+        replicas = topic.partitions.empty() ? 0 : topic.partitions.front().replicas.size();
+    }
+    conclude(status_of(reply));
+}
+
+void serve_admin_entries(KafkaCall& call, std::string_view field, bool only_validates,
+                         void (*step)(KafkaCall&, AdminEntry&, bool only_validates),
+                         void (*write)(const KafkaCall&, KafkaWriter&, const AdminEntry&)) {
+    auto& entries = call.hold(std::vector<AdminEntry>());
+    for (const KafkaFields& fields : call.request().items(field)) entries.push_back({fields, fields.text("name")});
+    const auto begin = [&call, &entries, step, only_validates](std::size_t index, const KafkaCall::Task& done) {
+        entries[index].done = done;
+        step(call, entries[index], only_validates);
+    };
+    call.for_each(entries.size(), begin, [&call, &entries, field, write] {
+        call.respond([&](KafkaWriter& out) {
+            out.array(field, entries, [&](KafkaWriter& item, const AdminEntry& entry) { write(call, item, entry); });
+        });
+    });
+}
+
+void with_topic(KafkaCall& call, AdminEntry& entry, std::optional<Operation> operation,
+                std::function<void(const TopicInfo&)> then) {
+    if (const Status status = check_topic_name(entry.name); !status.ok()) return entry.conclude(status);
+    call.send(DescribeTopicRequest{entry.name, operation}, [&entry, then = std::move(then)](const Reply& reply) {
+        const auto* const response = std::get_if<TopicResponse>(&reply.body);
+        response == nullptr ? entry.conclude(reply) : then(response->topic);
+    });
+}
+
+}  // namespace sedge::gateway::kafka

@@ -1,0 +1,197 @@
+// Fetch, as one fetch_many. There are no fetch sessions. The node leaves out aborted records, so the response's list of
+// aborted transactions is always empty.
+#include <algorithm>
+#include <utility>
+
+#include "node/gateway/kafka/apis/handlers.h"
+#include "node/gateway/kafka/apis/partition_entries.h"
+#include "node/gateway/kafka/codec/batches.h"
+#include "node/gateway/kafka/kafka_limits.h"
+
+namespace sedge::gateway::kafka {
+namespace {
+
+constexpr int kFirstFetchWithStorageError = 6, kFirstFetchWithZstd = 10;
+constexpr std::size_t kFetchedPartitionBytes = 64;  // about, without its topic's name and its records
+
+struct FetchedPartition {
+    std::int64_t high_watermark = -1;
+    std::int64_t stable_end = -1;
+    std::int64_t start = -1;
+    std::vector<OutboundBatch> batches{};
+};
+
+// Hands out the bytes of a fetch_many response, batch by batch.
+class BatchFrames {
+  public:
+    explicit BatchFrames(std::span<const SharedBytes> frames) : frames_(frames) {}
+
+    ByteView rest() {
+        while (rest_.empty() && !frames_.empty()) {
+            rest_ = frames_.front().view();
+            frames_ = frames_.subspan(1);
+        }
+        return rest_;
+    }
+    void skip(std::size_t bytes) { rest_ = rest_.subspan(bytes); }
+
+  private:
+    std::span<const SharedBytes> frames_;
+    ByteView rest_;
+};
+
+std::uint32_t clamped_field(const KafkaFields& fields, std::string_view name, std::int64_t least, std::uint64_t most) {
+    return static_cast<std::uint32_t>(std::clamp(fields.number(name), least, static_cast<std::int64_t>(most)));
+}
+
+class FetchCall {
+  public:
+    explicit FetchCall(KafkaCall& call)
+        : call_(call), entries_(hold_partition_entries(call)), fetched_(entries_.size()) {}
+
+    void start() {
+        const KafkaFields& fields = call_.request();
+        request_.max_bytes = clamped_field(fields, "max_bytes", 1, limits::kMaxFetchBytes);
+        request_.isolation = fields.flag("isolation") ? Isolation::committed : Isolation::uncommitted;
+        request_.as_stored = true;
+        wait_until_ms_ = call_.now_ms() + clamped_field(fields, "max_wait_ms", 0, limits::kMaxFetchWaitMs);
+        for (PartitionEntry& entry : entries_) {
+            if (entry.is_ok() && entry.fields.number("offset") < 0) entry.error = KafkaError::offset_out_of_range;
+            // Clients rotate their partitions, so those beyond the limit get their turn.
+            if (!entry.is_ok() || asked_.size() == limits::kMaxPartsPerRequest) continue;
+            asked_.push_back(&entry);
+            request_.partitions.push_back({entry.topic, entry.partition, offset_of(entry),
+                                           clamped_field(entry.fields, "max_bytes", 1, limits::kMaxFetchBytes)});
+        }
+        if (!std::ranges::all_of(entries_, &PartitionEntry::is_ok)) wait_until_ms_ = call_.now_ms();
+        asked_.empty() ? call_.run_at(wait_until_ms_, [this] { respond(); }) : send();
+    }
+
+  private:
+    static Offset offset_of(const PartitionEntry& entry) {
+        return Offset{static_cast<std::uint64_t>(entry.fields.number("offset"))};
+    }
+    FetchedPartition& fetched_of(const PartitionEntry& entry) {
+        return fetched_[static_cast<std::size_t>(&entry - entries_.data())];
+    }
+
+    void send() {
+        request_.max_wait_ms = static_cast<std::uint32_t>(wait_until_ms_ - std::min(wait_until_ms_, call_.now_ms()));
+        call_.send_once(request_, [this](const Reply& reply) { on_reply(reply); });
+    }
+
+    // Kafka has no error for a broker that is busy. The client sees a delay instead.
+    bool postpones() {
+        retry_.on_failure(call_.now_ms(), {});
+        if (retry_.due_ms() > wait_until_ms_) return false;
+        call_.run_at(retry_.due_ms(), [this] { send(); });
+        return true;
+    }
+
+    void on_reply(const Reply& reply) {
+        const auto* const response = std::get_if<FetchManyResponse>(&reply.body);
+        if (response == nullptr || response->partitions.size() != asked_.size()) {
+            const ErrorCode code = response == nullptr ? status_of(reply).code : ErrorCode::busy;
+            if (code == ErrorCode::busy && postpones()) return;
+            fail_remaining(entries_, read_error(code));
+            return respond();
+        }
+        std::size_t bytes = 0;
+        for (const SharedBytes& frame : reply.frames) bytes += frame.size();
+        const bool has_memory = bytes <= kafka_limits::kSmallBytes || call_.environment().has_memory();
+        const bool is_busy = std::ranges::count(response->partitions, ErrorCode::busy, &FetchedPart::error) != 0;
+        if ((!has_memory || (is_busy && bytes == 0)) && postpones()) return;
+        is_full_ = !has_memory;
+        BatchFrames frames(reply.frames);
+        for (std::size_t i = 0; i < asked_.size(); ++i) take_part(*asked_[i], response->partitions[i], frames);
+        respond();
+    }
+
+    void take_part(PartitionEntry& entry, const FetchedPart& part, BatchFrames& frames) {
+        FetchedPartition& fetched = fetched_of(entry);
+        if (part.error == ErrorCode::damaged && part.next_offset > offset_of(entry)) {
+            const Offset next = part.next_offset.value_or(Offset{});
+            call_.environment().on_skipped_loss(entry.topic, entry.partition.value, offset_of(entry).value, next.value);
+            return fetched.batches.push_back(skip_to(next));
+        }
+        entry.error = read_error(part.error);
+        if (!entry.is_ok()) return;
+        fetched.high_watermark = static_cast<std::int64_t>(part.high_watermark.value);
+        fetched.stable_end = static_cast<std::int64_t>(part.stable_end.value);
+        fetched.start = static_cast<std::int64_t>(part.start.value);
+        bool is_stopped = false;
+        for (std::size_t left = part.size; left != 0;) {
+            const ByteView batch = frames.rest();
+            const auto header = read_batch_header(batch);
+            if (!header.ok() || header->size_bytes > left) {
+                entry.error = KafkaError::kafka_storage_error;
+                is_full_ = true;  // the later parts' batches cannot be found
+                return;
+            }
+            frames.skip(header->size_bytes);
+            left -= header->size_bytes;
+            if (is_stopped || is_full_) continue;
+            const KafkaError error = add_batch(fetched, *header, batch);
+            is_stopped = error != KafkaError::none;
+            if (fetched.batches.empty()) entry.error = error;
+        }
+    }
+
+    KafkaError add_batch(FetchedPartition& fetched, const BatchHeader& header, ByteView batch) {
+        const bool knows_zstd = call_.version() >= kFirstFetchWithZstd;
+        if (header.has_kafka_records && header.codec == Codec::zstd && !knows_zstd) {
+            return KafkaError::unsupported_compression_type;
+        }
+        auto converted = to_kafka_batch(header, batch, knows_zstd);
+        if (!converted.ok()) return KafkaError::kafka_storage_error;
+        // Re-encoding can make a batch larger, and a small compressed one can cost much work.
+        is_full_ = bytes_ != 0 && bytes_ + converted->size() > request_.max_bytes;
+        if (is_full_) return KafkaError::none;
+        bytes_ += converted->size();
+        work_bytes_ += converted->work_bytes;
+        is_full_ = work_bytes_ >= limits::kMaxFetchBytes;
+        fetched.batches.push_back(std::move(*converted));
+        return KafkaError::none;
+    }
+
+    void respond() {
+        std::size_t expected_bytes = bytes_;
+        for (const PartitionEntry& entry : entries_) expected_bytes += kFetchedPartitionBytes + entry.topic.size();
+        const auto write = [this](KafkaWriter& item, const PartitionEntry& entry) { write_partition(item, entry); };
+        call_.respond([&](KafkaWriter& out) { write_partition_entries(out, entries_, write); }, expected_bytes);
+    }
+
+    void write_partition(KafkaWriter& out, const PartitionEntry& entry) {
+        const FetchedPartition& fetched = fetched_of(entry);
+        const bool is_unknown_error =
+            entry.error == KafkaError::kafka_storage_error && call_.version() < kFirstFetchWithStorageError;
+        out.number("index", entry.index());
+        out.error(is_unknown_error ? KafkaError::not_leader_or_follower : entry.error);
+        out.number("high_watermark", fetched.high_watermark);
+        out.number("stable_end", fetched.stable_end);
+        out.number("start", fetched.start);
+        std::vector<ByteView> pieces;
+        for (const OutboundBatch& batch : fetched.batches) pieces.insert(pieces.end(), {batch.head, batch.tail});
+        out.pieces("records", pieces);
+    }
+
+    KafkaCall& call_;
+    PartitionEntries& entries_;
+    std::vector<FetchedPartition> fetched_;  // for each entry
+    std::vector<PartitionEntry*> asked_;     // for each part of the request
+    FetchManyRequest request_;
+    std::uint64_t wait_until_ms_ = 0;
+    Retry retry_;
+    std::size_t bytes_ = 0;
+    std::size_t work_bytes_ = 0;
+    bool is_full_ = false;
+};
+
+}  // namespace
+
+void serve_fetch(KafkaCall& call) {
+    if (call.request().number("session_epoch") > 0) return call.respond_with(KafkaError::fetch_session_id_not_found);
+    call.hold(FetchCall(call)).start();
+}
+
+}  // namespace sedge::gateway::kafka

@@ -1,0 +1,177 @@
+// Metadata and FindCoordinator: which broker a client should talk to.
+#include <algorithm>
+#include <iterator>
+#include <set>
+#include <string>
+#include <utility>
+
+#include "node/gateway/kafka/apis/brokers.h"
+#include "node/gateway/kafka/apis/handlers.h"
+#include "node/gateway/kafka/kafka_limits.h"
+
+namespace sedge::gateway::kafka {
+namespace {
+
+struct ListedTopic {
+    TopicInfo info;
+    KafkaError error = KafkaError::none;
+};
+
+void write_broker_ids(KafkaWriter& out, std::string_view field, const std::vector<std::string>& nodes) {
+    out.array(field, nodes, [](KafkaWriter& item, const std::string& node) { item.number("id", broker_id(node)); });
+}
+
+void write_listed_topic(KafkaWriter& out, const ListedTopic& topic, const BrokerList& brokers) {
+    out.error(topic.error);
+    out.text("name", topic.info.name);
+    out.bytes("id", std::as_bytes(std::span(topic.info.id.bytes)));
+    out.number("is_internal", topic.info.name == kGroupsTopic ? 1 : 0);
+    out.array("partitions", topic.info.partitions, [&brokers](KafkaWriter& item, const PartitionInfo& partition) {
+        item.error(partition.leader ? KafkaError::none : KafkaError::leader_not_available);
+        item.number("index", partition.partition.value);
+        item.number("leader", brokers.leader_of(partition));
+        write_broker_ids(item, "replicas", partition.replicas);
+        write_broker_ids(item, "isr", partition.isr);
+    });
+}
+
+class MetadataLookup {
+  public:
+    explicit MetadataLookup(KafkaCall& call) : call_(call) {}
+
+    void start() {
+        const KafkaFields& request = call_.request();
+        for (const KafkaFields& topic : request.items("topics")) {
+            if (!topic.is_null("name")) {
+                names_.insert(topic.text("name"));
+            } else if (const ByteView bytes = topic.bytes("id"); !bytes.empty()) {
+                TopicId id;
+                std::ranges::copy(bytes, std::as_writable_bytes(std::span(id.bytes)).begin());
+                ids_.insert(id);
+            }
+        }
+        wants_all_ = request.is_null("topics") || (call_.version() == 0 && names_.empty());
+        may_create_ = call_.policy().creates_topics && request.flag("auto_create");
+        if (wants_all_ || !ids_.empty()) return list_page("");
+        look_up_names();
+    }
+
+  private:
+    void list_page(std::string_view after) {
+        call_.send(MetadataRequest{{}, call_.hold(std::string(after))}, [this](const Reply& reply) {
+            const auto* const page = std::get_if<MetadataResponse>(&reply.body);
+            // The response has no error of its own, and an empty list would mean that there are no topics.
+            if (page == nullptr) return give_up();
+            for (const TopicInfo& topic : page->topics) {
+                if (wants_all_ ? topic.name != kGroupsTopic : ids_.erase(topic.id) != 0) topics_.push_back({topic});
+            }
+            if (page->more && !page->topics.empty()) return list_page(page->topics.back().name);
+            for (const TopicId& id : ids_) topics_.push_back({{{}, id, {}, {}}, KafkaError::unknown_topic_id});
+            look_up_names();
+        });
+    }
+
+    void look_up_names() {
+        MetadataRequest request;
+        for (const std::string_view name : names_) {
+            check_topic_name(name).ok() ? request.topics.push_back(name) : add(name, KafkaError::invalid_topic);
+        }
+        if (request.topics.empty()) return look_up_brokers();
+        call_.send(request, [this, asked = request.topics](const Reply& reply) {
+            const auto* const found = std::get_if<MetadataResponse>(&reply.body);
+            if (found == nullptr) {
+                for (const std::string_view name : asked) add(name, KafkaError::leader_not_available);
+                return look_up_brokers();
+            }
+            for (const TopicInfo& topic : found->topics) topics_.push_back({topic});
+            unknown_ = found->unknown;
+            call_.for_each(
+                unknown_.size(), [this](std::size_t index, const auto& done) { resolve_unknown(index, done); },
+                [this] { look_up_brokers(); });
+        });
+    }
+
+    // A topic that the user may not see is unknown too. Only a request about it tells the difference.
+    void resolve_unknown(std::size_t index, const KafkaCall::Task& done) {
+        const std::string& name = unknown_[index];
+        if (!call_.policy().has_keys || index >= kafka_limits::kMaxCreatedByMetadata) return create(index, done);
+        call_.send_once(DescribeTopicRequest{name}, [this, index, &name, done](const Reply& reply) {
+            if (status_of(reply).code != ErrorCode::not_authorized) return create(index, done);
+            add(name, KafkaError::topic_authorization_failed);
+            done();
+        });
+    }
+
+    void create(std::size_t index, const KafkaCall::Task& done) {
+        const std::string& name = unknown_[index];
+        if (!may_create_ || index >= kafka_limits::kMaxCreatedByMetadata) {
+            add(name, KafkaError::unknown_topic_or_partition);
+            return done();
+        }
+        const CreateTopicRequest request{name, call_.policy().default_partitions, kDefaultReplicas, {}};
+        call_.send_once(request, [this, &name, done](const Reply& reply) {
+            const ErrorCode code = status_of(reply).code;
+            if (const auto* const created = std::get_if<TopicResponse>(&reply.body)) {
+                topics_.push_back({created->topic});
+            } else if (code == ErrorCode::topic_exists || is_retriable(code) || is_maybe_done(code)) {
+                add(name, KafkaError::leader_not_available);
+            } else {
+                add(name, KafkaError::unknown_topic_or_partition);
+            }
+            done();
+        });
+    }
+
+    void look_up_brokers() {
+        call_.send(ClusterInfoRequest{}, [this](const Reply& reply) {
+            const auto* const cluster = std::get_if<ClusterInfoResponse>(&reply.body);
+            if (cluster == nullptr) return give_up();
+            call_.respond([&](KafkaWriter& out) { write(out, BrokerList(call_.policy(), cluster->nodes)); });
+        });
+    }
+
+    void write(KafkaWriter& out, const BrokerList& brokers) const {
+        out.array("brokers", brokers.brokers(), [](KafkaWriter& item, const KafkaBroker& broker) {
+            item.number("id", broker.id);
+            item.text("host", broker.host);
+            item.number("port", broker.port);
+            item.text("rack", broker.rack);
+        });
+        out.text("cluster_id", call_.policy().mesh_id);
+        out.number("controller", brokers.controller());
+        out.array("topics", topics_, [&brokers](KafkaWriter& item, const ListedTopic& topic) {
+            write_listed_topic(item, topic, brokers);
+        });
+    }
+
+    void add(std::string_view name, KafkaError error) { topics_.push_back({{std::string(name), {}, {}, {}}, error}); }
+
+    // The client then asks another broker.
+    void give_up() {
+        call_.close_afterwards();
+        call_.respond_with_nothing();
+    }
+
+    KafkaCall& call_;
+    std::set<std::string_view> names_;
+    std::set<TopicId> ids_;
+    bool wants_all_ = false;
+    bool may_create_ = false;
+    std::vector<std::string> unknown_;
+    std::vector<ListedTopic> topics_;
+};
+
+}  // namespace
+
+void serve_metadata(KafkaCall& call) { call.hold(MetadataLookup(call)).start(); }
+
+// Every node forwards to the mesh's coordinator, so a client need not notice when that changes.
+void serve_find_coordinator(KafkaCall& call) {
+    call.respond([broker = own_broker(call.policy())](KafkaWriter& out) {
+        out.number("id", broker.id);
+        out.text("host", broker.host);
+        out.number("port", broker.port);
+    });
+}
+
+}  // namespace sedge::gateway::kafka

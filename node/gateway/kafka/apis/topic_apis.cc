@@ -1,0 +1,110 @@
+// CreateTopics, DeleteTopics and CreatePartitions.
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "node/gateway/kafka/apis/admin_entries.h"
+#include "node/gateway/kafka/apis/handlers.h"
+#include "node/gateway/kafka/apis/topic_settings.h"
+
+namespace sedge::gateway::kafka {
+namespace {
+
+constexpr std::int64_t kBrokerDefault = -1;
+
+RequestChannel::Handler concluding(AdminEntry& entry) {
+    return [&entry](const Reply& reply) { entry.conclude(reply); };
+}
+
+bool refuses_assignments(AdminEntry& entry) {
+    if (entry.fields.items("assignments").empty()) return false;
+    entry.fail(KafkaError::invalid_replica_assignment,
+               "the mesh places replicas itself; `sedge partition move` moves them afterwards");
+    return true;
+}
+
+bool refuses_partitions(AdminEntry& entry, std::int64_t count, std::size_t least) {
+    if (std::cmp_greater_equal(count, least) && count <= limits::kMaxPartitionsPerTopic) return false;
+    entry.fail(KafkaError::invalid_partitions, "the topic can have " + std::to_string(least) + " to " +
+                                                   std::to_string(limits::kMaxPartitionsPerTopic) + " partitions");
+    return true;
+}
+
+void validate_creation(KafkaCall& call, AdminEntry& entry) {
+    call.send(DescribeTopicRequest{entry.name, Operation::manage}, [&entry](const Reply& reply) {
+        const Status status = status_of(reply);
+        if (status.ok()) return entry.fail(KafkaError::topic_already_exists, "the topic exists already");
+        entry.conclude(status.code == ErrorCode::unknown_topic ? Status{} : status);
+    });
+}
+
+void create_topic(KafkaCall& call, AdminEntry& entry, bool only_validates) {
+    if (const Status status = check_topic_name(entry.name); !status.ok()) return entry.conclude(status);
+    std::int64_t partitions = entry.fields.number("partitions");
+    if (partitions == kBrokerDefault) partitions = call.policy().default_partitions;
+    if (refuses_assignments(entry) || refuses_partitions(entry, partitions, 1)) return;
+    const std::int64_t replicas = entry.fields.number("replicas");
+    if (replicas != kBrokerDefault && (replicas < 1 || replicas > limits::kMaxReplicas)) {
+        return entry.fail(KafkaError::invalid_replication_factor,
+                          "a topic can have 1 to " + std::to_string(limits::kMaxReplicas) + " replicas");
+    }
+    for (const KafkaFields& config : entry.fields.items("configs")) {
+        const auto value = config.is_null("value") ? std::nullopt : std::optional(config.text("value"));
+        const Status status = add_native_setting(call.policy(), config.text("name"), value, entry.settings);
+        if (!status.ok()) return entry.conclude(status);
+    }
+    if (only_validates) return validate_creation(call, entry);
+    call.send(CreateTopicRequest{entry.name, static_cast<std::uint32_t>(partitions),
+                                 replicas == kBrokerDefault ? kDefaultReplicas : static_cast<std::uint32_t>(replicas),
+                                 views_of(entry.settings)},
+              concluding(entry));
+}
+
+void write_created_topic(const KafkaCall& call, KafkaWriter& out, const AdminEntry& entry) {
+    out.text("name", entry.name);
+    out.bytes("id", std::as_bytes(std::span(entry.id.bytes)));
+    out.error(entry.error);
+    out.text("message", entry.message);
+    if (entry.partitions == 0) return;
+    out.count("partitions", entry.partitions);
+    out.count("replicas", entry.replicas);
+    out.array("configs", describe_topic_settings(call.policy(), entry.settings), write_setting);
+}
+
+void write_topic_outcome(const KafkaCall& /*call*/, KafkaWriter& out, const AdminEntry& entry) {
+    out.text("name", entry.name);
+    out.error(entry.error);
+    out.text("message", entry.message);
+}
+
+void delete_topic(KafkaCall& call, AdminEntry& entry, bool /*only_validates*/) {
+    if (const Status status = check_topic_name(entry.name); !status.ok()) return entry.conclude(status);
+    call.send(DeleteTopicRequest{entry.name}, concluding(entry));
+}
+
+void add_partitions(KafkaCall& call, AdminEntry& entry, bool only_validates) {
+    if (refuses_assignments(entry)) return;
+    with_topic(call, entry, Operation::manage, [&call, &entry, only_validates](const TopicInfo& topic) {
+        const std::int64_t count = entry.fields.number("count");
+        if (refuses_partitions(entry, count, topic.partitions.size() + 1)) return;
+        if (only_validates) return entry.done();
+        entry.settings = {{"partitions", std::to_string(count)}};
+        call.send(AlterTopicRequest{entry.name, views_of(entry.settings)}, concluding(entry));
+    });
+}
+
+}  // namespace
+
+void serve_create_topics(KafkaCall& call) {
+    serve_admin_entries(call, "topics", call.request().flag("validate_only"), create_topic, write_created_topic);
+}
+
+void serve_delete_topics(KafkaCall& call) {
+    serve_admin_entries(call, "topics", false, delete_topic, write_topic_outcome);
+}
+
+void serve_create_partitions(KafkaCall& call) {
+    serve_admin_entries(call, "topics", call.request().flag("validate_only"), add_partitions, write_topic_outcome);
+}
+
+}  // namespace sedge::gateway::kafka

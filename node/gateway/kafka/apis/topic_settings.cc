@@ -1,0 +1,148 @@
+#include "node/gateway/kafka/apis/topic_settings.h"
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+#include "schema/quantity.h"
+
+namespace sedge::gateway::kafka {
+namespace {
+
+using SettingType = DescribedSetting::Type;
+enum class SettingForm : std::uint8_t { same, milliseconds, bytes, timestamp_type };
+
+struct MappedKey {
+    std::string_view name;
+    std::string_view broker_name;
+    std::string_view native;
+    SettingForm form;
+    SettingType type;
+    std::string_view unlisted{};  // the native value of a topic that does not list the setting
+};
+
+constexpr std::array<MappedKey, 8> kMappedKeys{{
+    {"cleanup.policy", "log.cleanup.policy", "cleanup", SettingForm::same, SettingType::list},
+    {"delete.retention.ms", "log.cleaner.delete.retention.ms", "tombstone_retention", SettingForm::milliseconds,
+     SettingType::int64, "1d"},
+    {"max.message.bytes", "message.max.bytes", "max_batch_bytes", SettingForm::bytes, SettingType::int32},
+    {"message.timestamp.type", "log.message.timestamp.type", "timestamps", SettingForm::timestamp_type,
+     SettingType::string, "create"},
+    {"min.compaction.lag.ms", "log.cleaner.min.compaction.lag.ms", "compaction_lag", SettingForm::milliseconds,
+     SettingType::int64, "0s"},
+    {"min.insync.replicas", "min.insync.replicas", "min_insync", SettingForm::same, SettingType::int32},
+    {"retention.bytes", "log.retention.bytes", "retention_bytes", SettingForm::bytes, SettingType::int64},
+    {"retention.ms", "log.retention.ms", "retention", SettingForm::milliseconds, SettingType::int64},
+}};
+
+struct FixedKey {
+    std::string_view name;
+    std::string_view value;
+    SettingType type;
+    bool takes_any_value;  // it only tunes Kafka's files, and no client can tell that it has no effect
+};
+
+constexpr std::string_view kLongestTime = "9223372036854775807";
+constexpr std::array<FixedKey, 13> kFixedKeys{{
+    {"compression.type", "producer", SettingType::string, false},
+    {"file.delete.delay.ms", "60000", SettingType::int64, true},
+    {"index.interval.bytes", "4096", SettingType::int32, true},
+    {"max.compaction.lag.ms", kLongestTime, SettingType::int64, false},
+    {"message.timestamp.after.max.ms", kLongestTime, SettingType::int64, false},
+    {"message.timestamp.before.max.ms", kLongestTime, SettingType::int64, false},
+    {"min.cleanable.dirty.ratio", "0.5", SettingType::real, true},
+    {"preallocate", "true", SettingType::boolean, true},
+    {"segment.bytes", "1073741824", SettingType::int32, true},
+    {"segment.index.bytes", "10485760", SettingType::int32, true},
+    {"segment.jitter.ms", "0", SettingType::int64, true},
+    {"segment.ms", "604800000", SettingType::int64, true},
+    {"unclean.leader.election.enable", "false", SettingType::boolean, false},
+}};
+
+std::string_view native_value(const Settings& settings, const MappedKey& key) {
+    for (const auto& [name, value] : settings) {
+        if (name == key.native) return value;
+    }
+    return key.unlisted;
+}
+
+std::string kafka_value(const Settings& settings, const MappedKey& key) {
+    const std::string_view value = native_value(settings, key);
+    if (key.form == SettingForm::timestamp_type) return value == "append" ? "LogAppendTime" : "CreateTime";
+    if (key.form == SettingForm::same) return std::string(value);
+    const auto number = key.form == SettingForm::bytes ? parse_size_bytes(value) : parse_duration_ms(value);
+    return number ? std::to_string(*number) : "-1";
+}
+
+// The node reads Kafka's keys and units. These are the values that only Kafka takes.
+std::string_view adapted_value(const MappedKey& key, std::string_view value) {
+    if (key.native != "retention" && key.native != "retention_bytes") return value;
+    if (value == kLongestTime) return "-1";
+    return value == "0" ? "1" : value;
+}
+
+}  // namespace
+
+std::vector<DescribedSetting> describe_topic_settings(const KafkaPolicy& policy, const Settings& native) {
+    std::vector<DescribedSetting> settings;
+    for (const MappedKey& key : kMappedKeys) {
+        const std::string value = kafka_value(native, key);
+        settings.push_back({key.name, value, key.type, value == kafka_value(policy.default_settings, key)});
+    }
+    for (const FixedKey& key : kFixedKeys) settings.push_back({key.name, std::string(key.value), key.type});
+    return settings;
+}
+
+std::vector<DescribedSetting> describe_broker_settings(const KafkaPolicy& policy) {
+    std::vector<DescribedSetting> settings{
+        {"auto.create.topics.enable", policy.creates_topics ? "true" : "false", SettingType::boolean, true, true},
+        {"num.partitions", std::to_string(policy.default_partitions), SettingType::int32, true, true}};
+    for (const MappedKey& key : kMappedKeys) {
+        settings.push_back({key.broker_name, kafka_value(policy.default_settings, key), key.type, true, true});
+    }
+    return settings;
+}
+
+void write_setting(KafkaWriter& out, const DescribedSetting& setting) {
+    constexpr std::int64_t kSetForTopic = 1, kDefaultSource = 5;
+    out.text("name", setting.name);
+    out.text("value", setting.value);
+    out.number("read_only", setting.is_read_only ? 1 : 0);
+    out.number("source", setting.is_default ? kDefaultSource : kSetForTopic);
+}
+
+Status add_native_setting(const KafkaPolicy& policy, std::string_view key, std::optional<std::string_view> value,
+                          Settings& native) {
+    for (const FixedKey& fixed : kFixedKeys) {
+        if (fixed.name != key) continue;
+        if (fixed.takes_any_value || value.value_or(fixed.value) == fixed.value) return {};
+        return {ErrorCode::invalid_config, std::string(key) + " can only be " + std::string(fixed.value)};
+    }
+    for (const MappedKey& mapped : kMappedKeys) {
+        if (mapped.name != key) continue;
+        if (value) {
+            value = adapted_value(mapped, *value);
+        } else {
+            key = mapped.native;
+            value = native_value(policy.default_settings, mapped);
+        }
+    }
+    for (const auto& [name, default_value] : policy.default_settings) {
+        if (!value && name == key) value = default_value;
+    }
+    native.emplace_back(key, value.value_or(""));
+    return policy.check_setting(key, value.value_or(""));
+}
+
+Settings default_native_settings(const KafkaPolicy& policy) {
+    Settings native;
+    for (const MappedKey& key : kMappedKeys)
+        native.emplace_back(key.native, native_value(policy.default_settings, key));
+    return native;
+}
+
+std::vector<std::pair<std::string_view, std::string_view>> views_of(const Settings& settings) {
+    return {settings.begin(), settings.end()};
+}
+
+}  // namespace sedge::gateway::kafka

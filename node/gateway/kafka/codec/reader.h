@@ -1,0 +1,56 @@
+// Reads Kafka messages by their layouts. A message is checked once, without allocating, and then read in place.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string_view>
+#include <vector>
+
+#include "node/gateway/kafka/codec/layout.h"
+#include "schema/bytes.h"
+
+namespace sedge::gateway::kafka {
+
+// One structure of a checked message, whose bytes must outlive it. A name must be one of the layout's. A field that the
+// version lacks reads as its default, and a null one as empty.
+//
+// Each access passes over the fields before the named one, so read a field behind an array once, not in a loop.
+class KafkaFields {
+  public:
+    KafkaFields() = default;
+    // nullopt if the message is cut short, or exceeds kMaxElements or kMaxStringBytes. As in Kafka, bytes may follow.
+    static std::optional<KafkaFields> check(const Layout& layout, Encoding encoding, ByteView bytes);
+
+    std::int64_t number(std::string_view name) const;
+    bool flag(std::string_view name) const { return number(name) != 0; }
+    ByteView bytes(std::string_view name) const;  // also of a UUID
+    std::string_view text(std::string_view name) const { return as_text(bytes(name)); }
+    std::vector<KafkaFields> items(std::string_view name) const;
+    bool is_null(std::string_view name) const;
+
+  private:
+    KafkaFields(const Layout& layout, Encoding encoding, ByteView bytes)
+        : layout_(&layout), encoding_(encoding), bytes_(bytes) {}
+    // Sets `rest` to the bytes from the field on.
+    const FieldLayout& find(std::string_view name, ByteView& rest) const;
+
+    const Layout* layout_ = nullptr;
+    Encoding encoding_;
+    ByteView bytes_;
+};
+
+// What precedes the fields of every request.
+struct RequestHeader {
+    std::int64_t key = 0;
+    int version = 0;
+    std::int64_t correlation_id = 0;
+    std::string_view client_id{};
+    ByteView rest{};  // in a flexible version it begins with the header's tagged fields
+};
+
+// `frame` is without its length. nullopt if it is cut short.
+std::optional<RequestHeader> read_request_header(ByteView frame);
+// The request's fields; nullopt as for KafkaFields::check().
+std::optional<KafkaFields> read_request(const RequestHeader& header, const Layout& layout, Encoding encoding);
+
+}  // namespace sedge::gateway::kafka

@@ -1,0 +1,58 @@
+// Writes Kafka messages by their layouts, straight into a buffer.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <iterator>
+#include <span>
+#include <string_view>
+
+#include "node/gateway/kafka/codec/errors.h"
+#include "node/gateway/kafka/codec/layout.h"
+#include "schema/bytes.h"
+
+namespace sedge::gateway::kafka {
+
+// Writes one structure. The caller names fields in the layout's order, whatever the version. The writer drops those
+// that the version lacks, and gives those that the caller leaves out their defaults.
+class KafkaWriter {
+  public:
+    KafkaWriter(const Layout& layout, Encoding encoding, Buffer& out) : rest_(layout), encoding_(encoding), out_(out) {}
+
+    void number(std::string_view name, std::int64_t value);
+    void count(std::string_view name, std::uint64_t value) { number(name, static_cast<std::int64_t>(value)); }
+    void error(KafkaError code) { number("error", static_cast<std::int64_t>(code)); }
+    // An empty text is null if the field is nullable.
+    void text(std::string_view name, std::string_view value);
+    void bytes(std::string_view name, ByteView value) { pieces(name, {&value, 1}); }  // also a UUID
+    // One value from several pieces.
+    void pieces(std::string_view name, std::span<const ByteView> values);
+
+    // Calls write(KafkaWriter&, element) for each element of the range.
+    template <class Range, class Write>
+    void array(std::string_view name, const Range& range, const Write& write) {
+        const FieldLayout* const field = begin_array(name, std::size(range));
+        if (field == nullptr) return;
+        for (const auto& element : range) {
+            KafkaWriter item(field->elements, encoding_, out_);
+            write(item, element);
+            item.end(field->type == FieldLayout::Type::structures);
+        }
+    }
+
+    void finish() { end(true); }
+
+  private:
+    // Null if the version lacks the field.
+    const FieldLayout* advance_to(std::string_view name);
+    const FieldLayout* begin_array(std::string_view name, std::size_t size);
+    void write_default(const FieldLayout& field);
+    void write_length(const FieldLayout& field, std::int64_t length);
+    void end(bool has_tags);
+
+    std::span<const FieldLayout> rest_;
+    Encoding encoding_;
+    Buffer& out_;
+};
+
+}  // namespace sedge::gateway::kafka

@@ -1,0 +1,36 @@
+// Every limit of the Kafka port. docs/kafka.md lists them for users.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+
+namespace sedge::gateway::kafka_limits {
+
+inline constexpr std::size_t kMaxConnections = 1'024;
+
+inline constexpr std::size_t kMaxRequestBytes = 8U << 20;
+inline constexpr std::size_t kMaxRequestBytesBeforeLogin = 16U << 10;
+inline constexpr std::size_t kMaxElements = 30'000;  // in all arrays of one request
+inline constexpr std::size_t kMaxStringBytes = 32'767;
+// Produce requests of one connection that wait for the disk. A further one starts only below both limits.
+inline constexpr std::size_t kMaxPipelinedRequests = 256;
+inline constexpr std::size_t kMaxPipelinedBytes = 4U << 20;
+
+// Requests and unsent responses of all connections. Beyond it, transfers above kSmallBytes wait.
+inline constexpr std::size_t kMaxBufferedBytes = 48U << 20;
+inline constexpr std::size_t kSmallBytes = 16U << 10;
+// While the memory is used up, a connection that holds more than kSmallBytes is closed after such a pause.
+inline constexpr std::uint64_t kStalledAfterMs = 2'000;
+// A transfer has paused until it completes or moves this much.
+inline constexpr std::size_t kProgressBytes = 4U << 10;
+
+inline constexpr std::uint64_t kLoginTimeoutMs = 30'000;  // from the connect; includes the TLS handshake
+inline constexpr std::uint64_t kIdleTimeoutMs = 600'000;  // as Kafka's connections.max.idle.ms
+inline constexpr std::uint64_t kTransferTimeoutMs = 60'000;
+// For this long, a call repeats the native requests that fail because a leader changes or the node is busy.
+inline constexpr std::uint64_t kRetryMs = 3'000;
+inline constexpr std::size_t kNativeRequestsAtOnce = 32;  // of one call that names many topics or partitions
+inline constexpr std::size_t kMaxCreatedByMetadata = 100;
+inline constexpr std::size_t kMaxDescribedBytes = 8U << 20;  // of the members in one DescribeGroups response
+
+}  // namespace sedge::gateway::kafka_limits
