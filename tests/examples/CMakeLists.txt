@@ -13,7 +13,7 @@ foreach(example ${examples})
 endforeach()
 add_dependencies(cluster_programs ${examples})
 
-foreach(name libraries ship_log)
+foreach(name delivery libraries ship_log)
     add_test(NAME examples.${name}
              COMMAND ${SEDGE_PYTHON} -B -m pytest -q --tb=short -p no:cacheprovider
                      --basetemp=${CMAKE_CURRENT_BINARY_DIR}/${name} test_${name}.py
