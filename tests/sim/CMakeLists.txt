@@ -33,7 +33,8 @@ set_tests_properties(sim.mesh sim.mesh_long sim.mesh_determinism sim.mesh_plante
 
 # Faults that the project promises to survive, by their numbers: worlds that lean towards one of them, and fail unless it has happened.
 foreach(fault 02_isr_of_one 03_power_beside_paused 04_empty_disk 05_forgotten_promises 06_voters_change 07_fail_twice 08_damage_last
-              09_lossy_stream 10_paused_leader 15_retries 16_read_new_leader 17_rebalance 18_three_ways)
+              09_lossy_stream 10_paused_leader 13_late_transactions 14_coordinator_dies 15_retries 16_read_new_leader
+              16_transactions_new_leader 17_rebalance 18_three_ways)
     string(REGEX REPLACE "^[0-9]+_" "" scenario ${fault})
     set(seeds 40)
     if(scenario STREQUAL "damage_last")
@@ -78,6 +79,10 @@ foreach(scenario static_members classic_members)
     add_test(NAME sim.${scenario} COMMAND sedge-mesh-sim --scenario ${scenario} --seeds 20)
     set_tests_properties(sim.${scenario} PROPERTIES TIMEOUT 600 LABELS "sim")
 endforeach()
+
+# Transactions under all faults.
+add_test(NAME sim.transactions COMMAND sedge-mesh-sim --scenario transactions --seeds 30)
+set_tests_properties(sim.transactions PROPERTIES TIMEOUT 600 LABELS "sim")
 
 # Partitions that move.
 add_test(NAME sim.moves COMMAND sedge-mesh-sim --scenario moves --seeds 80)

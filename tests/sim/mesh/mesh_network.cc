@@ -56,7 +56,8 @@ void MeshWorld::send_to_peer(std::size_t from, std::size_t to, Frames frames) {
     for (const Buffer& frame : frames) fingerprint_.add(frame);
     if (links_ && !calm_) return send_over_slow_link(link, *envelope, std::move(frames));
     const bool is_reliable = calm_ || has_only_stream_faults(scenario_);
-    const bool twice = !is_reliable && random_.per_mille(5);
+    const bool may_repeat = !transactions_ || transactions_->on_peer_message(to, envelope->kind, frames);
+    const bool twice = !is_reliable && may_repeat && random_.per_mille(5);
     for (int copy = 0; copy < (twice ? 2 : 1); ++copy) {
         const bool late = !is_reliable && random_.per_mille(3);
         std::uint64_t delay_us = late ? random_.magnitude(1'000, kLatestMessageUs) : random_.between(50, delay_us_);
@@ -220,6 +221,7 @@ void MeshWorld::send_to_node(std::size_t to, const std::string& client, Buffer h
     if (random_.per_mille(loss_per_mille_)) return;
     if (options_.bug == MeshBug::give_away_early) header = with_newest_epoch(std::move(header), told_epochs_[client]);
     if (options_.bug == MeshBug::serve_uncommitted) header = with_weaker_acks(std::move(header));
+    if (transactions_) header = transactions_->on_request(to, client, std::move(header));
     events_.schedule(clock_.now_us() + random_.between(50, delay_us_), [this, to, client, sent = std::move(header)]() mutable {
         if (nodes_[to]->running()) nodes_[to]->on_client(client, {std::move(sent)});
     });

@@ -54,6 +54,9 @@ enum class MeshBug : std::uint8_t {
     ignore_key_claims,        // a proposer does not hear that a key has an owner
     withhold_users,           // nodes do not pass on updates of users
     skip_authorization,       // a user's connection passes for the admin's
+    mark_before_decision,     // the coordinator sends commit markers as soon as it has appended its decision
+    unfenced_zombie,          // the coordinator takes a producer's end_transaction for its successor's
+    serve_aborted,            // a committed fetch returns aborted records
     forget_purge,             // a replica confirms a start offset that it does not store
     drop_tombstone_early,     // nodes keep tombstones for a third of their time
     revive_deleted_key,       // a follower continues although its leader has removed tombstones that it lacks

@@ -69,6 +69,9 @@ struct MeshScenario {
     bool has_compaction = false;                       // see compaction/compaction_ledger.h
     bool has_static_members = false;                   // see mesh_fenced_members.h
     bool has_classic_members = false;                  // likewise
+    bool has_transactions = false;                     // see transactions/mesh_transactions.h
+    bool replays_transactions = false;                 // their requests and messages arrive again, much later
+    bool kills_coordinators = false;                   // at some step of a commit
 };
 
 // Then the peer lane is as reliable as TCP, and the faults must not cost a follower its place in the ISR.

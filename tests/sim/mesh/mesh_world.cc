@@ -50,6 +50,7 @@ MeshWorld::MeshWorld(const MeshOptions& options)
     make_topics();
     make_compaction();
     make_clients();
+    make_transactions();
     make_mover();
     make_operator();
     if (scenario_.has_users) make_user_clients();
@@ -65,9 +66,13 @@ std::unique_ptr<MeshNode> MeshWorld::make_node(std::size_t index) {
     out.on_written = [this, index](const node::JournalEntry& entry) {
         on_written(entry);
         check_move_entry(index, entry);
+        if (transactions_) transactions_->on_written(index, entry);
         if (starts_) check_log_start(index, entry);
     };
-    out.on_stored = [this, index](const node::JournalEntry& entry) { on_stored(index, entry); };
+    out.on_stored = [this, index](const node::JournalEntry& entry) {
+        on_stored(index, entry);
+        if (transactions_) transactions_->on_stored(entry);
+    };
     out.on_effects = [this, index](const node::Effects& effects) {
         EffectsFingerprint(fingerprint_).add(effects);
         if (users_) users_->check_responses(index, effects);
@@ -166,6 +171,7 @@ void MeshWorld::step() {
     compaction_.after_turn(node_at(node), node == nodes_.size());
     if (++turns_ % (4 + scenario_.wide_partitions) == 0) check_leaders(node_at(node));
     if (node < nodes_.size() && (forgets_promise_ || fails_with_successor_)) watch_stories(node);
+    if (transactions_ && node < nodes_.size() && nodes_[node]->running()) transactions_->after_turn(node);
 }
 
 void MeshWorld::run_until(std::uint64_t until_us) {
@@ -208,10 +214,11 @@ void MeshWorld::run() {
     heal();
     std::string why;
     const std::uint64_t deadline_us = clock_.now_us() + kHealthyWithinUs;
-    while (!is_healthy(why)) {
+    while (!is_healthy(why) || (transactions_ && !transactions_->is_audited(why))) {
         if (clock_.now_us() >= deadline_us) violated("not healthy long after the last fault: " + why + view_of_all());
         run_until(clock_.now_us() + 200'000);
     }
+    end_transactions();
     check_end();
     check_stream_costs();
     if (users_) check_revocation();
@@ -229,7 +236,7 @@ void MeshWorld::read_everything() {
         for (const auto& view : node->broker().partitions()) ends[view.id] = std::max(ends[view.id], view.high_watermark.value);
     for (std::size_t node = 0; node < nodes_.size(); ++node)
         for (const auto& view : nodes_[node]->broker().partitions())
-            if (view.topic != kGroupsTopic) clients_.push_back(std::make_unique<MeshReader>("r" + view.topic + std::to_string(view.id.partition.value) + "." + nodes_[node]->name(), random_.fork(),
+            if (view.topic != kGroupsTopic && !is_transaction_topic(view.topic)) clients_.push_back(std::make_unique<MeshReader>("r" + view.topic + std::to_string(view.id.partition.value) + "." + nodes_[node]->name(), random_.fork(),
                                                             client_world_, view.topic, view.id, node, ends[view.id]));
     const std::uint64_t deadline_us = clock_.now_us() + kReadWithinUs;
     while (!std::ranges::all_of(clients_, [](const auto& client) { return client->is_idle(); })) {

@@ -26,6 +26,7 @@
 #include "tests/sim/mesh/mesh_stream.h"
 #include "tests/sim/mesh/mesh_topics.h"
 #include "tests/sim/mesh/register_ledger.h"
+#include "tests/sim/mesh/transactions/mesh_transactions.h"
 #include "tests/sim/mesh/user_ledger.h"
 #include "tests/sim/random.h"
 #include "tests/sim/virtual_clock.h"
@@ -153,6 +154,10 @@ class MeshWorld {
     // --- Compacted topics (compaction/mesh_compaction.cc) ---
     void make_compaction();
 
+    // --- Transactions (transactions/world_transactions.cc) ---
+    void make_transactions();
+    void end_transactions();
+
     // --- Users (mesh_users.cc) ---
     void make_user_clients();
     bool knows_its_users(std::string& why) const;
@@ -237,6 +242,7 @@ class MeshWorld {
     std::optional<Lie> lie_;
     std::uint64_t peace_until_us_ = 0;  // no fault begins before
 
+    std::unique_ptr<MeshTransactions> transactions_;  // only in some worlds
     std::unique_ptr<MeshStream> stream_;
     std::optional<MeshLinks> links_;
     std::pair<std::string, std::uint64_t> outage_;  // the node that may be declared dead, and until when
