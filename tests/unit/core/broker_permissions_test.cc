@@ -11,8 +11,9 @@ namespace {
 //   r, w, m  read, write or manage on the topic                     o  manage on other topics and groups
 //   g, h, k  read, write or manage on the group                     c  read on the topic and the group
 //   C  the same by prefixes      M  manage on all topics and groups
-constexpr std::string_view kAllPrincipals = "apnxd0rwmoghkcCM";
-constexpr std::string_view kValidPrincipals = "apn0rwmoghkcCM";
+//   t, u  write or manage on the transactional id
+constexpr std::string_view kAllPrincipals = "apnxd0rwmoghkcCMtu";
+constexpr std::string_view kValidPrincipals = "apn0rwmoghkcCMtu";
 
 struct PermissionRow {
     RequestBody request;
@@ -56,7 +57,25 @@ std::vector<PermissionRow> permission_rows() {
         {ListGroupsRequest{}, kValidPrincipals, ok, true},
         {DescribeGroupRequest{"alarms"}, "apnghkcCM", ok, true},
         {DeleteGroupRequest{"alarms"}, "apkM", group_in_use, true},
+        // The classic groups. The group has a native member by now.
+        {JoinGroupRequest{"alarms", {}, {}, "consumer", {{"range"}}}, "apngkcCM", inconsistent_protocol, true},
+        {SyncGroupRequest{"alarms", "x"}, "apngkcCM", unknown_member, true},
+        {ClassicHeartbeatRequest{"alarms", "x"}, "apngkcCM", unknown_member, true},
+        {LeaveGroupRequest{"alarms", "x"}, "apngkcCM", unknown_member, true},
+        {DeleteOffsetsRequest{"alarms", {{"plant.t", {}}}}, "apkM", group_in_use, true},
+        // Each part of these is authorized like a request of its own.
+        {ProduceManyRequest{}, kValidPrincipals},
+        {FetchManyRequest{}, kValidPrincipals},
+        // Transactions.
+        {InitTransactionsRequest{"etl", 1, 0}, "apntu", invalid_config, true},
+        {AddToTransactionRequest{"etl"}, "apntu", unknown_transaction, true},
+        {AddToTransactionRequest{"etl", {}, 0, {{"plant.t", {}}}}, "apn", unknown_transaction, true},
+        {EndTransactionRequest{"etl", {}, 0, true, {}, {{"alarms"}}}, "apn", unknown_transaction, true},
+        {EndTransactionRequest{"etl", {}, 0, false, {{"plant.t", {}}}}, "apntu", unknown_transaction, true},
+        {ListTransactionsRequest{}, kValidPrincipals, ok, true},
+        {AbortTransactionRequest{"etl"}, "apu", unknown_transaction, true},
         // Operating the mesh.
+        {CompactRequest{"plant.gone"}, "apmM", unknown_topic},
         {MovePartitionRequest{"plant.gone", {}, {"nowhere"}}, "apmM", unknown_topic},
         {CancelMovesRequest{"plant.t"}, "apmM"},
         {CancelMovesRequest{}, "apM"},
@@ -80,7 +99,7 @@ std::vector<PermissionRow> permission_rows() {
         {AddPermissionRequest{"new", Operation::read, ResourceKind::topic, "x"}, "a"},
         {RemovePermissionRequest{"new", Operation::read, ResourceKind::topic, "x"}, "a"},
         {RemoveUserRequest{"nobody"}, "a", unknown_user},
-        {ListUsersRequest{}, "a0rwmoghkcCM"},
+        {ListUsersRequest{}, "a0rwmoghkcCMtu"},
         {ListUsersRequest{"r"}, "ar"},
         {DeleteTopicRequest{kGroupsTopic}, ""},  // it would succeed for "ap"; see the end of the test
     };
@@ -134,6 +153,8 @@ class PlantMesh : public SecuredMesh {
         all['c'] = add_member();
         add('C', {topic_permission(read, "plant.*"), group_permission(read, "alarms*")});
         add('M', {topic_permission(manage, "*"), group_permission(manage, "*")});
+        add('t', {{write, ResourceKind::transaction, "etl"}});
+        add('u', {{manage, ResourceKind::transaction, "e*"}});
         add('d', {topic_permission(manage, "*"), group_permission(manage, "*")});
         administer(RemoveUserRequest{"d"});
         pass(5);
