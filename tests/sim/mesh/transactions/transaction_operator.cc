@@ -2,6 +2,7 @@
 
 #include <map>
 
+#include "schema/to_size.h"
 #include "tests/sim/violation.h"
 
 namespace sedge::sim {
@@ -17,6 +18,10 @@ void TransactionOperator::ask(std::uint64_t now_us) {
     }
     if (!groups_.empty()) return send(now_us, DescribeGroupRequest{groups_.back()});
     if (winding_down) return again_in(now_us, UINT64_MAX - now_us);
+    if (const MeshTopic& topic = topics_[to_size(random_.below(topics_.size()))]; topic.compacts && to_abort_.empty()) {
+        const PartitionIndex partition{static_cast<std::uint32_t>(random_.below(topic.partitions))};
+        return send(now_us, CompactRequest{topic.name, partition});
+    }
     if (to_abort_.empty()) return send(now_us, ListTransactionsRequest{});
     send(now_us, AbortTransactionRequest{std::exchange(to_abort_, {})});
 }
@@ -24,6 +29,9 @@ void TransactionOperator::ask(std::uint64_t now_us) {
 void TransactionOperator::create(std::uint64_t now_us, const MeshTopic& topic) {
     const std::string min_insync = std::to_string(topic.min_insync);
     CreateTopicRequest request{topic.name, topic.partitions, topic.replicas, {{"min_insync", min_insync}}};
+    const std::string tombstones = std::to_string(topic.tombstone_ms) + "ms";
+    if (topic.compacts)
+        request.config.insert(request.config.end(), {{"cleanup", "compact"}, {"tombstone_retention", tombstones}});
     send(now_us, request);
 }
 
@@ -37,6 +45,10 @@ void TransactionOperator::on_response(std::uint64_t now_us, const Response& resp
     }
     if (const auto* group = std::get_if<DescribeGroupResponse>(&response.body)) check_group(*group);
     const auto* list = std::get_if<ListTransactionsResponse>(&response.body);
+    if (const auto* progress = std::get_if<CompactResponse>(&response.body)) {
+        if (progress->done) world_.mark("transactions compacted");
+        return again_in(now_us, random_.magnitude(100'000, 1'000'000));
+    }
     if (list == nullptr) return again_in(now_us, 1'000);
     for (const TransactionInfo& each : list->transactions) {
         if (each.state == "open" && random_.one_in(4)) to_abort_ = each.transactional_id;

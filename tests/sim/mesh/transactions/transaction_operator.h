@@ -1,4 +1,4 @@
-// Creates the transactions' topics, lists the transactions and aborts some, and in the end reads the groups' offsets.
+// Creates and compacts the transactions' topics, aborts some transactions, and in the end reads the groups' offsets.
 #pragma once
 
 #include <cstdint>

@@ -25,12 +25,23 @@ void MeshWorld::make_transactions() {
         std::make_unique<MeshTransactions>(options_, MeshTransactions::World{nodes_, client_world_, later, kill});
     for (const MeshTopic& topic : transactions_->topics()) {
         topics_.push_back(topic);
+        if (topic.compacts) compaction_.watch(topic.name);
     }
     for (auto& client : transactions_->make_clients()) clients_.push_back(std::move(client));
 }
 
 // The audit has read their topics. The checks that follow it expect a record at every offset.
 void MeshWorld::end_transactions() {
+    for (const auto& node : nodes_) {
+        for (const auto& view : node->broker().partitions()) {
+            if (!is_transaction_topic(view.topic) || !view.is_kept) continue;
+            if (compaction_.watches(view.topic)) {
+                compaction_.check_end(*node, view.id);
+            } else {
+                committed_.check(*node, view);
+            }
+        }
+    }
     std::erase_if(topics_, [](const MeshTopic& each) { return is_transaction_topic(each.name); });
 }
 
