@@ -170,7 +170,8 @@ void MeshTransactions::send_markers_early(std::size_t from, const node::Completi
 // The coordinator takes a zombie for its successor, which has just begun.
 Buffer MeshTransactions::with_newest_epoch(const Request& request, EndTransactionRequest end) {
     std::uint32_t& newest = newest_epochs_[std::string(end.transactional_id)];
-    end.epoch = newest = std::max(newest, end.epoch);
+    newest = std::max(newest, end.epoch);
+    if (end.commit) end.epoch = newest;
     Buffer changed;
     encode_request(request.correlation_id, end, changed);
     return changed;
