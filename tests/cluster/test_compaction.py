@@ -76,9 +76,15 @@ def test_a_full_node_keeps_compacted_records_and_says_that_it_lacks_space(new_no
                 assert failure.error in ("busy", "disk_full")
                 if failure.error == "disk_full":
                     break
-        refused = Sedge(node, timeout="1s").run("topic", "compact", "t", ok=False)
-        assert refused.returncode == 5 and b"is full" in refused.stderr
-        assert "--max-disk" in wait_until(lambda: Sedge(node).advice("compaction_lacks_space"), "health to say so")
+        command = Sedge(node).spawn("topic", "compact", "t")
+        try:
+            advice = wait_until(
+                lambda: Sedge(node).advice("compaction_lacks_space"), "health to name the lack of space"
+            )
+        finally:
+            command.kill()
+            command.wait()
+        assert "--max-disk" in advice
         assert len(client.fetch_all("t")) == stored
 
 

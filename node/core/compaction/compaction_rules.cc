@@ -169,7 +169,8 @@ CompactedEntry conclude_pass(const Partition& partition, const CompactionPass& p
     log.expired_to = std::max(log.expired_to, pass.plan().drop_below);
     log.mark.rewritten_to = std::max(log.mark.rewritten_to, result.end);
     if (result.dropped_to > Offset{}) {
-        log.mark.horizon = std::max(log.mark.horizon, result.dropped_to);
+        // Clients see only the horizon, so it rises even if what has gone lay below it.
+        log.mark.horizon = std::min(std::max(log.mark.horizon + 1, result.dropped_to), log.mark.rewritten_to);
         log.mark.version = version;
     }
     std::erase_if(log.sightings, [&log](const Sighting& each) { return each.below <= log.expired_to; });

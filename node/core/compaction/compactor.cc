@@ -37,6 +37,7 @@ Compactor::Compactor(const BrokerOptions& options, const Lifecycle& lifecycle, C
 void Compactor::start(Now now) {
     next_review_ms_ = now.monotonic_ms + options_.retention_check_interval_ms;
     next_thorough_ms_ = now.monotonic_ms + kThoroughReviewMs;
+    has_unreclaimed_space_ = true;  // an earlier start may have left some
 }
 
 AgeClocks Compactor::clocks_at(Now now) const {

@@ -22,6 +22,11 @@ struct CompactedMesh : MeshShell {
         following = (leading + 1) % nodes;
     }
     std::size_t in_sync() { return leader("t") ? view(*leader("t"), "t")->isr.size() : 0; }
+    // By the node's own knowledge, so that it serves fetches itself.
+    bool is_in_sync(std::size_t i) {
+        const auto own = view(i, "t").value();
+        return std::ranges::count(own.isr, std::pair(node(i).id, own.log)) == 1;
+    }
     const Partition& partition(std::size_t i) { return *broker(i).catalogue().find("t")->partitions[0]; }
     void put(std::string_view key, std::optional<std::string_view> value) {
         ProduceRequest request = plain_record("t", value.value_or(""));
@@ -140,7 +145,7 @@ TEST_CASE("a follower continues inside a merged batch, unless it has missed a to
     REQUIRE(mesh.until([&] { return mesh.partition(mesh.leading).role->leader->cursors.size() == 1; }));
     mesh.compact();
     mesh.start(mesh.following);
-    REQUIRE(mesh.until([&] { return mesh.in_sync() == 3; }));
+    REQUIRE(mesh.until([&] { return mesh.in_sync() == 3 && mesh.is_in_sync(mesh.following); }));
     CHECK((mesh.partition(mesh.following).log->id != log) == loses_tombstone);
     CHECK(mesh.offsets(mesh.following) == (loses_tombstone ? Offsets{1, 3} : Offsets{0, 1, 2, 3}));
 }
@@ -155,7 +160,7 @@ TEST_CASE("a replica whose copy is damaged is filled again", "[broker_compaction
     FetchRequest request = fetch_request("t", 1);
     request.any_replica = true;
     CHECK(mesh.error(mesh.ask(victim, request)) == ErrorCode::not_leader);
-    REQUIRE(mesh.until([&] { return mesh.partition(victim).log->id != log && mesh.in_sync() == 3; }));
+    REQUIRE(mesh.until([&] { return mesh.partition(victim).log->id != log && mesh.is_in_sync(victim); }));
     CHECK(mesh.offsets(victim) == Offsets{1, 2});
 }
 
