@@ -10,6 +10,7 @@ from pathlib import Path
 from zmq.utils import z85
 
 import interface
+import streams
 from harness import Client, Mesh, Nodes, Sedge, wait_until
 from samples import CONTENTS_NAME, WRITER_HOSTS, WRITER_PORT, machine_text_in, read_contents, request
 
@@ -85,8 +86,8 @@ def write_users(node):
             request(client, "add_permission", user="worker", operation=operation, resource=resource, pattern=pattern)
 
 
-def fill(mesh):
-    """Returns every value that must be readable."""
+def fill(mesh, open_transactions):
+    """Returns every value that must be readable. Unless `open_transactions` is None, it adds to that dict."""
     first, replicas = mesh.nodes[0], len(mesh.nodes)
     mesh.create_topic("readings", 3, replicas, min_insync=str(min(replicas, 2)), max_batch_bytes="512KB")
     mesh.create_topic("batches", 1, replicas, retention="-1", retention_bytes="1GB")
@@ -102,6 +103,9 @@ def fill(mesh):
         request(client, "produce", topic="recreated", partition=1, value=b"of the second topic")
         values = [b"of the second topic", *write_records(first, client, b"early")]
         write_groups(client)
+        if open_transactions is not None:
+            streams.create_topics(mesh)
+            open_transactions |= streams.write(client, "early")
         values += force_cleaner_copy(mesh, client)
 
     # A restart seals a segment and starts a new leader epoch.
@@ -113,6 +117,8 @@ def fill(mesh):
     with Client(first) as client:
         wait_until(lambda: Sedge(first).health()["healthy"], "the mesh is healthy")
         request(client, "commit_offsets", group="alarms", offsets=[["readings", 1, 3, 0]])
+        if open_transactions is not None:
+            open_transactions |= streams.write(client, "late")
         return values + write_records(first, client, b"late")
 
 
@@ -129,8 +135,12 @@ def write_sample(sample, count, kill, users=False):
             mesh = start_mesh(nodes, count)
             if users:
                 write_users(mesh.nodes[0])  # first, so that they pass through checkpoints and the cleaner
-            values = fill(mesh)
+            open_transactions = None if sample.parent.name == "v1" else {}
+            values = fill(mesh, open_transactions)
             contents = read_contents(mesh.nodes[0], users)
+            if open_transactions is not None:
+                contents["streams"] = {"contents": streams.read(mesh.nodes[0]), "open": open_transactions}
+                streams.check_as_written(contents["streams"]["contents"])
             for node in mesh.nodes:
                 wait_until(lambda node=node: not node.metric("sedge_journal_non_lmdb_segments"), "the rewrites end")
             for node in mesh.nodes:

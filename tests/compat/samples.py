@@ -6,6 +6,7 @@ import re
 import tarfile
 from pathlib import Path
 
+import streams
 from harness import Client, RequestFailed, wait_until
 
 HERE = Path(__file__).resolve().parent
@@ -60,15 +61,21 @@ def read_partition(client, topic, partition):
 
 
 def read_contents(node, users=True):
-    """Topics, settings, records, groups and users, in a form that JSON can hold. Bytes become Latin-1 text."""
+    """Topics, settings, records, groups and users, in a form that JSON can hold. Bytes become Latin-1 text.
+
+    It reads in protocol version 1, and leaves out what streams.read() covers.
+    """
+    left_out = ("__groups", streams.PREFIX)
     with Client(node) as client:
-        names = sorted(topic["name"] for topic in request(client, "metadata")["topics"] if topic["name"] != "__groups")
+        names = sorted(topic["name"] for topic in request(client, "metadata")["topics"])
+        names = [name for name in names if not name.startswith(left_out)]
         topics = {}
         for name in names:
             topic = request(client, "describe_topic", topic=name)["topic"]
             partitions = [read_partition(client, name, each) for each in topic["partitions"]]
             topics[name] = {"id": topic["id"].hex(), "config": topic["config"], "partitions": partitions}
         groups = sorted(each["group"] for each in request(client, "list_groups")["groups"])
+        groups = [name for name in groups if not name.startswith(left_out)]
         contents = {
             "mesh_id": request(client, "cluster_info")["mesh_id"],
             "topic_names": names,

@@ -1,10 +1,11 @@
-"""Data directories of earlier releases open with all their records, offsets, topic settings, groups and users."""
+"""Data directories of earlier releases open with all their records, settings, groups, transactions and users."""
 
 import contextlib
 import socket
 
 import pytest
 
+import streams
 from harness import Client, Mesh, Sedge, wait_until
 from harness.lmdb_tools import check_segments_are_lmdb, read_with_lmdb, wait_rewritten
 from samples import (
@@ -68,6 +69,8 @@ def check_lmdb_reader(node, expected):
 @pytest.mark.parametrize("sample", SAMPLES)
 def test_sample_opens_whole_and_takes_new_records(sample, tmp_path, new_node, former_addresses):
     expected = unpack(sample, tmp_path)
+    stored_streams = expected.pop("streams", None)
+    assert stored_streams or sample.parent.name == "v1" or "without-databases" in sample.name
     count = sum((tmp_path / name).exists() for name in WRITER_HOSTS)
     mesh = Mesh(new_node, count, ["--trust-clock", "--retention-check-interval", "100ms"], segment_bytes="8MB")
     assert all(has_cleaner_copy(node.data) for node in mesh.nodes)
@@ -76,6 +79,11 @@ def test_sample_opens_whole_and_takes_new_records(sample, tmp_path, new_node, fo
     start_together(mesh)
     for node in mesh.nodes:
         assert missing_from(read_contents(node), expected) == []
+    if stored_streams:
+        contents = streams.read(mesh.nodes[-1])
+        assert missing_from(contents, stored_streams["contents"]) == []
+        streams.check_as_written(contents)
+        streams.end_open_transactions(mesh.nodes[-1], stored_streams["open"])
 
     with Client(mesh.nodes[-1]) as client:
         for name, topic in expected["topics"].items():
@@ -100,7 +108,10 @@ def test_sample_opens_whole_and_takes_new_records(sample, tmp_path, new_node, fo
 @pytest.mark.parametrize("version", VERSIONS[1:], ids=lambda version: version.name)
 def test_documented_lmdb_reader_reads_the_sample_as_it_is(version, tmp_path, new_node):
     expected = unpack(version / "node-stopped.tar.xz", tmp_path)
-    check_lmdb_reader(new_node("n1"), expected)
+    node = new_node("n1")
+    check_lmdb_reader(node, expected)
+    (table,) = expected["streams"]["contents"][streams.TABLE]["committed"]
+    assert [each[1] for each in read_with_lmdb(node, streams.TABLE)] == [record[0] for record in table]
 
 
 @pytest.mark.parametrize("sample", SAMPLES)
