@@ -32,7 +32,9 @@ Monitor::Monitor(const BrokerOptions& options, const Lifecycle& lifecycle, Catal
       groups_(groups),
       integrity_(integrity),
       events_(events),
-      log_ends_(catalogue, peers, directory, Random(options.random_seed ^ kLogEndsSeed).next()) {}
+      log_ends_(catalogue, peers, directory, Random(options.random_seed ^ kLogEndsSeed).next()) {
+    groups_.set_listener(*this);
+}
 
 void Monitor::start(Now now) {
     next_check_ms_ = now.monotonic_ms + LogEnds::kIntervalMs;
