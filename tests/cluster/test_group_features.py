@@ -9,6 +9,7 @@ import msgpack
 import pytest
 
 from harness import Client, Mesh, RequestFailed, Sedge, wait_until
+from harness.client import Answer
 from harness.users import add_user
 
 RETRIABLE = {"not_leader", "busy", "unconfirmed", "timed_out", "not_enough_replicas"}
@@ -24,6 +25,12 @@ class GroupClient(Client):
         correlation_id: int = next(self.ids)
         self.socket.send(msgpack.packb([2, api, correlation_id, fields], use_bin_type=True))
         return correlation_id
+
+    def receive(self, timeout_s: float = 60) -> Answer | None:
+        if not self.socket.poll(timeout_s * 1000):
+            return None
+        _version, *response = msgpack.unpackb(self.socket.recv())
+        return Answer([msgpack.packb([1, *response])])
 
     def ask(self, api: str, **fields: Any) -> dict[str, Any]:
         responses: list[dict[str, Any]] = []

@@ -53,6 +53,11 @@ struct Member {
         wait_until([&] { return values.size() >= count || (poll(), values.size() >= count); });
         REQUIRE(values.size() == count);
     }
+    ConsumerProblem next_problem() {
+        std::vector<ConsumerProblem> problems;
+        wait_until([&] { return !problems.empty() || !(problems = consumer.poll(kPollMs).problems()).empty(); });
+        return problems.front();
+    }
     void own(std::size_t partitions) {
         wait_until([&] { return (consumer.is_member() && consumer.positions().size() == partitions) || (poll(), false); });
     }
@@ -503,13 +508,7 @@ TEST_CASE("a static member stays in the group when it ends, and stops when it is
     CHECK(third.values == second.values);
 
     CHECK(second.consumer.commit().code == ErrorCode::fenced);
-    ErrorCode problem = ErrorCode::ok;
-    wait_until([&] {
-        const Records records = second.consumer.poll(kPollMs);
-        if (!records.problems().empty()) problem = records.problems().front().status.code;
-        return problem != ErrorCode::ok;
-    });
-    CHECK(problem == ErrorCode::fenced);
+    CHECK(second.next_problem().status.code == ErrorCode::fenced);
     CHECK(second.poll() == 0);
     CHECK(second.positions().empty());
     CHECK(second.consumer.trouble().code == ErrorCode::fenced);
@@ -544,12 +543,11 @@ TEST_CASE("a member follows its policy when retention has passed the group's off
     GroupOptions options = only_commit_commits();
     options.if_expired = GENERATE(IfExpired::start, IfExpired::end, IfExpired::stop);
     Member member(broker, options);
-    std::vector<ConsumerProblem> problems;
-    wait_until([&] { return !(problems = member.consumer.poll(kPollMs).problems()).empty(); });
-    CHECK(problems.front().status.code == ErrorCode::offset_out_of_range);
-    CHECK(problems.front().from == Offset{1});
-    CHECK(problems.front().to == Offset{options.if_expired == IfExpired::end ? 4U : 3U});
-    CHECK(problems.front().stopped == (options.if_expired == IfExpired::stop));
+    const ConsumerProblem gap = member.next_problem();
+    CHECK(gap.status.code == ErrorCode::offset_out_of_range);
+    CHECK(gap.from == Offset{1});
+    CHECK(gap.to == Offset{options.if_expired == IfExpired::end ? 4U : 3U});
+    CHECK(gap.stopped == (options.if_expired == IfExpired::stop));
 
     broker.append("t", {"e"});
     broker.append("t", {"other"}, 1);
@@ -606,7 +604,7 @@ TEST_CASE("a transactional member keeps its partitions and offsets until the tra
     SECTION("a member that is put out reads nothing until it has aborted") {
         const std::string name = member.consumer.offsets_for_transaction()->member;
         broker.pass_group_time(kLongerThanSessionMs);
-        wait_until([&] { return !member.consumer.poll(kPollMs).problems().empty(); });
+        CHECK(member.next_problem().status.code == ErrorCode::unknown_member);
         CHECK(member.consumer.must_end_transaction());
         CHECK(member.poll() == 0);
         CHECK(member.consumer.offsets_for_transaction()->member == name);

@@ -321,7 +321,7 @@ TEST_CASE("classic groups are bounded, and empty ones go", "[classic_groups]") {
         request.wants_member_id = true;
     }
     SECTION("groups") { small.groups = 2; }
-    SECTION("bytes") { small.classic_bytes = 250; }
+    SECTION("bytes") { small.classic_bytes = 350; }
     Coordinating node(small);
     for (const char* name : {"a", "b"}) {
         request.group = name;
