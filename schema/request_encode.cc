@@ -253,7 +253,7 @@ bool needs_version_2(const Body& body) {
         return !body.instance.empty() || (body.topics && std::ranges::any_of(*body.topics, is_pattern));
     } else if constexpr (std::is_same_v<Body, CommitOffsetsRequest>) {
         const auto has_metadata = [](const GroupOffset& each) { return !each.metadata.empty(); };
-        return body.is_classic || std::ranges::any_of(body.offsets, has_metadata) || !check_group_name(body.group).ok();
+        return body.is_classic || !body.instance.empty() || std::ranges::any_of(body.offsets, has_metadata) || !check_group_name(body.group).ok();
     } else if constexpr (requires { body.group; }) {
         return !check_group_name(body.group).ok();
     }

@@ -118,7 +118,7 @@ std::string json_of(std::string_view group, const DescribeGroupResponse& descrip
         for (const auto& [topic, partition] : member.partitions)
             entry["partitions"].push_back(Json{{"topic", topic}, {"partition", partition.value}});
         if (!member.instance.empty()) entry["instance"] = member.instance;
-        if (member.classic) entry["client"] = {{"id", member.classic->client_id}, {"host", member.classic->client_host}};
+        if (member.classic) entry["client_id"] = member.classic->client_id;
         json["members"].push_back(std::move(entry));
     }
     json["partitions"] = Json::array();
