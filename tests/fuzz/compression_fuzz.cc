@@ -7,7 +7,7 @@ using namespace sedge;
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
     if (size == 0) return 0;
     constexpr std::size_t kLimitBytes = 32u << 10;
-    const Codec codec = data[0] % 2 == 0 ? Codec::zstd : Codec::lz4;
+    const auto codec = static_cast<Codec>(1 + data[0] % 4);
     Buffer plain;
     const Status status = decompress(codec, fuzz_bytes(data, size).subspan(1), kLimitBytes, plain);
     if (!status.ok()) return 0;

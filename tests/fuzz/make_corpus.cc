@@ -1,4 +1,5 @@
 // Writes the seeds of the fuzz targets' corpus: one small valid input or more for each.
+#include <algorithm>
 #include <filesystem>
 #include <fstream>
 #include <string>
@@ -25,6 +26,7 @@
 #include "schema/record_batch.h"
 #include "schema/request.h"
 #include "schema/response.h"
+#include "tests/unit/schema/version_2_samples.h"
 
 using namespace sedge;
 
@@ -227,6 +229,52 @@ void add_groups(const Corpus& corpus) {
     corpus.add("groups", "deleted", node::encode_group_deleted());
 }
 
+// A log with an open, an ended and an aborted transaction, none of them committed by its replicas.
+void add_transactional_checkpoint(const Corpus& corpus) {
+    node::Catalogue catalogue;
+    node::Partition& log = *catalogue.add({TopicId{{1}}, "topic", 1, 1, {}}).partitions[0];
+    std::size_t producers = 0;
+    log.begin_log(node::LogId{1}, {}, producers);
+    BatchHeader batch;
+    batch.count = 1;
+    batch.producer_id = ProducerId{7};
+    batch.is_transactional = true;
+    for (const Marker marker : {Marker::none, Marker::abort, Marker::none, Marker::commit, Marker::none}) {
+        batch.base_offset = log.end;
+        batch.marker = marker;
+        batch.is_empty = marker != Marker::none;
+        log.on_append(batch, {}, {10, 10, 1'000}, producers);
+        batch.producer_epoch += batch.is_empty ? 1 : 0;
+    }
+    corpus.add("checkpoint", "transactions", node::encode_checkpoint(catalogue));
+}
+
+void add_version_2(const Corpus& corpus) {
+    const auto file_name = [](std::string name) {
+        std::erase(name, ',');
+        std::ranges::replace(name, ' ', '_');
+        return "v2_" + name;
+    };
+    for (const auto& [name, batch] : samples::version_2_batches()) corpus.add("batch", file_name(name), batch);
+    for (const auto& [name, body] : samples::version_2_requests()) {
+        Buffer frame;
+        encode_request(12, body, frame);
+        corpus.add("request", file_name(name), frame);
+    }
+    for (const auto& [name, sample] : samples::version_2_responses()) {
+        Buffer frame;
+        encode_response(12, sample.body, frame);
+        corpus.add("response", file_name(name), frame);
+    }
+    for (const auto& [name, codec] : {std::pair("gzip", Codec::gzip), std::pair("snappy", Codec::snappy)}) {
+        Buffer packed{static_cast<std::byte>(static_cast<int>(codec) - 1)};
+        compress(codec, as_bytes(std::string(300, 'x')), packed);
+        corpus.add("compression", name, packed);
+    }
+    corpus.add("compression", "snappy_framed", as_bytes(std::string_view("\3\x82SNAPPY\0\0\0\0\1\0\0\0\1\0\0\0\3\1\0x", 24)));
+    add_transactional_checkpoint(corpus);
+}
+
 }  // namespace
 
 int main(int argc, char** argv) {
@@ -249,5 +297,6 @@ int main(int argc, char** argv) {
     add_peers(corpus);
     add_groups(corpus);
     add_users(corpus);
+    add_version_2(corpus);
     return 0;
 }

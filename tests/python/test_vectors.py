@@ -5,7 +5,7 @@ from pathlib import Path
 import msgpack
 import pytest
 
-from independent_client import BATCH, CODECS, Corrupt, Record, crc32c, load_vectors, make_batch, murmur2, partition_of, read_batches
+from independent_client import BATCH, CODECS, Corrupt, Header, Record, crc32c, load_vectors, make_batch, murmur2, partition_of, read_batches
 
 VECTORS = Path(__file__).resolve().parents[2] / "schema" / "vectors"
 
@@ -16,7 +16,7 @@ def vectors(*files):
 
 def test_no_file_of_vectors_is_left_out():
     files = {path.stem for path in VECTORS.glob("*.json")}
-    assert files == {"batches", "crc32c", "key_hash", "requests", "responses"}
+    assert files == {"batches", "batches_2", "crc32c", "key_hash", "requests", "responses"}
     assert all(load_vectors(VECTORS / f"{file}.json") for file in files)
 
 
@@ -56,6 +56,15 @@ def test_batches(data, meaning):
     assert stamped or header.codec or made == data
     ((_, again),) = read_batches(made, stamped=False)
     assert [(r.key, r.value, r.headers, r.timestamp_ms) for r in again] == [(r.key, r.value, r.headers, r.timestamp_ms) for r in expected]
+
+
+@pytest.mark.parametrize("data, meaning", vectors("batches_2"))
+def test_batches_of_version_2_have_the_same_header_and_are_refused(data, meaning):
+    header = Header(*BATCH.unpack_from(data))._asdict()
+    same = set(header) - {"leader_crc", "version", "codec", "flags"}
+    assert {name: header[name] for name in same} == {name: meaning[name] for name in same}
+    with pytest.raises(Corrupt, match="version"):
+        read_batches(data)
 
 
 @pytest.mark.parametrize("codec", CODECS)

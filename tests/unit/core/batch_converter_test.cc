@@ -119,16 +119,17 @@ TEST_CASE("readers of both versions get the records of a random log at their off
 }
 
 TEST_CASE("a batch that outgrows 4 MiB in its conversion arrives as several", "[batch_converter]") {
-    // lz4 finds no repetition that lies more than 64 KB back, so it cannot compress these at all.
+    // A header takes more bytes in the native encoding than in Kafka's.
     std::mt19937_64 random(1);
     std::vector<ModelRecord> model;
-    for (std::uint64_t offset = 0; offset < 1'020; ++offset) {
+    for (std::uint64_t offset = 0; offset < 1'017; ++offset) {
         std::string value(4'096, ' ');
         for (char& each : value) each = static_cast<char>(random());
-        model.push_back({offset, 1'700'000'000'000 + offset % 2, std::nullopt, value, {{"", ""}, {"", ""}}});
+        model.push_back({offset, 1'700'000'000'000 + offset % 2, std::nullopt, value});
+        model.back().headers.assign(6, {"", ""});
     }
     ConvertedLog log;
-    log.append(test::batch_of_model(header_to_convert(1'020, Codec::none, true), model));
+    log.append(test::batch_of_model(header_to_convert(1'017, Codec::none, true), model));
     BatchBuilder whole;
     for (const ModelRecord& each : model) whole.add(each.timestamp_ms, {}, each.view().value, each.view().headers);
     REQUIRE(whole.size_bytes() > limits::kMaxBatchBytes);

@@ -104,7 +104,8 @@ class TransactionRig final : ReadOwner {
         return bases;
     }
 
-    ReadResult read(Offset from, const std::function<void()>& meanwhile = [] {}) {
+    ReadResult read(
+        Offset from, const std::function<void()>& meanwhile = [] {}) {
         result_.reset();
         reads_.start({0, log().id, from, log().stable_end(), 1}, *this);
         while (!effects_.empty()) {
@@ -147,7 +148,8 @@ class TransactionRig final : ReadOwner {
         ReadResult found;
         auto each = std::ranges::upper_bound(headers, wanted.offset, {}, &BatchHeader::end_offset);
         if (damaged.contains(each->base_offset)) return {ReadResult::Outcome::damaged, {}, each->end_offset(), {}};
-        for (; each != headers.end() && each->base_offset < wanted.end && !damaged.contains(each->base_offset); ++each) {
+        for (; each != headers.end() && each->base_offset < wanted.end && !damaged.contains(each->base_offset);
+             ++each) {
             if (found.batches.size() == batches_per_read) break;
             found.batches.push_back(batches_[static_cast<std::size_t>(each - headers.begin())]);
         }
@@ -169,7 +171,10 @@ void take_random_step(TransactionRig& rig, std::mt19937_64& random) {
     const ProducerTable::Producer* known = log.producers.find(ProducerId{producer});
     const auto open = log.open_transactions();
     const std::uint64_t choice = random() % 100;
-    const BatchHeader* some = rig.headers.empty() ? nullptr : &rig.headers[rig.headers.size() - 1 - random() % std::min<std::size_t>(rig.headers.size(), 6)];
+    const BatchHeader* some =
+        rig.headers.empty()
+            ? nullptr
+            : &rig.headers[rig.headers.size() - 1 - random() % std::min<std::size_t>(rig.headers.size(), 6)];
     if (choice < 45) {
         const bool is_next = known != nullptr && producer > 2 && (known->ended_by != Marker::none || choice < 10);
         REQUIRE(rig.produce(producer, known == nullptr ? 0 : known->epoch + (is_next ? 1 : 0)) == ErrorCode::ok);
@@ -177,7 +182,8 @@ void take_random_step(TransactionRig& rig, std::mt19937_64& random) {
         const OpenTransaction chosen = open[static_cast<std::uint32_t>(random() % open.size())];
         const bool keeps = chosen.producer.value <= 2;
         const std::uint32_t number = keeps ? log.producers.find(chosen.producer)->marker_number + 1 : 0;
-        const TransactionEnd end{chosen.producer, chosen.epoch, choice < 67 ? Marker::abort : Marker::commit, keeps, number};
+        const TransactionEnd end{chosen.producer, chosen.epoch, choice < 67 ? Marker::abort : Marker::commit, keeps,
+                                 number};
         REQUIRE(rig.mark(end));
         REQUIRE(!rig.mark(end));
     } else if (choice < 92 && some != nullptr) {

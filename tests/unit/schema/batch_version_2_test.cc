@@ -41,7 +41,8 @@ TEST_CASE("random records come back in both encodings and with all codecs", "[ba
         REQUIRE(replayed->is_empty == model.empty());
         const auto emptied = check_appended_batch(emptied_batch(*header));
         REQUIRE(emptied.ok());
-        REQUIRE((emptied->is_empty && emptied->end_offset() == header->end_offset() && emptied->epoch == header->epoch));
+        REQUIRE(
+            (emptied->is_empty && emptied->end_offset() == header->end_offset() && emptied->epoch == header->epoch));
         REQUIRE((emptied->producer_id == header->producer_id && emptied->base_sequence == header->base_sequence));
     }
 }

@@ -27,7 +27,8 @@ struct ModelRecord {
     RecordView view() const {
         const auto bytes = [](const auto& text) { return text ? std::optional(as_bytes(*text)) : std::nullopt; };
         RecordView record{timestamp_ms, bytes(key), bytes(value), {}};
-        for (const auto& [name, text] : headers) record.headers.push_back({name, bytes(text).value_or(ByteView{}), !text});
+        for (const auto& [name, text] : headers)
+            record.headers.push_back({name, bytes(text).value_or(ByteView{}), !text});
         return record;
     }
 };

@@ -9,11 +9,9 @@
 #include "schema/record_batch.h"
 #include "schema/request.h"
 #include "schema/response.h"
+#include "tests/unit/schema/version_2_samples.h"
 
 namespace sedge::samples {
-
-template <class T>
-using Named = std::vector<std::pair<std::string, T>>;
 
 // A map of one name to one value, as the plain form of produce carries its headers.
 inline const Buffer& headers_map() {
@@ -45,7 +43,7 @@ inline Named<RequestBody> requests() {
     ProduceRequest tombstone{.topic = "plant.line-1", .partition = {}, .key = as_bytes("press"), .value = {}, .timestamp_ms = {}, .headers = {}};
     ProduceRequest unanswered{.topic = "t", .partition = PartitionIndex{0}, .acks = Acks::none, .key = {}, .value = as_bytes(""), .timestamp_ms = {}, .headers = {}};
     ProduceRequest batch{.topic = "t", .partition = PartitionIndex{70'000}, .key = {}, .value = {}, .timestamp_ms = {}, .headers = {}};
-    return {
+    Named<RequestBody> all = {
         {"hello", HelloRequest{}},
         {"metadata of all topics", MetadataRequest{}},
         {"metadata of two topics", MetadataRequest{{"a", "b.c"}}},
@@ -97,12 +95,9 @@ inline Named<RequestBody> requests() {
         {"skip_offsets", SkipOffsetsRequest{"readings", PartitionIndex{2}, Offset{0}, Offset{500}}},
         {"diagnostics", DiagnosticsRequest{"b"}},
     };
+    for (auto& each : version_2_requests()) all.push_back(std::move(each));
+    return all;
 }
-
-struct SampleResponse {
-    std::size_t request_index;  // of the request that it answers
-    ResponseBody body;
-};
 
 inline NodeInfo node() { return {"press-2", "tcp://10.0.0.2:7701", "alive", "0.1.0", true, {{"site", "hall 4"}, {"rack", "b"}}}; }
 
@@ -131,7 +126,7 @@ inline FetchResponse fetched(bool plain) {
 
 inline Named<SampleResponse> responses() {
     const auto to = [](RequestBody request, ResponseBody body) { return SampleResponse{request.index(), std::move(body)}; };
-    return {
+    Named<SampleResponse> all = {
         {"hello", to(HelloRequest{}, HelloResponse{1, 3, "press-2", "5eed5eed", "sedge 0.1.0", 8'388'608, 4'194'304})},
         {"metadata", to(MetadataRequest{}, MetadataResponse{{node()}, {topic()}, {"nonsense"}})},
         {"create_topic", to(CreateTopicRequest{}, TopicResponse{topic()})},
@@ -169,6 +164,8 @@ inline Named<SampleResponse> responses() {
         {"diagnostics", to(DiagnosticsRequest{}, DiagnosticsResponse{"b", {{"metrics.txt", "sedge_healthy 1\n"}}})},
         {"error, not_authorized", to(FetchRequest{}, ErrorResponse{{ErrorCode::not_authorized, "user 'oven' may not read topic 't'"}, {}, {}, {}})},
     };
+    for (auto& each : version_2_responses()) all.push_back(std::move(each));
+    return all;
 }
 
 // Three records: all fields; a nil key and two headers, earlier than the first; an empty key and a nil value.

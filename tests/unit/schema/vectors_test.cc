@@ -7,6 +7,7 @@
 #include <fstream>
 #include <iterator>
 #include <nlohmann/json.hpp>
+#include <set>
 
 #include "schema/crc32c.h"
 #include "schema/partitioner.h"
@@ -56,11 +57,11 @@ Json optional_bytes(const std::optional<ByteView>& bytes) { return bytes ? Json{
 Json meaning_of_batch(ByteView bytes) {
     const auto header = check_batch(bytes);
     REQUIRE(header.ok());
-    static constexpr const char* kCodecs[] = {"none", "zstd", "lz4"};
+    static constexpr const char* kCodecs[] = {"none", "zstd", "lz4", "gzip", "snappy"};
     Json records = Json::array();
     const Status status = for_each_record(bytes, [&](Offset offset, const RecordView& record) {
         Json headers = Json::array();
-        for (const RecordHeader& each : record.headers) headers.push_back({std::string(each.name), {{"bin", to_hex(each.value)}}});
+        for (const RecordHeader& each : record.headers) headers.push_back({std::string(each.name), optional_bytes(each.is_nil ? std::nullopt : std::optional(each.value))});
         records.push_back({{"offset", offset.value}, {"timestamp_ms", record.timestamp_ms}, {"key", optional_bytes(record.key)},
                            {"value", optional_bytes(record.value)}, {"headers", headers}});
         return true;
@@ -71,6 +72,20 @@ Json meaning_of_batch(ByteView bytes) {
             {"count", header->count}, {"producer_id", header->producer_id.value}, {"producer_epoch", header->producer_epoch},
             {"base_sequence", header->base_sequence}, {"base_timestamp_ms", header->base_timestamp_ms},
             {"max_timestamp_ms", header->max_timestamp_ms}, {"records", records}};
+}
+
+Json meaning_of_version_2_batch(ByteView bytes) {
+    Json meaning = meaning_of_batch(bytes);
+    const BatchHeader header = check_appended_batch(bytes).value();
+    const std::pair<const char*, bool> flags[] = {
+        {"commit", header.marker == Marker::commit}, {"abort", header.marker == Marker::abort}, {"transactional", header.is_transactional},
+        {"empty", header.is_empty}, {"kafka_records", header.has_kafka_records}, {"append_time", header.has_append_time},
+        {"keeps_epoch", header.keeps_epoch}};
+    meaning["flags"] = Json::array();
+    for (const auto& [name, is_set] : flags)
+        if (is_set) meaning["flags"].push_back(name);
+    meaning["extension"] = header.extension_bytes == 0 ? Json::object() : meaning_of_msgpack(bytes.subspan(kVersion2HeaderBytes, header.extension_bytes));
+    return meaning;
 }
 
 bool remaking() { return std::getenv("SEDGE_REMAKE_VECTORS") != nullptr; }
@@ -118,6 +133,27 @@ TEST_CASE("batches are as the vectors say", "[vectors]") {
         const std::string hex = to_hex(sample.second);
         CHECK(std::any_of(list.begin(), list.end(), [&](const Json& each) { return each["hex"] == hex; }));
     }
+}
+
+TEST_CASE("batches of version 2 are as the vectors say", "[vectors]") {
+    const auto ours = samples::version_2_batches();
+    const Json list = vectors("batches_2.json", [&] {
+        std::vector<Json> out;
+        for (const auto& [name, batch] : ours) out.push_back(vector_of(name, batch, meaning_of_version_2_batch(batch)));
+        return out;
+    });
+    REQUIRE(list.size() == ours.size());
+    for (std::size_t i = 0; i < list.size(); ++i) {
+        INFO(ours[i].first);
+        CHECK(meaning_of_version_2_batch(from_hex(list[i]["hex"])) == list[i]["meaning"]);
+        if (read_batch_header(ours[i].second)->codec == Codec::none) CHECK(to_hex(ours[i].second) == list[i]["hex"].get<std::string>());
+    }
+}
+
+TEST_CASE("every api has a request among the vectors", "[vectors]") {
+    std::set<std::size_t> apis;
+    for (const auto& [name, body] : samples::requests()) apis.insert(body.index());
+    CHECK(apis.size() == std::variant_size_v<RequestBody>);
 }
 
 TEST_CASE("requests are as the vectors say", "[vectors]") {

@@ -1,0 +1,178 @@
+// The requests, responses and batches that version 2 adds, with values that no default would give.
+#pragma once
+
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "schema/batch_assembly.h"
+#include "schema/compression.h"
+#include "schema/kafka_records.h"
+#include "schema/request.h"
+#include "schema/response.h"
+
+namespace sedge::samples {
+
+template <class T>
+using Named = std::vector<std::pair<std::string, T>>;
+
+struct SampleResponse {
+    std::size_t request_index;  // of the request that it answers
+    ResponseBody body;
+};
+
+inline constexpr ProducerId kSampleProducer{0x0123456789ABCDEF};
+
+inline Named<RequestBody> version_2_requests() {
+    const PartitionIndex third{3};
+    const std::vector<NamedPartition> partitions{{"alarms", third}, {"t", {}}};
+    const GroupOffset noted{"plant.line-1", third, Offset{77}, Epoch{5}, "row 12"};
+    const TransactionOffsets native{"alarms", "press-2/5eed", 12, {noted}};
+    const TransactionOffsets classic{"any group", "member-1", 4, {noted}, true, "edge"};
+    const std::vector<NamedBytes> named{{"range", as_bytes("\x01\xFF")}, {"sticky", {}}};
+    return {
+        {"fetch, committed", FetchRequest{"t", third, Offset{7}, 1'000, 500, true, false, Isolation::committed}},
+        {"fetch, uncommitted and as stored",
+         FetchRequest{"t", third, Offset{7}, 1'000, 0, false, true, Isolation::uncommitted, true}},
+        {"list_offsets, uncommitted",
+         ListOffsetsRequest{"t", third, ListOffsetsRequest::At::end, 0, false, Isolation::uncommitted}},
+        {"produce_many", ProduceManyRequest{{{"alarms", third, 77}, {"t", {}, 70'000}}, Acks::leader}},
+        {"fetch_many",
+         FetchManyRequest{
+             {{"alarms", third, Offset{1ULL << 40U}, 1'000}, {"t"}}, 65'536, 500, Isolation::uncommitted, true, true}},
+        {"compact", CompactRequest{"t", third, Offset{500}}},
+        {"init_transactions", InitTransactionsRequest{"press-2", 0x5EED, 30'000}},
+        {"init_transactions, keeps its epoch", InitTransactionsRequest{"press-2", 0, 30'000, true, kSampleProducer, 4}},
+        {"add_to_transaction", AddToTransactionRequest{"press-2", kSampleProducer, 4, partitions, {classic}}},
+        {"end_transaction", EndTransactionRequest{"press-2", kSampleProducer, 4, true, partitions, {native}, true}},
+        {"end_transaction, aborts", EndTransactionRequest{"press-2", kSampleProducer, 4, false}},
+        {"list_transactions", ListTransactionsRequest{"oven", true}},
+        {"abort_transaction", AbortTransactionRequest{"press-2"}},
+        {"add_permission, of a transactional id",
+         AddPermissionRequest{"press-2", Operation::write, ResourceKind::transaction, "press-*"}},
+        {"group_heartbeat, of a static member",
+         GroupHeartbeatRequest{"alarms", "press-2/5eed", 0, {{"plant.*"}}, 30'000, 0, false, "edge"}},
+        {"commit_offsets, classic", CommitOffsetsRequest{"any group", "member-1", 4, {noted}, true, true, "edge"}},
+        {"join_group", JoinGroupRequest{"any group", "member-1", "edge", "consumer", named, 45'000, 300'000, true,
+                                        "app", "10.0.0.2"}},
+        {"sync_group", SyncGroupRequest{"any group", "member-1", "edge", 4, "consumer", "range", named}},
+        {"classic_heartbeat", ClassicHeartbeatRequest{"any group", "member-1", "edge", 4}},
+        {"leave_group", LeaveGroupRequest{"any group", "member-1", "edge"}},
+        {"delete_offsets", DeleteOffsetsRequest{"any group", partitions}},
+    };
+}
+
+inline Named<SampleResponse> version_2_responses() {
+    const auto to = [](const RequestBody& request, ResponseBody body) {
+        return SampleResponse{request.index(), std::move(body)};
+    };
+    const PartitionIndex third{3};
+    const Buffer opaque{std::byte{1}, std::byte{0xFF}};
+    const TopicId id{{0xF0, 0xF1}};
+    const ClassicGroupInfo classic{"consumer", "range", "stable", 4};
+    const TransactionInfo open{"press-2", kSampleProducer, 4, "open", 1'500, 30'000, {{"t", third}}};
+    const GroupMemberInfo member{
+        "member-1", {"t"}, {{"t", third}}, "edge", ClassicMemberInfo{"app", "10.0.0.2", opaque, opaque}};
+    const PartitionInfo held{third,      "a",        Epoch{7}, {"a"}, {"a"},     Offset{5},
+                             Offset{99}, Offset{90}, 700,      {},    Offset{80}};
+    const FetchedPart fetched{ErrorCode::ok, {}, {}, Offset{5}, Offset{99}, Offset{90}, Offset{80}, id, 77};
+    const ProducedPart produced{ErrorCode::ok, {}, Offset{100}, 3, true, 1'700'000'000'123};
+    return {
+        {"fetch, with the stable end",
+         to(FetchRequest{}, FetchResponse{Offset{5}, Offset{99}, Offset{90}, {}, id, Offset{80}, Offset{72}})},
+        {"describe_topic, with an open transaction", to(DescribeTopicRequest{}, TopicResponse{{"t", id, {}, {held}}})},
+        {"produce, with the append time",
+         to(ProduceRequest{}, ProduceResponse{third, Offset{100}, 1, 1, false, 1'700'000'000'123})},
+        {"produce_many",
+         to(ProduceManyRequest{}, ProduceManyResponse{{produced, {ErrorCode::not_leader, "try again"}}})},
+        {"fetch_many",
+         to(FetchManyRequest{}, FetchManyResponse{{fetched, {ErrorCode::damaged, "quarantined", Offset{900}}}})},
+        {"compact", to(CompactRequest{}, CompactResponse{Offset{500}, true, 10, 40, 30, "a transaction is open"})},
+        {"init_transactions", to(InitTransactionsRequest{}, TransactionResponse{kSampleProducer, 4})},
+        {"add_to_transaction", to(AddToTransactionRequest{}, TransactionResponse{kSampleProducer, 4})},
+        {"end_transaction", to(EndTransactionRequest{}, TransactionResponse{kSampleProducer, 5})},
+        {"list_transactions", to(ListTransactionsRequest{}, ListTransactionsResponse{{open}, true})},
+        {"abort_transaction", to(AbortTransactionRequest{}, ListTransactionsResponse{{open}})},
+        {"group_heartbeat, with metadata",
+         to(GroupHeartbeatRequest{},
+            GroupHeartbeatResponse{12, {{"t", third, ReadPosition{Offset{77}, Epoch{5}}, "row 12"}}})},
+        {"commit_offsets, with a warning",
+         to(CommitOffsetsRequest{}, CommitOffsetsResponse{"offset 77 is beyond the end"})},
+        {"list_groups, classic", to(ListGroupsRequest{}, ListGroupsResponse{{{"any group", 1, classic}}})},
+        {"describe_group, classic",
+         to(DescribeGroupRequest{},
+            DescribeGroupResponse{{member}, {{"t", third, Offset{77}, Epoch{5}, "row 12"}}, classic, {{"t", third}}})},
+        {"join_group",
+         to(JoinGroupRequest{},
+            JoinGroupResponse{"member-1", false, 4, "consumer", "range", "member-1", {{"member-1", "edge", opaque}}})},
+        {"join_group, only a name", to(JoinGroupRequest{}, JoinGroupResponse{"member-1", true})},
+        {"sync_group", to(SyncGroupRequest{}, SyncGroupResponse{"consumer", "range", opaque})},
+        {"error, fenced",
+         to(EndTransactionRequest{}, ErrorResponse{{ErrorCode::fenced, "another producer has the id"}, {}, {}, {}})},
+    };
+}
+
+// All are stamped.
+inline Named<Buffer> version_2_batches() {
+    const std::string repeated(300, 'v');
+    const std::vector<RecordHeader> headers{{"unit", as_bytes("kelvin")}, {"unit", {}, true}};
+    BatchHeader header;
+    header.base_offset = Offset{100};
+    header.append_time_ms = 1'700'000'002'000;
+    header.epoch = Epoch{9};
+    header.producer_id = kSampleProducer;
+    header.producer_epoch = 3;
+    header.base_sequence = 7;
+    const auto native = [&](Codec codec, std::uint32_t skipped) {
+        BatchBuilder builder(codec);
+        builder.set_producer(header.producer_id, header.producer_epoch, header.base_sequence);
+        if (skipped == 0) builder.set_transactional();
+        builder.add(1'700'000'000'000, as_bytes("key"), as_bytes(repeated), headers);
+        builder.skip(skipped);
+        builder.add(1'699'999'999'990, as_bytes("gone"), std::nullopt);
+        builder.skip(skipped);
+        Buffer batch = builder.finish();
+        stamp_batch(batch, header.base_offset, header.append_time_ms, header.epoch);
+        return batch;
+    };
+    const auto marker = [&](Marker kind, std::uint32_t number) {
+        BatchHeader made = header;
+        made.count = 1;
+        made.marker = kind;
+        made.is_transactional = true;
+        made.keeps_epoch = number > 0;
+        made.base_sequence = number;
+        return emptied_batch(made);
+    };
+    const auto kafka = [&](Codec codec, bool has_append_time, const BatchExtension& extension) {
+        BatchHeader made = header;
+        made.count = made.records = 2;
+        made.codec = codec;
+        made.has_kafka_records = true;
+        made.has_append_time = has_append_time;
+        made.base_timestamp_ms = 1'700'000'000'000;
+        made.max_timestamp_ms = has_append_time ? header.append_time_ms : made.base_timestamp_ms;
+        Buffer body, packed;
+        append_kafka_record({1'700'000'000'000, as_bytes("key"), as_bytes(repeated), headers}, made.base_timestamp_ms,
+                            0, body);
+        append_kafka_record({1'699'999'999'990, std::nullopt, std::nullopt, {}}, made.base_timestamp_ms, 1, body);
+        if (codec != Codec::none) compress(codec, body, packed);
+        return assemble_batch(made, encode_extension(extension), codec == Codec::none ? body : packed);
+    };
+    return {
+        {"transactional", native(Codec::none, 0)},
+        {"sparse", native(Codec::none, 2)},
+        {"sparse, zstd", native(Codec::zstd, 2)},
+        {"emptied", emptied_batch(*read_batch_header(native(Codec::none, 0)))},
+        {"hole", make_hole(Offset{100}, 5'000'000, Epoch{9})},
+        {"commit marker", marker(Marker::commit, 0)},
+        {"abort marker that keeps the epoch", marker(Marker::abort, 12)},
+        {"kafka records", kafka(Codec::none, false, {})},
+        {"kafka records, gzip", kafka(Codec::gzip, false, {})},
+        {"kafka records, snappy", kafka(Codec::snappy, false, {})},
+        {"append time and origin",
+         kafka(Codec::lz4, true, {BatchOrigin{"5eed5eed", "t", PartitionIndex{3}, Offset{7}}})},
+    };
+}
+
+}  // namespace sedge::samples
