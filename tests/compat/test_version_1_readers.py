@@ -1,0 +1,195 @@
+"""Clients of protocol version 1 read the committed records of transactional and compacted topics.
+
+The readers are the strict independent client and the libsedge of commit 28110cf, compiled from the git history.
+SEDGE_RELEASED_BIN="$(scripts/build_release)" adds that release's `sedge` command.
+"""
+
+import json
+import os
+import struct
+import subprocess
+import sys
+from dataclasses import dataclass
+from pathlib import Path
+
+import pytest
+
+from application import CXX, ROOT
+from harness import Nodes, Sedge, wait_until
+from harness.node import PATIENCE_S, Node
+from samples import HERE
+
+sys.path.append(str(ROOT / "tests/python"))
+import independent_client as strict
+
+Row = tuple[int, str, str]  # offset, key, value
+TRANSACTIONAL = 8
+TOPICS = ("transactional", "compacted")
+
+
+@dataclass
+class Filled:
+    node: Node
+    rows: dict[str, list[Row]]  # what a reader must get of each topic
+
+
+def as_transactional(batch: bytes) -> bytes:
+    """The same records in a transactional batch of version 2."""
+    header = strict.Header(*strict.BATCH.unpack_from(batch))._replace(version=2, flags=TRANSACTIONAL)
+    checked = strict.BATCH.pack(*header)[32:] + struct.pack("<II", header.count, 0) + batch[strict.BATCH.size :]
+    return struct.pack("<II", 32 + len(checked), strict.crc32c(checked)) + bytes(24) + checked
+
+
+def ask_until_ok(client: strict.Client, api: str, **fields: object) -> dict:
+    def attempt() -> dict | None:
+        try:
+            return client.ask(api, **fields)
+        except strict.SedgeError as error:
+            if not error.again:
+                raise
+            return None
+
+    return wait_until(attempt, api)
+
+
+def write_transactions(client: strict.Client, topic: str) -> list[Row]:
+    """Two of three transactions abort, the last one too: more than a log remembers. Returns the committed records."""
+    producer = ask_until_ok(client, "init_transactions", transactional_id=topic, nonce=1)
+    rows: list[Row] = []
+    for number in range(54):
+        pairs = [(f"once{number}" if i == 1 else f"key{i}", f"value{number}" * 9) for i in range(4)]
+        records = [strict.Record(value.encode(), key.encode()) for key, value in pairs]
+        batch = strict.make_batch(records, strict.CODECS[number // 3 % 3], producer["producer_id"], producer["epoch"])
+        offset = client.produce_batch(topic, 0, as_transactional(batch))["offset"]
+        commit = number % 3 == 1
+        if commit:
+            rows += [(offset + i, key, value) for i, (key, value) in enumerate(pairs)]
+        producer = ask_until_ok(
+            client,
+            "end_transaction",
+            transactional_id=topic,
+            **producer,
+            commit=commit,
+            partitions=[{"topic": topic, "partition": 0}],
+            wait=True,
+        )
+    return rows
+
+
+@pytest.fixture(scope="module")
+def filled(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> Filled:
+    nodes = Nodes(tmp_path_factory.mktemp("nodes"))
+    request.addfinalizer(nodes.clean_up)
+    node = nodes.make(options=["--segment-bytes", "8MB"]).start()
+    sedge = Sedge(node)
+    with strict.Client(f"tcp://{node.address}", PATIENCE_S) as client:
+        client.version = 2
+        ask_until_ok(client, "create_topic", topic="transactional")
+        ask_until_ok(client, "create_topic", topic="compacted", config={"cleanup": "compact"})
+        rows = {topic: write_transactions(client, topic) for topic in TOPICS}
+        compact = {"topic": "compacted", "partition": 0}
+        up_to = ask_until_ok(client, "compact", **compact)["up_to"]
+        wait_until(lambda: ask_until_ok(client, "compact", **compact, up_to=up_to).get("done"), "the compaction")
+    rows["compacted"] = sorted({row[1]: row for row in rows["compacted"]}.values())
+    node.restart()  # so that the readers' fetches go to the disk
+    for topic in TOPICS:
+        sedge.run("consume", topic, "-o", "beginning", "-e")
+    return Filled(node, rows)
+
+
+@pytest.fixture(scope="module")
+def released_reader(tmp_path_factory: pytest.TempPathFactory) -> Path:
+    tree = tmp_path_factory.mktemp("released")
+    archive = subprocess.run(["git", "-C", ROOT, "archive", "28110cf", "schema", "client"], capture_output=True)
+    if archive.returncode != 0:
+        pytest.skip("the git history does not have commit 28110cf")
+    subprocess.run(["tar", "-x", "-C", tree], input=archive.stdout, check=True)
+    library = sorted([*tree.glob("schema/*.cc"), *tree.glob("client/*.cc")])
+    sources = [each for each in library if not each.name.startswith(("producer", "partition_sender"))]
+    (tree / "all.cc").write_text("".join(f'#include "{each}"\n' for each in [*sources, HERE / "v1/library/reader.cc"]))
+    subprocess.run(
+        [
+            CXX,
+            "-std=c++20",
+            "-w",
+            "-I",
+            tree,
+            tree / "all.cc",
+            "-o",
+            tree / "reader",
+            "-lzmq",
+            "-lzstd",
+            "-llz4",
+            "-pthread",
+        ],
+        check=True,
+    )
+    return tree / "reader"
+
+
+def rows_of(records: list[strict.Record]) -> list[Row]:
+    return [(each.offset, each.key.decode(), each.value.decode()) for each in records]
+
+
+@pytest.mark.parametrize("topic", TOPICS)
+@pytest.mark.parametrize("end_of", ["list_offsets", "describe_topic"])
+def test_a_strict_client_fetches_batches_until_the_end(filled: Filled, topic: str, end_of: str) -> None:
+    with strict.Client(f"tcp://{filled.node.address}", PATIENCE_S) as client:
+        described = client.describe_topic(topic)["partitions"][0]["high_watermark"]
+        end = client.list_offsets(topic) if end_of == "list_offsets" else described
+        offset, records = 0, []
+        while offset < end:
+            try:
+                fetched, following = client.fetch(topic, 0, offset)
+            except strict.SedgeError as error:
+                assert error.name == "damaged" and "nothing is lost" in str(error)
+                fetched, following = [], error.next_offset
+            assert following > offset
+            offset, records = following, records + fetched
+    assert rows_of(records) == filled.rows[topic]
+
+
+@pytest.mark.parametrize("topic", TOPICS)
+def test_a_loop_of_plain_fetches_ends_without_an_error(filled: Filled, topic: str) -> None:
+    with strict.Client(f"tcp://{filled.node.address}", PATIENCE_S) as client:
+        offset, records, end = 0, [], client.list_offsets(topic)
+        while offset < end:
+            fetched = client.fetch_plain(topic, 0, offset, max_bytes=500)
+            offset, records = fetched[-1].offset + 1, records + fetched
+    assert rows_of(records) == filled.rows[topic]
+
+
+@pytest.mark.parametrize("topic", TOPICS)
+@pytest.mark.parametrize("as_group", [False, True])
+def test_the_released_library(filled: Filled, released_reader: Path, topic: str, as_group: bool) -> None:
+    expected = filled.rows[topic]
+    command = [released_reader, filled.node.address, topic, str(len(expected)), *([topic] if as_group else [])]
+    lines = subprocess.run(command, capture_output=True, text=True, timeout=PATIENCE_S, check=True).stdout.splitlines()
+    assert [line for line in lines if line[0] != "#"] == ["{} {} {}".format(*row) for row in expected]
+    assert all("nothing is lost" in line for line in lines if line[0] == "#")
+    if as_group:
+        with strict.Client(f"tcp://{filled.node.address}", PATIENCE_S) as client:
+            ((_, _, committed, *_),) = client.ask("describe_group", group=topic)["offsets"]
+        assert committed > expected[-1][0]
+
+
+@pytest.mark.skipif("SEDGE_RELEASED_BIN" not in os.environ, reason="SEDGE_RELEASED_BIN is not set")
+@pytest.mark.parametrize("topic", TOPICS)
+@pytest.mark.parametrize("as_group", [False, True])
+def test_the_released_command(filled: Filled, topic: str, as_group: bool) -> None:
+    command = [
+        Path(os.environ["SEDGE_RELEASED_BIN"]) / "sedge",
+        "-n",
+        filled.node.address,
+        "--json",
+        "consume",
+        topic,
+        "-o",
+        "beginning",
+        "-e",
+        *(["-g", f"command-{topic}"] if as_group else []),
+    ]
+    done = subprocess.run(command, capture_output=True, text=True, timeout=PATIENCE_S, check=False)
+    records = [json.loads(line) for line in done.stdout.splitlines()]
+    assert [(each["offset"], each["key"], each["value"]) for each in records] == filled.rows[topic]
+    assert done.returncode == 5 and "nothing is lost" in done.stderr
