@@ -36,7 +36,7 @@ Offset Partition::stable_end() const {
 }
 
 std::span<const OpenTransaction> Partition::open_transactions() const {
-    return transactions == nullptr ? std::span<const OpenTransaction>() : transactions->open();
+    return transactions == nullptr ? std::span<const OpenTransaction>() : transactions->unfinished();
 }
 
 const OpenTransaction* Partition::open_transaction(ProducerId producer, std::uint32_t epoch) const {

@@ -40,8 +40,8 @@ class TransactionLog {
     void move_start(Offset to);
     void forget_aborted_below(Offset to) { aborted_.forget_below(to); }
 
-    // The oldest first.
-    std::span<const OpenTransaction> open() const { return open_; }
+    // The open transactions, the oldest first.
+    std::span<const OpenTransaction> unfinished() const { return open_; }
     const OpenTransaction* find(ProducerId producer, std::uint32_t epoch) const;
     bool has_open(ProducerId producer) const;
     // The last stable offset: all transactions below it have their markers below the high watermark.
