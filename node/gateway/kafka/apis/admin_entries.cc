@@ -3,6 +3,8 @@
 #include <utility>
 #include <vector>
 
+#include "node/gateway/kafka/apis/offsets_topic.h"
+
 namespace sedge::gateway::kafka {
 
 void AdminEntry::fail(KafkaError code, std::string text) {
@@ -41,10 +43,11 @@ void serve_admin_entries(KafkaCall& call, std::string_view field, bool only_vali
 void with_topic(KafkaCall& call, AdminEntry& entry, std::optional<Operation> operation,
                 std::function<void(const TopicInfo&)> then) {
     if (const Status status = check_topic_name(entry.name); !status.ok()) return entry.conclude(status);
-    call.send(DescribeTopicRequest{entry.name, operation}, [&entry, then = std::move(then)](const Reply& reply) {
-        const auto* const response = std::get_if<TopicResponse>(&reply.body);
-        response == nullptr ? entry.conclude(reply) : then(response->topic);
-    });
+    call.send(DescribeTopicRequest{native_topic_name(entry.name), operation},
+              [&entry, then = std::move(then)](const Reply& reply) {
+                  const auto* const response = std::get_if<TopicResponse>(&reply.body);
+                  response == nullptr ? entry.conclude(reply) : then(response->topic);
+              });
 }
 
 }  // namespace sedge::gateway::kafka

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "node/gateway/kafka/apis/handlers.h"
+#include "node/gateway/kafka/apis/offsets_topic.h"
 #include "node/gateway/kafka/apis/partition_entries.h"
 #include "node/gateway/kafka/codec/batches.h"
 #include "node/gateway/kafka/kafka_limits.h"
@@ -57,6 +58,7 @@ class FetchCall {
         wait_until_ms_ = call_.now_ms() + clamped_field(fields, "max_wait_ms", 0, limits::kMaxFetchWaitMs);
         for (PartitionEntry& entry : entries_) {
             if (entry.is_ok() && entry.fields.number("offset") < 0) entry.error = KafkaError::offset_out_of_range;
+            if (entry.topic == kOffsetsTopic) entry.error = KafkaError::topic_authorization_failed;
             // Clients rotate their partitions, so those beyond the limit get their turn.
             if (!entry.is_ok() || asked_.size() == limits::kMaxPartsPerRequest) continue;
             asked_.push_back(&entry);

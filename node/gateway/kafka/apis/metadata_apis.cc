@@ -7,6 +7,7 @@
 
 #include "node/gateway/kafka/apis/brokers.h"
 #include "node/gateway/kafka/apis/handlers.h"
+#include "node/gateway/kafka/apis/offsets_topic.h"
 #include "node/gateway/kafka/kafka_limits.h"
 
 namespace sedge::gateway::kafka {
@@ -23,7 +24,7 @@ void write_broker_ids(KafkaWriter& out, std::string_view field, const std::vecto
 
 void write_listed_topic(KafkaWriter& out, const ListedTopic& topic, const BrokerList& brokers) {
     out.error(topic.error);
-    out.text("name", topic.info.name);
+    out.text("name", kafka_topic_name(topic.info.name));
     out.bytes("id", std::as_bytes(std::span(topic.info.id.bytes)));
     out.number("is_internal", topic.info.name == kGroupsTopic ? 1 : 0);
     out.array("partitions", topic.info.partitions, [&brokers](KafkaWriter& item, const PartitionInfo& partition) {
@@ -63,7 +64,8 @@ class MetadataLookup {
             // The response has no error of its own, and an empty list would mean that there are no topics.
             if (page == nullptr) return give_up();
             for (const TopicInfo& topic : page->topics) {
-                if (wants_all_ ? topic.name != kGroupsTopic : ids_.erase(topic.id) != 0) topics_.push_back({topic});
+                if (topic.name != kOffsetsTopic && (wants_all_ || ids_.erase(topic.id) != 0))
+                    topics_.push_back({topic});
             }
             if (page->more && !page->topics.empty()) return list_page(page->topics.back().name);
             for (const TopicId& id : ids_) topics_.push_back({{{}, id, {}, {}}, KafkaError::unknown_topic_id});
@@ -74,7 +76,11 @@ class MetadataLookup {
     void look_up_names() {
         MetadataRequest request;
         for (const std::string_view name : names_) {
-            check_topic_name(name).ok() ? request.topics.push_back(name) : add(name, KafkaError::invalid_topic);
+            if (check_topic_name(name).ok()) {
+                request.topics.push_back(native_topic_name(name));
+            } else {
+                add(name, KafkaError::invalid_topic);
+            }
         }
         if (request.topics.empty()) return look_up_brokers();
         call_.send(request, [this, asked = request.topics](const Reply& reply) {
@@ -104,7 +110,7 @@ class MetadataLookup {
 
     void create(std::size_t index, const KafkaCall::Task& done) {
         const std::string& name = unknown_[index];
-        if (!may_create_ || index >= kafka_limits::kMaxCreatedByMetadata) {
+        if (!may_create_ || name == kGroupsTopic || index >= kafka_limits::kMaxCreatedByMetadata) {
             add(name, KafkaError::unknown_topic_or_partition);
             return done();
         }

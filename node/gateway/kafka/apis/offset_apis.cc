@@ -2,6 +2,7 @@
 #include <utility>
 
 #include "node/gateway/kafka/apis/handlers.h"
+#include "node/gateway/kafka/apis/offsets_topic.h"
 #include "node/gateway/kafka/apis/partition_entries.h"
 #include "schema/record_batch.h"
 
@@ -38,7 +39,8 @@ RequestChannel::Handler store_offset(PartitionEntry& entry, KafkaCall::Task done
 // The node gives only the offset, and the log's end if no record is that late. Kafka gives the record's timestamp too,
 // and -1 for both in that case.
 void read_timestamp(KafkaCall& call, PartitionEntry& entry, Isolation isolation, const KafkaCall::Task& done) {
-    FetchRequest request{entry.topic, entry.partition, Offset{static_cast<std::uint64_t>(entry.offset)}, 1};
+    FetchRequest request{native_topic_name(entry.topic), entry.partition,
+                         Offset{static_cast<std::uint64_t>(entry.offset)}, 1};
     request.isolation = isolation;
     request.as_stored = true;
     call.send(request, [&entry, wanted = request.offset, done](const Reply& reply) {
@@ -60,7 +62,7 @@ void read_timestamp(KafkaCall& call, PartitionEntry& entry, Isolation isolation,
 void look_up_offset(KafkaCall& call, PartitionEntry& entry, const KafkaCall::Task& done) {
     const std::int64_t timestamp = entry.fields.number("timestamp");
     const Isolation isolation = call.request().flag("isolation") ? Isolation::committed : Isolation::uncommitted;
-    ListOffsetsRequest request{entry.topic, entry.partition};
+    ListOffsetsRequest request{native_topic_name(entry.topic), entry.partition};
     request.isolation = isolation;
     if (timestamp < kEarliestOffset) {
         entry.error = KafkaError::unsupported_version;
@@ -96,7 +98,7 @@ void serve_offset_for_leader_epoch(KafkaCall& call) {
     serve_each_partition(
         call,
         [&call](PartitionEntry& entry, const KafkaCall::Task& done) {
-            ListOffsetsRequest request{entry.topic, entry.partition};
+            ListOffsetsRequest request{native_topic_name(entry.topic), entry.partition};
             request.isolation = Isolation::uncommitted;
             call.send_once(request, store_offset(entry, done));
         },

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "node/gateway/kafka/apis/handlers.h"
+#include "node/gateway/kafka/apis/offsets_topic.h"
 #include "node/gateway/kafka/apis/partition_entries.h"
 #include "node/gateway/kafka/codec/batches.h"
 #include "node/gateway/kafka/kafka_limits.h"
@@ -24,7 +25,8 @@ void fail_batch(KafkaCall& call, PartitionEntry& entry, KafkaError error, std::s
     entry.error = error;
     entry.message = std::move(message);
     const auto report = [&](KafkaRefusal reason) {
-        call.environment().on_refusal(reason, "topic '" + std::string(entry.topic) + "': " + entry.message);
+        call.environment().on_refusal(
+            reason, std::string(entry.topic) + "/" + std::to_string(entry.index()) + ": " + entry.message);
     };
     switch (error) {
         case KafkaError::unsupported_for_message_format: return report(KafkaRefusal::old_message_format);
@@ -96,6 +98,7 @@ void serve_produce(KafkaCall& call) {
     std::vector<SentBatch> sent;
     Buffer body;
     for (PartitionEntry& entry : entries) {
+        if (entry.topic == kOffsetsTopic) entry.error = KafkaError::invalid_topic;
         if (!entry.is_ok()) continue;
         InboundBatch batch = convert_entry(call, entry);
         if (batch.error != KafkaError::none) {

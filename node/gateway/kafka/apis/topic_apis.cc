@@ -5,6 +5,7 @@
 
 #include "node/gateway/kafka/apis/admin_entries.h"
 #include "node/gateway/kafka/apis/handlers.h"
+#include "node/gateway/kafka/apis/offsets_topic.h"
 #include "node/gateway/kafka/apis/topic_settings.h"
 
 namespace sedge::gateway::kafka {
@@ -40,6 +41,7 @@ void validate_creation(KafkaCall& call, AdminEntry& entry) {
 
 void create_topic(KafkaCall& call, AdminEntry& entry, bool only_validates) {
     if (const Status status = check_topic_name(entry.name); !status.ok()) return entry.conclude(status);
+    if (entry.name == kOffsetsTopic) return entry.fail(KafkaError::invalid_topic, "this is the topic of the groups");
     std::int64_t partitions = entry.fields.number("partitions");
     if (partitions == kBrokerDefault) partitions = call.policy().default_partitions;
     if (refuses_assignments(entry) || refuses_partitions(entry, partitions, 1)) return;

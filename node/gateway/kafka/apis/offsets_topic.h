@@ -1,0 +1,16 @@
+// Kafka's clients and tools know the topic of the groups by Kafka's name. They can list and describe it, but not read
+// it, because its records have another format.
+#pragma once
+
+#include <string_view>
+
+#include "schema/request.h"
+
+namespace sedge::gateway::kafka {
+
+inline constexpr std::string_view kOffsetsTopic = "__consumer_offsets";
+
+inline std::string_view native_topic_name(std::string_view name) { return name == kOffsetsTopic ? kGroupsTopic : name; }
+inline std::string_view kafka_topic_name(std::string_view name) { return name == kGroupsTopic ? kOffsetsTopic : name; }
+
+}  // namespace sedge::gateway::kafka
