@@ -1,8 +1,7 @@
 #include "node/gateway/kafka/codec/layout.h"
 
-#include <algorithm>
+#include <cassert>
 #include <charconv>
-#include <cstdlib>
 
 namespace sedge::gateway::kafka {
 namespace {
@@ -23,7 +22,8 @@ class LayoutParser {
   private:
     FieldLayout field() {
         FieldLayout result{word()};
-        if (!accept(':')) std::abort();
+        assert(rest_.starts_with(':'));
+        rest_.remove_prefix(1);
         read_type(result);
         result.is_nullable = accept('?');
         if (accept('@')) result.first_version = static_cast<int>(number());
@@ -45,7 +45,7 @@ class LayoutParser {
             result.type = Type::uuid;
             result.width = 16;
         } else {
-            if (name != "str" && name != "bytes") std::abort();
+            assert(name == "str" || name == "bytes");
             result.type = name == "str" ? Type::string : Type::bytes;
         }
     }

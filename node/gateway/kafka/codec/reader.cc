@@ -1,7 +1,7 @@
 #include "node/gateway/kafka/codec/reader.h"
 
 #include <algorithm>
-#include <cstdlib>
+#include <cassert>
 #include <utility>
 
 #include "node/gateway/kafka/codec/big_endian.h"
@@ -101,12 +101,11 @@ std::optional<KafkaFields> KafkaFields::check(const Layout& layout, Encoding enc
 
 const FieldLayout& KafkaFields::find(std::string_view name, ByteView& rest) const {
     MessageCursor cursor(encoding_, bytes_);
-    for (const FieldLayout& field : *layout_) {
-        rest = cursor.rest();
-        if (field.name == name) return field;
-        cursor.skip(field);
-    }
-    std::abort();
+    auto field = layout_->begin();
+    while (field->name != name && field + 1 != layout_->end()) cursor.skip(*field++);
+    assert(field->name == name);
+    rest = cursor.rest();
+    return *field;
 }
 
 std::int64_t KafkaFields::number(std::string_view name) const {

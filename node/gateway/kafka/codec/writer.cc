@@ -1,6 +1,6 @@
 #include "node/gateway/kafka/codec/writer.h"
 
-#include <cstdlib>
+#include <cassert>
 
 #include "node/gateway/kafka/codec/big_endian.h"
 #include "node/gateway/kafka/kafka_limits.h"
@@ -37,7 +37,8 @@ const FieldLayout* KafkaWriter::advance_to(std::string_view name) {
         if (field.name == name) return field.is_in(encoding_.version) ? &field : nullptr;
         write_default(field);
     }
-    std::abort();  // the name is unknown, or out of order
+    assert(false && "the name is unknown, or out of order");
+    return nullptr;
 }
 
 void KafkaWriter::write_default(const FieldLayout& field) {
