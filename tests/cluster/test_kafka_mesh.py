@@ -1,0 +1,76 @@
+"""Kafka's clients against three nodes: brokers, failover, and one node that stands for all."""
+
+from confluent_kafka.admin import NewTopic
+
+from harness import Mesh, Sedge, wait_until
+from harness.node import PATIENCE_S
+from kafka_support import Kafka, kafka_address, kafka_mesh, next_message, outcome, results, with_kafka
+
+PARTITIONS = 3
+
+
+def brokers_of(node):
+    brokers = Kafka(node).admin.list_topics(timeout=PATIENCE_S).brokers.values()
+    return {f"{each.host}:{each.port}": each.id for each in brokers}
+
+
+def test_no_record_is_lost_or_doubled_while_nodes_die_and_restart(new_node):
+    mesh = kafka_mesh(new_node).start()
+    brokers = brokers_of(mesh.nodes[0])
+    assert set(brokers) == set(map(kafka_address, mesh.nodes)) and brokers_of(mesh.nodes[1]) == brokers
+    kafka = Kafka(*mesh.nodes)
+    assert results(kafka.admin.create_topics([NewTopic("t", PARTITIONS, 3, config={"min.insync.replicas": "2"})])) == [
+        None
+    ]
+    producer, outcomes, read = kafka.producer({"enable.idempotence": True, "batch.num.messages": 10}), [], []
+    consumer = kafka.consumer("readers")
+    consumer.subscribe(["t"])
+
+    def send_during(fault):
+        first = len(outcomes)
+        for number in range(first, first + 300):
+            producer.produce(
+                "t",
+                str(number),
+                partition=number % PARTITIONS,
+                on_delivery=lambda *report: outcomes.append(outcome(*report)),
+            )
+            if number == first + 150:
+                fault()
+        assert producer.flush(PATIENCE_S) == 0
+        while len(set(read)) < len(outcomes):
+            message = next_message(consumer)
+            assert not message.error(), message.error()
+            read.append(int(message.value()))
+
+    send_during(lambda: None)
+    coordinator = mesh.leader("__groups")
+    send_during(coordinator.kill)
+    coordinator.start()
+    mesh.wait_together()
+    for partition in range(PARTITIONS):
+        mesh.wait_in_sync("t", 3, partition)
+    assert brokers_of(coordinator) == brokers
+    stopped = mesh.leader("t", 1)
+    send_during(stopped.stop)
+    consumer.close()
+
+    assert stopped.process.returncode == 0 and all(isinstance(each, int) for each in outcomes)
+    for partition in range(PARTITIONS):
+        assert list(map(int, kafka.values("t", partition))) == list(range(partition, 900, PARTITIONS))
+
+
+def test_a_proxy_stands_for_the_mesh_and_others_for_nodes_without_a_port(new_node):
+    mesh = Mesh(new_node, 3)
+    proxy, broker = with_kafka(mesh.nodes[0], "--kafka-proxy", "true"), with_kafka(mesh.nodes[1])
+    mesh.start().create_topic("t", PARTITIONS, replicas=1)
+    for round_number, node in enumerate((proxy, broker), start=1):
+        assert list(brokers_of(node)) == [kafka_address(node)]
+        kafka = Kafka(node)
+        kafka.produce("t", [{"value": b"x", "partition": partition} for partition in range(PARTITIONS)])
+        assert [kafka.values("t", partition) for partition in range(PARTITIONS)] == [[b"x"] * round_number] * PARTITIONS
+
+    target = "n3" if mesh.leader("t") is not mesh.nodes[2] else "n1"
+    Sedge(proxy).run("partition", "move", "t", 0, "--to", target)
+    assert kafka.produce("t", [{"value": b"moved", "partition": 0}]) == [2]
+    wait_until(lambda: kafka.values("t") == [b"x", b"x", b"moved"], "the moved partition's records")

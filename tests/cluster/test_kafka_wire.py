@@ -1,0 +1,199 @@
+"""The Kafka port byte by byte: what only some clients send, and bad input."""
+
+import gzip
+import socket
+import struct
+
+import pytest
+
+import kafka_wire as wire
+from harness import Client, Nodes, wait_until
+from kafka_support import kafka_address, refusals, with_kafka
+from kafka_wire import Wire, array, batch, first_partition, frame, records, string
+
+
+@pytest.fixture(scope="module")
+def node(tmp_path_factory):
+    nodes = Nodes(tmp_path_factory.mktemp("kafka"))
+    yield with_kafka(nodes.make()).start()
+    nodes.clean_up()
+
+
+@pytest.fixture
+def topic(node, request):
+    with Client(node) as native:
+        native.create_topic(request.node.name)
+    return request.node.name
+
+
+@pytest.fixture
+def client(node):
+    connection = Wire(node)
+    yield connection
+    connection.close()
+
+
+def test_a_newer_client_learns_the_versions_and_goes_on(client):
+    response = client.ask(wire.API_VERSIONS, 5, b"\0unknown layout")
+    error, count = struct.unpack_from(">hi", response)
+    ranges = {key: (low, high) for key, low, high in struct.iter_unpack(">hhh", response[6:])}
+    assert (error, count) == (35, len(ranges))
+    assert (ranges[wire.API_VERSIONS], ranges[wire.PRODUCE], ranges[wire.FETCH]) == ((0, 3), (0, 9), (4, 12))
+    assert client.ask(wire.API_VERSIONS, 0) == b"\0\0" + response[2:]
+
+
+def test_batches_come_back_byte_for_byte(client, topic):
+    plain = records(b"a", b"b")
+    snappy_block = bytes([len(plain), (len(plain) - 1) << 2]) + plain
+    as_java_frames_it = b"\x82SNAPPY\0" + struct.pack(">ii", 1, 1) + wire.sized(snappy_block)
+    for sent in [
+        batch(plain, 2, producer=(0, 0, 0)),
+        batch(plain, 2, times=(-1, -1)),
+        batch(gzip.compress(plain), 2, wire.GZIP),
+        batch(as_java_frames_it, 2, wire.SNAPPY),
+    ]:
+        error, offset = client.produce(topic, sent)
+        assert error == 0
+        # Any offset within a batch gives all of it, even above the limit.
+        assert client.fetch(topic, offset + 1, max_bytes=1) == (0, struct.pack(">q", offset) + sent[8:])
+    assert client.produce(topic, batch(plain, 2, producer=(0, 0, 0))) == (0, 0), "0 is a producer's id"
+    assert client.fetch(topic, 9)[0] == client.fetch(topic, -1)[0] == 1
+
+
+def test_an_unset_highest_timestamp_is_repaired(client, topic):
+    body = records(b"a", b"b", time_step=10)
+    assert client.produce(topic, batch(body, 2, times=(100, -1))) == (0, 0)
+    assert client.produce(topic, batch(gzip.compress(body), 2, wire.GZIP, times=(200, -1))) == (0, 2)
+    for at, expected in [(105, (110, 1)), (205, (210, 3)), (211, (-1, -1))]:
+        request = struct.pack(">i", -1) + wire.one_partition(topic, 0, struct.pack(">q", at))
+        assert first_partition(client.ask(wire.LIST_OFFSETS, 1, request), "hqq") == (0, *expected)
+
+
+def test_a_topic_takes_the_largest_batch_of_javas_producer(client, topic):
+    largest = batch(records(bytes((1 << 20) - 72)))
+    assert len(largest) == 1 << 20 and client.produce(topic, largest) == (0, 0)
+    assert client.produce(topic, batch(records(bytes(1 << 20))))[0] == 10
+
+
+def test_responses_keep_their_order_and_acks_0_has_none(node, client, topic):
+    def produce(number, acks):
+        return frame(wire.PRODUCE, 3, wire.produce_body(topic, batch(records(b"x")), acks), number)
+
+    waiting_fetch = frame(wire.FETCH, 4, wire.fetch_body(topic, 0, wait_ms=50), 1000)
+    produces = b"".join(produce(number, -(number % 2)) for number in range(600))
+    client.socket.sendall(waiting_fetch + produces + frame(wire.API_VERSIONS, 0, correlation_id=1001))
+    responses = [client.receive() for _ in range(302)]
+    assert [struct.unpack_from(">i", each)[0] for each in responses] == [1000, *range(1, 600, 2), 1001]
+    assert [first_partition(each, "hq", 4) for each in responses[1:-1]] == [(0, at) for at in range(1, 600, 2)]
+
+    client.socket.sendall(produce(0, 0) * 400)
+    client.socket.shutdown(socket.SHUT_WR)
+    assert client.receive() is None
+    with Client(node) as native:
+        assert len(native.fetch_all(topic)) == 1000
+
+
+def test_batches_behind_a_refused_first_one_are_out_of_order(client, topic):
+    assert client.produce(topic, batch(b"malformed", producer=(5, 0, 0)))[0] == 87
+    assert client.produce(topic, batch(records(b"x"), producer=(5, 0, 1)))[0] == 45
+    assert client.produce(topic, batch(records(b"x"), producer=(6, 0, 1)))[0] == 59
+
+
+def test_a_non_member_commits_with_metadata_and_may_go_back(client, topic):
+    def commit(offset, metadata):
+        fields = struct.pack(">q", offset) + string(metadata)
+        partitions = array(struct.pack(">i", 0) + fields, struct.pack(">i", 9) + fields)
+        member = string("flink") + struct.pack(">i", -1) + string("") + struct.pack(">q", -1)
+        return first_partition(client.ask(wire.OFFSET_COMMIT, 2, member + array(string(topic) + partitions)), "hih")
+
+    def committed():
+        response = client.ask(wire.OFFSET_FETCH, 1, string("flink") + wire.one_partition(topic, 0, b""))
+        offset, size = first_partition(response, "qh")
+        assert response.endswith(b"\0\0")
+        return offset, response[len(response) - 2 - size : -2].decode()
+
+    assert committed() == (-1, "")
+    assert commit(7, "first") == commit(3, "zurück") == (0, 9, 3)
+    assert commit(4, "x" * 5000)[0] == 12
+    assert committed() == (3, "zurück")
+
+
+def test_a_new_member_first_gets_its_id(client):
+    def join(session_ms):
+        member = struct.pack(">ii", session_ms, 1000) + string("") + string("connect")
+        response = client.ask(wire.JOIN_GROUP, 4, string("workers") + member + array(string("p") + wire.sized(b"")))
+        return struct.unpack_from(">h", response, 4)[0]
+
+    assert (join(10), join(6000)) == (26, 79)
+
+
+def test_deleted_records_are_out_of_range(client, topic):
+    for _ in range(2):
+        client.produce(topic, batch(records(b"x")))
+    request = wire.one_partition(topic, 0, struct.pack(">q", 1)) + struct.pack(">i", 1000)
+    assert first_partition(client.ask(wire.DELETE_RECORDS, 0, request), "qh", 4) == (1, 0)
+    assert [client.fetch(topic, offset)[0] for offset in (0, 1)] == [1, 0]
+
+
+def test_a_consumer_is_moved_over_lost_records(node, client, topic):
+    with Client(node) as native:
+        native.request("skip_offsets", topic=topic, partition=0, to=100, **{"from": 0})
+    error, batches = client.fetch(topic, 0)
+    base_offset, attributes = struct.unpack_from(">q13xh", batches)
+    assert (error, base_offset, attributes & wire.CONTROL) == (0, 99, wire.CONTROL)
+    assert f"kafka_skipped_loss topic={topic} partition=0 from=0 to=100" in node.log()
+
+
+def test_bad_input_is_refused_counted_and_logged(node, client, topic):
+    good = batch(records(b"x"))
+    bad_batches = [
+        ("bad_checksum", 2, good[:-1] + b"?"),
+        ("old_message_format", 43, batch(records(b"x"), magic=1)),
+        ("too_large", 10, batch(gzip.compress(records(bytes(20 << 20)), 1), 1, wire.GZIP)),
+        ("invalid_batch", 87, good + good),
+        ("invalid_batch", 87, batch(records(b"x"), 2)),
+        ("invalid_batch", 87, batch(records(b"x"), attributes=wire.CONTROL)),
+        ("invalid_batch", 87, batch(records(b"x"), attributes=wire.TRANSACTIONAL)),
+        ("invalid_batch", 76, batch(records(b"x"), attributes=7)),
+    ]
+    bad_requests = [
+        ("unknown_api", frame(999, 0)),
+        ("unsupported_version", frame(wire.FETCH, 3)),
+        ("malformed", wire.sized(b"")),
+        ("malformed", frame(wire.METADATA, 1, struct.pack(">i", 2**31 - 1))),
+        ("malformed", frame(wire.METADATA, 1, array(*[string("t")] * 30_001))),
+        ("too_large", struct.pack(">i", (8 << 20) + 1)),
+        ("too_large", struct.pack(">i", -1)),
+        ("tls_at_plain_port", b"\x16\x03\x01\x02\x00"),
+    ]
+    reasons = [each[0] for each in bad_batches + bad_requests]
+    for _, error, data in bad_batches:
+        assert client.produce(topic, data) == (error, -1)
+    assert first_partition(client.ask(wire.PRODUCE, 2, wire.produce_body(topic, good)[2:]), "h") == (43,)
+    for _, data in bad_requests:
+        other = Wire(node)
+        other.socket.sendall(data)
+        assert other.receive() is None
+        other.close()
+    assert client.produce(topic, good) == (0, 0)
+    wait_until(lambda: all(refusals(node, each) >= reasons.count(each) for each in reasons), "the counters")
+    assert all(f"kafka_refused reason={each} " in node.log() for each in reasons)
+
+
+def test_clients_that_never_read_or_finish_cannot_starve_the_others(node, client, topic):
+    large = batch(records(bytes(1_000_000)))
+    for _ in range(4):
+        client.produce(topic, large)
+    host, port = kafka_address(node).split(":")
+    hoarders = [socket.create_connection((host, int(port))) for _ in range(30)]
+    for hoarder in hoarders[:20]:
+        hoarder.sendall(frame(wire.FETCH, 4, wire.fetch_body(topic, 0, 4 << 20, 60_000)) * 20)
+    for hoarder in hoarders[20:]:
+        hoarder.sendall(struct.pack(">i", 8 << 20))
+    wait_until(lambda: "limit=kafka_memory" in node.log(), "the memory is used up")
+    assert client.produce(topic, large) == (0, 4)
+    assert node.metric("sedge_kafka_buffered_bytes") < 60 << 20
+    wait_until(lambda: refusals(node, "stalled"), "stalled clients are closed")
+    for hoarder in hoarders:
+        hoarder.close()
+    wait_until(lambda: node.metric("sedge_kafka_buffered_bytes") == 0, "the memory is free")

@@ -1,0 +1,194 @@
+// The Kafka session and its codec, without sockets. tests/cluster/test_kafka_*.py have the real clients.
+#include <catch2/catch.hpp>
+#include <fstream>
+
+#include "node/gateway/kafka/codec/sasl_tokens.h"
+#include "node/gateway/kafka/kafka_limits.h"
+#include "tests/unit/gateway/kafka_rig.h"
+
+namespace sedge::gateway::kafka {
+namespace {
+
+const KafkaApi& api_of(ApiKey key) { return *find_api(static_cast<std::int64_t>(key)); }
+
+// Requires that exactly one response was received, and that it fills its frame.
+KafkaFields only_response(const KafkaRig& rig, const KafkaApi& api, int version) {
+    REQUIRE(rig.received.size() > 8);
+    REQUIRE(load_be(rig.received, 0, 4) == std::ssize(rig.received) - 4);
+    const Encoding encoding = api.encoding(version);
+    const ByteView body =
+        ByteView(rig.received).subspan(encoding.is_flexible && api.key != ApiKey::api_versions ? 9 : 8);
+    REQUIRE_FALSE(KafkaFields::check(api.response, encoding, body.first(body.size() - 1)));
+    return KafkaFields::check(api.response, encoding, body).value();
+}
+
+KafkaFields first_partition(const KafkaFields& response) {
+    return response.items("topics").at(0).items("partitions").at(0);
+}
+
+void serve_to_the_end(KafkaRig& rig, const KafkaRig::Node& node) {
+    while (rig.received.empty() && !rig.session.has_ended()) {
+        rig.requests.empty() ? rig.pass(1'000) : rig.respond(0, node);
+    }
+}
+
+}  // namespace
+
+TEST_CASE("The codec writes a known message in both encodings, and reads it", "[kafka_session]") {
+    const Layout layout = parse_layout("a:i16=-2 old:i8@0-0 names:<name:str?> items:[n:i32@1=5] b:bytes?");
+    const auto written = [&layout](Encoding encoding) {
+        Buffer out;
+        KafkaWriter writer(layout, encoding, out);
+        writer.number("old", 9);
+        writer.array("names", std::array{"x", ""},
+                     [](KafkaWriter& item, const char* name) { item.text("name", name); });
+        writer.array("items", std::array{1}, [](KafkaWriter& item, int n) { item.number("n", n); });
+        writer.finish();
+        return std::string(as_text(out));
+    };
+    using namespace std::string_literals;
+    CHECK(written({0, false}) == "\xff\xfe\x09\0\0\0\2\0\1x\xff\xff\0\0\0\1\xff\xff\xff\xff"s);
+    CHECK(written({1, true}) == "\xff\xfe\3\2x\0\2\0\0\0\1\0\0\0"s);
+
+    const std::string with_tags = "\xff\xfe\2\0\3\0\0\0\1\1\x81\1\2??\0\0\0\2\0\2z\0"s;
+    const KafkaFields fields = KafkaFields::check(layout, {1, true}, as_bytes(with_tags)).value();
+    CHECK(fields.number("a") == -2);
+    CHECK(fields.items("names").at(0).is_null("name"));
+    CHECK(fields.items("items").at(1).number("n") == 2);
+    CHECK(fields.text("b") == "z");
+}
+
+TEST_CASE("Every version of every API gets a well-formed response, also if the node fails", "[kafka_session]") {
+    for (const KafkaApi& api : served_apis()) {
+        for (int version = api.min_version; version <= api.max_version; ++version) {
+            for (const ErrorCode code : {ErrorCode::ok, ErrorCode::not_leader, ErrorCode::unknown_topic}) {
+                CAPTURE(api.name, version, to_string(code));
+                KafkaRig rig;
+                rig.send(sample_request(api, version), 5);
+                serve_to_the_end(rig, code == ErrorCode::ok ? plausible_reply : failing_with(code));
+                if (api.key == ApiKey::metadata && code != ErrorCode::ok) {
+                    CHECK(rig.received.empty());
+                } else {
+                    only_response(rig, api, version);
+                }
+            }
+        }
+    }
+}
+
+TEST_CASE("Produce requests run together, and others wait for them", "[kafka_session]") {
+    KafkaRig rig;
+    for (const int number : {1, 2}) rig.send(sample_request(api_of(ApiKey::produce), 9, number));
+    rig.send(sample_request(api_of(ApiKey::heartbeat), 4, 3));
+    REQUIRE(rig.requests.size() == 2);
+    rig.respond(1);
+    CHECK(rig.received.empty());
+    rig.session.on_stopping();
+    CHECK_FALSE(rig.session.has_ended());
+    rig.respond(0);
+    CHECK(load_be(rig.received, 4, 4) == 1);
+    CHECK(load_be(rig.received, rig.received.size() / 2 + 4, 4) == 2);
+    CHECK((rig.requests.empty() && rig.session.has_ended()));
+
+    KafkaRig flooded;
+    const Buffer request = sample_request(api_of(ApiKey::produce), 9);
+    while (flooded.send(request) == request.size()) {
+    }
+    CHECK(flooded.requests.size() == kafka_limits::kMaxPipelinedRequests);
+}
+
+TEST_CASE("A fetch is delayed while the node is busy or the memory is short", "[kafka_session]") {
+    const KafkaApi& fetch = api_of(ApiKey::fetch);
+    KafkaRig rig;
+    rig.send(sample_request(fetch, 12));
+    rig.respond(0, failing_with(ErrorCode::busy));
+    CHECK(rig.received.empty());
+    SECTION("and then served") {
+        serve_to_the_end(rig, plausible_reply);
+        CHECK(as_text(first_partition(only_response(rig, fetch, 12)).bytes("records")) ==
+              as_text(kafka_sample_batch()));
+    }
+    SECTION("and at last gets an error that clients retry") {
+        serve_to_the_end(rig, failing_with(ErrorCode::busy));
+        CHECK(first_partition(only_response(rig, fetch, 12)).number("error") == 6);
+    }
+}
+
+TEST_CASE("Errors that may pass become errors that clients retry", "[kafka_session]") {
+    using E = KafkaError;
+    const auto is_among = [](E error, std::vector<E> list) { return std::ranges::count(list, error) == 1; };
+    for (const ErrorCode code : {ErrorCode::busy, ErrorCode::not_leader, ErrorCode::timed_out, ErrorCode::unconfirmed,
+                                 ErrorCode::shutting_down, ErrorCode::not_enough_replicas, ErrorCode::disk_full}) {
+        CAPTURE(to_string(code));
+        CHECK(is_among(read_error(code), {E::not_leader_or_follower, E::kafka_storage_error}));
+        CHECK(is_among(produce_error(code), {E::not_leader_or_follower, E::kafka_storage_error, E::request_timed_out,
+                                             E::not_enough_replicas}));
+        CHECK(group_error({code}) == E::coordinator_not_available);
+        CHECK(transaction_error({code}, true) == E::coordinator_not_available);
+    }
+}
+
+TEST_CASE("A session ends if its client does not log in, read or go on", "[kafka_session]") {
+    const Buffer request = sample_request(api_of(ApiKey::api_versions), 0);
+    KafkaRig stranger(true), deaf, slow, idle;
+    deaf.is_reading = false;
+    while (deaf.send(request) == request.size()) {
+    }
+    CHECK(deaf.session.buffered_bytes() < 2 * kafka_limits::kSmallBytes);
+    slow.send(ByteView(request).first(6));
+    for (KafkaRig* rig : {&stranger, &idle}) rig->send(request);
+    for (const auto& [rig, limit_ms] : {std::pair(&stranger, kafka_limits::kLoginTimeoutMs),
+                                        {&deaf, kafka_limits::kTransferTimeoutMs},
+                                        {&slow, kafka_limits::kTransferTimeoutMs},
+                                        {&idle, kafka_limits::kIdleTimeoutMs}}) {
+        CHECK(rig->due_ms == limit_ms);
+        rig->pass(limit_ms - 1);
+        CHECK_FALSE(rig->session.has_ended());
+        rig->pass(1);
+        CHECK(rig->session.has_ended());
+        CHECK(rig->refusals.size() == (rig == &idle ? 0U : 1U));
+    }
+}
+
+TEST_CASE("A session outlasts a join that takes longer than its idle time", "[kafka_session]") {
+    KafkaRig rig;
+    rig.send(sample_request(api_of(ApiKey::join_group), 7));
+    rig.pass(2 * kafka_limits::kIdleTimeoutMs);
+    rig.respond(0);
+    CHECK(only_response(rig, api_of(ApiKey::join_group), 7).text("member") == "m");
+    CHECK_FALSE(rig.session.has_ended());
+}
+
+TEST_CASE("A reader is moved over offsets without records by a marker", "[kafka_session]") {
+    const Buffer hole = make_hole(Offset{10}, UINT32_MAX, Epoch{1});
+    const Buffer marker = to_kafka_batch(read_batch_header(hole).value(), hole, true).value().head;
+    CHECK(load_be(marker, 0, 8) == std::int64_t{UINT32_MAX} + 9);
+    CHECK(to_native_batch(marker).message == "clients may not write control batches");
+}
+
+TEST_CASE("SASL tokens cannot name another user to act as", "[kafka_session]") {
+    using namespace std::string_view_literals;
+    CHECK(read_plain_token("ann\0ann\0p"sv).value().password == "p");
+    CHECK_FALSE(read_plain_token("admin\0ann\0p"sv));
+    CHECK(read_scram_first("n,a=ann,n=ann,r=x,extension=1").value().nonce == "x");
+    CHECK_FALSE(read_scram_first("n,a=admin,n=ann,r=x"));
+    CHECK_FALSE(read_scram_first("p=tls-unique,,n=ann,r=x"));
+}
+
+// In tests/fuzz/corpus/kafka: unit_gateway "[kafka_corpus]"
+TEST_CASE("Write the seeds of the Kafka fuzzer", "[.][kafka_corpus]") {
+    const auto write = [](const std::string& name, char choice, ByteView bytes) {
+        std::ofstream(name, std::ios::binary) << choice << as_text(bytes);
+    };
+    for (const KafkaApi& api : served_apis()) {
+        Buffer requests = sample_request(api, api.max_version);
+        const Buffer oldest = sample_request(api, api.min_version);
+        requests.insert(requests.end(), oldest.begin(), oldest.end());
+        write(std::string(api.name), 0, requests);
+    }
+    write("batch", 1, kafka_sample_batch());
+    write("scram_first", 1, as_bytes("n,a=ann,n=ann,r=nonce"));
+    write("scram_final", 1, as_bytes("c=biws,r=nonce,p=cHJvb2Y="));
+}
+
+}  // namespace sedge::gateway::kafka
