@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "node/core/log/compacted/compacted_log.h"
 #include "node/core/requests/offset_gaps.h"
 
 namespace sedge::node {
@@ -51,6 +52,7 @@ FetchResponse describe_log(const PendingFetch& fetch, const Partition& partition
     FetchResponse response{partition.start, partition.end, partition.high_watermark, {}, partition.id.topic};
     if (fetch.isolation) {
         response.stable_end = partition.stable_end();
+        if (partition.compacted != nullptr) response.tombstone_horizon = partition.compacted->mark.horizon;
     } else if (partition.transactions != nullptr) {
         const Offset reached = std::min(fetch.asked_offset, partition.stable_end());
         response.end = response.high_watermark = std::max(version_1_end(partition), reached);
