@@ -141,4 +141,4 @@ def test_kafka_records_and_commit_metadata_come_along(story: Story, two_nodes: l
     assert content(story.target, story.topic) == content(story.source, story.topic)
     assert records(story.target, story.topic)[0]["headers"] == {"h": None}
     with Client(two_nodes[1]) as client:
-        assert "state 7" in str(in_version_2(client, "describe_group", group=group)[1]["offsets"])
+        assert in_version_2(client, "describe_group", group=group)[1]["offset_details"] == [[0, "state 7"]]

@@ -149,4 +149,18 @@ TEST_CASE_METHOD(QueuedFetches, "every fetch is answered once, and little is uns
     CHECK(answered.size() == kFetches);
 }
 
+TEST_CASE_METHOD(QueuedFetches, "a fetch_many waits for its turn like a fetch", "[fetch_queue]") {
+    REQUIRE(fetch("a", 1, kQueueRate));
+    queue.on_fetch({"b"}, 2, FetchManyRequest{{{"t"}, {"u"}}, 1U << 20, 500});
+    CHECK(queue.request_bytes() != 0);
+    REQUIRE(!queue.on_response({"b"}, 2, kQueueRate, now_ms));
+    queue.on_taken({"a"}, kQueueRate);
+    const Buffer repeat = queue.next_repeat(now_ms).value_or(FetchQueue::Repeat{}).request;
+    const auto request = std::get<FetchManyRequest>(std::get<Request>(decode_request(repeat)).body);
+    CHECK(request.partitions.size() == 2);
+    CHECK(request.max_bytes == kQueueRate);
+    CHECK(request.max_wait_ms == 0);
+    CHECK(queue.request_bytes() == 0);
+}
+
 }  // namespace sedge::node
