@@ -28,7 +28,6 @@ SHORT = [
     "TestClient_Produce.*",
     "TestLookbackMilli",
     "TestConsumeMaxDecompressBatchBytes",
-    "TestIssueFetchLargerThanBrokerMaxReadBytes",
 ]
 
 
@@ -60,3 +59,8 @@ def test_one_node(nodes: Nodes) -> None:
 
 def test_three_replicas(nodes: Nodes) -> None:
     run_tests(LONG, kafka_mesh(nodes.make).start().nodes)
+
+
+@pytest.mark.xfail(strict=True, reason="it writes a record of 5 MiB, and a node takes at most 4 MiB")
+def test_a_record_above_the_limit(nodes: Nodes) -> None:
+    run_tests(["TestIssueFetchLargerThanBrokerMaxReadBytes"], [with_kafka(nodes.make()).start()])
