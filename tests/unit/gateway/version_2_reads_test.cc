@@ -13,7 +13,7 @@ void append_at(BridgedMesh& world, Offset offset, const Buffer& batch) {
     REQUIRE(world.until([&] { return node::MeshShell::error(world.mesh.ask(0, request, batch)) == ErrorCode::ok; }));
 }
 
-TEST_CASE("PUSH passes offsets without records, commits behind them, and stops at an open transaction",
+TEST_CASE("PUSH passes offsets without records, commits behind them, and sends no aborted record",
           "[version_2_reads]") {
     BridgedMesh world(1);
     world.create_topic(1);
@@ -32,11 +32,14 @@ TEST_CASE("PUSH passes offsets without records, commits behind them, and stops a
     REQUIRE(has_committed(12));
 
     append_at(world, Offset{12}, make_hole({}, 1, {}));
+    REQUIRE(has_committed(13));
+
+    // The coordinator does not know this producer, and has its transaction aborted.
     builder.set_producer(ProducerId{7}, 0, 0);
     builder.set_transactional();
-    builder.add(1'000, std::nullopt, as_bytes("open"));
+    builder.add(1'000, std::nullopt, as_bytes("aborted"));
     append_at(world, Offset{13}, builder.finish());
-    REQUIRE(has_committed(13));
+    REQUIRE(has_committed(15));
     CHECK(push.socket.delivered == std::vector<Frames>{{"first"}, {"second"}});
     CHECK(push.bridge->status().discontinuities.count == 0);
 }
