@@ -1,19 +1,25 @@
 """Runs clang-tidy without a build directory.
 
 The build's compile_commands.json names only unity batches, so this module supplies the flags itself. Most of
-clang-tidy's time goes into system headers, so the files of one folder share a translation unit.
+clang-tidy's time goes into system headers, so the files of one folder share a translation unit. A unit that
+has passed is remembered by its whole text, headers included, as a compiler cache would do.
 """
 
+import hashlib
+import os
 import re
 import subprocess
 import tempfile
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import suppress
+from functools import cache
 from itertools import groupby
 from pathlib import Path
 
 FILES_PER_BATCH = 12
 ENTRY_POINT = re.compile(rb"\bint (?:main|LLVMFuzzerTestOneInput)\(")
 LIBRARIES = ("libzmq", "spdlog", "fuse3")
+PASSED_UNITS = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "sedge/clang-tidy"
 
 
 def project_flags(root: Path) -> list[str]:
@@ -38,10 +44,42 @@ def batches_of(paths: list[Path]) -> list[list[Path]]:
     return batches
 
 
+def unit_of(batch: list[Path]) -> str:
+    return "".join(f'#include "{path}"\n' for path in batch)
+
+
+@cache
+def tool_identity(root: Path) -> bytes:
+    version = subprocess.run(["clang-tidy", "--version"], check=True, stdout=subprocess.PIPE).stdout
+    return version + (root / ".clang-tidy").read_bytes() + Path(__file__).read_bytes()
+
+
+def mark_of_pass(root: Path, flags: list[str], unit: str) -> Path | None:
+    """The file that exists if a unit with the same text has passed. None if the unit does not preprocess."""
+    command = ["clang++", "-E", "-P", "-frewrite-includes", "-x", "c++", "-", *flags]
+    expanded = subprocess.run(command, input=unit.encode(), capture_output=True)
+    if expanded.returncode != 0:
+        return None
+    text = expanded.stdout.replace(bytes(root), b"")
+    return PASSED_UNITS / hashlib.sha256(tool_identity(root) + text).hexdigest()
+
+
+def check_batch_unless_passed(root: Path, flags: list[str], batch: list[Path]) -> str:
+    mark = mark_of_pass(root, flags, unit_of(batch))
+    if mark is not None and mark.exists():
+        return ""
+    findings = check_batch(root, flags, batch)
+    if mark is not None and not findings:
+        with suppress(OSError):
+            mark.parent.mkdir(parents=True, exist_ok=True)
+            mark.touch()
+    return findings
+
+
 def check_batch(root: Path, flags: list[str], batch: list[Path]) -> str:
     """Returns the findings in the files of the batch, or an empty string."""
     with tempfile.NamedTemporaryFile("w", prefix="sedge-tidy-", suffix=".cc") as unit:
-        unit.writelines(f'#include "{path}"\n' for path in batch)
+        unit.write(unit_of(batch))
         unit.flush()
         only_batch = "^(" + "|".join(re.escape(str(path)) for path in batch) + ")$"
         options = ["--quiet", f"--config-file={root / '.clang-tidy'}", f"--header-filter={only_batch}"]
@@ -62,6 +100,6 @@ def run_clang_tidy(root: Path, paths: list[Path], jobs: int) -> str:
 
         def check(batch: list[Path]) -> str:
             is_application = b"\n#include <sedge/" in b"\n" + batch[0].read_bytes()
-            return check_batch(root, application if is_application else project, batch)
+            return check_batch_unless_passed(root, application if is_application else project, batch)
 
         return "".join(pool.map(check, batches_of(paths)))
