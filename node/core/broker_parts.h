@@ -161,10 +161,10 @@ struct Broker::Parts {
     RequestDispatcher requests{options,     lifecycle, responder, recovery, topics,      moves,        router,
                                produce,     fetch,     metadata,  groups,   health,      authorizer,   user_service,
                                diagnostics, balancer,  quorum,    purges,   compactions, produce_many, fetch_many};
-    PeerDispatcher peer_messages{options,      lifecycle, notes,    cluster,  acceptor, gossiper, clock,
-                                 incarnations, fencing,   joins,    recovery, replicas, stream,   forwarder,
-                                 integrity,    monitor,   requests, balancer, survey,   purges,   transactions,
-                                 compactions};
+    PeerDispatcher peer_messages{options, lifecycle,    notes,        cluster,    acceptor, gossiper,
+                                 clock,   incarnations, fencing,      joins,      recovery, replicas,
+                                 stream,  forwarder,    integrity,    monitor,    requests, balancer,
+                                 survey,  purges,       transactions, compactions};
 };
 
 }  // namespace sedge::node

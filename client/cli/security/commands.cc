@@ -61,7 +61,8 @@ void add_permission_options(CLI::App& command, AclArguments& arguments) {
     command.add_option("--group", arguments.groups, "On these consumer groups; may be repeated")
         ->allow_extra_args(false)
         ->type_name("PATTERN");
-    command.add_option("--transactional-id", arguments.transactional_ids, "On these transactional ids; may be repeated")
+    command
+        .add_option("--transactional-id", arguments.transactional_ids, "On these transactional ids; may be repeated")
         ->allow_extra_args(false)
         ->type_name("PATTERN");
 }

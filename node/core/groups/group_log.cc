@@ -76,8 +76,9 @@ void GroupLog::discard_coordinator() {
     const Term ended = std::exchange(term_, {});
     if (ended.coordinator == nullptr) return;
     const Status status{ErrorCode::unconfirmed,
-                        node_name(options_) + " does not coordinate the consumer groups and transactions any more; "
-                                              "what was asked for may have been done"};
+                        node_name(options_) +
+                            " does not coordinate the consumer groups and transactions any more; "
+                            "what was asked for may have been done"};
     markers_.clear();
     responses_.reject_all(status);
     for (const GroupCoordinator::Asker& each : ended.coordinator->take_waiting())

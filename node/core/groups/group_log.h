@@ -60,12 +60,13 @@ class GroupLog final : public LeaseWaiter, private ReadOwner {
     std::optional<std::uint64_t> oldest_delayed_response_ms(const PartitionId& partition) const override;
 
   private:
-    // All groups and transactional ids, written again at the end of the log. Once that is committed, the log starts at `begin`.
+    // All groups and transactional ids, written again at the end of the log. Once that is committed, the log starts at
+    // `begin`.
     struct Snapshot {
         Offset begin;
         GroupCoordinator::SnapshotCursor cursor = {};
         std::optional<std::string> last_id = {};  // set once the groups are done
-        std::optional<Offset> end = {};  // set once it is complete
+        std::optional<Offset> end = {};           // set once it is complete
     };
     // The state that is discarded with the coordinator.
     struct Term {

@@ -67,7 +67,8 @@ std::vector<ProducerName> GroupService::on_open_transactions(Now now, NodeId fro
     if (lifecycle_.is_shutting_down()) return {};
     Topic* topic = catalogue_.find(kGroupsTopic);
     if (topic == nullptr && from == options_.node_id) create_topic(now);  // only a coordinator can end them
-    if (topic == nullptr || topic->is_ending || !directory_.leads_here(*topic, {}) || !log_.load(now, *topic)) return {};
+    if (topic == nullptr || topic->is_ending || !directory_.leads_here(*topic, {}) || !log_.load(now, *topic))
+        return {};
     return log_.on_open_transactions(now, *topic, from, open);
 }
 

@@ -284,7 +284,8 @@ bool Follower::accept_mark(Now now, Partition& partition, const Chunk& chunk) {
     CompactionMark next = is_empty ? leader : own;
     if (partition.end < leader.rewritten_to) next.rewritten_to = std::max(next.rewritten_to, leader.rewritten_to);
     // Below its horizon the log becomes a mixture that no other log is.
-    if (!is_empty && !is_same_version && partition.end < own.horizon) next.version = Random(own.version ^ partition.log->id.value).next();
+    if (!is_empty && !is_same_version && partition.end < own.horizon)
+        next.version = Random(own.version ^ partition.log->id.value).next();
     if (next == own) return true;
     if (!writes_.ensure_capacity(now, journal_entry_bytes(kMaxCompactedLogBytes), RoomFor::records).ok()) {
         follower.accepted = false;
@@ -304,7 +305,8 @@ bool Follower::store_frame(Now now, Topic& topic, Partition& partition, const Sh
             const bool is_new = partition.start == partition.end && partition.log->lineage.steps().empty();
             if (header->epoch < partition.last_epoch && !(header->is_lost && header->epoch == Epoch{})) return false;
             if (header->base_offset < partition.end && !is_new) {
-                if (header->is_lost || !store_tail(now, topic, partition, frame.part(at, header->size_bytes))) return false;
+                if (header->is_lost || !store_tail(now, topic, partition, frame.part(at, header->size_bytes)))
+                    return false;
             } else if (!appender_.append_replica_batch(now, topic, partition, frame, at, *header).ok()) {
                 return false;
             }

@@ -154,7 +154,8 @@ void LogRepair::on_reply(std::uint64_t now_ms, NodeId from, const RepairReply& r
         jobs_.erase(found);
     } else if (damage_of(job) == nullptr) {
         jobs_.erase(found);
-    } else if (reply.is_intact && (batches.empty() || job.request.from < rewritten_to(*catalogue_.find(found->first)))) {
+    } else if (reply.is_intact &&
+               (batches.empty() || job.request.from < rewritten_to(*catalogue_.find(found->first)))) {
         job.is_rewritten = true;
         job.all_refused = false;
         ask_next_source(now_ms, found);

@@ -43,8 +43,9 @@ Status check_end_is_known(const BrokerOptions& options, const Partition& partiti
         return {ErrorCode::not_leader,
                 node_name(options) + " has just taken over and does not know yet what is committed; try again"};
     if (accepts_older_end || !partition.may_have_low_high_watermark()) return {};
-    return {ErrorCode::not_enough_replicas, node_name(options) + " has taken over, and cannot tell what is committed "
-                                            "until min_insync replicas are in sync; see `sedge cluster health`"};
+    return {ErrorCode::not_enough_replicas, node_name(options) +
+                                                " has taken over, and cannot tell what is committed "
+                                                "until min_insync replicas are in sync; see `sedge cluster health`"};
 }
 
 }  // namespace
@@ -118,7 +119,8 @@ Partition* FetchService::check_range(const PendingFetch& fetch) {
         reject(fetch, moved_away(options_));
         return nullptr;
     }
-    if (const auto next = partition->lost_until(fetch.offset); next && fetch.offset < visible_end(*partition, fetch.isolation)) {
+    if (const auto next = partition->lost_until(fetch.offset);
+        next && fetch.offset < visible_end(*partition, fetch.isolation)) {
         reject(fetch, lost_records(fetch.offset, *next), next);
         return nullptr;
     }

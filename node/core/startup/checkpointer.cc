@@ -38,8 +38,10 @@ void Checkpointer::append_compacted_logs() {
     for (const auto& [name, topic] : catalogue_.topics()) {
         for (const auto& partition : topic->partitions) {
             if (partition->compacted == nullptr) continue;
-            writes_.append(
-                {EntryType::compacted, partition->id, {}, SharedBytes::take(encode_compacted({*partition->compacted}))});
+            writes_.append({EntryType::compacted,
+                            partition->id,
+                            {},
+                            SharedBytes::take(encode_compacted({*partition->compacted}))});
         }
     }
 }

@@ -2,8 +2,8 @@
 // operator has chosen that, and ends the open segment after a purge.
 //
 // Invariants: only committed records are dropped, only those that the journal names, and never those of an internal
-// topic or of one with cleanup=compact. A node drops from its own logs, whether it leads or follows them. Followers take
-// a leader's new start offset as they do after retention; a follower's own drop concerns no other replica.
+// topic or of one with cleanup=compact. A node drops from its own logs, whether it leads or follows them. Followers
+// take a leader's new start offset as they do after retention; a follower's own drop concerns no other replica.
 #pragma once
 
 #include <cstdint>
