@@ -203,6 +203,27 @@ TEST_CASE("in a kept epoch, offsets are pending and nothing of a timed-out trans
     CHECK(mesh.read(kBothPartitions[0]) == Values{"kept"});
 }
 
+TEST_CASE("a writer of stray batches that never pauses is fenced, and readers go on", "[broker_transactions]") {
+    TransactionMesh mesh;
+    const bool keeps_epoch = GENERATE(false, true);
+    const TransactionResponse producer = mesh.init(1, keeps_epoch);
+    const NamedPartition& to = kBothPartitions[mesh.leader("t") == mesh.coordinator() ? 1 : 0];
+    const std::size_t leader = mesh.leader("t", to.partition.value).value_or(0);
+    REQUIRE(leader != mesh.coordinator());
+    bool is_rejected = false;
+    for (std::uint32_t sequence = 0; sequence < 15'000 && !is_rejected; ++sequence) {
+        BatchBuilder builder;
+        builder.set_producer(producer.producer_id, producer.epoch + (keeps_epoch ? 0 : 7), sequence);
+        builder.set_transactional();
+        builder.add(1'000, std::nullopt, as_bytes("stray"));
+        const ProduceRequest request{to.topic, to.partition, Acks::all, false, {}, {}, {}, {}};
+        is_rejected = mesh.error(mesh.ask(leader, request, builder.finish())) != ErrorCode::ok;
+    }
+    CHECK(is_rejected);
+    CHECK(mesh.read(to).empty());
+    CHECK(mesh.init(2).producer_id != producer.producer_id);
+}
+
 TEST_CASE("a commit completes without the topics that are gone or never were", "[broker_transactions]") {
     TransactionMesh mesh;
     mesh.administer(CreateTopicRequest{"gone", 1, 1, {}});

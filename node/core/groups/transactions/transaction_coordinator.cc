@@ -13,7 +13,7 @@ constexpr std::uint64_t kTransactionTickMs = 50;
 // merely send its markers again.
 constexpr std::uint64_t kStoreCompletionsMs = 1'000;
 constexpr std::uint64_t kStoreAgainMs = 500;  // after the log could take no record
-// An id that has been idle for so long gives way at the limit of ids. The wall clock counts only after it, too.
+// An id that has been idle for so long is evicted at the limit of ids. The wall clock counts only after it, too.
 constexpr std::uint64_t kEvictableIdMs = 600'000;
 constexpr std::size_t kMaxMarkerWaiters = 10'000;
 constexpr std::size_t kMaxRecordsPerTick = 500;
@@ -44,30 +44,7 @@ Status too_large_to_store(std::size_t limit_bytes) {
                                              std::to_string(limit_bytes) + " bytes; use smaller transactions"};
 }
 
-// A marker that leaves the epoch open would also end the next transaction, so that one has to wait.
-const Completion* unfinished_in_epoch(const TransactionState& state) {
-    const auto found = std::ranges::find_if(
-        state.completions, [&](const Completion& each) { return each.marker.producer == state.producer; });
-    return found == state.completions.end() ? nullptr : &*found;
-}
-
 TransactionResponse response_with(ProducerEpoch producer) { return {producer.id, producer.epoch}; }
-
-TransactionMarker next_marker(TransactionState& state, bool is_commit) {
-    return {state.producer, is_commit, state.keeps_epoch, state.keeps_epoch ? ++state.last_number : 0};
-}
-
-void close_transaction(TransactionState& state) {
-    state.is_open = false;
-    state.partitions = {};
-    state.offsets.clear();
-    state.abort_reason.clear();
-}
-
-void forget_open_transaction(TransactionEntry& entry) {
-    entry.opened_ms.reset();
-    entry.reported = {};
-}
 
 }  // namespace
 
@@ -215,7 +192,7 @@ Status TransactionCoordinator::replace_holder(const InitTransactionsRequest& req
     if (request.producer_id != ProducerId{}) state.bumped_from = ProducerEpoch{request.producer_id, request.epoch};
     if (Status status = store(request.transactional_id, std::move(state), {}, true); !status.ok()) return status;
     if (item == nullptr) return {};
-    forget_open_transaction(item->second);
+    item->second.forget_open_transaction();
     item->second.is_overtaken = false;
     if (was_open) events_.on_aborted(now_.monotonic_ms, item->first, Cause::successor, "a new producer took its id");
     return {};
@@ -323,7 +300,7 @@ Status TransactionCoordinator::end(const Asker& from, const EndTransactionReques
         if (Status status = check_holder(id, item, producer); !status.ok()) return status;
         Status status = request.commit ? commit(*item, request) : abort_for_producer(*item, request);
         if (!status.ok()) return status;
-        forget_open_transaction(item->second);
+        item->second.forget_open_transaction();
     } else if (last->commit && !request.commit) {
         return {ErrorCode::bad_request, "the transaction has committed and cannot be aborted; repeat the commit"};
     } else if (!last->commit && request.commit) {
@@ -409,7 +386,7 @@ Status TransactionCoordinator::abort(Item& item, Cause cause, const std::string&
     state.abort_reason = reason;
     add_completion(state, next_marker(state, false), std::move(partitions));
     if (Status status = store(item.first, std::move(state), {}, true); !status.ok()) return status;
-    forget_open_transaction(item.second);
+    item.second.forget_open_transaction();
     events_.on_aborted(now_.monotonic_ms, item.first, cause, reason);
     return {};
 }
@@ -434,63 +411,7 @@ void TransactionCoordinator::add_completion(TransactionState& state, Transaction
     }
 }
 
-// --- The leaders ---
-
-TransactionCoordinator::Output TransactionCoordinator::on_report(Now now, const std::vector<ReportedTransaction>& open,
-                                                                 GroupRoom room) {
-    now_ = now;
-    room_ = std::move(room);
-    for (const ReportedTransaction& each : open) {
-        Item* item = table_.find(each.producer.id);
-        if (item != nullptr && each.wants_name) out_.verdict.names.push_back({each.producer.id, item->first});
-        if (const auto order = judge(item, each)) out_.verdict.orders.push_back(*order);
-    }
-    return std::exchange(out_, {});
-}
-
-// The report may be old. An abort of a transaction that has committed meanwhile does nothing, because the partition
-// has its marker by then.
-std::optional<MarkerOrder> TransactionCoordinator::judge(Item* item, const ReportedTransaction& open) {
-    MarkerOrder abort_order{open.partition, {open.producer}};
-    if (item == nullptr) return abort_order;
-    TransactionEntry& entry = item->second;
-    const TransactionState& state = entry.state;
-    for (const Completion& each : state.completions) {
-        if (each.marker.producer == open.producer && each.partitions.contains(open.topic, open.partition.partition)) {
-            return std::nullopt;
-        }
-    }
-    if (open.producer != state.producer) {
-        // An epoch that has not begun may still be given to the rightful producer.
-        if (open.producer.id == state.producer.id && open.producer.epoch > state.producer.epoch) {
-            abort_order.only_at = open.last;
-        }
-        return abort_order;
-    }
-    if (state.keeps_epoch) return judge_kept_epoch(*item, open);
-    if (!state.abort_reason.empty()) return abort_order;
-    if (entry.reported.size() < limits::kMaxTransactionPartitions) {
-        entry.reported.add(open.topic, open.partition.partition);
-    }
-    const std::uint64_t opened_ms = now_.monotonic_ms - std::min(open.age_ms, now_.monotonic_ms);
-    entry.opened_ms = std::min(entry.opened_ms.value_or(UINT64_MAX), opened_ms);
-    wake_at(*entry.opened_ms + state.timeout_ms);
-    return std::nullopt;
-}
-
-std::optional<MarkerOrder> TransactionCoordinator::judge_kept_epoch(Item& item, const ReportedTransaction& open) {
-    const TransactionState& state = item.second.state;
-    if (!state.partitions.contains(open.topic, open.partition.partition)) {
-        return MarkerOrder{open.partition, {open.producer, false, true, 0}, 0, false, open.last};
-    }
-    // A producer that has not learned of its abort goes on writing, so an order with a guard might never apply.
-    if (!state.abort_reason.empty() && unfinished_in_epoch(state) == nullptr) {
-        TransactionState again = state;
-        add_completion(again, next_marker(again, false), again.partitions);
-        (void)store(item.first, std::move(again));  // else at the next report
-    }
-    return std::nullopt;
-}
+// --- Markers ---
 
 TransactionCoordinator::Output TransactionCoordinator::on_marked(Now now, const std::vector<MarkedPartition>& marked) {
     now_ = now;

@@ -113,6 +113,8 @@ class TransactionCoordinator {
 
     std::optional<MarkerOrder> judge(Item* item, const ReportedTransaction& open);
     std::optional<MarkerOrder> judge_kept_epoch(Item& item, const ReportedTransaction& open);
+    void watch_stray(Item& item, const ReportedTransaction& open);
+    void fence_producer(Item& item);
     void review(Item& item);
     bool has_been_idle_for(const TransactionEntry& entry, std::uint64_t duration_ms) const;
 

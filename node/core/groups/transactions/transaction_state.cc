@@ -1,5 +1,7 @@
 #include "node/core/groups/transactions/transaction_state.h"
 
+#include <algorithm>
+
 namespace sedge::node {
 namespace {
 
@@ -44,6 +46,23 @@ std::size_t memory_bytes(const TransactionState& state) {
         bytes += 4 * kTreeNodeBytes + std::get<0>(key).size() + std::get<1>(key).size() + offset.metadata.size();
     }
     return bytes;
+}
+
+const Completion* unfinished_in_epoch(const TransactionState& state) {
+    const auto found = std::ranges::find_if(
+        state.completions, [&](const Completion& each) { return each.marker.producer == state.producer; });
+    return found == state.completions.end() ? nullptr : &*found;
+}
+
+TransactionMarker next_marker(TransactionState& state, bool is_commit) {
+    return {state.producer, is_commit, state.keeps_epoch, state.keeps_epoch ? ++state.last_number : 0};
+}
+
+void close_transaction(TransactionState& state) {
+    state.is_open = false;
+    state.partitions = {};
+    state.offsets.clear();
+    state.abort_reason.clear();
 }
 
 }  // namespace sedge::node

@@ -96,5 +96,9 @@ struct TransactionState {
 
 // About as much as the state takes in memory.
 std::size_t memory_bytes(const TransactionState& state);
+// A marker that leaves the epoch open would also end the next transaction, so that one has to wait for this completion.
+const Completion* unfinished_in_epoch(const TransactionState& state);
+TransactionMarker next_marker(TransactionState& state, bool is_commit);
+void close_transaction(TransactionState& state);
 
 }  // namespace sedge::node

@@ -15,6 +15,14 @@
 
 namespace sedge::node {
 
+// A stray transaction whose abort applies only if its writer has paused.
+struct GuardedStray {
+    PartitionId partition;
+    Offset last;  // as last reported
+    std::uint64_t reported_ms = 0;
+    std::uint32_t evasions = 0;  // reports that showed further batches
+};
+
 struct TransactionEntry {
     TransactionState state;  // changed only through the table
 
@@ -24,8 +32,13 @@ struct TransactionEntry {
     PartitionNames reported;                 // where the leaders have it open
     std::uint64_t store_ms = UINT64_MAX;     // when to store that completions have finished
     bool is_overtaken = false;               // a client has a later epoch than the log, which has thus lost records
+    std::optional<GuardedStray> stray;
 
     bool is_idle() const { return !opened_ms && state.completions.empty(); }
+    void forget_open_transaction() {
+        opened_ms.reset();
+        reported = {};
+    }
 };
 
 class TransactionTable {
