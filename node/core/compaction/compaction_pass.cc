@@ -90,7 +90,7 @@ Status CompactionPass::copy(SiftedBatch& batch) {
     batch.keeps_producer = header.producer_id != ProducerId{} && batch.to - batch.from == header.count &&
                            std::ranges::binary_search(plan_.producer_batches, header.base_offset);
     if (header.is_lost || (is_marker && (batch.keeps_producer || outlives(batch.from, batch.bytes.size())))) {
-        rewriter_.add_unchanged(batch.bytes);
+        rewriter_.add_unchanged(batch.bytes.view());
     } else {
         const auto decide = [this](Offset offset, const RecordView& record, std::size_t bytes) {
             return survives(offset, record, bytes);

@@ -34,7 +34,12 @@ Status check_version_2_header(const BatchHeader& header, ByteView bytes, const P
                                                 std::to_string(kMaxSkippedTo.value) + " at most"};
     }
     const auto extension = read_extension(header, bytes);
-    return extension.ok() ? Status{} : extension.status();
+    if (!extension.ok()) return extension.status();
+    // Compaction and conversions encode the origin again, and it must still fit then.
+    const BatchOrigin origin = extension->origin.value_or(BatchOrigin{});
+    if (std::max(origin.mesh_id.size(), origin.topic.size()) > limits::kMaxTopicNameBytes)
+        return {ErrorCode::corrupt_batch, "the mesh id and the topic of a batch's origin have at most 249 bytes each"};
+    return {};
 }
 
 Status check_client_records(const BatchHeader& header, ByteView bytes, const Topic& topic, bool needs_keys) {

@@ -190,6 +190,30 @@ TEST_CASE("a batch that offset deltas would make too large is split", "[compacti
     CHECK(kept_records(log).size() == 2);
 }
 
+TEST_CASE("a record that its offset delta would make too large begins a batch", "[compaction]") {
+    constexpr std::size_t kRecordOverheadBytes = 10;
+    BatchBuilder builder(Codec::lz4);
+    builder.add(1, as_bytes("a"), as_bytes("old"));
+    builder.add(1, as_bytes("b"), as_bytes(std::string(limits::kMaxRecordBytes - kRecordOverheadBytes, 'x')));
+    builder.add(1, as_bytes("a"), as_bytes("new"));
+    PassLog log;
+    append_stamped(log, builder.finish());
+    REQUIRE(kept_records(log).size() == 3);
+    run_pass(log, {});
+    CHECK(kept_records(log).size() == 2);
+}
+
+TEST_CASE("a batch that a pass keeps unchanged does not hold on to the bytes that were read", "[compaction]") {
+    BatchBuilder builder;
+    builder.add(1, as_bytes("a"), as_bytes(std::string(100'000, 'x')));
+    PassLog log;
+    append_stamped(log, builder.finish());
+    const SharedBytes read = log.front();
+    run_pass(log, {});
+    CHECK(std::ranges::equal(log.front().view(), read.view()));
+    CHECK(log.front().owner() != read.owner());
+}
+
 TEST_CASE("the state of a compacted log fits its entry, and its oldest sighting keeps its time", "[compaction]") {
     constexpr Offset kLarge{UINT64_MAX - 100};
     CompactedEntry entry{

@@ -81,16 +81,21 @@ void BatchRewriter::Draft::add(const BatchHeader& source, Offset offset, const R
     header.max_timestamp_ms = std::max(header.max_timestamp_ms, record.timestamp_ms);
     const auto delta = static_cast<std::uint32_t>(offset - header.base_offset);
     const bool follows = std::exchange(next_delta, delta + 1) == delta;
-    if (header.has_kafka_records) return append_kafka_record(record, header.base_timestamp_ms, delta, body);
-    append_sparse_record(record, header.base_timestamp_ms, follows ? std::nullopt : std::optional(delta), body);
+    const std::size_t before = body.size();
+    if (header.has_kafka_records) {
+        append_kafka_record(record, header.base_timestamp_ms, delta, body);
+    } else {
+        append_sparse_record(record, header.base_timestamp_ms, follows ? std::nullopt : std::optional(delta), body);
+    }
+    largest_record_bytes = std::max(largest_record_bytes, body.size() - before);
 }
 
-// Empty if the batch would be too large.
+// Empty if the batch or a record would be too large.
 Buffer BatchRewriter::Draft::finish(ByteView extension) const {
     Buffer packed;
     if (header.codec != Codec::none) compress(header.codec, body, packed);
     const Buffer& stored = header.codec == Codec::none ? body : packed;
-    const bool fits = body.size() <= limits::kMaxDecompressedBytes &&
+    const bool fits = largest_record_bytes <= limits::kMaxRecordBytes && body.size() <= limits::kMaxDecompressedBytes &&
                       kVersion2HeaderBytes + extension.size() + stored.size() <= limits::kMaxBatchBytes;
     return fits ? assemble_batch(header, extension, stored) : Buffer{};
 }
@@ -102,9 +107,10 @@ void BatchRewriter::add(const SiftedBatch& batch) {
     if (!stands_alone || !add_alone(batch)) merge(batch);
 }
 
-void BatchRewriter::add_unchanged(SharedBytes batch) {
+// A copy, because a small batch would keep all that was read with it in memory.
+void BatchRewriter::add_unchanged(ByteView batch) {
     flush();
-    finished_.push_back(std::move(batch));
+    finished_.push_back(SharedBytes::copy_of(batch));
 }
 
 // False if the result would be too large, because offset deltas take space.
@@ -115,7 +121,7 @@ bool BatchRewriter::add_alone(const SiftedBatch& batch) {
     const bool has_same_header = !source.is_transactional && header.producer_id == source.producer_id;
     const bool can_grow = source.size_bytes + (kVersion2HeaderBytes - kBatchHeaderBytes) <= limits::kMaxBatchBytes;
     if (is_whole && (source.is_empty || has_same_header || (source.version == 1 && !can_grow))) {
-        finished_.push_back(batch.bytes);
+        add_unchanged(batch.bytes.view());
         return true;
     }
     Buffer bytes;
@@ -148,12 +154,12 @@ bool BatchRewriter::can_merge(const SiftedBatch& batch) const {
            open_.body.size() + batch.survivor_bytes <= merged_bytes_;
 }
 
-// Only a batch that add_alone() has refused is split.
+// Only a batch that add_alone() has refused is split. A large record then begins a batch, where it needs no deltas.
 void BatchRewriter::merge(const SiftedBatch& batch) {
     const bool splits = batch.survivor_bytes > merged_bytes_;
     cover(batch.header, batch.from, batch.to);
     for_each_survivor(batch, [&](Offset offset, const RecordView& record, std::size_t bytes) {
-        if (splits && open_.header.records > 0 && open_.body.size() + bytes > merged_bytes_) {
+        if (splits && offset > open_.header.base_offset && open_.body.size() + bytes > merged_bytes_) {
             cover(batch.header, batch.from, offset);
             flush();
             cover(batch.header, offset, batch.to);

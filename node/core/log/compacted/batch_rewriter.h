@@ -51,7 +51,7 @@ class BatchRewriter {
 
     // Takes batches in the order of their offsets.
     void add(const SiftedBatch& batch);
-    void add_unchanged(SharedBytes batch);
+    void add_unchanged(ByteView batch);
     // Nothing that follows merges with what came before.
     void flush();
 
@@ -65,6 +65,7 @@ class BatchRewriter {
         BatchHeader header{};
         Buffer body{};
         std::uint32_t next_delta = 0;
+        std::size_t largest_record_bytes = 0;
 
         void add(const BatchHeader& source, Offset offset, const RecordView& record);
         Buffer finish(ByteView extension) const;
