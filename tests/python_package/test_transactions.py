@@ -106,6 +106,22 @@ def test_a_new_producer_fences_the_old_one(node, name, topic):
     assert values(read_to_end(node.address, topic)) == [b"new"]
 
 
+def test_a_producer_whose_id_was_forgotten_does_not_fence_the_next_holder(node, admin, name, topic):
+    with new_producer(node.address, name) as old, new_producer(node.address, name) as new:
+        with old.transaction() as transaction:
+            transaction.send(topic, b"old")
+        wait_until(lambda: values(read_to_end(node.address, topic)) == [b"old"], "the marker is stored")
+        admin.delete_topic("__groups")
+        with new.transaction() as transaction:
+            transaction.send(topic, b"new")
+        for _ in range(2):
+            with pytest.raises(sedge.SedgeError) as raised, old.transaction() as zombie:
+                zombie.send(topic, b"zombie")
+        assert isinstance(raised.value, sedge.FencedError)
+        with new.transaction() as transaction:
+            transaction.send(topic, b"still")
+
+
 @pytest.mark.parametrize("by_timeout", [True, False])
 def test_the_producer_goes_on_after_the_mesh_has_aborted(node, admin, name, topic, by_timeout):
     with new_producer(node.address, name, transaction_timeout_ms=100 if by_timeout else 3_600_000) as producer:

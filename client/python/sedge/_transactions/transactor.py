@@ -44,6 +44,7 @@ class Transactor:
         self._name, self._timeout_ms, self._patience = name, timeout_ms, patience
         self._nonce = _new_nonce()
         self._numbering: Numbering | None = None
+        self._expired: Numbering | None = None
         self._unreported_abort: Work | None = None
         self._fenced: SedgeError | None = None
         self._lock = asyncio.Lock()
@@ -60,6 +61,8 @@ class Transactor:
                 raise restate(self._fenced)
             if self._numbering is None:
                 fields = {"transactional_id": self._name, "nonce": self._nonce, "timeout_ms": self._timeout_ms}
+                if self._expired is not None:  # so that this producer cannot fence one that has taken the id since
+                    fields |= {"producer_id": self._expired.producer_id, "epoch": self._expired.epoch}
                 self._adopt(await self._call("init_transactions", fields, self._patience))
 
     async def commit(self, work: Work) -> None:
@@ -146,7 +149,7 @@ class Transactor:
         try:
             self._adopt(await self._end(self._unreported_abort, False, patience))
         except UnknownTransactionError:  # the id has expired; its partitions abort the batches as strays
-            self._numbering, self._nonce = None, _new_nonce()
+            self._expired, self._numbering, self._nonce = self._numbering, None, _new_nonce()
         self._unreported_abort = None
 
     async def _end(self, work: Work, commit: bool, patience: float) -> Response:
