@@ -375,6 +375,9 @@ void GroupConsumer::Impl::apply_expiry_policy(Records& records) {
 
 void GroupConsumer::Impl::go_back(const Place& place, Offset to) {
     begun_[place] = {to};
+    // The running transaction may still abort, so nothing that it has read is committed here.
+    if (const auto before = before_transaction_.find(place); before != before_transaction_.end())
+        begun_[place] = before->second = {std::min(to, before->second.next)};
     commit_begun_ms_ = 0;
     const std::lock_guard lock(mutex_);
     const auto owned = owned_.find(place);

@@ -116,6 +116,12 @@ class FakeBroker {
         const std::lock_guard lock(mutex_);
         topics_[topic].partitions[0].damaged = {from, to};
     }
+    void lose_last_batch(const std::string& topic) {
+        const std::lock_guard lock(mutex_);
+        Partition& partition = topics_[topic].partitions[0];
+        partition.end = read_batch_header(partition.batches.back())->base_offset;
+        partition.batches.pop_back();
+    }
     void remove_before(const std::string& topic, Offset start) {
         const std::lock_guard lock(mutex_);
         topics_[topic].partitions[0].start = start;

@@ -98,6 +98,23 @@ TEST_CASE("a member follows its policy when retention has passed the group's off
     CHECK(member.consumer.trouble().ok() == (options.if_expired != IfExpired::stop));
 }
 
+TEST_CASE("a log that is truncated during a transaction commits nothing that it has read", "[group_consumer]") {
+    test::FakeBroker broker;
+    broker.add_topic("t", 1);
+    broker.append("t", {"stays", "too"});
+    broker.append("t", {"lost"});
+    GroupOptions options;
+    options.transactional = true;
+    Member member(broker, options);
+    member.read(3);
+    broker.lose_last_batch("t");
+    CHECK(member.next_problem().has_gone_back());
+    member.poll();
+    CHECK(Group(broker).committed() == Offsets{{0, 0}});
+    member.consumer.rewind();
+    member.read(5);
+}
+
 TEST_CASE("a transactional member keeps its partitions and offsets until the transaction ends", "[group_consumer]") {
     test::FakeBroker broker;
     broker.add_topic("t", 2);
