@@ -411,7 +411,7 @@ template <>
 constexpr std::array<std::string_view, 3> kRequired<SkipOffsetsRequest>{"partition", "from", "to"};
 
 template <codec::HasFields Body>
-bool read_fields(MsgpackReader& reader, RequestBody& out, Why& why) {
+bool read_by_fields(MsgpackReader& reader, RequestBody& out, Why& why) {
     codec::FieldReader fields(reader);
     if (fields.read_value("fields", out.emplace<Body>())) return true;
     why = bad(fields.problem());
@@ -495,19 +495,19 @@ constexpr Api kApis[] = {
     {"purge", read_fields<PurgeRequest>},
     {"skip_offsets", read_fields<SkipOffsetsRequest>},
     {"diagnostics", read_fields<DiagnosticsRequest>},
-    {"produce_many", read_fields<ProduceManyRequest>, 2},
-    {"fetch_many", read_fields<FetchManyRequest>, 2},
-    {"compact", read_fields<CompactRequest>, 2},
-    {"init_transactions", read_fields<InitTransactionsRequest>, 2},
-    {"add_to_transaction", read_fields<AddToTransactionRequest>, 2},
-    {"end_transaction", read_fields<EndTransactionRequest>, 2},
-    {"list_transactions", read_fields<ListTransactionsRequest>, 2},
-    {"abort_transaction", read_fields<AbortTransactionRequest>, 2},
-    {"join_group", read_fields<JoinGroupRequest>, 2},
-    {"sync_group", read_fields<SyncGroupRequest>, 2},
-    {"classic_heartbeat", read_fields<ClassicHeartbeatRequest>, 2},
-    {"leave_group", read_fields<LeaveGroupRequest>, 2},
-    {"delete_offsets", read_fields<DeleteOffsetsRequest>, 2},
+    {"produce_many", read_by_fields<ProduceManyRequest>, 2},
+    {"fetch_many", read_by_fields<FetchManyRequest>, 2},
+    {"compact", read_by_fields<CompactRequest>, 2},
+    {"init_transactions", read_by_fields<InitTransactionsRequest>, 2},
+    {"add_to_transaction", read_by_fields<AddToTransactionRequest>, 2},
+    {"end_transaction", read_by_fields<EndTransactionRequest>, 2},
+    {"list_transactions", read_by_fields<ListTransactionsRequest>, 2},
+    {"abort_transaction", read_by_fields<AbortTransactionRequest>, 2},
+    {"join_group", read_by_fields<JoinGroupRequest>, 2},
+    {"sync_group", read_by_fields<SyncGroupRequest>, 2},
+    {"classic_heartbeat", read_by_fields<ClassicHeartbeatRequest>, 2},
+    {"leave_group", read_by_fields<LeaveGroupRequest>, 2},
+    {"delete_offsets", read_by_fields<DeleteOffsetsRequest>, 2},
 };
 
 constexpr const char* kShape = "a request is a msgpack array [version, api, correlation_id, fields]";
