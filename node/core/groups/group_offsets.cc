@@ -116,15 +116,15 @@ GroupOffsets::Changes GroupOffsets::changes_of(const Request& request, bool over
     return changes;
 }
 
-Status GroupOffsets::check_limits(std::string_view name, const Changes& changes) const {
+Status GroupOffsets::check_limits(std::string_view group, const Changes& changes) const {
     if (changes.offsets.empty()) return {};
-    if (Status status = store_.check_group_limit(name); !status.ok()) return status;
-    const ConsumerGroup& group = store_.group(name);
+    if (Status status = store_.check_group_limit(group); !status.ok()) return status;
+    const ConsumerGroup& stored = store_.group(group);
     std::size_t more = 0, new_bytes = 0, old_bytes = 0;
     for (const auto& [id, offset] : changes.offsets) {
-        if (!group.committed.contains(id)) ++more;
+        if (!stored.committed.contains(id)) ++more;
         new_bytes += offset.metadata.size();
-        old_bytes += group.metadata_of(id).size();
+        old_bytes += stored.metadata_of(id).size();
     }
     const GroupLimits& most = store_.limits();
     if (more > 0 && store_.usage().offsets + more > most.offsets) return groups_have_too_many("committed offsets");

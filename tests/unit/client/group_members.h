@@ -97,6 +97,7 @@ struct Group {
 
 inline std::vector<std::string> append_to(test::FakeBroker& broker, std::uint32_t partition, int records) {
     std::vector<std::string> values;
+    values.reserve(static_cast<std::size_t>(records));
     for (int i = 0; i < records; ++i) values.push_back(std::to_string(partition) + ":" + std::to_string(i));
     broker.append("t", values, partition);
     return values;

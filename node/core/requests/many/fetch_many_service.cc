@@ -77,7 +77,8 @@ Status FetchManyService::admit(const ConnectionId& from, std::size_t parts) {
 }
 
 void FetchManyService::distribute(Now now, Gathering& gathering) {
-    for (Place place = 0; place < gathering.parts.size(); ++place) {
+    const auto places = static_cast<Place>(gathering.parts.size());
+    for (Place place = 0; place < places; ++place) {
         if (gathering.parts.has_failed(place)) continue;
         RequestRouter::Route route = router_.route(now, gathering.from, gathering.parts.single_request(place));
         if (route.is_here()) {
@@ -288,7 +289,8 @@ void FetchManyService::on_leader_response(Gathering& gathering, RemoteParts& rem
 bool FetchManyService::authorize(Gathering& gathering) {
     if (!authorizer_.is_restricted(gathering.from)) return false;
     bool has_rejected = false;
-    for (Place place = 0; place < gathering.parts.size(); ++place) {
+    const auto places = static_cast<Place>(gathering.parts.size());
+    for (Place place = 0; place < places; ++place) {
         if (gathering.parts.error_of(place) == ErrorCode::not_authorized) continue;
         const Need need{Operation::read, ResourceKind::topic, gathering.parts.single_request(place).topic};
         Status status = authorizer_.recheck(gathering.from, "fetch_many", need);
