@@ -355,12 +355,12 @@ bool ReplicaStream::send_read(Now now, const Read& read, ReadResult& result) {
     FollowerCursor* cursor = cursor_of(partition, read.follower.node);
     if (cursor == nullptr || partition->role->epoch != read.epoch) return false;
     cursor->reading = false;
-    if (cursor->next != read.from) {
+    // Records below the log start may be missing without any damage, and nothing says any more if they were compacted.
+    if (cursor->next != read.from || read.from < partition->start) {
         queue(*partition);
         return false;
     }
-    // Records below the log start may be missing without any damage.
-    if (result.outcome == ReadResult::Outcome::damaged && read.from >= partition->start) {
+    if (result.outcome == ReadResult::Outcome::damaged) {
         listeners_.damage->on_damage(now, *partition, read.from, result.next_offset);
         damage_.resign_if_damaged(now, *partition);
     }
