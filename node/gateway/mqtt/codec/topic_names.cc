@@ -1,0 +1,117 @@
+#include "node/gateway/mqtt/codec/topic_names.h"
+
+#include <algorithm>
+#include <cstdint>
+
+#include "node/gateway/mqtt/codec/mqtt_limits.h"
+#include "schema/utf8.h"
+
+namespace sedge::gateway::mqtt {
+namespace {
+
+// U+0001 to U+001F, U+007F to U+009F, U+FDD0 to U+FDEF, and the last two code points of each plane. `text` is UTF-8.
+bool has_discouraged_character(std::string_view text) {
+    for (std::size_t at = 0; at < text.size();) {
+        std::uint32_t code = static_cast<std::uint8_t>(text[at++]);
+        if (code >= 0x20 && code < 0x7F) continue;
+        if (code < 0x80) return true;
+        const unsigned following = code >= 0xF0 ? 3 : code >= 0xE0 ? 2 : 1;
+        code &= 0x3FU >> following;
+        for (unsigned i = 0; i < following; ++i) code = code << 6 | (static_cast<std::uint8_t>(text[at++]) & 0x3FU);
+        if (code <= 0x9F || (code >= 0xFDD0 && code <= 0xFDEF) || (code & 0xFFFE) == 0xFFFE) return true;
+    }
+    return false;
+}
+
+std::optional<std::string_view> topic_text_problem(std::string_view text) {
+    static_assert(kMaxTopicLevels == 200);
+    if (text.empty()) return "an MQTT topic must not be empty";
+    if (!is_mqtt_string(text)) return "an MQTT topic must be UTF-8 of at most 65,535 bytes, without U+0000";
+    if (has_discouraged_character(text)) return "an MQTT topic must not contain control characters or non-characters";
+    if (static_cast<std::size_t>(std::count(text.begin(), text.end(), '/')) >= kMaxTopicLevels) {
+        return "an MQTT topic must not have more than 200 levels";
+    }
+    return std::nullopt;
+}
+
+bool is_hidden_from(std::string_view filter, std::string_view other) {
+    return other.starts_with('$') && (filter.starts_with('+') || filter.starts_with('#'));
+}
+
+}  // namespace
+
+bool is_mqtt_string(std::string_view text) {
+    return text.size() <= kMaxStringBytes && text.find('\0') == std::string_view::npos && is_utf8(as_bytes(text));
+}
+
+std::optional<std::string_view> topic_name_problem(std::string_view name) {
+    if (const auto problem = topic_text_problem(name)) return problem;
+    if (has_wildcard(name)) return "a topic name must not contain '+' or '#'";
+    return std::nullopt;
+}
+
+std::optional<std::string_view> topic_filter_problem(std::string_view filter) {
+    if (const auto problem = topic_text_problem(filter)) return problem;
+    for (TopicLevels levels(filter); !levels.is_done();) {
+        const std::string_view level = levels.next();
+        if (level.size() > 1 && has_wildcard(level)) return "'+' and '#' must each be a whole level";
+        if (level == "#" && !levels.is_done()) return "'#' must be the last level";
+    }
+    return std::nullopt;
+}
+
+std::optional<SubscriptionFilter> parse_subscription(std::string_view text) {
+    SubscriptionFilter parsed{{}, text};
+    if (text.starts_with(kSharePrefix)) {
+        text.remove_prefix(kSharePrefix.size());
+        const std::size_t slash = text.find('/');
+        if (slash == std::string_view::npos) return std::nullopt;
+        parsed = {text.substr(0, slash), text.substr(slash + 1)};
+        if (!is_topic_name(parsed.share)) return std::nullopt;
+    }
+    if (!is_topic_filter(parsed.filter)) return std::nullopt;
+    return parsed;
+}
+
+bool matches(std::string_view filter, std::string_view name) {
+    if (is_hidden_from(filter, name)) return false;
+    TopicLevels given(name);
+    for (TopicLevels wanted(filter); !wanted.is_done();) {
+        const std::string_view level = wanted.next();
+        if (level == "#") return true;
+        if (given.is_done() || (given.next() != level && level != "+")) return false;
+    }
+    return given.is_done();
+}
+
+bool overlaps(std::string_view filter, std::string_view other) {
+    if (is_hidden_from(filter, other) || is_hidden_from(other, filter)) return false;
+    // These two share only the empty name, which is invalid.
+    if ((filter == "+" && other == "/#") || (filter == "/#" && other == "+")) return false;
+    TopicLevels left(filter), right(other);
+    while (!left.is_done() && !right.is_done()) {
+        const std::string_view one = left.next(), two = right.next();
+        if (one == "#" || two == "#") return true;
+        if (one != two && one != "+" && two != "+") return false;
+    }
+    TopicLevels& longer = left.is_done() ? right : left;
+    return longer.is_done() || longer.next() == "#";
+}
+
+bool covers(std::string_view wide, std::string_view narrow) {
+    if (is_hidden_from(wide, narrow)) return false;
+    // A name is not empty, so the '#' of these two stands for at least one level.
+    if (narrow == "#") narrow = "+/#";
+    if (narrow == "/#") narrow = "/+/#";
+    TopicLevels inner(narrow);
+    for (TopicLevels outer(wide); !outer.is_done();) {
+        const std::string_view level = outer.next();
+        if (level == "#") return true;
+        if (inner.is_done()) return false;
+        const std::string_view covered = inner.next();
+        if (covered == "#" || (level != "+" && level != covered)) return false;
+    }
+    return inner.is_done();
+}
+
+}  // namespace sedge::gateway::mqtt
