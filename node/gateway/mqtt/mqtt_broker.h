@@ -1,0 +1,61 @@
+// A node's MQTT engine: the bytes of all its connections in; bytes, closes and native requests out. Pure, and for one
+// thread. docs/mqtt-design.md explains how it works.
+//
+// Publishes of many users share a batch, and subscribers share a fetch. The requests on `channel` must therefore run as
+// the admin, whether or not the node has an admin key. The engine checks each user's permissions itself, and reads them
+// with list_users.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+
+#include "node/gateway/mqtt/mqtt_environment.h"
+#include "node/gateway/session/request_channel.h"
+
+namespace sedge::gateway::mqtt {
+
+struct BrokerParts;
+
+class MqttBroker {
+  public:
+    // `channel` and `environment` must outlive the broker.
+    MqttBroker(RequestChannel& channel, MqttEnvironment& environment, MqttOptions options);
+    ~MqttBroker();
+    MqttBroker(const MqttBroker&) = delete;
+    MqttBroker& operator=(const MqttBroker&) = delete;
+
+    // Events of a connection. Those of one that the engine has closed are ignored.
+    void on_opened(ConnectionNumber connection);
+    void on_bytes(ConnectionNumber connection, ByteView bytes);
+    void on_login(ConnectionNumber connection, const MqttLogin& login);
+    // The socket has taken so many further bytes.
+    void on_sent(ConnectionNumber connection, std::size_t bytes);
+    // The peer has closed the connection, or it has failed.
+    void on_closed(ConnectionNumber connection);
+    // Ends a connection, for example because its user was removed. Its will is published if its user still may.
+    void disconnect(ConnectionNumber connection, Reason reason);
+
+    // A user or a permission of the mesh has changed.
+    void on_access_changed();
+
+    // Sends packets and starts requests. Call it after events and responses, best once after many of them, since the
+    // publishes between two calls share a batch. Then take the channel's requests. Returns the monotonic time of the
+    // next call at the latest.
+    std::uint64_t poll();
+
+    // Stops reading, acknowledges what is under way, closes all connections, publishes their wills and stores their
+    // sessions. Go on polling until is_stopped(), which may never become true while the mesh cannot store.
+    void stop();
+    bool is_stopped() const;
+
+    MqttCounters counters() const;
+
+  private:
+    RequestChannel& channel_;
+    MqttEnvironment& environment_;
+    const MqttOptions options_;
+    std::unique_ptr<BrokerParts> parts_;
+};
+
+}  // namespace sedge::gateway::mqtt

@@ -1,0 +1,97 @@
+// What the MQTT engine is told about its node, and what it needs from the world besides native requests.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "node/gateway/mqtt/codec/mqtt_limits.h"
+#include "node/gateway/mqtt/codec/mqtt_rule.h"
+#include "node/gateway/mqtt/codec/packets.h"
+
+namespace sedge::gateway::mqtt {
+
+// Chosen by the I/O layer; not 0, and never used again.
+using ConnectionNumber = std::uint64_t;
+
+struct MqttOptions {
+    std::string node_name{};
+    std::uint64_t seed = 0;  // random, and different at each start
+    std::vector<MqttRule> rules{};
+    std::uint32_t max_packet_bytes = kDefaultMaxPacketBytes;
+    // Of the rules' topics that the engine creates. A smaller mesh gets as many replicas as it has nodes.
+    std::uint32_t partitions = 1;
+    std::uint32_t replicas = 3;
+    // Caps what clients ask for. It is also the expiry of a persistent session of MQTT 3.1.1.
+    std::uint32_t max_session_expiry_s = 30 * 24 * 3600;
+    // Of the whole mesh. Each node keeps the sessions and the retained messages in memory.
+    std::size_t max_sessions = 100'000;
+    std::size_t max_retained_bytes = 32U << 20;
+};
+
+struct MqttTime {
+    std::uint64_t monotonic_ms = 0;
+    std::uint64_t wall_ms = 0;  // Unix time
+};
+
+// The outcome of a login.
+struct MqttLogin {
+    Reason reason = Reason::success;  // a failure goes into the CONNACK
+    // The mesh's user, whose permissions apply. Empty: the client may use all topics.
+    std::string user{};
+};
+
+// Each has a counter and a rate-limited log line.
+enum class MqttProblem : std::uint8_t {
+    malformed,        // a packet breaks the protocol
+    too_large,        // a packet or a message
+    not_authorized,   // a publish, a subscription, a will, or another user's client id
+    limit,            // of sessions, subscriptions, retained messages or memory
+    timeout,          // keep-alive, or no CONNECT
+    unavailable,      // the mesh cannot store or read at the moment
+    skipped_records,  // retention or damage took records that a subscriber had not got yet
+};
+inline constexpr std::size_t kMqttProblems = 7;
+// The enumerator's name.
+std::string_view to_string(MqttProblem problem);
+
+struct MqttCounters {
+    // Totals.
+    std::uint64_t connects = 0;  // accepted
+    std::uint64_t takeovers = 0;
+    std::uint64_t received_messages = 0;
+    std::uint64_t sent_messages = 0;
+    std::uint64_t wills = 0;
+    std::uint64_t expired_sessions = 0;
+    // At present. The sessions and the retained messages are those of the whole mesh.
+    std::uint64_t connections = 0;
+    std::uint64_t sessions = 0;
+    std::uint64_t retained_messages = 0;
+    std::uint64_t retained_bytes = 0;
+    std::uint64_t buffered_bytes = 0;  // unsent packets, incomplete packets and publishes that are not durable yet
+};
+
+// No method may call the engine before it returns. After close(), and after MqttBroker::on_closed(), the engine does
+// not name that connection again.
+class MqttEnvironment {
+  public:
+    virtual ~MqttEnvironment() = default;
+
+    virtual MqttTime now() = 0;
+    // A CONNECT has arrived. Respond with MqttBroker::on_login(), also if there is nothing to check.
+    virtual void authenticate(ConnectionNumber connection, std::optional<std::string_view> user,
+                              std::optional<std::string_view> password) = 0;
+    // Whole packets, at most once for each connection and poll(). Report their bytes with MqttBroker::on_sent().
+    virtual void send(ConnectionNumber connection, Buffer packets) = 0;
+    // Back-pressure; a new connection is reading. The engine buffers the bytes of one read that was under way.
+    virtual void set_reading(ConnectionNumber connection, bool is_reading) = 0;
+    // Close the socket once the bytes that were sent have left, or after a short time.
+    virtual void close(ConnectionNumber connection) = 0;
+    // `connection` is 0 if the problem concerns none. `detail` may contain a client's text.
+    virtual void on_problem(MqttProblem problem, ConnectionNumber connection, std::string_view detail) = 0;
+};
+
+}  // namespace sedge::gateway::mqtt
