@@ -23,6 +23,7 @@ void write(MsgpackWriter& writer, Acks value) {
 void write(MsgpackWriter& writer, Isolation value) {
     writer.str(value == Isolation::committed ? "committed" : "uncommitted");
 }
+void write(MsgpackWriter& writer, LinkState value) { writer.str(to_string(value)); }
 
 void write(MsgpackWriter& writer, const GroupOffset& value) {
     writer.array(value.metadata.empty() ? 4 : 5);
@@ -88,6 +89,16 @@ const char* read(MsgpackReader& reader, Isolation& value) {
     const auto name = reader.str();
     value = name == "uncommitted" ? Isolation::uncommitted : Isolation::committed;
     return name == "committed" || name == "uncommitted" ? nullptr : R"("committed" or "uncommitted")";
+}
+
+// A newer node's state counts as `connecting`, which claims nothing.
+const char* read(MsgpackReader& reader, LinkState& value) {
+    const auto name = reader.str();
+    value = LinkState::connecting;
+    for (const LinkState each : {LinkState::catching_up, LinkState::caught_up, LinkState::stalled, LinkState::paused}) {
+        if (name == to_string(each)) value = each;
+    }
+    return name ? nullptr : "the name of a state";
 }
 
 const char* read(MsgpackReader& reader, GroupOffset& value) {

@@ -15,6 +15,7 @@
 
 #include "schema/group_offset.h"
 #include "schema/limits.h"
+#include "schema/links.h"
 #include "schema/many_partitions.h"
 #include "schema/msgpack.h"
 #include "schema/status.h"
@@ -59,6 +60,7 @@ void write(MsgpackWriter& writer, const TopicId& value);
 void write(MsgpackWriter& writer, ErrorCode value);
 void write(MsgpackWriter& writer, Acks value);
 void write(MsgpackWriter& writer, Isolation value);
+void write(MsgpackWriter& writer, LinkState value);
 void write(MsgpackWriter& writer, const GroupOffset& value);
 
 // Each returns nullptr, or says what the value must be.
@@ -71,6 +73,7 @@ const char* read(MsgpackReader& reader, TopicId& value);
 const char* read(MsgpackReader& reader, ErrorCode& value);
 const char* read(MsgpackReader& reader, Acks& value);
 const char* read(MsgpackReader& reader, Isolation& value);
+const char* read(MsgpackReader& reader, LinkState& value);
 const char* read(MsgpackReader& reader, GroupOffset& value);
 
 template <class Value>

@@ -3,6 +3,7 @@
 
 #include "schema/classic_groups.h"
 #include "schema/field_codec.h"
+#include "schema/link_fields.h"
 #include "schema/many_partitions.h"
 #include "schema/operations.h"
 #include "schema/transactions.h"

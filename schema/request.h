@@ -23,6 +23,7 @@
 #include "schema/ids.h"
 #include "schema/isolation.h"
 #include "schema/limits.h"
+#include "schema/links.h"
 #include "schema/many_partitions.h"
 #include "schema/operations.h"
 #include "schema/status.h"
@@ -206,7 +207,8 @@ using RequestBody =
                  // Version 2:
                  ProduceManyRequest, FetchManyRequest, CompactRequest, InitTransactionsRequest, AddToTransactionRequest,
                  EndTransactionRequest, ListTransactionsRequest, AbortTransactionRequest, JoinGroupRequest, SyncGroupRequest,
-                 ClassicHeartbeatRequest, LeaveGroupRequest, DeleteOffsetsRequest>;
+                 ClassicHeartbeatRequest, LeaveGroupRequest, DeleteOffsetsRequest, CreateLinkRequest, AlterLinkRequest,
+                 DeleteLinkRequest, ListLinksRequest>;
 
 struct Request {
     std::uint64_t correlation_id = 0;

@@ -508,6 +508,10 @@ constexpr Api kApis[] = {
     {"classic_heartbeat", read_by_fields<ClassicHeartbeatRequest>, 2},
     {"leave_group", read_by_fields<LeaveGroupRequest>, 2},
     {"delete_offsets", read_by_fields<DeleteOffsetsRequest>, 2},
+    {"create_link", read_by_fields<CreateLinkRequest>, 2},
+    {"alter_link", read_by_fields<AlterLinkRequest>, 2},
+    {"delete_link", read_by_fields<DeleteLinkRequest>, 2},
+    {"list_links", read_by_fields<ListLinksRequest>, 2},
 };
 
 constexpr const char* kShape = "a request is a msgpack array [version, api, correlation_id, fields]";

@@ -10,14 +10,15 @@ namespace sedge {
 namespace {
 
 // In the order of RequestBody.
-constexpr std::array<std::string_view, 46> kApiNames = {
+constexpr std::array<std::string_view, 50> kApiNames = {
     "hello",   "metadata", "create_topic", "alter_topic",  "delete_topic",  "describe_topic",
     "produce", "fetch",    "list_offsets", "cluster_info", "cluster_health", "recover_topic",
     "group_heartbeat", "commit_offsets", "list_groups", "describe_group", "delete_group",
     "add_user", "alter_user", "remove_user", "list_users", "add_permission", "remove_permission",
     "move_partition", "cancel_moves", "list_moves", "rebalance", "drain_node", "remove_node", "force_quorum", "purge",
     "skip_offsets", "diagnostics", "produce_many", "fetch_many", "compact", "init_transactions", "add_to_transaction", "end_transaction",
-    "list_transactions", "abort_transaction", "join_group", "sync_group", "classic_heartbeat", "leave_group", "delete_offsets"};
+    "list_transactions", "abort_transaction", "join_group", "sync_group", "classic_heartbeat", "leave_group", "delete_offsets",
+    "create_link", "alter_link", "delete_link", "list_links"};
 static_assert(kApiNames.size() == std::variant_size_v<RequestBody>);
 
 struct RequestFieldsWriter : FieldWriter {

@@ -17,6 +17,7 @@
 #include "schema/bytes.h"
 #include "schema/classic_groups.h"
 #include "schema/ids.h"
+#include "schema/links.h"
 #include "schema/many_partitions.h"
 #include "schema/operations.h"
 #include "schema/status.h"
@@ -227,7 +228,7 @@ using ResponseBody = std::variant<HelloResponse, MetadataResponse, TopicResponse
                                   DescribeGroupResponse, DeleteGroupResponse, ErrorResponse, UserResponse,
                                   RemoveUserResponse, ListUsersResponse, MovesResponse, ForceQuorumResponse, DiagnosticsResponse,
                                   ProduceManyResponse, FetchManyResponse, CompactResponse, TransactionResponse, ListTransactionsResponse,
-                                  JoinGroupResponse, SyncGroupResponse>;
+                                  JoinGroupResponse, SyncGroupResponse, LinkResponse, ListLinksResponse>;
 
 struct Response {
     std::uint64_t correlation_id = 0;

@@ -53,12 +53,14 @@ constexpr std::array kNames = {
     Name{ErrorCode::rebalancing, "rebalancing", false},
     Name{ErrorCode::stale_generation, "stale_generation", false},
     Name{ErrorCode::inconsistent_protocol, "inconsistent_protocol", false},
+    Name{ErrorCode::unknown_link, "unknown_link", false},
+    Name{ErrorCode::link_exists, "link_exists", false},
 };
 
 constexpr bool in_order() {
     for (std::size_t i = 0; i < kNames.size(); ++i)
         if (static_cast<std::size_t>(kNames[i].code) != i) return false;
-    return kNames.back().code == ErrorCode::inconsistent_protocol;
+    return kNames.back().code == ErrorCode::link_exists;
 }
 static_assert(in_order(), "kNames must list every ErrorCode in its order");
 

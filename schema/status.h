@@ -53,6 +53,8 @@ enum class ErrorCode : std::uint8_t {
     rebalancing,           // of a classic group: the member must join again
     stale_generation,      // of a classic group: the member's generation is over
     inconsistent_protocol, // the group's members are of another kind, or share no protocol with this one
+    unknown_link,
+    link_exists,
 };
 
 // The name on the wire, for example "unknown_topic".

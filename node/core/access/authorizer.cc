@@ -41,6 +41,9 @@ class MissingPermission {
         return on_topic(Operation::manage, kEveryTopic);
     }
 
+    // A link's status names topics, and its patterns may match any.
+    Missing operator()(const ListLinksRequest& /*request*/) const { return on_topic(std::nullopt, kEveryTopic); }
+
     Missing operator()(const GroupHeartbeatRequest& request) const {
         if (const Missing missing = on_group(Operation::read, request.group)) return missing;
         if (!request.topics) return std::nullopt;
@@ -128,7 +131,8 @@ bool Authorizer::admit_by_rule(const ConnectionId& from, const Request& request)
         [&]<class Body>(const Body& body) {
             if constexpr (ChangesUser<Body>) {
                 return refuse(from, request, needs_admin(principal));
-            } else if constexpr (OneOf<Body, ForceQuorumRequest, DiagnosticsRequest>) {
+            } else if constexpr (OneOf<Body, ForceQuorumRequest, DiagnosticsRequest, CreateLinkRequest,
+                                       AlterLinkRequest, DeleteLinkRequest>) {
                 // The node that forwards a request for diagnostics has authorized it.
                 if (std::is_same_v<Body, DiagnosticsRequest> && !from.is_client()) return true;
                 return refuse(from, request, needs_admin_for(api_name(request.body)));

@@ -11,7 +11,7 @@ namespace {
 
 template <class Visit>
 void for_each_code(Visit&& visit) {
-    for (int i = 0; i <= static_cast<int>(ErrorCode::inconsistent_protocol); ++i) visit(static_cast<ErrorCode>(i));
+    for (int i = 0; i <= static_cast<int>(ErrorCode::link_exists); ++i) visit(static_cast<ErrorCode>(i));
 }
 
 }  // namespace
@@ -22,7 +22,7 @@ TEST_CASE("every error has a name of its own, and the name leads back", "[status
         names.insert(to_string(code));
         CHECK(error_code_from(to_string(code)) == code);
     });
-    CHECK(names.size() == static_cast<std::size_t>(ErrorCode::inconsistent_protocol) + 1);
+    CHECK(names.size() == static_cast<std::size_t>(ErrorCode::link_exists) + 1);
     CHECK(!error_code_from("never_heard_of"));
     CHECK(!error_code_from(""));
 }

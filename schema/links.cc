@@ -1,0 +1,174 @@
+#include "schema/links.h"
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+#include "schema/printable.h"
+#include "schema/quantity.h"
+#include "schema/topic_pattern.h"
+#include "schema/z85.h"
+
+namespace sedge {
+namespace {
+
+constexpr std::size_t kMaxLinkHostBytes = 249;
+constexpr std::uint64_t kHighestLinkPort = 65'535;
+constexpr std::string_view kTopicPlaceholder = "{topic}", kLinkPlaceholder = "{link}", kMeshPlaceholder = "{mesh}";
+constexpr std::string_view kSampleMeshId = "0123456789abcdef0123456789abcdef";
+
+Status bad_link(std::string message) { return {ErrorCode::invalid_config, std::move(message)}; }
+
+// A text of a key's length is not repeated, because it may be a secret key in the wrong place.
+std::string link_quote(std::string_view text) {
+    return key_from_z85(text) && !check_topic_name(text).ok() ? "the value" : "'" + printable(excerpt(text)) + "'";
+}
+
+bool is_link_host(std::string_view host) {
+    if (host.size() > kMaxLinkHostBytes) return false;
+    if (!host.starts_with('[')) return check_topic_name(host).ok();  // the same characters
+    if (!host.ends_with(']')) return false;
+    const std::string_view inner = host.substr(1, host.size() - 2);
+    const std::size_t zone = inner.find('%');
+    if (zone != std::string_view::npos && !check_topic_name(inner.substr(zone + 1)).ok()) return false;
+    const std::string_view address = inner.substr(0, zone);
+    return std::ranges::count(address, ':') >= 2 &&
+           address.find_first_not_of("0123456789abcdefABCDEF:.") == std::string_view::npos;
+}
+
+Status check_link_remotes(const std::vector<std::string>& remotes) {
+    if (remotes.empty() || remotes.size() > limits::kMaxLinkRemotes)
+        return bad_link("a link needs 1 to " + std::to_string(limits::kMaxLinkRemotes) + " remote addresses");
+    for (const std::string_view remote : remotes) {
+        const std::size_t colon = remote.rfind(':');
+        const std::uint64_t port =
+            colon == std::string_view::npos ? 0 : parse_whole_number(remote.substr(colon + 1)).value_or(0);
+        if (port == 0 || port > kHighestLinkPort || !is_link_host(remote.substr(0, colon))) {
+            return bad_link("remote: " + link_quote(remote) +
+                            " is not HOST:PORT, such as hub.example.org:7701 or [2001:db8::1]:7701");
+        }
+    }
+    return {};
+}
+
+Status check_link_patterns(const LinkDefinition& link) {
+    const std::size_t count = link.push.size() + link.pull.size();
+    if (count == 0 || count > limits::kMaxLinkPatterns) {
+        return bad_link("a link needs 1 to " + std::to_string(limits::kMaxLinkPatterns) +
+                        " topics or patterns to push or to pull");
+    }
+    for (const auto* patterns : {&link.push, &link.pull}) {
+        for (const std::string& each : *patterns) {
+            const std::string subject = (patterns == &link.push ? "push: " : "pull: ") + link_quote(each);
+            if (const Status status = check_subscription(each); !status.ok())
+                return bad_link(subject + " is not valid: " + status.message);
+            if (each.starts_with("__")) return bad_link(subject + " is internal; a link cannot copy such topics");
+        }
+    }
+    return {};
+}
+
+Status check_link_template(const LinkDefinition& link) {
+    if (link.as.empty()) return {};
+    const std::string shortest = link_target_topic(link, "t", kSampleMeshId);
+    if (link.as.size() > limits::kMaxTopicNameBytes || !check_topic_name(shortest).ok()) {
+        return bad_link("as: " + link_quote(link.as) +
+                        " does not give a topic's name; it may have the characters a-z A-Z 0-9 . _ - and the "
+                        "placeholders {topic}, {link} and {mesh}, as in 'oslo.{topic}'");
+    }
+    if (shortest.starts_with("__")) return bad_link("as: names that begin with '__' are for internal topics");
+    for (const auto* patterns : {&link.push, &link.pull}) {
+        for (const std::string& each : *patterns) {
+            if (link_target_topic(link, each, kSampleMeshId).size() <= limits::kMaxTopicNameBytes) continue;
+            return bad_link("as: the new name of " + link_quote(each) + " has more than 249 characters");
+        }
+    }
+    return {};
+}
+
+Status check_link_priorities(const LinkDefinition& link) {
+    if (link.topic_priorities.size() > limits::kMaxLinkPatterns)
+        return bad_link("priority: at most " + std::to_string(limits::kMaxLinkPatterns) +
+                        " patterns may have their own");
+    std::uint32_t highest = link.priority;
+    for (const TopicPriority& each : link.topic_priorities) {
+        if (const Status status = check_subscription(each.pattern); !status.ok())
+            return bad_link("priority: " + link_quote(each.pattern) + " is not valid: " + status.message);
+        highest = std::max(highest, each.priority);
+    }
+    if (highest <= limits::kMaxLinkPriority) return {};
+    return bad_link("priority: must be 0 to " + std::to_string(limits::kMaxLinkPriority));
+}
+
+Status check_link_keys(const LinkDefinition& link) {
+    if (link.remote_mesh_key.empty() != link.public_key.empty())
+        return bad_link("a link to a mesh with keys needs both that mesh's key and an identity");
+    if (link.public_key.empty()) return {};
+    if (!key_from_z85(link.remote_mesh_key)) return bad_link("remote_mesh_key must be 40 characters of Z85");
+    if (!key_from_z85(link.public_key)) return bad_link("public_key must be 40 characters of Z85");
+    if (link.public_key != link.remote_mesh_key) return {};
+    return bad_link("the identity is the far mesh's own key; add a user there, and give its key to the link");
+}
+
+}  // namespace
+
+Status check_link_name(std::string_view name) {
+    if (name.size() <= limits::kMaxLinkNameBytes && check_topic_name(name).ok()) return {};
+    return bad_link("a link's name has 1 to 64 of the characters a-z A-Z 0-9 . _ - and is not '.' or '..'");
+}
+
+Status check_link(const LinkDefinition& link) {
+    for (const Status& status :
+         {check_link_name(link.name), check_link_remotes(link.remotes), check_link_patterns(link),
+          check_link_template(link), check_link_priorities(link), check_link_keys(link)}) {
+        if (!status.ok()) return status;
+    }
+    if (link.rate != 0 && link.rate < limits::kMinLinkRate) {
+        return bad_link("rate: the least is " + std::to_string(limits::kMinLinkRate) +
+                        " bytes per second; write a unit, as in 50KB, or 0 for no limit");
+    }
+    if (link.compression != "zstd" && link.compression != "lz4" && link.compression != "none")
+        return bad_link("compression: must be zstd, lz4 or none");
+    if (link.keep_until_sent && link.push.empty())
+        return bad_link("keep_until_sent holds back this mesh's retention, so it needs topics to push");
+    return {};
+}
+
+std::string link_target_topic(const LinkDefinition& link, std::string_view source, std::string_view source_mesh_id) {
+    if (link.as.empty()) return std::string(source);
+    std::string target;
+    for (std::string_view rest = link.as; !rest.empty();) {
+        if (rest.starts_with(kTopicPlaceholder)) {
+            target += source;
+            rest.remove_prefix(kTopicPlaceholder.size());
+        } else if (rest.starts_with(kLinkPlaceholder)) {
+            target += link.name;
+            rest.remove_prefix(kLinkPlaceholder.size());
+        } else if (rest.starts_with(kMeshPlaceholder)) {
+            target += source_mesh_id;
+            rest.remove_prefix(kMeshPlaceholder.size());
+        } else {
+            target += rest.front();
+            rest.remove_prefix(1);
+        }
+    }
+    return target;
+}
+
+std::uint32_t link_priority(const LinkDefinition& link, std::string_view source) {
+    for (const TopicPriority& each : link.topic_priorities) {
+        if (subscription_matches(each.pattern, source)) return each.priority;
+    }
+    return link.priority;
+}
+
+bool link_matches(const std::vector<std::string>& patterns, std::string_view topic) {
+    return std::ranges::any_of(patterns, [&](const std::string& each) { return subscription_matches(each, topic); });
+}
+
+std::string_view to_string(LinkState state) {
+    constexpr std::array<std::string_view, 5> kStates{"connecting", "catching_up", "caught_up", "stalled", "paused"};
+    return kStates[static_cast<std::size_t>(state)];
+}
+
+}  // namespace sedge

@@ -1,0 +1,179 @@
+// Links between meshes: their definitions, their status, and the requests that manage them (protocol version 2,
+// protocol/links.md). The requests and responses are alternatives of RequestBody and ResponseBody.
+//
+// A link belongs to the mesh that opens the connection. No type here but CreateLinkRequest holds a secret key.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "schema/ids.h"
+#include "schema/status.h"
+
+namespace sedge {
+
+namespace limits {
+inline constexpr std::size_t kMaxLinks = 64;               // of one mesh
+inline constexpr std::size_t kMaxLinkNameBytes = 64;       // [a-zA-Z0-9._-]+
+inline constexpr std::size_t kMaxLinkRemotes = 8;          // addresses of one link
+inline constexpr std::size_t kMaxLinkPatterns = 64;        // of one link, pushed and pulled together
+inline constexpr std::size_t kMaxLinkPartitions = 10'000;  // that one link copies, in both directions together
+inline constexpr std::size_t kMaxLinkMessageBytes = 512;   // a longer LinkStall::message is cut
+inline constexpr std::uint64_t kMinLinkRate = 100;         // bytes per second
+inline constexpr std::uint32_t kMaxLinkPriority = 1'000;
+}  // namespace limits
+
+// The priority of the source topics that a name or a pattern matches.
+struct TopicPriority {
+    std::string pattern;
+    std::uint32_t priority = 0;
+    bool operator==(const TopicPriority&) const = default;
+};
+
+struct LinkDefinition {
+    std::string name;
+    // Client addresses of the far mesh, as "HOST:PORT" or "[IPv6]:PORT". Only these are dialled.
+    std::vector<std::string> remotes{};
+    // Names of topics, or patterns with '*' (topic_pattern.h): of this mesh for `push`, of the far one for `pull`.
+    std::vector<std::string> push{};
+    std::vector<std::string> pull{};
+    std::string as{};            // the template for a topic's name at the receiver; see link_target_topic()
+    std::uint64_t rate = 0;      // bytes per second on the wire, in each direction; 0: no limit
+    std::uint32_t priority = 0;  // a topic waits while one of a higher priority, on any link, has records to copy
+    std::vector<TopicPriority> topic_priorities{};  // exceptions from `priority`; see link_priority()
+    bool keep_until_sent = false;      // retention spares the records of pushed topics that the far side lacks
+    std::string compression = "zstd";  // "zstd", "lz4" or "none"
+    bool paused = false;
+    // Both are Z85, and both are empty if the far mesh has no keys.
+    std::string remote_mesh_key{};
+    std::string public_key{};  // of the link's identity, a user of the far mesh
+    // The mesh draws it when the link is created or replaced, and ignores it in a request. While the id stays, only
+    // `rate`, `priority` and `paused` change.
+    std::uint64_t id = 0;
+
+    bool operator==(const LinkDefinition&) const = default;
+};
+
+// invalid_config that names the field and says what would be right.
+Status check_link(const LinkDefinition& link);
+Status check_link_name(std::string_view name);
+// The name at the receiver of the topic `source`: `link.as` with "{topic}", "{link}" and "{mesh}" (the source's mesh
+// id) replaced, or `source` if there is no template. The result may be too long for a topic, so the caller checks it.
+std::string link_target_topic(const LinkDefinition& link, std::string_view source, std::string_view source_mesh_id);
+// The priority of the first of `topic_priorities` that matches, or else the link's.
+std::uint32_t link_priority(const LinkDefinition& link, std::string_view source);
+// True if a name or a pattern of `patterns` matches `topic`.
+bool link_matches(const std::vector<std::string>& patterns, std::string_view topic);
+
+enum class LinkState : std::uint8_t {
+    connecting,   // since it was started, the link has neither learned the far side's cursors nor failed
+    catching_up,  // there are records to copy
+    caught_up,
+    stalled,  // at least one topic cannot be copied; the others go on
+    paused,
+};
+std::string_view to_string(LinkState state);
+
+// Why a link, or one of its topics, does not move.
+struct LinkStall {
+    // One word for programs: "unreachable", "not_authorized", "own_mesh", "partitions_differ", "remote_too_old",
+    // "secret_unreadable", or the name of the error that a mesh has responded with.
+    std::string reason;
+    std::string message{};       // for a person: the cause, and what would help
+    std::uint64_t since_ms = 0;  // wall clock
+    bool operator==(const LinkStall&) const = default;
+};
+
+// Records that the source dropped before they were copied.
+struct LinkGaps {
+    std::uint64_t records = 0;  // offsets, strictly
+    std::uint64_t last_ms = 0;  // wall clock, when the newest gap was found
+    bool operator==(const LinkGaps&) const = default;
+};
+
+struct LinkPartitionStatus {
+    PartitionIndex partition{};
+    // The receiver has durably acknowledged all that the link has to copy below this offset of the source.
+    Offset sent{};
+    Offset end{};  // the source's last stable offset, as last seen
+    bool operator==(const LinkPartitionStatus&) const = default;
+};
+
+struct LinkTopicStatus {
+    std::string topic;     // at the source
+    std::string target{};  // at the receiver
+    bool is_pull = false;
+    TopicId topic_id{};  // of the source
+    std::uint64_t lag_records = 0;
+    std::uint64_t lag_bytes = 0;  // an estimate, as stored at the source
+    LinkGaps gaps{};
+    std::optional<LinkStall> stall{};
+    std::vector<LinkPartitionStatus> partitions{};  // `keep_until_sent` holds all of a partition that is missing here
+    bool operator==(const LinkTopicStatus&) const = default;
+};
+
+// The runner fills all of it. Its counters start at 0 when a node begins to run the link.
+struct LinkStatus {
+    std::uint64_t id = 0;  // LinkDefinition::id
+    LinkState state = LinkState::connecting;
+    std::optional<LinkStall> stall{};   // in the state `stalled`: of the connection, or else of the first stalled topic
+    std::string remote_mesh{};          // the far mesh's id; empty until it has responded
+    std::uint64_t last_contact_ms = 0;  // wall clock, of the far side's last response; 0: none yet
+    std::uint64_t lag_records = 0;      // over all topics; a pushed topic's lag also grows while the far side is away
+    std::uint64_t lag_bytes = 0;
+    std::uint64_t rate = 0;                      // bytes per second on the wire, over the last seconds
+    std::optional<std::uint64_t> catch_up_ms{};  // absent: unknown, or the lag does not shrink
+    std::uint64_t copied_records = 0;
+    std::uint64_t copied_bytes = 0;  // on the wire
+    LinkGaps gaps{};
+    std::vector<LinkTopicStatus> topics{};
+    bool operator==(const LinkStatus&) const = default;
+};
+
+// "create_link". Repeating it changes nothing; another definition under a name that is in use gets link_exists.
+struct CreateLinkRequest {
+    LinkDefinition link;
+    std::string_view secret_key{};  // Z85; the other half of link.public_key
+    bool replace = false;           // replaces a link of this name in one step, so that no hold on retention lapses
+};
+
+// "alter_link": changes what is given.
+struct AlterLinkRequest {
+    std::string_view link;
+    std::optional<bool> paused{};
+    std::optional<std::uint64_t> rate{};
+    std::optional<std::uint32_t> priority{};
+};
+
+// "delete_link"
+struct DeleteLinkRequest {
+    std::string_view link;
+};
+
+// To these three: the link as it is now, or as it was before its deletion.
+struct LinkResponse {
+    LinkDefinition link;
+    bool changed = true;    // false: it was like this before the request
+    std::string warning{};  // the link is stored, but its owner should know this
+};
+
+// "list_links": all links without LinkStatus::topics, or the one that is named, with them.
+struct ListLinksRequest {
+    std::string_view link{};
+};
+
+struct LinkInfo {
+    LinkDefinition link;
+    std::string node{};  // the name of the node that runs the link
+    LinkStatus status{};
+};
+
+struct ListLinksResponse {
+    std::vector<LinkInfo> links;  // by name
+};
+
+}  // namespace sedge
