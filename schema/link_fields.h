@@ -25,7 +25,8 @@ inline constexpr auto kFields<LinkDefinition> =
                optional("paused", &LinkDefinition::paused),
                optional("remote_mesh_key", &LinkDefinition::remote_mesh_key),
                optional("public_key", &LinkDefinition::public_key),
-               optional("id", &LinkDefinition::id)};
+               optional("id", &LinkDefinition::id),
+               optional("created_ms", &LinkDefinition::created_ms)};
 
 template <>
 inline constexpr auto kFields<LinkStall> =

@@ -54,6 +54,7 @@ struct LinkDefinition {
     // The mesh draws it when the link is created or replaced, and ignores it in a request. While the id stays, only
     // `rate`, `priority` and `paused` change.
     std::uint64_t id = 0;
+    std::uint64_t created_ms = 0;  // wall clock, set by the mesh; a replacement keeps it
 
     bool operator==(const LinkDefinition&) const = default;
 };
