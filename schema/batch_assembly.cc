@@ -7,28 +7,9 @@
 #include "schema/crc32c.h"
 #include "schema/limits.h"
 #include "schema/little_endian.h"
-#include "schema/msgpack.h"
 
 namespace sedge {
 namespace {
-
-bool read_batch_origin(MsgpackReader& reader, BatchOrigin& origin) {
-    constexpr std::uint32_t kKnown = 4;
-    std::uint32_t size = 0;
-    std::uint64_t partition = 0;
-    const bool is_read = reader.read_array(size) && size >= kKnown && reader.read_str(origin.mesh_id) &&
-                         reader.read_str(origin.topic) && reader.read_uint(partition) &&
-                         reader.read_uint(origin.base_offset.value) && reader.skip(size - kKnown);
-    origin.partition.value = static_cast<std::uint32_t>(partition);
-    return is_read && partition <= UINT32_MAX;
-}
-
-bool read_extension_field(MsgpackReader& reader, BatchExtension& extension) {
-    std::string_view name;
-    if (!reader.read_str(name)) return false;
-    if (name == "origin") return read_batch_origin(reader, extension.origin.emplace());
-    return reader.skip();
-}
 
 // Writes the first 72 bytes of a batch that is complete otherwise.
 void seal_batch(const BatchHeader& header, std::uint8_t version, MutableBytes bytes) {
@@ -48,31 +29,6 @@ void seal_batch(const BatchHeader& header, std::uint8_t version, MutableBytes by
 }
 
 }  // namespace
-
-Buffer encode_extension(const BatchExtension& extension) {
-    Buffer bytes;
-    if (!extension.origin) return bytes;
-    MsgpackWriter writer(bytes);
-    writer.map(1);
-    writer.str("origin");
-    writer.array(4);
-    writer.str(extension.origin->mesh_id);
-    writer.str(extension.origin->topic);
-    writer.uint(extension.origin->partition.value);
-    writer.uint(extension.origin->base_offset.value);
-    return bytes;
-}
-
-Result<BatchExtension> read_extension(const BatchHeader& header, ByteView batch) {
-    BatchExtension extension;
-    if (header.extension_bytes == 0) return extension;
-    MsgpackReader reader(batch.subspan(kVersion2HeaderBytes, header.extension_bytes));
-    std::uint32_t fields = 0;
-    bool is_read = reader.read_map(fields);
-    for (std::uint32_t i = 0; is_read && i < fields; ++i) is_read = read_extension_field(reader, extension);
-    if (!is_read || !reader.at_end()) return Status{ErrorCode::corrupt_batch, "the batch's extension is malformed"};
-    return extension;
-}
 
 Buffer assemble_batch(BatchHeader header, ByteView extension, ByteView body) {
     namespace at = batch_layout;

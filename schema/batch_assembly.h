@@ -5,8 +5,10 @@
 #include <cstdint>
 #include <optional>
 #include <string_view>
+#include <vector>
 
 #include "schema/bytes.h"
+#include "schema/origin_cursors.h"
 #include "schema/record_batch.h"
 
 namespace sedge {
@@ -21,14 +23,33 @@ struct BatchOrigin {
 };
 
 // What a batch says beside its header and its records. The views point into the batch.
+//
+// A copied batch has a step, has no producer and is not transactional. It may be sparse, which keeps the offsets at
+// the origin right, or empty, which only moves the cursor. It has an origin unless it is empty.
 struct BatchExtension {
     std::optional<BatchOrigin> origin{};
+    // The ids of the meshes that the records have left, other than the origin's and the step's.
+    std::vector<std::string_view> via{};
+    std::optional<CursorStep> step{};
+
+    // True if the records were stored in this mesh before they came here. A receiver rejects such an echo.
+    bool has_been_in(std::string_view mesh_id) const;
+    bool operator==(const BatchExtension&) const = default;
 };
+
+// The extension for a copy of records from the log that `step` names. `stored` is the extension of their batch there,
+// which begins at `stored_base`, and the copy begins at that log's offset `first`. Records of several batches may
+// share a copy if this gives the same result for each.
+BatchExtension extension_of_copy(const BatchExtension& stored, Offset stored_base, Offset first,
+                                 const CursorStep& step);
 
 // Empty if the extension has nothing to say.
 Buffer encode_extension(const BatchExtension& extension);
+// corrupt_batch, with the cause, if a name or the path exceeds its limit, or the step does not lead ahead.
+Status check_extension(const BatchExtension& extension);
 // `header` is that of the whole `batch`. corrupt_batch if the extension is malformed.
 Result<BatchExtension> read_extension(const BatchHeader& header, ByteView batch);
+Result<BatchExtension> decode_extension(ByteView bytes);
 
 // A checksummed batch, stamped with the header's base offset, append time and epoch. `body` holds `header.records`
 // records and is compressed with `header.codec`. The version, the sizes and `is_empty` follow from the arguments.
