@@ -31,12 +31,9 @@ void RetentionEnforcer::expire_records(Now now) {
         for (const auto& partition : topic->partitions) {
             has_ageing_records = has_ageing_records || (partition->retention.bytes() > 0 && policy.max_age_ms);
             if (partition->is_replicated() && !partition->is_leader()) continue;
-            const auto start_at = [&](std::optional<std::uint64_t> wall_ms) {
-                return partition->retention.keep_from(partition->start, partition->high_watermark, partition->end,
-                                                      policy, wall_ms, running_ms);
-            };
-            const Offset start = start_at(confirmed_ms);
-            if (!now.wall_is_trusted && topic_awaiting_clock_.empty() && start_at(now.wall_ms) > start)
+            const Offset start = retained_from(*topic, *partition, policy, confirmed_ms, running_ms);
+            if (!now.wall_is_trusted && topic_awaiting_clock_.empty() &&
+                retained_from(*topic, *partition, policy, now.wall_ms, running_ms) > start)
                 topic_awaiting_clock_ = name;
             if (start <= partition->start) continue;
             assert(start <= partition->high_watermark);
@@ -51,6 +48,17 @@ void RetentionEnforcer::expire_records(Now now) {
         }
     }
     clock_.set_ages_by_running_time(now, !confirmed_ms && has_ageing_records);
+}
+
+Offset RetentionEnforcer::retained_from(const Topic& topic, const Partition& partition, const RetentionPolicy& policy,
+                                        std::optional<std::uint64_t> wall_ms, std::uint64_t running_ms) const {
+    const auto start_below = [&](Offset limit) {
+        return partition.retention.keep_from(partition.start, limit, partition.end, policy, wall_ms, running_ms);
+    };
+    const Offset start = start_below(partition.high_watermark);
+    if (start == partition.start || holds_ == nullptr) return start;
+    const auto held = holds_->held_from(topic, partition.id.partition);
+    return held && *held < start ? start_below(*held) : start;
 }
 
 void RetentionEnforcer::add_problems(std::vector<HealthProblem>& all) const {

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -10,6 +11,7 @@
 #include "node/core/journal/write_queue.h"
 #include "node/core/log/catalogue.h"
 #include "node/core/log/log_appender.h"
+#include "node/core/log/log_holds.h"
 #include "node/core/log/record_clock.h"
 #include "schema/response.h"
 
@@ -21,6 +23,7 @@ class RetentionEnforcer {
                       LogAppender& appender)
         : options_(options), catalogue_(catalogue), writes_(writes), clock_(clock), appender_(appender) {}
 
+    void connect(const LogHolds& holds) { holds_ = &holds; }
     void start(Now now) { next_check_ms_ = now.monotonic_ms + options_.retention_check_interval_ms; }
     void on_tick(Now now);
     std::uint64_t next_tick_ms() const { return next_check_ms_; }
@@ -30,12 +33,15 @@ class RetentionEnforcer {
 
   private:
     void expire_records(Now now);
+    Offset retained_from(const Topic& topic, const Partition& partition, const RetentionPolicy& policy,
+                         std::optional<std::uint64_t> wall_ms, std::uint64_t running_ms) const;
 
     const BrokerOptions& options_;
     Catalogue& catalogue_;
     WriteQueue& writes_;
     RecordClock& clock_;
     LogAppender& appender_;
+    const LogHolds* holds_ = nullptr;
 
     std::uint64_t next_check_ms_ = 0;
     std::string topic_awaiting_clock_;  // has records that would have expired if the wall clock were trusted
