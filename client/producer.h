@@ -138,7 +138,7 @@ class Producer {
     // Flushes and commits. After `unknown` the producer keeps trying, and the next call waits for the same commit. A transaction without records and
     // offsets needs no request.
     TransactionResult commit_transaction(std::uint32_t timeout_ms = 30'000);
-    // Fails the records that are not yet acknowledged, and aborts. If a commit has already been sent, it returns that commit's result instead.
+    // Fails the records that are not yet acknowledged, and aborts. If a commit may already be stored, it returns that commit's result instead.
     TransactionResult abort_transaction(std::uint32_t timeout_ms = 30'000);
 
     ProducerStats stats() const;

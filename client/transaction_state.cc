@@ -17,6 +17,13 @@ Status no_open_transaction() {
     return {ErrorCode::bad_request, "no transaction is open; call begin_transaction() first"};
 }
 
+// The retriable errors with which a node rejects end_transaction before anything has changed.
+bool leaves_transaction_open(ErrorCode code) {
+    using enum ErrorCode;
+    return code == busy || code == disk_full || code == not_leader || code == not_enough_replicas ||
+           code == transaction_pending || code == shutting_down;
+}
+
 }  // namespace
 
 void TransactionState::on_registered(const TransactionResponse& response) {
@@ -33,7 +40,7 @@ Status TransactionState::begin() {
     }
     phase_ = Phase::open;
     is_begun_ = true;
-    is_committed_ = is_maybe_committed_ = false;
+    is_committed_ = is_maybe_committed_ = wants_abort_ = false;
     cause_ = last_failure_ = {};
     partitions_.clear();
     groups_.clear();
@@ -68,9 +75,17 @@ void TransactionState::commit(std::vector<TransactionOffsets> groups) {
 }
 
 void TransactionState::abort(const Status& cause) {
-    if (phase_ != Phase::open && phase_ != Phase::flushing) return;
+    if (phase_ != Phase::open && phase_ != Phase::flushing && phase_ != Phase::committing) return;
     cause_ = cause;
+    wants_abort_ = true;
+    abort_if_wanted();
+}
+
+void TransactionState::abort_if_wanted() {
+    if (!wants_abort_ || awaits_response_ || is_maybe_committed_) return;
+    wants_abort_ = false;
     phase_ = partitions_.empty() ? Phase::idle : Phase::aborting;
+    retry_at_ms_ = 0;
 }
 
 TransactionResult TransactionState::take_result() {
@@ -112,10 +127,12 @@ void TransactionState::on_response(std::uint64_t now_ms, const Status& status, b
         is_committed_ = phase_ == Phase::committing;
         phase_ = Phase::idle;
     } else if (is_retriable(status.code)) {
-        is_maybe_committed_ = is_maybe_committed_ || (phase_ == Phase::committing && was_sent);
+        if (phase_ == Phase::committing && was_sent && !leaves_transaction_open(status.code))
+            is_maybe_committed_ = true;
         const std::uint32_t longest_ms = may_have_new_leader(status.code) ? kLongestLeaderPauseMs : kLongestEndPauseMs;
         pause_ms_ = std::clamp(2 * pause_ms_, kFirstEndPauseMs, longest_ms);
         retry_at_ms_ = now_ms + pause_ms_;
+        if (phase_ == Phase::committing) abort_if_wanted();
     } else {
         on_rejected(status);
     }

@@ -8,11 +8,12 @@
 //   open, flushing  abort(), as after a failed record  aborting
 //   committing   ok                                    idle
 //   committing   an error that is not retried          aborting
+//   committing   abort(), if no attempt can be stored  aborting
 //   aborting     ok                                    idle
 //   committing, aborting  the id is lost               fenced
 //
-// Invariants: a commit is requested only if no record has failed, and is repeated until the coordinator responds. Only
-// the coordinator changes the producer id and the epoch.
+// Invariants: a commit is requested only if no record has failed, and a commit that may have been stored is repeated
+// until the coordinator responds. Only the coordinator changes the producer id and the epoch.
 #pragma once
 
 #include <cstdint>
@@ -58,6 +59,7 @@ class TransactionState {
     Status add_partition(NamedPartition partition);
 
     // These two do nothing once it is too late for them. An ok `cause`: the application wants to abort.
+    // During a commit, the abort takes effect once every attempt is known to have stored nothing.
     void commit(std::vector<TransactionOffsets> groups);
     void abort(const Status& cause);
     // The batches that are not acknowledged yet have to fail with refusal().
@@ -75,6 +77,7 @@ class TransactionState {
     enum class Phase : std::uint8_t { unregistered, idle, open, flushing, committing, aborting, fenced };
 
     bool is_requesting() const { return phase_ == Phase::committing || phase_ == Phase::aborting; }
+    void abort_if_wanted();
     void on_rejected(const Status& status);
 
     const InitTransactionsRequest init_;
@@ -86,6 +89,7 @@ class TransactionState {
     bool is_begun_ = false;
     bool is_committed_ = false;
     bool is_maybe_committed_ = false;
+    bool wants_abort_ = false;
     Status cause_;
     std::set<NamedPartition> partitions_;
     std::vector<TransactionOffsets> groups_;

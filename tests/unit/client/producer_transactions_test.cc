@@ -131,7 +131,7 @@ TEST_CASE_METHOD(Transacting, "an abort does not wait for batches in flight", "[
 
 TEST_CASE_METHOD(Transacting, "a commit is repeated until its result is known", "[producer_transactions]") {
     begin_and_send(0);
-    refuse_ends(ErrorCode::not_leader, 1'000'000);
+    refuse_ends(ErrorCode::unconfirmed, 1'000'000);
     const std::uint64_t until_ms = Connection::now_ms() + test::kLongMs;
     while (broker.ends().size() < 2 && Connection::now_ms() < until_ms)
         REQUIRE(producer->commit_transaction(10).outcome == TransactionOutcome::unknown);
@@ -142,6 +142,52 @@ TEST_CASE_METHOD(Transacting, "a commit is repeated until its result is known", 
     broker.start();
     CHECK(producer->abort_transaction(test::kLongMs).is_committed());
     CHECK(broker.ends() == EndTexts(broker.ends().size(), "commit 0 t/0"));
+}
+
+TEST_CASE_METHOD(Transacting, "a commit that is only rejected can be aborted", "[producer_transactions]") {
+    begin_and_send(0);
+    refuse_ends(GENERATE(ErrorCode::busy, ErrorCode::disk_full, ErrorCode::not_enough_replicas), 1'000'000);
+    const std::uint64_t until_ms = Connection::now_ms() + test::kLongMs;
+    while (broker.ends().size() < 2 && Connection::now_ms() < until_ms)
+        REQUIRE(producer->commit_transaction(10).outcome == TransactionOutcome::unknown);
+    TransactionOutcome outcome = TransactionOutcome::unknown;
+    while (outcome == TransactionOutcome::unknown && Connection::now_ms() < until_ms)
+        outcome = producer->abort_transaction(10).outcome;
+    CHECK(outcome == TransactionOutcome::aborted);
+    broker.refuse_ends = 0;
+    begin_and_send(1);
+    CHECK(commit().is_committed());
+    const EndTexts ends = broker.ends();
+    CHECK(EndTexts(ends.end() - 2, ends.end()) == EndTexts{"abort 0 t/0", "commit 1 t/1"});
+}
+
+TEST_CASE("an abort waits for the response to the commit in flight", "[producer_transactions]") {
+    TransactionState state({"id", 1}, false);
+    state.on_registered({ProducerId{5}, 0});
+    REQUIRE((state.begin().ok() && state.add_partition({"t", PartitionIndex{0}}).ok()));
+    state.commit({});
+    REQUIRE(state.next_request(0).has_value());
+    state.abort({});
+    CHECK(state.take_result().outcome == TransactionOutcome::unknown);
+
+    SECTION("it is stored") {
+        const TransactionResponse next{ProducerId{5}, 1};
+        state.on_response(0, {}, true, &next);
+        CHECK(state.take_result().is_committed());
+    }
+    SECTION("it is rejected") {
+        state.on_response(0, {ErrorCode::busy, "why"}, true, nullptr);
+        const auto request = state.next_request(0);
+        CHECK((request && !request->commit));
+        CHECK(state.take_result().outcome == TransactionOutcome::aborted);
+    }
+    SECTION("it may be stored, whatever the next attempt is told") {
+        state.on_response(0, {ErrorCode::timed_out, "why"}, true, nullptr);
+        REQUIRE(state.next_request(1'000).has_value());
+        state.on_response(1'000, {ErrorCode::busy, "why"}, true, nullptr);
+        const auto request = state.next_request(2'000);
+        CHECK((request && request->commit));
+    }
 }
 
 TEST_CASE_METHOD(Transacting, "a producer goes on after the mesh's abort, but not once it is fenced",
