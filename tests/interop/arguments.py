@@ -1,0 +1,31 @@
+"""The command line of scripts/interop. It needs only Python's own library, so that it works before the installation."""
+
+import argparse
+import ast
+from pathlib import Path
+
+
+def scenarios() -> dict[str, str]:
+    """Each scenario's name, and the first line of its docstring."""
+    paths = sorted((Path(__file__).parent / "scenarios").glob("[a-z]*.py"))
+    return {path.stem: (ast.get_docstring(ast.parse(path.read_text())) or "").partition("\n")[0] for path in paths}
+
+
+def chosen_scenarios() -> list[str]:
+    known = scenarios()
+    parser = argparse.ArgumentParser(
+        prog="scripts/interop",
+        description="Runs engines and tools of Kafka's ecosystem against three nodes on loopback, kills nodes\n"
+        "meanwhile, and compares each result with the known answer. Logs stay in build/interop/logs.",
+        epilog="scenarios:\n" + "\n".join(f"  {name:<14}{summary}" for name, summary in known.items()),
+        formatter_class=argparse.RawDescriptionHelpFormatter,
+    )
+    parser.add_argument("names", nargs="*", metavar="SCENARIO", help="default: all")
+    names = parser.parse_args().names
+    if unknown := [name for name in names if name not in known]:
+        parser.error(f"no such scenario: {', '.join(unknown)}; there are {', '.join(known)}")
+    return list(dict.fromkeys(names or known))
+
+
+if __name__ == "__main__":
+    chosen_scenarios()
