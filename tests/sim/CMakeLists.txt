@@ -65,7 +65,7 @@ add_test(NAME sim.wide_topic COMMAND sedge-mesh-sim --scenario wide_topic --seed
 set_tests_properties(sim.long_links sim.wide_topic PROPERTIES TIMEOUT 600 LABELS "sim")
 
 # Seeds that found bugs in the rules for restarted replicas and voters.
-foreach(seed 163 1080 1642 3029 5299 6115 10069 10305 10390 11739 13094 14950 16317 31346 31916)
+foreach(seed 163 1080 1642 2798 3029 3211 5299 6115 10058 10069 10305 10390 11739 13094 14950 16317 31346 31916)
     add_test(NAME sim.mesh_seed_${seed} COMMAND sedge-mesh-sim --seed ${seed})
     set_tests_properties(sim.mesh_seed_${seed} PROPERTIES TIMEOUT 600 LABELS "sim")
 endforeach()
@@ -87,8 +87,9 @@ set_tests_properties(sim.transactions PROPERTIES TIMEOUT 600 LABELS "sim")
 # Partitions that move.
 add_test(NAME sim.moves COMMAND sedge-mesh-sim --scenario moves --seeds 80)
 add_test(NAME sim.moving_groups COMMAND sedge-mesh-sim --scenario moving_groups --seeds 10)
+add_test(NAME sim.restored_coordinator COMMAND sedge-mesh-sim --scenario restored_coordinator --seeds 30)
 add_test(NAME sim.growing COMMAND sedge-mesh-sim --scenario growing --seeds 15)
-set_tests_properties(sim.moves sim.moving_groups sim.growing PROPERTIES TIMEOUT 600 LABELS "sim")
+set_tests_properties(sim.moves sim.moving_groups sim.restored_coordinator sim.growing PROPERTIES TIMEOUT 600 LABELS "sim")
 # Deleted topics are forgotten, and a quorum is forced.
 foreach(scenario forgetting force_quorum)
     add_test(NAME sim.${scenario} COMMAND sedge-mesh-sim --scenario ${scenario} --seeds 40)

@@ -7,8 +7,10 @@
 #include "node/core/base/errors.h"
 #include "node/core/base/health_text.h"
 #include "node/core/base/mesh_limits.h"
+#include "node/core/log/placement.h"
 #include "node/core/log/topic_register.h"
 #include "node/core/membership/join_message.h"
+#include "schema/request.h"
 
 namespace sedge::node {
 
@@ -61,6 +63,8 @@ void StartupFencing::on_tick(Now now) {
         case Stage::claiming: return wait_for_voters(now);
         case Stage::renewing: return finish(now);
         case Stage::admitted:
+            next_step_ms_ = now.monotonic_ms + life_limits::kAskAgainMs;
+            if (!knows_groups_placement()) return;
             lifecycle_.on_topics_known();
             next_step_ms_ = UINT64_MAX;
             return;
@@ -340,7 +344,30 @@ void StartupFencing::finish(Now now) {
     }
     registers.keep_silent(now.monotonic_ms, false);
     next_rejoin_ms_ = std::min(next_rejoin_ms_, now.monotonic_ms + mesh_limits::kJoinAgainMs);
+    confirm_groups_placement(now);
     listener_->on_admitted(now);
+}
+
+// A partition without a register is led without an election. An older disk may not know that `__groups` has got
+// replicas since, and its node would then be a second coordinator.
+void StartupFencing::confirm_groups_placement(Now now) {
+    const Topic* topic = catalogue_.find(kGroupsTopic);
+    if (topic == nullptr || has_register(topic->description, {}) || !keeps(topic->description, {}, options_.node_name))
+        return;
+    groups_placement_.reset();
+    cluster_.read_register(now, topic_key(kGroupsTopic),
+                           [this, id = topic->description.id](Now /*later*/, const RegisterValue& value) {
+                               const auto agreed = decode_topic_register(value);
+                               const bool is_same = agreed && agreed->topic.id == id;
+                               groups_placement_ = is_same ? agreed->topic.placement.version : 0;
+                           });
+}
+
+// A full disk postpones the update that the voters have reported.
+bool StartupFencing::knows_groups_placement() const {
+    const Topic* topic = catalogue_.find(kGroupsTopic);
+    return topic == nullptr || has_register(topic->description, {}) ||
+           (groups_placement_ && topic->description.placement.version >= *groups_placement_);
 }
 
 // False if the disk has no capacity now.

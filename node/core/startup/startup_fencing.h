@@ -83,6 +83,8 @@ class StartupFencing final : public DiskMarkSource {
     void on_claim_decided(Now now, const std::optional<NodeLife>& chosen);
     void finish(Now now);
     bool renew_disk(Now now);
+    void confirm_groups_placement(Now now);
+    bool knows_groups_placement() const;
     // --- Other incarnations ---
     void confirm_topics(Now now);
     void confirm_replacement(Now now);
@@ -106,7 +108,8 @@ class StartupFencing final : public DiskMarkSource {
     std::optional<StaleDisk> stale_;
     bool have_voters_forgotten_ = false;  // see wait_for_voters(); the acceptor id then stays, whoever else votes
     AcceptorId claimed_acceptor_;
-    std::uint64_t listens_until_ms_ = 0;  // checking lasts at least until then
+    std::optional<std::uint32_t> groups_placement_ = 0;  // its version at the voters; empty while they are asked
+    std::uint64_t listens_until_ms_ = 0;                 // checking lasts at least until then
     std::optional<std::uint64_t> copies_votes_since_ms_;
     std::uint64_t voters_present_since_ms_ = 0;
     std::uint64_t next_step_ms_ = UINT64_MAX;

@@ -263,6 +263,15 @@ std::span<const MeshScenario> scenarios() {
          .demands = {"moves switched", "partitions handed over", "snapshots of groups"},
          .has_group = true,
          .has_moves = true},
+        {.name = "restored_coordinator",
+         .about = "the coordinator's node gets a disk of before `__groups` had replicas: it does not coordinate beside its successor",
+         .faults = {{Fault::old_disk, 12}, {Fault::lose_messages, 3}, {Fault::cut_links, 2}, {Fault::full_disk, 2}},
+         .least_nodes = 3,
+         .most_nodes = 3,
+         .duration_ms = 12'000,
+         .keeps_topics = true,
+         .demands = {"lone logs replicated", "old disks put back", "transactions committed"},
+         .has_transactions = true},
     };
     return kAll;
 }
