@@ -1,0 +1,87 @@
+#include "node/gateway/mqtt/codec/packet_decoder.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "node/gateway/mqtt/codec/packet_parser.h"
+#include "node/gateway/mqtt/codec/wire_format.h"
+
+namespace sedge::gateway::mqtt {
+
+struct PacketDecoder::Frame {
+    std::size_t header_bytes = 0;
+    std::size_t body_bytes = 0;
+
+    std::size_t size() const { return header_bytes + body_bytes; }
+};
+
+PacketDecoder PacketDecoder::of_server(Version version, std::uint32_t max_packet_bytes) {
+    PacketDecoder decoder(max_packet_bytes);
+    decoder.version_ = version;
+    decoder.sender_ = Sender::server;
+    return decoder;
+}
+
+// Reads the fixed header at the start of a packet.
+std::variant<NeedMore, PacketDecoder::Frame, DecodeError> PacketDecoder::measure(ByteView start) const {
+    constexpr std::size_t kMaxHeaderBytes = 5;
+    if (start.empty()) return NeedMore{};
+    if (const auto error = check_first_byte(std::to_integer<std::uint8_t>(start[0]), sender_, version_)) return *error;
+    Frame frame{1, 0};
+    for (bool has_more = true; has_more; ++frame.header_bytes) {
+        if (frame.header_bytes == kMaxHeaderBytes) {
+            return DecodeError{Reason::malformed_packet, "the length of a packet has more than four bytes"};
+        }
+        if (frame.header_bytes == start.size()) return NeedMore{};
+        const auto digit = std::to_integer<std::size_t>(start[frame.header_bytes]);
+        frame.body_bytes |= (digit & 0x7F) << (7 * (frame.header_bytes - 1));
+        has_more = digit >= 0x80;
+    }
+    if (frame.size() > (version_ ? max_packet_bytes_ : std::min(max_packet_bytes_, kMaxConnectBytes))) {
+        return DecodeError{Reason::packet_too_large, "the packet is larger than the maximum packet size"};
+    }
+    return frame;
+}
+
+Decoded PacketDecoder::next(ByteView& input) {
+    if (std::exchange(is_partial_delivered_, false)) partial_ = Buffer();
+    if (!partial_.empty()) return continue_partial(input);
+    const auto measured = measure(input);
+    const Frame* frame = std::get_if<Frame>(&measured);
+    if (frame == nullptr || frame->size() > input.size()) return continue_partial(input);
+    const ByteView packet = input.first(frame->size());
+    input = input.subspan(frame->size());
+    return decode(packet, *frame);
+}
+
+Decoded PacketDecoder::continue_partial(ByteView& input) {
+    while (true) {
+        const auto measured = measure(partial_);
+        if (const auto* error = std::get_if<DecodeError>(&measured)) return *error;
+        const Frame* frame = std::get_if<Frame>(&measured);
+        if (frame != nullptr && frame->size() == partial_.size()) {
+            is_partial_delivered_ = true;
+            return decode(partial_, *frame);
+        }
+        if (input.empty()) return NeedMore{};
+        const std::size_t wanted = frame != nullptr ? frame->size() : partial_.size() + 1;
+        const ByteView piece = input.first(std::min(input.size(), wanted - partial_.size()));
+        if (const std::size_t size = partial_.size() + piece.size(); size > partial_.capacity()) {
+            partial_.reserve(std::min(2 * size, wanted));
+        }
+        partial_.insert(partial_.end(), piece.begin(), piece.end());
+        input = input.subspan(piece.size());
+    }
+}
+
+Decoded PacketDecoder::decode(ByteView packet, const Frame& frame) {
+    Decoded decoded =
+        parse_packet(std::to_integer<std::uint8_t>(packet[0]), packet.subspan(frame.header_bytes), sender_, version_);
+    // Version 3.1.1 allows a longer encoding, and some small clients always use one.
+    if (version_ == Version::v5 && frame.header_bytes != 1 + varint_size(frame.body_bytes)) {
+        decoded = DecodeError{Reason::malformed_packet, "the length of a packet has more bytes than it needs"};
+    }
+    return decoded;
+}
+
+}  // namespace sedge::gateway::mqtt
