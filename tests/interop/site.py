@@ -5,7 +5,7 @@ import shutil
 import threading
 import time
 from collections.abc import Callable, Mapping, Sequence
-from contextlib import ExitStack
+from contextlib import ExitStack, closing
 from pathlib import Path
 from typing import TypeVar
 
@@ -109,6 +109,16 @@ class Site:
         partitions = range(len(self.mesh.describe(topic)["partitions"]))
         committed = {"isolation.level": "read_committed"}
         return [record for partition in partitions for record in self.kafka.read(topic, partition, committed)]
+
+    def wait_for_commits(self, group: str, topic: str) -> None:
+        """Until the group's committed offsets cover all lines, which were written without transactions."""
+        consumer = self.kafka.consumer(group)
+        partitions = [confluent_kafka.TopicPartition(topic, each) for each in range(PARTITIONS)]
+        with closing(consumer):
+            self.wait(
+                lambda: sum(each.offset for each in consumer.committed(partitions, PATIENCE_S)) == len(self.lines),
+                f"the commits of group {group} at the end of {topic}",
+            )
 
     def kill_leader(self, topic: str) -> Node:
         """Kills the leader of partition 0 with SIGKILL, after it has restarted any node that was killed before."""

@@ -8,6 +8,7 @@ from itertools import accumulate
 
 import confluent_kafka
 
+from ..compare import check_same
 from ..jvm import Jvm
 from ..maven import example_class_path
 from ..site import Site
@@ -43,16 +44,11 @@ def run(site: Site) -> str:
         replace_job,
         site.kill_coordinator,
     )
+    site.wait_for_commits("word-count", "lines")
     jobs[-1].stop()
 
     expected = Counter(word for line in site.lines for word in line.split())
-    counted = latest_counts(site.read("word-counts"))
-    wrong = {
-        word: (counted.get(word), expected[word])
-        for word in {*counted, *expected}
-        if counted.get(word) != expected[word]
-    }
-    assert not wrong, f"{len(wrong)} counts are wrong, such as (found, expected) {list(wrong.items())[:5]}"
+    check_same(latest_counts(site.read("word-counts")).items(), expected.items())
     restored = sum(
         map(int, re.findall(r"Finished restoring changelog .* total number of (\d+) records", jobs[-1].output()))
     )
