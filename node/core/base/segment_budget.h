@@ -42,6 +42,7 @@ class SegmentBudget {
     const JournalRoom& room() const { return room_; }
     bool has_records() const { return has_records_; }
     bool is_older_than(std::uint64_t age_ms, std::uint64_t now_ms) const { return now_ms >= opened_ms_ + age_ms; }
+    std::uint64_t size_bytes() const { return segment_bytes_; }
     std::uint64_t used_bytes() const { return used_bytes_; }
 
     void on_room(JournalRoom room) { room_ = std::move(room); }

@@ -7,9 +7,11 @@
 
 #include "node/core/base/errors.h"
 #include "node/core/base/mesh_limits.h"
+#include "node/core/log/checkpoint_budget.h"
 #include "node/core/log/placement.h"
 #include "node/core/planning/eligible_nodes.h"
 #include "node/core/topics/internal_topics.h"
+#include "schema/to_size.h"
 
 namespace sedge::node {
 namespace {
@@ -18,12 +20,18 @@ constexpr std::size_t kMaxDescriptionBytes =
     limits::kMaxTopicNameBytes + 512 + limits::kMaxNodes * (limits::kMaxNodeNameBytes + 2);
 
 using mesh_limits::kCheckpointShare;
-constexpr std::uint64_t kIdlePartitionCheckpointBytes = 640;
 
 std::size_t max_partitions(std::uint64_t segment_bytes) {
-    return std::min<std::size_t>(
-        limits::kMaxPartitionsPerNode,
-        static_cast<std::size_t>(segment_bytes / kCheckpointShare / kIdlePartitionCheckpointBytes));
+    const std::uint64_t fitting =
+        checkpoint_budget::partition_bytes(segment_bytes) / checkpoint_budget::kPartitionBytes;
+    return to_size(std::min<std::uint64_t>(limits::kMaxPartitionsPerNode, fitting));
+}
+
+// A log keeps its `compacted` entry for a while after its topic has ceased to be compacted.
+std::uint64_t count_compacted_partitions(const Topic& topic) {
+    if (topic.description.config.compacts) return topic.partitions.size();
+    return static_cast<std::uint64_t>(
+        std::ranges::count_if(topic.partitions, [](const auto& each) { return each->compacted != nullptr; }));
 }
 
 Status topic_exists(std::string_view name) {
@@ -91,6 +99,8 @@ void TopicManager::on_create(Now now, const ConnectionId& from, std::uint64_t co
 
     Status status = check_limits(request, std::set<std::string_view>(topic.nodes.begin(), topic.nodes.end()).size());
     if (status.ok()) status = apply_config(request, topic.config);
+    if (status.ok() && !is_internal)
+        status = check_checkpoint_share(topic.partitions, topic.config.compacts ? topic.partitions : 0);
     if (status.ok()) status = check_feature_level(topic, topic);
     if (status.ok()) status = check_register_capacity();
     const RoomFor purpose = is_internal ? RoomFor::sharing : RoomFor::records;
@@ -130,6 +140,26 @@ Status TopicManager::check_partition_limit(std::uint32_t more) {
     if (existing + more <= most) return {};
     Status status{ErrorCode::invalid_config, "the nodes take at most " + std::to_string(most) + " partitions; " +
                                                  std::to_string(existing) + " are there"};
+    limits_.on_limit("partitions", status.message);
+    return status;
+}
+
+// Topics that are being created count as compacted if the new partitions are.
+Status TopicManager::check_checkpoint_share(std::uint64_t more, std::uint64_t more_compacted) {
+    using namespace checkpoint_budget;
+    const std::uint64_t pending = proposer_.being_created().partitions;
+    std::uint64_t compacted = more_compacted == 0 ? 0 : more_compacted + pending;
+    for (const auto& [name, topic] : catalogue_.topics()) compacted += count_compacted_partitions(*topic);
+    const std::uint64_t bytes =
+        (catalogue_.partitions() + pending + more) * kPartitionBytes + compacted * kCompactedBytes;
+    const std::uint64_t most_bytes = partition_bytes(cluster_.smallest_segment_bytes());
+    if (bytes <= most_bytes) return {};
+    Status status{ErrorCode::invalid_config,
+                  "the nodes take at most " + std::to_string(most_bytes / kPartitionBytes) + " partitions, or " +
+                      std::to_string(most_bytes / (kPartitionBytes + kCompactedBytes)) +
+                      " compacted ones; there would be " + std::to_string(catalogue_.partitions() + pending + more) +
+                      ", of which " + std::to_string(compacted) +
+                      " are compacted. Delete topics, or start the nodes with larger segments (--segment-bytes)"};
     limits_.on_limit("partitions", status.message);
     return status;
 }
@@ -286,6 +316,11 @@ Status TopicManager::check_capacity_for(Now now, const TopicDescription& before,
     Status status = check_feature_level(before, after);
     const bool grows = after.partitions > before.partitions;
     if (status.ok() && grows) status = check_partition_limit(after.partitions - before.partitions);
+    if (status.ok() && (grows || (after.config.compacts && !before.config.compacts))) {
+        const std::uint64_t compacted = count_compacted_partitions(*catalogue_.find(before.id));
+        status = check_checkpoint_share(after.partitions - before.partitions,
+                                        after.config.compacts ? after.partitions - compacted : 0);
+    }
     if (status.ok() && (grows || after.replicas > before.replicas)) status = check_register_capacity();
     if (!status.ok()) return status;
     Buffer description;

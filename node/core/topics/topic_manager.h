@@ -49,6 +49,8 @@ class TopicManager {
 
     Status check_limits(const CreateTopicRequest& request, std::size_t data_nodes);
     Status check_partition_limit(std::uint32_t more);
+    // For so many more partitions, and so many more that are compacted, old or new.
+    Status check_checkpoint_share(std::uint64_t more, std::uint64_t more_compacted);
     Status check_register_capacity();
     Status check_feature_level(const TopicDescription& before, const TopicDescription& after) const;
     Status check_capacity_for(Now now, const TopicDescription& before, const TopicDescription& after);

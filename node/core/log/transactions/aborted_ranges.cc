@@ -1,18 +1,25 @@
 #include "node/core/log/transactions/aborted_ranges.h"
 
 #include <algorithm>
+#include <cstddef>
 
 namespace sedge::node {
 
 void AbortedRanges::add(const Range& range) {
     ranges_.push_back(range);
-    if (ranges_.size() <= kNewestKept + kLongestKept) return;
+    shrink_to(kNewestKept + kLongestKept);
+}
+
+void AbortedRanges::shrink_to(std::size_t most) {
     const auto reach_of = [](const Range& each) { return each.marker - each.first; };
-    const auto shortest = std::ranges::min_element(ranges_.begin(), ranges_.end() - kNewestKept, {}, reach_of);
-    summary_.from = summary_.from == summary_.to ? shortest->first : std::min(summary_.from, shortest->first);
-    summary_.to = std::max(summary_.to, shortest->end);
-    summary_.reach = std::max(summary_.reach, reach_of(*shortest));
-    ranges_.erase(shortest);
+    const auto newest = static_cast<std::ptrdiff_t>(std::min(kNewestKept, most / 2));
+    while (ranges_.size() > most) {
+        const auto shortest = std::ranges::min_element(ranges_.begin(), ranges_.end() - newest, {}, reach_of);
+        summary_.from = summary_.from == summary_.to ? shortest->first : std::min(summary_.from, shortest->first);
+        summary_.to = std::max(summary_.to, shortest->end);
+        summary_.reach = std::max(summary_.reach, reach_of(*shortest));
+        ranges_.erase(shortest);
+    }
 }
 
 void AbortedRanges::truncate(Offset to) {

@@ -40,6 +40,8 @@ class AbortedRanges {
 
     // Markers come in rising order.
     void add(const Range& range);
+    // Moves ranges into the summary, short and old ones first, until at most `most` are exact.
+    void shrink_to(std::size_t most);
     // The markers from `to` on are gone. The summary may then cover too much, which is harmless.
     void truncate(Offset to);
     // The log holds no aborted record below `to` any more.

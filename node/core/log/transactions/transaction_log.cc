@@ -98,8 +98,10 @@ Offset TransactionLog::stable_end(Offset high_watermark) const {
 
 // --- Checkpoints ---
 
-void TransactionLog::write(MsgpackWriter& writer, Offset settled) const {
-    const AbortedRanges::Summary& summary = aborted_.summary();
+void TransactionLog::write(MsgpackWriter& writer, Offset settled, std::size_t max_aborted) const {
+    AbortedRanges aborted = aborted_;
+    aborted.shrink_to(max_aborted);
+    const AbortedRanges::Summary& summary = aborted.summary();
     writer.array(kTransactionLogFields);
     write_uints(writer, {records_end_.value, summary.from.value, summary.to.value, summary.reach});
     writer.array(kOpenNumbers * static_cast<std::uint32_t>(open_.size()));
@@ -110,8 +112,8 @@ void TransactionLog::write(MsgpackWriter& writer, Offset settled) const {
         write_transaction(writer, each.transaction);
         writer.uint(each.marker.value);
     }
-    writer.array(kAbortedNumbers * static_cast<std::uint32_t>(aborted_.ranges().size()));
-    for (const AbortedRanges::Range& each : aborted_.ranges())
+    writer.array(kAbortedNumbers * static_cast<std::uint32_t>(aborted.ranges().size()));
+    for (const AbortedRanges::Range& each : aborted.ranges())
         write_uints(writer, {each.producer.value, each.first.value, each.end - each.first, each.marker - each.end});
 }
 

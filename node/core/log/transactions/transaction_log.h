@@ -5,6 +5,7 @@
 //  - A transaction holds the last stable offset back until its marker is below the high watermark.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <span>
 #include <vector>
@@ -54,8 +55,8 @@ class TransactionLog {
         return open_.empty() && ended_.empty() && aborted_.empty() && records_end_ >= end;
     }
 
-    // The form in checkpoints; see checkpoint.h. `settled`: as for settle().
-    void write(MsgpackWriter& writer, Offset settled) const;
+    // The form in checkpoints; see checkpoint.h. `settled`: as for settle(). `max_aborted`: of the exact ranges.
+    void write(MsgpackWriter& writer, Offset settled, std::size_t max_aborted = SIZE_MAX) const;
     // Fills a new object. False if the bytes make no sense.
     bool read(MsgpackReader& reader);
     bool operator==(const TransactionLog&) const = default;
