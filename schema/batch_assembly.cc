@@ -57,11 +57,11 @@ Buffer assemble_version_1_batch(const BatchHeader& header, ByteView body) {
     return batch;
 }
 
-Buffer emptied_batch(BatchHeader header) {
+Buffer emptied_batch(BatchHeader header, ByteView extension) {
     header.records = 0;
     header.base_timestamp_ms = header.max_timestamp_ms = 0;
     header.has_kafka_records = header.has_append_time = false;
-    return assemble_batch(header, {}, {});
+    return assemble_batch(header, extension, {});
 }
 
 Buffer make_hole(Offset base_offset, std::uint32_t count, Epoch epoch) {

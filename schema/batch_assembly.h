@@ -59,7 +59,7 @@ Buffer assemble_batch(BatchHeader header, ByteView extension, ByteView body);
 Buffer assemble_version_1_batch(const BatchHeader& header, ByteView body);
 
 // The batch without its records. It keeps its offsets, its stamp, and its place among its producer's batches.
-Buffer emptied_batch(BatchHeader header);
+Buffer emptied_batch(BatchHeader header, ByteView extension = {});
 
 // Stands for `count` offsets that hold no record. Unlike make_lost_batch() it does not report a loss.
 Buffer make_hole(Offset base_offset, std::uint32_t count, Epoch epoch);

@@ -43,6 +43,7 @@ const char* name_of(node::EntryType type) {
         case node::EntryType::log_adopted: return "log_adopted";
         case node::EntryType::producers_copied: return "producers_copied";
         case node::EntryType::compacted: return "compacted";
+        case node::EntryType::cursor_moved: return "cursor_moved";
         case node::EntryType::truncated: return "truncated";
         case node::EntryType::epoch_seen: return "epoch_seen";
         case node::EntryType::watermark: return "watermark";

@@ -38,10 +38,12 @@ enum class EntryType : std::uint8_t {
     log_adopted =
         19,  // payload: the id with which a log that had no replicas becomes a replicated one. Feature level 2
     producers_copied =
-        20,  // payload: the idempotent producers from before an empty log's start, see checkpoint.h. Feature level 2
+        20,  // payload: the producers and cursors from before an empty log's start, see checkpoint.h. Feature level 2
     // Of any partition:
     compacted = 21,  // payload: what compaction has made of the log, see compacted_log.h; repeated after each
                      // checkpoint. Feature level 2
+    cursor_moved = 22,  // payload: what the copied batch before it does to its origin's cursor, see origin_table.h.
+                        // Replay does not read a batch's extension. Feature level 2
     // Of the node; the journal does not look into them:
     acceptor_made = 11,    // payload: the id of the memory that votes; what an earlier one promised is gone
     acceptor_record = 12,  // payload: one register's promise and value, see acceptor.h

@@ -89,6 +89,7 @@ Status CompactionPass::copy(SiftedBatch& batch) {
     result_.has_aborted = result_.has_aborted || (header.is_transactional && header.is_empty && !is_marker);
     batch.keeps_producer = header.producer_id != ProducerId{} && batch.to - batch.from == header.count &&
                            std::ranges::binary_search(plan_.producer_batches, header.base_offset);
+    batch.keeps_step = std::ranges::binary_search(plan_.cursor_batches, header.base_offset);
     if (header.is_lost || (is_marker && (batch.keeps_producer || outlives(batch.from, batch.bytes.size())))) {
         rewriter_.add_unchanged(batch.bytes.view());
     } else {

@@ -27,6 +27,7 @@ struct PassPlan {
     KeyHash secret{};
     std::vector<Offset> piece_bases{};       // sorted; batches do not merge across them
     std::vector<Offset> producer_batches{};  // sorted; the batches and markers that producers' state rests on
+    std::vector<Offset> cursor_batches{};    // sorted; the copied batches that cursors rest on
 };
 
 struct PassResult {

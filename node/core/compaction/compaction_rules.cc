@@ -151,6 +151,7 @@ PassPlan plan_pass(const BrokerOptions& options, const Topic& topic, const Parti
         .secret = secret,
         .producer_batches = batches_of_producers(partition),
     };
+    if (partition.origins != nullptr) plan.cursor_batches = partition.origins->batch_offsets();
     for (const RetentionLog::Piece& piece : partition.retention.pieces()) plan.piece_bases.push_back(piece.base);
     return plan;
 }

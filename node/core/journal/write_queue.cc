@@ -17,6 +17,7 @@ bool entry_needs_sync(EntryType type) {
     switch (type) {
         // The topic decides; see append_records().
         case EntryType::batch:
+        case EntryType::cursor_moved:
         // A restart works correctly from an older value of these.
         case EntryType::watermark:
         case EntryType::running_time:

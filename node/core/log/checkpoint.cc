@@ -3,12 +3,14 @@
 #include <algorithm>
 #include <limits>
 #include <type_traits>
+#include <utility>
 
 #include "node/core/base/peer_codec_parts.h"
 #include "node/core/log/replica_log.h"
 #include "schema/crc32c.h"
 #include "schema/little_endian.h"
 #include "schema/msgpack.h"
+#include "schema/to_size.h"
 
 namespace sedge::node {
 namespace {
@@ -86,16 +88,30 @@ std::uint32_t fields_of(const ReplicaLog* log) {
     return log->is_damaged ? kFieldsWithDamage : log->lost.empty() ? kReplicatedFields : kFieldsWithLost;
 }
 
-void write_partition(MsgpackWriter& writer, const Partition& partition, bool with_running_time) {
+void write_partition(MsgpackWriter& writer, const Partition& partition, bool with_running_time, std::size_t max_aborted) {
     constexpr std::uint64_t kNoLogId = 0;
     const ReplicaLog* log = partition.log.get();
     const Offset committed = log == nullptr ? partition.end : std::max(partition.high_watermark, log->stored_watermark);
-    writer.array(fields_of(log) + (partition.transactions == nullptr ? 0 : 1));
-    if (partition.transactions != nullptr) partition.transactions->write(writer, committed);
+    writer.array(fields_of(log) + (partition.transactions == nullptr ? 0 : 1) + (partition.origins == nullptr ? 0 : 1));
+    if (partition.origins != nullptr) writer.bin(partition.origins->encode(committed));
+    if (partition.transactions != nullptr) partition.transactions->write(writer, committed, max_aborted);
     write_uints(writer, {partition.start.value, partition.end.value, partition.last_epoch.value, log == nullptr ? kNoLogId : log->id.value});
     write_retention(writer, partition.retention, with_running_time);
     write_producers(writer, partition.producers);
     if (log != nullptr) write_log(writer, *log, committed);
+}
+
+// How many exact aborted ranges each log may write, so that all logs together write at most `in_all`.
+std::size_t aborted_ranges_per_log(const Catalogue& catalogue, std::uint64_t in_all) {
+    std::uint64_t logs = 0, ranges = 0;
+    for (const auto& [name, topic] : catalogue.topics()) {
+        for (const auto& partition : topic->partitions) {
+            if (partition->transactions == nullptr || partition->transactions->aborted().ranges().empty()) continue;
+            ++logs;
+            ranges += partition->transactions->aborted().ranges().size();
+        }
+    }
+    return ranges <= in_all ? SIZE_MAX : to_size(in_all / logs);
 }
 
 // Reads integers one after the other; false as soon as one is none, or does not fit.
@@ -207,9 +223,17 @@ bool read_lost(MsgpackReader& reader, Partition& partition) {
     return true;
 }
 
+std::optional<OriginTable> read_origins(MsgpackReader& reader) { return OriginTable::decode(reader.bin().value_or(ByteView{})); }
+
 bool read_partition(MsgpackReader& reader, Partition& partition, bool with_running_time) {
     std::uint64_t log_id = 0;
     std::uint32_t fields = reader.array().value_or(0);
+    if (fields > 0 && reader.peek() == MsgpackReader::Type::bin) {
+        --fields;
+        auto origins = read_origins(reader);
+        if (!origins) return false;
+        partition.origins = std::make_unique<OriginTable>(std::move(*origins));
+    }
     if (fields > 0 && reader.peek() == MsgpackReader::Type::array) {
         --fields;
         partition.transactions = std::make_unique<TransactionLog>(Offset{});
@@ -265,9 +289,34 @@ std::optional<ProducerTable> decode_producers(ByteView bytes) {
     return table;
 }
 
+Buffer encode_inheritance(const Partition& partition, Offset start) {
+    Buffer producers = encode_producers_below(partition.producers, start);
+    const OriginTable origins = partition.origins == nullptr ? OriginTable{} : partition.origins->table_below(start);
+    if (origins.empty()) return producers;
+    Buffer out;
+    MsgpackWriter(out).bin(origins.encode());
+    out.insert(out.end(), producers.begin(), producers.end());
+    return out;
+}
+
+std::optional<Inheritance> decode_inheritance(ByteView bytes) {
+    MsgpackReader reader(bytes);
+    Inheritance inherited;
+    if (reader.peek() == MsgpackReader::Type::bin) {
+        inherited.origins = read_origins(reader);
+        if (!inherited.origins) return std::nullopt;
+        if (reader.at_end()) return inherited;
+    }
+    auto producers = decode_producers(reader.rest());
+    if (!producers) return std::nullopt;
+    inherited.producers = std::move(*producers);
+    return inherited;
+}
+
 bool has_running_time(ByteView checkpoint) { return load_le<std::uint16_t>(checkpoint, kVersionAt) == kVersionWithRunningTime; }
 
-Buffer encode_checkpoint(const Catalogue& catalogue, bool with_running_time) {
+Buffer encode_checkpoint(const Catalogue& catalogue, bool with_running_time, std::uint64_t max_aborted_ranges) {
+    const std::size_t max_aborted = aborted_ranges_per_log(catalogue, max_aborted_ranges);
     Buffer out(kHeaderBytes);
     MsgpackWriter writer(out);
     writer.array(size_of(catalogue.topics()));
@@ -277,7 +326,7 @@ Buffer encode_checkpoint(const Catalogue& catalogue, bool with_running_time) {
         writer.array(2);
         writer.bin(description);
         writer.array(size_of(topic->partitions));
-        for (const auto& partition : topic->partitions) write_partition(writer, *partition, with_running_time);
+        for (const auto& partition : topic->partitions) write_partition(writer, *partition, with_running_time, max_aborted);
     }
     std::copy_n(as_bytes(kMagic).begin(), kMagic.size(), out.begin());
     store_le<std::uint16_t>(out, kVersionAt, with_running_time ? kVersionWithRunningTime : kFirstVersion);

@@ -13,7 +13,11 @@
 //   [records_end, from, to, reach, open, ended, aborted]; from, to and reach sum up the older aborted transactions
 //   open = [producer, epoch, first, end, began_ms, ...]; ended = the same, each with its marker's offset
 //   aborted = [producer, first, end - first, marker - end, ...]
+// A partition that has cursors (feature level 2) begins with one more field: a bin with its OriginTable.
 #pragma once
+
+#include <cstdint>
+#include <optional>
 
 #include "node/core/log/catalogue.h"
 #include "schema/bytes.h"
@@ -21,14 +25,26 @@
 
 namespace sedge::node {
 
-// Writes version 2, or version 1 without running time.
-Buffer encode_checkpoint(const Catalogue& catalogue, bool with_running_time = true);
+// Writes version 2, or version 1 without running time. Beyond `max_aborted_ranges` in all, the logs' oldest aborted
+// ranges go into their summaries.
+Buffer encode_checkpoint(const Catalogue& catalogue, bool with_running_time = true,
+                         std::uint64_t max_aborted_ranges = UINT64_MAX);
 // Of a checkpoint that decodes.
 bool has_running_time(ByteView checkpoint);
 
 // What the batches below `end` have left in the table, in the checkpoint's form of `producers`. Empty if that is nothing.
 Buffer encode_producers_below(const ProducerTable& table, Offset end);
 std::optional<ProducerTable> decode_producers(ByteView bytes);
+
+// What a log that begins at `start` cannot learn from its batches. Encoded as the cursors (a bin with an OriginTable),
+// then the producers; either may be missing.
+struct Inheritance {
+    ProducerTable producers{};
+    std::optional<OriginTable> origins{};
+};
+// Empty if there is nothing to inherit.
+Buffer encode_inheritance(const Partition& partition, Offset start);
+std::optional<Inheritance> decode_inheritance(ByteView bytes);
 
 // Fills an empty catalogue. storage_failed if the bytes are no checkpoint; then the catalogue is empty.
 // Without replicas the high watermarks are set to the ends: what a checkpoint covers is stored.

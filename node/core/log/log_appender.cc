@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cassert>
+#include <optional>
 #include <utility>
 
 #include "node/core/base/log_entries.h"
@@ -9,6 +10,7 @@
 #include "node/core/log/checkpoint.h"
 #include "node/core/log/replica_log.h"
 #include "node/core/log/replica_role.h"
+#include "schema/batch_assembly.h"
 #include "schema/request.h"
 
 namespace sedge::node {
@@ -42,6 +44,17 @@ SharedBytes retain_batch(BytePool& pool, InboundMessage& message, std::size_t fr
     if (batch.size() <= BytePool::kLargestBytes) return pool.copy(batch);
     if (at * kBatchBytesPerOtherByte > batch.size()) return SharedBytes::copy_of(batch);
     return message.share(frame).part(at, batch.size());
+}
+
+// The step of a verified batch that is a copy. Its names point into the batch.
+std::optional<CursorStep> cursor_step_of(const BatchHeader& header, ByteView batch) {
+    if (header.extension_bytes == 0) return std::nullopt;
+    const auto extension = read_extension(header, batch);
+    return extension.ok() ? extension->step : std::nullopt;
+}
+
+std::uint64_t cursor_entry_bytes(const std::optional<CursorStep>& step) {
+    return step ? journal_entry_bytes(OriginTable::stored_bytes(step->mesh_id, step->topic)) : 0;
 }
 
 }  // namespace
@@ -84,13 +97,15 @@ Result<BatchHeader> LogAppender::append_client_batch(Now now, Topic& topic, Part
     assert(partition.role == nullptr || partition.role->leads());
     const MutableBytes bytes = message.bytes(frame).subspan(at);
     const std::uint64_t entry_bytes = SegmentBudget::entry_bytes(bytes.size());
-    if (Status status = writes_.ensure_capacity(now, entry_bytes, RoomFor::records); !status.ok()) return status;
+    const auto step = has_only_version_1(bytes) ? std::nullopt : cursor_step_of(*read_batch_header(bytes), bytes);
+    const std::uint64_t all_bytes = entry_bytes + cursor_entry_bytes(step);
+    if (Status status = writes_.ensure_capacity(now, all_bytes, RoomFor::records); !status.ok()) return status;
     flush(now, partition);
     clock_.mark_before_append(now);
     stamp_batch(bytes, partition.end, clock_.append_time_ms(now), append_epoch(partition));
     auto header = read_batch_header(bytes);
     writes_.reserve_records(entry_bytes, bytes.size() + kWaitingRequestBytes);
-    append_batch(topic, partition, retain_batch(pool_, message, frame, at), *header);
+    append_batch(now, topic, partition, retain_batch(pool_, message, frame, at), *header);
     return header;
 }
 
@@ -104,7 +119,7 @@ Result<BatchHeader> LogAppender::append_own_batch(Now now, Topic& topic, Partiti
     stamp_batch(batch, partition.end, clock_.append_time_ms(now), append_epoch(partition));
     auto header = read_batch_header(batch);
     writes_.reserve_records(entry_bytes, batch.size() + kWaitingRequestBytes);
-    append_batch(topic, partition, SharedBytes::take(std::move(batch)), *header);
+    append_batch(now, topic, partition, SharedBytes::take(std::move(batch)), *header);
     return header;
 }
 
@@ -119,10 +134,11 @@ Status LogAppender::append_replica_batch(Now now, Topic& topic, Partition& parti
     if (header.marker != Marker::none) purpose = RoomFor::upkeep;
     const std::size_t size = header.size_bytes;
     const std::uint64_t entry_bytes = SegmentBudget::entry_bytes(size);
-    const Buffer producers = holds_start ? encode_producers_below(partition.producers, header.base_offset) : Buffer{};
+    const Buffer producers = holds_start ? encode_inheritance(partition, header.base_offset) : Buffer{};
     const std::uint64_t restart_bytes = kNumberEntryBytes + journal_entry_bytes(producers.size()) + kEmptyEntryBytes +
                                         (partition.compacted ? journal_entry_bytes(kMaxCompactedLogBytes) : 0);
-    const std::uint64_t all_bytes = entry_bytes + (holds_start ? restart_bytes : 0);
+    const auto step = cursor_step_of(header, frame.view().subspan(at, size));
+    const std::uint64_t all_bytes = entry_bytes + cursor_entry_bytes(step) + (holds_start ? restart_bytes : 0);
     if (Status status = writes_.ensure_capacity(now, all_bytes, purpose); !status.ok()) return status;
     if (holds_start) {
         // Within one write, the same log begins with the whole batch and then drops the purged part of it.
@@ -136,7 +152,7 @@ Status LogAppender::append_replica_batch(Now now, Topic& topic, Partition& parti
     writes_.reserve_records(entry_bytes, 0);
     clock_.mark_before_append(now);
     const bool is_small = size <= BytePool::kLargestBytes;
-    append_batch(topic, partition, is_small ? pool_.copy(frame.view().subspan(at, size)) : frame.part(at, size),
+    append_batch(now, topic, partition, is_small ? pool_.copy(frame.view().subspan(at, size)) : frame.part(at, size),
                  header);
     if (holds_start) move_log_start(partition, partition.high_watermark = start);
     return {};
@@ -159,11 +175,12 @@ void LogAppender::append_coalesced(Now now, Topic& topic, Partition& partition, 
     const auto header = read_batch_header(batch);
     clock_.mark_before_append(now);
     const bool is_small = batch.size() <= BytePool::kLargestBytes;
-    append_batch(topic, partition, is_small ? pool_.copy(batch) : SharedBytes::take(std::move(batch)), *header);
+    append_batch(now, topic, partition, is_small ? pool_.copy(batch) : SharedBytes::take(std::move(batch)), *header);
 }
 
 // The caller has reserved the batch's capacity.
-void LogAppender::append_batch(Topic& topic, Partition& partition, SharedBytes bytes, const BatchHeader& header) {
+void LogAppender::append_batch(Now now, Topic& topic, Partition& partition, SharedBytes bytes,
+                               const BatchHeader& header) {
     replay_batch(topic, partition, header);
     assert(has_ordered_offsets(partition) && partition.end == header.end_offset());
     assert(partition.high_watermark <= header.base_offset);
@@ -172,11 +189,26 @@ void LogAppender::append_batch(Topic& topic, Partition& partition, SharedBytes b
     counters_.records += header.records;
     counters_.bytes += header.size_bytes;
     report_when_durable(partition);
+    const ByteView batch = bytes.view();  // the open write keeps the bytes
     writes_.append_records({EntryType::batch, partition.id, header.base_offset, std::move(bytes)},
                            topic.description.config.sync || header.is_lost || header.marker != Marker::none);
+    if (header.extension_bytes > 0) store_cursor(now, partition, header, batch);
     if (partition.role == nullptr) return;
     listener_->on_replicated_append(partition);
     if (is_watermark_overdue(partition) && writes_.fits(kEmptyEntryBytes, RoomFor::upkeep)) store_watermark(partition);
+}
+
+// In the batch's own write, so that a crash keeps both or neither.
+void LogAppender::store_cursor(Now now, Partition& partition, const BatchHeader& header, ByteView batch) {
+    const auto step = cursor_step_of(header, batch);
+    if (!step) return;
+    const std::uint64_t time_ms = header.append_time_ms == kNoAppendTime ? now.wall_ms : header.append_time_ms;
+    const OriginTable none;
+    const OriginTable& table = partition.origins == nullptr ? none : *partition.origins;
+    const OriginTable change = table.change_by(*step, header.base_offset, time_ms);
+    partition.on_cursor_moved(change);
+    origins_.update(partition);
+    writes_.append({EntryType::cursor_moved, partition.id, header.base_offset, SharedBytes::take(change.encode())});
 }
 
 void LogAppender::report_when_durable(Partition& partition) {
@@ -270,7 +302,7 @@ void LogAppender::append_lost(Partition& partition, Offset to) {
     stamp_batch(batch, partition.end, kNoAppendTime, append_epoch(partition));
     const auto header = read_batch_header(batch);
     writes_.reserve_records(SegmentBudget::entry_bytes(batch.size()), 0);
-    append_batch(*catalogue_.find(partition.id.topic), partition, SharedBytes::take(std::move(batch)), *header);
+    append_batch({}, *catalogue_.find(partition.id.topic), partition, SharedBytes::take(std::move(batch)), *header);
 }
 
 void LogAppender::declare_lost(Partition& partition, SharedBytes lost_batch) {
@@ -340,10 +372,12 @@ void LogAppender::release_copy(const Partition& partition, Offset below) {
 void LogAppender::on_checkpoint_restored() {
     known_producers_ = 0;
     open_transactions_.clear();
+    origins_.clear();
     for (const auto& [name, topic] : catalogue_.topics()) {
         for (const auto& partition : topic->partitions) {
             known_producers_ += partition->producers.size();
             open_transactions_.update(*partition);
+            origins_.update(*partition);
         }
     }
 }
@@ -355,8 +389,17 @@ void LogAppender::replay_batch(const Topic& topic, Partition& partition, const B
     if (header.is_transactional) open_transactions_.update(partition);
 }
 
+bool LogAppender::replay_cursor(Partition& partition, ByteView change) {
+    const auto table = OriginTable::decode(change);
+    if (!table) return false;
+    partition.on_cursor_moved(*table);
+    origins_.update(partition);
+    return true;
+}
+
 void LogAppender::replay_log_made(Partition& partition, LogId id, Offset at) {
     open_transactions_.remove(partition.id);
+    origins_.remove(partition.id);
     partition.compacted.reset();
     if (id == LogId{}) return partition.drop_log(known_producers_);
     partition.begin_log(id, at, known_producers_);
@@ -382,16 +425,19 @@ void LogAppender::replay_compacted(Partition& partition, const CompactedEntry& e
 }
 
 bool LogAppender::replay_producers(Partition& partition, ByteView bytes) {
-    auto table = decode_producers(bytes);
-    if (!table) return false;
-    known_producers_ = known_producers_ - partition.producers.size() + table->size();
-    partition.producers = std::move(*table);
+    auto inherited = decode_inheritance(bytes);
+    if (!inherited) return false;
+    known_producers_ = known_producers_ - partition.producers.size() + inherited->producers.size();
+    partition.producers = std::move(inherited->producers);
+    partition.origins = inherited->origins ? std::make_unique<OriginTable>(std::move(*inherited->origins)) : nullptr;
+    origins_.update(partition);
     return true;
 }
 
 bool LogAppender::replay_truncation(Partition& partition, Offset to) {
     const bool is_done = partition.cut_off(to, known_producers_);
     open_transactions_.update(partition);
+    origins_.update(partition);
     return is_done;
 }
 
@@ -400,6 +446,7 @@ void LogAppender::replay_topic_deletion(const Topic& topic) {
         assert(known_producers_ >= partition->producers.size());
         known_producers_ -= partition->producers.size();
         open_transactions_.remove(partition->id);
+        origins_.remove(partition->id);
     }
     catalogue_.remove(TopicId(topic.description.id));
 }

@@ -12,6 +12,7 @@
 #include "node/core/base/random.h"
 #include "node/core/journal/write_queue.h"
 #include "node/core/log/coalescer.h"
+#include "node/core/log/origins/origin_index.h"
 #include "node/core/log/recent_cache.h"
 #include "node/core/log/record_clock.h"
 #include "node/core/log/transactions/open_transactions.h"
@@ -64,7 +65,7 @@ class LogAppender final : public RecordBuffer {
     // Replaces the partition's log by an empty one with a new id. Before the first segment is open, the first
     // checkpoint stores the log.
     void begin_log(Partition& partition, Offset at);
-    // Gives the empty log that has just begun the producers of the records before it. False if `bytes` do not decode.
+    // Gives the empty log that has just begun the Inheritance (checkpoint.h) in `bytes`. False if they do not decode.
     bool copy_producers(Partition& partition, ByteView bytes);
     // Makes a log without replicas a replicated one, with all its records. Stored like begin_log().
     void adopt_log(Partition& partition);
@@ -95,6 +96,7 @@ class LogAppender final : public RecordBuffer {
     // --- Replay: the same changes without journal entries ---
     void on_checkpoint_restored();
     void replay_batch(const Topic& topic, Partition& partition, const BatchHeader& header);
+    bool replay_cursor(Partition& partition, ByteView change);
     void replay_log_made(Partition& partition, LogId id, Offset at);
     static void replay_compacted(Partition& partition, const CompactedEntry& entry);
     bool replay_producers(Partition& partition, ByteView bytes);
@@ -107,12 +109,14 @@ class LogAppender final : public RecordBuffer {
     std::size_t known_producers() const { return known_producers_; }
     bool is_at_producer_limit() const { return known_producers_ >= producer_limits_.in_all; }
     const OpenTransactions& open_transactions() const { return open_transactions_; }
+    const OriginIndex& origins() const { return origins_; }
     std::size_t recent_bytes() const { return recent_.bytes(); }
     const Counters& counters() const { return counters_; }
 
   private:
     void append_coalesced(Now now, Topic& topic, Partition& partition, Buffer& batch);
-    void append_batch(Topic& topic, Partition& partition, SharedBytes bytes, const BatchHeader& header);
+    void append_batch(Now now, Topic& topic, Partition& partition, SharedBytes bytes, const BatchHeader& header);
+    void store_cursor(Now now, Partition& partition, const BatchHeader& header, ByteView batch);
     void store_watermark(Partition& partition);
     void release_copy(const Partition& partition, Offset below);
 
@@ -125,6 +129,7 @@ class LogAppender final : public RecordBuffer {
     const ProducerLimits producer_limits_;
     std::size_t known_producers_ = 0;
     OpenTransactions open_transactions_;
+    OriginIndex origins_;
     Coalescer coalescer_;
     RecentCache recent_;
     BytePool pool_;

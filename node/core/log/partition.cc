@@ -8,11 +8,16 @@
 namespace sedge::node {
 namespace {
 
+// The batches below it are committed, also after a restart.
+Offset settled_end(const Partition& partition) {
+    const Offset committed = partition.high_watermark;
+    return partition.log == nullptr ? committed : std::min(committed, partition.log->stored_watermark);
+}
+
 // Drops what no reader and no truncation needs any more.
 void settle_transactions(Partition& partition) {
     if (partition.transactions == nullptr) return;
-    const Offset committed = partition.high_watermark;
-    partition.transactions->settle(partition.log == nullptr ? committed : std::min(committed, partition.log->stored_watermark));
+    partition.transactions->settle(settled_end(partition));
     if (partition.transactions->is_idle(partition.end)) partition.transactions.reset();
 }
 
@@ -81,6 +86,11 @@ void Partition::on_append(const BatchHeader& batch, const RetentionPolicy& polic
     known_producers += producers.size();
 }
 
+void Partition::on_cursor_moved(const OriginTable& change) {
+    if (origins == nullptr) origins = std::make_unique<OriginTable>();
+    origins->apply(change, settled_end(*this));
+}
+
 void Partition::move_start(Offset to) {
     start = to;
     retention.on_start_moved(to, end);
@@ -110,6 +120,8 @@ bool Partition::cut_off(Offset to, std::size_t& known_producers) {
     known_producers += producers.size();
     log->lineage.truncate(to);
     if (transactions != nullptr) transactions->truncate(to);
+    if (origins != nullptr) origins->truncate(to);
+    if (origins != nullptr && origins->empty()) origins.reset();
     std::erase_if(log->lost, [to](const ReplicaLog::Lost& lost) { return lost.from >= to; });
     std::erase_if(log->damage, [to](const ReplicaLog::Damage& damage) { return damage.from >= to; });
     if (!log->damage.empty()) log->damage.back().to = std::min(log->damage.back().to, to);
@@ -130,6 +142,7 @@ void Partition::begin_log(LogId log_id, Offset at, std::size_t& known_producers)
     known_producers -= producers.size();
     producers = {};
     transactions.reset();
+    origins.reset();
     ++rewrites;
     retention = {};
     recent.reset();
@@ -176,6 +189,7 @@ void Partition::give_up(Offset from, Offset to) {
 void Partition::on_watermark_stored(Offset to) {
     log->stored_watermark = std::max(log->stored_watermark, to);
     while (!log->undo.empty() && log->undo.front().base < log->stored_watermark) log->undo.pop_front();
+    if (origins != nullptr) origins->settle(settled_end(*this));
     settle_transactions(*this);
 }
 

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "node/core/log/compacted/compacted_log.h"
+#include "node/core/log/origins/origin_table.h"
 #include "node/core/log/partition_register.h"
 #include "node/core/log/producer_table.h"
 #include "node/core/log/retention.h"
@@ -57,6 +58,8 @@ struct Partition {
     ProducerTable producers;
     // Null while the log has no open and no aborted transaction, and ends with a record.
     std::unique_ptr<TransactionLog> transactions;
+    // Null unless the log has received copies from another mesh.
+    std::unique_ptr<OriginTable> origins;
     RetentionLog retention;
 
     // The newest batches without gaps, oldest first, or null. RecentCache owns them.
@@ -100,6 +103,8 @@ struct Partition {
     // counts those of all partitions.
     void on_append(const BatchHeader& batch, const RetentionPolicy& policy, const ProducerLimits& limits,
                    std::size_t& known_producers, std::uint64_t running_ms = 0);
+    // The batch that was appended last is a copy, and makes this change to the cursors.
+    void on_cursor_moved(const OriginTable& change);
     // The records below `to`, all of them committed, are gone.
     void move_start(Offset to);
     // Cuts off the records from `to` on and takes back all that came with them. False if they were committed: nothing

@@ -119,10 +119,11 @@ void Leader::on_follow(Now now, Partition& partition, NodeId from, std::uint64_t
     stream_.queue(partition);
 }
 
-// An empty log begins at the leader's start offset, so it cannot learn from the records who produced before it.
+// An empty log begins at the leader's start offset, so it cannot learn from the records who produced before it, or
+// the cursors of the copies there.
 Buffer Leader::producers_for(const Partition& partition, const Follow& follow) const {
     if (!follow.lineage.steps().empty() || cluster_.feature_level() < kFeatureLevel2) return {};
-    return encode_producers_below(partition.producers, partition.start);
+    return encode_inheritance(partition, partition.start);
 }
 
 void Leader::on_progress(Now now, Partition& partition, NodeId from, const Progress& progress) {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <string>
+#include <utility>
 
 #include "node/core/requests/offset_gaps.h"
 #include "schema/batch_assembly.h"
@@ -20,26 +21,37 @@ std::size_t content_bytes(const RecordView& record) {
     return bytes;
 }
 
-Status check_version_2_header(const BatchHeader& header, ByteView bytes, const ProduceRequest& request) {
+Status check_copy(const BatchHeader& header, const BatchExtension& extension, const ProduceRequest& request) {
+    if (header.producer_id != ProducerId{} && !request.at_offset)
+        return {ErrorCode::bad_request, "a batch with a cursor step has no producer"};
+    if (header.is_transactional || request.acks != Acks::all)
+        return {ErrorCode::bad_request, "a batch with a cursor step needs acks=all, and cannot be transactional"};
+    if (!extension.origin && !header.is_empty)
+        return {ErrorCode::bad_request, "a batch with a cursor step and records needs an origin"};
+    return {};
+}
+
+Status check_version_2_header(const BatchHeader& header, const BatchExtension& extension,
+                              const ProduceRequest& request) {
     if (header.marker != Marker::none)
         return {ErrorCode::bad_request, "only nodes write markers; send end_transaction to end a transaction"};
     if (header.is_transactional && request.acks != Acks::all)
         return {ErrorCode::bad_request, "a transactional batch needs acks=all"};
+    if (Status status = check_extension(extension); !status.ok()) return status;
+    if (extension.step) return check_copy(header, extension, request);
     if (header.records < header.count) {
         if (!request.at_offset || header.is_transactional)
             return {ErrorCode::bad_request,
                     "a batch with offsets that hold no record needs 'at_offset', and cannot be transactional"};
-        if (*request.at_offset > kMaxSkippedTo || *request.at_offset + header.count > kMaxSkippedTo)
-            return {ErrorCode::bad_request, "a batch with offsets that hold no record must end at offset " +
-                                                std::to_string(kMaxSkippedTo.value) + " at most"};
+        return check_sparse_end(*request.at_offset, header);
     }
-    const auto extension = read_extension(header, bytes);
-    if (!extension.ok()) return extension.status();
-    // Compaction and conversions encode the origin again, and it must still fit then.
-    const BatchOrigin origin = extension->origin.value_or(BatchOrigin{});
-    if (std::max(origin.mesh_id.size(), origin.topic.size()) > limits::kMaxTopicNameBytes)
-        return {ErrorCode::corrupt_batch, "the mesh id and the topic of a batch's origin have at most 249 bytes each"};
     return {};
+}
+
+// A copy of the largest batch that its source topic takes must fit a topic with the same limit.
+std::uint64_t size_allowance_bytes(const ClientBatch& batch) {
+    const std::uint64_t copy_bytes = batch.extension.step ? batch.header.body_at() - kBatchHeaderBytes : 0;
+    return copy_bytes + (batch.header.has_kafka_records ? kKafkaAllowanceBytes : 0);
 }
 
 Status check_client_records(const BatchHeader& header, ByteView bytes, const Topic& topic, bool needs_keys) {
@@ -65,19 +77,30 @@ Status check_client_records(const BatchHeader& header, ByteView bytes, const Top
 
 }  // namespace
 
-Result<BatchHeader> check_client_batch(ByteView bytes, const Topic& topic, const ProduceRequest& request) {
-    auto header = check_batch(bytes);
-    if (!header.ok()) return header;
+Result<ClientBatch> check_client_batch(ByteView bytes, const Topic& topic, const ProduceRequest& request) {
+    const auto header = check_batch(bytes);
+    if (!header.ok()) return header.status();
     if (header->is_lost) return Status{ErrorCode::corrupt_batch, "the batch has unknown flags"};
     if (header->size_bytes != bytes.size())
         return Status{ErrorCode::corrupt_batch, "bytes follow the batch; a request has one batch"};
+    ClientBatch batch{*header};
+    if (header->version != 1) {
+        auto extension = read_extension(*header, bytes);
+        if (!extension.ok()) return extension.status();
+        batch.extension = std::move(extension).value();
+    }
     const TopicConfig& config = topic.description.config;
-    if (header->size_bytes > config.max_batch_bytes + (header->has_kafka_records ? kKafkaAllowanceBytes : 0))
-        return too_large_for_topic(topic);
-    Status status = header->version == 1 ? Status{} : check_version_2_header(*header, bytes, request);
+    if (header->size_bytes > config.max_batch_bytes + size_allowance_bytes(batch)) return too_large_for_topic(topic);
+    Status status = header->version == 1 ? Status{} : check_version_2_header(*header, batch.extension, request);
     if (status.ok()) status = check_client_records(*header, bytes, topic, config.compacts && !request.at_offset);
     if (!status.ok()) return status;
-    return header;
+    return batch;
+}
+
+Status check_sparse_end(Offset base, const BatchHeader& header) {
+    if (header.records == header.count || (base <= kMaxSkippedTo && base + header.count <= kMaxSkippedTo)) return {};
+    return {ErrorCode::bad_request, "a batch with offsets that hold no record must end at offset " +
+                                        std::to_string(kMaxSkippedTo.value) + " at most"};
 }
 
 Buffer with_append_time(BatchHeader header, ByteView batch, std::uint64_t time_ms) {

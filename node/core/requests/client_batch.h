@@ -4,13 +4,21 @@
 #include <cstdint>
 
 #include "node/core/log/catalogue.h"
+#include "schema/batch_assembly.h"
 #include "schema/request.h"
 
 namespace sedge::node {
 
+struct ClientBatch {
+    BatchHeader header{};
+    BatchExtension extension{};
+};
+
 // Parses every record, so that no consumer meets a malformed one. A request with `at_offset` restores records as they
 // were: its batch may have offsets without records, and records without keys.
-Result<BatchHeader> check_client_batch(ByteView bytes, const Topic& topic, const ProduceRequest& request);
+Result<ClientBatch> check_client_batch(ByteView bytes, const Topic& topic, const ProduceRequest& request);
+// Keeps a batch that skips offsets, and would begin at `base`, from exhausting them.
+Status check_sparse_end(Offset base, const BatchHeader& header);
 
 // The checked batch in version 2, with `time_ms` as the time of all its records.
 Buffer with_append_time(BatchHeader header, ByteView batch, std::uint64_t time_ms);

@@ -7,7 +7,6 @@
 #include "node/core/base/errors.h"
 #include "node/core/base/frames.h"
 #include "node/core/log/lost_batches.h"
-#include "node/core/requests/client_batch.h"
 #include "node/core/requests/offset_gaps.h"
 #include "node/core/topics/internal_topics.h"
 #include "schema/msgpack.h"
@@ -38,6 +37,16 @@ Status too_large_for_segment(const BrokerOptions& options) {
 Status ends_elsewhere(const Partition& partition, Offset expected) {
     return {ErrorCode::offset_out_of_range, "the partition ends at offset " + std::to_string(partition.end.value) +
                                                 ", not at " + std::to_string(expected.value) + "; nothing was stored"};
+}
+
+std::string cursor_text(const OriginCursor& cursor) {
+    return "offset " + std::to_string(cursor.next.value) + " of epoch " + std::to_string(cursor.last_epoch.value) +
+           " with " + std::to_string(cursor.missed) + " missed";
+}
+
+Status cursor_differs(const OriginCursor& cursor, const OriginCursor& expected) {
+    return {ErrorCode::out_of_order_sequence, "the origin's cursor is at " + cursor_text(cursor) + ", not at " +
+                                                  cursor_text(expected) + "; nothing was stored"};
 }
 
 }  // namespace
@@ -129,16 +138,18 @@ Status ProduceService::produce_record(const Call& call, Topic& topic) {
 Status ProduceService::produce_batch(const Call& call, Topic& topic, InboundMessage& message, std::size_t frame,
                                      std::size_t at) {
     const ByteView bytes = message.bytes(frame).subspan(at);
-    const auto header = check_client_batch(bytes, topic, call.request);
-    if (!header.ok()) return header.status();
-    if (header->version != 1) {
+    const auto batch = check_client_batch(bytes, topic, call.request);
+    if (!batch.ok()) return batch.status();
+    const BatchHeader& header = batch->header;
+    const bool is_copy = batch->extension.step.has_value();
+    if (header.version != 1) {
         if (Status status = check_feature_level("store batches of version 2"); !status.ok()) return status;
     }
     Partition& partition = *topic.partition(router_.choose_partition(call.from, call.request, topic));
     if (Status status = replicas_.admit(call.now, topic, partition, call.request.acks); !status.ok()) return status;
-    if (header->producer_id != ProducerId{}) {
+    if (header.producer_id != ProducerId{}) {
         std::optional<ProducerTable::Batch> original;
-        if (Status status = partition.producers.check(*header, original); !status.ok())
+        if (Status status = partition.producers.check(header, original); !status.ok())
             return reject_by_log(call, partition, std::move(status));
         if (original) {
             // The acknowledgement waits as long as the original's: for the newest write, which is no earlier than the
@@ -150,14 +161,55 @@ Status ProduceService::produce_batch(const Call& call, Topic& topic, InboundMess
     }
     if (const auto& expected = call.request.at_offset; expected && *expected != partition.end)
         return reject_by_log(call, partition, ends_elsewhere(partition, *expected));
-    if (Status status = appender_.open_transactions().admit(partition, *header); !status.ok()) return status;
-    if (topic.description.config.stamps_time && !call.request.at_offset)
+    if (is_copy) {
+        if (auto outcome = compare_cursor(call, topic, partition, *batch)) return std::move(*outcome);
+    }
+    if (Status status = appender_.open_transactions().admit(partition, header); !status.ok()) return status;
+    if (topic.description.config.stamps_time && !call.request.at_offset && !is_copy)
         return produce_with_time(call, topic, partition, bytes);
     if (!writes_.segment().is_storable(bytes.size())) return too_large_for_segment(options_);
     const auto appended = appender_.append_client_batch(call.now, topic, partition, message, frame, at);
     if (!appended.ok()) return appended.status();
     acknowledge(call, topic, partition, appended->base_offset, appended->end_offset(), false);
     return {};
+}
+
+std::optional<Status> ProduceService::compare_cursor(const Call& call, const Topic& topic, Partition& partition,
+                                                     const ClientBatch& batch) {
+    const CursorStep& step = *batch.extension.step;
+    const OriginTable::Position* position = partition.origins == nullptr ? nullptr : partition.origins->find(step);
+    const OriginCursor cursor = position == nullptr ? OriginCursor{} : position->cursor;
+    // A restore brings the cursors back as they were, although the backup may lack batches between them.
+    if (!call.request.at_offset) {
+        if (batch.extension.has_been_in(options_.mesh_id))
+            return Status{ErrorCode::bad_request, "the records were copied from this mesh, and cannot return to it"};
+        if (position != nullptr && cursor.covers(step.to)) {
+            ++counters_.duplicates;
+            acknowledge(call, topic, partition, position->batch_offset, position->batch_offset + 1, true);
+            return Status{};
+        }
+        if (cursor != step.from) return reject_by_log(call, partition, cursor_differs(cursor, step.from));
+    }
+    Status status = check_sparse_end(partition.end, batch.header);
+    if (status.ok()) status = appender_.origins().admit(partition, step, cluster_.smallest_segment_bytes());
+    return status.ok() ? std::nullopt : std::optional(std::move(status));
+}
+
+// A replaced leader may report an older cursor. That cursor is committed too, and a batch that continues from it is
+// still compared with the true one.
+Result<OriginCursorsResponse> ProduceService::origin_cursors(const OriginCursorsRequest& request) const {
+    Topic* topic = catalogue_.find(request.topic);
+    if (topic == nullptr) return no_topic(request.topic);
+    const Partition* partition = topic->partition(request.partition);
+    if (partition == nullptr) return no_partition(topic->description.name, topic->partitions.size());
+    if (partition->is_replicated() && (!partition->is_leader() || partition->is_learning_high_watermark())) {
+        return Status{ErrorCode::not_leader,
+                      node_name(options_) + " has just taken over and does not know yet what is committed; try again"};
+    }
+    OriginCursorsResponse response{topic->description.id};
+    if (const OriginTable* table = partition->origins.get())
+        response.origins = table->cursors_below(partition->high_watermark, request.mesh_id, request.source_topic);
+    return response;
 }
 
 Status ProduceService::produce_with_time(const Call& call, Topic& topic, Partition& partition, ByteView checked_batch) {

@@ -1,4 +1,5 @@
 // Serves produce requests for partitions that this node leads: single records in the header, and clients' batches.
+// It also compares copied batches with their cursors, and reports those (schema/origin_cursors.h).
 // skip_offsets appends a batch too (offset_gaps.h), and is acknowledged like one with acks=all.
 //
 // This class never acknowledges by itself. WriteQueue holds the acknowledgement for an unreplicated log until the write
@@ -6,12 +7,14 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string_view>
 #include <vector>
 
 #include "node/core/base/lifecycle.h"
 #include "node/core/log/log_appender.h"
 #include "node/core/replication/replica_manager.h"
+#include "node/core/requests/client_batch.h"
 #include "node/core/requests/request_router.h"
 
 namespace sedge::node {
@@ -30,6 +33,7 @@ class ProduceService {
     void on_produce(Now now, const ConnectionId& from, const Request& request, InboundMessage& message);
     void on_skip_offsets(Now now, const ConnectionId& from, std::uint64_t correlation_id,
                          const SkipOffsetsRequest& request);
+    Result<OriginCursorsResponse> origin_cursors(const OriginCursorsRequest& request) const;
     // Checks whether this node takes any writes from the client now.
     Status admit(const ConnectionId& from) const;
 
@@ -44,10 +48,13 @@ class ProduceService {
         const ProduceRequest& request;
     };
 
-    // After an error, these five have neither appended nor responded.
+    // After an error, these have neither appended nor responded.
     Status produce(const Call& call, InboundMessage& message, std::size_t header_bytes);
     Status produce_record(const Call& call, Topic& topic);
     Status produce_batch(const Call& call, Topic& topic, InboundMessage& message, std::size_t frame, std::size_t at);
+    // nullopt if the copied batch is to be appended. Otherwise the request is answered, unless this returns an error.
+    std::optional<Status> compare_cursor(const Call& call, const Topic& topic, Partition& partition,
+                                         const ClientBatch& batch);
     Status skip(const Call& call, const SkipOffsetsRequest& request);
     Status produce_with_time(const Call& call, Topic& topic, Partition& partition, ByteView checked_batch);
     // `what` completes "too old to".

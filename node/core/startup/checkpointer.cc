@@ -1,6 +1,10 @@
 #include "node/core/startup/checkpointer.h"
 
+#include <cstdint>
+#include <utility>
+
 #include "node/core/log/checkpoint.h"
+#include "node/core/log/checkpoint_budget.h"
 #include "node/core/log/replica_role.h"
 
 namespace sedge::node {
@@ -16,8 +20,9 @@ Checkpointer::Checkpointer(const Catalogue& catalogue, WriteQueue& writes, Accep
       disks_(disks) {}
 
 void Checkpointer::append_checkpoint(Now now, bool is_first) {
-    writes_.append(
-        {EntryType::checkpoint, {}, {}, SharedBytes::take(encode_checkpoint(catalogue_, clock_.is_journaled()))});
+    const std::uint64_t max_aborted = checkpoint_budget::aborted_ranges(writes_.segment().size_bytes());
+    Buffer checkpoint = encode_checkpoint(catalogue_, clock_.is_journaled(), max_aborted);
+    writes_.append({EntryType::checkpoint, {}, {}, SharedBytes::take(std::move(checkpoint))});
     // The checkpoint entry holds only the topics. The entries behind it replace the rest of the earlier state.
     clock_.mark(now);
     acceptor_.append_checkpoint();

@@ -52,6 +52,7 @@ Status JournalReplay::restore_entry(const JournalEntry& entry, ByteView payload)
         case EntryType::topic_deleted: return restore_topic_deleted(entry);
         case EntryType::log_start: return restore_log_start(entry);
         case EntryType::compacted: return restore_compacted(entry, payload);
+        case EntryType::cursor_moved: return restore_cursor(entry, payload);
         case EntryType::log_adopted: return restore_log_adopted(entry, payload);
         case EntryType::log_made:
         case EntryType::producers_copied:
@@ -146,6 +147,13 @@ Status JournalReplay::restore_compacted(const JournalEntry& entry, ByteView payl
     if (partition == nullptr) return skip_gap();
     LogAppender::replay_compacted(*partition, *compacted);
     return {};
+}
+
+Status JournalReplay::restore_cursor(const JournalEntry& entry, ByteView payload) {
+    Partition* partition = catalogue_.find(entry.partition);
+    // Without its batch, which the disk has damaged, the cursor stays behind, and the sender repeats the batch.
+    if (partition == nullptr || entry.base_offset >= partition->end) return skip_gap();
+    return valid_journal_if(appender_.replay_cursor(*partition, payload), "the cursor of a copied batch");
 }
 
 Status JournalReplay::restore_log_adopted(const JournalEntry& entry, ByteView payload) {

@@ -33,6 +33,7 @@ class JournalReplay {
     Status restore_topic_deleted(const JournalEntry& entry);
     Status restore_log_start(const JournalEntry& entry);
     Status restore_compacted(const JournalEntry& entry, ByteView payload);
+    Status restore_cursor(const JournalEntry& entry, ByteView payload);
     Status restore_log_adopted(const JournalEntry& entry, ByteView payload);
     Status restore_replica_entry(const JournalEntry& entry, ByteView payload);
     Status restore_running_time(ByteView payload);

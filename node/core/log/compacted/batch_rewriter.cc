@@ -60,11 +60,11 @@ BatchHeader header_of_survivors(const SiftedBatch& batch) {
 }
 
 // A record's offset at its origin counts from the batch's base offset.
-Buffer extension_of_survivors(const SiftedBatch& batch) {
+Buffer extension_of_survivors(const SiftedBatch& batch, Offset from) {
     auto extension = read_extension(batch.header, batch.bytes.view());
     if (!extension.ok()) return {};
     if (extension->origin) {
-        extension->origin->base_offset = extension->origin->base_offset + (batch.from - batch.header.base_offset);
+        extension->origin->base_offset = extension->origin->base_offset + (from - batch.header.base_offset);
     }
     return encode_extension(*extension);
 }
@@ -101,10 +101,14 @@ Buffer BatchRewriter::Draft::finish(ByteView extension) const {
 }
 
 void BatchRewriter::add(const SiftedBatch& batch) {
-    const bool has_extension = batch.survivors > 0 && batch.header.extension_bytes > 0;
+    const bool has_extension = (batch.survivors > 0 || batch.keeps_step) && batch.header.extension_bytes > 0;
     const bool stands_alone = batch.keeps_producer || has_extension || batch.survivor_bytes > merged_bytes_ / 2;
     if (stands_alone || !can_merge(batch)) flush();
-    if (!stands_alone || !add_alone(batch)) merge(batch);
+    if (stands_alone && add_alone(batch)) return;
+    if (has_extension) copy_ = &batch;
+    merge(batch);
+    if (has_extension) flush();
+    copy_ = nullptr;
 }
 
 // A copy, because a small batch would keep all that was read with it in memory.
@@ -126,16 +130,17 @@ bool BatchRewriter::add_alone(const SiftedBatch& batch) {
     }
     Buffer bytes;
     if (batch.survivors == 0) {
-        bytes = emptied_batch(header);
+        bytes = emptied_batch(header, batch.keeps_step ? extension_of_survivors(batch, batch.from) : Buffer{});
     } else if (is_whole) {
-        bytes = assemble_batch(header, extension_of_survivors(batch), batch.bytes.view().subspan(source.body_at()));
+        bytes = assemble_batch(header, extension_of_survivors(batch, batch.from),
+                               batch.bytes.view().subspan(source.body_at()));
     } else {
         Draft draft{header};
         draft.header.records = 0;
         for_each_survivor(batch, [&](Offset offset, const RecordView& record, std::size_t /*bytes*/) {
             draft.add(source, offset, record);
         });
-        bytes = draft.finish(extension_of_survivors(batch));
+        bytes = draft.finish(extension_of_survivors(batch, batch.from));
     }
     if (bytes.empty()) return false;
     finished_.push_back(SharedBytes::take(std::move(bytes)));
@@ -179,7 +184,8 @@ void BatchRewriter::cover(const BatchHeader& source, Offset from, Offset to) {
 
 void BatchRewriter::flush() {
     if (open_.header.count == 0) return;
-    Buffer bytes = std::exchange(open_, {}).finish({});
+    const Buffer extension = copy_ == nullptr ? Buffer{} : extension_of_survivors(*copy_, open_.header.base_offset);
+    Buffer bytes = std::exchange(open_, {}).finish(extension);
     has_failed_ = has_failed_ || bytes.empty();
     if (!bytes.empty()) finished_.push_back(SharedBytes::take(std::move(bytes)));
 }

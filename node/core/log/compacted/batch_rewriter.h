@@ -28,6 +28,7 @@ struct SiftedBatch {
     std::vector<bool> survives{};  // by record
     std::uint32_t survivors = 0;
     std::size_t survivor_bytes = 0;
+    bool keeps_step = false;  // the batch keeps its extension even without records, because a cursor rests on it
 };
 
 // Decides for each record within [from, to) with `survives(offset, record, size in bytes)`.
@@ -78,6 +79,7 @@ class BatchRewriter {
 
     std::size_t merged_bytes_;
     Draft open_;
+    const SiftedBatch* copy_ = nullptr;  // while add() splits a batch with an extension, which each part gets
     std::vector<SharedBytes> finished_;
     bool has_failed_ = false;
 };

@@ -1,0 +1,44 @@
+#include "node/core/log/origins/origin_index.h"
+
+#include <string>
+
+#include "node/core/log/checkpoint_budget.h"
+
+namespace sedge::node {
+
+void OriginIndex::update(const Partition& partition) {
+    set(partition.id, partition.origins == nullptr ? 0 : partition.origins->bytes());
+}
+
+void OriginIndex::clear() {
+    bytes_.clear();
+    total_bytes_ = 0;
+}
+
+void OriginIndex::set(const PartitionId& id, std::uint64_t bytes) {
+    const auto found = bytes_.find(id);
+    if (found != bytes_.end()) total_bytes_ -= found->second;
+    total_bytes_ += bytes;
+    if (bytes > 0) {
+        bytes_.insert_or_assign(id, bytes);
+    } else if (found != bytes_.end()) {
+        bytes_.erase(found);
+    }
+}
+
+Status OriginIndex::admit(const Partition& partition, const CursorStep& step, std::uint64_t segment_bytes) const {
+    const OriginTable* table = partition.origins.get();
+    if (table != nullptr && table->find(step) != nullptr) return {};
+    if (table != nullptr && table->size() >= limits::kMaxOriginsPerPartition) {
+        return {ErrorCode::invalid_config, "a partition takes copies from at most " +
+                                               std::to_string(limits::kMaxOriginsPerPartition) +
+                                               " source partitions; copy this one into another topic"};
+    }
+    const std::uint64_t most_bytes = checkpoint_budget::cursor_bytes(segment_bytes);
+    if (total_bytes_ + OriginTable::stored_bytes(step.mesh_id, step.topic) <= most_bytes) return {};
+    return {ErrorCode::invalid_config, "the cursors of copied partitions have reached this node's limit of " +
+                                           std::to_string(most_bytes) +
+                                           " bytes; delete topics that receive copies, or raise --segment-bytes"};
+}
+
+}  // namespace sedge::node

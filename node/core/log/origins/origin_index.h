@@ -1,0 +1,33 @@
+// Which of this node's logs have cursors, and how much of a checkpoint those take. Spares a scan of all partitions.
+#pragma once
+
+#include <cstdint>
+#include <map>
+
+#include "node/core/log/partition.h"
+#include "schema/origin_cursors.h"
+#include "schema/status.h"
+
+namespace sedge::node {
+
+class OriginIndex {
+  public:
+    // Call it after a change of the log that may have added or removed an origin.
+    void update(const Partition& partition);
+    void remove(const PartitionId& id) { set(id, 0); }
+    void clear();
+
+    // invalid_config if the step would add an origin beyond a limit. Every checkpoint lists all cursors, so small
+    // segments lower the node's limit. Followers take whatever their leader has taken.
+    Status admit(const Partition& partition, const CursorStep& step, std::uint64_t segment_bytes) const;
+    // Logs that this node leads, and logs that it follows, each with OriginTable::bytes().
+    const std::map<PartitionId, std::uint64_t>& partitions() const { return bytes_; }
+
+  private:
+    void set(const PartitionId& id, std::uint64_t bytes);
+
+    std::map<PartitionId, std::uint64_t> bytes_;
+    std::uint64_t total_bytes_ = 0;
+};
+
+}  // namespace sedge::node

@@ -1,0 +1,25 @@
+// What a node that receives copies reports about them. Only a partition's leader does, so nothing counts twice.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <vector>
+
+#include "node/core/base/effects.h"
+#include "node/core/base/metric.h"
+#include "node/core/log/catalogue.h"
+#include "schema/response.h"
+
+namespace sedge::node {
+
+inline constexpr std::uint64_t kGapProblemMs = 3'600'000;
+inline constexpr std::size_t kMaxGapProblems = 20;
+inline constexpr std::size_t kMaxGapSeries = 2'000;
+
+// `copy_gap`, for each topic that has received a gap within the last kGapProblemMs.
+void add_origin_problems(Now now, const Catalogue& catalogue, std::vector<HealthProblem>& all);
+// sedge_copy_origins, and sedge_copy_missed_offsets for each topic and source mesh that has a gap. Nothing on a node
+// without copies.
+void add_origin_metrics(const Catalogue& catalogue, std::vector<Metric>& out);
+
+}  // namespace sedge::node
