@@ -3,6 +3,7 @@
 
 #include "schema/field_codec.h"
 #include "schema/links.h"
+#include "schema/origin_cursors.h"
 
 namespace sedge::codec {
 
@@ -95,5 +96,26 @@ inline constexpr auto kFields<LinkInfo> = std::tuple{
 
 template <>
 inline constexpr auto kFields<ListLinksResponse> = std::tuple{required("links", &ListLinksResponse::links)};
+
+template <>
+inline constexpr auto kFields<OriginCursorsRequest> = std::tuple{
+    required("topic", &OriginCursorsRequest::topic), required("partition", &OriginCursorsRequest::partition),
+    optional("mesh_id", &OriginCursorsRequest::mesh_id), optional("source_topic", &OriginCursorsRequest::source_topic)};
+
+template <>
+inline constexpr auto kFields<OriginCursor> =
+    std::tuple{required("next", &OriginCursor::next), required("last_epoch", &OriginCursor::last_epoch),
+               required("missed", &OriginCursor::missed)};
+
+template <>
+inline constexpr auto kFields<OriginInfo> =
+    std::tuple{required("mesh_id", &OriginInfo::mesh_id),   required("topic", &OriginInfo::topic),
+               required("topic_id", &OriginInfo::topic_id), required("partition", &OriginInfo::partition),
+               required("cursor", &OriginInfo::cursor),     required("batch_offset", &OriginInfo::batch_offset),
+               optional("gap_ms", &OriginInfo::gap_ms)};
+
+template <>
+inline constexpr auto kFields<OriginCursorsResponse> = std::tuple{
+    required("topic_id", &OriginCursorsResponse::topic_id), required("origins", &OriginCursorsResponse::origins)};
 
 }  // namespace sedge::codec

@@ -26,6 +26,7 @@
 #include "schema/links.h"
 #include "schema/many_partitions.h"
 #include "schema/operations.h"
+#include "schema/origin_cursors.h"
 #include "schema/status.h"
 #include "schema/transactions.h"
 
@@ -208,7 +209,7 @@ using RequestBody =
                  ProduceManyRequest, FetchManyRequest, CompactRequest, InitTransactionsRequest, AddToTransactionRequest,
                  EndTransactionRequest, ListTransactionsRequest, AbortTransactionRequest, JoinGroupRequest, SyncGroupRequest,
                  ClassicHeartbeatRequest, LeaveGroupRequest, DeleteOffsetsRequest, CreateLinkRequest, AlterLinkRequest,
-                 DeleteLinkRequest, ListLinksRequest>;
+                 DeleteLinkRequest, ListLinksRequest, OriginCursorsRequest>;
 
 struct Request {
     std::uint64_t correlation_id = 0;

@@ -512,6 +512,7 @@ constexpr Api kApis[] = {
     {"alter_link", read_by_fields<AlterLinkRequest>, 2},
     {"delete_link", read_by_fields<DeleteLinkRequest>, 2},
     {"list_links", read_by_fields<ListLinksRequest>, 2},
+    {"origin_cursors", read_by_fields<OriginCursorsRequest>, 2},
 };
 
 constexpr const char* kShape = "a request is a msgpack array [version, api, correlation_id, fields]";

@@ -10,7 +10,7 @@ namespace sedge {
 namespace {
 
 // In the order of RequestBody.
-constexpr std::array<std::string_view, 50> kApiNames = {
+constexpr std::array<std::string_view, 51> kApiNames = {
     "hello",   "metadata", "create_topic", "alter_topic",  "delete_topic",  "describe_topic",
     "produce", "fetch",    "list_offsets", "cluster_info", "cluster_health", "recover_topic",
     "group_heartbeat", "commit_offsets", "list_groups", "describe_group", "delete_group",
@@ -18,7 +18,7 @@ constexpr std::array<std::string_view, 50> kApiNames = {
     "move_partition", "cancel_moves", "list_moves", "rebalance", "drain_node", "remove_node", "force_quorum", "purge",
     "skip_offsets", "diagnostics", "produce_many", "fetch_many", "compact", "init_transactions", "add_to_transaction", "end_transaction",
     "list_transactions", "abort_transaction", "join_group", "sync_group", "classic_heartbeat", "leave_group", "delete_offsets",
-    "create_link", "alter_link", "delete_link", "list_links"};
+    "create_link", "alter_link", "delete_link", "list_links", "origin_cursors"};
 static_assert(kApiNames.size() == std::variant_size_v<RequestBody>);
 
 struct RequestFieldsWriter : FieldWriter {

@@ -20,6 +20,7 @@
 #include "schema/links.h"
 #include "schema/many_partitions.h"
 #include "schema/operations.h"
+#include "schema/origin_cursors.h"
 #include "schema/status.h"
 #include "schema/transactions.h"
 
@@ -228,7 +229,7 @@ using ResponseBody = std::variant<HelloResponse, MetadataResponse, TopicResponse
                                   DescribeGroupResponse, DeleteGroupResponse, ErrorResponse, UserResponse,
                                   RemoveUserResponse, ListUsersResponse, MovesResponse, ForceQuorumResponse, DiagnosticsResponse,
                                   ProduceManyResponse, FetchManyResponse, CompactResponse, TransactionResponse, ListTransactionsResponse,
-                                  JoinGroupResponse, SyncGroupResponse, LinkResponse, ListLinksResponse>;
+                                  JoinGroupResponse, SyncGroupResponse, LinkResponse, ListLinksResponse, OriginCursorsResponse>;
 
 struct Response {
     std::uint64_t correlation_id = 0;

@@ -421,7 +421,7 @@ bool read_as(MsgpackReader& reader, ResponseBody& out) {
 }
 
 // Which response each request gets, in the order of RequestBody.
-constexpr std::array<bool (*)(MsgpackReader&, ResponseBody&), 50> kReaders = {
+constexpr std::array<bool (*)(MsgpackReader&, ResponseBody&), 51> kReaders = {
     read_as<HelloResponse>,       read_as<MetadataResponse>,    read_as<TopicResponse>,
     read_as<TopicResponse>,       read_as<DeleteTopicResponse>, read_as<TopicResponse>,
     read_as<ProduceResponse>,     read_as<FetchResponse>,       read_as<ListOffsetsResponse>,
@@ -438,7 +438,7 @@ constexpr std::array<bool (*)(MsgpackReader&, ResponseBody&), 50> kReaders = {
     read_as<ListTransactionsResponse>, read_as<ListTransactionsResponse>, read_as<JoinGroupResponse>,
     read_as<SyncGroupResponse>,   read_as<CommitOffsetsResponse>, read_as<CommitOffsetsResponse>,
     read_as<CommitOffsetsResponse>, read_as<LinkResponse>,      read_as<LinkResponse>,
-    read_as<LinkResponse>,        read_as<ListLinksResponse>};
+    read_as<LinkResponse>,        read_as<ListLinksResponse>,   read_as<OriginCursorsResponse>};
 
 // [version, correlation_id, ...: the reader then stands at the error's name.
 std::optional<std::uint64_t> read_front(MsgpackReader& reader) {

@@ -41,6 +41,9 @@ class MissingPermission {
         return on_topic(Operation::manage, kEveryTopic);
     }
 
+    Missing operator()(const OriginCursorsRequest& request) const {
+        return on_topic(request.mesh_id.empty() ? Operation::read : Operation::write, request.topic);
+    }
     // A link's status names topics, and its patterns may match any.
     Missing operator()(const ListLinksRequest& /*request*/) const { return on_topic(std::nullopt, kEveryTopic); }
 

@@ -138,6 +138,9 @@ void RequestDispatcher::serve(Now now, const ConnectionId& from, const Request& 
             [&](const CompactRequest& body) {
                 if (admit_admin(from, id)) compactions_.on_compact(now, from, id, body);
             },
+            [&](const OriginCursorsRequest&) {
+                responder_.reject(from, id, {ErrorCode::unknown_api, "this node stores no copies"});
+            },
             [&](const OneOf<CreateLinkRequest, AlterLinkRequest, DeleteLinkRequest, ListLinksRequest> auto&) {
                 responder_.reject(from, id, {ErrorCode::unknown_api, "this node has no links"});
             },

@@ -32,7 +32,8 @@ std::optional<RouteTarget> route_target(const RequestBody& body) {
             [](const ListOffsetsRequest& list) -> Target {
                 return RouteTarget{list.topic, list.partition};
             },
-            [](const OneOf<PurgeRequest, SkipOffsetsRequest, CompactRequest> auto& request) -> Target {
+            [](const OneOf<PurgeRequest, SkipOffsetsRequest, CompactRequest, OriginCursorsRequest> auto& request)
+                -> Target {
                 return RouteTarget{request.topic, request.partition};
             },
             [](const GroupHeartbeatRequest& heartbeat) -> Target {
