@@ -86,6 +86,26 @@ Status check_link_template(const LinkDefinition& link) {
     return {};
 }
 
+// A template that renames in both directions would make a new topic of each copy, without end.
+Status check_link_loop(const LinkDefinition& link) {
+    if (link.as.find(kTopicPlaceholder) == std::string::npos || link.as == kTopicPlaceholder) return {};
+    for (const std::string& pattern : link.push) {
+        std::string name = pattern;
+        std::ranges::replace(name, '*', 't');
+        bool comes_back = true;
+        for (const auto* next : {&link.pull, &link.push, &link.pull}) {
+            name = link_target_topic(link, name.substr(0, limits::kMaxTopicNameBytes), kSampleMeshId);
+            comes_back = comes_back && link_matches(*next, name);
+        }
+        if (comes_back) {
+            return bad_link(
+                "as: the link would pull the topics that it has pushed, and push them again under ever "
+                "longer names; narrow its patterns");
+        }
+    }
+    return {};
+}
+
 Status check_link_priorities(const LinkDefinition& link) {
     if (link.topic_priorities.size() > limits::kMaxLinkPatterns)
         return bad_link("priority: at most " + std::to_string(limits::kMaxLinkPatterns) +
@@ -120,7 +140,7 @@ Status check_link_name(std::string_view name) {
 Status check_link(const LinkDefinition& link) {
     for (const Status& status :
          {check_link_name(link.name), check_link_remotes(link.remotes), check_link_patterns(link),
-          check_link_template(link), check_link_priorities(link), check_link_keys(link)}) {
+          check_link_template(link), check_link_loop(link), check_link_priorities(link), check_link_keys(link)}) {
         if (!status.ok()) return status;
     }
     if (link.rate != 0 && link.rate < limits::kMinLinkRate) {

@@ -64,12 +64,13 @@ std::vector<Metric> Broker::metrics() const {
     p.compactor.add_metrics(out);
     add_topic_bytes(p.catalogue, out);
     p.monitor.add_lag_metrics(out);
-    add_mesh_metrics(out);
+    p.links.add_metrics(out);
+    p.add_mesh_metrics(out);
     return out;
 }
 
-void Broker::add_mesh_metrics(std::vector<Metric>& out) const {
-    const Parts& p = *parts_;
+void Broker::Parts::add_mesh_metrics(std::vector<Metric>& out) const {
+    const Parts& p = *this;
     if (!p.cluster.has_started()) return;
     const ReplicaCounters& c = p.replicas.counters();
     add_counter(out, "sedge_elections_total", "Times this node tried to take over a partition", c.elections);

@@ -15,8 +15,10 @@ inline constexpr std::string_view kRecordsLost = "records_lost", kTwoNodes = "tw
 inline constexpr std::string_view kStreamBlocked = "stream_blocked", kStreamPortUnavailable = "stream_port_unavailable";
 inline constexpr std::string_view kMoreProblems = "more_problems";
 inline constexpr std::string_view kDroppingOldest = "dropping_oldest";
+inline constexpr std::string_view kLinkGap = "link_gap", kLinkSecretUnsealed = "link_secret_unsealed";
 
 inline constexpr std::string_view kDiskFull = "disk_full", kNodeNotAnswering = "node_not_answering";
+inline constexpr std::string_view kLinkStalled = "link_stalled";
 
 bool needs_action(const HealthProblem& problem);
 // True if only the node that reports the problem may know of it. False for the kinds that every node works out for itself from gossip

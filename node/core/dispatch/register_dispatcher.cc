@@ -27,9 +27,14 @@ void RegisterDispatcher::apply_updates(Now now) {
             cluster_.on_feature_level(value);
         } else if (key == kRetirementsKey) {
             balancer_.retirements().on_register(now, value);
+        } else if (key == kLinksKey) {
+            links_.on_register(now, value);
         } else if (key == kVotersKey) {
             stale_.on_voters(now);
-            if (quorum_.on_voters(now)) users_.start(now);  // the stored users must be confirmed again
+            if (quorum_.on_voters(now)) {  // the stored users and links must be confirmed again
+                users_.start(now);
+                links_.start(now);
+            }
             fencing_.review(now);
         }
     }

@@ -4,6 +4,7 @@
 #include "node/core/access/user_applier.h"
 #include "node/core/balance/balancer.h"
 #include "node/core/cluster/cluster.h"
+#include "node/core/links/links.h"
 #include "node/core/replication/replica_manager.h"
 #include "node/core/requests/quorum_service.h"
 #include "node/core/startup/startup_fencing.h"
@@ -15,7 +16,7 @@ namespace sedge::node {
 class RegisterDispatcher {
   public:
     RegisterDispatcher(Cluster& cluster, StartupFencing& fencing, ReplicaManager& replicas, TopicApplier& topics,
-                       UserApplier& users, Balancer& balancer, StaleTopics& stale, QuorumService& quorum)
+                       UserApplier& users, Balancer& balancer, StaleTopics& stale, QuorumService& quorum, Links& links)
         : cluster_(cluster),
           fencing_(fencing),
           replicas_(replicas),
@@ -23,7 +24,8 @@ class RegisterDispatcher {
           users_(users),
           balancer_(balancer),
           stale_(stale),
-          quorum_(quorum) {}
+          quorum_(quorum),
+          links_(links) {}
 
     // Applies the newest known value of each updated register. An update that cannot be applied now stays queued.
     void apply_updates(Now now);
@@ -37,6 +39,7 @@ class RegisterDispatcher {
     Balancer& balancer_;
     StaleTopics& stale_;
     QuorumService& quorum_;
+    Links& links_;
 };
 
 }  // namespace sedge::node

@@ -12,7 +12,7 @@ RequestDispatcher::RequestDispatcher(const BrokerOptions& options, const Lifecyc
                                      Authorizer& authorizer, UserService& users, DiagnosticsService& diagnostics,
                                      Balancer& balancer, QuorumService& quorum, PurgeService& purges,
                                      CompactService& compactions, ProduceManyService& produce_many,
-                                     FetchManyService& fetch_many)
+                                     FetchManyService& fetch_many, Links& links)
     : options_(options),
       lifecycle_(lifecycle),
       responder_(responder),
@@ -33,7 +33,8 @@ RequestDispatcher::RequestDispatcher(const BrokerOptions& options, const Lifecyc
       purges_(purges),
       compactions_(compactions),
       produce_many_(produce_many),
-      fetch_many_(fetch_many) {}
+      fetch_many_(fetch_many),
+      links_(links) {}
 
 void RequestDispatcher::on_request(Now now, const ConnectionId& from, InboundMessage& message) {
     if (message.frames() == 0) {
@@ -138,11 +139,16 @@ void RequestDispatcher::serve(Now now, const ConnectionId& from, const Request& 
             [&](const CompactRequest& body) {
                 if (admit_admin(from, id)) compactions_.on_compact(now, from, id, body);
             },
-            [&](const OriginCursorsRequest&) {
-                responder_.reject(from, id, {ErrorCode::unknown_api, "this node stores no copies"});
+            [&](const OriginCursorsRequest& body) {
+                if (!admit_other(from, id)) return;
+                const Result<OriginCursorsResponse> cursors = produce_.origin_cursors(body);
+                cursors.ok() ? responder_.respond(from, id, *cursors) : responder_.reject(from, id, cursors.status());
             },
-            [&](const OneOf<CreateLinkRequest, AlterLinkRequest, DeleteLinkRequest, ListLinksRequest> auto&) {
-                responder_.reject(from, id, {ErrorCode::unknown_api, "this node has no links"});
+            [&](const OneOf<CreateLinkRequest, AlterLinkRequest, DeleteLinkRequest> auto& body) {
+                if (admit_admin(from, id)) links_.edits().on_request(now, from, id, body);
+            },
+            [&](const ListLinksRequest& body) {
+                if (admit_other(from, id)) links_.survey().on_list(now, from, id, body);
             },
         },
         request.body);

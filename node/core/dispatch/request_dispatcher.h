@@ -12,6 +12,7 @@
 #include "node/core/groups/group_service.h"
 #include "node/core/health/diagnostics_service.h"
 #include "node/core/health/health_service.h"
+#include "node/core/links/links.h"
 #include "node/core/replication/unclean_recovery.h"
 #include "node/core/requests/fetch_service.h"
 #include "node/core/requests/many/fetch_many_service.h"
@@ -38,7 +39,8 @@ class RequestDispatcher {
                       ProduceService& produce, FetchService& fetch, MetadataService& metadata, GroupService& groups,
                       HealthService& health, Authorizer& authorizer, UserService& users,
                       DiagnosticsService& diagnostics, Balancer& balancer, QuorumService& quorum, PurgeService& purges,
-                      CompactService& compactions, ProduceManyService& produce_many, FetchManyService& fetch_many);
+                      CompactService& compactions, ProduceManyService& produce_many, FetchManyService& fetch_many,
+                      Links& links);
 
     void on_request(Now now, const ConnectionId& from, InboundMessage& message);
     const Counters& counters() const { return counters_; }
@@ -72,6 +74,7 @@ class RequestDispatcher {
     CompactService& compactions_;
     ProduceManyService& produce_many_;
     FetchManyService& fetch_many_;
+    Links& links_;
 
     Counters counters_;
 };

@@ -10,7 +10,7 @@ HealthReporter::HealthReporter(const BrokerOptions& options, const WriteQueue& w
                                const RetentionEnforcer& retention, const TopicManager& topics,
                                const GroupService& groups, const LogIntegrity& integrity, const MemberHealth& members,
                                const PartitionHealth& partitions, const Balancer& balancer,
-                               const SpaceReclaimer& reclaimer, const Compactor& compactor)
+                               const SpaceReclaimer& reclaimer, const Compactor& compactor, const Links& links)
     : options_(options),
       writes_(writes),
       cluster_(cluster),
@@ -27,7 +27,8 @@ HealthReporter::HealthReporter(const BrokerOptions& options, const WriteQueue& w
       partitions_(partitions),
       balancer_(balancer),
       reclaimer_(reclaimer),
-      compactor_(compactor) {}
+      compactor_(compactor),
+      links_(links) {}
 
 std::vector<HealthProblem> HealthReporter::problems(Now now) const {
     std::vector<HealthProblem> all;
@@ -51,6 +52,7 @@ std::vector<HealthProblem> HealthReporter::problems(Now now) const {
     partitions_.add_problems(now, all);
     balancer_.add_problems(all);
     groups_.add_problems(all);
+    links_.add_problems(now, all);
     stream_.publisher().add_problems(now.monotonic_ms, all);
     return all;
 }

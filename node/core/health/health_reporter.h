@@ -15,6 +15,7 @@
 #include "node/core/health/log_integrity.h"
 #include "node/core/health/member_health.h"
 #include "node/core/health/partition_health.h"
+#include "node/core/links/links.h"
 #include "node/core/replication/stream_lane.h"
 #include "node/core/startup/incarnations.h"
 #include "node/core/startup/startup_fencing.h"
@@ -31,7 +32,7 @@ class HealthReporter {
                    const ReplicaManager& replicas, const StreamLane& stream, const RetentionEnforcer& retention,
                    const TopicManager& topics, const GroupService& groups, const LogIntegrity& integrity,
                    const MemberHealth& members, const PartitionHealth& partitions, const Balancer& balancer,
-                   const SpaceReclaimer& reclaimer, const Compactor& compactor);
+                   const SpaceReclaimer& reclaimer, const Compactor& compactor, const Links& links);
 
     std::vector<HealthProblem> problems(Now now) const;
     // Replaces the problems of one source in the shell.
@@ -57,6 +58,7 @@ class HealthReporter {
     const Balancer& balancer_;
     const SpaceReclaimer& reclaimer_;
     const Compactor& compactor_;
+    const Links& links_;
     std::map<std::string, std::vector<HealthProblem>> of_shell_;
 };
 

@@ -1,14 +1,16 @@
 // Where the shell's link runner gets its links, and reports their status. Broker::links() returns it. Event loop only.
 //
-// One node of a mesh runs all links; LinkPlacement says which. During a network partition or a failover two nodes may
-// run a link for a while. The receiver's cursors make that harmless.
+// One node of a mesh runs all links; link_placement.h says which. During a network partition or a failover two nodes
+// may run a link for a while. The receiver's cursors make that harmless.
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <vector>
 
 #include "node/core/base/effects.h"
+#include "node/core/links/secret_sealer.h"
 #include "schema/links.h"
 #include "schema/z85.h"
 
@@ -17,11 +19,15 @@ namespace sedge::node {
 struct AssignedLink {
     LinkDefinition definition;
     std::optional<CurveKey> secret_key{};  // unsealed; present if the definition has a public key. Never log it.
+    bool operator==(const AssignedLink&) const = default;
 };
 
 class LinkBoard {
   public:
     virtual ~LinkBoard() = default;
+
+    // Before Broker::start().
+    virtual void use_sealer(std::unique_ptr<const SecretSealer> sealer) = 0;
 
     // Changes whenever assigned() does, and is 0 as long as this node has had no link to run. Cheap enough for each
     // loop iteration.

@@ -1,0 +1,64 @@
+#include "node/core/links/link_assignment.h"
+
+#include <algorithm>
+
+#include "node/core/base/errors.h"
+#include "node/core/links/link_placement.h"
+
+namespace sedge::node {
+
+LinkAssignment::LinkAssignment(const BrokerOptions& options, const Lifecycle& lifecycle, const Cluster& cluster,
+                               LinkKeyring& keyring, const LinkDirectory& directory, LinkStatuses& statuses,
+                               std::vector<Remark>& remarks)
+    : options_(options),
+      lifecycle_(lifecycle),
+      cluster_(cluster),
+      keyring_(keyring),
+      directory_(directory),
+      statuses_(statuses),
+      remarks_(remarks) {}
+
+void LinkAssignment::review(Now now) {
+    const bool has_links = !directory_.all().empty();
+    next_review_ms_ = has_links ? now.monotonic_ms + kReviewIntervalMs : UINT64_MAX;
+    const NodeId chosen = choose_link_runner(cluster_.membership()).id;
+    if (std::exchange(runner_, chosen) != chosen) statuses_.on_new_runner();
+    // Just after its start a node may not know who lives, or that a link was paused or deleted.
+    const bool is_informed = lifecycle_.knows_all_topics() || !cluster_.has_just_started(now);
+    const bool should_run = has_links && is_runner() && is_informed && !lifecycle_.is_shutting_down();
+    if (should_run == is_running_ && reviewed_version_ == directory_.version()) return;
+    reviewed_version_ = directory_.version();
+    statuses_.forget_others();
+    if (std::exchange(is_running_, should_run) != should_run) {
+        remarks_.push_back(
+            {.event = should_run ? "links_started" : "links_stopped", .reason = {}, .is_warning = false});
+    }
+    std::vector<AssignedLink> links = should_run ? unseal_links(now) : std::vector<AssignedLink>();
+    if (links == assigned_) return;
+    assigned_ = std::move(links);
+    ++version_;
+}
+
+std::vector<AssignedLink> LinkAssignment::unseal_links(Now now) {
+    std::vector<AssignedLink> links;
+    for (const StoredLink& each : directory_.all()) {
+        if (keyring_.can_run(each)) {
+            links.push_back({each.definition, keyring_.unseal(each)});
+            continue;
+        }
+        const LinkStall stall{"secret_unreadable",
+                              "the link's secret key is sealed under a mesh secret that " + node_name(options_) +
+                                  " does not have; start the node with that one as --previous-mesh-secret, or run "
+                                  "`sedge link create` for this link again",
+                              now.wall_ms};
+        statuses_.update(now, {.id = each.definition.id, .state = LinkState::stalled, .stall = stall}, false);
+    }
+    return links;
+}
+
+void LinkAssignment::report(Now now, LinkStatus status) {
+    const auto has_id = [&](const AssignedLink& each) { return each.definition.id == status.id; };
+    if (std::ranges::any_of(assigned_, has_id)) statuses_.update(now, std::move(status), true);
+}
+
+}  // namespace sedge::node

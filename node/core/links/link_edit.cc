@@ -1,0 +1,63 @@
+#include "node/core/links/link_edit.h"
+
+#include <utility>
+
+#include "schema/printable.h"
+
+namespace sedge::node {
+namespace {
+
+Result<LinkResponse> put_link(const LinkEdit& edit, const LinkKeyring& keyring, LinkRegister& value) {
+    StoredLink link = edit.link;
+    if (const StoredLink* old = value.find(edit.name)) {
+        link.definition.created_ms = old->definition.created_ms;
+        // A script that creates its links at each run must not resume one that an operator has paused.
+        if (edit.kind == LinkEdit::Kind::create) link.definition.paused = old->definition.paused;
+        LinkDefinition repeated = link.definition;
+        repeated.id = old->definition.id;
+        if (repeated == old->definition && keyring.can_run(*old)) return LinkResponse{old->definition, false};
+        if (repeated != old->definition && edit.kind == LinkEdit::Kind::create) {
+            return Status{ErrorCode::link_exists, "link '" + edit.name + "' exists already, with another definition"};
+        }
+    } else if (value.links.size() >= limits::kMaxLinks) {
+        return Status{ErrorCode::invalid_config,
+                      "a mesh has at most " + std::to_string(limits::kMaxLinks) + " links; delete one first"};
+    }
+    LinkRegister next = value;
+    next.set(link);
+    if (encode_link_register(next).size() > LinkRegister::kMaxBytes) {
+        return Status{ErrorCode::invalid_config, "the definitions of all links may have " +
+                                                     std::to_string(LinkRegister::kMaxBytes >> 10U) +
+                                                     " KB together; use patterns with '*', or delete a link"};
+    }
+    value = std::move(next);
+    return LinkResponse{std::move(link.definition)};
+}
+
+}  // namespace
+
+Result<LinkResponse> apply_link_edit(const LinkEdit& edit, const LinkKeyring& keyring, LinkRegister& value) {
+    if (edit.kind == LinkEdit::Kind::create || edit.kind == LinkEdit::Kind::replace)
+        return put_link(edit, keyring, value);
+    const StoredLink* old = value.find(edit.name);
+    if (old == nullptr) return unknown_link(edit.name);
+    StoredLink link = *old;
+    if (edit.kind == LinkEdit::Kind::erase) {
+        value.erase(edit.name);
+        return LinkResponse{std::move(link.definition)};
+    }
+    LinkDefinition& altered = link.definition;
+    altered.paused = edit.paused.value_or(altered.paused);
+    altered.rate = edit.rate.value_or(altered.rate);
+    altered.priority = edit.priority.value_or(altered.priority);
+    if (Status status = check_link(altered); !status.ok()) return status;
+    LinkResponse response{altered, altered != old->definition};
+    value.set(std::move(link));
+    return response;
+}
+
+Status unknown_link(std::string_view name) {
+    return {ErrorCode::unknown_link, "there is no link '" + printable(excerpt(name)) + "'"};
+}
+
+}  // namespace sedge::node

@@ -1,0 +1,115 @@
+#include "node/core/links/link_register.h"
+
+#include <algorithm>
+#include <cstring>
+#include <utility>
+
+#include "node/core/consensus/register_codec.h"
+#include "schema/link_codec.h"
+
+namespace sedge::node {
+namespace {
+
+constexpr std::uint64_t kLinkRegisterFormat = 1;
+constexpr std::uint32_t kLinkRegisterElements = 4, kStoredLinkElements = 2, kSealedSecretElements = 2;
+
+// Each link may gain all but one of its copies later, and a rate, a priority and a pause.
+constexpr std::size_t kLinkGrowthBytes =
+    (StoredLink::kMaxSecrets - 1) * (SealedSecret::kMaxBytes + sizeof(CurveKey) + 8) + 40;
+static_assert(LinkRegister::kMaxBytes + limits::kMaxLinks * kLinkGrowthBytes + 1024 < register_limits::kMaxValueBytes);
+
+std::string_view stored_name(const StoredLink& link) { return link.definition.name; }
+
+void write_stored_link(MsgpackWriter& writer, const StoredLink& link) {
+    writer.array(kStoredLinkElements);
+    write_link(writer, link.definition);
+    writer.array(static_cast<std::uint32_t>(link.secrets.size()));
+    for (const SealedSecret& secret : link.secrets) {
+        writer.array(kSealedSecretElements);
+        secret.mesh_key ? writer.bin(std::as_bytes(std::span(*secret.mesh_key))) : writer.nil();
+        writer.bin(secret.bytes);
+    }
+}
+
+bool read_sealed_secret(MsgpackReader& reader, SealedSecret& out) {
+    if (reader.array() != kSealedSecretElements) return false;
+    if (!reader.nil()) {
+        const auto key = reader.bin();
+        if (!key || key->size() != sizeof(CurveKey)) return false;
+        std::memcpy(out.mesh_key.emplace().data(), key->data(), key->size());
+    }
+    const auto bytes = reader.bin();
+    if (!bytes || bytes->size() > SealedSecret::kMaxBytes) return false;
+    out.bytes.assign(bytes->begin(), bytes->end());
+    return true;
+}
+
+template <class Element, class Read>
+bool read_link_list(MsgpackReader& reader, std::size_t most, std::vector<Element>& out, Read read) {
+    std::uint32_t count = 0;
+    if (!reader.read_array(count) || count > most) return false;
+    out.resize(count);
+    return std::ranges::all_of(out, [&](Element& each) { return read(reader, each); });
+}
+
+bool read_stored_link(MsgpackReader& reader, StoredLink& out) {
+    std::uint32_t size = 0;
+    return reader.read_array(size) && size >= kStoredLinkElements && read_link(reader, out.definition) &&
+           check_link(out.definition).ok() &&
+           read_link_list(reader, StoredLink::kMaxSecrets, out.secrets, read_sealed_secret) &&
+           reader.skip(size - kStoredLinkElements);
+}
+
+}  // namespace
+
+const StoredLink* LinkRegister::find(std::string_view name) const {
+    const auto found = std::ranges::find(links, name, stored_name);
+    return found == links.end() ? nullptr : &*found;
+}
+
+void LinkRegister::set(StoredLink link) {
+    erase(stored_name(link));
+    const auto place = std::ranges::lower_bound(links, stored_name(link), {}, stored_name);
+    links.insert(place, std::move(link));
+}
+
+void LinkRegister::erase(std::string_view name) {
+    std::erase_if(links, [name](const StoredLink& each) { return stored_name(each) == name; });
+}
+
+void LinkRegister::count_change(std::uint64_t change_id) {
+    ++revision;
+    if (changes.size() == kMaxChanges) changes.erase(changes.begin());
+    changes.push_back(change_id);
+}
+
+Buffer encode_link_register(const LinkRegister& value) {
+    Buffer bytes;
+    MsgpackWriter writer(bytes);
+    writer.array(kLinkRegisterElements);
+    writer.uint(kLinkRegisterFormat);
+    writer.uint(value.revision);
+    writer.array(static_cast<std::uint32_t>(value.changes.size()));
+    for (const std::uint64_t id : value.changes) writer.uint(id);
+    writer.array(static_cast<std::uint32_t>(value.links.size()));
+    for (const StoredLink& link : value.links) write_stored_link(writer, link);
+    return bytes;
+}
+
+std::optional<LinkRegister> decode_link_register(ByteView bytes) {
+    LinkRegister value;
+    if (bytes.empty()) return value;
+    MsgpackReader reader(bytes);
+    std::uint32_t size = 0;
+    const auto read_id = [](MsgpackReader& from, std::uint64_t& id) { return from.read_uint(id); };
+    const bool is_valid =
+        reader.read_array(size) && size >= kLinkRegisterElements && reader.uint() == kLinkRegisterFormat &&
+        reader.read_uint(value.revision) && read_link_list(reader, LinkRegister::kMaxChanges, value.changes, read_id) &&
+        read_link_list(reader, limits::kMaxLinks, value.links, read_stored_link) &&
+        reader.skip(size - kLinkRegisterElements) &&
+        std::ranges::adjacent_find(value.links, std::greater_equal<>(), stored_name) == value.links.end();
+    if (!is_valid) return std::nullopt;
+    return value;
+}
+
+}  // namespace sedge::node

@@ -1,0 +1,61 @@
+// The register that stores all links of a mesh (docs/storage.md). It needs feature level 2.
+//
+// One register for all makes the limits exact, and lets a deleted link leave no tombstone.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string_view>
+#include <vector>
+
+#include "schema/bytes.h"
+#include "schema/links.h"
+#include "schema/z85.h"
+
+namespace sedge::node {
+
+inline constexpr std::string_view kLinksKey = "links";
+
+// One copy of a link's secret key.
+struct SealedSecret {
+    static constexpr std::size_t kMaxBytes = 96;
+
+    std::optional<CurveKey> mesh_key{};  // names the mesh secret that seals `bytes`; absent: they are the key itself
+    Buffer bytes{};
+    bool operator==(const SealedSecret&) const = default;
+};
+
+struct StoredLink {
+    static constexpr std::size_t kMaxSecrets = 3;  // unsealed, under the previous and under the current mesh secret
+
+    LinkDefinition definition;
+    std::vector<SealedSecret> secrets{};  // oldest mesh secret first; empty without an identity
+    bool operator==(const StoredLink&) const = default;
+};
+
+// The default value stands for a register that was never written.
+struct LinkRegister {
+    static constexpr std::size_t kMaxChanges = 16;
+    // For new definitions. The rest of a register's size is kept for the copies that a key rotation adds.
+    static constexpr std::size_t kMaxBytes = 40U << 10U;
+
+    std::uint64_t revision = 0;            // counts the writes
+    std::vector<std::uint64_t> changes{};  // the random ids of the newest writes, so that a proposer knows its own
+    std::vector<StoredLink> links{};       // by name
+
+    const StoredLink* find(std::string_view name) const;
+    // Adds the link, or replaces the one of its name.
+    void set(StoredLink link);
+    void erase(std::string_view name);
+    void count_change(std::uint64_t change_id);
+
+    bool operator==(const LinkRegister&) const = default;
+};
+
+Buffer encode_link_register(const LinkRegister& value);
+// No bytes at all give the default value, and malformed ones nullopt. Elements that a later version appends are
+// skipped.
+std::optional<LinkRegister> decode_link_register(ByteView bytes);
+
+}  // namespace sedge::node

@@ -1,0 +1,93 @@
+#include "node/core/links/link_report.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "node/core/base/health_text.h"
+#include "node/core/log/origins/origin_report.h"
+
+namespace sedge::node {
+
+std::string unsealed_secret_text(const StoredLink& link) {
+    if (std::ranges::all_of(link.secrets, [](const SealedSecret& each) { return each.mesh_key.has_value(); }))
+        return {};
+    return "the link's secret key is stored unencrypted on every node; the mesh seals it once all nodes run with "
+           "--mesh-secret and without --allow-plain";
+}
+
+void add_link_problems(Now now, const LinkDirectory& directory, const LinkStatuses& statuses,
+                       std::vector<HealthProblem>& all) {
+    for (const StoredLink& each : directory.all()) {
+        const LinkDefinition& link = each.definition;
+        const LinkStatus status = statuses.of(link, false);
+        const std::string see = " (see: sedge link describe " + link.name + ")";
+        if (status.stall && statuses.is_stalled_for_long(now, link)) {
+            all.push_back({std::string(kLinkStalled), link.name,
+                           status.stall->reason + ": " + status.stall->message +
+                               "; lag in records: " + std::to_string(status.lag_records) + see});
+        }
+        if (status.gaps.records > 0 && now.wall_ms < status.gaps.last_ms + kGapProblemMs) {
+            all.push_back({std::string(kLinkGap), link.name,
+                           "the source dropped " + std::to_string(status.gaps.records) +
+                               " records before the link could copy them; raise its retention or its disk budget" +
+                               see});
+        }
+        if (std::string text = unsealed_secret_text(each); !text.empty())
+            all.push_back({std::string(kLinkSecretUnsealed), link.name, std::move(text)});
+    }
+}
+
+void add_link_metrics(const LinkDirectory& directory, const LinkStatuses& statuses, bool is_runner,
+                      std::vector<Metric>& out) {
+    if (directory.all().empty()) return;
+    add_gauge(out, "sedge_link_runner", "1 on the node that runs the mesh's links", is_runner ? 1 : 0);
+    std::vector<std::pair<std::string, LinkStatus>> links;
+    for (const StoredLink& each : directory.all())
+        links.emplace_back(each.definition.name, statuses.of(each.definition, false));
+    // The samples of one metric must be adjacent.
+    const auto add = [&](const char* name, const char* help, std::uint64_t LinkStatus::*field) {
+        const bool is_counter = std::string_view(name).ends_with("_total");
+        for (const auto& [link, status] : links)
+            out.push_back({name, help, is_counter, {{"link", link}}, static_cast<double>(status.*field)});
+    };
+    for (const auto& [link, status] : links) {
+        for (const LinkState state : {LinkState::connecting, LinkState::catching_up, LinkState::caught_up,
+                                      LinkState::stalled, LinkState::paused}) {
+            out.push_back({"sedge_link_state",
+                           "1 for the state that the link is in",
+                           false,
+                           {{"link", link}, {"state", std::string(to_string(state))}},
+                           state == status.state ? 1.0 : 0.0});
+        }
+    }
+    for (const auto& [link, status] : links) {
+        if (!status.stall) continue;
+        out.push_back({"sedge_link_stalled",
+                       "1 while the link is stalled, with the reason",
+                       false,
+                       {{"link", link}, {"reason", status.stall->reason}},
+                       1.0});
+    }
+    add("sedge_link_lag_records", "Records that the link has yet to copy", &LinkStatus::lag_records);
+    add("sedge_link_lag_bytes", "Bytes that the link has yet to copy, estimated", &LinkStatus::lag_bytes);
+    add("sedge_link_rate_bytes", "Bytes per second that the link has moved lately", &LinkStatus::rate);
+    add("sedge_link_records_total", "Records that the link has copied", &LinkStatus::copied_records);
+    add("sedge_link_bytes_total", "Bytes that the link has copied, on the wire", &LinkStatus::copied_bytes);
+    for (const auto& [link, status] : links) {
+        if (!status.catch_up_ms) continue;
+        out.push_back({"sedge_link_catch_up_seconds",
+                       "The estimated time until the link has no lag",
+                       false,
+                       {{"link", link}},
+                       static_cast<double>(*status.catch_up_ms) / 1e3});
+    }
+    for (const auto& [link, status] : links) {
+        out.push_back({"sedge_link_gap_records",
+                       "Records that the source dropped before the link copied them",
+                       false,
+                       {{"link", link}},
+                       static_cast<double>(status.gaps.records)});
+    }
+}
+
+}  // namespace sedge::node

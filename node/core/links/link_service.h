@@ -1,0 +1,35 @@
+// Checks a request to change a link before LinkProposer gets it. The Authorizer has admitted these requests.
+#pragma once
+
+#include <cstdint>
+
+#include "node/core/cluster/voter_manager.h"
+#include "node/core/links/link_proposer.h"
+#include "schema/request.h"
+
+namespace sedge::node {
+
+class LinkService {
+  public:
+    LinkService(Responder& responder, WriteQueue& writes, const Cluster& cluster, const VoterManager& voters,
+                const LinkKeyring& keyring, LinkProposer& proposer);
+
+    void on_request(Now now, const ConnectionId& from, std::uint64_t correlation_id, const CreateLinkRequest& request);
+    void on_request(Now now, const ConnectionId& from, std::uint64_t correlation_id, const AlterLinkRequest& request);
+    void on_request(Now now, const ConnectionId& from, std::uint64_t correlation_id, const DeleteLinkRequest& request);
+
+  private:
+    void propose(Now now, const ConnectionId& from, std::uint64_t correlation_id, LinkEdit edit);
+    Status check_mesh(Now now) const;
+    Status check_remotes(const LinkDefinition& link) const;
+    Status check_capacity(Now now);
+
+    Responder& responder_;
+    WriteQueue& writes_;
+    const Cluster& cluster_;
+    const VoterManager& voters_;
+    const LinkKeyring& keyring_;
+    LinkProposer& proposer_;
+};
+
+}  // namespace sedge::node

@@ -1,0 +1,99 @@
+#include "node/core/links/link_statuses.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace sedge::node {
+namespace {
+
+// The far side may have worded it. Cuts between UTF-8 sequences.
+void cut_link_text(std::string& text, std::size_t most) {
+    if (text.size() <= most) return;
+    while (most > 0 && (static_cast<unsigned char>(text[most]) & 0xC0U) == 0x80U) --most;
+    text.resize(most);
+}
+
+void limit_link_stall(std::optional<LinkStall>& stall, std::size_t message_bytes) {
+    if (!stall) return;
+    cut_link_text(stall->reason, limits::kMaxLinkNameBytes);
+    cut_link_text(stall->message, message_bytes);
+}
+
+}  // namespace
+
+void LinkStatuses::update(Now now, LinkStatus status, bool has_topics) {
+    const auto has_id = [&](const StoredLink& each) { return each.definition.id == status.id; };
+    if (std::ranges::none_of(directory_.all(), has_id)) return;
+    Known& known = known_[status.id];
+    if (known.summary.state != LinkState::stalled) known.stalled_ms = now.monotonic_ms;
+    std::vector<LinkTopicStatus> topics = std::exchange(status.topics, {});
+    limit_link_stall(status.stall, limits::kMaxLinkMessageBytes);
+    known.summary = std::move(status);
+    if (!has_topics) return;
+    known.sent.clear();
+    std::size_t stalls = 0;
+    for (LinkTopicStatus& topic : topics) {
+        if (topic.stall) limit_link_stall(topic.stall, ++stalls > kMaxStallMessages ? 0 : limits::kMaxLinkMessageBytes);
+        if (topic.is_pull) continue;
+        for (const LinkPartitionStatus& each : topic.partitions)
+            known.sent[{topic.topic_id, each.partition}] = each.sent;
+    }
+    known.topics = std::move(topics);
+}
+
+void LinkStatuses::on_new_runner() {
+    for (auto& [id, known] : known_) {
+        known.summary = {};
+        known.topics.clear();
+    }
+}
+
+void LinkStatuses::forget_others() {
+    std::erase_if(known_, [this](const auto& known) {
+        return std::ranges::none_of(directory_.all(),
+                                    [&](const StoredLink& each) { return each.definition.id == known.first; });
+    });
+}
+
+LinkStatus LinkStatuses::of(const LinkDefinition& link, bool with_topics) const {
+    LinkStatus status;
+    if (const auto known = known_.find(link.id); known != known_.end()) {
+        status = known->second.summary;
+        if (with_topics) status.topics = known->second.topics;
+    }
+    status.id = link.id;
+    if (link.paused) {
+        status.state = LinkState::paused;
+        status.stall.reset();
+        status.rate = 0;
+        status.catch_up_ms.reset();
+    } else if (status.state == LinkState::paused) {
+        status.state = LinkState::connecting;
+    }
+    return status;
+}
+
+bool LinkStatuses::is_stalled_for_long(Now now, const LinkDefinition& link) const {
+    const auto known = known_.find(link.id);
+    return !link.paused && known != known_.end() && known->second.summary.state == LinkState::stalled &&
+           now.monotonic_ms >= known->second.stalled_ms + kStallProblemMs;
+}
+
+std::optional<Offset> LinkStatuses::held_from(const Topic& topic, PartitionIndex partition) const {
+    const std::string& name = topic.description.name;
+    if (name.starts_with("__")) return std::nullopt;
+    if (!directory_.is_current()) return Offset{};
+    std::optional<Offset> lowest;
+    for (const StoredLink& each : directory_.all()) {
+        const LinkDefinition& link = each.definition;
+        if (!link.keep_until_sent || !link_matches(link.push, name)) continue;
+        const auto known = known_.find(link.id);
+        if (known == known_.end()) return Offset{};
+        const auto sent = known->second.sent.find({topic.description.id, partition});
+        if (sent == known->second.sent.end()) return Offset{};
+        lowest = std::min(lowest.value_or(sent->second), sent->second);
+    }
+    return lowest;
+}
+
+}  // namespace sedge::node

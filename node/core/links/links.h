@@ -1,0 +1,74 @@
+// The only entry to the parts that store this mesh's links, choose the node that runs them, and know their status.
+// The copying itself is a gateway, node/gateway/link/.
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <vector>
+
+#include "node/core/links/link_report.h"
+#include "node/core/links/link_service.h"
+#include "node/core/links/link_survey.h"
+#include "node/core/log/origins/origin_report.h"
+
+namespace sedge::node {
+
+class Links {
+  public:
+    Links(const BrokerOptions& options, const Lifecycle& lifecycle, const Catalogue& catalogue, Responder& responder,
+          WriteQueue& writes, Cluster& cluster, const VoterManager& voters, const UserDirectory& users,
+          Forwarder& forwarder, std::vector<Remark>& remarks)
+        : catalogue_(catalogue),
+          keyring_(options.security),
+          directory_(lifecycle, cluster),
+          proposer_(options, responder, writes, cluster, users, keyring_, directory_, remarks),
+          edits_(responder, writes, cluster, voters, keyring_, proposer_),
+          statuses_(directory_),
+          assignment_(options, lifecycle, cluster, keyring_, directory_, statuses_, remarks),
+          survey_(options, lifecycle, responder, cluster, forwarder, directory_, statuses_, assignment_) {}
+
+    LinkService& edits() { return edits_; }
+    LinkSurvey& survey() { return survey_; }
+    LinkBoard& board() { return assignment_; }
+    const LogHolds& holds() const { return statuses_; }
+
+    // After Cluster::start(), and again after a forced quorum.
+    void start(Now now) {
+        directory_.start(now);
+        assignment_.review(now);
+    }
+    void on_register(Now now, ByteView value) {
+        directory_.on_register(value);
+        assignment_.review(now);
+    }
+    void on_tick(Now now) {
+        directory_.on_tick(now);
+        proposer_.on_tick(now);
+        assignment_.on_tick(now);
+        survey_.on_tick(now);
+    }
+    std::uint64_t next_tick_ms() const {
+        return std::min(
+            {directory_.next_tick_ms(), proposer_.next_tick_ms(), assignment_.next_tick_ms(), survey_.next_tick_ms()});
+    }
+    void add_problems(Now now, std::vector<HealthProblem>& all) const {
+        add_link_problems(now, directory_, statuses_, all);
+        add_origin_problems(now, catalogue_, all);
+    }
+    void add_metrics(std::vector<Metric>& out) const {
+        add_link_metrics(directory_, statuses_, assignment_.is_runner(), out);
+        add_origin_metrics(catalogue_, out);
+    }
+
+  private:
+    const Catalogue& catalogue_;
+    LinkKeyring keyring_;
+    LinkDirectory directory_;
+    LinkProposer proposer_;
+    LinkService edits_;
+    LinkStatuses statuses_;
+    LinkAssignment assignment_;
+    LinkSurvey survey_;
+};
+
+}  // namespace sedge::node
