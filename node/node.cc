@@ -4,6 +4,7 @@
 
 #include <utility>
 
+#include "node/core/links/link_board.h"
 #include "node/core/log/compacted/compacted_copies.h"
 #include "node/core/membership/retirements.h"
 #include "node/gateway/kafka/kafka_limits.h"
@@ -14,6 +15,7 @@
 #include "node/io/http/metrics_text.h"
 #include "node/io/join.h"
 #include "node/io/kafka/kafka_server.h"
+#include "node/io/mesh_sealer.h"
 #include "node/io/os/allocator.h"
 #include "node/io/os/file.h"
 #include "node/io/os/log.h"
@@ -239,6 +241,7 @@ Status Node::find_mesh(BrokerOptions& broker) {
 
 Status Node::open_journal(const BrokerOptions& broker) {
     broker_ = std::make_unique<Broker>(broker);
+    broker_->links().use_sealer(std::make_unique<MeshSealer>(config_.security));
     JournalOptions journal;
     journal.directory = directory_->journal_path();
     journal.node_id = broker.node_id.value;

@@ -44,6 +44,7 @@ void Broker::start(Now now, JournalRoom room) {
     p.stale_topics.start(now, p.replay.gaps() != 0);
     p.quorum.start();
     p.user_applier.start(now);
+    p.links.start(now);
     p.retention.start(now);
     p.compactor.start(now);
     p.integrity.start(now, p.replay.gaps());
@@ -146,6 +147,7 @@ void Broker::on_tick(Now now) {
     p.group_log.on_tick(now);
     p.transactions.on_tick(now);
     p.balancer.on_tick(now);
+    p.links.on_tick(now);
     p.health.on_tick(now);
     p.integrity.on_tick(now);
     p.monitor.on_tick(now);
@@ -160,7 +162,7 @@ void Broker::on_tick(Now now) {
 std::uint64_t Broker::next_tick_ms() const {
     const Parts& p = *parts_;
     if (!p.cluster.has_started()) return 0;
-    return std::min({p.balancer.next_tick_ms(),
+    return std::min({p.balancer.next_tick_ms(), p.links.next_tick_ms(),
                      p.gossiper.next_tick_ms(), p.cluster.registers().next_tick_ms(), p.voters.next_tick_ms(),
                      p.collector.next_tick_ms(), p.stale_topics.next_tick_ms(), p.quorum.next_tick_ms(),
                      p.stream.next_tick_ms(), p.replicas.next_tick_ms(), p.fencing.next_tick_ms(), p.forwarder.next_tick_ms(),
@@ -249,6 +251,8 @@ std::string Broker::member_at_stream_address() const { return parts_->stream.mem
 std::vector<HealthProblem> Broker::health(Now now) const { return parts_->reporter.problems(now); }
 
 std::vector<HealthProblem> Broker::notes() const { return parts_->health_notes.all(); }
+
+LinkBoard& Broker::links() { return parts_->links.board(); }
 
 // --- Users ---
 

@@ -27,6 +27,7 @@
 namespace sedge::node {
 
 class Catalogue;
+class LinkBoard;
 
 class Broker {
   public:
@@ -104,6 +105,8 @@ class Broker {
     std::vector<HealthProblem> health(Now now) const;
     // This node's notes: facts about its configuration that leave it healthy.
     std::vector<HealthProblem> notes() const;
+    // The links that this node runs; see links/link_board.h.
+    LinkBoard& links();
 
     // --- Users, as this node knows them now ---
     // nullopt if the key is neither the admin's nor a user's.
@@ -140,7 +143,6 @@ class Broker {
     void partitions(std::vector<PartitionView>& out) const;  // the same, into the memory of an earlier answer
 
   private:
-    void add_mesh_metrics(std::vector<Metric>& out) const;
     void settle_membership(Now now);
     void settle_registers(Now now);
 

@@ -38,10 +38,13 @@ struct Broker::Parts {
         applier.add_listener(fetch);
         applier.add_listener(fetch_many);
         applier.add_listener(move_reporter);
+        retention.connect(links.holds());
     }
     // The parts refer to each other.
     Parts(const Parts&) = delete;
     Parts& operator=(const Parts&) = delete;
+
+    void add_mesh_metrics(std::vector<Metric>& out) const;  // in broker_metrics.cc
 
     // --- Values that several parts share ---
     const BrokerOptions options;
@@ -143,6 +146,9 @@ struct Broker::Parts {
     Balancer balancer{options,   lifecycle, catalogue, tickets,  cluster,  peers,
                       responder, voters,    directory, recovery, proposer, effects.remarks};
 
+    // --- Links to other meshes ---
+    Links links{options, lifecycle, catalogue, responder, writes, cluster, voters, users, forwarder, effects.remarks};
+
     // --- Health ---
     Monitor monitor{options,  lifecycle, catalogue, peers,     cluster, members,
                     appender, directory, group_log, integrity, events};
@@ -150,17 +156,18 @@ struct Broker::Parts {
     PartitionHealth partition_health{options, catalogue, cluster, directory, describer};
     HealthReporter reporter{options,       writes,           cluster,   voters,    incarnations, fencing,
                             replicas,      stream,           retention, topics,    groups,       integrity,
-                            member_health, partition_health, balancer,  reclaimer, compactor};
+                            member_health, partition_health, balancer,  reclaimer, compactor,    links};
     HealthNotes health_notes{options};
     HealthService health{options, lifecycle, responder, cluster, forwarder, reporter, health_notes, authorizer};
     DiagnosticsService diagnostics{options, responder, cluster, forwarder};
 
     // --- Dispatch ---
-    RegisterDispatcher register_updates{cluster,      fencing,  replicas,     applier,
-                                        user_applier, balancer, stale_topics, quorum};
-    RequestDispatcher requests{options,     lifecycle, responder, recovery, topics,      moves,        router,
-                               produce,     fetch,     metadata,  groups,   health,      authorizer,   user_service,
-                               diagnostics, balancer,  quorum,    purges,   compactions, produce_many, fetch_many};
+    RegisterDispatcher register_updates{cluster,  fencing,      replicas, applier, user_applier,
+                                        balancer, stale_topics, quorum,   links};
+    RequestDispatcher requests{options,     lifecycle,    responder,   recovery, topics, moves,
+                               router,      produce,      fetch,       metadata, groups, health,
+                               authorizer,  user_service, diagnostics, balancer, quorum, purges,
+                               compactions, produce_many, fetch_many,  links};
     PeerDispatcher peer_messages{options, lifecycle,    notes,        cluster,    acceptor, gossiper,
                                  clock,   incarnations, fencing,      joins,      recovery, replicas,
                                  stream,  forwarder,    integrity,    monitor,    requests, balancer,
