@@ -73,6 +73,74 @@ class Packer {
     std::vector<Buffer> packed_;
 };
 
+// Adjacent batches whose records can share batches.
+struct BatchRun {
+    std::span<const Buffer> batches{};
+    Offset base{};
+    BatchHeader last{};
+    Codec codec = Codec::none;   // of the first batch that has one
+    BatchExtension extension{};  // of a batch that holds the whole run
+};
+
+// The extension of a batch that begins `offsets` later in the same records.
+BatchExtension advanced_by(BatchExtension extension, std::uint64_t offsets) {
+    if (extension.origin) extension.origin->base_offset = extension.origin->base_offset + offsets;
+    return extension;
+}
+
+// True if the batch differs from the run only in that it moves the same cursor further, or neither is a copy.
+bool continues_run(const BatchRun& run, const BatchHeader& header, const BatchExtension& extension) {
+    BatchExtension expected = advanced_by(run.extension, header.base_offset - run.base);
+    if (expected.step && extension.step) {
+        expected.step->from = expected.step->to;
+        expected.step->to = extension.step->to;
+    }
+    return extension == expected;
+}
+
+Result<BatchRun> first_run(std::span<const Buffer> batches) {
+    BatchRun run;
+    for (const Buffer& batch : batches) {
+        const auto header = read_batch_header(batch);
+        if (!header.ok()) return header.status();
+        const auto extension = read_extension(*header, batch);
+        if (!extension.ok()) return extension.status();
+        if (run.batches.empty()) {
+            run.base = header->base_offset;
+            run.extension = *extension;
+        } else if (!continues_run(run, *header, *extension)) {
+            break;
+        }
+        if (extension->step) run.extension.step->to = extension->step->to;
+        if (run.codec == Codec::none) run.codec = header->codec;
+        run.last = *header;
+        run.batches = batches.first(run.batches.size() + 1);
+    }
+    return run;
+}
+
+Status repack_run(const BatchRun& run, Offset from, std::size_t max_bytes, std::vector<Buffer>& out) {
+    from = std::max(from, run.base);
+    // Kafka's own codecs would make the node convert the batches for most readers.
+    Packer packer(run.codec > Codec::lz4 ? Codec::zstd : run.codec, run.last, from, max_bytes);
+    const auto add = [&](Offset offset, const RecordView& record) {
+        if (offset >= from) packer.add(offset, record);
+        return true;
+    };
+    for (const Buffer& batch : run.batches) {
+        if (Status status = for_each_record(batch, add); !status.ok()) return status;
+    }
+    for (Buffer& batch : packer.finish(std::max(from, run.last.end_offset()))) {
+        const auto header = read_batch_header(batch);  // fails if the batch is too large, which the caller reports
+        if (header.ok() && run.extension != BatchExtension{}) {
+            const Buffer extension = encode_extension(advanced_by(run.extension, header->base_offset - run.base));
+            batch = assemble_batch(*header, extension, ByteView(batch).subspan(header->body_at()));
+        }
+        out.push_back(std::move(batch));
+    }
+    return {};
+}
+
 }  // namespace
 
 Result<std::vector<FetchedBatch>> batches_in(const std::vector<SharedBytes>& frames) {
@@ -89,26 +157,13 @@ Result<std::vector<FetchedBatch>> batches_in(const std::vector<SharedBytes>& fra
 }
 
 Result<std::vector<Buffer>> repack(std::span<const Buffer> batches, Offset from, std::size_t max_bytes) {
-    if (batches.empty()) return std::vector<Buffer>();
-    Codec codec = Codec::none;
-    BatchHeader last;
-    for (const Buffer& batch : batches) {
-        const auto header = read_batch_header(batch);
-        if (!header.ok()) return header.status();
-        last = *header;
-        if (&batch == &batches.front()) from = std::max(from, last.base_offset);
-        if (codec == Codec::none) codec = last.codec;
+    std::vector<Buffer> packed;
+    while (!batches.empty()) {
+        const auto run = first_run(batches);
+        if (!run.ok()) return run.status();
+        if (Status status = repack_run(*run, from, max_bytes, packed); !status.ok()) return status;
+        batches = batches.subspan(run->batches.size());
     }
-    // Kafka's own codecs would make the node convert the batches for most readers.
-    Packer packer(codec > Codec::lz4 ? Codec::zstd : codec, last, from, max_bytes);
-    const auto add = [&](Offset offset, const RecordView& record) {
-        if (offset >= from) packer.add(offset, record);
-        return true;
-    };
-    for (const Buffer& batch : batches) {
-        if (Status status = for_each_record(batch, add); !status.ok()) return status;
-    }
-    std::vector<Buffer> packed = packer.finish(std::max(from, last.end_offset()));
     if (std::ranges::any_of(packed, [](const Buffer& batch) { return batch.size() > limits::kMaxBatchBytes; }))
         return Status{ErrorCode::record_too_large, "a record does not fit a batch of its own"};
     return packed;
@@ -121,7 +176,7 @@ void forget_producer(Buffer& batch) {
         store_le<std::uint64_t>(batch, kProducerIdAt, 0);
         return renumber_batch(batch, 0, 0);
     }
-    if (header.is_empty) {
+    if (header.is_empty && header.extension_bytes == 0) {
         batch = make_hole(header.base_offset, header.count, header.epoch);
         return;
     }

@@ -19,7 +19,8 @@ Result<std::vector<FetchedBatch>> batches_in(const std::vector<SharedBytes>& fra
 
 // Packs the records from offset `from` on of adjacent batches into new batches, of at most `max_bytes` before
 // compression unless one record is larger. They cover the same offsets, also those without a record. They are
-// compressed if an input was, are stamped with their offsets, and belong to no producer.
+// compressed if an input was, are stamped with their offsets, and belong to no producer. Records that a link has
+// copied keep their origin and their cursor.
 Result<std::vector<Buffer>> repack(std::span<const Buffer> batches, Offset from, std::size_t max_bytes);
 
 // Clears the producer's id, sequence and transaction, which mean nothing in another mesh. A marker becomes a hole.
