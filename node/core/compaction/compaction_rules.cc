@@ -47,17 +47,17 @@ bool has_follower_below(const Partition& partition, Offset offset) {
                                [offset](const auto& each) { return each.second.acknowledged < offset; });
 }
 
-void add_expired_tombstones(const TopicConfig& config, const Partition& partition, const AgeClocks& clocks,
+void add_expired_tombstones(const TopicConfig& config, const Partition& partition, const AgeClocks& clocks, Offset held,
                             Backlog& backlog) {
     const CompactedLog& log = compacted_or_empty(partition);
     Offset expired_to = log.expired_to;
     std::uint64_t bytes = 0;
     for (const Sighting& each : log.sightings) {
-        if (!has_had_its_time(each, config.tombstone_retention_ms, clocks)) break;
+        if (each.below > held || !has_had_its_time(each, config.tombstone_retention_ms, clocks)) break;
         expired_to = each.below;
         bytes += each.bytes;
     }
-    if (has_follower_below(partition, std::max(expired_to, log.mark.horizon))) return;
+    if (expired_to > held || has_follower_below(partition, std::max(expired_to, log.mark.horizon))) return;
     backlog.drop_below = expired_to;
     backlog.expired_bytes = bytes;
     if (bytes > 0) backlog.first_expired = log.sightings.front().below;
@@ -106,7 +106,8 @@ std::vector<PieceSize> piece_sizes_after(const Partition& partition, const PassR
 
 }  // namespace
 
-Backlog backlog_of(const Topic& topic, const Partition& partition, const AgeClocks& clocks) {
+Backlog backlog_of(const Topic& topic, const Partition& partition, const AgeClocks& clocks,
+                   std::optional<Offset> held) {
     const CompactedLog& log = compacted_or_empty(partition);
     const TopicConfig& config = topic.description.config;
     const std::uint64_t bytes = partition.retention.bytes();
@@ -120,7 +121,7 @@ Backlog backlog_of(const Topic& topic, const Partition& partition, const AgeCloc
         backlog.dirty_bytes = share_of_bytes(bytes - backlog.clean_bytes, backlog.limit - backlog.dirty_from,
                                              partition.end - backlog.dirty_from);
     }
-    add_expired_tombstones(config, partition, clocks, backlog);
+    add_expired_tombstones(config, partition, clocks, held.value_or(partition.end), backlog);
     return backlog;
 }
 

@@ -27,7 +27,9 @@ struct Backlog {
     std::uint64_t expired_bytes = 0;  // of all such sightings
 };
 
-Backlog backlog_of(const Topic& topic, const Partition& partition, const AgeClocks& clocks);
+// `held`: see LogHolds. Tombstones from there on stay, or the far side of a link would keep the deleted value for ever.
+Backlog backlog_of(const Topic& topic, const Partition& partition, const AgeClocks& clocks,
+                   std::optional<Offset> held = std::nullopt);
 
 // A pass rewrites all that survives, so it waits until the log has doubled, or a quarter of it is expired tombstones.
 // Less than `min_bytes` of either is not worth a write.

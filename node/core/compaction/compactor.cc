@@ -91,7 +91,7 @@ void Compactor::review(Now now) {
     for (const auto& [name, topic] : catalogue_.topics()) {
         if (!topic->description.config.compacts) continue;
         for (const auto& partition : topic->partitions) {
-            const Backlog backlog = backlog_of(*topic, *partition, clocks);
+            const Backlog backlog = backlog_at(*topic, *partition, clocks);
             dirty_bytes_ += backlog.dirty_bytes;
             if (must_wait(now, partition->id)) continue;
             if (!is_worth_a_pass(backlog, min_bytes)) {
@@ -109,7 +109,7 @@ void Compactor::begin_next(Now now) {
         const Topic* topic = compacted_topic(id);
         if (topic == nullptr || must_wait(now, id)) return false;
         const Partition& partition = *catalogue_.find(id);
-        const Backlog backlog = backlog_of(*topic, partition, clocks);
+        const Backlog backlog = backlog_at(*topic, partition, clocks);
         if (!is_wanted(backlog)) return false;
         read_before_pass_ = runner_.counters().read_bytes;
         runner_.begin(*topic, partition, backlog);
@@ -156,7 +156,7 @@ void Compactor::on_switched(Now now, const PassRunner::Report& report) {
         request->second.bytes_read += runner_.counters().read_bytes - read_before_pass_;
     const Topic& topic = *catalogue_.find(report.partition.topic);
     // A log that is far behind does not wait for the next review.
-    const Backlog backlog = backlog_of(topic, *catalogue_.find(report.partition), clocks_at(now));
+    const Backlog backlog = backlog_at(topic, *catalogue_.find(report.partition), clocks_at(now));
     if (is_worth_a_pass(backlog, options_.segment_bytes)) queue_.push_back(report.partition);
     if (report.given_up_offsets > 0) {
         Remark remark{"damaged_records_dropped", "the log has no replica, so compaction went on without them"};
@@ -198,11 +198,11 @@ void Compactor::log_passes(Now now) {
 // --- For an operator ---
 
 Offset Compactor::limit_of(Now now, const Topic& topic, const Partition& partition) const {
-    return backlog_of(topic, partition, clocks_at(now)).limit;
+    return backlog_at(topic, partition, clocks_at(now)).limit;
 }
 
 Compactor::Progress Compactor::request(Now now, const Topic& topic, const Partition& partition, Offset up_to) {
-    const Backlog backlog = backlog_of(topic, partition, clocks_at(now));
+    const Backlog backlog = backlog_at(topic, partition, clocks_at(now));
     if (!has_work_below(backlog, up_to)) {
         if (std::exchange(has_unreclaimed_space_, false)) reclaimer_.on_purged(now);
         return {true};
@@ -244,6 +244,11 @@ void Compactor::add_metrics(std::vector<Metric>& out) const {
     add_counter(out, "sedge_compaction_removed_records_total", "Old values and tombstones that compaction has removed",
                 removed_records_);
     add_gauge(out, "sedge_compaction_dirty_bytes", "Bytes of records that compaction has yet to see", dirty_bytes_);
+}
+
+Backlog Compactor::backlog_at(const Topic& topic, const Partition& partition, const AgeClocks& clocks) const {
+    const auto held = holds_ == nullptr ? std::nullopt : holds_->held_from(topic, partition.id.partition);
+    return backlog_of(topic, partition, clocks, held);
 }
 
 }  // namespace sedge::node

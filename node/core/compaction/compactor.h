@@ -13,6 +13,7 @@
 #include "node/core/base/lifecycle.h"
 #include "node/core/base/metric.h"
 #include "node/core/compaction/pass_runner.h"
+#include "node/core/log/log_holds.h"
 #include "node/core/topics/space_reclaimer.h"
 
 namespace sedge::node {
@@ -30,6 +31,7 @@ class Compactor {
               WriteQueue& writes, const RecordClock& clock, LogAppender& appender, DamageListener& damage,
               SpaceReclaimer& reclaimer, std::vector<Remark>& remarks);
 
+    void connect(const LogHolds& holds) { holds_ = &holds; }
     void start(Now now);
     void on_tick(Now now);
     std::uint64_t next_tick_ms() const;
@@ -61,6 +63,7 @@ class Compactor {
     };
 
     AgeClocks clocks_at(Now now) const;
+    Backlog backlog_at(const Topic& topic, const Partition& partition, const AgeClocks& clocks) const;
     bool may_work() const;
     bool is_hurried() const { return !requests_.empty() || writes_.segment().lacks_space(); }
     bool must_wait(Now now, const PartitionId& partition) const;
@@ -73,6 +76,7 @@ class Compactor {
     void on_setback(Now now, const PassRunner::Report& report);
     void log_passes(Now now);
 
+    const LogHolds* holds_ = nullptr;
     const BrokerOptions& options_;
     const Lifecycle& lifecycle_;
     Catalogue& catalogue_;

@@ -1,6 +1,7 @@
 // Records that a log must keep although retention would drop them: those that a link has not sent yet.
 //
-// Only a partition's leader applies retention, so only its view counts. A purge and a full disk ignore holds.
+// A partition's leader applies retention, and each replica compacts by itself, which spares the held tombstones. A
+// purge and a full disk ignore holds.
 #pragma once
 
 #include <optional>
@@ -14,7 +15,7 @@ class LogHolds {
   public:
     virtual ~LogHolds() = default;
     // The lowest offset to keep, or nullopt if nothing holds the partition. Offset 0 while this node cannot tell,
-    // such as after its start. Retention calls it only for a partition that has something to drop.
+    // such as after its start.
     virtual std::optional<Offset> held_from(const Topic& topic, PartitionIndex partition) const = 0;
 };
 
