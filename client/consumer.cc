@@ -14,6 +14,7 @@
 #include "client/never.h"
 #include "client/partition_reader.h"
 #include "client/start_offsets.h"
+#include "schema/batch_assembly.h"
 
 namespace sedge {
 namespace {
@@ -446,6 +447,8 @@ void Records::unpack(const FetchedBatch& batch) {
         bytes = decompressed_.back().view();
     }
     if (batch.header.version != 1) {
+        if (const auto origins = read_origins(batch.header, batch.bytes.view()))
+            record.origins = origins_.emplace_back(std::make_shared<const RecordOrigins>(*origins)).get();
         RecordCursor cursor(batch.header, bytes);
         for (; cursor.next(record); record.offset = cursor.offset() + 1) {
             record.offset = cursor.offset();

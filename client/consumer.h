@@ -27,6 +27,7 @@
 #include "schema/isolation.h"
 #include "schema/limits.h"
 #include "schema/record_batch.h"
+#include "schema/record_origin.h"
 #include "schema/status.h"
 
 namespace sedge {
@@ -74,6 +75,10 @@ struct ConsumerRecord : RecordView {
     std::string_view topic;
     PartitionIndex partition;
     Offset offset;
+    const RecordOrigins* origins = nullptr;  // of its batch; see origin()
+
+    // Where the record was first stored, if a link has copied it from another mesh.
+    std::optional<RecordOrigin> origin() const { return origins == nullptr ? std::nullopt : std::optional(origins->at(offset)); }
 };
 
 // Records from `from` up to `to` were not and will not be delivered; or, if `stopped`, the partition is not read any further. `to` below `from`: reading has
@@ -91,7 +96,7 @@ struct ConsumerProblem {
 // A batch as it was fetched, verified: for those who pass batches on or unpack them their own way. It holds at least one record.
 //
 // for_each_record() and RecordCursor read any batch. batch_body() with `header.count` calls of read_record() reads only those of `header.version` 1.
-// Version 2 comes from transactions, compaction, Kafka's clients, append times, gzip, snappy, and nil or more than 64 headers.
+// Version 2 comes from transactions, compaction, links, Kafka's clients, append times, gzip, snappy, and nil or more than 64 headers.
 struct FetchedBatch {
     std::shared_ptr<const std::string> topic;
     PartitionIndex partition;
@@ -120,6 +125,7 @@ class Records {
     std::vector<ConsumerProblem> problems_;
     std::vector<FetchedBatch> batches_;    // keep what records_ points to
     std::vector<SharedBytes> decompressed_;
+    std::vector<std::shared_ptr<const RecordOrigins>> origins_;
 };
 
 struct Batches {

@@ -10,6 +10,7 @@
 #include "schema/bytes.h"
 #include "schema/origin_cursors.h"
 #include "schema/record_batch.h"
+#include "schema/record_origin.h"
 
 namespace sedge {
 
@@ -50,6 +51,8 @@ Status check_extension(const BatchExtension& extension);
 // `header` is that of the whole `batch`. corrupt_batch if the extension is malformed.
 Result<BatchExtension> read_extension(const BatchHeader& header, ByteView batch);
 Result<BatchExtension> decode_extension(ByteView bytes);
+// For readers. nullopt if the batch is no copy, or its extension is malformed. The names point into the batch.
+std::optional<RecordOrigins> read_origins(const BatchHeader& header, ByteView batch);
 
 // A checksummed batch, stamped with the header's base offset, append time and epoch. `body` holds `header.records`
 // records and is compressed with `header.codec`. The version, the sizes and `is_empty` follow from the arguments.

@@ -179,4 +179,12 @@ Result<BatchExtension> read_extension(const BatchHeader& header, ByteView batch)
     return decode_extension(batch.first(header.body_at()).last(header.extension_bytes));
 }
 
+std::optional<RecordOrigins> read_origins(const BatchHeader& header, ByteView batch) {
+    if (header.extension_bytes == 0) return std::nullopt;
+    const auto extension = read_extension(header, batch);
+    if (!extension.ok() || !extension->origin) return std::nullopt;
+    const auto& [mesh_id, topic, partition, base_offset] = *extension->origin;
+    return RecordOrigins({mesh_id, topic, partition, base_offset}, header.base_offset);
+}
+
 }  // namespace sedge

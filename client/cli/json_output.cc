@@ -229,6 +229,10 @@ void append_json(const ConsumerRecord& record, std::string& out) {
             json["header_list"].push_back(std::move(entry));
         }
     }
+    if (const auto origin = record.origin()) {
+        json["origin"] = {{"mesh", origin->mesh_id}, {"topic", origin->topic}, {"partition", origin->partition.value},
+                          {"offset", origin->offset.value}};
+    }
     out += dump(json);
 }
 

@@ -124,7 +124,7 @@ Result<JsonRecord> record_from_json(const JsonNode& object, std::uint64_t now_ms
             status = read_timestamp(field, now_ms, record);
         else if (field.name == "header_list" || field.name == "headers")
             headers = headers == nullptr || name == "header_list" ? &field : headers;
-        else if (name != "topic" && name != "partition" && name != "offset")
+        else if (name != "topic" && name != "partition" && name != "offset" && name != "origin")
             status = refuse_unknown_field(field.name, advice);
         if (!status.ok()) return status;
     }

@@ -23,8 +23,8 @@ struct JsonRecord {
 
 // Fields: key or key_base64; value or value_base64 (required; null is a tombstone); headers; header_list, which takes
 // precedence over headers; timestamp_ms, or timestamp in any spelling of parse_time(). A key or value that is not a
-// string is stored as its JSON text. topic, partition and offset are ignored. Any other field is an error, so that
-// no data is dropped silently; its message ends with `advice`.
+// string is stored as its JSON text. topic, partition, offset and origin are ignored. Any other field is an error,
+// so that no data is dropped silently; its message ends with `advice`.
 Result<JsonRecord> record_from_json(const JsonNode& object, std::uint64_t now_ms, std::string_view advice);
 
 // The record's headers as views.

@@ -74,7 +74,7 @@ from .errors import (
 )
 from .partitioners import RoundRobinPartitioner, partition_for_key
 from .producer import Producer, Transaction
-from .records import Committed, Delivery, Gap, Record, Start, TopicPartition
+from .records import Committed, Delivery, Gap, Origin, Record, Start, TopicPartition
 
 __version__ = "0.2.0"
 
@@ -116,6 +116,7 @@ __all__ = [
     "NotEnoughReplicasError",
     "NotLeaderError",
     "OffsetOutOfRangeError",
+    "Origin",
     "OutOfOrderSequenceError",
     "PartitionInfo",
     "Permission",

@@ -24,6 +24,15 @@ ByPartition = Mapping[TopicPartition, T] | Mapping[tuple[str, int], T]
 """A dict whose keys are (topic, partition) pairs."""
 
 
+class Origin(NamedTuple):
+    """Where a record was first stored, before a link copied it from that mesh."""
+
+    mesh: str
+    topic: str
+    partition: int
+    offset: int
+
+
 class Record(NamedTuple):
     """A consumed record. `key` and `value` are bytes or None, or whatever the consumer's deserializers return."""
 
@@ -34,6 +43,7 @@ class Record(NamedTuple):
     value: Any
     headers: tuple[tuple[str, bytes | None], ...]
     timestamp_ms: int
+    origin: Origin | None = None
 
 
 class Delivery(NamedTuple):

@@ -223,14 +223,14 @@ bool read_lost(MsgpackReader& reader, Partition& partition) {
     return true;
 }
 
-std::optional<OriginTable> read_origins(MsgpackReader& reader) { return OriginTable::decode(reader.bin().value_or(ByteView{})); }
+std::optional<OriginTable> read_origin_table(MsgpackReader& reader) { return OriginTable::decode(reader.bin().value_or(ByteView{})); }
 
 bool read_partition(MsgpackReader& reader, Partition& partition, bool with_running_time) {
     std::uint64_t log_id = 0;
     std::uint32_t fields = reader.array().value_or(0);
     if (fields > 0 && reader.peek() == MsgpackReader::Type::bin) {
         --fields;
-        auto origins = read_origins(reader);
+        auto origins = read_origin_table(reader);
         if (!origins) return false;
         partition.origins = std::make_unique<OriginTable>(std::move(*origins));
     }
@@ -303,7 +303,7 @@ std::optional<Inheritance> decode_inheritance(ByteView bytes) {
     MsgpackReader reader(bytes);
     Inheritance inherited;
     if (reader.peek() == MsgpackReader::Type::bin) {
-        inherited.origins = read_origins(reader);
+        inherited.origins = read_origin_table(reader);
         if (!inherited.origins) return std::nullopt;
         if (reader.at_end()) return inherited;
     }

@@ -80,7 +80,7 @@ class Handout:
     def deserialize_next(self, cursor: Cursor, skips_failure: bool = True) -> Record:
         """Hands out one record. KeyboardInterrupt in a deserializer leaves it for the next read."""
         record = cursor.records[cursor.handed]
-        topic, partition, offset, key, value, headers, timestamp_ms = record
+        topic, partition, offset, key, value, headers, timestamp_ms, origin = record
         try:
             if self._key is not None and key is not None:
                 key = self._key(key)
@@ -93,7 +93,7 @@ class Handout:
             if skips_failure:
                 cursor.handed += 1
             raise error from cause
-        record = Record(topic, partition, offset, key, value, headers, timestamp_ms)
+        record = Record(topic, partition, offset, key, value, headers, timestamp_ms, origin)
         cursor.handed += 1
         return record
 

@@ -4,14 +4,14 @@ import struct
 from bisect import bisect_left
 from collections.abc import Callable, Iterator, Sequence
 from itertools import islice, repeat
-from operator import add, attrgetter, itemgetter
+from operator import add, attrgetter, index, itemgetter
 from typing import Any, NamedTuple
 
 import msgpack
 from crc32c import crc32c
 
 from ..errors import CorruptBatchError
-from ..records import Record
+from ..records import Origin, Record
 from . import limits
 from .compression import decompress
 
@@ -67,6 +67,8 @@ class Batch(NamedTuple):
     """In version 2 some offsets, or all, may hold no record."""
     append_time_ms: int | None
     """If the topic sets the timestamps: that of every record."""
+    origin: Origin | None = None
+    """If a link has copied the batch: that of a record at base_offset."""
 
 
 def encode_rows(packer: msgpack.Packer, rows: Sequence[Row], base_timestamp_ms: int) -> Body:
@@ -110,7 +112,7 @@ def _read_batch(data: memoryview, base_offset: int, epoch: int) -> Batch:
     version, codec, flags, count, _, _, _, base_ms, max_ms = _PRODUCER_PART.unpack_from(data, _LEADER_PART.size)
     if version not in _KNOWN_FLAGS or flags & ~_KNOWN_FLAGS[version]:
         raise CorruptBatchError(f"a batch has version {version} and the flags {flags:#x}")
-    records, body_at = count, HEADER_BYTES
+    records, body_at, extension_bytes = count, HEADER_BYTES, 0
     if version == 2:
         if len(data) < VERSION_2_HEADER_BYTES:
             raise CorruptBatchError("a batch header is incomplete")
@@ -121,7 +123,21 @@ def _read_batch(data: memoryview, base_offset: int, epoch: int) -> Batch:
         raise CorruptBatchError(f"a batch of {len(data)} bytes claims {records} records at {count} offsets")
     append_time_ms = max_ms if flags & _APPEND_TIME else None
     body = data[body_at:]
-    return Batch(base_offset, base_offset + count, epoch, codec, base_ms, body, version, records, append_time_ms)
+    origin = _read_origin(data[VERSION_2_HEADER_BYTES:body_at]) if extension_bytes else None
+    end_offset = base_offset + count
+    return Batch(base_offset, end_offset, epoch, codec, base_ms, body, version, records, append_time_ms, origin)
+
+
+def _read_origin(extension: memoryview) -> Origin | None:
+    try:
+        # raw=True, because the fields that this package skips may hold anything.
+        origin = msgpack.unpackb(extension, raw=True, use_list=False, strict_map_key=False).get(b"origin")
+        if origin is None:
+            return None
+        mesh, topic, partition, offset = origin[:4]
+        return Origin(str(mesh, "utf-8"), str(topic, "utf-8"), index(partition), index(offset))
+    except (AttributeError, TypeError, ValueError, LookupError, msgpack.UnpackException):
+        return None  # as in libsedge: the records are still readable
 
 
 def decode_records(batch: Batch, topic: str, partition: int, from_offset: int) -> Iterator[list[Record]]:
@@ -165,8 +181,16 @@ def _to_records(rows: list[Row], batch: Batch, topic: str, partition: int, next_
     headers = repeat(()) if widths == {3} else map(_decode_headers, rows, repeat(batch.version))
     is_stamped = batch.append_time_ms is not None
     timestamps = repeat(batch.append_time_ms) if is_stamped else map(add, deltas, repeat(batch.base_timestamp_ms))
-    columns = zip(repeat(topic), repeat(partition), offsets, keys, values, headers, timestamps)
+    origins = _origins_at(offsets, batch)
+    columns = zip(repeat(topic), repeat(partition), offsets, keys, values, headers, timestamps, origins)
     return list(map(_new_tuple, repeat(Record), columns))
+
+
+def _origins_at(offsets: Sequence[int], batch: Batch) -> Iterator[Origin | None]:
+    if batch.origin is None:
+        return repeat(None)
+    mesh, topic, partition, first = batch.origin
+    return (Origin(mesh, topic, partition, first + offset - batch.base_offset) for offset in offsets)
 
 
 def _find_offsets(rows: list[Row], batch: Batch, next_offset: int) -> Sequence[int]:
