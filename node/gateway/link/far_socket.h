@@ -1,0 +1,47 @@
+// The connection of a link to its far mesh, as the I/O layer provides it.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "node/gateway/session/request_channel.h"
+#include "schema/links.h"
+
+namespace sedge::gateway::link {
+
+// The frames of a response.
+struct FarResponse {
+    SharedBytes header;
+    std::vector<SharedBytes> frames{};
+};
+
+// Stands for one TCP connection: it keeps the order of requests, and loses no message without reporting a failure.
+// Destroying it closes the connection at once and discards what is unsent. No method blocks.
+class FarSocket {
+  public:
+    virtual ~FarSocket() = default;
+
+    // Queues the request, also before the connection is established. The runner bounds the queue.
+    virtual void send(EncodedRequest request) = 0;
+    virtual std::optional<FarResponse> receive() = 0;
+    // The bytes that were received, plus those that the peer has acknowledged; 0 if unknown. Only its changes matter:
+    // they show that a long message is still moving. The runner asks about once a second while a response is due.
+    virtual std::uint64_t bytes_moved() = 0;
+    // Set once the connection is refused or broken, or its handshake has failed. The runner fills `since_ms`, destroys
+    // the socket, and dials again after a pause.
+    virtual std::optional<LinkStall> failure() = 0;
+};
+
+class Dialer {
+  public:
+    // `address` is one of `link.remotes`. Never null: a socket that cannot be opened reports a failure.
+    virtual std::unique_ptr<FarSocket> dial(const LinkDefinition& link, const std::string& address) = 0;
+
+  protected:
+    ~Dialer() = default;
+};
+
+}  // namespace sedge::gateway::link
