@@ -68,6 +68,13 @@ class Admin::Impl {
         return answer;
     }
 
+    Result<LinkResponse> change_link(const RequestBody& request) {
+        bool is_maybe_changed = false;
+        auto answer = ask<LinkResponse>(request, &is_maybe_changed);
+        if (answer.ok() && is_maybe_changed) answer->changed = true;  // probably by the attempt whose response was lost
+        return answer;
+    }
+
     Result<Offset> ask_offset(const RequestBody& request) {
         const auto answer = ask<ListOffsetsResponse>(request);
         if (!answer.ok()) return answer.status();
@@ -269,6 +276,34 @@ Status Admin::remove_user(std::string_view name) {
     if (gone.ok()) return {};
     if (!retried_blindly || gone.status().code != ErrorCode::unknown_user) return gone.status();
     return {ErrorCode::unknown_user, gone.status().message + " (any more): either the name is wrong, or an attempt whose response was lost has removed it"};
+}
+
+Result<LinkResponse> Admin::create_link(const NewLink& link) {
+    CreateLinkRequest request{link.definition, {}, link.replace};
+    std::string secret_key;
+    if (const std::optional<ClientKeys>& keys = link.remote_keys) {
+        request.link.remote_mesh_key = to_z85(keys->mesh_key);
+        request.link.public_key = to_z85(keys->public_key);
+        request.secret_key = secret_key = to_z85(keys->secret_key);
+    }
+    return impl_->change_link(request);
+}
+
+Result<LinkResponse> Admin::alter_link(const AlterLinkRequest& change) { return impl_->change_link(change); }
+
+Status Admin::delete_link(std::string_view name) {
+    bool retried_blindly = false;
+    const auto gone = impl_->ask<LinkResponse>(DeleteLinkRequest{name}, &retried_blindly);
+    if (gone.ok()) return {};
+    if (!retried_blindly || gone.status().code != ErrorCode::unknown_link) return gone.status();
+    return {ErrorCode::unknown_link, gone.status().message + " (any more): either the name is wrong, or an attempt whose response was lost has deleted it"};
+}
+
+Result<std::vector<LinkInfo>> Admin::list_links(std::string_view name) {
+    auto listed = impl_->ask<ListLinksResponse>(ListLinksRequest{name});
+    if (!listed.ok()) return listed.status();
+    if (!name.empty() && listed->links.size() != 1) return Status{ErrorCode::bad_request, "the node's response lacks the link"};
+    return std::move(listed->links);
 }
 
 Result<std::vector<UserInfo>> Admin::list_users() {

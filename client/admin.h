@@ -41,6 +41,12 @@ struct UserSettings {
     QuotaChange quota{};
 };
 
+struct NewLink {
+    LinkDefinition definition;
+    std::optional<ClientKeys> remote_keys{};  // for a far mesh with keys; they replace the keys in `definition`
+    bool replace = false;                     // a link of this name, if there is one
+};
+
 // Thread-safe.
 class Admin {
   public:
@@ -111,6 +117,14 @@ class Admin {
     // By name, with their permissions. An ordinary user sees only itself.
     Result<std::vector<UserInfo>> list_users();
     Result<UserInfo> describe_user(std::string_view name);
+
+    // Links to other meshes; only the admin may change them. Repeating a change does no harm. `unconfirmed`: it may have been made.
+    Result<LinkResponse> create_link(const NewLink& link);
+    // Pauses or resumes a link, or sets its rate or its priority.
+    Result<LinkResponse> alter_link(const AlterLinkRequest& change);
+    Status delete_link(std::string_view name);
+    // All links by name, without their topics. With a name: exactly that link with its topics, or unknown_link.
+    Result<std::vector<LinkInfo>> list_links(std::string_view name = {});
 
     // These start moves and return at once; list_moves() shows their progress.
     Result<MovesResponse> move_partition(const MovePartitionRequest& move);

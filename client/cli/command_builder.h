@@ -7,6 +7,7 @@
 
 #include "client/cli/context.h"
 #include "schema/quantity.h"
+#include "schema/text/ascii.h"
 
 namespace sedge::cli {
 
@@ -26,6 +27,18 @@ inline CLI::Validator whole_number() {
         return std::string();
     };
     return {make_plain, ""};
+}
+
+inline CLI::Validator bytes_per_second() {
+    const auto to_number = [](std::string& text) {
+        std::string_view size = trimmed(text);
+        if (size.ends_with("/s")) size.remove_suffix(2);
+        const auto bytes = parse_size_bytes(size);
+        if (!bytes) return "'" + text + "' is not a rate such as 500KB: " + size_problem(size);
+        text = std::to_string(*bytes);
+        return std::string();
+    };
+    return {to_number, ""};
 }
 
 // Runs `work` with the arguments that the command line filled in.

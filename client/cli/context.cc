@@ -48,6 +48,8 @@ std::string hint_for(const Context& context, const Status& status) {
     switch (status.code) {
         case ErrorCode::not_authorized:
             return context.keys ? "" : "use --mesh-key DIR/mesh.key --identity DIR/NAME.key_secret, or set SEDGE_MESH_KEY and SEDGE_IDENTITY";
+        case ErrorCode::unknown_link: return "see `sedge link list`";
+        case ErrorCode::link_exists: return "see `sedge link describe`, or replace it with --replace";
         case ErrorCode::unknown_user: return "see `sedge user list`";
         case ErrorCode::user_exists: return "change its key, password or quotas with `sedge user alter`";
         case ErrorCode::unsupported_version:

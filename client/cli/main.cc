@@ -16,6 +16,7 @@
 #include "client/cli/context.h"
 #include "client/cli/debug/commands.h"
 #include "client/cli/help_text.h"
+#include "client/cli/link/commands.h"
 #include "client/cli/parse.h"
 #include "client/cli/scaling/commands.h"
 #include "client/cli/security/commands.h"
@@ -111,6 +112,7 @@ int run(int argc, char** argv) {
     add_consume_command(app, context);
     add_group_commands(app, context);
     add_transaction_commands(app, context);
+    add_link_commands(app, context);
     add_cluster_commands(app, context);
     add_scaling_commands(app, context);
     add_security_commands(app, context);

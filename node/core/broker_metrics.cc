@@ -108,21 +108,21 @@ void Broker::Parts::add_mesh_metrics(std::vector<Metric>& out) const {
     add_gauge(out, "sedge_elections_waiting", "Partitions that wait for their turn to change leader or ISR",
               p.replicas.waiting_elections());
     add_gauge(out, "sedge_voter_set", "Number of the configuration of voters", p.cluster.registers().voters().number);
-    const std::vector<Member> members = p.cluster.members();
-    for (const Member& each : members)
+    const std::vector<Member> known = p.cluster.members();
+    for (const Member& each : known)
         out.push_back({"sedge_peer_alive",
                        "1 if this node thinks that the peer is alive",
                        false,
                        {{"node", each.facts.name}},
                        each.is_living() ? 1.0 : 0.0});
-    for (const Member& each : members)
+    for (const Member& each : known)
         if (const auto ahead_ms = p.notes.ahead_ms(each.id); ahead_ms && each.is_living())
             out.push_back({"sedge_peer_clock_ahead_seconds",
                            "How far the peer's clock is ahead of this node's",
                            false,
                            {{"node", each.facts.name}},
                            static_cast<double>(*ahead_ms) / 1e3});
-    for (const Member& each : members)
+    for (const Member& each : known)
         if (const auto round_trip_ms = p.cluster.links().measured_ms(each.id); round_trip_ms && each.is_living())
             out.push_back({"sedge_peer_round_trip_seconds",
                            "The measured round trip to the peer, from which time-outs are derived",

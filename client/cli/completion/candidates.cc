@@ -112,7 +112,7 @@ std::vector<std::string> fixed_values(const CLI::Option& option) {
 
 Completion::Source source_called(std::string_view noun) {
     using enum Completion::Source;
-    constexpr std::array<std::pair<std::string_view, Completion::Source>, 8> kSources{{
+    constexpr std::array<std::pair<std::string_view, Completion::Source>, 9> kSources{{
         {"file", files},
         {"path", files},
         {"dir", directories},
@@ -121,6 +121,7 @@ Completion::Source source_called(std::string_view noun) {
         {"node", nodes},
         {"user", users},
         {"transaction", transactions},
+        {"link", links},
     }};
     const auto* found = std::ranges::find_if(kSources, [&](const auto& each) { return each.first == noun; });
     return found == kSources.end() ? none : found->second;

@@ -25,7 +25,7 @@ struct Candidate {
 
 struct Completion {
     // Where further candidates come from. The shell lists paths, and the mesh lists names.
-    enum class Source : std::uint8_t { none, files, directories, topics, groups, nodes, users, transactions };
+    enum class Source : std::uint8_t { none, files, directories, topics, groups, nodes, users, transactions, links };
 
     Source source = Source::none;
     std::vector<Candidate> candidates;  // not yet filtered by `typed`

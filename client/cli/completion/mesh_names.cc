@@ -55,6 +55,12 @@ std::vector<std::string> request_names(Admin& admin, Completion::Source source) 
     } else if (source == transactions) {
         if (const auto listed = admin.list_transactions(); listed.ok())
             return names_of_items(*listed, &TransactionInfo::transactional_id);
+    } else if (source == links) {
+        std::vector<std::string> names;
+        if (const auto listed = admin.list_links(); listed.ok()) {
+            for (const LinkInfo& each : *listed) names.push_back(each.link.name);
+        }
+        return names;
     }
     return {};
 }

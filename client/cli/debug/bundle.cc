@@ -10,6 +10,7 @@
 #include "client/cli/json_output.h"
 #include "client/cli/output.h"
 #include "schema/printable.h"
+#include "schema/text/link_json.h"
 #include "schema/version.h"
 
 namespace sedge::cli::debug {
@@ -117,6 +118,21 @@ BundlePart collect_moves(Admin& admin) {
     });
 }
 
+// Nothing of a mesh that has no links, or is too old to have any.
+BundlePart collect_links(Admin& admin) {
+    const auto listed = admin.list_links();
+    if (listed.ok() ? listed->empty() : listed.status().code == ErrorCode::unsupported_version) return {};
+    return BundlePart::of("links.json", listed, [&](const auto& links, BundlePart& part) {
+        std::vector<std::string> documents;
+        for (const LinkInfo& each : links) {
+            const auto described = admin.list_links(each.link.name);
+            if (!described.ok()) part.lacks("the topics of link '" + each.link.name + "'", described.status());
+            documents.push_back(link_json(described.ok() ? described->front() : each));
+        }
+        return json_list(documents);
+    });
+}
+
 // A node that the others cannot reach may still be within reach of this client.
 Result<DiagnosticsResponse> ask_node_itself(const Context& context, const NodeInfo& node, const std::string& mesh_id) {
     ConnectOptions options = context.connect_options();
@@ -165,7 +181,7 @@ class Bundle {
 
 void collect_mesh(const Context& context, Admin& admin, const ClusterInfoResponse& cluster, Bundle& bundle) {
     std::vector<std::future<BundlePart>> of_mesh, of_nodes;
-    for (const auto collect : {collect_health, collect_topics, collect_groups, collect_moves})
+    for (const auto collect : {collect_health, collect_topics, collect_groups, collect_moves, collect_links})
         of_mesh.push_back(std::async(std::launch::async, collect, std::ref(admin)));
     for (std::size_t i = 0; i < cluster.nodes.size(); ++i) {
         if (i >= kNodesAtOnce) bundle.add(of_nodes[i - kNodesAtOnce].get());

@@ -18,18 +18,6 @@ constexpr const char* kAclNotes =
     "  write       produce                      commit offsets (group seek)  produce with it\n"
     "  manage      both; create, alter, delete  both; delete                 both; abort its transaction";
 
-CLI::Validator bytes_per_second() {
-    const auto to_number = [](std::string& text) {
-        std::string_view size = trimmed(text);
-        if (size.ends_with("/s")) size.remove_suffix(2);
-        const auto bytes = parse_size_bytes(size);
-        if (!bytes) return "'" + text + "' is not a rate such as 500KB: " + size_problem(size);
-        text = std::to_string(*bytes);
-        return std::string();
-    };
-    return {to_number, ""};
-}
-
 void add_user_options(CLI::App& command, UserArguments& arguments) {
     command.add_option("name", arguments.name, "The user's name: letters, digits, '.', '_', '-' and '@'")->required();
     auto* out = command.add_option("--out", arguments.out,

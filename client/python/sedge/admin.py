@@ -29,7 +29,7 @@ def _blocking(
 
 
 class Admin(AdminBase):
-    """Manages topics, groups, transactions and users, and reports on the mesh. Thread-safe.
+    """Manages topics, groups, transactions, links and users, and reports on the mesh. Thread-safe.
 
     with sedge.Admin("127.0.0.1:7701") as admin:
         admin.create_topic("readings", partitions=4, exist_ok=True)
@@ -54,6 +54,12 @@ class Admin(AdminBase):
 
     list_transactions = _blocking(AdminOperations.list_transactions)
     abort_transaction = _blocking(AdminOperations.abort_transaction)
+
+    create_link = _blocking(AdminOperations.create_link)
+    alter_link = _blocking(AdminOperations.alter_link)
+    delete_link = _blocking(AdminOperations.delete_link)
+    list_links = _blocking(AdminOperations.list_links)
+    describe_link = _blocking(AdminOperations.describe_link)
 
     cluster_info = _blocking(AdminOperations.cluster_info)
     cluster_health = _blocking(AdminOperations.cluster_health)

@@ -163,3 +163,63 @@ class UserInfo:
     max_connections: int
     max_bytes_in: int
     max_bytes_out: int
+
+
+@dataclass(frozen=True)
+class Link:
+    """A link's definition. `rate` is its limit in bytes per second, or 0. The keys are public ones, in Z85."""
+
+    name: str
+    remotes: tuple[str, ...]
+    push: tuple[str, ...]
+    pull: tuple[str, ...]
+    as_: str | None
+    rate: int
+    priority: int
+    topic_priorities: dict[str, int]
+    keep_until_sent: bool
+    compression: str
+    paused: bool
+    remote_mesh_key: str | None
+    public_key: str | None
+
+
+@dataclass(frozen=True)
+class LinkStall:
+    reason: str
+    message: str
+    since_ms: int
+
+
+@dataclass(frozen=True)
+class LinkTopic:
+    """`sent` maps each partition to the source's offset below which the receiver has all records."""
+
+    topic: str
+    target: str
+    direction: str
+    lag_records: int
+    lag_bytes: int
+    gap_records: int
+    stall: LinkStall | None
+    sent: dict[int, int]
+
+
+@dataclass(frozen=True)
+class LinkInfo:
+    """`state` is "connecting", "catching_up", "caught_up", "stalled" or "paused". `node` runs the link."""
+
+    link: Link
+    node: str
+    state: str
+    stall: LinkStall | None
+    remote_mesh: str | None
+    last_contact_ms: int | None
+    lag_records: int
+    lag_bytes: int
+    rate: int
+    catch_up_ms: int | None
+    copied_records: int
+    copied_bytes: int
+    gap_records: int
+    topics: tuple[LinkTopic, ...]

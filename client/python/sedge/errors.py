@@ -206,6 +206,14 @@ class UserExistsError(SedgeError):
     code = "user_exists"
 
 
+class UnknownLinkError(SedgeError):
+    code = "unknown_link"
+
+
+class LinkExistsError(SedgeError):
+    code = "link_exists"
+
+
 class KeyFileError(SedgeError):
     """A key file is missing, malformed, or readable by other users."""
 

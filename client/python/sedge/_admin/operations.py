@@ -35,6 +35,7 @@ from .decoding import (
     decode_transaction,
     decode_user,
 )
+from .links import LinkOperations
 from .passwords import derive_verifiers
 from .scaling import ScalingOperations
 
@@ -44,7 +45,7 @@ Operation = Literal["read", "write", "manage"]
 _POLL_COMPACTION_S = 0.1
 
 
-class AdminOperations(ScalingOperations):
+class AdminOperations(ScalingOperations, LinkOperations):
     async def create_topic(
         self,
         topic: str,

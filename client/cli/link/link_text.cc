@@ -1,0 +1,134 @@
+#include "client/cli/link/link_text.h"
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+#include "schema/printable.h"
+#include "schema/quantity.h"
+
+namespace sedge::cli {
+namespace {
+
+// The two largest units: "3d4h", "12m5s", "0s".
+std::string rough_duration(std::uint64_t duration_ms) {
+    constexpr std::array<std::pair<std::uint64_t, char>, 4> kUnits{{{86'400, 'd'}, {3'600, 'h'}, {60, 'm'}, {1, 's'}}};
+    const std::uint64_t seconds = duration_ms / 1'000;
+    for (std::size_t i = 0; i + 1 < kUnits.size(); ++i) {
+        const auto [large, large_name] = kUnits[i];
+        const auto [small, small_name] = kUnits[i + 1];
+        if (seconds >= large)
+            return std::to_string(seconds / large) + large_name + std::to_string(seconds % large / small) + small_name;
+    }
+    return std::to_string(seconds) + "s";
+}
+
+// The node's clock may be ahead of this machine's.
+std::string time_since(std::uint64_t wall_ms, std::uint64_t now_ms) {
+    return rough_duration(now_ms - std::min(wall_ms, now_ms));
+}
+
+Tone link_tone(LinkState state) {
+    if (state == LinkState::stalled) return Tone::bad;
+    return state == LinkState::paused ? Tone::warning : Tone::plain;
+}
+
+std::string catch_up_text(const LinkStatus& status) {
+    return status.catch_up_ms && status.lag_records > 0 ? rough_duration(*status.catch_up_ms) : "-";
+}
+
+std::string link_patterns_text(const std::vector<std::string>& patterns) {
+    return patterns.empty() ? "-" : join(patterns);
+}
+
+std::string link_priority_text(const LinkDefinition& link) {
+    std::vector<std::string> parts{std::to_string(link.priority)};
+    for (const TopicPriority& each : link.topic_priorities)
+        parts.push_back(each.pattern + "=" + std::to_string(each.priority));
+    return join(parts);
+}
+
+using LinkLines = std::vector<std::pair<std::string, std::string>>;
+
+LinkLines link_status_lines(const LinkInfo& info, std::uint64_t now_ms) {
+    const LinkStatus& status = info.status;
+    const auto amount = [](std::uint64_t records, std::uint64_t bytes) {
+        return std::to_string(records) + (records == 1 ? " record, " : " records, ") + human_bytes(bytes);
+    };
+    LinkLines lines{{"link", info.link.name}, {"state", std::string(to_string(status.state))}};
+    if (const auto& stall = status.stall) {
+        if (stall->since_ms != 0) lines.back().second += " for " + time_since(stall->since_ms, now_ms);
+        lines.emplace_back("reason", stall->message + " [" + stall->reason + "]");
+    }
+    lines.emplace_back("lag", amount(status.lag_records, status.lag_bytes));
+    lines.emplace_back("rate", human_bytes(status.rate) + "/s");
+    lines.emplace_back("catch up in", catch_up_text(status));
+    lines.emplace_back("copied", amount(status.copied_records, status.copied_bytes));
+    if (status.gaps.records > 0) {
+        const std::uint64_t last_ms = status.gaps.last_ms;
+        lines.emplace_back("gaps", std::to_string(status.gaps.records) +
+                                       " records were dropped before they were copied" +
+                                       (last_ms == 0 ? "" : ", the last " + time_since(last_ms, now_ms) + " ago"));
+    }
+    lines.emplace_back("last contact",
+                       status.last_contact_ms == 0 ? "-" : time_since(status.last_contact_ms, now_ms) + " ago");
+    lines.emplace_back("runs on", info.node);
+    return lines;
+}
+
+void add_link_definition_lines(const LinkInfo& info, LinkLines& lines) {
+    const LinkDefinition& link = info.link;
+    const std::string& mesh = info.status.remote_mesh;
+    lines.emplace_back("remote", join(link.remotes) + (mesh.empty() ? "" : " (mesh " + mesh + ")"));
+    if (!link.push.empty()) lines.emplace_back("push", join(link.push));
+    if (!link.pull.empty()) lines.emplace_back("pull", join(link.pull));
+    if (!link.as.empty()) lines.emplace_back("as", link.as);
+    lines.emplace_back("rate limit", link.rate == 0 ? "-" : format_size_bytes(link.rate) + "/s");
+    lines.emplace_back("priority", link_priority_text(link));
+    lines.emplace_back("keep until sent", link.keep_until_sent ? "yes" : "no");
+    lines.emplace_back("compression", link.compression);
+    if (link.public_key.empty()) return;
+    lines.emplace_back("remote mesh key", link.remote_mesh_key);
+    lines.emplace_back("public key", link.public_key);
+}
+
+std::string link_topics_table(const std::vector<LinkTopicStatus>& topics, Display display) {
+    Table table({"TOPIC", "DIRECTION", "TARGET", "PARTITIONS", "LAG", "LAG_BYTES", "GAPS", "STALL"});
+    for (const LinkTopicStatus& each : topics) {
+        table.row({each.topic, each.is_pull ? "pull" : "push", each.target, std::to_string(each.partitions.size()),
+                   std::to_string(each.lag_records), human_bytes(each.lag_bytes), std::to_string(each.gaps.records),
+                   each.stall ? each.stall->message + " [" + each.stall->reason + "]" : "-"},
+                  each.stall ? Tone::bad : Tone::plain);
+    }
+    return table.text(display);
+}
+
+}  // namespace
+
+std::string links_table(const std::vector<LinkInfo>& links, Display display) {
+    Table table({"LINK", "STATE", "LAG", "RATE", "CATCH_UP", "REMOTE", "PUSH", "PULL", "REASON"});
+    for (const auto& [link, node, status] : links) {
+        table.row(
+            {link.name, std::string(to_string(status.state)), std::to_string(status.lag_records),
+             human_bytes(status.rate) + "/s", catch_up_text(status), join(link.remotes), link_patterns_text(link.push),
+             link_patterns_text(link.pull), status.stall ? status.stall->reason : "-"},
+            link_tone(status.state));
+    }
+    return table.text(display);
+}
+
+std::string link_description(const LinkInfo& info, std::uint64_t now_ms, Display display) {
+    constexpr std::size_t kLabelColumns = 17;
+    LinkLines lines = link_status_lines(info, now_ms);
+    add_link_definition_lines(info, lines);
+    std::string text;
+    for (auto& [label, value] : lines) {
+        const Tone tone = label == "state" ? link_tone(info.status.state) : Tone::plain;
+        text += label + (display == Display::pipe ? "\t" : std::string(kLabelColumns - label.size(), ' '));
+        text += in_tone(printable(value), tone, display) + "\n";
+    }
+    if (!info.status.topics.empty()) return text + "\n" + link_topics_table(info.status.topics, display);
+    return info.status.state == LinkState::caught_up ? text + "\nNo topic matches the link yet.\n" : text;
+}
+
+}  // namespace sedge::cli

@@ -1,0 +1,169 @@
+"""The admin requests about links to other meshes. AdminOperations inherits them."""
+
+from collections.abc import Iterable, Mapping
+from typing import Literal
+
+from .._arguments import check_choice, check_int, check_text, wrong_type
+from .._net.keys import KeyPath, load_keys
+from .._runtime.pacing import log
+from .._wire.fields import Fields
+from ..descriptions import Link, LinkInfo, LinkStall, LinkTopic
+from ..errors import ProtocolError, UnknownLinkError
+from .base import AdminBase
+
+Names = str | Iterable[str]
+
+
+class LinkOperations(AdminBase):
+    async def create_link(
+        self,
+        link: str,
+        remote: Names,
+        *,
+        push: Names = (),
+        pull: Names = (),
+        as_: str | None = None,
+        rate: int = 0,
+        priority: int = 0,
+        topic_priorities: Mapping[str, int] | None = None,
+        keep_until_sent: bool = False,
+        compression: Literal["zstd", "lz4", "none"] = "zstd",
+        paused: bool = False,
+        remote_mesh_key: KeyPath | None = None,
+        remote_identity: KeyPath | None = None,
+        replace: bool = False,
+    ) -> Link:
+        """Stores a link, with the options of `sedge link create`. Repeating the call changes nothing.
+
+        `remote` is "host:port", `push` and `pull` are names or patterns, each one or a list. `rate` is in bytes per
+        second. `remote_mesh_key` and `remote_identity` are the paths of key files for the far mesh.
+        """
+        check_choice("compression", compression, ("zstd", "lz4", "none"))
+        definition: dict[str, object] = {
+            "name": check_text("link", link),
+            "remotes": _encode_names("remote", remote),
+            "push": _encode_names("push", push),
+            "pull": _encode_names("pull", pull),
+            "as": "" if as_ is None else check_text("as_", as_),
+            "rate": check_int("rate", rate),
+            "priority": check_int("priority", priority),
+            "topic_priorities": _encode_priorities({} if topic_priorities is None else topic_priorities),
+            "keep_until_sent": keep_until_sent,
+            "compression": compression,
+            "paused": paused,
+        }
+        fields: dict[str, object] = {"link": definition, "replace": replace}
+        if (remote_mesh_key is None) != (remote_identity is None):
+            raise ValueError("give both remote_mesh_key= and remote_identity=, or neither")
+        if keys := load_keys(remote_mesh_key, remote_identity):
+            definition.update(remote_mesh_key=keys.mesh_key.decode(), public_key=keys.public_key.decode())
+            fields["secret_key"] = keys.secret_key.decode()
+        response = await self._call("create_link", fields)
+        if warning := response.optional("warning", str):
+            log.warning("link %r: %s", link, warning)
+        return _decode_link(response.child("link"))
+
+    async def alter_link(
+        self, link: str, *, paused: bool | None = None, rate: int | None = None, priority: int | None = None
+    ) -> Link:
+        """Changes what is given; `paused` pauses and resumes the link. A rate of 0 removes the limit."""
+        fields: dict[str, object] = {"link": check_text("link", link), "paused": paused}
+        for name, value in (("rate", rate), ("priority", priority)):
+            if value is not None:
+                fields[name] = check_int(name, value)
+        return _decode_link((await self._call("alter_link", fields)).child("link"))
+
+    async def delete_link(self, link: str) -> None:
+        await self._delete("delete_link", {"link": check_text("link", link)}, UnknownLinkError)
+
+    async def list_links(self) -> list[LinkInfo]:
+        """By name, and without their topics."""
+        return [_decode_info(each) for each in (await self._call("list_links", {})).children("links")]
+
+    async def describe_link(self, link: str) -> LinkInfo:
+        if not check_text("link", link):
+            raise ValueError("link must not be empty")
+        found = (await self._call("list_links", {"link": link})).children("links")
+        if not found:
+            raise ProtocolError("the node's response lacks the link")
+        return _decode_info(found[0])
+
+
+def _encode_names(argument: str, names: Names) -> list[str]:
+    if isinstance(names, str):
+        return [name.strip() for name in names.split(",")]
+    if isinstance(names, bytes) or not isinstance(names, Iterable):
+        raise wrong_type(argument, "a str or a list of them", names)
+    return [check_text(argument, name) for name in names]
+
+
+def _encode_priorities(priorities: Mapping[str, int]) -> list[dict[str, object]]:
+    if not isinstance(priorities, Mapping):
+        raise wrong_type("topic_priorities", "a dict from patterns to priorities", priorities)
+    return [
+        {"pattern": check_text("a pattern", pattern), "priority": check_int("a priority", priority)}
+        for pattern, priority in priorities.items()
+    ]
+
+
+def _decode_link(fields: Fields) -> Link:
+    priorities = fields.children("topic_priorities")
+    return Link(
+        name=fields.get("name", str),
+        remotes=fields.texts("remotes"),
+        push=fields.texts("push"),
+        pull=fields.texts("pull"),
+        as_=fields.optional("as", str),
+        rate=fields.get("rate", int, 0),
+        priority=fields.get("priority", int, 0),
+        topic_priorities={each.get("pattern", str): each.get("priority", int) for each in priorities},
+        keep_until_sent=fields.get("keep_until_sent", bool, False),
+        compression=fields.get("compression", str, "zstd"),
+        paused=fields.get("paused", bool, False),
+        remote_mesh_key=fields.optional("remote_mesh_key", str),
+        public_key=fields.optional("public_key", str),
+    )
+
+
+def _decode_stall(parent: Fields) -> LinkStall | None:
+    if parent.optional("stall", dict) is None:
+        return None
+    stall = parent.child("stall")
+    return LinkStall(stall.get("reason", str), stall.get("message", str), stall.get("since_ms", int))
+
+
+def _decode_gaps(parent: Fields) -> int:
+    return parent.child("gaps").get("records", int) if parent.optional("gaps", dict) else 0
+
+
+def _decode_topic(fields: Fields) -> LinkTopic:
+    return LinkTopic(
+        topic=fields.get("topic", str),
+        target=fields.get("target", str),
+        direction="pull" if fields.get("pull", bool, False) else "push",
+        lag_records=fields.get("lag_records", int),
+        lag_bytes=fields.get("lag_bytes", int),
+        gap_records=_decode_gaps(fields),
+        stall=_decode_stall(fields),
+        sent={each.get("partition", int): each.get("sent", int) for each in fields.children("partitions")},
+    )
+
+
+def _decode_info(fields: Fields) -> LinkInfo:
+    status = fields.child("status")
+    return LinkInfo(
+        link=_decode_link(fields.child("link")),
+        node=fields.get("node", str),
+        state=status.get("state", str),
+        stall=_decode_stall(status),
+        remote_mesh=status.optional("remote_mesh", str),
+        last_contact_ms=status.optional("last_contact_ms", int),
+        lag_records=status.get("lag_records", int),
+        lag_bytes=status.get("lag_bytes", int),
+        rate=status.get("rate", int),
+        catch_up_ms=status.optional("catch_up_ms", int),
+        copied_records=status.get("copied_records", int),
+        copied_bytes=status.get("copied_bytes", int),
+        gap_records=_decode_gaps(status),
+        topics=tuple(map(_decode_topic, status.children("topics"))),
+    )
