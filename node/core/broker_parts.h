@@ -39,6 +39,7 @@ struct Broker::Parts {
         applier.add_listener(fetch_many);
         applier.add_listener(move_reporter);
         retention.connect(links.holds());
+        compactor.connect(links.holds());
     }
     // The parts refer to each other.
     Parts(const Parts&) = delete;

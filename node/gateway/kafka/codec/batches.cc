@@ -2,6 +2,9 @@
 
 #include <algorithm>
 #include <array>
+#include <optional>
+#include <string>
+#include <string_view>
 #include <utility>
 
 #include "node/gateway/kafka/codec/big_endian.h"
@@ -26,6 +29,7 @@ constexpr std::size_t kKafkaHeaderBytes = 61;
 constexpr std::int64_t kCodecBits = 0x07, kAppendTimeBit = 0x08, kTransactionalBit = 0x10, kControlBit = 0x20;
 constexpr std::array kCodecsByNumber{Codec::none, Codec::gzip, Codec::snappy, Codec::lz4, Codec::zstd};
 constexpr std::uint64_t kProducerSignBit = std::uint64_t{1} << 63U;
+constexpr std::string_view kOriginHeader = "sedge.origin";
 
 std::int64_t header_field(ByteView batch, HeaderField field) { return load_be(batch, field.at, field.width); }
 
@@ -119,11 +123,22 @@ OutboundBatch control_batch(BatchHeader header) {
     return batch;
 }
 
+// Without origins if their headers would take more than the records may, which bounds a fetch's memory.
+std::optional<RecordOrigins> origins_to_report(const BatchHeader& header, ByteView native) {
+    const auto origins = read_origins(header, native);
+    if (!origins) return std::nullopt;
+    const std::uint64_t each_bytes = kOriginHeader.size() + to_string(origins->at(header.end_offset())).size();
+    return each_bytes * header.records <= limits::kMaxDecompressedBytes ? origins : std::nullopt;
+}
+
 Result<OutboundBatch> reencoded_batch(BatchHeader header, ByteView native, bool knows_zstd) {
     OutboundBatch batch{Buffer(kKafkaHeaderBytes)};
     Buffer plain;
     Buffer& records = header.codec == Codec::none ? batch.head : plain;
-    const Status status = for_each_record(native, [&](Offset offset, const RecordView& record) {
+    const auto origins = origins_to_report(header, native);
+    const Status status = for_each_record(native, [&](Offset offset, RecordView& record) {
+        const std::string origin = origins ? to_string(origins->at(offset)) : std::string();
+        if (origins) record.headers.push_back({kOriginHeader, as_bytes(origin)});
         append_kafka_record(record, header.base_timestamp_ms, static_cast<std::uint32_t>(offset - header.base_offset),
                             records);
         return true;
@@ -177,7 +192,7 @@ InboundBatch to_native_batch(ByteView records) {
 Result<OutboundBatch> to_kafka_batch(const BatchHeader& header, ByteView batch, bool knows_zstd) {
     if (header.marker != Marker::none) return control_batch(header);
     if (header.records == 0) return skip_to(header.end_offset());
-    if (!header.has_kafka_records) return reencoded_batch(header, batch, knows_zstd);
+    if (!header.has_kafka_records || header.extension_bytes > 0) return reencoded_batch(header, batch, knows_zstd);
     OutboundBatch converted{Buffer(kKafkaHeaderBytes), batch.first(header.size_bytes).subspan(header.body_at())};
     write_kafka_header(header, converted);
     return converted;
