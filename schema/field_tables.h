@@ -39,10 +39,14 @@ inline constexpr auto kFields<FetchPart> =
                required("offset", &FetchPart::offset), optional("max_bytes", &FetchPart::max_bytes)};
 
 template <>
-inline constexpr auto kFields<FetchManyRequest> = std::tuple{
-    required("partitions", &FetchManyRequest::partitions),   optional("max_bytes", &FetchManyRequest::max_bytes),
-    optional("max_wait_ms", &FetchManyRequest::max_wait_ms), optional("isolation", &FetchManyRequest::isolation),
-    optional("any_replica", &FetchManyRequest::any_replica), optional("as_stored", &FetchManyRequest::as_stored)};
+inline constexpr auto kFields<FetchManyRequest> = std::tuple{required("partitions", &FetchManyRequest::partitions),
+                                                             optional("max_bytes", &FetchManyRequest::max_bytes),
+                                                             optional("max_wait_ms", &FetchManyRequest::max_wait_ms),
+                                                             optional("isolation", &FetchManyRequest::isolation),
+                                                             optional("any_replica", &FetchManyRequest::any_replica),
+                                                             optional("as_stored", &FetchManyRequest::as_stored),
+                                                             optional("cut", &FetchManyRequest::cut),
+                                                             optional("skip_mesh", &FetchManyRequest::skip_mesh)};
 
 template <>
 inline constexpr auto kFields<FetchedPart> = std::tuple{optional("error", &FetchedPart::error),

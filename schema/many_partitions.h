@@ -59,6 +59,9 @@ struct FetchManyRequest {
     Isolation isolation = Isolation::committed;
     bool any_replica = false;
     bool as_stored = false;  // as in FetchRequest
+    // "zstd", "lz4" or "none": the node cuts the batches to fit max_bytes and compresses them, see piece_cutting.h.
+    std::string_view cut{};
+    std::string_view skip_mesh{};  // with `cut`: records that have been in this mesh arrive as empty batches
 };
 
 struct FetchedPart {

@@ -19,7 +19,7 @@ ALLOWED = {
 LAYERS = {
     "node/core": "base peer journal membership consensus cluster access log planning startup replication topics requests compaction groups balance links health dispatch".split(),
     "node/io": "os config storage net quota zmq gateway http kafka".split(),
-    "node/gateway": "session zmq_plain http_api kafka".split(),
+    "node/gateway": "session link zmq_plain http_api kafka".split(),
 }
 for part, layers in LAYERS.items():
     outside = tuple(prefix for prefix in ALLOWED[part] if prefix != part + "/")

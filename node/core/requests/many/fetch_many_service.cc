@@ -54,7 +54,7 @@ void FetchManyService::on_request(Now now, const ConnectionId& from, std::uint64
     client.requests.insert(number);
     client.parts += gathering.parts.size();
     parts_ += gathering.parts.size();
-    gathering.max_bytes = std::min<std::size_t>(request.max_bytes, limits::kMaxFetchBytes);
+    gathering.max_bytes = GatheredFetch::bytes_to_read(request);
     gathering.deadline_ms = now.monotonic_ms + std::min(request.max_wait_ms, limits::kMaxFetchWaitMs);
 
     authorize(gathering);
@@ -185,6 +185,7 @@ std::uint64_t FetchManyService::next_tick_ms() const {
 }
 
 void FetchManyService::resume(Now now) {
+    cut_work_bytes_ = 0;
     for (auto due = checks_.begin(); due != checks_.end() && due->first <= now.monotonic_ms; ++due)
         marked_.insert(due->second);
     while (!marked_.empty()) {
@@ -265,6 +266,7 @@ void FetchManyService::on_response(PartId id, ResponseBody response, std::vector
         const std::size_t batch_bytes =
             gathering.parts.set_fetched(place, std::get<FetchResponse>(response), std::move(body));
         gathering.largest_batch_bytes = std::max(gathering.largest_batch_bytes, batch_bytes);
+        if (gathering.parts.wants_more(place)) gathering.unread.push_back(place);
     }
     responder_.accounts().on_taken(gathering.from, gathering.charged_bytes);
     gathering.charged_bytes = gathering.parts.batch_bytes();
@@ -319,7 +321,7 @@ void FetchManyService::respond(Gathering& gathering) {
     responder_.accounts().on_taken(from, gathering.charged_bytes);
     responder_.accounts().end_wait(from);
 
-    GatheredFetch::Assembled assembled = gathering.parts.assemble(gathering.max_bytes, random_);
+    GatheredFetch::Assembled assembled = gathering.parts.assemble(gathering.max_bytes, random_, cut_work_bytes_);
     Send send = Responder::encode(from, gathering.correlation_id, std::move(assembled.response));
     send.body = std::move(assembled.body);
     responder_.deliver(std::move(send));

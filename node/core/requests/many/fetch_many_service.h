@@ -115,6 +115,7 @@ class FetchManyService final : public PartListener, public HighWatermarkListener
     std::map<std::uint64_t, Gathering> gatherings_;  // by PartId::request
     std::map<ConnectionId, Client> clients_;
     std::size_t parts_ = 0;
+    std::size_t cut_work_bytes_ = 0;  // in this loop iteration
     std::uint64_t next_number_ = 1;
     PartitionWatches watches_;
     std::set<std::pair<std::uint64_t, std::uint64_t>> checks_;  // (time, request) of those that wait
