@@ -24,7 +24,13 @@ class GatheredFetch {
         std::vector<SharedBytes> body;
     };
 
+    // A node decompresses and compresses about this much for `cut` in one loop iteration.
+    static constexpr std::size_t kCutBytesPerIteration = 16U << 20;
+
     explicit GatheredFetch(const FetchManyRequest& request);
+
+    // The stored bytes to read for the request. With `cut` they exceed its max_bytes, since they will be compressed.
+    static std::size_t bytes_to_read(const FetchManyRequest& request);
 
     std::size_t size() const { return parts_.size(); }
     Isolation isolation() const { return isolation_; }
@@ -35,6 +41,8 @@ class GatheredFetch {
     void set_offsets(Place place, const Partition& partition);
     // Returns the size of the first batch; 0 if there is none.
     std::size_t set_fetched(Place place, const FetchResponse& response, std::vector<SharedBytes> batches);
+    // True if the request has `cut`, and the part has batches and should be read on behind them.
+    bool wants_more(Place place) const;
     // Takes the response to request_for(places). False if it does not match that request.
     bool set_fetched(const std::vector<Place>& places, FetchManyResponse response,
                      const std::vector<SharedBytes>& body);
@@ -47,8 +55,9 @@ class GatheredFetch {
     std::size_t batch_bytes() const { return batch_bytes_; }
 
     // Keeps whole batches up to `max_bytes`, and at least one. The parts get their turns in a random order, so that
-    // none starves. The object is spent afterwards.
-    Assembled assemble(std::size_t max_bytes, Random& random);
+    // none starves. With `cut`, the batches are cut instead, which adds to `cut_work_bytes`; beyond
+    // kCutBytesPerIteration the parts get `busy`. The object is spent afterwards.
+    Assembled assemble(std::size_t max_bytes, Random& random, std::size_t& cut_work_bytes);
 
   private:
     struct Part {
@@ -57,10 +66,15 @@ class GatheredFetch {
         Offset offset;
         std::uint32_t max_bytes = 0;
         std::vector<SharedBytes> batches{};
+        std::optional<Offset> read_to{};  // with `cut`: where `batches` end, as long as the part may be read on
     };
 
+    std::uint32_t bytes_to_read(const Part& part) const;
     void keep(Place place, std::vector<SharedBytes> batches);
+    std::vector<Place> turns_of_batches(Random& random) const;
     void trim(std::size_t max_bytes, Random& random);
+    void cut_all(Random& random, std::size_t& work_bytes);
+    Result<Buffer> cut_part(const Part& part, std::size_t max_bytes, bool is_first, std::size_t& work_bytes) const;
 
     std::vector<std::string> topics_;
     std::vector<Part> parts_;
@@ -68,6 +82,9 @@ class GatheredFetch {
     Isolation isolation_;
     bool any_replica_;
     bool as_stored_;
+    std::optional<Codec> cut_;
+    std::string skip_mesh_;
+    std::size_t cut_bytes_;
     std::size_t batch_bytes_ = 0;
     std::size_t errors_ = 0;
 };
