@@ -1,0 +1,171 @@
+#include "node/gateway/link/flow.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "schema/topic_pattern.h"
+
+namespace sedge::gateway::link {
+namespace {
+
+constexpr std::size_t kMaxTopicRequests = 16;
+// The offsets of so many topics are refreshed in one LinkTuning::survey_ms.
+constexpr std::uint64_t kLocalTopicsPerSurvey = 50;
+
+}  // namespace
+
+Flow::Flow(const Route& route)
+    : route_(route),
+      pacer_(route.link, route.tuning),
+      survey_(route_),
+      reader_(route_, pacer_, queue_),
+      writer_(route_, pacer_, queue_) {}
+
+void Flow::on_disconnect() {
+    if (route_.is_pull()) survey_.cancel();
+    reader_.cancel_all();
+    writer_.cancel_all();
+    for (auto& [name, topic] : topics_) topic.on_disconnect();
+    backlog_priority_.reset();
+}
+
+void Flow::forget_topics() {
+    copies_.clear();
+    topics_.clear();
+    has_surveyed_ = false;
+    survey_.hurry();
+}
+
+// --- Topics ---
+
+void Flow::survey(Moment& moment, bool is_connected, const Flow* opposite) {
+    if (route_.is_pull() && !is_connected) return;
+    for (auto& [name, topic] : topics_)
+        if (topic.take_source_doubt()) survey_.hurry();
+    if (const auto listed = survey_.poll(moment)) adopt(moment.now_ms(), *listed, opposite);
+
+    const std::uint64_t refresh_ms = route_.is_pull()
+                                         ? 2 * route_.tuning.keep_alive_ms * std::max<std::size_t>(topics_.size(), 1)
+                                         : route_.tuning.survey_ms * (1 + topics_.size() / kLocalTopicsPerSurvey);
+    // Until both directions know their topics, one might take the other's targets for sources.
+    const bool may_pair = is_connected && (opposite == nullptr || opposite->has_surveyed_);
+    std::size_t requests = 0;
+    for (const auto& [name, topic] : topics_) requests += topic.pending_requests();
+    copies_.clear();
+    for (auto& [name, topic] : topics_) {
+        const std::size_t before = topic.pending_requests();
+        if (requests < kMaxTopicRequests && !(opposite != nullptr && opposite->renames_to(name)))
+            topic.poll(moment, may_pair, refresh_ms);
+        requests += topic.pending_requests() - before;
+        copies_.insert(copies_.end(), topic.partitions().begin(), topic.partitions().end());
+    }
+}
+
+void Flow::adopt(std::uint64_t now_ms, const std::vector<TopicInfo>& listed, const Flow* opposite) {
+    has_surveyed_ = true;
+    const auto is_wanted = [&](const std::string& name) { return opposite == nullptr || !opposite->renames_to(name); };
+    const auto find = [&](const std::string& name) {
+        const auto found = std::ranges::lower_bound(listed, name, {}, &TopicInfo::name);
+        return found != listed.end() && found->name == name ? &*found : nullptr;
+    };
+    std::erase_if(topics_, [&](const auto& entry) {
+        const TopicInfo* info = find(entry.first);
+        return info == nullptr || info->id != entry.second.pair().source_id || !is_wanted(entry.first);
+    });
+    const auto before = std::exchange(left_out_, {});
+    const auto leave_out = [&](const std::string& name, const char* reason, std::string message) {
+        const auto known = before.find(name);
+        left_out_[name] = {reason, std::move(message), known != before.end() ? known->second.since_ms : now_ms};
+    };
+    std::size_t partitions = partition_count() + (opposite != nullptr ? opposite->partition_count() : 0);
+    for (const TopicInfo& info : listed) {
+        if (!is_wanted(info.name)) continue;
+        const auto known = topics_.find(info.name);
+        const std::size_t had = known == topics_.end() ? 0 : known->second.pair().source_partitions;
+        const std::size_t added = info.partitions.size() - std::min(had, info.partitions.size());
+        if (partitions + added > limits::kMaxLinkPartitions) {
+            leave_out(info.name, "too_many_partitions",
+                      "a link copies at most " + std::to_string(limits::kMaxLinkPartitions) + " partitions; copy '" +
+                          info.name + "' with another link");
+            continue;
+        }
+        partitions += added;
+        if (added != 0) survey_.hurry();
+        topics_.try_emplace(info.name, route_, info).first->second.on_listed(info);
+    }
+    // A pushed topic that is missing is simply not there yet. At the far side the cause may be a permission.
+    for (const std::string& name : survey_.patterns()) {
+        if (!route_.is_pull() || is_topic_pattern(name) || find(name) != nullptr) continue;
+        leave_out(name, "unknown_topic",
+                  "the far mesh has no topic '" + name + "', or the link's user may not read it");
+    }
+}
+
+// A topic that this direction fills under a new name is not copied back: it holds only echoes.
+bool Flow::renames_to(const std::string& target) const {
+    if (route_.link.as.empty()) return false;
+    const std::string name = route_.target_of("*");
+    const std::size_t prefix = name.find('*');
+    if (prefix == std::string::npos || name.size() == 1 || target.size() < name.size()) return false;
+    const auto source = topics_.find(target.substr(prefix, target.size() + 1 - name.size()));
+    return source != topics_.end() && source->second.pair().target == target;
+}
+
+std::size_t Flow::partition_count() const {
+    std::size_t count = 0;
+    for (const auto& [name, topic] : topics_) count += topic.pair().source_partitions;
+    return count;
+}
+
+// --- Records ---
+
+void Flow::copy(Moment& moment, std::optional<std::uint32_t> rival_priority) {
+    pacer_.set_outranked(rival_priority && rival_priority > find_backlog_priority(moment));
+    writer_.poll(moment, copies_);
+    reader_.poll(moment, copies_);
+    // A link that waits for its rate limit leaves the line to the others.
+    backlog_priority_ = pacer_.due_ms() > moment.now_ms() ? std::nullopt : find_backlog_priority(moment);
+}
+
+std::optional<std::uint32_t> Flow::find_backlog_priority(Moment& moment) const {
+    std::optional<std::uint32_t> highest;
+    for (const auto& copy : copies_)
+        if (copy->is_behind() && copy->may_act(moment)) highest = std::max(highest.value_or(0), copy->pair().priority);
+    return highest;
+}
+
+// --- Status ---
+
+std::uint64_t Flow::lag_records() const {
+    std::uint64_t lag = 0;
+    for (const auto& copy : copies_) lag += copy->lag_records();
+    return lag;
+}
+
+bool Flow::is_starting() const {
+    const auto is_unknown = [](const auto& copy) { return !copy->knows_cursor() && copy->is_behind(); };
+    return !has_surveyed_ || copies_.size() < partition_count() || std::ranges::any_of(copies_, is_unknown);
+}
+
+bool Flow::is_caught_up() const {
+    return !is_starting() &&
+           std::ranges::all_of(topics_, [](const auto& entry) { return entry.second.is_caught_up(); });
+}
+
+void Flow::add_to(LinkStatus& status, std::uint64_t now_ms, std::uint64_t wall_ms) const {
+    status.copied_records += writer_.copied_records();
+    status.copied_bytes += line_bytes();
+    if (!status.stall) status.stall = survey_.stall(now_ms);
+    for (const auto& [name, topic] : topics_) {
+        status.topics.push_back(topic.status(now_ms, wall_ms));
+        if (const auto stall = left_out_.find(name); stall != left_out_.end())
+            status.topics.back().stall = stall->second;
+    }
+    for (const auto& [name, stall] : left_out_) {
+        if (topics_.contains(name)) continue;
+        status.topics.push_back({name, route_.target_of(name), route_.is_pull()});
+        status.topics.back().stall = stall;
+    }
+}
+
+}  // namespace sedge::gateway::link

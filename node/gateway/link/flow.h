@@ -1,0 +1,61 @@
+// One direction of a link: its topics, and the parts that read and write them. Pure.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "node/gateway/link/receiver_writer.h"
+#include "node/gateway/link/source_reader.h"
+#include "node/gateway/link/topic_copy.h"
+#include "node/gateway/link/topic_survey.h"
+
+namespace sedge::gateway::link {
+
+class Flow {
+  public:
+    explicit Flow(const Route& route);
+    Flow(const Flow&) = delete;
+    Flow& operator=(const Flow&) = delete;
+
+    // Follows the source's topics and offsets. `opposite` is the link's other direction, if it has one.
+    void survey(Moment& moment, bool is_connected, const Flow* opposite);
+    // Requires a connection. Another link has a backlog of `rival_priority` in this direction.
+    void copy(Moment& moment, std::optional<std::uint32_t> rival_priority);
+    void on_connect(std::uint64_t round_trip_ms) { pacer_.restart(round_trip_ms); }
+    void on_disconnect();
+    // The far side is another mesh than before.
+    void forget_topics();
+
+    // The highest priority of the records that wait for the line, as of the last copy().
+    std::optional<std::uint32_t> backlog_priority() const { return backlog_priority_; }
+    std::uint64_t oversize_bytes() const { return writer_.oversize_bytes(); }
+    std::uint64_t line_bytes() const { return pacer_.total_bytes(); }
+    std::uint64_t lag_records() const;
+    // True while a topic or a cursor is still unknown.
+    bool is_starting() const;
+    bool is_caught_up() const;
+    void add_to(LinkStatus& status, std::uint64_t now_ms, std::uint64_t wall_ms) const;
+
+  private:
+    void adopt(std::uint64_t now_ms, const std::vector<TopicInfo>& listed, const Flow* opposite);
+    bool renames_to(const std::string& target) const;
+    std::size_t partition_count() const;
+    std::optional<std::uint32_t> find_backlog_priority(Moment& moment) const;
+
+    const Route route_;
+    Pacer pacer_;
+    FairQueue queue_;
+    TopicSurvey survey_;
+    bool has_surveyed_ = false;
+    std::map<std::string, TopicCopy> topics_;
+    std::map<std::string, LinkStall> left_out_;  // topics that are missing in topics_, or lack new partitions there
+    PartitionCopies copies_;                     // of all topics
+    SourceReader reader_;
+    ReceiverWriter writer_;
+    std::optional<std::uint32_t> backlog_priority_;
+};
+
+}  // namespace sedge::gateway::link

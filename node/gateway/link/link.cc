@@ -1,0 +1,142 @@
+#include "node/gateway/link/link.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace sedge::gateway::link {
+namespace {
+
+// The rates in the status are those of the last kRateSpanMs.
+constexpr std::uint64_t kRateSampleMs = 500, kRateSpanMs = 10'000;
+
+std::uint64_t to_wall_ms(std::uint64_t monotonic_ms, std::uint64_t now_ms, std::uint64_t wall_ms) {
+    return wall_ms - std::min(wall_ms, now_ms - std::min(now_ms, monotonic_ms));
+}
+
+}  // namespace
+
+Link::Link(LinkDefinition definition, RequestChannel& local, Dialer& dialer, const LinkTuning& tuning)
+    : definition_(std::move(definition)),
+      tuning_(tuning),
+      uplink_(definition_, tuning, dialer),
+      local_{local, Side::local},
+      far_{uplink_.channel(), Side::far},
+      hello_(local),
+      hello_trouble_(tuning) {
+    if (!definition_.push.empty()) flows_[0].emplace(Route{definition_, tuning_, local_, far_});
+    if (!definition_.pull.empty()) flows_[1].emplace(Route{definition_, tuning_, far_, local_});
+}
+
+void Link::poll(Moment& moment, const Backlogs& rivals) {
+    if (!knows_own_mesh(moment)) return;
+    if (definition_.paused)
+        uplink_.close();
+    else
+        uplink_.receive(moment, local_.mesh_id);
+    follow_connection();
+    std::uint64_t oversize_bytes = 0;
+    for (std::size_t i = 0; i < flows_.size(); ++i) {
+        std::optional<Flow>& flow = flows_[i];
+        if (!flow) continue;
+        const std::optional<Flow>& opposite = flows_[1 - i];
+        flow->survey(moment, is_connected_, opposite ? &*opposite : nullptr);
+        if (is_connected_) flow->copy(moment, rivals[i]);
+        oversize_bytes += flow->oversize_bytes();
+    }
+    uplink_.send(moment, oversize_bytes);
+    follow_connection();
+
+    const std::uint64_t now_ms = moment.now_ms();
+    if (samples_.empty() || now_ms >= samples_.back().at_ms + kRateSampleMs) samples_.push_back(sample(now_ms));
+    while (samples_.size() > 1 && samples_[1].at_ms + kRateSpanMs <= now_ms) samples_.pop_front();
+}
+
+bool Link::knows_own_mesh(Moment& moment) {
+    if (!local_.mesh_id.empty()) return true;
+    if (hello_.is_pending() || !moment.has_reached(hello_trouble_.due_ms())) return false;
+    hello_.start(HelloRequest{}, [this](const Reply& reply) {
+        if (const auto* hello = std::get_if<HelloResponse>(&reply.body)) local_.mesh_id = hello->mesh_id;
+        if (!local_.mesh_id.empty()) return hello_trouble_.on_success();
+        const Status alone{ErrorCode::not_leader, "the node has not joined its mesh yet"};
+        hello_trouble_.on_error(reply.now_ms, Side::local, reply.error() != nullptr ? reply.error()->status : alone);
+    });
+    return false;
+}
+
+void Link::follow_connection() {
+    if (is_connected_ == uplink_.is_ready()) return;
+    is_connected_ = uplink_.is_ready();
+    const bool is_other_mesh = !far_.mesh_id.empty() && far_.mesh_id != uplink_.far_mesh();
+    far_.mesh_id = uplink_.far_mesh();
+    for (std::optional<Flow>& flow : flows_) {
+        if (!flow) continue;
+        if (is_other_mesh) flow->forget_topics();
+        is_connected_ ? flow->on_connect(uplink_.round_trip_ms()) : flow->on_disconnect();
+    }
+}
+
+Backlogs Link::backlogs() const {
+    Backlogs backlogs;
+    std::ranges::transform(flows_, backlogs.begin(),
+                           [](const auto& flow) { return flow ? flow->backlog_priority() : std::nullopt; });
+    return backlogs;
+}
+
+// --- Status ---
+
+Link::Sample Link::sample(std::uint64_t now_ms) const {
+    Sample sum{now_ms};
+    for (const std::optional<Flow>& flow : flows_) {
+        sum.line_bytes += flow ? flow->line_bytes() : 0;
+        sum.lag_records += flow ? flow->lag_records() : 0;
+    }
+    return sum;
+}
+
+LinkStatus Link::status(std::uint64_t now_ms, std::uint64_t wall_ms) const {
+    LinkStatus status;
+    status.id = definition_.id;
+    status.remote_mesh = far_.mesh_id;
+    if (const auto at_ms = uplink_.last_response_ms()) status.last_contact_ms = to_wall_ms(*at_ms, now_ms, wall_ms);
+    status.stall = uplink_.stall() ? uplink_.stall() : hello_trouble_.stall(now_ms);
+    for (const std::optional<Flow>& flow : flows_)
+        if (flow) flow->add_to(status, now_ms, wall_ms);
+    if (definition_.paused) status.stall.reset();
+    if (status.stall) status.stall->since_ms = to_wall_ms(status.stall->since_ms, now_ms, wall_ms);
+    for (LinkTopicStatus& topic : status.topics) {
+        status.lag_records += topic.lag_records;
+        status.lag_bytes += topic.lag_bytes;
+        status.gaps = {status.gaps.records + topic.gaps.records, std::max(status.gaps.last_ms, topic.gaps.last_ms)};
+        if (definition_.paused) topic.stall.reset();
+        if (topic.stall) topic.stall->since_ms = to_wall_ms(topic.stall->since_ms, now_ms, wall_ms);
+        if (!status.stall) status.stall = topic.stall;
+    }
+    status.state = state(status);
+    add_rates(status, now_ms);
+    return status;
+}
+
+LinkState Link::state(const LinkStatus& status) const {
+    const auto any_flow = [this](auto predicate) {
+        return std::ranges::any_of(flows_, [&](const auto& flow) { return flow && predicate(*flow); });
+    };
+    if (definition_.paused) return LinkState::paused;
+    if (status.stall) return LinkState::stalled;
+    if (!is_connected_ || any_flow([](const Flow& flow) { return flow.is_starting(); })) return LinkState::connecting;
+    return any_flow([](const Flow& flow) { return !flow.is_caught_up(); }) ? LinkState::catching_up
+                                                                           : LinkState::caught_up;
+}
+
+void Link::add_rates(LinkStatus& status, std::uint64_t now_ms) const {
+    if (status.state == LinkState::caught_up) status.catch_up_ms = 0;
+    const auto is_recent = [&](const Sample& each) { return each.at_ms + kRateSpanMs + kRateSampleMs >= now_ms; };
+    const auto oldest = std::ranges::find_if(samples_, is_recent);
+    if (oldest == samples_.end() || now_ms < oldest->at_ms + kRateSampleMs) return;
+    status.rate = (status.copied_bytes - oldest->line_bytes) * 1000 / (now_ms - oldest->at_ms);
+    // From the peak, because a backlog may have appeared at once.
+    const auto peak = std::ranges::max_element(oldest, samples_.end(), {}, &Sample::lag_records);
+    if (!is_connected_ || peak->lag_records <= status.lag_records || status.rate == 0) return;
+    status.catch_up_ms = status.lag_records * (now_ms - peak->at_ms) / (peak->lag_records - status.lag_records);
+}
+
+}  // namespace sedge::gateway::link

@@ -1,0 +1,53 @@
+// One link: its connection, its two directions, and its status. Pure.
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <deque>
+#include <optional>
+
+#include "node/gateway/link/flow.h"
+#include "node/gateway/link/uplink.h"
+
+namespace sedge::gateway::link {
+
+// For push and for pull: the highest priority of the records that wait for the line.
+using Backlogs = std::array<std::optional<std::uint32_t>, 2>;
+
+class Link {
+  public:
+    Link(LinkDefinition definition, RequestChannel& local, Dialer& dialer, const LinkTuning& tuning);
+    Link(const Link&) = delete;
+    Link& operator=(const Link&) = delete;
+
+    std::uint64_t id() const { return definition_.id; }
+    // `definition` has the same id.
+    void alter(const LinkDefinition& definition) { definition_ = definition; }
+    // `rivals`: of the other links.
+    void poll(Moment& moment, const Backlogs& rivals);
+    Backlogs backlogs() const;
+    LinkStatus status(std::uint64_t now_ms, std::uint64_t wall_ms) const;
+
+  private:
+    struct Sample {
+        std::uint64_t at_ms = 0, line_bytes = 0, lag_records = 0;
+    };
+
+    bool knows_own_mesh(Moment& moment);
+    void follow_connection();
+    Sample sample(std::uint64_t now_ms) const;
+    void add_rates(LinkStatus& status, std::uint64_t now_ms) const;
+    LinkState state(const LinkStatus& status) const;
+
+    LinkDefinition definition_;
+    const LinkTuning& tuning_;
+    Uplink uplink_;
+    MeshEnd local_, far_;
+    RequestChannel::Call hello_;
+    Trouble hello_trouble_;
+    bool is_connected_ = false;
+    std::array<std::optional<Flow>, 2> flows_;  // push, pull
+    std::deque<Sample> samples_;
+};
+
+}  // namespace sedge::gateway::link

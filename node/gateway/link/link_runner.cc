@@ -1,0 +1,48 @@
+#include "node/gateway/link/link_runner.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "node/gateway/link/link.h"
+
+namespace sedge::gateway::link {
+
+LinkRunner::LinkRunner(RequestChannel& local, Dialer& dialer, const LinkTuning& tuning)
+    : local_(local), dialer_(dialer), tuning_(tuning) {}
+
+LinkRunner::~LinkRunner() = default;
+
+void LinkRunner::set_links(const std::vector<LinkDefinition>& links) {
+    std::erase_if(links_,
+                  [&](const auto& link) { return std::ranges::count(links, link->id(), &LinkDefinition::id) == 0; });
+    for (const LinkDefinition& definition : links) {
+        const auto known = std::ranges::lower_bound(links_, definition.id, {}, &Link::id);
+        if (known != links_.end() && (*known)->id() == definition.id)
+            (*known)->alter(definition);
+        else
+            links_.insert(known, std::make_unique<Link>(definition, local_, dialer_, tuning_));
+    }
+}
+
+std::uint64_t LinkRunner::poll(std::uint64_t now_ms) {
+    Moment moment(now_ms);
+    for (const auto& link : links_) {
+        Backlogs rivals;
+        for (const auto& other : links_) {
+            if (other == link) continue;
+            const Backlogs backlogs = other->backlogs();
+            rivals = {std::max(rivals[0], backlogs[0]), std::max(rivals[1], backlogs[1])};
+        }
+        link->poll(moment, rivals);
+    }
+    return moment.next_ms();
+}
+
+std::vector<LinkStatus> LinkRunner::status(std::uint64_t now_ms, std::uint64_t wall_ms) const {
+    std::vector<LinkStatus> statuses;
+    statuses.reserve(links_.size());
+    for (const auto& link : links_) statuses.push_back(link->status(now_ms, wall_ms));
+    return statuses;
+}
+
+}  // namespace sedge::gateway::link

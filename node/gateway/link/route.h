@@ -1,0 +1,79 @@
+// What the parts of one direction of a link share. Push and pull are the same copy with the two meshes swapped.
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <iterator>
+#include <list>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "node/gateway/link/link_tuning.h"
+#include "node/gateway/link/trouble.h"
+#include "node/gateway/session/request_channel.h"
+#include "node/gateway/session/retry.h"
+#include "schema/links.h"
+#include "schema/piece_cutting.h"
+
+namespace sedge::gateway::link {
+
+struct MeshEnd {
+    RequestChannel& channel;
+    Side side;
+    std::string mesh_id{};  // empty until the mesh has responded
+};
+
+struct Route {
+    const LinkDefinition& link;
+    const LinkTuning& tuning;
+    const MeshEnd& source;
+    const MeshEnd& receiver;
+
+    bool is_pull() const { return source.side == Side::far; }
+    Codec codec() const { return piece_codec(link.compression).value_or(Codec::zstd); }
+    std::string target_of(std::string_view topic) const { return link_target_topic(link, topic, source.mesh_id); }
+};
+
+// The time of one poll, and the earliest time at which something waits for another.
+class Moment {
+  public:
+    explicit Moment(std::uint64_t now_ms) : now_ms_(now_ms) {}
+
+    std::uint64_t now_ms() const { return now_ms_; }
+    std::uint64_t next_ms() const { return next_ms_; }
+    // If not, the next poll happens by then.
+    bool has_reached(std::uint64_t time_ms) {
+        if (time_ms > now_ms_) wake_at(time_ms);
+        return time_ms <= now_ms_;
+    }
+    void wake_at(std::uint64_t time_ms) { next_ms_ = std::min(next_ms_, time_ms); }
+
+  private:
+    std::uint64_t now_ms_;
+    std::uint64_t next_ms_ = kNeverMs;
+};
+
+// Any number of pending requests on a channel. Destroying it cancels them.
+class CallSet {
+  public:
+    explicit CallSet(RequestChannel& channel) : channel_(channel) {}
+
+    void start(const RequestBody& request, RequestChannel::Handler handler, Buffer body = {}) {
+        calls_.emplace_back(channel_);
+        const auto call = std::prev(calls_.end());
+        auto finish = [this, call, inner = std::move(handler)](const Reply& reply) {
+            calls_.erase(call);
+            inner(reply);
+        };
+        call->start(request, std::move(finish), std::move(body));
+    }
+    void cancel_all() { calls_.clear(); }
+    std::size_t size() const { return calls_.size(); }
+
+  private:
+    RequestChannel& channel_;
+    std::list<RequestChannel::Call> calls_;
+};
+
+}  // namespace sedge::gateway::link

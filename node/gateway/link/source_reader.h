@@ -1,0 +1,59 @@
+// Fetches records for the copies of one direction of a link. Pure.
+//
+// A copy that is behind is read in the order of the FairQueue: from this mesh as far as memory allows, from the far
+// mesh as far as the Pacer allows. A copy that has caught up is watched with a long poll. A response repeats all parts
+// of its request, so the copies are spread over several polls; they all end at the same moment, and are then regrouped.
+//
+// Memory depends neither on the backlog nor on the number of partitions: batches beyond the budget are dropped, the
+// least urgent first, and read again in their turn.
+#pragma once
+
+#include <cstdint>
+#include <set>
+#include <vector>
+
+#include "node/gateway/link/fair_queue.h"
+#include "node/gateway/link/pacer.h"
+#include "node/gateway/link/partition_copy.h"
+
+namespace sedge::gateway::link {
+
+class SourceReader {
+  public:
+    static constexpr std::uint64_t kMaxBufferedBytes = 3U << 20;
+
+    SourceReader(const Route& route, Pacer& pacer, FairQueue& queue)
+        : route_(route), pacer_(pacer), queue_(queue), calls_(route.source.channel) {}
+
+    void poll(Moment& moment, const PartitionCopies& copies);
+    void cancel_all();
+
+  private:
+    enum class Kind : std::uint8_t { backlog, watch, probe };
+    struct Fetch {
+        Kind kind = Kind::backlog;
+        std::uint64_t max_bytes = 0;
+        std::uint64_t started_ms = 0, deadline_ms = 0;
+        PartitionCopies copies{};
+        std::vector<std::uint64_t> rounds{};
+    };
+
+    void read_local_backlog(Moment& moment, PartitionCopies& behind, PartitionCopies& loaded);
+    void read_far_backlog(Moment& moment, PartitionCopies& behind);
+    // Starts a fetch for as many of `behind`, from `first` on, as are likely to fill it. Returns their number.
+    std::size_t read_backlog(std::uint64_t now_ms, const PartitionCopies& behind, std::size_t first,
+                             std::uint64_t max_bytes);
+    void watch(Moment& moment, const PartitionCopies& idle, std::size_t all_copies);
+    void start(Fetch fetch);
+    void on_reply(const Fetch& fetch, const Reply& reply);
+    void account(const Fetch& fetch, const Reply& reply);
+
+    const Route& route_;
+    Pacer& pacer_;
+    FairQueue& queue_;
+    CallSet calls_;
+    std::size_t backlog_fetches_ = 0, probes_ = 0;
+    std::multiset<std::uint64_t> watch_deadlines_ms_;
+};
+
+}  // namespace sedge::gateway::link

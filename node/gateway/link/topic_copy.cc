@@ -1,0 +1,194 @@
+#include "node/gateway/link/topic_copy.h"
+
+#include <algorithm>
+#include <array>
+#include <string_view>
+
+#include "schema/quantity.h"
+
+namespace sedge::gateway::link {
+namespace {
+
+// Retention, durability and replicas suit a mesh's disks and nodes, so the receiver's defaults apply.
+constexpr std::array<std::string_view, 4> kInheritedSettings = {"cleanup", "tombstone_retention", "compaction_lag",
+                                                                "max_batch_bytes"};
+
+// True if `source` looks like a name that the link's template has made: "up.t" for "up.{topic}".
+bool repeats_template(const Route& route, const std::string& source) {
+    const std::string name = route.target_of("*");
+    const std::size_t star = name.find('*');
+    return star != std::string::npos && name.size() > 1 && source.find(name.substr(0, star)) != std::string::npos &&
+           source.find(name.substr(name.rfind('*') + 1)) != std::string::npos;
+}
+
+}  // namespace
+
+TopicCopy::TopicCopy(const Route& route, const TopicInfo& source)
+    : route_(route),
+      pair_(std::make_shared<TopicPair>(TopicPair{source.name, source.id, route.target_of(source.name)})),
+      look_(route.source.channel),
+      pairing_(route.receiver.channel),
+      look_trouble_(route.tuning),
+      pairing_trouble_(route.tuning) {
+    on_listed(source);
+}
+
+void TopicCopy::on_listed(const TopicInfo& source) {
+    pair_->source_partitions = std::max(pair_->source_partitions, static_cast<std::uint32_t>(source.partitions.size()));
+    for (std::size_t i = 0; i < std::min(partitions_.size(), source.partitions.size()); ++i)
+        partitions_[i]->on_leader_epoch(source.partitions[i].epoch);
+}
+
+void TopicCopy::on_disconnect() {
+    look_.cancel();
+    pairing_.cancel();
+    for (const auto& copy : partitions_) copy->on_disconnect();
+}
+
+void TopicCopy::poll(Moment& moment, bool is_connected, std::uint64_t refresh_ms) {
+    pair_->priority = link_priority(route_.link, pair_->source);
+    if (!look_.is_pending() && (is_connected || !route_.is_pull()) && moment.has_reached(look_trouble_.due_ms())) {
+        const bool is_watched = is_connected && std::ranges::all_of(partitions_, &PartitionCopy::is_caught_up);
+        if (partitions_.size() < pair_->source_partitions ||
+            (!is_watched && moment.has_reached(looked_ms_ + refresh_ms)))
+            describe_source();
+    }
+    if (is_connected && !partitions_.empty() && !pairing_.is_pending() && may_pair(moment)) describe_target();
+}
+
+// --- The source ---
+
+void TopicCopy::describe_source() {
+    look_.start(DescribeTopicRequest{pair_->source, Operation::read}, [this](const Reply& reply) {
+        looked_ms_ = reply.now_ms;
+        const auto* response = std::get_if<TopicResponse>(&reply.body);
+        if (response != nullptr && response->topic.id == pair_->source_id)
+            return on_source(reply.now_ms, response->topic);
+        pair_->is_source_in_doubt = true;
+        const Status replaced{ErrorCode::unknown_topic, "the topic '" + pair_->source + "' was replaced"};
+        look_trouble_.on_error(reply.now_ms, route_.source.side,
+                               response != nullptr ? replaced : reply.error()->status);
+    });
+}
+
+void TopicCopy::on_source(std::uint64_t now_ms, const TopicInfo& source) {
+    config_.clear();
+    for (const auto& setting : source.config)
+        if (std::ranges::count(kInheritedSettings, setting.first) != 0) config_.push_back(setting);
+    for (const PartitionInfo& info : source.partitions) {
+        is_source_empty_ = is_source_empty_ && info.end == Offset{};
+        if (info.partition.value < partitions_.size())
+            partitions_[info.partition.value]->on_described(now_ms, info);
+        else if (info.partition.value == partitions_.size() && partitions_.size() < pair_->source_partitions)
+            partitions_.push_back(std::make_shared<PartitionCopy>(route_, pair_, info));
+    }
+    if (partitions_.size() == pair_->source_partitions) return look_trouble_.on_success();
+    look_trouble_.on_error(
+        now_ms, route_.source.side,
+        {ErrorCode::unknown_partition, "the new partitions of '" + pair_->source + "' are not there yet"});
+}
+
+// --- The target ---
+
+bool TopicCopy::may_pair(Moment& moment) {
+    const bool is_needed = pair_->target_partitions < partitions_.size() || pair_->is_target_in_doubt ||
+                           (pair_->is_limit_too_low && moment.has_reached(paired_ms_ + route_.tuning.max_retry_ms / 4));
+    if (!is_needed || !moment.has_reached(pairing_trouble_.due_ms())) return false;
+    const Status name = check_topic_name(pair_->target);
+    if (!name.ok() || pair_->target.starts_with("__")) {
+        pairing_trouble_.on_stall(moment.now_ms(), "invalid_topic_name",
+                                  "'" + pair_->source + "' cannot be copied to '" +
+                                      std::string(excerpt(pair_->target)) +
+                                      "': " + (name.ok() ? "names that begin with __ are internal" : name.message));
+        return false;
+    }
+    return !waits_for_records();
+}
+
+// Two links with patterns and templates would otherwise create topics for each other without end.
+bool TopicCopy::waits_for_records() const { return is_source_empty_ && repeats_template(route_, pair_->source); }
+
+void TopicCopy::describe_target() {
+    pairing_.start(DescribeTopicRequest{pair_->target, Operation::write}, [this](const Reply& reply) {
+        if (reply.error() != nullptr && reply.error()->status.code == ErrorCode::unknown_topic) return create_target();
+        on_topic_reply(reply);
+    });
+}
+
+void TopicCopy::create_target() {
+    pair_->target_partitions = 0;
+    CreateTopicRequest request{pair_->target, pair_->source_partitions, kDefaultReplicas, {}};
+    for (const auto& [key, value] : config_) request.config.emplace_back(key, value);
+    pairing_.start(request, [this](const Reply& reply) { on_topic_reply(reply); });
+}
+
+void TopicCopy::on_topic_reply(const Reply& reply) {
+    paired_ms_ = reply.now_ms;
+    const ErrorResponse* error = reply.error();
+    if (error == nullptr) return on_target(std::get<TopicResponse>(reply.body).topic);
+    pairing_trouble_.on_error(reply.now_ms, route_.receiver.side, error->status);
+}
+
+void TopicCopy::on_target(const TopicInfo& target) {
+    const auto count = static_cast<std::uint32_t>(target.partitions.size());
+    if (std::exchange(target_id_, target.id) != target.id) {
+        does_target_fit_ = false;
+        pair_->target_partitions = 0;
+        for (const auto& copy : partitions_) copy->begin_audit();
+    }
+    std::uint64_t limit = limits::kDefaultBatchBytes;
+    for (const auto& [key, value] : target.config)
+        if (key == "max_batch_bytes") limit = parse_size_bytes(value).value_or(limit);
+    limit = std::clamp<std::uint64_t>(limit, limits::kMinBatchBytes, limits::kMaxBatchBytes);
+    if (std::exchange(pair_->max_batch_bytes, limit) != limit) pair_->is_limit_too_low = false;
+    pair_->is_target_in_doubt = false;
+    if (does_target_fit_ || count == pair_->source_partitions) return adopt_target(count);
+    find_earlier_copy(0, count);
+}
+
+void TopicCopy::find_earlier_copy(std::uint32_t partition, std::uint32_t target_partitions) {
+    const OriginCursorsRequest request{pair_->target, PartitionIndex{partition}, route_.source.mesh_id, pair_->source};
+    pairing_.start(request, [this, partition, target_partitions](const Reply& reply) {
+        if (reply.error() != nullptr) return on_topic_reply(reply);
+        const auto& origins = std::get<OriginCursorsResponse>(reply.body).origins;
+        if (std::ranges::count(origins, pair_->source_id, &OriginInfo::topic_id) != 0)
+            return adopt_target(target_partitions);
+        if (partition + 1 < std::min(target_partitions, pair_->source_partitions))
+            return find_earlier_copy(partition + 1, target_partitions);
+        pairing_trouble_.on_stall(
+            reply.now_ms, "partitions_differ",
+            "'" + pair_->source + "' has " + std::to_string(pair_->source_partitions) + " partition(s) in " +
+                name_of(route_.source.side) + ", but '" + pair_->target + "' has " + std::to_string(target_partitions) +
+                " in " + name_of(route_.receiver.side) +
+                "; add partitions to the smaller one with `sedge topic alter`, or choose another target with --as");
+    });
+}
+
+void TopicCopy::adopt_target(std::uint32_t target_partitions) {
+    does_target_fit_ = true;
+    pair_->target_partitions = target_partitions;
+    if (target_partitions >= pair_->source_partitions) return pairing_trouble_.on_success();
+    const std::string wanted = std::to_string(pair_->source_partitions);
+    pairing_.start(AlterTopicRequest{pair_->target, {{"partitions", wanted}}}, [this](const Reply& reply) {
+        const auto* response = std::get_if<TopicResponse>(&reply.body);
+        if (response == nullptr || response->topic.partitions.size() > pair_->target_partitions)
+            return on_topic_reply(reply);
+        pairing_trouble_.on_error(reply.now_ms, route_.receiver.side,
+                                  {ErrorCode::unknown_partition, "'" + pair_->target + "' has not grown yet"});
+    });
+}
+
+bool TopicCopy::is_caught_up() const {
+    return std::ranges::all_of(partitions_, &PartitionCopy::is_caught_up) || waits_for_records();
+}
+
+LinkTopicStatus TopicCopy::status(std::uint64_t now_ms, std::uint64_t wall_ms) const {
+    LinkTopicStatus status{pair_->source, pair_->target, route_.is_pull(), pair_->source_id};
+    for (const auto& copy : partitions_) copy->add_to(status, now_ms, wall_ms);
+    // A partition's error is often only a consequence of these.
+    if (auto stall = pairing_trouble_.stall(now_ms)) status.stall = std::move(stall);
+    if (auto stall = look_trouble_.stall(now_ms)) status.stall = std::move(stall);
+    return status;
+}
+
+}  // namespace sedge::gateway::link

@@ -1,0 +1,62 @@
+// The copy of one source topic: finds, creates or grows its target, and owns the copies of its partitions. Pure.
+//
+// Partition n is copied to partition n. A target with another number of partitions is rejected, unless it has received
+// this topic before: then one of the two has grown, and the target follows the source.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "node/gateway/link/partition_copy.h"
+#include "node/gateway/link/route.h"
+
+namespace sedge::gateway::link {
+
+class TopicCopy {
+  public:
+    TopicCopy(const Route& route, const TopicInfo& source);
+
+    const TopicPair& pair() const { return *pair_; }
+    const PartitionCopies& partitions() const { return partitions_; }
+    // True once after an error that suggests that the source topic has changed.
+    bool take_source_doubt() { return std::exchange(pair_->is_source_in_doubt, false); }
+
+    // `source` is from a metadata response, and has this topic's id.
+    void on_listed(const TopicInfo& source);
+    // Starts the next request, if one is due. The offsets of a topic that is not being fetched are refreshed every
+    // `refresh_ms`.
+    void poll(Moment& moment, bool is_connected, std::uint64_t refresh_ms);
+    std::size_t pending_requests() const { return (look_.is_pending() ? 1U : 0U) + (pairing_.is_pending() ? 1U : 0U); }
+    void on_disconnect();
+
+    bool is_caught_up() const;
+    LinkTopicStatus status(std::uint64_t now_ms, std::uint64_t wall_ms) const;
+
+  private:
+    void describe_source();
+    void on_source(std::uint64_t now_ms, const TopicInfo& source);
+    bool waits_for_records() const;
+    bool may_pair(Moment& moment);
+    void describe_target();
+    void create_target();
+    void on_target(const TopicInfo& target);
+    void find_earlier_copy(std::uint32_t partition, std::uint32_t target_partitions);
+    void adopt_target(std::uint32_t target_partitions);
+    void on_topic_reply(const Reply& reply);
+
+    const Route& route_;
+    const std::shared_ptr<TopicPair> pair_;
+    PartitionCopies partitions_;
+    std::vector<std::pair<std::string, std::string>> config_;  // that a new target inherits
+    bool is_source_empty_ = true;
+    std::uint64_t looked_ms_ = 0, paired_ms_ = 0;
+    TopicId target_id_;
+    bool does_target_fit_ = false;
+    RequestChannel::Call look_, pairing_;
+    Trouble look_trouble_, pairing_trouble_;
+};
+
+}  // namespace sedge::gateway::link

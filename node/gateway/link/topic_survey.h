@@ -1,0 +1,41 @@
+// Lists the source's topics that a link copies, again and again. Pure.
+//
+// A list from the far mesh costs traffic, so the pause grows while nothing changes, and with the size of the list.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "node/gateway/link/route.h"
+
+namespace sedge::gateway::link {
+
+class TopicSurvey {
+  public:
+    explicit TopicSurvey(const Route& route) : route_(route), call_(route.source.channel), trouble_(route.tuning) {}
+
+    // The matching topics by name, once after each complete survey.
+    std::optional<std::vector<TopicInfo>> poll(Moment& moment);
+    // The next survey follows soon.
+    void hurry() { pause_ms_ = 0; }
+    void cancel();
+
+    const std::vector<std::string>& patterns() const { return route_.is_pull() ? route_.link.pull : route_.link.push; }
+    std::optional<LinkStall> stall(std::uint64_t now_ms) const { return trouble_.stall(now_ms); }
+
+  private:
+    void ask(const std::string& after);
+    void on_reply(const Reply& reply);
+
+    const Route& route_;
+    RequestChannel::Call call_;
+    Trouble trouble_;
+    std::vector<TopicInfo> found_;
+    bool is_complete_ = false;
+    std::uint64_t listed_bytes_ = 0;  // an estimate
+    std::uint64_t finished_ms_ = 0, pause_ms_ = 0;
+};
+
+}  // namespace sedge::gateway::link

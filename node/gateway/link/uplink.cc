@@ -1,0 +1,131 @@
+#include "node/gateway/link/uplink.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace sedge::gateway::link {
+namespace {
+
+constexpr std::uint64_t kMinRedialMs = 100;
+constexpr std::uint64_t kSocketCheckMs = 1'000;
+// The first response also waits for the handshakes of TCP and ZeroMQ.
+constexpr std::uint64_t kRoundTripsToGreeting = 3;
+constexpr std::uint64_t kSlowestLineBytesPerSecond = 250;
+constexpr std::uint64_t kMaxSilenceFactor = 1'024;
+
+}  // namespace
+
+void Uplink::receive(Moment& moment, const std::string& own_mesh) {
+    const std::uint64_t now_ms = moment.now_ms();
+    if (!socket_) {
+        if (link_.remotes.empty() || !moment.has_reached(redial_ms_)) return;
+        dial(now_ms);
+    }
+    while (auto response = socket_->receive()) {
+        last_response_ms_ = life_ms_ = now_ms;
+        due_ms_.erase(response_correlation_id(response->header.view()).value_or(0));
+        channel_.on_response(now_ms, response->header.view(), std::move(response->frames));
+    }
+    std::optional<LinkStall> failure = socket_->failure();
+    if (!failure && greeting_) failure = check_far_side(own_mesh);
+    if (failure) {
+        fail(now_ms, std::move(*failure));
+        return moment.wake_at(redial_ms_);
+    }
+    if (!greeting_) return;
+    far_mesh_ = std::get<HelloResponse>(*greeting_).mesh_id;
+    greeting_.reset();
+    is_ready_ = true;
+    stall_.reset();
+}
+
+void Uplink::dial(std::uint64_t now_ms) {
+    while (channel_.has_request()) channel_.take_request();
+    socket_ = dialer_.dial(link_, address());
+    dialled_ms_ = life_ms_ = now_ms;
+    bytes_moved_ = 0;
+    hello_.start(HelloRequest{}, [this](const Reply& reply) { on_hello(reply); });
+}
+
+void Uplink::on_hello(const Reply& reply) {
+    if (!is_ready_) round_trip_ms_ = (reply.now_ms - dialled_ms_) / kRoundTripsToGreeting;
+    // An error shows that a ready connection lives; the other requests report it.
+    if (!is_ready_ || reply.error() == nullptr) greeting_ = reply.body;
+}
+
+std::optional<LinkStall> Uplink::check_far_side(const std::string& own_mesh) const {
+    const auto* hello = greeting_ ? std::get_if<HelloResponse>(&*greeting_) : nullptr;
+    if (const auto* error = greeting_ ? std::get_if<ErrorResponse>(&*greeting_) : nullptr)
+        return LinkStall{std::string(to_string(error->status.code)), address() + " responds: " + error->status.message};
+    if (hello == nullptr || hello->mesh_id.empty() || (is_ready_ && hello->mesh_id != far_mesh_))
+        return LinkStall{"unreachable", "the node at " + address() + " has not joined its mesh yet"};
+    if (hello->mesh_id == own_mesh) {
+        return LinkStall{"own_mesh", address() + " is a node of this mesh; a link needs the address of another mesh"};
+    }
+    if (hello->max_version < 2) {
+        return LinkStall{"remote_too_old", "the node at " + address() + " runs " +
+                                               std::string(excerpt(hello->software)) +
+                                               ", which cannot serve a link; upgrade the far mesh"};
+    }
+    return std::nullopt;
+}
+
+void Uplink::send(Moment& moment, std::uint64_t oversize_bytes) {
+    if (!socket_) return;
+    if (is_ready_ && !hello_.is_pending() && moment.has_reached(life_ms_ + tuning_.keep_alive_ms))
+        hello_.start(HelloRequest{}, [this](const Reply& reply) { on_hello(reply); });
+    while (channel_.has_request()) {
+        EncodedRequest encoded = channel_.take_request();
+        const auto decoded = decode_request(encoded.header);
+        if (const auto* request = std::get_if<Request>(&decoded)) {
+            const auto* fetch = std::get_if<FetchManyRequest>(&request->body);
+            due_ms_[request->correlation_id] = moment.now_ms() + (fetch != nullptr ? fetch->max_wait_ms : 0);
+        }
+        socket_->send(std::move(encoded));
+    }
+    watch_silence(moment, oversize_bytes);
+}
+
+void Uplink::watch_silence(Moment& moment, std::uint64_t oversize_bytes) {
+    const std::uint64_t now_ms = moment.now_ms();
+    std::uint64_t first_due_ms = kNeverMs;
+    for (const auto& [id, due_ms] : due_ms_) first_due_ms = std::min(first_due_ms, due_ms);
+    if (!moment.has_reached(first_due_ms)) return;
+    if (now_ms >= socket_check_ms_) {
+        socket_check_ms_ = now_ms + std::min(kSocketCheckMs, tuning_.silence_ms / 4);
+        const std::uint64_t moved = socket_->bytes_moved();
+        if (std::exchange(bytes_moved_, moved) != moved) life_ms_ = now_ms;
+    }
+    moment.wake_at(socket_check_ms_);
+    // A proxy or a tunnel acknowledges a large record at once and passes it on slowly, which looks like silence.
+    const std::uint64_t longest_ms = tuning_.silence_ms + oversize_bytes * 1000 / kSlowestLineBytesPerSecond;
+    const std::uint64_t limit_ms = std::min(tuning_.silence_ms * silence_factor_, longest_ms);
+    if (now_ms < std::max(life_ms_, first_due_ms) + limit_ms) return;
+    if (limit_ms < longest_ms) silence_factor_ = std::min(4 * silence_factor_, kMaxSilenceFactor);
+    const std::string what = is_ready_ ? " has fallen silent" : " does not respond";
+    fail(now_ms, {"unreachable", address() + what + "; the line or the node is down"});
+    moment.wake_at(now_ms);  // the link has to cancel its requests
+}
+
+void Uplink::fail(std::uint64_t now_ms, LinkStall stall) {
+    stall.since_ms = stall_ ? stall_->since_ms : now_ms;
+    const bool is_lasting = stall.reason != "unreachable";
+    const std::uint64_t pause_ms = std::min(std::max((now_ms - stall.since_ms) / 2, kMinRedialMs),
+                                            is_lasting ? tuning_.max_retry_ms : tuning_.max_redial_ms);
+    close();
+    stall_ = std::move(stall);
+    redial_ms_ = now_ms + pause_ms;
+    ++attempt_;
+}
+
+void Uplink::close() {
+    socket_.reset();
+    hello_.cancel();
+    greeting_.reset();
+    due_ms_.clear();
+    is_ready_ = false;
+    stall_.reset();
+    redial_ms_ = 0;
+}
+
+}  // namespace sedge::gateway::link

@@ -1,0 +1,72 @@
+// Keeps a link connected to its far mesh: dials its addresses in turn, checks who responds, and notices a dead line.
+// Pure.
+//
+// A line is dead if a response is due and nothing moves. Any response counts as life, and so does any byte that the
+// socket reports, so a slow line is never mistaken for a dead one.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "node/gateway/link/far_socket.h"
+#include "node/gateway/link/route.h"
+
+namespace sedge::gateway::link {
+
+class Uplink {
+  public:
+    Uplink(const LinkDefinition& link, const LinkTuning& tuning, Dialer& dialer)
+        : link_(link), tuning_(tuning), dialer_(dialer) {}
+
+    // Start requests here only while is_ready(). Those of a connection that has ended get no response: cancel them.
+    RequestChannel& channel() { return channel_; }
+
+    // Runs the handlers of the responses, and dials or gives up. Never goes from one ready connection to the next.
+    void receive(Moment& moment, const std::string& own_mesh);
+    // Sends the channel's requests. `oversize_bytes`: by how much single records exceed the window.
+    void send(Moment& moment, std::uint64_t oversize_bytes);
+    void close();
+
+    bool is_ready() const { return is_ready_; }
+    const std::string& far_mesh() const { return far_mesh_; }
+    std::uint64_t round_trip_ms() const { return round_trip_ms_; }
+    // These times are monotonic.
+    std::optional<std::uint64_t> last_response_ms() const { return last_response_ms_; }
+    const std::optional<LinkStall>& stall() const { return stall_; }
+
+  private:
+    void dial(std::uint64_t now_ms);
+    void on_hello(const Reply& reply);
+    std::optional<LinkStall> check_far_side(const std::string& own_mesh) const;
+    void watch_silence(Moment& moment, std::uint64_t oversize_bytes);
+    void fail(std::uint64_t now_ms, LinkStall stall);
+    const std::string& address() const { return link_.remotes[attempt_ % link_.remotes.size()]; }
+
+    const LinkDefinition& link_;
+    const LinkTuning& tuning_;
+    Dialer& dialer_;
+    RequestChannel channel_;
+    RequestChannel::Call hello_{channel_};
+    std::unique_ptr<FarSocket> socket_;
+    std::optional<ResponseBody> greeting_;  // until it is checked
+    bool is_ready_ = false;
+    std::string far_mesh_;
+
+    std::map<std::uint64_t, std::uint64_t> due_ms_;  // of each response, by correlation id
+    std::uint64_t bytes_moved_ = 0;
+    std::uint64_t life_ms_ = 0;
+    std::uint64_t socket_check_ms_ = 0;
+    std::uint64_t silence_factor_ = 1;
+    std::optional<std::uint64_t> last_response_ms_;
+    std::uint64_t dialled_ms_ = 0;
+    std::uint64_t round_trip_ms_ = 0;
+
+    std::size_t attempt_ = 0;
+    std::uint64_t redial_ms_ = 0;
+    std::optional<LinkStall> stall_;
+};
+
+}  // namespace sedge::gateway::link
