@@ -29,6 +29,9 @@ struct ProducePart {
 struct ProduceManyRequest {
     std::vector<ProducePart> partitions;
     Acks acks = Acks::all;
+    // The client reaches the nodes that have a label with this key. A part that such a node leads is not forwarded,
+    // and fails with not_leader.
+    std::string_view direct_label{};
 };
 
 struct ProducedPart {
@@ -62,6 +65,7 @@ struct FetchManyRequest {
     // "zstd", "lz4" or "none": the node cuts the batches to fit max_bytes and compresses them, see piece_cutting.h.
     std::string_view cut{};
     std::string_view skip_mesh{};  // with `cut`: records that have been in this mesh arrive as empty batches
+    std::string_view direct_label{};  // as in ProduceManyRequest
 };
 
 struct FetchedPart {
