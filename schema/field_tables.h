@@ -21,7 +21,8 @@ inline constexpr auto kFields<ProducePart> =
 
 template <>
 inline constexpr auto kFields<ProduceManyRequest> =
-    std::tuple{required("partitions", &ProduceManyRequest::partitions), optional("acks", &ProduceManyRequest::acks)};
+    std::tuple{required("partitions", &ProduceManyRequest::partitions), optional("acks", &ProduceManyRequest::acks),
+               optional("direct_label", &ProduceManyRequest::direct_label)};
 
 template <>
 inline constexpr auto kFields<ProducedPart> = std::tuple{
@@ -46,7 +47,8 @@ inline constexpr auto kFields<FetchManyRequest> = std::tuple{required("partition
                                                              optional("any_replica", &FetchManyRequest::any_replica),
                                                              optional("as_stored", &FetchManyRequest::as_stored),
                                                              optional("cut", &FetchManyRequest::cut),
-                                                             optional("skip_mesh", &FetchManyRequest::skip_mesh)};
+                                                             optional("skip_mesh", &FetchManyRequest::skip_mesh),
+                                                             optional("direct_label", &FetchManyRequest::direct_label)};
 
 template <>
 inline constexpr auto kFields<FetchedPart> = std::tuple{optional("error", &FetchedPart::error),

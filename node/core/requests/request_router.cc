@@ -122,6 +122,14 @@ RequestRouter::Route RequestRouter::route(Now now, const ConnectionId& from, con
     return {{}, leader, target->wait_ms};
 }
 
+RequestRouter::Route RequestRouter::route_part(Now now, const ConnectionId& from, const RequestBody& part,
+                                               std::string_view direct_label) const {
+    Route found = route(now, from, part);
+    const Member* leader = found.leader && !direct_label.empty() ? cluster_.member(*found.leader) : nullptr;
+    if (leader == nullptr || label_of(*leader, direct_label).empty()) return found;
+    return {{ErrorCode::not_leader, "node '" + leader->facts.name + "' leads the partition; ask there"}};
+}
+
 // Only the leader can judge an offset outside this log, because the records may just not have arrived here yet.
 bool RequestRouter::may_serve_as_follower(Now now, const FetchRequest& request, const Partition& partition) const {
     if (!request.any_replica || request.offset < partition.start) return false;

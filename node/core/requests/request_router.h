@@ -2,6 +2,7 @@
 #pragma once
 
 #include <optional>
+#include <string_view>
 
 #include "node/core/base/options.h"
 #include "node/core/journal/write_queue.h"
@@ -32,6 +33,8 @@ class RequestRouter {
     bool route_elsewhere(Now now, const ConnectionId& from, const Request& request, InboundMessage& message);
     // The same decision, which the caller carries out.
     Route route(Now now, const ConnectionId& from, const RequestBody& request) const;
+    // The same for a part of a request; see ProduceManyRequest::direct_label.
+    Route route_part(Now now, const ConnectionId& from, const RequestBody& part, std::string_view direct_label) const;
     // The partition for a produce request. Consecutive calls for one request agree.
     PartitionIndex choose_partition(const ConnectionId& from, const ProduceRequest& request, const Topic& topic) const;
     // The partition's leader, if that is another node and alive.
