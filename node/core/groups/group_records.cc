@@ -12,7 +12,15 @@ namespace sedge::node {
 namespace {
 
 // The kinds from 16 on are those of transactions.
-enum class Kind : std::uint8_t { members = 1, offsets = 2, deleted = 3, offsets_deleted = 4, classic = 5, idle = 6 };
+enum class Kind : std::uint8_t {
+    members = 1,
+    offsets = 2,
+    deleted = 3,
+    offsets_deleted = 4,
+    classic = 5,
+    idle = 6,
+    classic_change = 7,
+};
 
 constexpr std::uint32_t kMemberFields = 6;
 constexpr std::uint32_t kStaticMemberFields = 8;
@@ -244,6 +252,14 @@ Buffer encode_classic_record(const ClassicGroup& group) {
     return out;
 }
 
+Buffer encode_classic_change(const ClassicGroup& before, const ClassicGroup& after) {
+    if (after.members.empty()) return encode_classic_record(after);
+    Buffer out;
+    MsgpackWriter writer = begin_record(out, Kind::classic_change);
+    write_classic_change(writer, before, after);
+    return out;
+}
+
 Buffer encode_idle_record(std::uint64_t idle_ms) {
     Buffer out;
     begin_record(out, Kind::idle).uint(idle_ms);
@@ -290,6 +306,15 @@ bool apply_group_record(ConsumerGroups& groups, std::string_view name, ByteView 
             auto classic = *fields >= 2 ? read_classic_group(reader) : std::nullopt;
             if (!classic) return false;
             set_classic(group_of(), std::move(*classic), value.size());
+            break;
+        }
+        case Kind::classic_change: {
+            const auto known = groups.find(name);
+            const ClassicGroup none;
+            auto classic = *fields >= 2 ? read_classic_change(reader, known != groups.end() ? known->second.classic : none) : std::nullopt;
+            if (!classic) return false;
+            const std::size_t bytes = encode_classic_record(*classic).size();
+            set_classic(group_of(), std::move(*classic), bytes);
             break;
         }
         case Kind::idle: {

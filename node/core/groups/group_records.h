@@ -31,6 +31,8 @@ Buffer encode_group_deleted();
 // These need feature level 2, as do metadata, patterns and static members.
 Buffer encode_offsets_deleted(const std::set<PartitionId>& partitions);
 Buffer encode_classic_record(const ClassicGroup& group);
+// Has the same effect on `before` as the record of `after`, but holds only the members that differ.
+Buffer encode_classic_change(const ClassicGroup& before, const ClassicGroup& after);
 Buffer encode_idle_record(std::uint64_t idle_ms);
 
 // Does to `groups` what the record says. A native group that has neither members nor offsets is not there. False: the value is no such record, and

@@ -12,7 +12,6 @@ namespace {
 
 // The end of a join adds the names of the protocol and the leader to the record, and must not fail for that.
 constexpr std::size_t kClassicSlackBytes = 512;
-constexpr std::size_t kMemberIdPrefixBytes = 64;
 
 Status classic_rebalancing() { return {ErrorCode::rebalancing, "the group is rebalancing; join it again"}; }
 
@@ -85,15 +84,14 @@ Status ClassicCoordinator::check_member_limits(std::string_view group) const {
 
 // As in Kafka, a static member's id begins with its instance, by which franz-go recognizes a restarted leader.
 std::string ClassicCoordinator::draw_member_id(const JoinGroupRequest& request) {
-    std::string id(request.instance);
-    if (id.empty()) {
-        id = request.client_id.substr(0, kMemberIdPrefixBytes);
-        std::ranges::replace_if(
-            id, [](unsigned char c) { return c <= ' ' || c > '~'; }, '_');
-    }
+    constexpr std::string_view kSuffix = "-xxxxxxxx-xxxx-xxxx-xxxx-xxxxxxxxxxxx";
+    // The id must be one that commit_offsets takes.
+    std::string id((request.instance.empty() ? request.client_id : request.instance)
+                       .substr(0, limits::kMaxMemberIdBytes - kSuffix.size()));
+    std::ranges::replace_if(
+        id, [](unsigned char c) { return c < ' ' || c > '~'; }, '_');
     constexpr std::string_view kHex = "0123456789abcdef";
-    for (const char c : std::string_view("-xxxxxxxx-xxxx-xxxx-xxxx-xxxxxxxxxxxx"))
-        id += c == 'x' ? kHex[static_cast<std::uint8_t>(random_.below(kHex.size()))] : c;
+    for (const char c : kSuffix) id += c == 'x' ? kHex[static_cast<std::uint8_t>(random_.below(kHex.size()))] : c;
     return id;
 }
 
@@ -303,6 +301,9 @@ Status ClassicCoordinator::change(std::uint64_t now_ms, std::string_view name, c
         if (store_.usage().classic_bytes - group.classic_bytes + value.size() > most.classic_bytes)
             return groups_have_too_many("bytes of subscriptions and assignments");
     }
+    // Each member's join changes the group, so whole records would make a rebalance quadratic in its members.
+    if (Buffer shorter = encode_classic_change(group.classic, next); shorter.size() < value.size())
+        value = std::move(shorter);
     if (value.size() > store_.room().record_bytes) return store_.room().refusal;
     const ClassicState before = group.classic.state;
     store_.store(name, std::move(value));

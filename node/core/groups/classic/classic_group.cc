@@ -8,7 +8,7 @@
 namespace sedge::node {
 namespace {
 
-constexpr std::uint32_t kClassicGroupFields = 6, kClassicMemberFields = 8;
+constexpr std::uint32_t kClassicGroupFields = 6, kClassicMemberFields = 8, kClassicChangeFields = 2;
 
 bool read_classic_field(MsgpackReader& reader, std::string& out) {
     const auto text = reader.str();
@@ -163,6 +163,38 @@ std::optional<ClassicGroup> read_classic_group(MsgpackReader& reader) {
                                                      : group.exists() && group.state != ClassicState::empty;
     if (!is_consistent || !reader.skip(fields - kClassicGroupFields)) return std::nullopt;
     return group;
+}
+
+void write_classic_change(MsgpackWriter& writer, const ClassicGroup& before, const ClassicGroup& after) {
+    ClassicGroup changed{after.protocol_type, after.protocol, after.leader, after.generation, after.state};
+    for (const auto& [id, member] : after.members) {
+        const auto known = before.members.find(id);
+        if (known == before.members.end() || known->second != member) changed.members.emplace(id, member);
+    }
+    if (changed.members.empty()) changed.members.insert(*after.members.begin());
+    std::vector<std::string_view> gone;
+    for (const auto& [id, member] : before.members)
+        if (!after.members.contains(id)) gone.emplace_back(id);
+    writer.array(kClassicChangeFields);
+    write_classic_group(writer, changed);
+    writer.array(static_cast<std::uint32_t>(gone.size()));
+    for (const std::string_view id : gone) writer.str(id);
+}
+
+std::optional<ClassicGroup> read_classic_change(MsgpackReader& reader, const ClassicGroup& before) {
+    std::uint32_t fields = 0, gone = 0;
+    if (!reader.read_array(fields) || fields < kClassicChangeFields) return std::nullopt;
+    std::optional<ClassicGroup> after = read_classic_group(reader);
+    if (!after || after->members.empty() || !reader.read_array(gone)) return std::nullopt;
+    auto others = before.members;
+    for (std::string id; gone > 0; --gone) {
+        if (!read_classic_field(reader, id)) return std::nullopt;
+        others.erase(id);
+    }
+    after->members.merge(others);
+    const bool is_whole =
+        after->members.size() <= limits::kMaxGroupMembers && reader.skip(fields - kClassicChangeFields);
+    return is_whole ? after : std::nullopt;
 }
 
 }  // namespace sedge::node

@@ -69,4 +69,10 @@ struct ClassicGroup {
 void write_classic_group(MsgpackWriter& writer, const ClassicGroup& group);
 std::optional<ClassicGroup> read_classic_group(MsgpackReader& reader);
 
+// A change as one msgpack value: the group with only its new and changed members, and the ids of those that have gone.
+// `after` must have members. A change names at least one, so it gives a consistent group also where the log begins
+// after the group's earlier records; the snapshot that follows there completes the group.
+void write_classic_change(MsgpackWriter& writer, const ClassicGroup& before, const ClassicGroup& after);
+std::optional<ClassicGroup> read_classic_change(MsgpackReader& reader, const ClassicGroup& before);
+
 }  // namespace sedge::node
