@@ -17,6 +17,12 @@ std::optional<ForwardedAccess> ForwardedAccess::of(const RequestBody& request) {
         access.epoch_ = heartbeat->epoch;
         return access;
     }
+    const auto* join = std::get_if<JoinGroupRequest>(&request);
+    if (const auto* sync = std::get_if<SyncGroupRequest>(&request); join != nullptr || sync != nullptr) {
+        ForwardedAccess access(join != nullptr ? Kind::join : Kind::sync, request);
+        access.name_ = join != nullptr ? join->group : sync->group;
+        return access;
+    }
     if (std::holds_alternative<ListGroupsRequest>(request) || std::holds_alternative<DescribeGroupRequest>(request) ||
         std::holds_alternative<ListTransactionsRequest>(request) ||
         std::holds_alternative<AbortTransactionRequest>(request)) {
@@ -26,10 +32,12 @@ std::optional<ForwardedAccess> ForwardedAccess::of(const RequestBody& request) {
 }
 
 Status ForwardedAccess::recheck(Authorizer& authorizer, const ConnectionId& client) const {
+    const Need membership{Operation::read, ResourceKind::group, name_};
     switch (kind_) {
         case Kind::fetch: return authorizer.recheck(client, "fetch", {Operation::read, ResourceKind::topic, name_});
-        case Kind::heartbeat:
-            return authorizer.recheck(client, "group_heartbeat", {Operation::read, ResourceKind::group, name_});
+        case Kind::heartbeat: return authorizer.recheck(client, "group_heartbeat", membership);
+        case Kind::join: return authorizer.recheck(client, "join_group", membership);
+        case Kind::sync: return authorizer.recheck(client, "sync_group", membership);
         case Kind::group_query: break;
     }
     return {};
@@ -42,7 +50,7 @@ std::optional<RequestBody> ForwardedAccess::wake_up_request() const {
 
 std::optional<ResponseBody> ForwardedAccess::filter(Authorizer& authorizer, const ConnectionId& client,
                                                     ByteView header) const {
-    if (kind_ == Kind::fetch) return std::nullopt;
+    if (kind_ != Kind::heartbeat && kind_ != Kind::group_query) return std::nullopt;
     Result<Response> response = decode_response(header, request_index_);
     if (!response.ok()) {
         return ErrorResponse{

@@ -25,13 +25,13 @@ class ForwardedAccess {
     std::optional<ResponseBody> filter(Authorizer& authorizer, const ConnectionId& client, ByteView header) const;
 
   private:
-    enum class Kind : std::uint8_t { fetch, heartbeat, group_query };
+    enum class Kind : std::uint8_t { fetch, heartbeat, join, sync, group_query };
 
     ForwardedAccess(Kind kind, const RequestBody& request) : kind_(kind), request_index_(request.index()) {}
 
     Kind kind_;
     std::size_t request_index_;
-    std::string name_;  // the topic of a fetch, or the group of a heartbeat
+    std::string name_;  // the topic of a fetch, or the group of a member's request
     std::string member_;
     std::uint64_t epoch_ = 0;
 };

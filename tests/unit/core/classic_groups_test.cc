@@ -1,6 +1,7 @@
 // Classic groups follow Kafka's rules.
 #include "node/core/groups/classic/consumer_protocol.h"
 #include "tests/unit/core/coordinator_world.h"
+#include "tests/unit/core/secured_mesh.h"
 
 namespace sedge::node::coordinator_test {
 namespace {
@@ -346,6 +347,63 @@ TEST_CASE("a join waits no longer than a forwarding node does", "[classic_groups
     const auto waiting = group.send(hasty);
     group.run_for(longest_join_wait_ms(hasty.rebalance_ms) + 50);
     CHECK(group.error_to(waiting) == ErrorCode::rebalancing);
+}
+
+TEST_CASE("a rebalance stores each member a few times, not once for each other member", "[classic_groups]") {
+    constexpr std::size_t kMembers = 40;
+    Coordinating node;
+    std::vector<GroupCoordinator::Asker> joins;
+    while (joins.size() < kMembers) joins.push_back(node.send(classic_join()));
+    node.run_for(ClassicCoordinator::kInitialDelayMs);
+    const std::string leaver = node.response_to<JoinGroupResponse>(joins.back()).member;
+    REQUIRE(node.error_of(LeaveGroupRequest{"g", leaver}) == ErrorCode::ok);
+    const ConsumerGroup before = node.coordinator->groups().at("g");
+    CHECK(before.classic_bytes == encode_classic_record(before.classic).size());
+    std::size_t stored_bytes = 0;
+    for (const GroupCoordinator::Record& record : node.log()) stored_bytes += record.value.size();
+    CHECK(stored_bytes < 3 * before.classic_bytes);
+
+    // A log may begin at any change, since a snapshot follows it.
+    for (std::size_t first = 0; first < node.log().size(); ++first) {
+        ConsumerGroups groups;
+        for (std::size_t i = first; i < node.log().size(); ++i)
+            REQUIRE(apply_group_record(groups, "g", node.log()[i].value));
+        CHECK(!groups.at("g").classic.members.empty());
+    }
+    node.fail_over();
+    CHECK(node.coordinator->groups().at("g").classic == before.classic);
+    CHECK(before.classic.members.size() == kMembers - 1);
+}
+
+TEST_CASE("a static member with any name gets an id with which it can commit", "[classic_groups]") {
+    const std::string instance = GENERATE(std::string(249, 'i'), std::string("kühl haus"));
+    ClassicPair group(instance);
+    group.stabilize();
+    Buffer header;
+    encode_request(1, classic_commit(group.leader, 1, 9), header);
+    const auto decoded = decode_request(header);
+    REQUIRE(std::holds_alternative<Request>(decoded));
+    CHECK(group.error_of(std::get<Request>(decoded).body) == ErrorCode::ok);
+}
+
+TEST_CASE("a revocation ends a waiting join or sync at every node", "[classic_groups]") {
+    const bool waits_in_sync = GENERATE(false, true);
+    for (std::size_t at = 0; at < 3; ++at) {
+        SecuredMesh mesh(3);
+        const Principal user = mesh.add_user("u", {{Operation::read, ResourceKind::group, "g"}});
+        const auto leader = body_of<JoinGroupResponse>(mesh.ask_as(kAdminPrincipal, at, classic_join()));
+        std::uint64_t waiting = mesh.send_as(user, at, classic_join());
+        mesh.pass(100);
+        if (waits_in_sync) {
+            mesh.administer(classic_join(leader.member));
+            const auto joined = body_of<JoinGroupResponse>(mesh.await(waiting));
+            waiting = mesh.send_as(user, at, SyncGroupRequest{"g", joined.member, "", joined.generation});
+            mesh.pass(100);
+        }
+        REQUIRE_FALSE(mesh.take(waiting));
+        mesh.administer(RemovePermissionRequest{"u", Operation::read, ResourceKind::group, "g"});
+        CHECK(MeshShell::error(mesh.await(waiting, 100)) == ErrorCode::not_authorized);
+    }
 }
 
 TEST_CASE("a truncated subscription or assignment is not decoded", "[classic_groups]") {
