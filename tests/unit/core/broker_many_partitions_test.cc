@@ -1,6 +1,7 @@
 // produce_many and fetch_many, on one node and through a mesh.
 #include <set>
 
+#include "node/core/base/feature_level.h"
 #include "node/core/requests/many/part_batches.h"
 #include "tests/unit/core/secured_mesh.h"
 
@@ -271,6 +272,19 @@ TEST_CASE("one node serves the parts that others lead, and leaves no wait behind
         fetch.partitions[busy].offset = parts[busy].high_watermark;
         CHECK(mesh.waiting() == 0);
     }
+}
+
+TEST_CASE("a part is not forwarded to a leader that the client reaches itself", "[many]") {
+    SpreadMesh mesh;
+    const bool reaches_leaders = GENERATE(true, false);
+    ManyProduce produce({{"t", {mesh.kept_by(0)}}, {"t", {mesh.kept_by(1)}}});
+    FetchManyRequest fetch = many_fetch({{"t", {mesh.kept_by(0)}}, {"t", {mesh.kept_by(1)}}});
+    produce.request.direct_label = fetch.direct_label = reaches_leaders ? kFeatureLevelLabel : "on no node";
+    const auto stored = produced_parts(mesh.ask(0, produce.request, produce.body));
+    const auto read = fetched_parts(mesh.ask(0, fetch));
+    CHECK((stored[0].error == ErrorCode::ok && read[0].size != 0));
+    CHECK(stored[1].error == (reaches_leaders ? ErrorCode::not_leader : ErrorCode::ok));
+    CHECK(read[1].error == stored[1].error);
 }
 
 TEST_CASE("a dead leader fails only its own parts", "[many]") {

@@ -58,7 +58,7 @@ void FetchManyService::on_request(Now now, const ConnectionId& from, std::uint64
     gathering.deadline_ms = now.monotonic_ms + std::min(request.max_wait_ms, limits::kMaxFetchWaitMs);
 
     authorize(gathering);
-    distribute(now, gathering);
+    distribute(now, gathering, request.direct_label);
     if (survey(now, gathering) || lifecycle_.is_shutting_down()) gathering.deadline_ms = now.monotonic_ms;
     ask_leaders(now, gathering);
     if (gathering.deadline_ms > now.monotonic_ms && !gathering.must_respond) return watch(now, gathering);
@@ -76,11 +76,12 @@ Status FetchManyService::admit(const ConnectionId& from, std::size_t parts) {
     return {};
 }
 
-void FetchManyService::distribute(Now now, Gathering& gathering) {
+void FetchManyService::distribute(Now now, Gathering& gathering, std::string_view direct_label) {
     const auto places = static_cast<Place>(gathering.parts.size());
     for (Place place = 0; place < places; ++place) {
         if (gathering.parts.has_failed(place)) continue;
-        RequestRouter::Route route = router_.route(now, gathering.from, gathering.parts.single_request(place));
+        RequestRouter::Route route =
+            router_.route_part(now, gathering.from, gathering.parts.single_request(place), direct_label);
         if (route.is_here()) {
             gathering.local.push_back(place);
         } else if (!route.leader) {

@@ -84,7 +84,7 @@ class FetchManyService final : public PartListener, public HighWatermarkListener
     };
 
     Status admit(const ConnectionId& from, std::size_t parts);
-    void distribute(Now now, Gathering& gathering);
+    void distribute(Now now, Gathering& gathering, std::string_view direct_label);
     void ask_leaders(Now now, Gathering& gathering);
     // Notes the offsets of the local parts, and which have records. True if any has records or an error.
     bool survey(Now now, Gathering& gathering);

@@ -32,7 +32,7 @@ std::uint64_t bytes_of_all_frames(InboundMessage& message) {
 
 void ProduceManyService::on_request(Now now, const ConnectionId& from, const Request& request,
                                     InboundMessage& message) {
-    const auto& [parts, acks] = std::get<ProduceManyRequest>(request.body);
+    const auto& [parts, acks, direct_label] = std::get<ProduceManyRequest>(request.body);
     const std::uint64_t id = request.correlation_id;
     if (parts.size() > limits::kMaxPartsPerRequest) return reject(from, id, acks, too_many_parts());
     if (!responder_.accounts().may_ask(from)) return reject(from, id, acks, unread_answers());
@@ -48,7 +48,7 @@ void ProduceManyService::on_request(Now now, const ConnectionId& from, const Req
     std::uint64_t kept_here_bytes = 0, kept_for_peers_bytes = 0, accepted_bytes = 0;
     for (std::size_t i = 0; i < parts.size(); ++i) {
         PartMessage batch(message, (*places)[i], sharing_.may_share());
-        const bool is_local = hand_on(now, sender, single_produce({number, i}, parts[i], acks), batch);
+        const bool is_local = hand_on(now, sender, single_produce({number, i}, parts[i], acks), batch, direct_label);
         (is_local ? kept_here_bytes : kept_for_peers_bytes) += batch.shared_bytes();
         accepted_bytes += batch.kept_bytes();
     }
@@ -62,11 +62,12 @@ void ProduceManyService::on_request(Now now, const ConnectionId& from, const Req
     }
 }
 
-bool ProduceManyService::hand_on(Now now, const ConnectionId& from, const Request& part, PartMessage& batch) {
+bool ProduceManyService::hand_on(Now now, const ConnectionId& from, const Request& part, PartMessage& batch,
+                                 std::string_view direct_label) {
     const auto& produce = std::get<ProduceRequest>(part.body);
     Status status = authorizer_.recheck(from, "produce_many", {Operation::write, ResourceKind::topic, produce.topic});
     if (status.ok()) {
-        RequestRouter::Route route = router_.route(now, from, part.body);
+        RequestRouter::Route route = router_.route_part(now, from, part.body, direct_label);
         if (route.is_here()) {
             produce_.on_produce(now, from, part, batch);
             return true;

@@ -41,7 +41,8 @@ class ProduceManyService final : public PartListener {
     };
 
     // True if ProduceService has got the part.
-    bool hand_on(Now now, const ConnectionId& from, const Request& part, PartMessage& batch);
+    bool hand_on(Now now, const ConnectionId& from, const Request& part, PartMessage& batch,
+                 std::string_view direct_label);
     void reject(const ConnectionId& from, std::uint64_t correlation_id, Acks acks, Status status);
 
     Responder& responder_;
