@@ -9,7 +9,10 @@
 namespace sedge::node {
 
 // Waiting flows need no wake-up here, because the timer runs as long as there are any.
-void Throttle::set_rate(std::uint64_t bytes_per_second) { limiter_.set_rate(bytes_per_second, coarse_monotonic_ms()); }
+void Throttle::set_rate(std::uint64_t bytes_per_second) {
+    bytes_per_second_.store(bytes_per_second, std::memory_order_relaxed);
+    limiter_.set_rate(bytes_per_second, coarse_monotonic_ms());
+}
 
 RateLimiter::Flow Throttle::add(std::function<void()> resume) {
     flows_.emplace(++last_flow_, std::move(resume));

@@ -23,6 +23,8 @@ class Throttle : public std::enable_shared_from_this<Throttle> {
     // 0 is no limit.
     void set_rate(std::uint64_t bytes_per_second);
 
+    // Any thread. As set_rate() has set it.
+    std::uint64_t bytes_per_second() const { return bytes_per_second_.load(std::memory_order_relaxed); }
     // Any thread. The bytes that were transferred under a limit, and the time during which a connection waited.
     std::uint64_t transferred_bytes() const { return transferred_bytes_.load(std::memory_order_relaxed); }
     std::uint64_t throttled_ms() const { return throttled_ms_.load(std::memory_order_relaxed); }
@@ -42,6 +44,7 @@ class Throttle : public std::enable_shared_from_this<Throttle> {
     RateLimiter::Flow last_flow_ = 0;
     asio::steady_timer timer_;
     bool is_scheduled_ = false;
+    std::atomic<std::uint64_t> bytes_per_second_{0};
     std::atomic<std::uint64_t> transferred_bytes_{0};
     std::atomic<std::uint64_t> throttled_ms_{0};
 };
