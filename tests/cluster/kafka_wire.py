@@ -67,8 +67,8 @@ def produce_body(topic: str, data: bytes, acks: int = -1) -> bytes:
     return struct.pack(">hhi", -1, acks, 1000) + one_partition(topic, 0, sized(data))
 
 
-def fetch_body(topic: str, offset: int, max_bytes: int = 1 << 20, wait_ms: int = 0) -> bytes:
-    limits = struct.pack(">iiiib", -1, wait_ms, 1, max_bytes, 1)
+def fetch_body(topic: str, offset: int, max_bytes: int = 1 << 20, wait_ms: int = 0, min_bytes: int = 1) -> bytes:
+    limits = struct.pack(">iiiib", -1, wait_ms, min_bytes, max_bytes, 1)
     return limits + one_partition(topic, 0, struct.pack(">qi", offset, max_bytes))
 
 

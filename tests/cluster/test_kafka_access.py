@@ -1,6 +1,7 @@
 """Who may use the Kafka port: TLS, SASL, client certificates, permissions and quotas."""
 
 import struct
+import time
 
 import pytest
 from confluent_kafka.admin import NewTopic
@@ -111,6 +112,24 @@ def test_a_users_quota_and_removal_apply_to_its_connections(secured):
     assert log_in(secured, "bob") is None
     Sedge(secured).run("user", "remove", "bob")
     assert client.receive() is None
+
+
+def test_a_users_bytes_are_paced_and_a_fetch_fits_its_quota(secured):
+    rate = 200 << 10
+    add_user(secured, "slow", "--max-bytes-in", rate, "--max-bytes-out", rate)
+    sedge = Sedge(secured)
+    sedge.run("topic", "create", "paced")
+    for operation in ("read", "write"):
+        sedge.run("acl", "allow", "slow", operation, "--topic", "paced")
+    client, sent, count = log_in(secured, "slow"), wire.batch(wire.records(bytes(rate // 4))), 8
+
+    # Two seconds' worth go each way, of which the quota may grant one at once.
+    began = time.monotonic()
+    assert [client.produce("paced", sent) for _ in range(count)] == [(0, at) for at in range(count)]
+    written = time.monotonic()
+    sizes = [len(client.fetch("paced", at)[1]) for at in range(0, count, 3)]
+    assert sizes == [3 * len(sent), 3 * len(sent), 2 * len(sent)]
+    assert written - began > 0.9 and time.monotonic() - written > 0.9
 
 
 def test_a_node_with_keys_needs_tls_for_other_machines(new_node, keys):

@@ -143,6 +143,16 @@ def test_topics_are_created_described_altered_and_deleted(kafka):
     assert results(admin.delete_topics(["made", "never"])) == [None, "UNKNOWN_TOPIC_OR_PART"]
 
 
+def test_a_configuration_copied_from_kafka_is_taken(node, kafka):
+    copied = {"max.message.bytes": "10485760", "flush.ms": "9223372036854775807", "remote.storage.enable": "false"}
+    assert results(kafka.admin.create_topics([NewTopic("copied", 1, 1, config=copied)])) == [None]
+    assert settings_of(kafka, "copied") == {"max.message.bytes": str(4 << 20)}
+    Sedge(node).run("topic", "alter", "copied", "durability=os")
+    assert settings_of(kafka, "copied")["flush.messages"] == "9223372036854775807"
+    assert results(kafka.admin.alter_configs([ConfigResource("topic", "copied", {"flush.messages": "10"})])) == [None]
+    assert settings_of(kafka, "copied") == {}
+
+
 def test_topics_are_created_on_demand_only_if_the_node_says_so(new_node):
     node = with_kafka(new_node(), "--auto-create-topics", "true", "--default-partitions", "3").start()
     kcat(node, "-P", "-t", "fresh", "-p", "2", stdin=b"x\n")

@@ -5,8 +5,10 @@ from confluent_kafka.admin import NewTopic
 from harness import Mesh, Sedge, wait_until
 from harness.node import PATIENCE_S
 from kafka_support import Kafka, kafka_address, kafka_mesh, next_message, outcome, results, with_kafka
+from kafka_wire import Wire, batch, records
 
 PARTITIONS = 3
+NOT_LEADER_OR_FOLLOWER = 6
 
 
 def brokers_of(node):
@@ -44,6 +46,9 @@ def test_no_record_is_lost_or_doubled_while_nodes_die_and_restart(new_node):
             read.append(int(message.value()))
 
     send_during(lambda: None)
+    other = Wire(next(node for node in mesh.nodes if node is not mesh.leader("t")))
+    assert other.produce("t", batch(records(b"x")))[0] == other.fetch("t", 0)[0] == NOT_LEADER_OR_FOLLOWER
+    other.close()
     coordinator = mesh.leader("__groups")
     send_during(coordinator.kill)
     coordinator.start()

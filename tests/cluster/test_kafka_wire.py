@@ -1,8 +1,11 @@
 """The Kafka port byte by byte: what only some clients send, and bad input."""
 
+import contextlib
 import gzip
 import socket
 import struct
+import threading
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
@@ -75,6 +78,14 @@ def test_a_topic_takes_the_largest_batch_of_javas_producer(client, topic):
     assert client.produce(topic, batch(records(bytes(1 << 20))))[0] == 10
 
 
+def test_a_fetch_waits_for_its_min_bytes(node, client, topic):
+    sent, writer = batch(records(bytes(100))), Wire(node)
+    client.socket.sendall(frame(wire.FETCH, 4, wire.fetch_body(topic, 0, wait_ms=60_000, min_bytes=3 * len(sent))))
+    assert [writer.produce(topic, sent) for _ in range(3)] == [(0, 0), (0, 1), (0, 2)]
+    assert client.receive().endswith(wire.sized(b"".join(struct.pack(">q", at) + sent[8:] for at in range(3))))
+    writer.close()
+
+
 def test_responses_keep_their_order_and_acks_0_has_none(node, client, topic):
     def produce(number, acks):
         return frame(wire.PRODUCE, 3, wire.produce_body(topic, batch(records(b"x")), acks), number)
@@ -125,6 +136,18 @@ def test_a_new_member_first_gets_its_id(client):
         return struct.unpack_from(">h", response, 4)[0]
 
     assert (join(10), join(6000)) == (26, 79)
+
+
+def test_a_full_group_says_so(node, client):
+    member = struct.pack(">ii", 60_000, 1000) + string("") + string("consumer") + array(string("p") + wire.sized(b""))
+    errors = [struct.unpack_from(">h", client.ask(wire.JOIN_GROUP, 4, string("full") + member), 4) for _ in range(257)]
+    assert errors == [(79,)] * 256 + [(81,)]
+    assert "reason=by_node" in node.log() and "has 256 members already" in node.log()
+
+
+def test_the_topic_of_the_groups_has_only_kafkas_name(client):
+    response = client.ask(wire.METADATA, 1, array(string("__groups")))
+    assert response.endswith(struct.pack(">h", 17) + string("__groups") + b"\0" + array())
 
 
 def test_deleted_records_are_out_of_range(client, topic):
@@ -196,4 +219,29 @@ def test_clients_that_never_read_or_finish_cannot_starve_the_others(node, client
     wait_until(lambda: refusals(node, "stalled"), "stalled clients are closed")
     for hoarder in hoarders:
         hoarder.close()
+    wait_until(lambda: node.metric("sedge_kafka_buffered_bytes") == 0, "the memory is free")
+
+
+def test_requests_that_fill_the_memory_together_are_served(node):
+    request, stalled = frame(wire.METADATA, 1, array() + bytes(8_000_000)), refusals(node, "stalled")
+
+    def ask(_):
+        client = Wire(node)
+        client.socket.sendall(request[:4])
+        announced.wait()
+        with contextlib.suppress(ConnectionError):
+            client.socket.sendall(request[4:])
+        response = client.receive()
+        client.close()
+        return response
+
+    # The node reserves a request's memory when it learns the length.
+    def wait_for_reservations():
+        wait_until(lambda: node.metric("sedge_kafka_buffered_bytes") > 32 << 20, "the memory for input is used up")
+
+    announced = threading.Barrier(8, wait_for_reservations)
+    with ThreadPoolExecutor(announced.parties) as pool:
+        responses = list(pool.map(ask, range(announced.parties)))
+    # On a slow machine, some may have been closed for their pause.
+    assert sum(map(bool, responses)) == len(responses) - (refusals(node, "stalled") - stalled)
     wait_until(lambda: node.metric("sedge_kafka_buffered_bytes") == 0, "the memory is free")

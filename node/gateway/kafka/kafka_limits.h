@@ -18,6 +18,9 @@ inline constexpr std::size_t kMaxPipelinedBytes = 4U << 20;
 
 // Requests and unsent responses of all connections. Beyond it, transfers above kSmallBytes wait.
 inline constexpr std::size_t kMaxBufferedBytes = 48U << 20;
+// Of those, the requests that have not begun. With one more of the largest size they leave memory to serve them.
+inline constexpr std::size_t kMaxInputBytes = 32U << 20;
+static_assert(kMaxInputBytes + kMaxRequestBytes < kMaxBufferedBytes);
 inline constexpr std::size_t kSmallBytes = 16U << 10;
 // While the memory is used up, a connection that holds more than kSmallBytes is closed after such a pause.
 inline constexpr std::uint64_t kStalledAfterMs = 2'000;
@@ -30,6 +33,7 @@ inline constexpr std::uint64_t kTransferTimeoutMs = 60'000;
 // For this long, a call repeats the native requests that fail because a leader changes or the node is busy.
 inline constexpr std::uint64_t kRetryMs = 3'000;
 inline constexpr std::size_t kNativeRequestsAtOnce = 32;  // of one call that names many topics or partitions
+inline constexpr std::size_t kMaxAdminEntries = 10'000;   // topics or other resources in one administrative request
 inline constexpr std::size_t kMaxCreatedByMetadata = 100;
 inline constexpr std::size_t kMaxDescribedBytes = 8U << 20;  // of the members in one DescribeGroups response
 

@@ -6,6 +6,7 @@
 
 #include "node/gateway/kafka/kafka_limits.h"
 #include "node/io/os/process.h"
+#include "node/io/quota/throttle.h"
 
 namespace sedge::node {
 namespace {
@@ -77,7 +78,7 @@ void KafkaConnection::close() {
     flow_out_.reset();
     login_.reset();
     service_.port().withdraw(client_.number);
-    service_.on_buffered(buffered_bytes_, 0);
+    service_.on_buffered(memory_, {});
     service_.on_closed(client_.number);
 }
 
@@ -99,8 +100,8 @@ void KafkaConnection::advance() {
     const std::uint64_t due_ms = session_->poll(service_.now_ms());
     if (session_->has_ended()) return close();
     while (channel_.has_request()) service_.port().submit(client_, channel_.take_request());
-    const std::size_t bytes = session_->buffered_bytes();
-    service_.on_buffered(std::exchange(buffered_bytes_, bytes), bytes);
+    const KafkaMemory held{session_->buffered_bytes(), session_->input_bytes()};
+    service_.on_buffered(std::exchange(memory_, held), held);
     wake_at(due_ms);
     apply_quotas();
     write();
@@ -190,6 +191,10 @@ void KafkaConnection::apply_quotas() {
     if (!throttles.in) return;
     flow_in_.emplace(service_.surroundings().network, service_.thread(), throttles.in);
     flow_out_.emplace(service_.surroundings().network, service_.thread(), throttles.out);
+}
+
+std::uint64_t KafkaConnection::output_bytes_per_second() {
+    return flow_out_ ? login_->throttles().out->bytes_per_second() : 0;
 }
 
 std::uint64_t KafkaConnection::random_number() { return random_bits(); }

@@ -31,7 +31,8 @@ class KafkaConnection final : public gateway::kafka::KafkaEnvironment,
     bool is_in_use() const { return session_ && session_->is_logged_in(); }
 
   private:
-    bool has_memory() override { return service_.has_memory(*this); }
+    bool has_memory(gateway::kafka::MemoryUse use) override { return service_.has_memory(*this, use); }
+    std::uint64_t output_bytes_per_second() override;
     void authenticate(gateway::kafka::SaslMechanism mechanism, std::string_view token,
                       std::function<void(const gateway::kafka::SaslStep&)> done) override;
     std::uint64_t random_number() override;
@@ -59,8 +60,8 @@ class KafkaConnection final : public gateway::kafka::KafkaEnvironment,
     std::shared_ptr<KafkaLogin> login_;                    // until close()
     std::optional<RemoteFlow> flow_in_, flow_out_;         // of a user
     std::uint64_t timer_due_ms_ = gateway::kNeverMs;
-    std::size_t buffered_bytes_ = 0;  // as the service counts them
-    int charges_ = 0;                 // that the flows have not granted yet
+    KafkaMemory memory_;  // as the service counts it
+    int charges_ = 0;     // that the flows have not granted yet
     bool has_new_user_ = false;
     bool is_reading_ = false;  // also while a quota holds it up
     bool is_writing_ = false;  // likewise

@@ -10,9 +10,19 @@ namespace {
 
 constexpr std::uint64_t kKafkaLineIntervalMs = 10'000;
 // In the order of KafkaRefusal.
-constexpr std::array kKafkaRefusalNames{"unknown_api",        "unsupported_version", "malformed",     "too_large",
-                                        "tls_at_plain_port",  "tls_handshake",       "needs_tls",     "login",
-                                        "old_message_format", "bad_checksum",        "invalid_batch", "stalled"};
+constexpr std::array kKafkaRefusalNames{"unknown_api",
+                                        "unsupported_version",
+                                        "malformed",
+                                        "too_large",
+                                        "tls_at_plain_port",
+                                        "tls_handshake",
+                                        "needs_tls",
+                                        "login",
+                                        "old_message_format",
+                                        "bad_checksum",
+                                        "invalid_batch",
+                                        "stalled",
+                                        "by_node"};
 
 }  // namespace
 

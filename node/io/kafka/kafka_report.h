@@ -37,7 +37,7 @@ class KafkaReport {
     std::atomic<std::uint64_t> connections_{0};
     std::atomic<std::uint64_t> buffered_bytes_{0};
     std::atomic<std::uint64_t> requests_{0};
-    std::array<Tally, static_cast<std::size_t>(gateway::kafka::KafkaRefusal::stalled) + 1> refusals_;
+    std::array<Tally, static_cast<std::size_t>(gateway::kafka::KafkaRefusal::by_node) + 1> refusals_;
     Tally skipped_losses_;
 };
 

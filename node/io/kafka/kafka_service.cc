@@ -73,13 +73,19 @@ void KafkaService::on_closed(std::uint64_t number) {
     if (is_draining_ && connections_.empty()) port_.report_drained();
 }
 
-void KafkaService::on_buffered(std::size_t before_bytes, std::size_t now_bytes) {
-    buffered_bytes_ = buffered_bytes_ - before_bytes + now_bytes;
-    report_.set_buffered_bytes(buffered_bytes_);
+void KafkaService::on_buffered(KafkaMemory before, KafkaMemory now) {
+    memory_.buffered_bytes = memory_.buffered_bytes - before.buffered_bytes + now.buffered_bytes;
+    memory_.input_bytes = memory_.input_bytes - before.input_bytes + now.input_bytes;
+    report_.set_buffered_bytes(memory_.buffered_bytes);
 }
 
-bool KafkaService::has_memory(const KafkaConnection& asking) {
-    if (buffered_bytes_ <= gateway::kafka_limits::kMaxBufferedBytes) return true;
+bool KafkaService::is_within_limit(gateway::kafka::MemoryUse use) const {
+    return memory_.buffered_bytes <= gateway::kafka_limits::kMaxBufferedBytes &&
+           (use == gateway::kafka::MemoryUse::work || memory_.input_bytes <= gateway::kafka_limits::kMaxInputBytes);
+}
+
+bool KafkaService::has_memory(const KafkaConnection& asking, gateway::kafka::MemoryUse use) {
+    if (is_within_limit(use)) return true;
     const std::uint64_t time_ms = now_ms();
     if (time_ms < next_sweep_ms_) return false;
     next_sweep_ms_ = time_ms + kSweepIntervalMs;
@@ -87,7 +93,7 @@ bool KafkaService::has_memory(const KafkaConnection& asking) {
     for (const auto& [number, connection] : std::map(connections_)) {
         if (connection.get() != &asking) connection->close_if_hoarding(time_ms);
     }
-    return buffered_bytes_ <= gateway::kafka_limits::kMaxBufferedBytes;
+    return is_within_limit(use);
 }
 
 void KafkaService::begin_drain() {

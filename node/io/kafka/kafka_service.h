@@ -19,6 +19,12 @@ namespace sedge::node {
 
 class KafkaConnection;
 
+// What one connection holds, or all of them.
+struct KafkaMemory {
+    std::size_t buffered_bytes = 0;
+    std::size_t input_bytes = 0;  // of those
+};
+
 class KafkaService {
   public:
     // Any thread.
@@ -39,15 +45,16 @@ class KafkaService {
     // Makes up the SCRAM salts of unknown users.
     const std::string& decoy_key() const { return decoy_key_; }
     std::uint64_t now_ms() { return clock_.now().monotonic_ms; }
-    void on_buffered(std::size_t before_bytes, std::size_t now_bytes);
+    void on_buffered(KafkaMemory before, KafkaMemory now);
     // May close stalled connections other than `asking`.
-    bool has_memory(const KafkaConnection& asking);
+    bool has_memory(const KafkaConnection& asking, gateway::kafka::MemoryUse use);
     void on_closed(std::uint64_t number);
 
   private:
     ThreadedPort::Hooks port_hooks();
     void on_accepted(StreamSocket socket);
     std::shared_ptr<KafkaConnection> find(std::uint64_t number) const;
+    bool is_within_limit(gateway::kafka::MemoryUse use) const;
     void begin_drain();
 
     NetworkThread& thread_;
@@ -62,7 +69,7 @@ class KafkaService {
     std::shared_ptr<SocketAcceptor> acceptor_;
     std::map<std::uint64_t, std::shared_ptr<KafkaConnection>> connections_;  // the oldest first
     std::uint64_t last_number_ = 0;
-    std::size_t buffered_bytes_ = 0;
+    KafkaMemory memory_;
     std::uint64_t next_sweep_ms_ = 0;
     bool is_draining_ = false;
     LimitLog connection_limit_{"kafka_connections",

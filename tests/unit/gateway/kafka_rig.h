@@ -36,7 +36,8 @@ inline void write_sample(KafkaWriter& out, const Layout& layout) {
             if (name == "assignments") continue;
             out.array(name, std::array{0}, [&field](KafkaWriter& item, int) { write_sample(item, field.elements); });
         } else if (field.type == FieldLayout::Type::number) {
-            const bool is_one = name == "acks" || name == "partitions" || name == "replicas" || name == "max_bytes";
+            const bool is_one =
+                name == "acks" || name == "partitions" || name == "replicas" || name.ends_with("_bytes");
             out.number(name, name.ends_with("_ms") ? 6'000 : name == "type" || name == "count" ? 2 : is_one ? 1 : 0);
         } else if (name == "records") {
             out.bytes(name, kafka_sample_batch());
@@ -143,7 +144,8 @@ struct KafkaRig final : KafkaEnvironment {
         run();
     }
 
-    bool has_memory() override { return is_memory_free; }
+    bool has_memory(MemoryUse) override { return is_memory_free; }
+    std::uint64_t output_bytes_per_second() override { return output_quota; }
     void authenticate(SaslMechanism, std::string_view, std::function<void(const SaslStep&)> done) override {
         on_token = std::move(done);
     }
@@ -165,6 +167,7 @@ struct KafkaRig final : KafkaEnvironment {
     SaslStep sasl_step{{}, {}, true};
     std::uint64_t now_ms = 0;
     std::uint64_t due_ms = 0;
+    std::uint64_t output_quota = 0;
     bool is_reading = true;
     bool is_memory_free = true;
 };

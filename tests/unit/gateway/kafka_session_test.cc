@@ -32,6 +32,30 @@ void serve_to_the_end(KafkaRig& rig, const KafkaRig::Node& node) {
     }
 }
 
+// Of version 12, for one partition, with a wait of a second.
+Buffer fetch_of_at_least(std::size_t min_bytes, std::size_t partition_bytes = 1U << 20) {
+    const KafkaApi& api = api_of(ApiKey::fetch);
+    Buffer out = sample_request(api, 12);
+    out.resize(15);  // the length and the header
+    KafkaWriter writer(api.request, api.encoding(12), out);
+    writer.number("max_wait_ms", 1'000);
+    writer.count("min_bytes", min_bytes);
+    writer.number("max_bytes", 1 << 20);
+    writer.array("topics", std::array{"t"}, [partition_bytes](KafkaWriter& topic, const char* name) {
+        topic.text("name", name);
+        topic.array("partitions", std::array{partition_bytes},
+                    [](KafkaWriter& item, std::size_t bytes) { item.count("max_bytes", bytes); });
+    });
+    writer.finish();
+    store_be(out, 0, 4, std::ssize(out) - 4);
+    return out;
+}
+
+// Its views are of the rig's oldest waiting request.
+FetchManyRequest waiting_fetch(const KafkaRig& rig) {
+    return std::get<FetchManyRequest>(std::get<Request>(decode_request(rig.requests.at(0).header)).body);
+}
+
 }  // namespace
 
 TEST_CASE("The codec writes a known message in both encodings, and reads it", "[kafka_session]") {
@@ -112,6 +136,47 @@ TEST_CASE("A fetch is delayed while the node is busy or the memory is short", "[
         serve_to_the_end(rig, failing_with(ErrorCode::busy));
         CHECK(first_partition(only_response(rig, fetch, 12)).number("error") == 6);
     }
+}
+
+TEST_CASE("A fetch gathers batches until it has min_bytes", "[kafka_session]") {
+    const std::size_t batch_bytes = kafka_sample_batch().size();
+    KafkaRig rig;
+    const bool is_narrow = GENERATE(false, true);
+    rig.send(fetch_of_at_least(3 * batch_bytes, is_narrow ? batch_bytes + 1 : 1U << 20));
+    rig.pass(400);
+    rig.respond(0);
+    REQUIRE(rig.received.empty());
+    CHECK(waiting_fetch(rig).partitions.at(0).offset == Offset{2});
+    CHECK(waiting_fetch(rig).max_wait_ms == 600);
+    std::size_t batches = 1;
+    SECTION("or the partition's max_bytes") {
+        serve_to_the_end(rig, plausible_reply);
+        batches = is_narrow ? 1 : 3;
+    }
+    SECTION("or its time is up") {
+        rig.respond(0, [](const RequestBody&) { return FetchManyResponse{{FetchedPart{}}}; });
+    }
+    SECTION("or meets an error, which the next fetch gets") { rig.respond(0, failing_with(ErrorCode::not_leader)); }
+    const KafkaFields partition = first_partition(only_response(rig, api_of(ApiKey::fetch), 12));
+    CHECK(partition.number("error") == 0);
+    CHECK(partition.bytes("records").size() == batches * batch_bytes);
+    CHECK(as_text(partition.bytes("records")).starts_with(as_text(kafka_sample_batch())));
+}
+
+TEST_CASE("A fetch does not wait for 0 bytes, and takes a second of its user's quota at most", "[kafka_session]") {
+    KafkaRig rig;
+    rig.output_quota = 5'000;
+    rig.send(fetch_of_at_least(0));
+    CHECK(waiting_fetch(rig).max_wait_ms == 0);
+    CHECK(waiting_fetch(rig).max_bytes == 5'000);
+}
+
+TEST_CASE("A limit of the coordinator is logged, because the response cannot name it", "[kafka_session]") {
+    KafkaRig rig;
+    rig.send(sample_request(api_of(ApiKey::offset_commit), 8));
+    serve_to_the_end(rig, failing_with(ErrorCode::record_too_large));
+    CHECK(first_partition(only_response(rig, api_of(ApiKey::offset_commit), 8)).number("error") == 28);
+    CHECK(rig.refusals == std::vector{KafkaRefusal::by_node});
 }
 
 TEST_CASE("Errors that may pass become errors that clients retry", "[kafka_session]") {

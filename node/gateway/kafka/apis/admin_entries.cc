@@ -1,11 +1,18 @@
 #include "node/gateway/kafka/apis/admin_entries.h"
 
+#include <algorithm>
 #include <utility>
 #include <vector>
 
 #include "node/gateway/kafka/apis/offsets_topic.h"
+#include "node/gateway/kafka/kafka_limits.h"
 
 namespace sedge::gateway::kafka {
+namespace {
+
+constexpr std::size_t kAdminEntryBytes = 2U << 10;  // about, with a topic's settings and their response
+
+}  // namespace
 
 void AdminEntry::fail(KafkaError code, std::string text) {
     error = code;
@@ -29,9 +36,11 @@ void serve_admin_entries(KafkaCall& call, std::string_view field, bool only_vali
                          void (*write)(const KafkaCall&, KafkaWriter&, const AdminEntry&)) {
     auto& entries = call.hold(std::vector<AdminEntry>());
     for (const KafkaFields& fields : call.request().items(field)) entries.push_back({fields, fields.text("name")});
+    call.account(std::min(entries.size(), kafka_limits::kMaxAdminEntries) * kAdminEntryBytes);
     const auto begin = [&call, &entries, step, only_validates](std::size_t index, const KafkaCall::Task& done) {
         entries[index].done = done;
-        step(call, entries[index], only_validates);
+        if (index < kafka_limits::kMaxAdminEntries) return step(call, entries[index], only_validates);
+        entries[index].fail(KafkaError::invalid_request, "a request names at most 10,000 resources");
     };
     call.for_each(entries.size(), begin, [&call, &entries, field, write] {
         call.respond([&](KafkaWriter& out) {

@@ -34,8 +34,10 @@ KafkaBroker own_broker(const KafkaPolicy& policy) { return broker_at(policy.node
 BrokerList::BrokerList(const KafkaPolicy& policy, const std::vector<NodeInfo>& nodes) : brokers_{own_broker(policy)} {
     for (const NodeInfo& node : nodes) {
         if (node.name == policy.node_name) brokers_.front().rack = label_of_node(node, "rack");
+        if (node.state != "alive" && node.state != "suspect") continue;
+        living_nodes_.insert(node.name);
         const std::string_view address = label_of_node(node, kAddressLabel);
-        if (policy.is_proxy || address.empty() || (node.state != "alive" && node.state != "suspect")) continue;
+        if (policy.is_proxy || address.empty()) continue;
         KafkaBroker broker = broker_at(node.name, address);
         broker.rack = label_of_node(node, "rack");
         if (std::ranges::count(brokers_, broker.id, &KafkaBroker::id) == 0) brokers_.push_back(std::move(broker));
@@ -48,6 +50,12 @@ std::int64_t BrokerList::leader_of(const PartitionInfo& partition) const {
     const std::int64_t id = broker_id(*partition.leader);
     if (std::ranges::binary_search(brokers_, id, {}, &KafkaBroker::id)) return id;
     return brokers_[partition.partition.value % brokers_.size()].id;
+}
+
+std::vector<std::string> BrokerList::offline_replicas(const PartitionInfo& partition) const {
+    std::vector<std::string> offline = partition.replicas;
+    std::erase_if(offline, [this](const std::string& node) { return living_nodes_.contains(node); });
+    return offline;
 }
 
 }  // namespace sedge::gateway::kafka

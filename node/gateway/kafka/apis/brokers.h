@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -34,9 +35,12 @@ class BrokerList {
     // The broker that clients use for a partition; -1 if the partition has no leader. Every node forwards requests, so
     // another one stands in for a leader that is not listed.
     std::int64_t leader_of(const PartitionInfo& partition) const;
+    // Those of the partition's replicas whose nodes are down.
+    std::vector<std::string> offline_replicas(const PartitionInfo& partition) const;
 
   private:
     std::vector<KafkaBroker> brokers_;
+    std::set<std::string> living_nodes_;
 };
 
 }  // namespace sedge::gateway::kafka

@@ -1,5 +1,5 @@
-// Fetch, as one fetch_many. There are no fetch sessions. The node leaves out aborted records, so the response's list of
-// aborted transactions is always empty.
+// Fetch, as a fetch_many; as several in a row, each from where the last one ended, until there are min_bytes. There are
+// no fetch sessions. The node leaves out aborted records, so the response's list of aborted transactions is empty.
 #include <algorithm>
 #include <utility>
 
@@ -20,6 +20,8 @@ struct FetchedPartition {
     std::int64_t stable_end = -1;
     std::int64_t start = -1;
     std::vector<OutboundBatch> batches{};
+    std::size_t bytes = 0;
+    std::size_t kept_batches = 0;  // the first ones, which have been copied out of their frames
 };
 
 // Hands out the bytes of a fetch_many response, batch by batch.
@@ -53,6 +55,11 @@ class FetchCall {
     void start() {
         const KafkaFields& fields = call_.request();
         request_.max_bytes = clamped_field(fields, "max_bytes", 1, limits::kMaxFetchBytes);
+        // A response that took the quota many seconds would outlast the client's time-out, again and again.
+        if (const std::uint64_t quota = call_.environment().output_bytes_per_second(); quota != 0)
+            request_.max_bytes = static_cast<std::uint32_t>(std::min<std::uint64_t>(request_.max_bytes, quota));
+        min_bytes_ = clamped_field(fields, "min_bytes", 0, request_.max_bytes);
+        request_.direct_label = call_.policy().direct_label();
         request_.isolation = fields.flag("isolation") ? Isolation::committed : Isolation::uncommitted;
         request_.as_stored = true;
         wait_until_ms_ = call_.now_ms() + clamped_field(fields, "max_wait_ms", 0, limits::kMaxFetchWaitMs);
@@ -62,17 +69,16 @@ class FetchCall {
             // Clients rotate their partitions, so those beyond the limit get their turn.
             if (!entry.is_ok() || asked_.size() == limits::kMaxPartsPerRequest) continue;
             asked_.push_back(&entry);
-            request_.partitions.push_back({entry.topic, entry.partition, offset_of(entry),
+            const Offset offset{static_cast<std::uint64_t>(entry.fields.number("offset"))};
+            request_.partitions.push_back({entry.topic, entry.partition, offset,
                                            clamped_field(entry.fields, "max_bytes", 1, limits::kMaxFetchBytes)});
         }
-        if (!std::ranges::all_of(entries_, &PartitionEntry::is_ok)) wait_until_ms_ = call_.now_ms();
+        if (min_bytes_ == 0 || has_errors()) wait_until_ms_ = call_.now_ms();
         asked_.empty() ? call_.run_at(wait_until_ms_, [this] { respond(); }) : send();
     }
 
   private:
-    static Offset offset_of(const PartitionEntry& entry) {
-        return Offset{static_cast<std::uint64_t>(entry.fields.number("offset"))};
-    }
+    bool has_errors() const { return !std::ranges::all_of(entries_, &PartitionEntry::is_ok); }
     FetchedPartition& fetched_of(const PartitionEntry& entry) {
         return fetched_[static_cast<std::size_t>(&entry - entries_.data())];
     }
@@ -100,20 +106,43 @@ class FetchCall {
         }
         std::size_t bytes = 0;
         for (const SharedBytes& frame : reply.frames) bytes += frame.size();
-        const bool has_memory = bytes <= kafka_limits::kSmallBytes || call_.environment().has_memory();
+        const bool has_memory = bytes <= kafka_limits::kSmallBytes || call_.environment().has_memory(MemoryUse::work);
         const bool is_busy = std::ranges::count(response->partitions, ErrorCode::busy, &FetchedPart::error) != 0;
         if ((!has_memory || (is_busy && bytes == 0)) && postpones()) return;
         is_full_ = !has_memory;
         BatchFrames frames(reply.frames);
-        for (std::size_t i = 0; i < asked_.size(); ++i) take_part(*asked_[i], response->partitions[i], frames);
-        respond();
+        const std::size_t bytes_before = bytes_;
+        for (std::size_t i = 0; i < asked_.size(); ++i)
+            take_part(*asked_[i], request_.partitions[i], response->partitions[i], frames);
+        if (bytes_ == bytes_before || !wants_more()) return respond();
+        keep_batches();
+        send();
     }
 
-    void take_part(PartitionEntry& entry, const FetchedPart& part, BatchFrames& frames) {
+    bool wants_more() const {
+        return bytes_ < min_bytes_ && call_.now_ms() < wait_until_ms_ && !is_full_ && !has_stopped_part_ &&
+               !has_errors() && call_.environment().has_memory(MemoryUse::work);
+    }
+
+    // The frames end with their reply, and may be parts of much larger buffers.
+    void keep_batches() {
+        for (FetchedPartition& fetched : fetched_) {
+            for (; fetched.kept_batches < fetched.batches.size(); ++fetched.kept_batches) {
+                OutboundBatch& batch = fetched.batches[fetched.kept_batches];
+                batch.head.insert(batch.head.end(), batch.tail.begin(), batch.tail.end());
+                batch.tail = {};
+                call_.account(sizeof batch + batch.size());
+            }
+        }
+    }
+
+    // Moves `asked` behind the batches that it takes.
+    void take_part(PartitionEntry& entry, FetchPart& asked, const FetchedPart& part, BatchFrames& frames) {
         FetchedPartition& fetched = fetched_of(entry);
-        if (part.error == ErrorCode::damaged && part.next_offset > offset_of(entry)) {
+        if (part.error == ErrorCode::damaged && part.next_offset > asked.offset) {
             const Offset next = part.next_offset.value_or(Offset{});
-            call_.environment().on_skipped_loss(entry.topic, entry.partition.value, offset_of(entry).value, next.value);
+            call_.environment().on_skipped_loss(entry.topic, entry.partition.value, asked.offset.value, next.value);
+            has_stopped_part_ = true;
             return fetched.batches.push_back(skip_to(next));
         }
         entry.error = read_error(part.error);
@@ -133,27 +162,36 @@ class FetchCall {
             frames.skip(header->size_bytes);
             left -= header->size_bytes;
             if (is_stopped || is_full_) continue;
-            const KafkaError error = add_batch(fetched, *header, batch);
-            is_stopped = error != KafkaError::none;
-            if (fetched.batches.empty()) entry.error = error;
+            is_stopped = !add_batch(entry, asked, *header, batch);
+            has_stopped_part_ = has_stopped_part_ || is_stopped;
         }
     }
 
-    KafkaError add_batch(FetchedPartition& fetched, const BatchHeader& header, ByteView batch) {
+    // False if the partition's records end before this batch.
+    bool add_batch(PartitionEntry& entry, FetchPart& asked, const BatchHeader& header, ByteView batch) {
         const bool knows_zstd = call_.version() >= kFirstFetchWithZstd;
         if (header.has_kafka_records && header.codec == Codec::zstd && !knows_zstd) {
-            return KafkaError::unsupported_compression_type;
+            entry.error = KafkaError::unsupported_compression_type;
+            return false;
         }
         auto converted = to_kafka_batch(header, batch, knows_zstd);
-        if (!converted.ok()) return KafkaError::kafka_storage_error;
+        if (!converted.ok()) {
+            entry.error = KafkaError::kafka_storage_error;
+            return false;
+        }
         // Re-encoding can make a batch larger, and a small compressed one can cost much work.
-        is_full_ = bytes_ != 0 && bytes_ + converted->size() > request_.max_bytes;
-        if (is_full_) return KafkaError::none;
-        bytes_ += converted->size();
+        FetchedPartition& fetched = fetched_of(entry);
+        const std::size_t size = converted->size();
         work_bytes_ += converted->work_bytes;
-        is_full_ = work_bytes_ >= limits::kMaxFetchBytes;
+        is_full_ = bytes_ != 0 && bytes_ + size > request_.max_bytes;
+        const bool fits = !is_full_ && (fetched.bytes == 0 || fetched.bytes + size <= asked.max_bytes);
+        is_full_ = is_full_ || work_bytes_ >= limits::kMaxFetchBytes;
+        if (!fits) return false;
+        bytes_ += size;
+        fetched.bytes += size;
         fetched.batches.push_back(std::move(*converted));
-        return KafkaError::none;
+        asked.offset = header.end_offset();
+        return true;
     }
 
     void respond() {
@@ -165,14 +203,17 @@ class FetchCall {
 
     void write_partition(KafkaWriter& out, const PartitionEntry& entry) {
         const FetchedPartition& fetched = fetched_of(entry);
+        // The client meets an error behind some batches with its next request.
+        const KafkaError error = fetched.batches.empty() ? entry.error : KafkaError::none;
         const bool is_unknown_error =
-            entry.error == KafkaError::kafka_storage_error && call_.version() < kFirstFetchWithStorageError;
+            error == KafkaError::kafka_storage_error && call_.version() < kFirstFetchWithStorageError;
         out.number("index", entry.index());
-        out.error(is_unknown_error ? KafkaError::not_leader_or_follower : entry.error);
+        out.error(is_unknown_error ? KafkaError::not_leader_or_follower : error);
         out.number("high_watermark", fetched.high_watermark);
         out.number("stable_end", fetched.stable_end);
         out.number("start", fetched.start);
         std::vector<ByteView> pieces;
+        pieces.reserve(2 * fetched.batches.size());
         for (const OutboundBatch& batch : fetched.batches) pieces.insert(pieces.end(), {batch.head, batch.tail});
         out.pieces("records", pieces);
     }
@@ -184,9 +225,11 @@ class FetchCall {
     FetchManyRequest request_;
     std::uint64_t wait_until_ms_ = 0;
     Retry retry_;
+    std::size_t min_bytes_ = 0;
     std::size_t bytes_ = 0;
     std::size_t work_bytes_ = 0;
     bool is_full_ = false;
+    bool has_stopped_part_ = false;  // a partition can add nothing more to this response
 };
 
 }  // namespace

@@ -83,6 +83,7 @@ using GroupStep = std::function<void(GroupEntry&, const KafkaCall::Task& done)>;
 void serve_each_group(KafkaCall& call, GroupStep step, void (*write)(KafkaWriter&, const GroupEntry&)) {
     auto& groups = call.hold(std::vector<GroupEntry>());
     for (const KafkaFields& item : call.request().items("groups")) groups.push_back({item.text("group")});
+    call.account(groups.size() * sizeof(GroupEntry));
     call.for_each(
         groups.size(),
         [&groups, step = std::move(step)](std::size_t index, const KafkaCall::Task& done) {
@@ -112,14 +113,16 @@ void respond_with_groups(KafkaCall& call, std::vector<GroupSummary> groups) {
 
 void serve_describe_groups(KafkaCall& call) {
     const auto describe = [&call, &bytes = call.hold(std::size_t{0})](GroupEntry& group, const KafkaCall::Task& done) {
-        call.send(DescribeGroupRequest{group.name}, [&group, &bytes, done](const Reply& reply) {
+        call.send(DescribeGroupRequest{group.name}, [&call, &group, &bytes, done](const Reply& reply) {
             const auto* const found = std::get_if<DescribeGroupResponse>(&reply.body);
             if (found == nullptr) {
                 if (status_of(reply).code != ErrorCode::unknown_group) group.error = group_error(status_of(reply));
             } else if (bytes > kafka_limits::kMaxDescribedBytes) {
                 group.error = KafkaError::coordinator_not_available;  // the client asks again for the rest
             } else {
-                bytes += described_bytes(*found);
+                const std::size_t size = described_bytes(*found);
+                bytes += size;
+                call.account(size);
                 group.description = DescribeGroupResponse{found->members, {}, found->classic};
             }
             done();

@@ -28,6 +28,12 @@ std::vector<NamedBytes> named_bytes_of(const std::vector<KafkaFields>& items, st
     return all;
 }
 
+// Clients would repeat any other `busy` without a word to their user. Only the message tells the cases apart.
+KafkaError join_error(const Status& status) {
+    const bool is_full = status.code == ErrorCode::busy && status.message.ends_with(" members already");
+    return is_full ? KafkaError::group_max_size_reached : group_error(status);
+}
+
 void write_joined(KafkaWriter& out, const JoinGroupResponse& joined) {
     if (joined.must_join_again) {
         out.error(KafkaError::member_id_required);
@@ -87,7 +93,7 @@ void serve_join_group(KafkaCall& call) {
             if (const auto* const joined = std::get_if<JoinGroupResponse>(&reply.body)) {
                 return write_joined(out, *joined);
             }
-            out.error(group_error(status_of(reply)));
+            out.error(join_error(status_of(reply)));
             out.text("member", call.request().text("member"));
         });
     });

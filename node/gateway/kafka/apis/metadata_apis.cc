@@ -24,15 +24,16 @@ void write_broker_ids(KafkaWriter& out, std::string_view field, const std::vecto
 
 void write_listed_topic(KafkaWriter& out, const ListedTopic& topic, const BrokerList& brokers) {
     out.error(topic.error);
-    out.text("name", kafka_topic_name(topic.info.name));
+    out.text("name", topic.info.name);
     out.bytes("id", std::as_bytes(std::span(topic.info.id.bytes)));
-    out.number("is_internal", topic.info.name == kGroupsTopic ? 1 : 0);
+    out.number("is_internal", topic.info.name == kOffsetsTopic ? 1 : 0);
     out.array("partitions", topic.info.partitions, [&brokers](KafkaWriter& item, const PartitionInfo& partition) {
         item.error(partition.leader ? KafkaError::none : KafkaError::leader_not_available);
         item.number("index", partition.partition.value);
         item.number("leader", brokers.leader_of(partition));
         write_broker_ids(item, "replicas", partition.replicas);
         write_broker_ids(item, "isr", partition.isr);
+        write_broker_ids(item, "offline", brokers.offline_replicas(partition));
     });
 }
 
@@ -64,8 +65,7 @@ class MetadataLookup {
             // The response has no error of its own, and an empty list would mean that there are no topics.
             if (page == nullptr) return give_up();
             for (const TopicInfo& topic : page->topics) {
-                if (topic.name != kOffsetsTopic && (wants_all_ || ids_.erase(topic.id) != 0))
-                    topics_.push_back({topic});
+                if (topic.name != kOffsetsTopic && (wants_all_ || ids_.erase(topic.id) != 0)) add(topic);
             }
             if (page->more && !page->topics.empty()) return list_page(page->topics.back().name);
             for (const TopicId& id : ids_) topics_.push_back({{{}, id, {}, {}}, KafkaError::unknown_topic_id});
@@ -76,7 +76,7 @@ class MetadataLookup {
     void look_up_names() {
         MetadataRequest request;
         for (const std::string_view name : names_) {
-            if (check_topic_name(name).ok()) {
+            if (name != kGroupsTopic && check_topic_name(name).ok()) {
                 request.topics.push_back(native_topic_name(name));
             } else {
                 add(name, KafkaError::invalid_topic);
@@ -86,10 +86,10 @@ class MetadataLookup {
         call_.send(request, [this, asked = request.topics](const Reply& reply) {
             const auto* const found = std::get_if<MetadataResponse>(&reply.body);
             if (found == nullptr) {
-                for (const std::string_view name : asked) add(name, KafkaError::leader_not_available);
+                for (const std::string_view name : asked) add(kafka_topic_name(name), KafkaError::leader_not_available);
                 return look_up_brokers();
             }
-            for (const TopicInfo& topic : found->topics) topics_.push_back({topic});
+            for (const TopicInfo& topic : found->topics) add(topic);
             unknown_ = found->unknown;
             call_.for_each(
                 unknown_.size(), [this](std::size_t index, const auto& done) { resolve_unknown(index, done); },
@@ -100,6 +100,10 @@ class MetadataLookup {
     // A topic that the user may not see is unknown too. Only a request about it tells the difference.
     void resolve_unknown(std::size_t index, const KafkaCall::Task& done) {
         const std::string& name = unknown_[index];
+        if (name == kGroupsTopic) {
+            add(kOffsetsTopic, KafkaError::unknown_topic_or_partition);
+            return done();
+        }
         if (!call_.policy().has_keys || index >= kafka_limits::kMaxCreatedByMetadata) return create(index, done);
         call_.send_once(DescribeTopicRequest{name}, [this, index, &name, done](const Reply& reply) {
             if (status_of(reply).code != ErrorCode::not_authorized) return create(index, done);
@@ -110,7 +114,7 @@ class MetadataLookup {
 
     void create(std::size_t index, const KafkaCall::Task& done) {
         const std::string& name = unknown_[index];
-        if (!may_create_ || name == kGroupsTopic || index >= kafka_limits::kMaxCreatedByMetadata) {
+        if (!may_create_ || index >= kafka_limits::kMaxCreatedByMetadata) {
             add(name, KafkaError::unknown_topic_or_partition);
             return done();
         }
@@ -118,7 +122,7 @@ class MetadataLookup {
         call_.send_once(request, [this, &name, done](const Reply& reply) {
             const ErrorCode code = status_of(reply).code;
             if (const auto* const created = std::get_if<TopicResponse>(&reply.body)) {
-                topics_.push_back({created->topic});
+                add(created->topic);
             } else if (code == ErrorCode::topic_exists || is_retriable(code) || is_maybe_done(code)) {
                 add(name, KafkaError::leader_not_available);
             } else {
@@ -150,6 +154,11 @@ class MetadataLookup {
         });
     }
 
+    void add(const TopicInfo& topic) {
+        topics_.push_back({topic});
+        topics_.back().info.name = kafka_topic_name(topic.name);
+        call_.account(topic.partitions.size() * 2 * sizeof(PartitionInfo));  // the names of nodes add about as much
+    }
     void add(std::string_view name, KafkaError error) { topics_.push_back({{std::string(name), {}, {}, {}}, error}); }
 
     // The client then asks another broker.

@@ -87,6 +87,18 @@ SentBatch track_batch(SessionState& session, PartitionEntry& entry, const BatchH
     return batch;
 }
 
+// A lone batch is not copied, and further ones are copied once.
+Buffer joined_batches(Buffer body, Buffer batch, const PartitionEntries& entries) {
+    if (body.empty()) return batch;
+    if (body.capacity() < body.size() + batch.size()) {
+        std::size_t bytes = 0;
+        for (const PartitionEntry& each : entries) bytes += each.fields.bytes("records").size() + kHeaderGrowthBytes;
+        body.reserve(bytes);
+    }
+    body.insert(body.end(), batch.begin(), batch.end());
+    return body;
+}
+
 }  // namespace
 
 void serve_produce(KafkaCall& call) {
@@ -94,7 +106,7 @@ void serve_produce(KafkaCall& call) {
     const std::int64_t acks = call.request().number("acks");
     if (acks < -1 || acks > 1) fail_remaining(entries, KafkaError::invalid_required_acks);
     // With acks=0 the session still waits for the node, so that a fast producer cannot fill the memory.
-    ProduceManyRequest request{{}, acks == -1 ? Acks::all : Acks::leader};
+    ProduceManyRequest request{{}, acks == -1 ? Acks::all : Acks::leader, call.policy().direct_label()};
     std::vector<SentBatch> sent;
     Buffer body;
     for (PartitionEntry& entry : entries) {
@@ -107,11 +119,7 @@ void serve_produce(KafkaCall& call) {
         }
         sent.push_back(track_batch(call.session(), entry, batch.header));
         request.partitions.push_back({entry.topic, entry.partition, static_cast<std::uint32_t>(batch.bytes.size())});
-        if (body.empty()) {
-            body = std::move(batch.bytes);
-        } else {
-            body.insert(body.end(), batch.bytes.begin(), batch.bytes.end());
-        }
+        body = joined_batches(std::move(body), std::move(batch.bytes), entries);
     }
     if (sent.empty()) return respond_to_produce(call, entries);
     const auto on_reply = [&call, &entries, sent = std::move(sent)](const Reply& reply) {

@@ -4,6 +4,7 @@
 #include <array>
 #include <utility>
 
+#include "schema/limits.h"
 #include "schema/quantity.h"
 
 namespace sedge::gateway::kafka {
@@ -43,21 +44,39 @@ struct FixedKey {
 };
 
 constexpr std::string_view kLongestTime = "9223372036854775807";
-constexpr std::array<FixedKey, 13> kFixedKeys{{
+constexpr std::array<FixedKey, 23> kFixedKeys{{
+    {"compression.gzip.level", "-1", SettingType::int32, true},
+    {"compression.lz4.level", "9", SettingType::int32, true},
     {"compression.type", "producer", SettingType::string, false},
+    {"compression.zstd.level", "3", SettingType::int32, true},
     {"file.delete.delay.ms", "60000", SettingType::int64, true},
+    {"follower.replication.throttled.replicas", "", SettingType::list, false},
     {"index.interval.bytes", "4096", SettingType::int32, true},
+    {"leader.replication.throttled.replicas", "", SettingType::list, false},
+    {"local.retention.bytes", "-2", SettingType::int64, true},
+    {"local.retention.ms", "-2", SettingType::int64, true},
     {"max.compaction.lag.ms", kLongestTime, SettingType::int64, false},
     {"message.timestamp.after.max.ms", kLongestTime, SettingType::int64, false},
     {"message.timestamp.before.max.ms", kLongestTime, SettingType::int64, false},
     {"min.cleanable.dirty.ratio", "0.5", SettingType::real, true},
     {"preallocate", "true", SettingType::boolean, true},
+    {"remote.log.copy.disable", "false", SettingType::boolean, true},
+    {"remote.log.delete.on.disable", "false", SettingType::boolean, true},
+    {"remote.storage.enable", "false", SettingType::boolean, false},
     {"segment.bytes", "1073741824", SettingType::int32, true},
     {"segment.index.bytes", "10485760", SettingType::int32, true},
     {"segment.jitter.ms", "0", SettingType::int64, true},
     {"segment.ms", "604800000", SettingType::int64, true},
     {"unclean.leader.election.enable", "false", SettingType::boolean, false},
 }};
+
+// With their values for durability=fsync. Kafka's default, the longest time, stands for durability=os.
+constexpr std::array<std::pair<std::string_view, std::string_view>, 2> kFlushKeys{
+    {{"flush.messages", "1"}, {"flush.ms", "0"}}};
+
+bool syncs_each_write(const Settings& settings) {
+    return std::ranges::count(settings, Settings::value_type{"durability", "os"}) == 0;
+}
 
 std::string_view native_value(const Settings& settings, const MappedKey& key) {
     for (const auto& [name, value] : settings) {
@@ -76,6 +95,9 @@ std::string kafka_value(const Settings& settings, const MappedKey& key) {
 
 // The node reads Kafka's keys and units. These are the values that only Kafka takes.
 std::string_view adapted_value(const MappedKey& key, std::string_view value) {
+    // Applications raise this limit as a precaution, and most of them never reach it.
+    static_assert(limits::kMaxBatchBytes == 4U << 20);
+    if (key.native == "max_batch_bytes" && parse_whole_number(value).value_or(0) > limits::kMaxBatchBytes) return "4MB";
     if (key.native != "retention" && key.native != "retention_bytes") return value;
     if (value == kLongestTime) return "-1";
     return value == "0" ? "1" : value;
@@ -88,6 +110,11 @@ std::vector<DescribedSetting> describe_topic_settings(const KafkaPolicy& policy,
     for (const MappedKey& key : kMappedKeys) {
         const std::string value = kafka_value(native, key);
         settings.push_back({key.name, value, key.type, value == kafka_value(policy.default_settings, key)});
+    }
+    const bool syncs = syncs_each_write(native);
+    for (const auto& [name, value] : kFlushKeys) {
+        settings.push_back({name, std::string(syncs ? value : kLongestTime), SettingType::int64,
+                            syncs == syncs_each_write(policy.default_settings)});
     }
     for (const FixedKey& key : kFixedKeys) settings.push_back({key.name, std::string(key.value), key.type});
     return settings;
@@ -106,7 +133,7 @@ std::vector<DescribedSetting> describe_broker_settings(const KafkaPolicy& policy
 void write_setting(KafkaWriter& out, const DescribedSetting& setting) {
     constexpr std::int64_t kSetForTopic = 1, kDefaultSource = 5;
     out.text("name", setting.name);
-    out.text("value", setting.value);
+    out.bytes("value", as_bytes(setting.value));  // never null
     out.number("read_only", setting.is_read_only ? 1 : 0);
     out.number("source", setting.is_default ? kDefaultSource : kSetForTopic);
 }
@@ -116,7 +143,14 @@ Status add_native_setting(const KafkaPolicy& policy, std::string_view key, std::
     for (const FixedKey& fixed : kFixedKeys) {
         if (fixed.name != key) continue;
         if (fixed.takes_any_value || value.value_or(fixed.value) == fixed.value) return {};
-        return {ErrorCode::invalid_config, std::string(key) + " can only be " + std::string(fixed.value)};
+        return {ErrorCode::invalid_config, std::string(key) + " can only be '" + std::string(fixed.value) + "'"};
+    }
+    for (const auto& [name, syncing] : kFlushKeys) {
+        if (name != key) continue;
+        // Kafka's default changes nothing, so that a copied configuration does not give up the syncs.
+        if (value != kLongestTime) native.emplace_back("durability", "fsync");
+        if (!value || parse_whole_number(*value)) return {};
+        return {ErrorCode::invalid_config, std::string(key) + " must be a whole number"};
     }
     for (const MappedKey& mapped : kMappedKeys) {
         if (mapped.name != key) continue;

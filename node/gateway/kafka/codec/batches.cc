@@ -25,7 +25,6 @@ struct HeaderField {
 constexpr HeaderField kBaseOffset{0, 8}, kLength{8, 4}, kLeaderEpoch{12, 4}, kMagic{16, 1}, kChecksum{17, 4},
     kAttributes{21, 2}, kLastOffsetDelta{23, 4}, kBaseTimestamp{27, 8}, kMaxTimestamp{35, 8}, kProducer{43, 8},
     kProducerEpoch{51, 2}, kBaseSequence{53, 4}, kRecordCount{57, 4};
-constexpr std::size_t kKafkaHeaderBytes = 61;
 constexpr std::int64_t kCodecBits = 0x07, kAppendTimeBit = 0x08, kTransactionalBit = 0x10, kControlBit = 0x20;
 constexpr std::array kCodecsByNumber{Codec::none, Codec::gzip, Codec::snappy, Codec::lz4, Codec::zstd};
 constexpr std::uint64_t kProducerSignBit = std::uint64_t{1} << 63U;
@@ -47,7 +46,7 @@ InboundBatch check_envelope(ByteView batch) {
     if (crc32c(batch.subspan(kAttributes.at)) != static_cast<std::uint32_t>(header_field(batch, kChecksum))) {
         return refused_batch(KafkaError::corrupt_message, "the batch does not match its checksum");
     }
-    if (batch.size() - kKafkaHeaderBytes + kVersion2HeaderBytes > limits::kMaxBatchBytes) {
+    if (batch.size() + kHeaderGrowthBytes > limits::kMaxBatchBytes) {
         return refused_batch(KafkaError::message_too_large, "a batch can be at most 4 MiB");
     }
     const std::int64_t attributes = header_field(batch, kAttributes);

@@ -4,6 +4,7 @@
 // native records is re-encoded for a Kafka reader.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <string>
 
@@ -11,6 +12,10 @@
 #include "schema/record_batch.h"
 
 namespace sedge::gateway::kafka {
+
+inline constexpr std::size_t kKafkaHeaderBytes = 61;
+// By so much a native batch is larger than the Kafka batch with the same records.
+inline constexpr std::size_t kHeaderGrowthBytes = kVersion2HeaderBytes - kKafkaHeaderBytes;
 
 // Kafka's "no producer" is -1, and its 0 is an id.
 ProducerId to_native_producer(std::int64_t id);

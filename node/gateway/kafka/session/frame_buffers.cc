@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "node/gateway/kafka/codec/big_endian.h"
-#include "node/gateway/kafka/kafka_limits.h"
 
 namespace sedge::gateway::kafka {
 

@@ -6,6 +6,7 @@
 #include <deque>
 #include <optional>
 
+#include "node/gateway/kafka/kafka_limits.h"
 #include "schema/bytes.h"
 
 namespace sedge::gateway::kafka {
@@ -30,7 +31,8 @@ class FrameInput {
     Buffer take_frame();
 
     bool is_inside_frame() const { return !has_frame() && (!large_.empty() || begin_ < end_); }
-    std::size_t buffered_bytes() const { return large_.size(); }
+    // A small frame belongs to the fixed cost of a connection.
+    std::size_t buffered_bytes() const { return large_.size() > kafka_limits::kSmallBytes ? large_.size() : 0; }
 
   private:
     static constexpr std::size_t kLengthBytes = 4, kSmallBufferBytes = 4U << 10;

@@ -38,10 +38,19 @@ void KafkaCall::attempt(const std::shared_ptr<Attempts>& attempts) {
         const ErrorCode code = status_of(reply).code;
         const bool is_passing =
             code == ErrorCode::not_leader || code == ErrorCode::busy || code == ErrorCode::transaction_pending;
-        if (!is_passing || now_ms_ >= retry_until_ms_) return attempts->handler(reply);
+        if (!is_passing || now_ms_ >= retry_until_ms_) {
+            report_limit(status_of(reply));
+            return attempts->handler(reply);
+        }
         attempts->retry.on_failure(now_ms_, {});
         run_at(attempts->retry.due_ms(), [this, attempts] { attempt(attempts); });
     });
+}
+
+// The responses about groups and transactions have only a code, and clients repeat some of them for ever.
+void KafkaCall::report_limit(const Status& status) const {
+    if (status.code != ErrorCode::busy && status.code != ErrorCode::record_too_large) return;
+    environment().on_refusal(KafkaRefusal::by_node, std::string(api_.name) + ": " + status.message);
 }
 
 void KafkaCall::for_each(std::size_t count, std::function<void(std::size_t, const Task&)> step, Task then) {

@@ -107,6 +107,7 @@ class KafkaCall {
     };
 
     void attempt(const std::shared_ptr<Attempts>& attempts);
+    void report_limit(const Status& status) const;
     void run_loop(Loop& loop);
 
     SessionState& session_;

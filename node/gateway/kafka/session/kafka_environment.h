@@ -28,6 +28,9 @@ struct KafkaPolicy {
     // The native settings of a new topic, and the node's check of one setting.
     Settings default_settings{};
     std::function<Status(std::string_view key, std::string_view value)> check_setting{};
+
+    // A client is sent to a leader that Metadata lists. For any other leader this node forwards.
+    std::string_view direct_label() const { return is_proxy ? std::string_view() : kAddressLabel; }
 };
 
 // Why a request, a batch or a connection was refused. Each has a counter and a log line.
@@ -44,7 +47,11 @@ enum class KafkaRefusal : std::uint8_t {
     bad_checksum,
     invalid_batch,
     stalled,
+    by_node,  // for a reason that Kafka's response has no room for
 };
+
+// To receive a request, or to serve one.
+enum class MemoryUse : std::uint8_t { input, work };
 
 enum class SaslMechanism : std::uint8_t { plain, scram_sha_256, scram_sha_512 };
 
@@ -61,7 +68,9 @@ class KafkaEnvironment {
     virtual ~KafkaEnvironment() = default;
 
     // False while all connections together buffer too much.
-    virtual bool has_memory() = 0;
+    virtual bool has_memory(MemoryUse use) = 0;
+    // The user's quota for responses; 0 if there is none.
+    virtual std::uint64_t output_bytes_per_second() = 0;
     // Takes the client's next token. The session must be polled after `done` has run.
     virtual void authenticate(SaslMechanism mechanism, std::string_view token,
                               std::function<void(const SaslStep&)> done) = 0;

@@ -89,14 +89,14 @@ std::uint64_t KafkaSession::poll(std::uint64_t now_ms) {
     }
     if (takes_requests_ && input_.needs_room()) {
         const bool is_small = std::cmp_less_equal(input_.next_size().value_or(0), kafka_limits::kSmallBytes);
-        if (is_small || has_memory()) input_.make_room();
+        if (is_small || has_memory(MemoryUse::input)) input_.make_room();
     }
     if (std::exchange(lacks_memory_, false)) due_ms = std::min(due_ms, now_ms + kMemoryPollMs);
     return std::min(due_ms, check_deadline(now_ms));
 }
 
-bool KafkaSession::has_memory() {
-    lacks_memory_ = lacks_memory_ || !state_.environment.has_memory();
+bool KafkaSession::has_memory(MemoryUse use) {
+    lacks_memory_ = lacks_memory_ || !state_.environment.has_memory(use);
     return !lacks_memory_;
 }
 
@@ -132,10 +132,13 @@ bool KafkaSession::may_begin() {
     const ByteView frame = input_.frame();
     const KafkaApi* const api = frame.size() < 2 ? nullptr : find_api(load_be(frame, 0, 2));
     if (api == nullptr) return calls_.empty();
-    if (calls_.empty()) return !may_have_large_response(api->key) || has_memory();
+    if (calls_.empty()) {
+        const bool is_small = frame.size() <= kafka_limits::kSmallBytes && !may_have_large_response(api->key);
+        return is_small || has_memory(MemoryUse::work);
+    }
     return api->key == ApiKey::produce && calls_.front()->key() == ApiKey::produce &&
            calls_.size() < kafka_limits::kMaxPipelinedRequests &&
-           buffered_bytes() - input_.buffered_bytes() < kafka_limits::kMaxPipelinedBytes && has_memory();
+           buffered_bytes() - input_.buffered_bytes() < kafka_limits::kMaxPipelinedBytes && has_memory(MemoryUse::work);
 }
 
 void KafkaSession::begin_request(Buffer frame, std::uint64_t now_ms) {

@@ -38,6 +38,8 @@ class KafkaSession {
     bool has_ended() const;
 
     std::size_t buffered_bytes() const;
+    // Those of them that belong to a request which has not begun.
+    std::size_t input_bytes() const { return input_.buffered_bytes(); }
     // True if the session holds much memory for a client that neither sends nor reads.
     bool is_hoarding(std::uint64_t now_ms) const;
     bool is_logged_in() const { return state_.may_use_node; }
@@ -47,7 +49,7 @@ class KafkaSession {
     void note_progress(std::size_t bytes, std::uint64_t now_ms);
     std::uint64_t run_calls(std::uint64_t now_ms);
     bool check_next_size();
-    bool has_memory();
+    bool has_memory(MemoryUse use);
     bool may_begin();
     void begin_request(Buffer frame, std::uint64_t now_ms);
     void take_bare_token(const Buffer& token);
