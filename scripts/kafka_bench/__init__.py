@@ -1,0 +1,1 @@
+"""scripts/bench_kafka_tools: Kafka's performance tools against Sedge and against Apache Kafka."""
