@@ -38,14 +38,18 @@ def nodes(tmp_path: Path) -> Iterator[Nodes]:
     made.clean_up()
 
 
-def run_tests(patterns: list[str], brokers: list[Node]) -> None:
+def run_binary(patterns: list[str], brokers: list[Node]) -> subprocess.CompletedProcess[str]:
     settings = {"KGO_SEEDS": ",".join(map(kafka_address, brokers)), "KGO_TEST_RF": str(len(brokers))}
     environment = {"KGO_TEST_RECORDS": "20000", "KGO_LOG_LEVEL": "none", **os.environ, **settings}
     # The tests mostly wait, so more of them run at once than there are processors.
     options = ["-test.v", "-test.parallel=8", "-test.timeout=10m", f"-test.run=^({'|'.join(patterns)})$"]
-    done = subprocess.run(
+    return subprocess.run(
         [os.environ["SEDGE_KGO_TESTS"], *options], env=environment, capture_output=True, text=True, check=False
     )
+
+
+def run_tests(patterns: list[str], brokers: list[Node]) -> None:
+    done = run_binary(patterns, brokers)
     print(done.stdout, done.stderr)
     assert done.returncode == 0
     for pattern in patterns:
@@ -61,6 +65,7 @@ def test_three_replicas(nodes: Nodes) -> None:
     run_tests(LONG, kafka_mesh(nodes.make).start().nodes)
 
 
-@pytest.mark.xfail(strict=True, reason="it writes a record of 5 MiB, and a node takes at most 4 MiB")
-def test_a_record_above_the_limit(nodes: Nodes) -> None:
-    run_tests(["TestIssueFetchLargerThanBrokerMaxReadBytes"], [with_kafka(nodes.make()).start()])
+def test_a_record_of_5_mib_is_refused_for_its_size(nodes: Nodes) -> None:
+    """This test of franz-go cannot pass: the protocol's limit is 4 MiB. It must fail for that reason alone."""
+    done = run_binary(["TestIssueFetchLargerThanBrokerMaxReadBytes"], [with_kafka(nodes.make()).start()])
+    assert done.returncode != 0 and "unable to produce: MESSAGE_TOO_LARGE" in done.stdout, done.stdout
