@@ -15,7 +15,7 @@
 
 namespace sedge::gateway::mqtt {
 
-struct BrokerParts;
+struct MqttParts;
 
 class MqttBroker {
   public:
@@ -25,7 +25,8 @@ class MqttBroker {
     MqttBroker(const MqttBroker&) = delete;
     MqttBroker& operator=(const MqttBroker&) = delete;
 
-    // Events of a connection. Those of one that the engine has closed are ignored.
+    // Events of a connection. Those of one that the engine has closed are ignored. on_login() may follow on_closed();
+    // the publishes of a client that did not wait for CONNACK are then stored all the same.
     void on_opened(ConnectionNumber connection);
     void on_bytes(ConnectionNumber connection, ByteView bytes);
     void on_login(ConnectionNumber connection, const MqttLogin& login);
@@ -52,10 +53,12 @@ class MqttBroker {
     MqttCounters counters() const;
 
   private:
+    void restart();
+
     RequestChannel& channel_;
     MqttEnvironment& environment_;
     const MqttOptions options_;
-    std::unique_ptr<BrokerParts> parts_;
+    std::unique_ptr<MqttParts> parts_;
 };
 
 }  // namespace sedge::gateway::mqtt

@@ -84,7 +84,7 @@ class MqttEnvironment {
     // A CONNECT has arrived. Respond with MqttBroker::on_login(), also if there is nothing to check.
     virtual void authenticate(ConnectionNumber connection, std::optional<std::string_view> user,
                               std::optional<std::string_view> password) = 0;
-    // Whole packets, at most once for each connection and poll(). Report their bytes with MqttBroker::on_sent().
+    // Whole packets. Report their bytes with MqttBroker::on_sent().
     virtual void send(ConnectionNumber connection, Buffer packets) = 0;
     // Back-pressure; a new connection is reading. The engine buffers the bytes of one read that was under way.
     virtual void set_reading(ConnectionNumber connection, bool is_reading) = 0;

@@ -1,0 +1,80 @@
+#include "node/gateway/mqtt/base/engine_context.h"
+
+#include <array>
+#include <utility>
+
+namespace sedge::gateway::mqtt {
+namespace {
+
+// A failover takes less, and is no problem.
+constexpr std::uint64_t kLastingFailureMs = 3'000;
+
+}  // namespace
+
+std::string_view to_string(MqttProblem problem) {
+    static constexpr std::array<std::string_view, kMqttProblems> kNames = {
+        "malformed", "too_large", "not_authorized", "limit", "timeout", "unavailable", "skipped_records"};
+    return kNames[static_cast<std::size_t>(problem)];
+}
+
+EngineTask::EngineTask(TaskQueue& queue) : queue_(queue), number_(++queue.last_number_) {
+    queue_.tasks_.emplace(number_, this);
+}
+
+EngineTask::~EngineTask() { queue_.tasks_.erase(number_); }
+
+void EngineTask::wake() {
+    if (!std::exchange(is_ready_, true)) queue_.ready_.push_back(number_);
+}
+
+void EngineTask::wait() {
+    if (!std::exchange(is_waiting_, true)) queue_.waiting_.push_back(number_);
+}
+
+void TaskQueue::wake(TaskNumber number) {
+    if (const auto found = tasks_.find(number); found != tasks_.end()) found->second->wake();
+}
+
+void TaskQueue::wake_waiting() {
+    for (const TaskNumber number : std::exchange(waiting_, {})) {
+        const auto found = tasks_.find(number);
+        if (found == tasks_.end()) continue;
+        found->second->is_waiting_ = false;
+        found->second->wake();
+    }
+}
+
+void TaskQueue::run() {
+    for (const TaskNumber number : std::exchange(ready_, {})) {
+        const auto found = tasks_.find(number);
+        if (found == tasks_.end()) continue;
+        EngineTask& task = *found->second;
+        task.is_ready_ = false;
+        task.advance();
+    }
+}
+
+EngineContext::EngineContext(RequestChannel& requests, MqttEnvironment& world, const MqttOptions& settings,
+                             std::uint64_t seed)
+    : channel(requests), environment(world), options(settings), random_state_(seed), incarnation_(random_number()) {}
+
+std::uint64_t EngineContext::take_next_poll_ms() { return std::exchange(next_poll_ms_, kNeverMs); }
+
+// SplitMix64.
+std::uint64_t EngineContext::random_number() {
+    std::uint64_t bits = random_state_ += 0x9E3779B97F4A7C15ULL;
+    bits = (bits ^ (bits >> 30)) * 0xBF58476D1CE4E5B9ULL;
+    bits = (bits ^ (bits >> 27)) * 0x94D049BB133111EBULL;
+    return bits ^ (bits >> 31);
+}
+
+void EngineContext::on_failure(Retry& retry, std::string_view action, const Status& status) {
+    read_clock();
+    retry.on_failure(now_ms(), status.message);
+    if (now_ms() < std::max(retry.stall()->since_ms + kLastingFailureMs, next_report_ms_)) return;
+    next_report_ms_ = now_ms() + kLastingFailureMs;
+    const std::string_view cause = status.message.empty() ? sedge::to_string(status.code) : status.message;
+    environment.on_problem(MqttProblem::unavailable, 0, "cannot " + std::string(action) + ": " + std::string(cause));
+}
+
+}  // namespace sedge::gateway::mqtt

@@ -1,0 +1,120 @@
+// What all parts of the MQTT engine share: the outside world, the time, the memory accounts and the queue of tasks.
+//
+// A part does not call a session when something has happened. It wakes the session's task, which looks at its state
+// in the next poll. No session is therefore entered twice or destroyed while it runs.
+#pragma once
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <unordered_map>
+#include <vector>
+
+#include "node/gateway/mqtt/mqtt_environment.h"
+#include "node/gateway/session/request_channel.h"
+#include "node/gateway/session/retry.h"
+
+namespace sedge::gateway::mqtt {
+
+// Rises with each task, and may outlive it.
+using TaskNumber = std::uint64_t;
+
+class TaskQueue;
+
+class EngineTask {
+  public:
+    explicit EngineTask(TaskQueue& queue);
+    virtual ~EngineTask();
+    EngineTask(const EngineTask&) = delete;
+    EngineTask& operator=(const EngineTask&) = delete;
+
+    TaskNumber number() const { return number_; }
+    // advance() will run.
+    void wake();
+    // advance() will run after the next TaskQueue::wake_waiting().
+    void wait();
+
+  private:
+    friend class TaskQueue;
+    virtual void advance() = 0;
+
+    TaskQueue& queue_;
+    const TaskNumber number_;
+    bool is_ready_ = false;
+    bool is_waiting_ = false;
+};
+
+class TaskQueue {
+  public:
+    // Does nothing if the task has ended.
+    void wake(TaskNumber number);
+    // Call it when something that many tasks share has become available, such as memory, a topic or permissions.
+    void wake_waiting();
+    bool has_ready() const { return !ready_.empty(); }
+    // Runs the tasks that are ready now.
+    void run();
+
+  private:
+    friend class EngineTask;
+    std::unordered_map<TaskNumber, EngineTask*> tasks_;
+    std::vector<TaskNumber> ready_;
+    std::vector<TaskNumber> waiting_;
+    TaskNumber last_number_ = 0;
+};
+
+struct MemoryAccounts {
+    std::size_t input_bytes = 0;
+    std::size_t unsent_bytes = 0;
+    std::size_t queued_bytes = 0;
+    std::size_t subscription_bytes = 0;
+};
+
+class EngineContext {
+  public:
+    EngineContext(RequestChannel& requests, MqttEnvironment& world, const MqttOptions& settings, std::uint64_t seed);
+
+    RequestChannel& channel;
+    MqttEnvironment& environment;
+    const MqttOptions& options;
+    TaskQueue tasks;
+    MemoryAccounts memory;
+    MqttCounters counters;
+    bool is_stopping = false;
+
+    // Call it at each entry into the engine, which includes the handlers of responses.
+    void read_clock() { now_ = environment.now(); }
+    std::uint64_t now_ms() const { return now_.monotonic_ms; }
+    std::uint64_t wall_ms() const { return now_.wall_ms; }
+
+    // True if the time has come. Otherwise the engine is polled at that time.
+    bool is_due(std::uint64_t at_ms) {
+        if (at_ms > now_ms()) next_poll_ms_ = std::min(next_poll_ms_, at_ms);
+        return at_ms <= now_ms();
+    }
+    // The earliest time that is_due() has noted since the last call.
+    std::uint64_t take_next_poll_ms();
+
+    std::uint64_t random_number();
+    // Tells this run of the engine from all others.
+    std::uint64_t incarnation() const { return incarnation_; }
+
+    // Schedules the next attempt of a request, and reports a failure that lasts.
+    void on_failure(Retry& retry, std::string_view action, const Status& status);
+
+    // What the engine has read from its own topics is no longer valid; it must start again.
+    void demand_restart(std::string cause) { restart_cause_ = std::move(cause); }
+    const std::optional<std::string>& restart_cause() const { return restart_cause_; }
+
+  private:
+    MqttTime now_;
+    std::uint64_t next_poll_ms_ = kNeverMs;
+    std::uint64_t next_report_ms_ = 0;
+    std::uint64_t random_state_;
+    const std::uint64_t incarnation_;
+    std::optional<std::string> restart_cause_;
+};
+
+}  // namespace sedge::gateway::mqtt

@@ -1,0 +1,204 @@
+#include "node/gateway/mqtt/base/mesh_view.h"
+
+#include <algorithm>
+
+#include "node/gateway/mqtt/base/engine_limits.h"
+#include "node/gateway/mqtt/codec/topic_names.h"
+#include "schema/little_endian.h"
+#include "schema/partitioner.h"
+#include "schema/quantity.h"
+#include "schema/to_size.h"
+
+namespace sedge::gateway::mqtt {
+namespace {
+
+constexpr std::uint64_t kMetadataEveryMs = 1'000;
+constexpr std::uint64_t kGrowthRetryMs = 5'000;
+constexpr std::uint32_t kOwnTopicReplicas = 3;
+// A record is larger than its packet, by the names of its headers.
+constexpr std::size_t kRecordOverheadBytes = 32U << 10;
+
+MappedTopic::Spec own_topic_spec() {
+    return {1,
+            kOwnTopicReplicas,
+            {{"cleanup", "compact"},
+             {"tombstone_retention", "1h"},
+             {"max_batch_bytes", std::to_string(limits::kMaxBatchBytes)}},
+            true};
+}
+
+MappedTopic::Spec rule_topic_spec(const MqttOptions& options) {
+    const std::size_t batch_bytes = std::clamp<std::size_t>(options.max_packet_bytes + kRecordOverheadBytes,
+                                                            limits::kDefaultBatchBytes, limits::kMaxBatchBytes);
+    return {options.partitions, options.replicas, {{"max_batch_bytes", std::to_string(batch_bytes)}}, false};
+}
+
+bool takes_replicas(const NodeInfo& node) {
+    const auto is_witness = [](const auto& label) {
+        return label.first == "witness" && !label.second.empty() && label.second != "false";
+    };
+    return node.retiring.empty() && std::ranges::none_of(node.labels, is_witness);
+}
+
+}  // namespace
+
+std::uint64_t tag_of(const TopicId& id) { return load_le<std::uint64_t>(std::as_bytes(std::span(id.bytes)), 0); }
+
+// --- One topic ---
+
+MappedTopic::MappedTopic(EngineContext& context, std::string topic, Spec spec)
+    : context_(context),
+      name_(std::move(topic)),
+      spec_(std::move(spec)),
+      call_(context.channel),
+      alter_call_(context.channel) {}
+
+bool MappedTopic::need() {
+    if (!is_known()) on_error(ErrorCode::unknown_topic);
+    return is_known();
+}
+
+void MappedTopic::on_error(ErrorCode code) {
+    if (code != ErrorCode::unknown_topic && code != ErrorCode::unknown_partition &&
+        code != ErrorCode::record_too_large) {
+        return;
+    }
+    is_needed_ = true;
+    if (step_ == Step::none) step_ = Step::look_up;
+}
+
+std::uint32_t MappedTopic::partition_of(const RecordView& record) const {
+    return partitions_ == 1 ? 0 : partition_of_key(record.key.value_or(ByteView()), partitions_).value;
+}
+
+void MappedTopic::on_metadata(const TopicInfo& info, std::uint32_t storing_nodes) {
+    if (step_ == Step::none && (tag_of(info.id) != tag_ || info.partitions.size() != partitions_)) {
+        step_ = Step::look_up;
+    }
+    const std::uint32_t wanted = std::min(spec_.replicas, storing_nodes);
+    if (!spec_.gains_replicas || info.partitions.empty() || context_.now_ms() < next_growth_ms_) return;
+    if (info.partitions.front().replicas.size() >= wanted) return;
+    next_growth_ms_ = context_.now_ms() + kGrowthRetryMs;
+    const std::string replicas = std::to_string(wanted);
+    alter_call_.start(AlterTopicRequest{name_, {{"replicas", replicas}}}, [](const Reply&) {});
+}
+
+void MappedTopic::poll(std::uint32_t storing_nodes) {
+    if (step_ == Step::none || call_.is_pending() || !context_.is_due(retry_.due_ms())) return;
+    if (step_ == Step::create) return create(storing_nodes);
+    call_.start(DescribeTopicRequest{name_}, [this](const Reply& reply) { on_reply(reply); });
+}
+
+void MappedTopic::create(std::uint32_t storing_nodes) {
+    if (storing_nodes == 0) return;  // no metadata yet
+    CreateTopicRequest request{name_, spec_.partitions, std::min(spec_.replicas, storing_nodes), {}};
+    for (const auto& [key, value] : spec_.config) request.config.emplace_back(key, value);
+    call_.start(request, [this](const Reply& reply) { on_reply(reply); });
+}
+
+void MappedTopic::on_reply(const Reply& reply) {
+    if (const ErrorResponse* error = reply.error()) {
+        if (step_ == Step::look_up && error->status.code == ErrorCode::unknown_topic) {
+            step_ = is_needed_ ? Step::create : Step::none;
+            return;
+        }
+        const std::string action = step_ == Step::create ? "create" : "look up";
+        step_ = Step::look_up;
+        return context_.on_failure(retry_, action + " the topic '" + name_ + "'", error->status);
+    }
+    const TopicInfo& info = std::get<TopicResponse>(reply.body).topic;
+    for (const auto& [key, value] : info.config) {
+        if (key == "max_batch_bytes") max_batch_bytes_ = to_size(parse_size_bytes(value).value_or(max_batch_bytes_));
+    }
+    tag_ = tag_of(info.id);
+    partitions_ = static_cast<std::uint32_t>(info.partitions.size());
+    step_ = Step::none;
+    is_needed_ = false;
+    retry_.on_success();
+    context_.tasks.wake_waiting();
+}
+
+// --- The mesh ---
+
+MeshView::MeshView(EngineContext& context) : context_(context), call_(context.channel) {
+    const auto add = [&](std::string_view name, const MappedTopic::Spec& spec) {
+        return &topics_.try_emplace(std::string(name), context, std::string(name), spec).first->second;
+    };
+    sessions_ = add(kSessionsTopic, own_topic_spec());
+    retained_ = add(kRetainedTopic, own_topic_spec());
+    default_ = add(kDefaultTopic, rule_topic_spec(context.options));
+    for (const MqttRule& rule : context.options.rules) add(rule.topic, rule_topic_spec(context.options));
+}
+
+MappedTopic* MeshView::find(std::string_view name) {
+    const auto found = topics_.find(name);
+    if (found == topics_.end() || &found->second == sessions_ || &found->second == retained_) return nullptr;
+    return &found->second;
+}
+
+MappedTopic& MeshView::topic_of(std::string_view mqtt_topic) {
+    if (context_.options.rules.empty()) return *default_;
+    return topics_.find(topic_for(context_.options.rules, mqtt_topic))->second;
+}
+
+std::vector<MappedTopic*> MeshView::topics_of_filter(std::string_view filter) {
+    const std::vector<std::string_view> mapped = topics_for_filter(context_.options.rules, filter);
+    std::vector<MappedTopic*> result;
+    for (auto& [name, topic] : topics_) {
+        if (&topic == sessions_ || &topic == retained_) continue;
+        if (std::ranges::count(mapped, name) > 0 || overlaps(filter, name + "/#")) result.push_back(&topic);
+    }
+    return result;
+}
+
+std::string MeshView::name_of_foreign(const MappedTopic& topic, std::string_view key) const {
+    if (!is_topic_name(key)) return topic.name();
+    if (topic_for(context_.options.rules, key) == topic.name()) return {};
+    std::string name = topic.name() + "/" + std::string(key);
+    return is_topic_name(name) ? name : topic.name();
+}
+
+bool MeshView::is_alive(std::string_view node) const {
+    return living_.empty() || std::ranges::binary_search(living_, node, std::less<>());
+}
+
+std::uint64_t MeshView::dead_for_ms(std::string_view node, std::uint64_t not_before_ms) {
+    if (is_alive(node)) return 0;
+    const std::uint64_t since_ms = dead_since_ms_.try_emplace(std::string(node), context_.now_ms()).first->second;
+    return context_.now_ms() - std::max(since_ms, not_before_ms);
+}
+
+std::size_t MeshView::rank() const {
+    return static_cast<std::size_t>(std::ranges::lower_bound(living_, context_.options.node_name) - living_.begin());
+}
+
+void MeshView::poll() {
+    for (auto& [name, topic] : topics_) topic.poll(storing_nodes_);
+    if (call_.is_pending() || !context_.is_due(next_metadata_ms_)) return;
+    MetadataRequest request;
+    for (const auto& [name, topic] : topics_) request.topics.emplace_back(name);
+    call_.start(request, [this](const Reply& reply) { on_metadata(reply); });
+}
+
+void MeshView::on_metadata(const Reply& reply) {
+    context_.read_clock();
+    const auto* metadata = std::get_if<MetadataResponse>(&reply.body);
+    next_metadata_ms_ = context_.now_ms() + (metadata != nullptr ? kMetadataEveryMs : kTickMs);
+    if (metadata == nullptr) return;
+    living_.clear();
+    storing_nodes_ = 0;
+    for (const NodeInfo& node : metadata->nodes) {
+        if (node.state != "alive" && node.state != "suspect") continue;
+        living_.push_back(node.name);
+        dead_since_ms_.erase(node.name);
+        if (takes_replicas(node)) ++storing_nodes_;
+    }
+    storing_nodes_ = std::max(storing_nodes_, 1U);
+    std::ranges::sort(living_);
+    for (const TopicInfo& info : metadata->topics) {
+        const auto found = topics_.find(info.name);
+        if (found != topics_.end()) found->second.on_metadata(info, storing_nodes_);
+    }
+}
+
+}  // namespace sedge::gateway::mqtt

@@ -1,0 +1,159 @@
+#include "node/gateway/mqtt/base/message.h"
+
+#include <algorithm>
+#include <charconv>
+#include <utility>
+
+#include "node/gateway/mqtt/codec/mqtt_limits.h"
+#include "node/gateway/mqtt/codec/topic_names.h"
+#include "schema/msgpack.h"
+
+namespace sedge::gateway::mqtt {
+namespace {
+
+constexpr std::string_view kHeaderPrefix = "mqtt.";
+constexpr std::string_view kQosHeader = "mqtt.qos";
+constexpr std::string_view kRetainHeader = "mqtt.retain";
+constexpr std::string_view kNoLocalHeader = "mqtt.no_local";
+constexpr std::string_view kExpiryHeader = "mqtt.message_expiry";
+constexpr std::string_view kFormatHeader = "mqtt.payload_format";
+constexpr std::string_view kContentTypeHeader = "mqtt.content_type";
+constexpr std::string_view kResponseTopicHeader = "mqtt.response_topic";
+constexpr std::string_view kCorrelationHeader = "mqtt.correlation_data";
+// Put before a user property whose name begins with kHeaderPrefix.
+constexpr std::string_view kEscapePrefix = "mqtt.user.";
+
+std::string_view digit_text(std::uint8_t digit) { return std::string_view("012").substr(digit, 1); }
+
+std::optional<std::uint32_t> header_number(std::string_view text) {
+    std::uint32_t number = 0;
+    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
+    return error == std::errc() && end == text.data() + text.size() ? std::optional(number) : std::nullopt;
+}
+
+void add_header_as_property(Properties& properties, std::string_view name, std::string_view value) {
+    if (!name.starts_with(kHeaderPrefix) || name.starts_with(kEscapePrefix)) {
+        if (name.starts_with(kEscapePrefix)) name.remove_prefix(kEscapePrefix.size());
+        const bool fits = properties.user_properties.size() < kMaxUserProperties;
+        if (fits && is_mqtt_string(name) && is_mqtt_string(value)) properties.user_properties.push_back({name, value});
+    } else if (name == kFormatHeader && (value == "0" || value == "1")) {
+        properties.payload_format = static_cast<std::uint8_t>(value == "1");
+    } else if (name == kContentTypeHeader && is_mqtt_string(value)) {
+        properties.content_type = value;
+    } else if (name == kResponseTopicHeader && is_topic_name(value)) {
+        properties.response_topic = value;
+    } else if (name == kCorrelationHeader && value.size() <= kMaxStringBytes) {
+        properties.correlation_data = value;
+    }
+}
+
+}  // namespace
+
+void RecordMaker::add(std::string_view name, std::optional<std::string_view> value) {
+    if (value) record_.headers.push_back({name, as_bytes(*value)});
+}
+
+const RecordView& RecordMaker::make(const Publish& publish, std::uint64_t wall_ms, std::string_view no_local_id) {
+    const Properties& properties = publish.properties;
+    record_.timestamp_ms = wall_ms;
+    record_.key = as_bytes(publish.topic);
+    record_.value = publish.payload;
+    record_.headers.clear();
+    texts_.clear();
+    for (const auto& [name, value] : properties.user_properties) {
+        const bool is_reserved = name.starts_with(kHeaderPrefix);
+        add(is_reserved ? texts_.emplace_back(kEscapePrefix).append(name) : name, value);
+    }
+    add(kQosHeader, digit_text(static_cast<std::uint8_t>(publish.qos)));
+    if (publish.retain) add(kRetainHeader, "1");
+    if (!no_local_id.empty()) add(kNoLocalHeader, no_local_id);
+    if (properties.message_expiry_s) {
+        add(kExpiryHeader, texts_.emplace_back(std::to_string(*properties.message_expiry_s)));
+    }
+    if (properties.payload_format) add(kFormatHeader, digit_text(*properties.payload_format));
+    add(kContentTypeHeader, properties.content_type);
+    add(kResponseTopicHeader, properties.response_topic);
+    add(kCorrelationHeader, properties.correlation_data);
+    return record_;
+}
+
+MqttMessage::MqttMessage(RecordView stored)
+    : record(std::move(stored)), topic(as_text(record.key.value_or(ByteView()))) {
+    for (const RecordHeader& header : record.headers) {
+        const std::string_view value = as_text(header.value);
+        if (header.name == kQosHeader) {
+            qos = static_cast<QoS>(std::min(header_number(value).value_or(2), 2U));
+        } else if (header.name == kRetainHeader) {
+            retain = value == "1";
+        } else if (header.name == kNoLocalHeader) {
+            no_local_id = value;
+        } else if (header.name == kExpiryHeader) {
+            expiry_s = header_number(value);
+        }
+    }
+}
+
+// An expiry of 0 counts as a second: the message must first be stored, even for a subscriber that waits.
+bool MqttMessage::is_expired(std::uint64_t wall_ms) const {
+    return expiry_s && wall_ms > record.timestamp_ms &&
+           (wall_ms - record.timestamp_ms) / 1000 >= std::max(*expiry_s, 1U);
+}
+
+Publish MqttMessage::to_publish(Version version, std::uint64_t wall_ms) const {
+    Publish publish;
+    publish.topic = topic;
+    publish.payload = record.value.value_or(ByteView());
+    if (version != Version::v5) return publish;
+    for (const RecordHeader& header : record.headers) {
+        add_header_as_property(publish.properties, header.name, as_text(header.value));
+    }
+    if (expiry_s) {
+        const std::uint64_t age_s = (wall_ms - std::min(wall_ms, record.timestamp_ms)) / 1000;
+        publish.properties.message_expiry_s = static_cast<std::uint32_t>(*expiry_s > age_s ? *expiry_s - age_s : 0);
+    }
+    return publish;
+}
+
+RecordView as_retained(RecordView record) {
+    if (record.value && record.value->empty()) record.value.reset();
+    return record;
+}
+
+std::size_t batch_bytes_of(const RecordView& record) {
+    constexpr std::size_t kRecordFramingBytes = 25, kHeaderFramingBytes = 11;
+    std::size_t bytes = kVersion2HeaderBytes + kRecordFramingBytes + record.key.value_or(ByteView()).size() +
+                        record.value.value_or(ByteView()).size();
+    for (const RecordHeader& each : record.headers) bytes += kHeaderFramingBytes + each.name.size() + each.value.size();
+    return bytes;
+}
+
+Buffer pack_record(const RecordView& record) {
+    Buffer packed;
+    packed.reserve(batch_bytes_of(record) - kVersion2HeaderBytes);
+    MsgpackWriter writer(packed);
+    writer.uint(record.timestamp_ms);
+    writer.bin(record.key.value_or(ByteView()));
+    writer.bin(record.value.value_or(ByteView()));
+    for (const RecordHeader& header : record.headers) {
+        writer.str(header.name);
+        writer.bin(header.value);
+    }
+    return packed;
+}
+
+std::optional<RecordView> unpack_record(ByteView packed) {
+    MsgpackReader reader(packed);
+    RecordView record;
+    reader.read_uint(record.timestamp_ms);
+    record.key = reader.bin();
+    record.value = reader.bin();
+    while (!reader.failed() && !reader.at_end()) {
+        RecordHeader& header = record.headers.emplace_back();
+        reader.read_str(header.name);
+        reader.read_blob(header.value);
+    }
+    if (reader.failed()) return std::nullopt;
+    return record;
+}
+
+}  // namespace sedge::gateway::mqtt

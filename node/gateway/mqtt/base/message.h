@@ -1,0 +1,60 @@
+// An MQTT message as a record, and back. Pure.
+//
+// The key is the MQTT topic, and the value is the payload. User properties are headers. The headers whose names begin
+// with "mqtt." hold the QoS, the retain flag and the other properties; docs/mqtt-design.md lists them.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <list>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "node/gateway/mqtt/codec/packets.h"
+#include "schema/record_batch.h"
+
+namespace sedge::gateway::mqtt {
+
+// Converts publishes one after the other, and reuses its memory.
+class RecordMaker {
+  public:
+    // The result refers to the arguments, and is valid until the next call. `no_local_id` is the id of a publisher
+    // that does not want its own messages, or empty.
+    const RecordView& make(const Publish& publish, std::uint64_t wall_ms, std::string_view no_local_id);
+
+  private:
+    void add(std::string_view name, std::optional<std::string_view> value);
+
+    RecordView record_;
+    std::list<std::string> texts_;
+};
+
+// A record with what delivery must know about it.
+struct MqttMessage {
+    MqttMessage() = default;
+    explicit MqttMessage(RecordView stored);
+
+    bool is_expired(std::uint64_t wall_ms) const;
+    // Without QoS, flags, packet id and subscription ids. It leaves out headers that MQTT cannot express.
+    Publish to_publish(Version version, std::uint64_t wall_ms) const;
+
+    RecordView record;
+    std::string_view topic;  // at first the key
+    std::string_view no_local_id;
+    std::optional<std::uint32_t> expiry_s;  // from the record's timestamp
+    QoS qos = QoS::exactly_once;            // so a record from another protocol gets the subscription's QoS
+    bool retain = false;
+};
+
+// The same record for the topic of retained messages, where an empty payload is a tombstone.
+RecordView as_retained(RecordView record);
+// An upper bound for the size of a batch that holds only this record.
+std::size_t batch_bytes_of(const RecordView& record);
+
+// A copy of a record that has a key and a value.
+Buffer pack_record(const RecordView& record);
+// The views refer to `packed`. Nothing if it is malformed.
+std::optional<RecordView> unpack_record(ByteView packed);
+
+}  // namespace sedge::gateway::mqtt

@@ -1,0 +1,89 @@
+#include "node/gateway/mqtt/base/record_chunk.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace sedge::gateway::mqtt {
+namespace {
+
+constexpr std::uint32_t kChunkFetchBytes = 256U << 10;
+constexpr std::size_t kMaxChunkRecords = 16'384;
+constexpr std::size_t kMaxChunkBytes = 2U << 20;
+
+}  // namespace
+
+FetchRequest RecordChunk::request(std::string_view topic, std::uint32_t partition, std::uint64_t from,
+                                  std::uint32_t max_wait_ms) {
+    FetchRequest fetch{topic, PartitionIndex{partition}, Offset{from}, kChunkFetchBytes, max_wait_ms};
+    fetch.isolation = Isolation::committed;
+    fetch.as_stored = true;
+    return fetch;
+}
+
+Result<RecordChunk> RecordChunk::decode(const Reply& reply, std::uint64_t from) {
+    RecordChunk chunk(from, from);
+    if (const ErrorResponse* error = reply.error()) {
+        const ErrorCode code = error->status.code;
+        chunk.end_ = error->next_offset.value_or(Offset{}).value;
+        chunk.is_gap_ = (code == ErrorCode::offset_out_of_range || code == ErrorCode::damaged) && chunk.end_ > from;
+        if (!chunk.is_gap_) return error->status;
+    }
+    for (const SharedBytes& frame : reply.frames) {
+        chunk.memory_.push_back(frame);
+        for (ByteView rest = frame.view(); !rest.empty();) {
+            const auto header = check_appended_batch(rest);
+            if (!header.ok()) return header.status();
+            if (chunk.is_full()) return chunk;
+            chunk.add_batch(*header, rest.first(header->size_bytes));
+            rest = rest.subspan(header->size_bytes);
+        }
+    }
+    return chunk;
+}
+
+bool RecordChunk::is_full() const {
+    return end_ > begin_ && (records_.size() >= kMaxChunkRecords || bytes_ >= kMaxChunkBytes);
+}
+
+// A client can store a batch whose body is malformed. Subscribers get the records before the flaw.
+void RecordChunk::add_batch(const BatchHeader& header, ByteView batch) {
+    std::uint64_t end = header.end_offset().value;
+    Buffer scratch;
+    const auto body = batch_body(header, batch, scratch);
+    bytes_ += batch.size() + scratch.size();
+    std::size_t view_bytes = 0;
+    const auto add = [&](Offset offset, RecordView& record) {
+        if (offset.value < end_) return true;
+        if (records_.size() >= kMaxChunkRecords || view_bytes >= kMaxChunkBytes) {
+            end = offset.value;
+            return false;
+        }
+        view_bytes += sizeof(ChunkRecord) + sizeof(std::string_view) + record.headers.size() * sizeof(RecordHeader);
+        records_.push_back({offset.value, MqttMessage(record)});
+        return true;
+    };
+    if (body.ok() && !header.is_empty) (void)for_each_record_of(header, *body, add);
+    if (!scratch.empty()) memory_.push_back(SharedBytes::take(std::move(scratch)));
+    bytes_ += view_bytes;
+    end_ = std::max(end_, end);
+}
+
+std::span<const ChunkRecord> RecordChunk::records_from(std::uint64_t offset) const {
+    return {std::ranges::lower_bound(records_, offset, {}, &ChunkRecord::offset), records_.end()};
+}
+
+bool RecordChunk::may_match(std::string_view filter) const {
+    const std::size_t wildcard = filter.find_first_of("+#");
+    if (wildcard == 0) return true;
+    if (sorted_topics_.size() != records_.size()) {
+        sorted_topics_.reserve(records_.size());
+        for (const ChunkRecord& each : records_) sorted_topics_.push_back(each.message.topic);
+        std::ranges::sort(sorted_topics_);
+    }
+    if (wildcard == std::string_view::npos) return std::ranges::binary_search(sorted_topics_, filter);
+    const std::string_view prefix = filter.substr(0, wildcard - 1);  // "a/#" also matches "a"
+    const auto first = std::ranges::lower_bound(sorted_topics_, prefix);
+    return first != sorted_topics_.end() && first->starts_with(prefix);
+}
+
+}  // namespace sedge::gateway::mqtt

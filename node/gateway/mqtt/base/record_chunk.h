@@ -1,0 +1,71 @@
+// The decoded records of one fetch. Pure.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <list>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "node/gateway/mqtt/base/message.h"
+#include "node/gateway/session/request_channel.h"
+
+namespace sedge::gateway::mqtt {
+
+struct ChunkRecord {
+    std::uint64_t offset = 0;
+    MqttMessage message;
+};
+
+// Holds all committed records from begin() up to end(), and the memory to which they refer.
+class RecordChunk {
+  public:
+    // Stands for offsets without records.
+    RecordChunk(std::uint64_t from, std::uint64_t to) : begin_(from), end_(to) {}
+    RecordChunk(RecordChunk&&) = default;
+    RecordChunk& operator=(RecordChunk&&) = default;
+
+    // The request whose response decode() reads.
+    static FetchRequest request(std::string_view topic, std::uint32_t partition, std::uint64_t from,
+                                std::uint32_t max_wait_ms);
+    // It leaves out the rest of a response that expands to too many records or bytes. Records that are gone make a
+    // chunk for which is_gap() holds.
+    static Result<RecordChunk> decode(const Reply& reply, std::uint64_t from);
+
+    std::uint64_t begin() const { return begin_; }
+    std::uint64_t end() const { return end_; }
+    bool is_gap() const { return is_gap_; }
+    std::size_t size_bytes() const { return bytes_; }
+    // Those at `offset` and behind it.
+    std::span<const ChunkRecord> records_from(std::uint64_t offset) const;
+
+    // Gives each record the topic that `name_of(key)` returns, unless that is empty.
+    template <class NameOf>
+    void rename(NameOf name_of) {
+        for (ChunkRecord& each : records_) {
+            std::string name = name_of(each.message.topic);
+            if (name.empty()) continue;
+            bytes_ += name.size() + sizeof name;
+            each.message.topic = names_.emplace_back(std::move(name));
+        }
+    }
+    // False only if no record's topic matches the filter. Many sessions pass over the same chunk, so it is indexed.
+    bool may_match(std::string_view filter) const;
+
+  private:
+    bool is_full() const;
+    void add_batch(const BatchHeader& header, ByteView batch);
+
+    std::uint64_t begin_;
+    std::uint64_t end_;
+    bool is_gap_ = false;
+    std::size_t bytes_ = sizeof(RecordChunk);
+    std::vector<ChunkRecord> records_;
+    std::vector<SharedBytes> memory_;
+    std::list<std::string> names_;
+    mutable std::vector<std::string_view> sorted_topics_;  // built by the first may_match()
+};
+
+}  // namespace sedge::gateway::mqtt

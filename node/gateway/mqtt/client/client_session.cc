@@ -1,0 +1,403 @@
+#include "node/gateway/mqtt/client/client_session.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "node/gateway/mqtt/base/engine_limits.h"
+
+namespace sedge::gateway::mqtt {
+
+ClientSession::ClientSession(SessionServices& services, SessionOwner& owner, ConnectionNumber connection)
+    : LeaseHolder(services.context.tasks),
+      owner_(owner),
+      core_{services, *this, ClientWire(services.context, connection)},
+      intake_(core_),
+      deadline_ms_(services.context.now_ms() + kConnectTimeoutMs),
+      phase_(Phase::connecting) {}
+
+ClientSession::ClientSession(SessionServices& services, SessionOwner& owner, std::string id)
+    : ClientSession(services, owner, ConnectionNumber{0}) {
+    opening_ = std::make_unique<Opening>();
+    opening_->claim.emplace(core_, std::move(id), nullptr);
+    phase_ = Phase::claiming;
+    wake();
+}
+
+ClientSession::~ClientSession() { core_.services.writer.release(core_.lease); }
+
+// --- Events ---
+
+void ClientSession::on_bytes(ByteView bytes) {
+    core_.wire.on_bytes(bytes, *this);
+    wake();
+}
+
+void ClientSession::on_login(const MqttLogin& login) {
+    if (phase_ != Phase::logging_in || !opening_->request) return;
+    if (is_failure(login.reason)) return close(login.reason);
+    ConnectRequest& request = *opening_->request;
+    request.terms.user = login.user;
+    core_.rights = core_.services.rights.find(login.user);
+    opening_->claim.emplace(core_, std::string(kClientIdPrefix) + request.client_id, &request);
+    phase_ = Phase::claiming;
+    wake();
+}
+
+void ClientSession::on_sent(std::size_t bytes) {
+    const bool was_full = core_.wire.unsent_bytes() >= kMaxUnsentBytes;
+    core_.wire.on_sent(bytes);
+    if (was_full) wake();
+}
+
+void ClientSession::on_peer_gone() {
+    core_.wire.on_peer_gone();
+    wake();
+}
+
+void ClientSession::on_access_changed() {
+    if (!delivery_ || !delivery_->subscriptions().has_shares()) return;
+    delivery_->on_access_changed();
+    wake();
+}
+
+void ClientSession::close(Reason reason) {
+    core_.wire.close(reason);
+    wake();
+}
+
+void ClientSession::evict(std::string_view cause) {
+    core_.wire.fail(Reason::quota_exceeded, MqttProblem::limit, cause);
+    core_.wire.drop_input();
+    wake();
+}
+
+// The newer of two connections wins.
+bool ClientSession::on_contender(TaskNumber contender) {
+    if (!core_.wire.is_open()) return true;
+    if (contender < number()) return false;
+    if (!core_.wire.has_socket()) return true;  // it first handles the packets that are left, such as DISCONNECT
+    ++core_.context().counters.takeovers;
+    close(Reason::session_taken_over);
+    return true;
+}
+
+void ClientSession::on_tick() {
+    ClientWire& wire = core_.wire;
+    if (!wire.is_open()) return;
+    const bool is_overdue = phase_ < Phase::online && core_.context().now_ms() >= deadline_ms_;
+    // A client is not silent while the node does not read, unless that is because the client does not read either.
+    const bool can_be_heard = wire.is_reading() || wire.unsent_bytes() >= kMaxUnsentBytes;
+    if (is_overdue && phase_ == Phase::connecting) {
+        wire.fail(Reason::success, MqttProblem::timeout, "the client has sent no CONNECT");
+    } else if (is_overdue) {
+        wire.fail(Reason::server_unavailable, MqttProblem::unavailable, "the client's session could not be stored");
+    } else if (!wire.has_socket() && wire.silent_ms() >= kLingerMs) {
+        wire.fail(Reason::success, MqttProblem::unavailable, "the last packets of a closed connection are dropped");
+    } else if (phase_ == Phase::online && keep_alive_s_ != 0 && wire.has_socket() && can_be_heard &&
+               wire.silent_ms() >= std::uint64_t{keep_alive_s_} * 1500) {
+        wire.fail(Reason::keep_alive_timeout, MqttProblem::timeout,
+                  "the client was silent for 1.5 times its keep-alive");
+    }
+    if (!wire.is_open()) return wake();
+    if (phase_ == Phase::online && delivery_) delivery_->on_tick();
+}
+
+// --- Packets ---
+
+// A client that sends requests without reading the responses is paused.
+bool ClientSession::takes_packets() {
+    if (phase_ == Phase::connecting) return true;
+    if (phase_ != Phase::online || core_.lease->is_fenced()) return false;
+    const bool is_unread = core_.wire.unsent_bytes() >= 2 * kMaxUnsentBytes + core_.context().options.max_packet_bytes;
+    const bool is_hoarding = core_.wire.unsent_bytes() >= kMaxBacklogBytes &&
+                             core_.context().memory.unsent_bytes >= 2 * kMaxTotalUnsentBytes;
+    if (is_hoarding) wait();
+    return !is_unread && !is_hoarding;
+}
+
+Handling ClientSession::on_packet(const Packet& packet) {
+    if (const auto* publish = std::get_if<Publish>(&packet)) {
+        if (core_.context().is_stopping) return Handling::later;
+        return intake_.on_publish(*publish, delivery_ && delivery_->subscriptions().has_no_local());
+    }
+    if (const auto* subscribe = std::get_if<Subscribe>(&packet)) {
+        return delivery().subscriptions().on_subscribe(*subscribe);
+    }
+    if (const auto* connect = std::get_if<Connect>(&packet)) {
+        on_connect(*connect);
+    } else if (const auto* unsubscribe = std::get_if<Unsubscribe>(&packet)) {
+        delivery().subscriptions().on_unsubscribe(*unsubscribe);
+    } else if (const auto* pubrel = std::get_if<Pubrel>(&packet)) {
+        intake_.on_pubrel(*pubrel);
+    } else if (const auto* disconnect = std::get_if<Disconnect>(&packet)) {
+        on_disconnect(*disconnect);
+    } else if (std::holds_alternative<Pingreq>(packet)) {
+        core_.wire.send(Pingresp{});
+    } else {
+        on_acknowledgement(packet);
+    }
+    return Handling::done;
+}
+
+void ClientSession::on_acknowledgement(const Packet& packet) {
+    SendWindow& window = delivery().window();
+    if (const auto* puback = std::get_if<Puback>(&packet)) {
+        window.on_puback(puback->id);
+    } else if (const auto* pubrec = std::get_if<Pubrec>(&packet)) {
+        window.on_pubrec(*pubrec);
+    } else if (const auto* pubcomp = std::get_if<Pubcomp>(&packet)) {
+        window.on_pubcomp(pubcomp->id);
+    } else {
+        core_.wire.fail(Reason::protocol_error, MqttProblem::malformed, "AUTH came without an authentication method");
+    }
+    delivery_->on_progress();
+}
+
+void ClientSession::on_connect(const Connect& connect) {
+    if (core_.context().is_stopping) return close(Reason::server_unavailable);
+    opening_ = std::make_unique<Opening>();
+    opening_->request = ConnectRequest::from(connect, core_);
+    if (!opening_->request) return;
+    phase_ = Phase::logging_in;
+    deadline_ms_ = core_.context().now_ms() + kAcceptTimeoutMs;
+    core_.context().environment.authenticate(core_.wire.connection(), connect.user_name, connect.password);
+}
+
+void ClientSession::on_disconnect(const Disconnect& disconnect) {
+    if (const auto expiry_s = disconnect.properties.session_expiry_s) {
+        if (*expiry_s != 0 && !core_.is_persistent()) {
+            return core_.wire.fail(Reason::protocol_error, MqttProblem::malformed,
+                                   "DISCONNECT cannot keep a session whose CONNECT had the expiry 0");
+        }
+        core_.terms.expiry_s = std::min(*expiry_s, core_.context().options.max_session_expiry_s);
+    }
+    if (disconnect.reason == Reason::success) core_.terms.will = Buffer();
+    core_.wire.close();
+}
+
+// For a session that is online. Without subscriptions, resume() is done at once.
+SessionDelivery& ClientSession::delivery() {
+    if (!delivery_) {
+        delivery_ = std::make_unique<SessionDelivery>(core_, DeliveryState());
+        delivery_->window().set_size(window_);
+        delivery_->subscriptions().resume();
+    }
+    return *delivery_;
+}
+
+// --- The lease ---
+
+StoredSession ClientSession::snapshot() {
+    return {core_.terms, core_.is_persistent() ? intake_.received() : std::vector<PacketId>(),
+            delivery_ ? delivery_->snapshot() : DeliveryState()};
+}
+
+void ClientSession::on_staged_done(PacketId id, Reason reason) {
+    if (id != 0) return intake_.on_staged_done(id, reason);
+    core_.terms.will = Buffer();
+    is_will_staged_ = false;
+    if (reason == Reason::success) ++core_.context().counters.wills;
+}
+
+// --- The phases ---
+
+void ClientSession::advance() {
+    ClientWire& wire = core_.wire;
+    for (std::optional<Phase> before; before != phase_ && phase_ != Phase::retired;) {
+        before = phase_;
+        if (phase_ > Phase::claiming && core_.lease->is_fenced()) {
+            if (wire.is_open()) ++core_.context().counters.takeovers;
+            wire.close(wire.is_accepted() ? Reason::session_taken_over : Reason::server_busy);
+            return retire();
+        }
+        if (phase_ < Phase::online && core_.context().is_stopping) wire.close(Reason::server_unavailable);
+        if (!wire.has_socket() && !wire.has_backlog()) wire.close();
+        step();
+    }
+    wire.flush();
+}
+
+void ClientSession::step() {
+    if (!core_.wire.is_open() && phase_ < Phase::claiming) return retire();
+    if (!core_.wire.is_open() && phase_ > Phase::claiming && phase_ < Phase::closing) return begin_closing();
+    switch (phase_) {
+        case Phase::claiming: return claim();
+        case Phase::burying: return bury();
+        case Phase::resuming: return resume();
+        case Phase::online: return serve();
+        case Phase::closing: return finish_closing();
+        case Phase::storing:
+            if (core_.lease->is_settled()) retire();
+            return;
+        default: return;
+    }
+}
+
+// Refuses a client whose will is not permitted. Returns false if that is not known yet.
+bool ClientSession::check_will() {
+    const std::optional<RecordView> will =
+        opening_->request ? unpack_record(opening_->request->terms.will) : std::nullopt;
+    if (!will || !core_.wire.is_open()) return true;
+    if (!core_.rights->is_known) return core_.not_yet();
+    const std::string& topic = core_.services.mesh.topic_of(MqttMessage(*will).topic).name();
+    if (core_.rights->allows(Operation::write, topic)) return true;
+    core_.wire.fail(Reason::not_authorized, MqttProblem::not_authorized,
+                    "the user may not write the will to the topic '" + topic + "'");
+    return true;
+}
+
+// Nobody else knows an assigned id, so a session that leaves nothing behind need not be stored at all.
+void ClientSession::claim() {
+    const std::optional<ConnectRequest>& request = opening_->request;
+    SessionWriter& writer = core_.services.writer;
+    if (!core_.lease && !check_will()) return;
+    if (request && request->is_id_assigned && core_.wire.is_open() && request->terms.expiry_s == 0 &&
+        request->terms.will.empty()) {
+        core_.lease =
+            writer.acquire(*this, std::string(kClientIdPrefix) + request->client_id, request->terms.user, false);
+        phase_ = Phase::burying;
+        return;
+    }
+    if (!opening_->claim) return;
+    const SessionClaim::Outcome outcome = opening_->claim->advance();
+    if (outcome == SessionClaim::Outcome::failed) retire();
+    if (outcome != SessionClaim::Outcome::held) return;
+    for (const SessionRow& row : writer.table().rows(core_.lease->id())) {
+        const SessionHeader holder = row.header();
+        has_ousted_other_node_ |=
+            holder.incarnation != core_.context().incarnation() && holder.kind != SessionHeader::Kind::offline;
+    }
+    inherit(std::move(opening_->claim->inherited()).value_or(StoredSession()));
+    phase_ = Phase::burying;
+}
+
+// The claim has ended the earlier connection, if there was one.
+void ClientSession::inherit(StoredSession state) {
+    core_.terms = std::move(state.terms);
+    if (std::exchange(core_.terms.is_connected, false)) core_.terms.closed_wall_ms = core_.context().wall_ms();
+    core_.rights = core_.services.rights.find(core_.terms.user);
+    intake_.set_received(std::move(state.received));
+    if (!state.delivery.subscriptions.empty() || !state.delivery.in_flight.empty()) {
+        delivery_ = std::make_unique<SessionDelivery>(core_, std::move(state.delivery));
+    }
+}
+
+void ClientSession::bury() {
+    if (!opening_->request) return;
+    const ConnectRequest& request = *opening_->request;
+    const std::uint64_t wall_ms = core_.context().wall_ms();
+    const bool goes_on = !request.clean_start && core_.is_persistent() && wall_ms < core_.terms.end_wall_ms();
+    const bool is_will_due = !goes_on || core_.terms.will_delay_s == 0 || wall_ms >= core_.terms.will_wall_ms();
+    if ((is_will_due || is_will_staged_) && !publish_will()) return;
+    if (!goes_on) {
+        delivery_.reset();
+        intake_.set_received({});
+    }
+    core_.terms = request.terms;
+    core_.rights = core_.services.rights.find(core_.terms.user);
+    opening_->is_session_present = goes_on;
+    keep_alive_s_ = request.keep_alive_s;
+    window_ = request.window;
+    if (delivery_) delivery_->window().set_size(window_);
+    if (core_.lease->was_written()) core_.lease->write(SessionLease::Content::state);
+    phase_ = Phase::resuming;
+}
+
+// Finding the topics' ends overlaps with storing the state.
+void ClientSession::resume() {
+    if ((delivery_ && !delivery_->subscriptions().resume()) || !core_.lease->is_settled()) return;
+    if (!opening_->request) return;
+    const ConnectRequest& request = *opening_->request;
+    core_.wire.accept(request.connack(opening_->is_session_present, core_.context().options), request.max_packet_bytes);
+    ++core_.context().counters.connects;
+    opening_.reset();
+    phase_ = Phase::online;
+}
+
+// Deliveries are tried before the backlog too, so that retained messages do not wait behind a further SUBSCRIBE.
+void ClientSession::serve() {
+    ClientWire& wire = core_.wire;
+    wire.release(*core_.lease);
+    intake_.advance();
+    if (delivery_ && wire.has_backlog()) delivery_->advance();
+    if (wire.has_backlog()) {
+        wire.resume(*this);
+        intake_.advance();
+    }
+    if (delivery_ && wire.is_open()) delivery_->advance();
+    if (core_.context().is_stopping && intake_.is_idle()) wire.close(Reason::server_shutting_down);
+    if (!wire.has_socket() && !wire.has_backlog()) wire.close();
+    if (!wire.is_open()) begin_closing();
+}
+
+// A client that never got its CONNACK has left no will.
+void ClientSession::begin_closing() {
+    core_.wire.drop_input();
+    if (delivery_) delivery_->suspend();
+    if (core_.terms.is_connected) {
+        if (!core_.wire.is_accepted()) core_.terms.will = Buffer();
+        core_.terms.is_connected = false;
+        core_.terms.closed_wall_ms = core_.context().wall_ms();
+    }
+    phase_ = Phase::closing;
+}
+
+// A will follows the client's last publishes. An ended session stays in the table for a while if another node may still
+// write its older state, which would otherwise come back to life.
+void ClientSession::finish_closing() {
+    const SessionTerms& terms = core_.terms;
+    const std::uint64_t wall_ms = core_.context().wall_ms();
+    intake_.advance();
+    if (!terms.will.empty() &&
+        (is_will_staged_ || std::min(terms.will_delay_s, terms.expiry_s) == 0 || wall_ms >= terms.will_wall_ms())) {
+        if (!intake_.is_idle() || !publish_will()) return;
+    }
+    if (!core_.lease->is_settled()) return;
+    if (!core_.lease->was_written()) return retire();
+    const bool has_ended = !core_.is_persistent() || wall_ms >= terms.end_wall_ms();
+    if (has_ended) {
+        if (core_.is_persistent()) ++core_.context().counters.expired_sessions;
+        core_.terms.expiry_s = 0;
+        core_.terms.closed_wall_ms = wall_ms;
+        delivery_.reset();
+    }
+    core_.lease->write(has_ended && !has_ousted_other_node_ ? SessionLease::Content::end
+                                                            : SessionLease::Content::state);
+    phase_ = Phase::storing;
+}
+
+// Returns true once the session has no will. The user must still have the permission.
+bool ClientSession::publish_will() {
+    std::optional<RecordView> will = unpack_record(core_.terms.will);
+    if (!will || is_will_staged_) return !will;
+    SessionServices& services = core_.services;
+    const MqttMessage message(*will);
+    MappedTopic& topic = services.mesh.topic_of(message.topic);
+    if (!core_.rights->is_known) return core_.not_yet();
+    if (!core_.rights->allows(Operation::write, topic.name())) {
+        core_.wire.report(MqttProblem::not_authorized, "a will is dropped: user '" + core_.terms.user +
+                                                           "' may no longer write to the topic '" + topic.name() + "'");
+        core_.terms.will = Buffer();
+        return true;
+    }
+    const bool has_topic = topic.need();
+    if ((message.retain && !services.retained.need()) || !has_topic) return core_.not_yet();
+    will->timestamp_ms = core_.context().wall_ms();
+    const bool retain = message.retain && services.retained.has_capacity_for(*will);
+    if (retain != message.retain) {
+        core_.wire.report(MqttProblem::limit, "a will is not retained: the retained messages have reached their limit");
+    }
+    core_.lease->stage({&topic, pack_record(*will), retain, 0});
+    is_will_staged_ = true;
+    return false;
+}
+
+void ClientSession::retire() {
+    core_.wire.close();
+    if (delivery_) delivery_->suspend();
+    core_.services.writer.release(core_.lease);
+    phase_ = Phase::retired;
+    owner_.on_retired(number());
+}
+
+}  // namespace sedge::gateway::mqtt

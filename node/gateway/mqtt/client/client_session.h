@@ -1,0 +1,107 @@
+// One connection and its session, from CONNECT until the session is stored as offline or has ended. Pure.
+//
+//   connecting -> logging_in -> claiming -> burying -> resuming -> online -> closing -> storing -> retired
+//
+// `claiming` takes the session from its last holder, at any node. `burying` publishes that holder's will if it is due,
+// so that the will precedes all messages of the new connection. CONNACK leaves when the new state is stored.
+//
+// A session whose node has died, whose will is due or which has expired is finished by the same steps, without a
+// connection: it goes from `claiming` to `closing`.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "node/gateway/mqtt/client/publish_intake.h"
+#include "node/gateway/mqtt/client/session_claim.h"
+#include "node/gateway/mqtt/client/session_delivery.h"
+
+namespace sedge::gateway::mqtt {
+
+class SessionOwner {
+  public:
+    // The session has nothing more to do, and should be destroyed after its advance() has returned.
+    virtual void on_retired(TaskNumber session) = 0;
+
+  protected:
+    ~SessionOwner() = default;
+};
+
+class ClientSession final : public LeaseHolder, private PacketHandler {
+  public:
+    ClientSession(SessionServices& services, SessionOwner& owner, ConnectionNumber connection);
+    // Finishes the stored session `id`.
+    ClientSession(SessionServices& services, SessionOwner& owner, std::string id);
+    ~ClientSession() override;
+
+    const ClientWire& wire() const { return core_.wire; }
+
+    void on_bytes(ByteView bytes);
+    void on_login(const MqttLogin& login);
+    void on_sent(std::size_t bytes);
+    void on_peer_gone();
+    void on_access_changed();
+    void on_tick();
+    void close(Reason reason);
+    // Frees its input at once, too.
+    void evict(std::string_view cause);
+
+  private:
+    enum class Phase : std::uint8_t {
+        connecting,
+        logging_in,
+        claiming,
+        burying,
+        resuming,
+        online,
+        closing,
+        storing,
+        retired,
+    };
+    // What only the phases before `online` need.
+    struct Opening {
+        std::optional<ConnectRequest> request{};
+        std::optional<SessionClaim> claim{};
+        bool is_session_present = false;
+    };
+
+    void advance() override;
+    StoredSession snapshot() override;
+    void on_staged_done(PacketId id, Reason reason) override;
+    bool on_contender(TaskNumber contender) override;
+    bool takes_packets() override;
+    Handling on_packet(const Packet& packet) override;
+
+    void on_connect(const Connect& connect);
+    void on_disconnect(const Disconnect& disconnect);
+    void on_acknowledgement(const Packet& packet);
+    SessionDelivery& delivery();
+
+    void step();
+    bool check_will();
+    void claim();
+    void inherit(StoredSession state);
+    void bury();
+    void resume();
+    void serve();
+    void begin_closing();
+    void finish_closing();
+    bool publish_will();
+    void retire();
+
+    SessionOwner& owner_;
+    SessionCore core_;
+    PublishIntake intake_;
+    std::unique_ptr<SessionDelivery> delivery_;  // only with subscriptions or messages in flight
+    std::unique_ptr<Opening> opening_;
+    std::uint64_t deadline_ms_;  // until it is online
+    std::uint16_t keep_alive_s_ = 0;
+    std::uint16_t window_ = 1;
+    Phase phase_;
+    bool is_will_staged_ = false;
+    bool has_ousted_other_node_ = false;
+};
+
+}  // namespace sedge::gateway::mqtt

@@ -1,0 +1,169 @@
+#include "node/gateway/mqtt/client/publish_intake.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "node/gateway/mqtt/base/engine_limits.h"
+#include "schema/utf8.h"
+
+namespace sedge::gateway::mqtt {
+
+void PublishIntake::set_received(std::vector<PacketId> ids) {
+    received_ = std::move(ids);
+    std::ranges::sort(received_);
+}
+
+void PublishIntake::add_received(PacketId id) { received_.insert(std::ranges::lower_bound(received_, id), id); }
+
+Handling PublishIntake::on_publish(const Publish& publish, bool marks_local) {
+    if (!publish.properties.topic_alias) return take(publish, marks_local);
+    Publish resolved = publish;
+    return resolve_alias(resolved) ? take(resolved, marks_local) : Handling::done;
+}
+
+bool PublishIntake::resolve_alias(Publish& publish) {
+    const std::size_t alias = publish.properties.topic_alias.value_or(0);
+    if (alias == 0 || alias > kMaxTopicAliases) {
+        core_.wire.fail(Reason::topic_alias_invalid, MqttProblem::malformed, "a topic alias is above the maximum");
+        return false;
+    }
+    aliases_.resize(std::max(aliases_.size(), alias));
+    std::string& topic = aliases_[alias - 1];
+    if (!publish.topic.empty()) {
+        core_.wire.add_alias_bytes(publish.topic.size(), topic.size());
+        topic = std::string(publish.topic);
+    }
+    if (topic.empty()) core_.wire.fail(Reason::protocol_error, MqttProblem::malformed, "a topic alias is not set");
+    publish.topic = topic;
+    return !topic.empty();
+}
+
+Handling PublishIntake::take(const Publish& publish, bool marks_local) {
+    SessionServices& services = core_.services;
+    if (publish.qos == QoS::exactly_once && handle_repeat(publish.id)) return Handling::done;
+    if (publish.qos != QoS::at_most_once && core_.wire.version() == Version::v5 &&
+        unacknowledged_ + received_.size() >= kReceiveMaximum) {
+        core_.wire.fail(Reason::receive_maximum_exceeded, MqttProblem::malformed,
+                        "the client has more unacknowledged publishes than the Receive Maximum");
+        return Handling::done;
+    }
+    if (pending_.size() >= kReceiveMaximum) return Handling::later;
+    if (!core_.rights->is_known) return core_.wait();
+    MappedTopic& topic = services.mesh.topic_of(publish.topic);
+    if (!core_.rights->allows(Operation::write, topic.name())) {
+        return refuse(publish, Reason::not_authorized, MqttProblem::not_authorized,
+                      "user '" + core_.terms.user + "' may not write to the topic '" + topic.name() + "'");
+    }
+    if (publish.properties.payload_format == 1 && !is_utf8(publish.payload)) {
+        return refuse(publish, Reason::payload_format_invalid, MqttProblem::malformed,
+                      "a payload is not the UTF-8 that it claims to be");
+    }
+    const bool has_topic = topic.need();
+    if ((publish.retain && !services.retained.need()) || !has_topic) return core_.wait();
+    const RecordView& record =
+        services.records.make(publish, core_.context().wall_ms(), marks_local ? core_.client_id() : "");
+    if (batch_bytes_of(record) > topic.max_batch_bytes()) {
+        topic.on_error(ErrorCode::record_too_large);  // the limit may have been raised
+        return refuse(publish, Reason::quota_exceeded, MqttProblem::too_large,
+                      "a message exceeds max_batch_bytes of the topic '" + topic.name() + "'");
+    }
+    if (publish.retain && !services.retained.has_capacity_for(record)) {
+        return refuse(publish, Reason::quota_exceeded, MqttProblem::limit,
+                      "the retained messages have reached their limit of bytes");
+    }
+    return store(publish, topic, record);
+}
+
+// Returns true if a publish with this id has arrived before. One that is still pending gets only its own PUBREC.
+bool PublishIntake::handle_repeat(PacketId id) {
+    if (std::ranges::binary_search(received_, id)) {
+        core_.wire.send(Pubrec{id});
+        return true;
+    }
+    return std::ranges::any_of(pending_, [&](const Pending& each) {
+        return each.id == id && each.qos == QoS::exactly_once && each.reason == Reason::success;
+    });
+}
+
+// The retained copy is stored first. A new subscriber looks up the topic's end and then the retained messages, and so
+// gets the message in at least one of the two ways.
+Handling PublishIntake::store(const Publish& publish, MappedTopic& topic, const RecordView& record) {
+    SessionServices& services = core_.services;
+    Pending pending{nullptr, nullptr, publish.id, publish.qos};
+    pending.is_staged = publish.qos == QoS::exactly_once && core_.is_persistent();
+    if (!pending_.empty() && pending.is_staged != is_staging_) return Handling::later;
+    if (pending.is_staged) {
+        // Half of the budget stays for the other kind, which must go on while transactions cannot.
+        if (services.context.memory.queued_bytes >= kMaxTotalQueuedBytes / 2) return core_.wait();
+        core_.lease->stage({&topic, pack_record(record), publish.retain, publish.id});
+    } else {
+        PartitionQueue& queue = services.queues.queue_for(topic, record);
+        if (!queue.has_capacity()) return core_.wait();
+        if (publish.retain) {
+            PartitionQueue& retained = services.queues.queue_for(services.retained.topic(), record);
+            if (!retained.has_capacity()) return core_.wait();
+            pending.retained = retained.add(as_retained(record), core_.task.number(), nullptr);
+        }
+        pending.stored = queue.add(record, core_.task.number(), pending.retained);
+    }
+    is_staging_ = pending.is_staged;
+    ++services.context.counters.received_messages;
+    add_pending(std::move(pending));
+    return Handling::done;
+}
+
+// MQTT 3.1.1 has no negative acknowledgement, and a positive one would claim that the message is stored.
+Handling PublishIntake::refuse(const Publish& publish, Reason reason, MqttProblem problem, const std::string& cause) {
+    core_.wire.report(problem, cause);
+    if (publish.qos == QoS::at_most_once) return Handling::done;
+    add_pending({nullptr, nullptr, publish.id, publish.qos, reason});
+    core_.task.wake();
+    return Handling::done;
+}
+
+void PublishIntake::add_pending(Pending pending) {
+    if (pending.qos != QoS::at_most_once) {
+        ++unacknowledged_;
+    } else if (!pending_.empty() && pending_.back().stored == pending.stored) {
+        return;  // it needs no acknowledgement, and the one before it already stands for its batch
+    }
+    pending_.push_back(std::move(pending));
+}
+
+void PublishIntake::on_staged_done(PacketId id, Reason reason) {
+    const auto found = std::ranges::find(pending_, true, &Pending::is_staged);
+    if (found == pending_.end()) return;
+    found->is_staged = false;
+    found->reason = reason;
+    if (reason == Reason::success) add_received(id);
+}
+
+void PublishIntake::advance() {
+    auto each = pending_.begin();
+    for (; each != pending_.end() && !each->is_staged && (!each->stored || each->stored->is_done); ++each) {
+        Reason reason = each->stored ? each->stored->reason : each->reason;
+        if (each->retained && is_failure(each->retained->reason)) reason = each->retained->reason;
+        if (each->qos != QoS::at_most_once) acknowledge(*each, reason);
+    }
+    pending_.erase(pending_.begin(), each);
+    if (pending_.empty()) pending_ = std::vector<Pending>();
+}
+
+void PublishIntake::acknowledge(const Pending& pending, Reason reason) {
+    --unacknowledged_;
+    if (is_failure(reason) && core_.wire.version() == Version::v311) return core_.wire.close();
+    if (pending.qos == QoS::at_least_once) return core_.wire.send(Puback{pending.id, reason});
+    if (pending.stored && reason == Reason::success) add_received(pending.id);
+    core_.wire.send(Pubrec{pending.id, reason});
+}
+
+// After PUBCOMP the client may use the id for a new message, so no later holder may still take that for a repeat.
+void PublishIntake::on_pubrel(const Pubrel& pubrel) {
+    const auto found = std::ranges::lower_bound(received_, pubrel.id);
+    const bool is_known = found != received_.end() && *found == pubrel.id;
+    if (is_known) received_.erase(found);
+    if (is_known && core_.is_persistent()) core_.store_before_sending();
+    core_.wire.send_in_order(Pubcomp{pubrel.id, is_known ? Reason::success : Reason::packet_id_not_found});
+}
+
+}  // namespace sedge::gateway::mqtt

@@ -1,0 +1,61 @@
+// Takes a client's publishes, and acknowledges them in order once they are durable. Pure.
+//
+// QoS 2 in a persistent session is staged: the record and the packet id are stored in one transaction. All other
+// publishes go into the shared batches. A publish of one kind waits for the earlier ones of the other kind, so the log
+// has a client's messages in the order of their arrival.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "node/gateway/mqtt/client/session_core.h"
+
+namespace sedge::gateway::mqtt {
+
+class PublishIntake {
+  public:
+    explicit PublishIntake(SessionCore& core) : core_(core) {}
+
+    // `marks_local`: the client has a subscription that does not want the client's own messages.
+    Handling on_publish(const Publish& publish, bool marks_local);
+    void on_pubrel(const Pubrel& pubrel);
+    void on_staged_done(PacketId id, Reason reason);
+    // Sends the acknowledgements that are due.
+    void advance();
+    bool is_idle() const { return pending_.empty(); }
+
+    // Sorted.
+    const std::vector<PacketId>& received() const { return received_; }
+    void set_received(std::vector<PacketId> ids);
+
+  private:
+    struct Pending {
+        OutcomeRef stored{};    // nullptr if it is staged or refused
+        OutcomeRef retained{};  // nullptr unless it is in the shared batches, and retained
+        PacketId id = 0;
+        QoS qos = QoS::at_most_once;
+        Reason reason = Reason::success;
+        bool is_staged = false;
+    };
+
+    bool resolve_alias(Publish& publish);
+    Handling take(const Publish& publish, bool marks_local);
+    bool handle_repeat(PacketId id);
+    Handling store(const Publish& publish, MappedTopic& topic, const RecordView& record);
+    Handling refuse(const Publish& publish, Reason reason, MqttProblem problem, const std::string& cause);
+    void add_pending(Pending pending);
+    void add_received(PacketId id);
+    void acknowledge(const Pending& pending, Reason reason);
+
+    SessionCore& core_;
+    std::vector<Pending> pending_;
+    std::vector<PacketId> received_;
+    std::vector<std::string> aliases_;
+    std::uint16_t unacknowledged_ = 0;  // of pending_, those with a packet id
+    bool is_staging_ = false;           // the kind of those in pending_
+};
+
+}  // namespace sedge::gateway::mqtt

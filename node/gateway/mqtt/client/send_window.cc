@@ -1,0 +1,135 @@
+#include "node/gateway/mqtt/client/send_window.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "node/gateway/mqtt/base/engine_limits.h"
+
+namespace sedge::gateway::mqtt {
+
+SendWindow::SendWindow(SessionCore& core, std::vector<InFlightMessage> stored, PacketId last_id)
+    : core_(core), last_id_(last_id) {
+    stored.resize(std::min<std::size_t>(stored.size(), kMaxSendWindow));
+    for (InFlightMessage& each : stored) sent_.push_back({std::move(each)});
+    repeats_ = static_cast<std::uint16_t>(sent_.size());
+}
+
+bool SendWindow::has_capacity(QoS qos) {
+    if (!core_.wire.has_socket() || core_.wire.unsent_bytes() >= kMaxUnsentBytes) return false;
+    if (qos != QoS::at_most_once && sent_.size() - repeats_ >= size_) return false;
+    if (core_.context().memory.unsent_bytes < kMaxTotalUnsentBytes) return true;
+    core_.task.wait();
+    return false;
+}
+
+std::size_t SendWindow::retained_name_bytes() const {
+    std::size_t bytes = 0;
+    for (const Sent& each : sent_) bytes += each.message.is_retained ? each.message.topic.size() : 0;
+    return bytes;
+}
+
+std::vector<SendWindow::Sent>::iterator SendWindow::find(PacketId id) {
+    return std::ranges::find_if(sent_, [id](const Sent& each) { return each.message.id == id; });
+}
+
+void SendWindow::erase(std::vector<Sent>::iterator sent) {
+    if (sent_.end() - sent <= repeats_) --repeats_;
+    sent_.erase(sent);
+    if (sent_.empty()) sent_ = std::vector<Sent>();
+}
+
+Publish SendWindow::publish_of(const MqttMessage& message, const DeliveryTerms& terms) const {
+    Publish publish = message.to_publish(core_.wire.version(), core_.context().wall_ms());
+    publish.qos = terms.qos;
+    publish.retain = terms.retain;
+    publish.properties.subscription_ids = terms.identifiers;
+    return publish;
+}
+
+bool SendWindow::send(const MqttMessage& message, const DeliveryTerms& terms, const ShareReceipt& receipt) {
+    Publish publish = publish_of(message, terms);
+    const std::uint32_t limit = core_.wire.max_packet_bytes();
+    if (limit != UINT32_MAX && encoded_size(core_.wire.version(), publish) > limit) {
+        core_.wire.report(MqttProblem::too_large, "a message exceeds the subscriber's Maximum Packet Size");
+        return false;
+    }
+    if (terms.qos != QoS::at_most_once) {
+        do {
+            ++last_id_;
+        } while (last_id_ == 0 || find(last_id_) != sent_.end());
+        publish.id = last_id_;
+        const RecordPlace& place = receipt.place;
+        const bool is_retained = place.feed == nullptr;
+        sent_.push_back(
+            {{publish.id, terms.qos, false, is_retained, is_retained ? std::string(message.topic) : place.feed->name(),
+              place.tag, place.partition, place.offset},
+             receipt});
+    }
+    if (terms.qos == QoS::exactly_once && core_.is_persistent()) core_.store_before_sending();
+    core_.wire.send_in_order(publish);
+    core_.task.wake();
+    ++core_.context().counters.sent_messages;
+    return terms.qos != QoS::at_most_once;
+}
+
+const InFlightMessage* SendWindow::next_repeat() const {
+    return repeats_ == 0 ? nullptr : &sent_[sent_.size() - repeats_].message;
+}
+
+// A client may hold the id of a QoS 2 message that is gone. Only a PUBREL frees it.
+void SendWindow::repeat(const MqttMessage* message, const DeliveryTerms& terms) {
+    const auto sent = sent_.end() - repeats_--;
+    if (message != nullptr) {
+        Publish publish = publish_of(*message, terms);
+        publish.qos = sent->message.qos;
+        publish.id = sent->message.id;
+        publish.duplicate = true;
+        if (encoded_size(core_.wire.version(), publish) <= core_.wire.max_packet_bytes()) {
+            ++core_.context().counters.sent_messages;
+            return core_.wire.send_in_order(publish);
+        }
+    }
+    sent->message.qos == QoS::exactly_once ? release(*sent) : erase(sent);
+}
+
+void SendWindow::release(Sent& sent) {
+    if (!std::exchange(sent.message.is_released, true) && core_.is_persistent()) core_.store_before_sending();
+    core_.wire.send_in_order(Pubrel{sent.message.id});
+}
+
+void SendWindow::on_puback(PacketId id) {
+    const auto sent = find(id);
+    if (sent == sent_.end() || sent->message.qos != QoS::at_least_once) return;
+    core_.services.shares.directory().settle(sent->receipt, true);
+    erase(sent);
+}
+
+void SendWindow::on_pubrec(const Pubrec& pubrec) {
+    const auto sent = find(pubrec.id);
+    if (sent == sent_.end() || sent->message.qos != QoS::exactly_once) {
+        if (!is_failure(pubrec.reason)) core_.wire.send_in_order(Pubrel{pubrec.id, Reason::packet_id_not_found});
+        return;
+    }
+    is_failure(pubrec.reason) && !sent->message.is_released ? erase(sent) : release(*sent);
+}
+
+void SendWindow::on_pubcomp(PacketId id) {
+    const auto sent = find(id);
+    if (sent != sent_.end() && sent->message.is_released) erase(sent);
+}
+
+void SendWindow::return_shared() {
+    std::erase_if(sent_, [this](const Sent& each) {
+        core_.services.shares.directory().settle(each.receipt, false);
+        return each.receipt.slot != 0;
+    });
+}
+
+void SendWindow::store_into(DeliveryState& state) const {
+    state.last_id = last_id_;
+    for (const Sent& each : sent_) {
+        if (each.receipt.slot == 0) state.in_flight.push_back(each.message);
+    }
+}
+
+}  // namespace sedge::gateway::mqtt

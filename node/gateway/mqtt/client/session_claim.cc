@@ -1,0 +1,167 @@
+#include "node/gateway/mqtt/client/session_claim.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "node/gateway/mqtt/base/engine_limits.h"
+#include "schema/utf8.h"
+
+namespace sedge::gateway::mqtt {
+namespace {
+
+// A claim loses if its node had not yet read a competing one. The next attempt has.
+constexpr int kMaxClaimAttempts = 3;
+
+std::string assigned_client_id(EngineContext& context) {
+    constexpr std::string_view kDigits = "0123456789abcdef";
+    std::string id = "sedge";
+    for (int digit = 0; digit < 18; ++digit) id += kDigits[static_cast<std::size_t>(context.random_number() % 16)];
+    return id;  // 23 letters and digits, which every server accepts
+}
+
+Buffer packed_will(const Will& will, SessionCore& core) {
+    const Publish publish{will.topic, will.payload, will.qos, will.retain, false, 0, will.properties};
+    return pack_record(core.services.records.make(publish, 0, {}));
+}
+
+}  // namespace
+
+// --- The request ---
+
+std::optional<ConnectRequest> ConnectRequest::from(const Connect& connect, SessionCore& core) {
+    const Properties& properties = connect.properties;
+    const bool is_old = connect.version == Version::v311;
+    const auto refuse = [&](Reason reason, std::string_view cause) {
+        core.wire.fail(reason, MqttProblem::malformed, cause);
+        return std::nullopt;
+    };
+    if (properties.authentication_method) {
+        return refuse(Reason::bad_authentication_method, "enhanced authentication is not supported; use a password");
+    }
+    if (connect.client_id.size() > kMaxClientIdBytes) {
+        return refuse(Reason::client_id_not_valid, "a client id has at most 256 bytes");
+    }
+    if (connect.client_id.empty() && is_old && !connect.clean_start) {
+        return refuse(Reason::client_id_not_valid, "a persistent session needs a client id");
+    }
+    if (connect.will && connect.will->properties.payload_format == 1 && !is_utf8(connect.will->payload)) {
+        return refuse(Reason::payload_format_invalid, "the will is not the UTF-8 that it claims to be");
+    }
+    ConnectRequest request;
+    request.is_id_assigned = connect.client_id.empty();
+    request.client_id = request.is_id_assigned ? assigned_client_id(core.context()) : std::string(connect.client_id);
+    request.asked_expiry_s = is_old && !connect.clean_start ? UINT32_MAX : properties.session_expiry_s.value_or(0);
+    request.max_packet_bytes = properties.maximum_packet_size.value_or(UINT32_MAX);
+    request.window = std::min(properties.receive_maximum.value_or(kDefaultSendWindow), kMaxSendWindow);
+    request.keep_alive_s = connect.keep_alive_s;
+    request.clean_start = connect.clean_start;
+    request.terms.is_connected = true;
+    request.terms.expiry_s = std::min(request.asked_expiry_s, core.context().options.max_session_expiry_s);
+    if (connect.will) {
+        request.terms.will = packed_will(*connect.will, core);
+        request.terms.will_delay_s = connect.will->properties.will_delay_s.value_or(0);
+    }
+    return request;
+}
+
+Connack ConnectRequest::connack(bool session_present, const MqttOptions& options) const {
+    Connack packet{session_present};
+    packet.properties.receive_maximum = kReceiveMaximum;
+    packet.properties.maximum_packet_size = options.max_packet_bytes;
+    packet.properties.topic_alias_maximum = kMaxTopicAliases;
+    if (is_id_assigned) packet.properties.assigned_client_id = client_id;
+    if (terms.expiry_s != asked_expiry_s) packet.properties.session_expiry_s = terms.expiry_s;
+    return packet;
+}
+
+// --- The claim ---
+
+SessionClaim::SessionClaim(SessionCore& core, std::string id, const ConnectRequest* request)
+    : core_(core), id_(std::move(id)), request_(request), writer_failures_(core.services.writer.failures()) {}
+
+SessionClaim::Outcome SessionClaim::advance() {
+    SessionWriter& writer = core_.services.writer;
+    const bool is_wanted = request_ != nullptr ? core_.wire.is_open() : writer.failures() == writer_failures_;
+    if (core_.lease && core_.lease->is_fenced()) {
+        writer.release(core_.lease);
+        if (request_ == nullptr || is_withdrawing_) return Outcome::failed;
+        if (attempts_ >= kMaxClaimAttempts) core_.wire.close(Reason::server_busy);
+    }
+    if (is_withdrawing_) return core_.lease->is_settled() ? Outcome::failed : Outcome::pending;
+    // A claim that is not wanted any more must not be written later, when the client may be back at another node. If it
+    // is in the log already, the reaper finds it.
+    if (!is_wanted || (request_ != nullptr && !core_.wire.is_open())) return Outcome::failed;
+    const Outcome outcome = core_.lease ? confirm() : acquire();
+    if (outcome == Outcome::pending && (!core_.lease || core_.lease->is_settled())) core_.task.wait();
+    return outcome;
+}
+
+// A session that was made without a user has no owner once its client is gone.
+SessionClaim::Access SessionClaim::access_to(const SessionHeader& holder) {
+    if (request_ == nullptr || holder.user == request_->terms.user) return Access::inherits;
+    const bool is_offline = holder.kind == SessionHeader::Kind::offline;
+    if (holder.user.empty()) return is_offline ? Access::inherits : Access::denied;
+    if (is_offline) {
+        const SessionTerms terms = core_.services.writer.table().state(id_).value_or(StoredSession()).terms;
+        if (!terms.is_connected && terms.end_wall_ms() <= core_.context().wall_ms()) return Access::replaces;
+    }
+    holder_rights_ = core_.services.rights.find(holder.user);
+    if (!holder_rights_->is_known) return Access::pending;
+    return holder_rights_->exists ? Access::denied : Access::replaces;
+}
+
+SessionClaim::Outcome SessionClaim::deny() {
+    core_.wire.fail(Reason::not_authorized, MqttProblem::not_authorized,
+                    "the client id '" + std::string(excerpt(request_->client_id)) + "' belongs to another user");
+    if (!core_.lease) return Outcome::failed;
+    core_.lease->write(SessionLease::Content::withdrawal);
+    is_withdrawing_ = true;
+    return Outcome::pending;
+}
+
+// A claim disconnects the session's client, so the user is checked before it is written.
+SessionClaim::Outcome SessionClaim::acquire() {
+    SessionWriter& writer = core_.services.writer;
+    SessionTable& table = writer.table();
+    if (!table.need()) return Outcome::pending;
+    const SessionLease* local = writer.find(id_);
+    if (local != nullptr && request_ == nullptr) return Outcome::failed;
+    std::optional<SessionHeader> holder;
+    if (const SessionRow* row = table.state_row(id_)) holder = row->header();
+    if (!holder && !table.rows(id_).empty()) holder = table.rows(id_).back().header();
+    if (!holder && local != nullptr) holder = SessionHeader{SessionHeader::Kind::claim, {}, 0, local->user()};
+    const Access access = holder ? access_to(*holder) : Access::inherits;
+    if (access == Access::pending) return Outcome::pending;
+    if (access == Access::denied) return deny();
+    if (local != nullptr) {
+        if (local->holder()->on_contender(core_.task.number())) return Outcome::pending;
+        core_.wire.close(Reason::server_busy);
+        return Outcome::failed;
+    }
+    const bool is_full = table.client_sessions() + writer.unwritten_sessions() >= core_.context().options.max_sessions;
+    if (!holder && request_ != nullptr && (is_full || !table.has_capacity())) {
+        core_.wire.fail(Reason::quota_exceeded, MqttProblem::limit, "the mesh has reached its limit of MQTT sessions");
+        return Outcome::failed;
+    }
+    std::string user(request_ != nullptr ? request_->terms.user : holder.value_or(SessionHeader()).user);
+    core_.lease = writer.acquire(core_.task, id_, std::move(user), request_ == nullptr);
+    core_.lease->write(SessionLease::Content::claim);
+    ++attempts_;
+    return Outcome::pending;
+}
+
+SessionClaim::Outcome SessionClaim::confirm() {
+    if (!core_.lease->is_settled()) return Outcome::pending;
+    const SessionTable& table = core_.services.writer.table();
+    const SessionRow* row = table.state_row(id_);
+    if (row == nullptr) return Outcome::held;
+    const Access access = access_to(row->header());
+    if (access == Access::pending) return Outcome::pending;
+    if (access == Access::denied) return deny();
+    inherited_ = table.state(id_);
+    // Another user's session ends here. Its will remains to be published.
+    if (inherited_ && access == Access::replaces) inherited_->terms.expiry_s = 0;
+    return Outcome::held;
+}
+
+}  // namespace sedge::gateway::mqtt

@@ -1,0 +1,60 @@
+// Takes the lease on a session for a CONNECT, or for a session that a node must finish without its client. Pure.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "node/gateway/mqtt/client/session_core.h"
+
+namespace sedge::gateway::mqtt {
+
+// What a CONNECT asks for.
+struct ConnectRequest {
+    // Nothing, after it has failed the wire, if the packet cannot be accepted.
+    static std::optional<ConnectRequest> from(const Connect& connect, SessionCore& core);
+
+    std::string client_id{};
+    SessionTerms terms{};
+    std::uint32_t asked_expiry_s = 0;
+    std::uint32_t max_packet_bytes = UINT32_MAX;
+    std::uint16_t window = 0;
+    std::uint16_t keep_alive_s = 0;
+    bool clean_start = false;
+    bool is_id_assigned = false;
+
+    Connack connack(bool session_present, const MqttOptions& options) const;
+};
+
+class SessionClaim {
+  public:
+    enum class Outcome : std::uint8_t { pending, held, failed };
+
+    // Without a request it is made for no client, and gives up at the first obstacle.
+    SessionClaim(SessionCore& core, std::string id, const ConnectRequest* request);
+
+    // The task is woken until the outcome is known. After `failed` the wire is closed, and any lease is settled.
+    Outcome advance();
+    // After `held`: the session as its last holder left it; nothing if there is none that this client may have.
+    std::optional<StoredSession>& inherited() { return inherited_; }
+
+  private:
+    enum class Access : std::uint8_t { pending, inherits, replaces, denied };
+
+    Outcome acquire();
+    Outcome confirm();
+    Access access_to(const SessionHeader& holder);
+    Outcome deny();
+
+    SessionCore& core_;
+    const std::string id_;
+    const ConnectRequest* const request_;
+    const std::uint64_t writer_failures_;
+    std::shared_ptr<const UserRights> holder_rights_;
+    std::optional<StoredSession> inherited_;
+    int attempts_ = 0;
+    bool is_withdrawing_ = false;
+};
+
+}  // namespace sedge::gateway::mqtt

@@ -1,0 +1,60 @@
+// What the parts of one client's session share.
+#pragma once
+
+#include <memory>
+#include <string_view>
+
+#include "node/gateway/mqtt/base/message.h"
+#include "node/gateway/mqtt/base/user_rights.h"
+#include "node/gateway/mqtt/client/client_wire.h"
+#include "node/gateway/mqtt/share/share_planner.h"
+#include "node/gateway/mqtt/store/publish_queue.h"
+#include "node/gateway/mqtt/store/retained_store.h"
+
+namespace sedge::gateway::mqtt {
+
+// The parts of the engine that all sessions use. Each holds only those before it.
+struct SessionServices {
+    SessionServices(RequestChannel& channel, MqttEnvironment& environment, const MqttOptions& options,
+                    std::uint64_t seed)
+        : context(channel, environment, options, seed) {}
+
+    EngineContext context;
+    MeshView mesh{context};
+    RightsDirectory rights{context};
+    PublishQueues queues{context};
+    RetainedStore retained{context, mesh.retained_topic()};
+    SessionWriter writer{context, mesh};
+    MqttFeeds feeds{context, mesh};
+    SharePlanner shares{context, mesh, writer, feeds};
+    RecordMaker records;
+};
+
+struct SessionCore {
+    SessionServices& services;
+    LeaseHolder& task;
+    ClientWire wire;
+    std::shared_ptr<SessionLease> lease{};
+    std::shared_ptr<const UserRights> rights{};  // of terms.user
+    SessionTerms terms{};
+
+    EngineContext& context() const { return services.context; }
+    // Requires a lease.
+    std::string_view client_id() const { return std::string_view(lease->id()).substr(kClientIdPrefix.size()); }
+    // Whether the session outlives its connection. Only then must the mesh know its subscriptions and packet ids.
+    bool is_persistent() const { return terms.expiry_s > 0; }
+    // Stores the session. What is sent in order from now on leaves only when that is done.
+    void store_before_sending() { wire.hold_until(lease->write(SessionLease::Content::state)); }
+    // For a task that must try again when something shared has become available.
+    Handling wait() const {
+        task.wait();
+        return Handling::later;
+    }
+    // The same for a step that returns whether it is done.
+    bool not_yet() const {
+        task.wait();
+        return false;
+    }
+};
+
+}  // namespace sedge::gateway::mqtt

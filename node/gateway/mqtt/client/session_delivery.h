@@ -1,0 +1,50 @@
+// Delivers one session's messages: first those that an earlier connection left in flight, then the retained ones of new
+// subscriptions, then the records of the feeds. The user's permissions are checked for each message. Pure.
+#pragma once
+
+#include <cstdint>
+
+#include "node/gateway/mqtt/client/subscription_set.h"
+
+namespace sedge::gateway::mqtt {
+
+class SessionDelivery final : private FeedTarget, private ShareMember {
+  public:
+    // It sends nothing before CONNACK.
+    SessionDelivery(SessionCore& core, DeliveryState stored);
+
+    SubscriptionSet& subscriptions() { return subscriptions_; }
+    SendWindow& window() { return window_; }
+
+    // Sends what the client can take.
+    void advance();
+    // Stores the session's progress now and then.
+    void on_tick();
+    // The client has completed a delivery.
+    void on_progress() { has_changed_ = true; }
+    void on_access_changed() { must_check_shares_ = true; }
+    // The connection has ended.
+    void suspend();
+    DeliveryState snapshot();
+
+  private:
+    bool offer(const MqttMessage& message, const RecordPlace& place, bool is_backlog) override;
+    Outcome offer_shared(std::string_view share, const MqttMessage& message, const ShareReceipt& receipt) override;
+
+    bool may_deliver();
+    bool may_read_retained(const MqttMessage& message) const;
+    bool send_repeats();
+    bool repeat(const InFlightMessage& stored);
+    bool send_retained();
+
+    SessionCore& core_;
+    SendWindow window_;
+    SubscriptionSet subscriptions_;
+    std::uint64_t stored_progress_ = 0;
+    std::uint64_t next_checkpoint_ms_ = 0;
+    bool has_changed_ = false;
+    bool has_refused_shared_ = false;
+    bool must_check_shares_ = true;
+};
+
+}  // namespace sedge::gateway::mqtt

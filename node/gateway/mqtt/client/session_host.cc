@@ -1,0 +1,112 @@
+#include "node/gateway/mqtt/client/session_host.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "node/gateway/mqtt/base/engine_limits.h"
+
+namespace sedge::gateway::mqtt {
+namespace {
+
+// The node that held a session acts at once. The others wait so long, and a second more for each node before them, so
+// that usually one node acts and a device that reconnects comes first.
+constexpr std::uint64_t kReapGraceMs = 2'000;
+constexpr std::uint64_t kReapStaggerMs = 1'000;
+constexpr std::size_t kMaxReapedAtOnce = 2'000;
+constexpr std::size_t kSessionsReapedPerMs = 50;
+
+}  // namespace
+
+void SessionHost::add(ConnectionNumber connection) {
+    auto session = std::make_unique<ClientSession>(services_, static_cast<SessionOwner&>(*this), connection);
+    by_connection_[connection] = session.get();
+    if (services_.context.is_stopping) session->wake();
+    sessions_.emplace(session->number(), std::move(session));
+}
+
+ClientSession* SessionHost::find_even_if_closed(ConnectionNumber connection) {
+    const auto found = by_connection_.find(connection);
+    return found == by_connection_.end() ? nullptr : found->second;
+}
+
+ClientSession* SessionHost::find(ConnectionNumber connection) {
+    ClientSession* session = find_even_if_closed(connection);
+    return session != nullptr && session->wire().has_socket() ? session : nullptr;
+}
+
+void SessionHost::limit_input() {
+    while (services_.context.memory.input_bytes > kMaxTotalInputBytes) {
+        const auto largest =
+            std::ranges::max_element(sessions_, {}, [](const auto& each) { return each.second->wire().input_bytes(); });
+        largest->second->evict(
+            "the node holds too many incomplete or waiting packets, and this client's are the largest");
+    }
+}
+
+void SessionHost::on_access_changed() {
+    for (const auto& [number, session] : sessions_) session->on_access_changed();
+}
+
+void SessionHost::wake_all() {
+    for (const auto& [number, session] : sessions_) session->wake();
+}
+
+void SessionHost::close_all(Reason reason) {
+    for (const auto& [number, session] : sessions_) session->close(reason);
+}
+
+void SessionHost::poll() {
+    EngineContext& context = services_.context;
+    for (const TaskNumber number : std::exchange(retired_, {})) {
+        const auto found = sessions_.find(number);
+        by_connection_.erase(found->second->wire().connection());
+        sessions_.erase(found);
+    }
+    const bool is_at_limit = context.memory.unsent_bytes >= kMaxTotalUnsentBytes;
+    if (std::exchange(was_unsent_at_limit_, is_at_limit) && !is_at_limit) context.tasks.wake_waiting();
+    if (!sessions_.empty() && context.is_due(next_tick_ms_)) tick();
+    if (!services_.writer.table().sessions().empty() && !context.is_stopping && context.is_due(next_reap_ms_)) reap();
+}
+
+// Waiting tasks are woken too, so that they notice their deadlines.
+void SessionHost::tick() {
+    EngineContext& context = services_.context;
+    context.is_due(next_tick_ms_ = context.now_ms() + kTickMs);
+    context.tasks.wake_waiting();
+    for (const auto& [number, session] : sessions_) {
+        if (context.memory.unsent_bytes >= kMaxTotalUnsentBytes && session->wire().stalled_ms() >= kStalledReaderMs) {
+            session->evict("the node holds too many unsent packets, and this client does not read");
+        }
+        session->on_tick();
+    }
+}
+
+// A node that is cut off takes all others for dead. It therefore judges only while it is in touch with the log.
+void SessionHost::reap() {
+    EngineContext& context = services_.context;
+    SessionTable& table = services_.writer.table();
+    context.is_due(next_reap_ms_ = context.now_ms() + kTickMs + table.sessions().size() / kSessionsReapedPerMs);
+    const std::optional<std::uint64_t> in_touch_since_ms = table.tail().in_touch_since_ms();
+    if (!in_touch_since_ms) return;
+    for (const auto& [id, rows] : table.sessions()) {
+        if (sessions_.size() - by_connection_.size() >= kMaxReapedAtOnce) return;
+        if (services_.writer.find(id) != nullptr || !is_due(id, rows.back().header(), *in_touch_since_ms)) continue;
+        auto session = std::make_unique<ClientSession>(services_, static_cast<SessionOwner&>(*this), id);
+        sessions_.emplace(session->number(), std::move(session));
+    }
+}
+
+// This node has no lease on the session.
+bool SessionHost::is_due(const std::string& id, const SessionHeader& holder, std::uint64_t in_touch_since_ms) {
+    const bool is_own = holder.node == services_.context.options.node_name;
+    const std::uint64_t grace_ms = is_own ? 0 : kReapGraceMs + kReapStaggerMs * services_.mesh.rank();
+    const bool is_slot = id.starts_with(kSlotIdPrefix);
+    if (is_slot && services_.shares.may_have_members(share_of_slot_id(id))) return false;
+    if (holder.kind != SessionHeader::Kind::offline) {
+        return is_own || services_.mesh.dead_for_ms(holder.node, in_touch_since_ms) >= grace_ms;
+    }
+    const std::uint64_t wall_ms = services_.context.wall_ms();
+    return wall_ms >= grace_ms && wall_ms - grace_ms >= holder.due_wall_ms;
+}
+
+}  // namespace sedge::gateway::mqtt

@@ -1,0 +1,52 @@
+// Owns the node's sessions. It gives them their ticks, keeps their memory within the limits, and starts a session
+// without a connection for each stored one that is due and has nobody to look after it. Pure.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <string>
+#include <unordered_map>
+#include <vector>
+
+#include "node/gateway/mqtt/client/client_session.h"
+
+namespace sedge::gateway::mqtt {
+
+class SessionHost final : private SessionOwner {
+  public:
+    explicit SessionHost(SessionServices& services) : services_(services) {}
+
+    void add(ConnectionNumber connection);
+    // nullptr if the connection is closed.
+    ClientSession* find(ConnectionNumber connection);
+    // nullptr if its session has retired.
+    ClientSession* find_even_if_closed(ConnectionNumber connection);
+    // Call it after a session has got bytes.
+    void limit_input();
+    void on_access_changed();
+    void wake_all();
+    void close_all(Reason reason);
+
+    bool empty() const { return sessions_.empty(); }
+    std::size_t connections() const { return by_connection_.size(); }
+
+    void poll();
+
+  private:
+    void on_retired(TaskNumber session) override { retired_.push_back(session); }
+    void tick();
+    void reap();
+    bool is_due(const std::string& id, const SessionHeader& holder, std::uint64_t in_touch_since_ms);
+
+    SessionServices& services_;
+    std::map<TaskNumber, std::unique_ptr<ClientSession>> sessions_;
+    std::unordered_map<ConnectionNumber, ClientSession*> by_connection_;
+    std::vector<TaskNumber> retired_;
+    std::uint64_t next_tick_ms_ = 0;
+    std::uint64_t next_reap_ms_ = 0;
+    bool was_unsent_at_limit_ = false;
+};
+
+}  // namespace sedge::gateway::mqtt

@@ -1,0 +1,57 @@
+#include "node/gateway/mqtt/feed/feeds.h"
+
+#include <algorithm>
+
+#include "node/gateway/mqtt/feed/feed_reader.h"
+
+namespace sedge::gateway::mqtt {
+
+TopicFeed* MqttFeeds::find(std::string_view topic) {
+    MappedTopic* mapped = mesh_.find(topic);
+    if (mapped == nullptr) return nullptr;
+    const auto on_live = [this](TopicFeed& feed, std::uint32_t partition, const RecordChunk& chunk) {
+        dispatch(feed, partition, chunk);
+    };
+    return &feeds_.try_emplace(mapped->name(), context_, mesh_, *mapped, cache_, on_live).first->second;
+}
+
+void MqttFeeds::add_feeds_of(std::string_view filter, std::vector<TopicFeed*>& list) {
+    for (const MappedTopic* topic : mesh_.topics_of_filter(filter)) {
+        TopicFeed* feed = find(topic->name());
+        if (std::ranges::count(list, feed) == 0) list.push_back(feed);
+    }
+}
+
+void MqttFeeds::dispatch(TopicFeed& feed, std::uint32_t partition, const RecordChunk& chunk) {
+    for (const ChunkRecord& record : chunk.records_from(chunk.begin())) {
+        for (const auto& [task, reader] : index_.find(record.message.topic)) reader->on_live(feed, partition, record);
+    }
+}
+
+void MqttFeeds::poll() {
+    for (auto& [name, feed] : feeds_) feed.poll();
+}
+
+EndsQuery::EndsQuery(const std::vector<TopicFeed*>& feeds, TaskNumber waiter) {
+    for (TopicFeed* feed : feeds) ends_.emplace_back(feed, feed->request_ends(waiter));
+}
+
+bool EndsQuery::is_done() const {
+    return std::ranges::all_of(ends_, [](const auto& each) { return each.second->is_done; });
+}
+
+bool EndsQuery::is_complete() const {
+    return std::ranges::all_of(ends_, [](const auto& each) { return each.second->is_complete(); });
+}
+
+TopicOffsets EndsQuery::offsets_of(const TopicFeed& feed) const {
+    TopicOffsets result{feed.name()};
+    for (const auto& [each, found] : ends_) {
+        if (each != &feed) continue;
+        result.tag = found->tag;
+        for (const auto& offset : found->offsets) result.offsets.push_back(offset.value_or(0));
+    }
+    return result;
+}
+
+}  // namespace sedge::gateway::mqtt

@@ -1,0 +1,124 @@
+#include "node/gateway/mqtt/mqtt_broker.h"
+
+#include <utility>
+
+#include "node/gateway/mqtt/client/session_host.h"
+
+namespace sedge::gateway::mqtt {
+
+struct MqttParts {
+    MqttParts(RequestChannel& channel, MqttEnvironment& environment, const MqttOptions& options, std::uint64_t seed)
+        : services(channel, environment, options, seed) {}
+
+    // The session of a connection, for an event that happens now; nullptr if it is closed.
+    ClientSession* session_of(ConnectionNumber connection) {
+        services.context.read_clock();
+        return host.find(connection);
+    }
+
+    // Each part may make work for those behind it. Only tasks make work for those before.
+    void poll_once() {
+        services.context.tasks.run();
+        host.poll();
+        services.shares.poll();
+        if (services.context.tasks.has_ready()) return;  // their writes can join the same batches
+        services.writer.poll();
+        services.queues.poll();
+        services.retained.poll();
+        services.feeds.poll();
+        services.rights.poll();
+        services.mesh.poll();
+    }
+
+    SessionServices services;
+    SessionHost host{services};
+};
+
+MqttBroker::MqttBroker(RequestChannel& channel, MqttEnvironment& environment, MqttOptions options)
+    : channel_(channel),
+      environment_(environment),
+      options_(std::move(options)),
+      parts_(std::make_unique<MqttParts>(channel, environment, options_, options_.seed)) {}
+
+MqttBroker::~MqttBroker() = default;
+
+void MqttBroker::on_opened(ConnectionNumber connection) {
+    parts_->services.context.read_clock();
+    parts_->host.add(connection);
+}
+
+void MqttBroker::on_bytes(ConnectionNumber connection, ByteView bytes) {
+    if (ClientSession* session = parts_->session_of(connection)) session->on_bytes(bytes);
+    parts_->host.limit_input();
+}
+
+void MqttBroker::on_login(ConnectionNumber connection, const MqttLogin& login) {
+    parts_->services.context.read_clock();
+    if (ClientSession* session = parts_->host.find_even_if_closed(connection)) session->on_login(login);
+}
+
+void MqttBroker::on_sent(ConnectionNumber connection, std::size_t bytes) {
+    if (ClientSession* session = parts_->session_of(connection)) session->on_sent(bytes);
+}
+
+void MqttBroker::on_closed(ConnectionNumber connection) {
+    if (ClientSession* session = parts_->session_of(connection)) session->on_peer_gone();
+}
+
+void MqttBroker::disconnect(ConnectionNumber connection, Reason reason) {
+    if (ClientSession* session = parts_->session_of(connection)) session->close(reason);
+}
+
+void MqttBroker::on_access_changed() {
+    parts_->services.rights.on_access_changed();
+    parts_->host.on_access_changed();
+}
+
+std::uint64_t MqttBroker::poll() {
+    if (parts_->services.context.restart_cause()) restart();
+    EngineContext& context = parts_->services.context;
+    context.read_clock();
+    context.take_next_poll_ms();
+    do {
+        parts_->poll_once();
+    } while (context.tasks.has_ready());
+    parts_->services.feeds.trim();
+    return context.take_next_poll_ms();
+}
+
+// As after a crash of the node: the clients reconnect, and the new incarnation finishes the old one's sessions.
+void MqttBroker::restart() {
+    EngineContext& old = parts_->services.context;
+    environment_.on_problem(MqttProblem::unavailable, 0,
+                            "all MQTT clients are disconnected, because " + old.restart_cause().value_or(""));
+    parts_->host.close_all(Reason::server_unavailable);
+    auto fresh = std::make_unique<MqttParts>(channel_, environment_, options_, old.random_number());
+    fresh->services.context.counters = old.counters;
+    fresh->services.context.is_stopping = old.is_stopping;
+    parts_ = std::move(fresh);
+}
+
+void MqttBroker::stop() {
+    parts_->services.context.is_stopping = true;
+    parts_->host.wake_all();
+}
+
+bool MqttBroker::is_stopped() const {
+    const SessionServices& services = parts_->services;
+    return services.context.is_stopping && parts_->host.empty() && services.queues.empty() &&
+           !services.shares.holds_slots();
+}
+
+MqttCounters MqttBroker::counters() const {
+    SessionServices& services = parts_->services;
+    const MemoryAccounts& memory = services.context.memory;
+    MqttCounters result = services.context.counters;
+    result.connections = parts_->host.connections();
+    result.sessions = services.writer.table().client_sessions();
+    result.retained_messages = services.retained.size();
+    result.retained_bytes = services.retained.size_bytes();
+    result.buffered_bytes = memory.input_bytes + memory.unsent_bytes + memory.queued_bytes;
+    return result;
+}
+
+}  // namespace sedge::gateway::mqtt

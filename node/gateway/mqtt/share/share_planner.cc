@@ -1,0 +1,117 @@
+#include "node/gateway/mqtt/share/share_planner.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "node/gateway/mqtt/base/engine_limits.h"
+#include "node/gateway/mqtt/codec/topic_names.h"
+
+namespace sedge::gateway::mqtt {
+namespace {
+
+// A node that lives hands a slot over much sooner, unless it has stopped serving MQTT.
+constexpr std::uint64_t kSlotPatienceMs = 5'000;
+constexpr std::size_t kMembersReadPerMs = 10;
+
+}  // namespace
+
+SharePlanner::SharePlanner(EngineContext& context, MeshView& mesh, SessionWriter& writer, MqttFeeds& feeds)
+    : context_(context), mesh_(mesh), writer_(writer), feeds_(feeds) {}
+
+const std::vector<TopicOffsets>* SharePlanner::birth_of(std::string_view share) const {
+    const auto found = shares_.find(share);
+    return found == shares_.end() ? nullptr : &found->second.birth;
+}
+
+bool SharePlanner::may_have_members(std::string_view share) const {
+    return shares_.contains(share) || read_version_ != writer_.table().share_version();
+}
+
+void SharePlanner::poll() {
+    SessionTable& table = writer_.table();
+    bool has_changed = std::erase_if(slots_, [](const auto& each) { return each.second->is_retired(); }) > 0;
+    if (table.tail().is_loaded() && read_version_ != table.share_version() && context_.is_due(next_read_ms_)) {
+        read_version_ = table.share_version();
+        next_read_ms_ = context_.now_ms() + table.sharing().size() / kMembersReadPerMs;
+        read_members();
+        has_changed = true;
+    }
+    if (shares_.empty() && slots_.empty()) return;
+    if (context_.is_due(next_tick_ms_)) {
+        next_tick_ms_ = context_.now_ms() + kTickMs;
+        context_.is_due(next_tick_ms_);
+        for (const auto& [id, slot] : slots_) slot->on_tick();
+        has_changed = true;
+    }
+    if (has_changed) assign_slots();
+}
+
+void SharePlanner::read_members() {
+    const SessionTable& table = writer_.table();
+    shares_.clear();
+    for (const std::string_view id : table.sharing()) {
+        const StoredSession state = table.state(id).value_or(StoredSession());
+        for (const auto& [text, subscription] : state.delivery.subscriptions) {
+            if (text.starts_with(kSharePrefix)) add_member(text, subscription.since, table.state_row(id)->header());
+        }
+    }
+    for (auto& [text, share] : shares_) std::ranges::sort(share.nodes);
+}
+
+// Members that found a share at the same time have different births. The earliest counts.
+void SharePlanner::add_member(const std::string& share, const std::vector<TopicOffsets>& since,
+                              const SessionHeader& header) {
+    Share& found = shares_.try_emplace(share, Share{since, {}}).first->second;
+    for (TopicOffsets& topic : found.birth) {
+        const TopicOffsets* other = find_offsets(since, topic.topic);
+        if (other == nullptr || other->tag != topic.tag) continue;
+        topic.offsets.resize(std::min(topic.offsets.size(), other->offsets.size()));
+        for (std::size_t i = 0; i < topic.offsets.size(); ++i) {
+            topic.offsets[i] = std::min(topic.offsets[i], other->offsets[i]);
+        }
+    }
+    if (header.kind == SessionHeader::Kind::connected) found.nodes.emplace_back(header.node);
+}
+
+bool SharePlanner::is_planned_here(const Share& share, std::size_t slot) const {
+    std::vector<std::string_view> nodes;
+    for (const std::string& node : share.nodes) {
+        if (mesh_.is_alive(node)) nodes.emplace_back(node);
+    }
+    return !context_.is_stopping && !nodes.empty() &&
+           nodes[slot * nodes.size() / kShareSlots] == context_.options.node_name;
+}
+
+void SharePlanner::assign_slots() {
+    std::map<std::string, std::uint64_t> awaited;
+    std::vector<std::string> planned;
+    for (const auto& [text, share] : shares_) {
+        for (std::size_t slot = 0; slot < kShareSlots; ++slot) {
+            if (!is_planned_here(share, slot)) continue;
+            const std::string& id = planned.emplace_back(slot_id(text, slot));
+            if (writer_.find(id) != nullptr || !writer_.table().tail().in_touch_since_ms()) continue;
+            const std::uint64_t since_ms = awaited_since_ms_.try_emplace(id, context_.now_ms()).first->second;
+            if (is_free(id) || context_.now_ms() >= since_ms + kSlotPatienceMs) {
+                slots_[id] =
+                    std::make_unique<ShareSlot>(context_, writer_, feeds_, directory_, text, slot, share.birth);
+            } else {
+                awaited.emplace(id, since_ms);
+            }
+        }
+    }
+    awaited_since_ms_ = std::move(awaited);
+    std::ranges::sort(planned);
+    for (const auto& [id, slot] : slots_) {
+        if (!std::ranges::binary_search(planned, id)) slot->hand_over();
+    }
+}
+
+bool SharePlanner::is_free(const std::string& id) {
+    const auto rows = writer_.table().rows(id);
+    if (rows.empty()) return true;
+    const SessionHeader holder = rows.back().header();
+    return holder.kind == SessionHeader::Kind::offline || holder.node == context_.options.node_name ||
+           !mesh_.is_alive(holder.node);
+}
+
+}  // namespace sedge::gateway::mqtt

@@ -1,0 +1,56 @@
+// Decides which slots of the shared subscriptions this node holds. Pure.
+//
+// Every node computes the same plan from the table of sessions: the slots are spread over the connected members, sorted
+// by their nodes. Nodes that disagree for a moment do no harm, since a slot has one lease.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "node/gateway/mqtt/share/share_slot.h"
+
+namespace sedge::gateway::mqtt {
+
+class SharePlanner {
+  public:
+    SharePlanner(EngineContext& context, MeshView& mesh, SessionWriter& writer, MqttFeeds& feeds);
+
+    ShareDirectory& directory() { return directory_; }
+    // Where a share began, which a further member inherits; nullptr if no session, connected or not, is its member.
+    const std::vector<TopicOffsets>* birth_of(std::string_view share) const;
+    // Also true while the members have not been read since the last change of the table.
+    bool may_have_members(std::string_view share) const;
+    bool holds_slots() const { return !slots_.empty(); }
+
+    void poll();
+
+  private:
+    struct Share {
+        std::vector<TopicOffsets> birth;
+        std::vector<std::string> nodes;  // of each connected member
+    };
+
+    void read_members();
+    void add_member(const std::string& share, const std::vector<TopicOffsets>& since, const SessionHeader& header);
+    void assign_slots();
+    bool is_planned_here(const Share& share, std::size_t slot) const;
+    bool is_free(const std::string& id);
+
+    EngineContext& context_;
+    MeshView& mesh_;
+    SessionWriter& writer_;
+    MqttFeeds& feeds_;
+    ShareDirectory directory_;
+    std::map<std::string, Share, std::less<>> shares_;
+    std::map<std::string, std::unique_ptr<ShareSlot>> slots_;  // by id
+    std::map<std::string, std::uint64_t> awaited_since_ms_;    // the slots that another node should hand over
+    std::uint64_t read_version_ = 0;
+    std::uint64_t next_read_ms_ = 0;
+    std::uint64_t next_tick_ms_ = 0;
+};
+
+}  // namespace sedge::gateway::mqtt

@@ -1,0 +1,87 @@
+#include "node/gateway/mqtt/store/log_tail.h"
+
+#include <utility>
+
+namespace sedge::gateway::mqtt {
+namespace {
+
+constexpr std::uint32_t kTailWaitMs = 2'000;
+constexpr std::uint64_t kOutOfTouchMs = kTailWaitMs + 1'000;
+
+}  // namespace
+
+LogTail::LogTail(EngineContext& context, MappedTopic& topic, OnRecord on_record)
+    : context_(context),
+      topic_(topic),
+      on_record_(std::move(on_record)),
+      fetch_call_(context.channel),
+      sync_call_(context.channel) {}
+
+std::optional<std::uint64_t> LogTail::in_touch_since_ms() const {
+    return context_.now_ms() < last_touch_ms_ + kOutOfTouchMs ? first_touch_ms_ : std::nullopt;
+}
+
+void LogTail::poll() {
+    if (!topic_.is_known()) return;
+    poll_sync();
+    if (fetch_call_.is_pending() || !context_.is_due(fetch_retry_.due_ms())) return;
+    const bool is_at_end = first_touch_ms_ && position_ == confirmed_position_;
+    fetch_call_.start(RecordChunk::request(topic_.name(), 0, position_, is_at_end ? kTailWaitMs : 0),
+                      [this](const Reply& reply) { on_fetched(reply); });
+}
+
+bool LogTail::is_same_log(const FetchResponse& response) {
+    const std::uint64_t tag = tag_of(response.topic_id), horizon = response.tombstone_horizon.value;
+    const bool has_missed_tombstones = horizon != horizon_ && horizon > position_;
+    if (position_ > 0 && (tag != tag_ || has_missed_tombstones)) return false;
+    tag_ = tag;
+    horizon_ = horizon;
+    return true;
+}
+
+void LogTail::on_fetched(const Reply& reply) {
+    context_.read_clock();
+    const auto* response = std::get_if<FetchResponse>(&reply.body);
+    const auto chunk = RecordChunk::decode(reply, position_);
+    const bool is_beyond_end = !chunk.ok() && chunk.status().code == ErrorCode::offset_out_of_range;
+    if (is_beyond_end || (response != nullptr && !is_same_log(*response))) {
+        return context_.demand_restart("the topic '" + topic_.name() + "' no longer continues what this node has read");
+    }
+    if (!chunk.ok()) {
+        first_touch_ms_.reset();
+        topic_.on_error(chunk.status().code);
+        return context_.on_failure(fetch_retry_, "read the topic '" + topic_.name() + "'", chunk.status());
+    }
+    fetch_retry_.on_success();
+    for (const ChunkRecord& each : chunk->records_from(position_)) {
+        position_ = each.offset;
+        on_record_(each.message.record);
+    }
+    position_ = chunk->end();
+    if (response == nullptr || position_ < response->stable_end.value_or(response->high_watermark).value) return;
+    confirmed_position_ = position_;
+    if (!in_touch_since_ms()) first_touch_ms_ = context_.now_ms();
+    last_touch_ms_ = context_.now_ms();
+    if (!std::exchange(is_loaded_, true)) context_.tasks.wake_waiting();
+}
+
+void LogTail::poll_sync() {
+    if (sync_end_ && is_loaded_ && confirmed_position_ >= *sync_end_) {
+        sync_end_.reset();
+        finished_sync_ = started_sync_;
+        context_.tasks.wake_waiting();
+    }
+    if (finished_sync_ >= wanted_sync_ || sync_end_ || sync_call_.is_pending()) return;
+    if (!context_.is_due(sync_retry_.due_ms())) return;
+    ++started_sync_;
+    const ListOffsetsRequest request{topic_.name(), {}, ListOffsetsRequest::At::end, 0, false, Isolation::uncommitted};
+    sync_call_.start(request, [this](const Reply& reply) {
+        if (const ErrorResponse* error = reply.error()) {
+            return context_.on_failure(sync_retry_, "read the topic '" + topic_.name() + "'", error->status);
+        }
+        sync_retry_.on_success();
+        sync_end_ = std::get<ListOffsetsResponse>(reply.body).offset.value;
+    });
+}
+
+}  // namespace sedge::gateway::mqtt

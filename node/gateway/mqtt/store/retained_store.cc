@@ -1,0 +1,94 @@
+#include "node/gateway/mqtt/store/retained_store.h"
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+#include "node/gateway/mqtt/base/engine_limits.h"
+#include "node/gateway/mqtt/codec/topic_names.h"
+
+namespace sedge::gateway::mqtt {
+namespace {
+
+constexpr std::uint64_t kRetainedSweepMs = 10'000;
+
+std::size_t retained_bytes_of(std::string_view name, const Buffer& packed) {
+    constexpr std::size_t kEntryBytes = 144;
+    return kEntryBytes + name.size() + packed.size();
+}
+
+}  // namespace
+
+RetainedStore::RetainedStore(EngineContext& context, MappedTopic& topic)
+    : context_(context), topic_(topic), tail_(context, topic, [this](const RecordView& record) { apply(record); }) {}
+
+bool RetainedStore::need() {
+    is_needed_ = true;
+    return topic_.need() && tail_.is_loaded();
+}
+
+bool RetainedStore::has_capacity_for(const RecordView& record) const {
+    const std::string_view name = as_text(record.key.value_or(ByteView()));
+    if (record.value.value_or(ByteView()).empty()) return true;
+    if (bytes_ + batch_bytes_of(record) <= context_.options.max_retained_bytes) return true;
+    const auto old = messages_.find(name);
+    return old != messages_.end() && pack_record(record).size() <= old->second.size();
+}
+
+// Each node checks the limit before it writes, so concurrent writes may exceed it. Only a node with a much lower limit
+// than the others gets to the point where it leaves messages out.
+void RetainedStore::apply(const RecordView& record) {
+    const std::string_view name = as_text(record.key.value_or(ByteView()));
+    if (const auto old = messages_.find(name); old != messages_.end()) erase(old);
+    const MqttMessage message(record);
+    if (!record.value || !is_topic_name(name) || message.is_expired(context_.wall_ms())) return;
+    if (bytes_ / 2 > context_.options.max_retained_bytes + kMaxTotalQueuedBytes) {
+        return context_.environment.on_problem(MqttProblem::limit, 0,
+                                               "the mesh has more retained messages than this node may keep in memory");
+    }
+    const auto added = messages_.emplace(name, pack_record(record)).first;
+    bytes_ += retained_bytes_of(name, added->second);
+    has_expiring_ = has_expiring_ || message.expiry_s;
+}
+
+RetainedStore::Messages::iterator RetainedStore::erase(Messages::iterator message) {
+    bytes_ -= retained_bytes_of(message->first, message->second);
+    return messages_.erase(message);
+}
+
+std::optional<MqttMessage> RetainedStore::unless_expired(const Buffer& packed) const {
+    MqttMessage message(unpack_record(packed).value_or(RecordView()));
+    if (message.is_expired(context_.wall_ms())) return std::nullopt;
+    return message;
+}
+
+std::optional<MqttMessage> RetainedStore::find(std::string_view name) const {
+    const auto found = messages_.find(name);
+    return found == messages_.end() ? std::nullopt : unless_expired(found->second);
+}
+
+std::optional<MqttMessage> RetainedStore::next(std::string_view filter, std::string_view from) const {
+    const std::size_t wildcard = filter.find_first_of("+#");
+    if (wildcard == std::string_view::npos) return from <= filter ? find(filter) : std::nullopt;
+    const std::string_view prefix = filter.substr(0, wildcard == 0 ? 0 : wildcard - 1);  // "a/#" also matches "a"
+    auto each = messages_.lower_bound(std::max(prefix, from));
+    for (; each != messages_.end() && each->first.starts_with(prefix); ++each) {
+        if (!matches(filter, each->first)) continue;
+        if (auto message = unless_expired(each->second)) return message;
+    }
+    return std::nullopt;
+}
+
+void RetainedStore::poll() {
+    if (is_needed_) tail_.poll();
+    if (!has_expiring_ || !context_.is_due(next_sweep_ms_)) return;
+    next_sweep_ms_ = context_.now_ms() + kRetainedSweepMs;
+    has_expiring_ = false;
+    for (auto each = messages_.begin(); each != messages_.end();) {
+        const auto message = unless_expired(each->second);
+        has_expiring_ = has_expiring_ || (message && message->expiry_s);
+        each = message ? std::next(each) : erase(each);
+    }
+}
+
+}  // namespace sedge::gateway::mqtt

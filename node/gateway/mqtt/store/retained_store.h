@@ -1,0 +1,53 @@
+// The mesh's retained messages, as a copy in memory of their compacted topic. Pure.
+#pragma once
+
+#include <cstddef>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "node/gateway/mqtt/store/log_tail.h"
+
+namespace sedge::gateway::mqtt {
+
+class RetainedStore {
+  public:
+    RetainedStore(EngineContext& context, MappedTopic& topic);
+
+    MappedTopic& topic() { return topic_; }
+    LogTail& tail() { return tail_; }
+    // Whether the messages are loaded. The first call creates the topic and starts loading; a task may wait() for it.
+    bool need();
+
+    // Whether a publish may be retained. At the limit it may only replace a message that is no smaller, or delete one.
+    bool has_capacity_for(const RecordView& record) const;
+
+    // A result is valid until the next poll or response. Expired messages are never returned.
+    std::optional<MqttMessage> find(std::string_view name) const;
+    // The first message that matches the filter and whose topic is not before `from`.
+    std::optional<MqttMessage> next(std::string_view filter, std::string_view from) const;
+
+    std::size_t size() const { return messages_.size(); }
+    std::size_t size_bytes() const { return bytes_; }
+
+    void poll();
+
+  private:
+    using Messages = std::map<std::string, Buffer, std::less<>>;
+
+    void apply(const RecordView& record);
+    Messages::iterator erase(Messages::iterator message);
+    std::optional<MqttMessage> unless_expired(const Buffer& packed) const;
+
+    EngineContext& context_;
+    MappedTopic& topic_;
+    LogTail tail_;
+    Messages messages_;
+    std::size_t bytes_ = 0;
+    bool is_needed_ = false;
+    bool has_expiring_ = false;
+    std::uint64_t next_sweep_ms_ = 0;
+};
+
+}  // namespace sedge::gateway::mqtt

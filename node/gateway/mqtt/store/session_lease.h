@@ -1,0 +1,87 @@
+// One node's hold on one session, under one ballot. Pure.
+//
+// The holder may act on a write only when stored_version() has reached it. The node has then read the log up to that
+// write and found no higher ballot, so every later holder starts from that state or a newer one. A higher ballot fences
+// the lease for good.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <list>
+#include <memory>
+#include <string>
+
+#include "node/gateway/mqtt/base/mesh_view.h"
+#include "node/gateway/mqtt/store/session_state.h"
+
+namespace sedge::gateway::mqtt {
+
+class SessionWriter;
+
+// A message that is stored in one transaction with its session.
+struct StagedMessage {
+    MappedTopic* topic = nullptr;  // is_known()
+    Buffer record{};               // see pack_record()
+    bool retain = false;
+    PacketId id = 0;  // joins the session's received ids. 0: it is the will, which leaves the session
+};
+
+class LeaseHolder : public EngineTask {
+  public:
+    using EngineTask::EngineTask;
+
+    // The state to store now, without the effect of staged messages.
+    virtual StoredSession snapshot() = 0;
+    // A staged message is committed, or has failed for good. From now on snapshot() must reflect that.
+    virtual void on_staged_done(PacketId id, Reason reason) = 0;
+    // Another task of this node wants the session. Returns true if the holder will store it and release the lease.
+    virtual bool on_contender(TaskNumber contender) = 0;
+};
+
+// The holder is woken whenever stored_version() or is_fenced() changes.
+class SessionLease : public std::enable_shared_from_this<SessionLease> {
+  public:
+    enum class Content : std::uint8_t {
+        claim,
+        state,       // and tombstones for the lower ballots
+        end,         // tombstones for this and the lower ballots
+        withdrawal,  // a tombstone for this ballot
+    };
+
+    SessionLease(SessionWriter& writer, LeaseHolder& holder, std::string id, std::string user, SessionBallot ballot);
+
+    const std::string& id() const { return id_; }
+    const std::string& user() const { return user_; }
+    const SessionBallot& ballot() const { return ballot_; }
+    LeaseHolder* holder() const { return holder_; }
+
+    // Returns the version to wait for. A state is taken from the holder when the write starts.
+    std::uint32_t write(Content content);
+    void stage(StagedMessage message);
+    // Whether that version, or a later one, is stored.
+    bool has_stored(std::uint32_t version) const { return static_cast<std::int32_t>(stored_ - version) >= 0; }
+    bool is_settled() const { return stored_ == wanted_ && staged_.empty(); }
+    bool was_written() const { return was_written_; }
+    bool is_fenced() const { return is_fenced_; }
+
+  private:
+    friend class SessionWriter;
+    friend class WriteRound;
+
+    SessionWriter& writer_;
+    LeaseHolder* holder_;  // nullptr once it is released
+    const std::string id_;
+    const std::string user_;
+    const SessionBallot ballot_;
+    std::list<StagedMessage> staged_;
+    std::uint64_t staged_due_ms_ = 0;  // after a failure
+    std::uint32_t wanted_ = 0;         // versions wrap around
+    std::uint32_t taken_ = 0;
+    std::uint32_t stored_ = 0;
+    Content content_ = Content::claim;
+    bool is_listed_ = false;
+    bool was_written_ = false;
+    bool is_fenced_ = false;
+};
+
+}  // namespace sedge::gateway::mqtt

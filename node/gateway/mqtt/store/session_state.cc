@@ -1,0 +1,219 @@
+#include "node/gateway/mqtt/store/session_state.h"
+
+#include <algorithm>
+#include <charconv>
+#include <limits>
+#include <utility>
+
+#include "node/gateway/mqtt/base/message.h"
+#include "node/gateway/mqtt/codec/topic_names.h"
+#include "schema/msgpack.h"
+
+namespace sedge::gateway::mqtt {
+namespace {
+
+constexpr std::uint64_t kSessionFormat = 1;
+constexpr std::uint32_t kMaxSubscriptionIdentifier = 268'435'455;
+// An ended session is stored for so long if another node may still write an older state of it.
+constexpr std::uint64_t kEndedSessionKeptMs = 60'000;
+
+// The two archives below let one function list a struct's fields for both directions.
+class SessionOut {
+  public:
+    explicit SessionOut(Buffer& out) : writer_(out) {}
+
+    template <class Number>
+    void number(const Number& value, std::uint64_t /*most*/ = 0) {
+        writer_.uint(static_cast<std::uint64_t>(value));
+    }
+    void text(std::string_view value) { writer_.str(value); }
+    void bytes(const Buffer& value) { writer_.bin(value); }
+    void maybe_text(const std::optional<std::string>& value) { value ? writer_.str(*value) : writer_.nil(); }
+    template <class List, class Fields>
+    void list(const List& items, Fields fields) {
+        number(items.size());
+        for (const auto& item : items) fields(item);
+    }
+    template <class Map, class Fields>
+    void map(const Map& items, Fields fields) {
+        list(items, [&](const auto& item) {
+            text(item.first);
+            fields(item.second);
+        });
+    }
+
+  private:
+    MsgpackWriter writer_;
+};
+
+class SessionIn {
+  public:
+    explicit SessionIn(ByteView in) : reader_(in) {}
+
+    bool ok() const { return !reader_.failed() && is_in_range_; }
+
+    template <class Number>
+    void number(Number& value, std::uint64_t most = std::numeric_limits<Number>::max()) {
+        const std::uint64_t read = reader_.uint().value_or(0);
+        is_in_range_ = is_in_range_ && read <= most;
+        value = static_cast<Number>(std::min(read, most));
+    }
+    template <class Text>
+    void text(Text& value) {
+        value = reader_.str().value_or("");
+    }
+    void bytes(Buffer& value) {
+        const ByteView read = reader_.bin().value_or(ByteView());
+        value.assign(read.begin(), read.end());
+    }
+    void maybe_text(std::optional<std::string>& value) {
+        if (!reader_.nil()) text(value.emplace());
+    }
+    template <class List, class Fields>
+    void list(List& items, Fields fields) {
+        for (std::uint64_t left = reader_.uint().value_or(0); left > 0 && ok(); --left) fields(items.emplace_back());
+    }
+    template <class Map, class Fields>
+    void map(Map& items, Fields fields) {
+        for (std::uint64_t left = reader_.uint().value_or(0); left > 0 && ok(); --left) {
+            fields(items[std::string(reader_.str().value_or(""))]);
+        }
+    }
+
+  private:
+    MsgpackReader reader_;
+    bool is_in_range_ = true;
+};
+
+void header_fields(auto& archive, auto& format, auto& header) {
+    archive.number(format, kSessionFormat);
+    archive.number(header.kind, 2);
+    archive.text(header.node);
+    archive.number(header.incarnation);
+    archive.text(header.user);
+    archive.number(header.due_wall_ms);
+    archive.number(header.has_shares);
+}
+
+void offsets_fields(auto& archive, auto& list) {
+    archive.list(list, [&](auto& each) {
+        archive.text(each.topic);
+        archive.number(each.tag);
+        archive.list(each.offsets, [&](auto& offset) { archive.number(offset); });
+    });
+}
+
+void state_fields(auto& archive, auto& state) {
+    archive.bytes(state.terms.will);
+    archive.number(state.terms.closed_wall_ms);
+    archive.number(state.terms.expiry_s);
+    archive.number(state.terms.will_delay_s);
+    archive.list(state.received, [&](auto& id) { archive.number(id); });
+    archive.map(state.delivery.subscriptions, [&](auto& each) {
+        archive.number(each.qos, 2);
+        archive.number(each.no_local);
+        archive.number(each.retain_as_published);
+        archive.number(each.identifier, kMaxSubscriptionIdentifier);
+        offsets_fields(archive, each.since);
+        archive.maybe_text(each.retained_from);
+    });
+    offsets_fields(archive, state.delivery.cursors);
+    archive.list(state.delivery.in_flight, [&](auto& each) {
+        archive.number(each.id);
+        archive.number(each.qos, 2);
+        archive.number(each.is_released);
+        archive.number(each.is_retained);
+        archive.text(each.topic);
+        archive.number(each.tag);
+        archive.number(each.partition);
+        archive.number(each.offset);
+    });
+    archive.number(state.delivery.last_id);
+}
+
+std::uint64_t due_wall_ms_of(const SessionTerms& terms) {
+    if (terms.is_connected) return 0;
+    if (!terms.will.empty()) return terms.will_wall_ms();
+    return terms.end_wall_ms() + (terms.expiry_s == 0 ? kEndedSessionKeptMs : 0);
+}
+
+// The admin, or anybody in a mesh without keys, can write to the topic.
+bool is_usable_state(const StoredSession& state) {
+    const auto will = unpack_record(state.terms.will);
+    const auto is_filter = [](const auto& each) { return parse_subscription(each.first).has_value(); };
+    const auto has_id = [](const InFlightMessage& each) { return each.id != 0 && each.qos != QoS::at_most_once; };
+    return (state.terms.will.empty() || (will && is_topic_name(MqttMessage(*will).topic))) &&
+           std::ranges::all_of(state.delivery.subscriptions, is_filter) &&
+           std::ranges::all_of(state.delivery.in_flight, has_id);
+}
+
+bool take_key_number(std::string_view& text, std::uint64_t& number) {
+    const std::size_t at = text.rfind('@');
+    if (at == std::string_view::npos) return false;
+    const std::string_view digits = text.substr(at + 1);
+    text = text.substr(0, at);
+    std::from_chars(digits.data(), digits.data() + digits.size(), number);
+    return digits == std::to_string(number);  // a tombstone must have the very same key
+}
+
+}  // namespace
+
+const TopicOffsets* find_offsets(const std::vector<TopicOffsets>& list, std::string_view topic) {
+    const auto found = std::ranges::find(list, topic, &TopicOffsets::topic);
+    return found == list.end() ? nullptr : &*found;
+}
+
+std::uint64_t SessionTerms::will_wall_ms() const {
+    return closed_wall_ms + std::uint64_t{std::min(will_delay_s, expiry_s)} * 1000;
+}
+
+std::string encode_session_key(const SessionKey& key) {
+    return std::string(key.id) + "@" + std::to_string(key.ballot.position) + "@" + std::to_string(key.ballot.tie);
+}
+
+std::optional<SessionKey> decode_session_key(std::string_view text) {
+    SessionBallot ballot;
+    if (!take_key_number(text, ballot.tie) || !take_key_number(text, ballot.position)) return std::nullopt;
+    if (!text.starts_with(kClientIdPrefix) && !text.starts_with(kSlotIdPrefix)) return std::nullopt;
+    return SessionKey{text, ballot};
+}
+
+Buffer encode_session(std::string_view node, std::uint64_t incarnation, std::string_view user,
+                      const StoredSession* state) {
+    SessionHeader header{SessionHeader::Kind::claim, node, incarnation, user};
+    if (state != nullptr) {
+        header.kind = state->terms.is_connected ? SessionHeader::Kind::connected : SessionHeader::Kind::offline;
+        header.user = state->terms.user;
+        header.due_wall_ms = due_wall_ms_of(state->terms);
+        header.has_shares = std::ranges::any_of(state->delivery.subscriptions,
+                                                [](const auto& each) { return each.first.starts_with(kSharePrefix); });
+    }
+    Buffer value;
+    SessionOut out(value);
+    header_fields(out, kSessionFormat, header);
+    if (state != nullptr) state_fields(out, *state);
+    return value;
+}
+
+std::optional<SessionHeader> decode_session_header(ByteView value) {
+    SessionIn in(value);
+    SessionHeader header;
+    std::uint64_t format = 0;
+    header_fields(in, format, header);
+    return in.ok() ? std::optional(header) : std::nullopt;
+}
+
+std::optional<StoredSession> decode_session_state(ByteView value) {
+    SessionIn in(value);
+    SessionHeader header;
+    StoredSession state;
+    std::uint64_t format = 0;
+    header_fields(in, format, header);
+    state_fields(in, state);
+    if (!in.ok() || header.kind == SessionHeader::Kind::claim || !is_usable_state(state)) return std::nullopt;
+    state.terms.user = header.user;
+    state.terms.is_connected = header.kind == SessionHeader::Kind::connected;
+    return state;
+}
+
+}  // namespace sedge::gateway::mqtt

@@ -1,0 +1,115 @@
+// What the mesh stores of an MQTT session, and its form as a record. Pure. docs/mqtt-design.md describes the record.
+#pragma once
+
+#include <compare>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "node/gateway/mqtt/codec/packets.h"
+
+namespace sedge::gateway::mqtt {
+
+// A session's id is one of these, followed by the client id or by "SLOT/$share/NAME/FILTER".
+inline constexpr std::string_view kClientIdPrefix = "c/";
+inline constexpr std::string_view kSlotIdPrefix = "s/";
+
+// An offset for each partition of a topic. A partition beyond the list has offset 0.
+struct TopicOffsets {
+    std::string topic{};
+    std::uint64_t tag = 0;  // see tag_of()
+    std::vector<std::uint64_t> offsets{};
+    bool operator==(const TopicOffsets&) const = default;
+};
+// nullptr if the list has no such topic.
+const TopicOffsets* find_offsets(const std::vector<TopicOffsets>& list, std::string_view topic);
+
+struct StoredSubscription {
+    QoS qos = QoS::at_most_once;
+    bool no_local = false;
+    bool retain_as_published = false;
+    std::uint32_t identifier = 0;  // 0: none
+    // Earlier records do not match. A shared subscription keeps it; any other only while its session is behind it.
+    std::vector<TopicOffsets> since{};
+    std::optional<std::string> retained_from{};  // the retained messages from this topic on are still to be sent
+    bool operator==(const StoredSubscription&) const = default;
+};
+
+// A delivery of QoS 1 or 2 that the client has not completed.
+struct InFlightMessage {
+    PacketId id = 0;
+    QoS qos = QoS::at_least_once;
+    bool is_released = false;  // PUBREC has arrived
+    bool is_retained = false;  // it is the retained message of the MQTT topic `topic`, and has no place
+    std::string topic{};
+    std::uint64_t tag = 0;
+    std::uint32_t partition = 0;
+    std::uint64_t offset = 0;
+    bool operator==(const InFlightMessage&) const = default;
+};
+
+struct DeliveryState {
+    std::map<std::string, StoredSubscription, std::less<>> subscriptions{};  // by filter, with any "$share/NAME/"
+    std::vector<TopicOffsets> cursors{};                                     // the next records to look at
+    std::vector<InFlightMessage> in_flight{};                                // in the order of sending
+    PacketId last_id = 0;
+    bool operator==(const DeliveryState&) const = default;
+};
+
+struct SessionTerms {
+    std::string user{};
+    Buffer will{};  // see pack_record(); empty: none
+    std::uint64_t closed_wall_ms = 0;
+    std::uint32_t expiry_s = 0;
+    std::uint32_t will_delay_s = 0;
+    bool is_connected = false;
+
+    // These require !is_connected.
+    std::uint64_t end_wall_ms() const { return closed_wall_ms + std::uint64_t{expiry_s} * 1000; }
+    std::uint64_t will_wall_ms() const;
+    bool operator==(const SessionTerms&) const = default;
+};
+
+struct StoredSession {
+    SessionTerms terms{};
+    std::vector<PacketId> received{};  // of QoS 2 publishes that are stored, and whose PUBREL has not arrived
+    DeliveryState delivery{};
+    bool operator==(const StoredSession&) const = default;
+};
+
+// Orders the claims on one session.
+struct SessionBallot {
+    std::uint64_t position = 0;  // how far the claimant had read the log, so it exceeds every ballot that it had seen
+    std::uint64_t tie = 0;
+    auto operator<=>(const SessionBallot&) const = default;
+};
+
+struct SessionKey {
+    std::string_view id;
+    SessionBallot ballot;
+};
+std::string encode_session_key(const SessionKey& key);
+std::optional<SessionKey> decode_session_key(std::string_view text);
+
+// The start of a record's value. It tells without decoding the state whether some node must act.
+struct SessionHeader {
+    enum class Kind : std::uint8_t { claim, connected, offline };  // a claim has no state
+    Kind kind = Kind::claim;
+    std::string_view node{};
+    std::uint64_t incarnation = 0;
+    std::string_view user{};
+    std::uint64_t due_wall_ms = 0;  // if offline: when its will is due, or it expires
+    bool has_shares = false;
+};
+
+// Without a state, the record is a claim by `user`.
+Buffer encode_session(std::string_view node, std::uint64_t incarnation, std::string_view user,
+                      const StoredSession* state);
+// Each returns nothing for a malformed value; the second also for a claim.
+std::optional<SessionHeader> decode_session_header(ByteView value);
+std::optional<StoredSession> decode_session_state(ByteView value);
+
+}  // namespace sedge::gateway::mqtt

@@ -1,0 +1,226 @@
+#include "node/gateway/mqtt/store/session_writer.h"
+
+#include <algorithm>
+#include <cassert>
+#include <utility>
+
+namespace sedge::gateway::mqtt {
+
+// --- A lease ---
+
+SessionLease::SessionLease(SessionWriter& writer, LeaseHolder& holder, std::string id, std::string user,
+                           SessionBallot ballot)
+    : writer_(writer), holder_(&holder), id_(std::move(id)), user_(std::move(user)), ballot_(ballot) {}
+
+std::uint32_t SessionLease::write(Content content) {
+    content_ = content;
+    was_written_ = true;
+    wanted_ = taken_ + 1;
+    writer_.enlist(*this);
+    return wanted_;
+}
+
+void SessionLease::stage(StagedMessage message) {
+    if (is_fenced_) return;
+    was_written_ = true;
+    writer_.context_.memory.queued_bytes += message.record.size();
+    staged_.push_back(std::move(message));
+    writer_.enlist(*this);
+}
+
+// --- The leases ---
+
+SessionWriter::SessionWriter(EngineContext& context, MeshView& mesh)
+    : context_(context),
+      mesh_(mesh),
+      table_(context, mesh.sessions_topic(),
+             [this](const SessionKey& key, bool is_tombstone) { on_record(key, is_tombstone); }),
+      transactions_(context),
+      call_(context.channel) {}
+
+const SessionLease* SessionWriter::find(std::string_view id) const {
+    const auto found = leases_.find(id);
+    return found == leases_.end() ? nullptr : found->second;
+}
+
+std::shared_ptr<SessionLease> SessionWriter::acquire(LeaseHolder& holder, std::string id, std::string user,
+                                                     bool yields) {
+    assert(find(id) == nullptr);
+    constexpr std::uint64_t kPrecedence = 1ULL << 48;
+    const SessionBallot ballot{table_.tail().position(),
+                               context_.random_number() % kPrecedence + (yields ? 0 : kPrecedence)};
+    auto lease = std::make_shared<SessionLease>(*this, holder, std::move(id), std::move(user), ballot);
+    leases_.emplace(lease->id(), lease.get());
+    return lease;
+}
+
+void SessionWriter::release(std::shared_ptr<SessionLease>& lease) {
+    if (!lease) return;
+    lease->holder_ = nullptr;
+    fence(*lease);
+    leases_.erase(lease->id());
+    lease.reset();
+    context_.tasks.wake_waiting();
+}
+
+std::size_t SessionWriter::unwritten_sessions() const {
+    return listed_.size() + (round_ ? round_->members().size() : 0);
+}
+
+void SessionWriter::enlist(SessionLease& lease) {
+    if (lease.is_fenced_ || std::exchange(lease.is_listed_, true)) return;
+    listed_.push_back(lease.shared_from_this());
+}
+
+// A tombstone with the lease's own ballot is its own end, or the work of a successor whose claim was compacted away.
+void SessionWriter::on_record(const SessionKey& key, bool is_tombstone) {
+    const auto found = leases_.find(key.id);
+    if (found == leases_.end()) return;
+    SessionLease& lease = *found->second;
+    if (key.ballot > lease.ballot() || (key.ballot == lease.ballot() && is_tombstone)) fence(lease);
+}
+
+void SessionWriter::fence(SessionLease& lease) {
+    lease.is_fenced_ = true;
+    for (const StagedMessage& each : lease.staged_) context_.memory.queued_bytes -= each.record.size();
+    lease.staged_.clear();
+    if (lease.holder_ != nullptr) lease.holder_->wake();
+}
+
+// --- Rounds ---
+
+void SessionWriter::poll() {
+    table_.tail().poll();
+    if (round_) advance_round();
+    if (!round_ && !listed_.empty() && table_.need()) start_round();
+    transactions_.poll();
+    if (!table_.tail().is_synced(sync_)) table_.tail().poll();
+}
+
+// After a failure the writer first catches up with the log. A node that was cut off for an hour thus finds its sessions
+// fenced before it writes their old states.
+void SessionWriter::start_round() {
+    if (!table_.tail().is_synced(sync_) || !context_.is_due(retry_.due_ms())) return;
+    // Only a plain batch fences the late copy of a failed plain batch.
+    const bool is_plain = is_plain_round_due_ && std::ranges::any_of(listed_, [](const auto& lease) {
+                              return !lease->is_fenced_ && lease->wanted_ != lease->stored_;
+                          });
+    WriteRound& round = round_.emplace(context_, mesh_, table_, max_items_);
+    std::erase_if(listed_, [&](const std::shared_ptr<SessionLease>& lease) {
+        if (!lease->is_fenced_) {
+            if (round.is_full()) return false;
+            const std::size_t members = round.members().size();
+            round.add(lease, !is_plain && !lease->staged_.empty() && context_.is_due(lease->staged_due_ms_) &&
+                                 transactions_.need());
+            if (round.members().size() == members && !lease->staged_.empty()) return false;
+        }
+        lease->is_listed_ = false;
+        return true;
+    });
+    if (round.members().empty()) return round_.reset();
+    if (!round.is_transactional() && plain_producer_.epoch++ % kSequenceModulus == 0) {
+        plain_producer_ = {ProducerId{context_.random_number() | 1}, 1};
+    }
+    auto [request, body] = round.finish(round.is_transactional() ? transactions_.producer() : plain_producer_);
+    step_ = Step::produce;
+    call_.start(
+        request, [this](const Reply& reply) { on_produced(reply); }, std::move(body));
+}
+
+void SessionWriter::on_produced(const Reply& reply) {
+    context_.read_clock();
+    const auto* produced = std::get_if<ProduceManyResponse>(&reply.body);
+    bool has_failed = produced == nullptr;
+    if (produced == nullptr) on_part_failed(0, reply.error()->status);
+    for (std::size_t part = 0; produced != nullptr && part < produced->partitions.size(); ++part) {
+        const ProducedPart& result = produced->partitions[part];
+        if (result.error != ErrorCode::ok) on_part_failed(part, {result.error, result.message});
+        has_failed = has_failed || result.error != ErrorCode::ok;
+    }
+    if (!has_failed) {
+        round_offset_ = produced->partitions.front().offset.value;
+        step_ = round_->is_transactional() ? Step::check_claims : Step::read_back;
+    } else if (round_->is_transactional()) {
+        transactions_.end(false, round_->partitions());
+        step_ = Step::end_transaction;
+    } else {
+        fail_round();
+    }
+}
+
+// The sessions whose partition has failed pause, so that the others' messages get through in the next round.
+void SessionWriter::on_part_failed(std::size_t part, const Status& status) {
+    MappedTopic& topic = round_->topic_of_part(part);
+    topic.on_error(status.code);
+    context_.on_failure(part == 0 ? retry_ : message_retry_, "write to the topic '" + topic.name() + "'", status);
+    const std::size_t items = part == 0 ? round_->members().size() : round_->messages();
+    const bool is_too_large = status.code == ErrorCode::record_too_large;
+    if (is_too_large) max_items_ = std::max<std::size_t>(items / 2, 1);
+    for (const WriteRound::Member& member : round_->members()) {
+        if (part != 0 && !round_->has_message_in(member, part)) continue;
+        if (part != 0) member.lease->staged_due_ms_ = message_retry_.due_ms();
+        if (!is_too_large || items > 1) continue;
+        context_.environment.on_problem(MqttProblem::too_large, 0, status.message);
+        if (part == 0) return fence(*member.lease);
+        finish_staged(*member.lease, Reason::quota_exceeded);
+    }
+}
+
+void SessionWriter::advance_round() {
+    const std::uint64_t position = table_.tail().confirmed_position();
+    const auto& members = round_->members();
+    if (step_ == Step::check_claims && position >= round_offset_) {
+        const auto has_lost_message = [](const auto& each) { return each.messages > 0 && each.lease->is_fenced(); };
+        transactions_.end(std::ranges::none_of(members, has_lost_message), round_->partitions());
+        step_ = Step::end_transaction;
+    }
+    if (const auto outcome = transactions_.take_outcome()) {
+        step_ = Step::read_back;
+        // The next holder finds out from the log whether the messages are stored.
+        for (const WriteRound::Member& each : members) {
+            if (*outcome == NodeTransactions::Outcome::unknown && each.messages > 0) fence(*each.lease);
+        }
+        if (*outcome != NodeTransactions::Outcome::committed) return fail_round();
+    }
+    if (step_ == Step::read_back && position >= round_offset_ + round_->session_records()) finish_round();
+}
+
+void SessionWriter::finish_round() {
+    for (const auto& [lease, version, messages] : round_->members()) {
+        if (lease->is_fenced_) continue;
+        lease->stored_ = version;
+        for (std::size_t count = 0; count < messages; ++count) finish_staged(*lease, Reason::success);
+        if (!lease->is_settled()) enlist(*lease);
+        lease->holder_->wake();
+    }
+    if (round_->is_transactional()) {
+        message_retry_.on_success();
+        context_.tasks.wake_waiting();
+    }
+    round_.reset();
+    retry_.on_success();
+    is_plain_round_due_ = false;
+    max_items_ = max_items_ > SIZE_MAX / 2 ? SIZE_MAX : 2 * max_items_;
+}
+
+void SessionWriter::fail_round() {
+    ++failures_;
+    for (const WriteRound::Member& each : round_->members()) {
+        enlist(*each.lease);
+        if (each.lease->holder_ != nullptr) each.lease->holder_->wake();
+    }
+    round_.reset();
+    is_plain_round_due_ = true;
+    sync_ = table_.tail().request_sync();
+}
+
+void SessionWriter::finish_staged(SessionLease& lease, Reason reason) {
+    if (lease.staged_.empty()) return;
+    const PacketId id = lease.staged_.front().id;
+    context_.memory.queued_bytes -= lease.staged_.front().record.size();
+    lease.staged_.pop_front();
+    lease.holder_->on_staged_done(id, reason);
+    lease.holder_->wake();
+}
+
+}  // namespace sedge::gateway::mqtt

@@ -1,0 +1,79 @@
+// Gives out the leases on sessions, and stores what their holders have changed. Pure.
+//
+// The writer works in rounds, one at a time; all sessions of the node share a round and its syncs.
+//  1. It produces the sessions' records. With staged messages, the round is a transaction that holds those too.
+//  2. It reads the log up to its own batch, and thereby learns of every claim that came first.
+//  3. It commits the transaction if no session with a message has been fenced, and aborts it otherwise. A claim behind
+//     the batch is harmless: its node cannot read that claim back before the transaction has ended.
+// A failed round is not resent. Its sessions are written anew, in a higher producer epoch that fences the old batch.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "node/gateway/mqtt/store/node_transactions.h"
+#include "node/gateway/mqtt/store/write_round.h"
+
+namespace sedge::gateway::mqtt {
+
+class SessionWriter {
+  public:
+    SessionWriter(EngineContext& context, MeshView& mesh);
+
+    SessionTable& table() { return table_; }
+
+    // This node's lease on a session; nullptr if it has none.
+    const SessionLease* find(std::string_view id) const;
+    // A lease that has not written anything. Requires !find(id), and a loaded table before the first write.
+    // Of two claims that are made at once, one that `yields` loses.
+    std::shared_ptr<SessionLease> acquire(LeaseHolder& holder, std::string id, std::string user, bool yields);
+    // Drops what the lease has not stored, resets the pointer, and wakes the waiting tasks.
+    void release(std::shared_ptr<SessionLease>& lease);
+    // The sessions whose writes are waiting or under way.
+    std::size_t unwritten_sessions() const;
+    // Rises with each round that fails.
+    std::uint64_t failures() const { return failures_; }
+
+    void poll();
+
+  private:
+    friend class SessionLease;
+    enum class Step : std::uint8_t { produce, check_claims, end_transaction, read_back };
+
+    void enlist(SessionLease& lease);
+    void on_record(const SessionKey& key, bool is_tombstone);
+    void fence(SessionLease& lease);
+    void start_round();
+    void on_produced(const Reply& reply);
+    void on_part_failed(std::size_t part, const Status& status);
+    void advance_round();
+    void finish_round();
+    void fail_round();
+    void finish_staged(SessionLease& lease, Reason reason);
+
+    EngineContext& context_;
+    MeshView& mesh_;
+    SessionTable table_;
+    NodeTransactions transactions_;
+    std::map<std::string_view, SessionLease*> leases_;
+    std::vector<std::shared_ptr<SessionLease>> listed_;  // those with something to write
+    std::optional<WriteRound> round_;
+    Step step_ = Step::produce;
+    std::uint64_t round_offset_ = 0;
+    std::size_t max_items_ = SIZE_MAX;
+    TransactionResponse plain_producer_;
+    bool is_plain_round_due_ = false;
+    LogTail::SyncTicket sync_ = 0;
+    RequestChannel::Call call_;
+    Retry retry_;
+    Retry message_retry_;
+    std::uint64_t failures_ = 0;
+};
+
+}  // namespace sedge::gateway::mqtt

@@ -1,0 +1,112 @@
+#include "node/gateway/mqtt/store/write_round.h"
+
+#include <algorithm>
+
+namespace sedge::gateway::mqtt {
+namespace {
+
+// Each may be exceeded by one session or one message.
+constexpr std::size_t kRoundSessionBytes = 256U << 10;
+constexpr std::size_t kRoundMessageBytes = 512U << 10;
+
+}  // namespace
+
+WriteRound::WriteRound(EngineContext& context, MeshView& mesh, const SessionTable& table, std::size_t max_items)
+    : context_(context), mesh_(mesh), table_(table), max_items_(max_items) {
+    part_for(mesh.sessions_topic(), 0);
+}
+
+WriteRound::Part& WriteRound::part_for(MappedTopic& topic, std::uint32_t partition) {
+    const auto [found, is_new] = part_numbers_.try_emplace({topic.name(), partition}, parts_.size());
+    if (is_new) parts_.push_back({&topic, partition, BatchBuilder()});
+    return parts_[found->second];
+}
+
+bool WriteRound::is_full() const {
+    return members_.size() >= max_items_ || parts_.front().builder.size_bytes() >= kRoundSessionBytes;
+}
+
+void WriteRound::add(const std::shared_ptr<SessionLease>& lease, bool with_messages) {
+    Member member{lease, lease->wanted_, 0};
+    for (auto each = lease->staged_.begin(); with_messages && each != lease->staged_.end(); ++each) {
+        if (!add_message(*each)) break;
+        ++member.messages;
+    }
+    if (member.messages == 0 && lease->wanted_ == lease->stored_) return;
+    lease->taken_ = lease->wanted_;
+    using Content = SessionLease::Content;
+    const Content content = member.messages > 0 ? Content::state : lease->content_;
+    Buffer value;
+    if (content == Content::state) value = state_after_messages(member);
+    if (content == Content::claim) {
+        value = encode_session(context_.options.node_name, context_.incarnation(), lease->user(), nullptr);
+    }
+    add_session_record(*lease, lease->ballot(), value.empty() ? nullptr : &value);
+    for (const SessionRow& row : table_.rows(lease->id())) {
+        const bool replaces = content == Content::state || content == Content::end;
+        if (replaces && row.ballot < lease->ballot()) add_session_record(*lease, row.ballot, nullptr);
+    }
+    members_.push_back(std::move(member));
+}
+
+bool WriteRound::add_message(const StagedMessage& message) {
+    const RecordView record = unpack_record(message.record).value_or(RecordView());
+    const std::size_t bytes = batch_bytes_of(record);
+    if (messages_ > 0 && (messages_ >= max_items_ || message_bytes_ + bytes > kRoundMessageBytes)) return false;
+    BatchBuilder& builder = part_for(*message.topic, message.topic->partition_of(record)).builder;
+    if (!builder.empty() && builder.size_bytes() + bytes > message.topic->max_batch_bytes()) return false;
+    builder.add(record.timestamp_ms, record.key, record.value, record.headers);
+    if (message.retain) {
+        const RecordView retained = as_retained(record);
+        part_for(mesh_.retained_topic(), 0)
+            .builder.add(retained.timestamp_ms, retained.key, retained.value, retained.headers);
+    }
+    ++messages_;
+    message_bytes_ += bytes;
+    return true;
+}
+
+Buffer WriteRound::state_after_messages(const Member& member) const {
+    StoredSession state = member.lease->holder()->snapshot();
+    auto message = member.lease->staged_.begin();
+    for (std::size_t count = 0; count < member.messages; ++count, ++message) {
+        message->id == 0 ? state.terms.will.clear() : state.received.push_back(message->id);
+    }
+    return encode_session(context_.options.node_name, context_.incarnation(), {}, &state);
+}
+
+void WriteRound::add_session_record(const SessionLease& lease, const SessionBallot& ballot, const Buffer* value) {
+    const std::string key = encode_session_key({lease.id(), ballot});
+    parts_.front().builder.add(context_.wall_ms(), as_bytes(key),
+                               value != nullptr ? std::optional<ByteView>(*value) : std::nullopt);
+    ++session_records_;
+}
+
+std::pair<ProduceManyRequest, Buffer> WriteRound::finish(const TransactionResponse& producer) {
+    ProduceManyRequest request;
+    Buffer body;
+    for (Part& part : parts_) {
+        part.builder.set_producer(producer.producer_id, producer.epoch, 0);
+        if (is_transactional()) part.builder.set_transactional();
+        const Buffer batch = part.builder.finish();
+        body.insert(body.end(), batch.begin(), batch.end());
+        partitions_.push_back({part.topic->name(), PartitionIndex{part.partition}});
+        request.partitions.push_back(
+            {part.topic->name(), PartitionIndex{part.partition}, static_cast<std::uint32_t>(batch.size())});
+    }
+    return {std::move(request), std::move(body)};
+}
+
+bool WriteRound::has_message_in(const Member& member, std::size_t part) const {
+    const Part& where = parts_[part];
+    std::size_t left = member.messages;
+    for (const StagedMessage& message : member.lease->staged_) {
+        if (left-- == 0) break;
+        if (message.retain && where.topic == &mesh_.retained_topic()) return true;
+        const RecordView record = unpack_record(message.record).value_or(RecordView());
+        if (message.topic == where.topic && where.topic->partition_of(record) == where.partition) return true;
+    }
+    return false;
+}
+
+}  // namespace sedge::gateway::mqtt

@@ -1,0 +1,69 @@
+// The records of one write of the SessionWriter: the sessions that have changed, and their staged messages. Pure.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "node/gateway/mqtt/store/session_lease.h"
+#include "node/gateway/mqtt/store/session_table.h"
+
+namespace sedge::gateway::mqtt {
+
+class WriteRound {
+  public:
+    struct Member {
+        std::shared_ptr<SessionLease> lease;
+        std::uint32_t version = 0;
+        std::size_t messages = 0;  // the first of its staged ones
+    };
+
+    // It takes at most `max_items` sessions, and as many messages.
+    WriteRound(EngineContext& context, MeshView& mesh, const SessionTable& table, std::size_t max_items);
+
+    bool is_full() const;
+    // Adds the lease's record and, if asked, as many of its staged messages as fit. Requires !is_full().
+    void add(const std::shared_ptr<SessionLease>& lease, bool with_messages);
+
+    const std::vector<Member>& members() const { return members_; }
+    std::size_t messages() const { return messages_; }
+    bool is_transactional() const { return messages_ > 0; }
+
+    // One batch for each partition, at sequence 0. Part 0 is the sessions' topic. Call it once.
+    std::pair<ProduceManyRequest, Buffer> finish(const TransactionResponse& producer);
+    // These are for the time after finish().
+    const std::vector<NamedPartition>& partitions() const { return partitions_; }
+    std::uint32_t session_records() const { return session_records_; }
+    MappedTopic& topic_of_part(std::size_t part) const { return *parts_[part].topic; }
+    bool has_message_in(const Member& member, std::size_t part) const;
+
+  private:
+    struct Part {
+        MappedTopic* topic = nullptr;
+        std::uint32_t partition = 0;
+        BatchBuilder builder{};
+    };
+
+    Part& part_for(MappedTopic& topic, std::uint32_t partition);
+    bool add_message(const StagedMessage& message);
+    void add_session_record(const SessionLease& lease, const SessionBallot& ballot, const Buffer* value);
+    Buffer state_after_messages(const Member& member) const;
+
+    EngineContext& context_;
+    MeshView& mesh_;
+    const SessionTable& table_;
+    const std::size_t max_items_;
+    std::vector<Part> parts_;
+    std::map<std::pair<std::string_view, std::uint32_t>, std::size_t> part_numbers_;
+    std::vector<NamedPartition> partitions_;
+    std::vector<Member> members_;
+    std::size_t messages_ = 0;
+    std::size_t message_bytes_ = 0;
+    std::uint32_t session_records_ = 0;
+};
+
+}  // namespace sedge::gateway::mqtt
