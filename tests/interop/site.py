@@ -133,6 +133,17 @@ class Site:
         """Kills the node that coordinates groups and transactions."""
         return self.kill_leader("__groups")
 
+    def restart_all_nodes(self) -> None:
+        """Kills all nodes at once, as a power cut does, and starts them one by one."""
+        for node in self.mesh.nodes:
+            node.kill()
+        self.kills += len(self.mesh.nodes)
+        self.say("killed all nodes")
+        for node in self.mesh.nodes:
+            node.start()
+        self.mesh.wait_together()
+        self.wait(self._all_in_sync, "all replicas in sync")
+
     def restart_killed_nodes(self) -> None:
         """Returns once all replicas are in sync again."""
         for node in self.mesh.nodes:

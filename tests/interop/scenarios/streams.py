@@ -33,7 +33,8 @@ def run(site: Site) -> str:
     def replace_job() -> None:
         jobs[-1].kill()
         shutil.rmtree(state)
-        site.say("killed the job, and deleted its local state")
+        site.sedge.run("topic", "compact", CHANGELOG)
+        site.say("killed the job, deleted its local state, and compacted its changelog")
         start_job()
 
     start_job()
