@@ -10,7 +10,7 @@ from . import OUTPUT, ROOT
 
 CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "sedge"
 KAFKA_VERSION = "4.1.2"
-# For short runs on few cores, these options halve the processor time of a JVM.
+# For short runs on few cores, these options save processor time.
 THRIFTY_JVM = ("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC")
 BUILD_TIMEOUT_S = 3600
 POM = """<project>

@@ -29,7 +29,6 @@ class Site:
         self.lines = lines
         self.logs = logs
         self.folder = logs / "scratch"  # deleted at the end
-        self.kills = 0
         self._began = time.monotonic()
         self._jvms: list[Jvm] = []
         self._feeds: list[Feed] = []
@@ -125,7 +124,6 @@ class Site:
         self.restart_killed_nodes()
         node = self.mesh.leader(topic)
         node.kill()
-        self.kills += 1
         self.say(f"killed {node.data.name}, the leader of {topic}/0")
         return node
 
@@ -134,10 +132,9 @@ class Site:
         return self.kill_leader("__groups")
 
     def restart_all_nodes(self) -> None:
-        """Kills all nodes at once, as a power cut does, and starts them one by one."""
+        """Kills all nodes with SIGKILL, and starts them one by one."""
         for node in self.mesh.nodes:
             node.kill()
-        self.kills += len(self.mesh.nodes)
         self.say("killed all nodes")
         for node in self.mesh.nodes:
             node.start()

@@ -17,7 +17,9 @@ class Feed:
     def __init__(self, kafka: Kafka, topic: str, lines: list[str]) -> None:
         self.released = 0
         self._topic, self._lines = topic, lines
-        self._producer = kafka.producer({"enable.idempotence": True, "message.timeout.ms": 0})
+        # Joins in Kafka Streams expect keys in the partitions that Java's producer would choose.
+        settings = {"enable.idempotence": True, "message.timeout.ms": 0, "partitioner": "murmur2_random"}
+        self._producer = kafka.producer(settings)
         self._waiting: queue.SimpleQueue[int] = queue.SimpleQueue()
         self._errors: list[confluent_kafka.KafkaError] = []
         self._closed = threading.Event()

@@ -30,6 +30,7 @@ def run(site: Site) -> str:
         lambda: site.kill_leader("running-counts"),
         replace_job,
         site.kill_coordinator,
+        site.restart_all_nodes,
     )
     site.wait_for_commits("running-count", "lines")
     jobs[-1].stop()

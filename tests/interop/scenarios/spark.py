@@ -44,7 +44,13 @@ def run(site: Site) -> str:
         site.say("killed the job")
         jobs.append(site.java("spark-2", *command, environment=environment))
 
-    site.run_through_faults("lines", lambda: len(output.read()), lambda: site.kill_leader("lines"), replace_job)
+    site.run_through_faults(
+        "lines",
+        lambda: len(output.read()),
+        lambda: site.kill_leader("lines"),
+        replace_job,
+        site.restart_all_nodes,
+    )
     jobs[-1].stop()
 
     rows = output.read()

@@ -15,6 +15,7 @@ def run(site: Site) -> str:
         lambda: len({record.key() for record in output.records()}),
         lambda: site.kill_leader("line-lengths"),
         site.kill_coordinator,
+        site.restart_all_nodes,
     )
     site.wait_for_commits("line-lengths", "lines")
     job.kill()

@@ -44,6 +44,7 @@ def run(site: Site) -> str:
         lambda: site.kill_leader(CHANGELOG),
         replace_job,
         site.kill_coordinator,
+        site.restart_all_nodes,
     )
     site.wait_for_commits("word-count", "lines")
     jobs[-1].stop()
