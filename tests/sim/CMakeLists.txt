@@ -19,9 +19,12 @@ set_tests_properties(sim.seeds sim.long sim.determinism sim.replay sim.planted_b
 
 # Meshes of several nodes.
 file(GLOB_RECURSE mesh_sources CONFIGURE_DEPENDS mesh/*.cc)
-add_executable(sedge-mesh-sim ${mesh_sources})
-target_compile_options(sedge-mesh-sim PRIVATE ${SEDGE_SIMULATED_OPTIONS})
-target_link_libraries(sedge-mesh-sim PRIVATE sedge_options sedge_core Threads::Threads)
+list(FILTER mesh_sources EXCLUDE REGEX "mesh_main.cc$")
+add_library(sedge_mesh_world STATIC ${mesh_sources})
+target_compile_options(sedge_mesh_world PRIVATE ${SEDGE_SIMULATED_OPTIONS})
+target_link_libraries(sedge_mesh_world PUBLIC sedge_options sedge_core)
+add_executable(sedge-mesh-sim mesh/mesh_main.cc)
+target_link_libraries(sedge-mesh-sim PRIVATE sedge_mesh_world Threads::Threads)
 add_test(NAME sim.mesh COMMAND sedge-mesh-sim --seeds 300 --jobs 2 --marks)
 add_test(NAME sim.mesh_long COMMAND sedge-mesh-sim --seeds 100 --from 50000 --ms 20000 --jobs 2)
 add_test(NAME sim.mesh_determinism COMMAND sedge-mesh-sim --repeat --seeds 5)
@@ -118,6 +121,21 @@ set_tests_properties(sim.users PROPERTIES TIMEOUT 600 LABELS "sim")
 # Nodes are drained, removed, replaced and rebuilt.
 add_test(NAME sim.retirements COMMAND sedge-mesh-sim --scenario retirements --seeds 40)
 set_tests_properties(sim.retirements PROPERTIES TIMEOUT 600 LABELS "sim")
+
+# Links between meshes. tests/unit/link uses the same world.
+file(GLOB link_sources CONFIGURE_DEPENDS link/*.cc)
+list(FILTER link_sources EXCLUDE REGEX "link_main.cc$")
+add_library(sedge_link_world STATIC ${link_sources})
+target_compile_options(sedge_link_world PRIVATE ${SEDGE_SIMULATED_OPTIONS})
+target_link_libraries(sedge_link_world PUBLIC sedge_mesh_world sedge_gateway)
+add_executable(sedge-link-sim link/link_main.cc)
+target_link_libraries(sedge-link-sim PRIVATE sedge_link_world Threads::Threads)
+add_test(NAME sim.links COMMAND sedge-link-sim --seeds 150 --marks)
+add_test(NAME sim.links_determinism COMMAND sedge-link-sim --repeat --seeds 5)
+add_test(NAME sim.links_planted_bugs COMMAND sedge-link-sim --prove --seeds 300)
+set_tests_properties(sim.links sim.links_determinism sim.links_planted_bugs PROPERTIES TIMEOUT 600 LABELS "sim")
+add_test(NAME sim.links_small COMMAND sedge-link-sim --seeds 12)
+set_tests_properties(sim.links_small PROPERTIES TIMEOUT 900 LABELS "sim-small")
 
 # These run in scripts/test --long.
 set_property(TEST sim.mesh sim.mesh_long sim.mesh_planted_bugs sim.fault_08_damage_last APPEND PROPERTY LABELS long)
