@@ -103,7 +103,7 @@ void MeshNode::start(node::Now now, const std::vector<node::Member>& known, cons
     node::BrokerOptions options;
     options.node_name = name_;
     options.node_id = node::NodeId{id_};
-    options.mesh_id = std::string(32, 'a');
+    options.mesh_id = settings.mesh_id;
     options.start_nonce = bug_ == MeshBug::reuse_nonce ? id_ : nonce();
     options.starts = starts_;
     options.epoch = Epoch{static_cast<std::uint32_t>(starts_)};
@@ -169,6 +169,7 @@ void MeshNode::restore() {
         const ByteView payload = entry.payload.view();
         if (entry.type == EntryType::acceptor_record && (left == 0 || left-- == 0)) return;
         if (bug_ == MeshBug::forget_acceptor && (entry.type == EntryType::acceptor_record || entry.type == EntryType::acceptor_fence)) return;
+        if (forgets_cursors && entry.type == EntryType::cursor_moved) return;
         if (bug_ == MeshBug::forget_removals && removes_user(entry)) return;
         if (entry.type == EntryType::checkpoint) {
             const Buffer changed = bug_ == MeshBug::forget_producers ? without_producers(payload) : Buffer(payload.begin(), payload.end());

@@ -33,6 +33,7 @@ inline node::Principal principal_of_client(const std::string& client) {
 struct MeshSettings {
     std::size_t nodes = 1;
     std::size_t voters = 5;
+    std::string mesh_id = std::string(32, 'a');
     std::uint64_t isr_wait_ms = UINT64_MAX;
     std::uint64_t tombstone_ms = 24ull * 3600 * 1000;
     bool forgets_eagerly = false;
@@ -107,6 +108,7 @@ class MeshNode {
     bool is_slow = false;
     bool fails_next_sync = false;
     bool loses_promise = false;  // the next start finds the newest of its voter's records damaged
+    bool forgets_cursors = false;  // a planted bug: a start overlooks the cursors of copied batches
     // No segment can be begun. The process hears of it when it next asks for one.
     void set_full(node::Now now, bool is_full);
     bool is_full() const { return is_full_; }
