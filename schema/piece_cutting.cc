@@ -63,6 +63,7 @@ class PieceGatherer {
             is_closed_ = is_closed_ || (!builder_.empty() && (is_skipped || !rules_.spans_holes));
             return true;
         }
+        if (Status status = check_extension(*extension); !status.ok()) return status;
         if (builder_.empty()) {
             first_ = header;
             piece_.extension = *extension;

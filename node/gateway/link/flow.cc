@@ -15,11 +15,7 @@ constexpr std::uint64_t kLocalTopicsPerSurvey = 50;
 }  // namespace
 
 Flow::Flow(const Route& route)
-    : route_(route),
-      pacer_(route.link, route.tuning),
-      survey_(route_),
-      reader_(route_, pacer_, queue_),
-      writer_(route_, pacer_, queue_) {}
+    : route_(route), pacer_(route), survey_(route_), reader_(route_, pacer_, queue_), writer_(route_, pacer_, queue_) {}
 
 void Flow::on_disconnect() {
     if (route_.is_pull()) survey_.cancel();
@@ -38,48 +34,43 @@ void Flow::forget_topics() {
 
 // --- Topics ---
 
-void Flow::survey(Moment& moment, bool is_connected, const Flow* opposite) {
+void Flow::survey(Moment& moment, bool is_connected, std::size_t other_partitions) {
     if (route_.is_pull() && !is_connected) return;
     for (auto& [name, topic] : topics_)
         if (topic.take_source_doubt()) survey_.hurry();
-    if (const auto listed = survey_.poll(moment)) adopt(moment.now_ms(), *listed, opposite);
+    if (const auto listed = survey_.poll(moment)) adopt(moment.now_ms(), *listed, other_partitions);
 
     const std::uint64_t refresh_ms = route_.is_pull()
                                          ? 2 * route_.tuning.keep_alive_ms * std::max<std::size_t>(topics_.size(), 1)
                                          : route_.tuning.survey_ms * (1 + topics_.size() / kLocalTopicsPerSurvey);
-    // Until both directions know their topics, one might take the other's targets for sources.
-    const bool may_pair = is_connected && (opposite == nullptr || opposite->has_surveyed_);
     std::size_t requests = 0;
     for (const auto& [name, topic] : topics_) requests += topic.pending_requests();
     copies_.clear();
     for (auto& [name, topic] : topics_) {
         const std::size_t before = topic.pending_requests();
-        if (requests < kMaxTopicRequests && !(opposite != nullptr && opposite->renames_to(name)))
-            topic.poll(moment, may_pair, refresh_ms);
+        if (requests < kMaxTopicRequests) topic.poll(moment, is_connected, refresh_ms);
         requests += topic.pending_requests() - before;
         copies_.insert(copies_.end(), topic.partitions().begin(), topic.partitions().end());
     }
 }
 
-void Flow::adopt(std::uint64_t now_ms, const std::vector<TopicInfo>& listed, const Flow* opposite) {
+void Flow::adopt(std::uint64_t now_ms, const std::vector<TopicInfo>& listed, std::size_t other_partitions) {
     has_surveyed_ = true;
-    const auto is_wanted = [&](const std::string& name) { return opposite == nullptr || !opposite->renames_to(name); };
     const auto find = [&](const std::string& name) {
         const auto found = std::ranges::lower_bound(listed, name, {}, &TopicInfo::name);
         return found != listed.end() && found->name == name ? &*found : nullptr;
     };
     std::erase_if(topics_, [&](const auto& entry) {
         const TopicInfo* info = find(entry.first);
-        return info == nullptr || info->id != entry.second.pair().source_id || !is_wanted(entry.first);
+        return info == nullptr || info->id != entry.second.pair().source_id;
     });
     const auto before = std::exchange(left_out_, {});
     const auto leave_out = [&](const std::string& name, const char* reason, std::string message) {
         const auto known = before.find(name);
         left_out_[name] = {reason, std::move(message), known != before.end() ? known->second.since_ms : now_ms};
     };
-    std::size_t partitions = partition_count() + (opposite != nullptr ? opposite->partition_count() : 0);
+    std::size_t partitions = partition_count() + other_partitions;
     for (const TopicInfo& info : listed) {
-        if (!is_wanted(info.name)) continue;
         const auto known = topics_.find(info.name);
         const std::size_t had = known == topics_.end() ? 0 : known->second.pair().source_partitions;
         const std::size_t added = info.partitions.size() - std::min(had, info.partitions.size());
@@ -101,16 +92,6 @@ void Flow::adopt(std::uint64_t now_ms, const std::vector<TopicInfo>& listed, con
     }
 }
 
-// A topic that this direction fills under a new name is not copied back: it holds only echoes.
-bool Flow::renames_to(const std::string& target) const {
-    if (route_.link.as.empty()) return false;
-    const std::string name = route_.target_of("*");
-    const std::size_t prefix = name.find('*');
-    if (prefix == std::string::npos || name.size() == 1 || target.size() < name.size()) return false;
-    const auto source = topics_.find(target.substr(prefix, target.size() + 1 - name.size()));
-    return source != topics_.end() && source->second.pair().target == target;
-}
-
 std::size_t Flow::partition_count() const {
     std::size_t count = 0;
     for (const auto& [name, topic] : topics_) count += topic.pair().source_partitions;
@@ -122,7 +103,7 @@ std::size_t Flow::partition_count() const {
 void Flow::copy(Moment& moment, std::optional<std::uint32_t> rival_priority) {
     pacer_.set_outranked(rival_priority && rival_priority > find_backlog_priority(moment));
     writer_.poll(moment, copies_);
-    reader_.poll(moment, copies_);
+    reader_.poll(moment, copies_, find_backlog_priority(moment).value_or(0));
     // A link that waits for its rate limit leaves the line to the others.
     backlog_priority_ = pacer_.due_ms() > moment.now_ms() ? std::nullopt : find_backlog_priority(moment);
 }
@@ -140,6 +121,12 @@ std::uint64_t Flow::lag_records() const {
     std::uint64_t lag = 0;
     for (const auto& copy : copies_) lag += copy->lag_records();
     return lag;
+}
+
+std::uint64_t Flow::buffered_bytes() const {
+    std::uint64_t bytes = 0;
+    for (const auto& copy : copies_) bytes += copy->buffered_bytes();
+    return bytes;
 }
 
 bool Flow::is_starting() const {

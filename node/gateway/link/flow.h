@@ -20,8 +20,8 @@ class Flow {
     Flow(const Flow&) = delete;
     Flow& operator=(const Flow&) = delete;
 
-    // Follows the source's topics and offsets. `opposite` is the link's other direction, if it has one.
-    void survey(Moment& moment, bool is_connected, const Flow* opposite);
+    // Follows the source's topics and offsets. The link's other direction has `other_partitions`.
+    void survey(Moment& moment, bool is_connected, std::size_t other_partitions);
     // Requires a connection. Another link has a backlog of `rival_priority` in this direction.
     void copy(Moment& moment, std::optional<std::uint32_t> rival_priority);
     void on_connect(std::uint64_t round_trip_ms) { pacer_.restart(round_trip_ms); }
@@ -31,6 +31,10 @@ class Flow {
 
     // The highest priority of the records that wait for the line, as of the last copy().
     std::optional<std::uint32_t> backlog_priority() const { return backlog_priority_; }
+    // True if the line has become so much slower that the data on it would block it for minutes.
+    bool is_clogged(Moment& moment) const { return oversize_bytes() == 0 && pacer_.is_clogged(moment); }
+    std::size_t partition_count() const;
+    std::uint64_t buffered_bytes() const;
     std::uint64_t oversize_bytes() const { return writer_.oversize_bytes(); }
     std::uint64_t line_bytes() const { return pacer_.total_bytes(); }
     std::uint64_t lag_records() const;
@@ -40,9 +44,8 @@ class Flow {
     void add_to(LinkStatus& status, std::uint64_t now_ms, std::uint64_t wall_ms) const;
 
   private:
-    void adopt(std::uint64_t now_ms, const std::vector<TopicInfo>& listed, const Flow* opposite);
-    bool renames_to(const std::string& target) const;
-    std::size_t partition_count() const;
+    void adopt(std::uint64_t now_ms, const std::vector<TopicInfo>& listed, std::size_t other_partitions);
+
     std::optional<std::uint32_t> find_backlog_priority(Moment& moment) const;
 
     const Route route_;

@@ -35,15 +35,22 @@ void Link::poll(Moment& moment, const Backlogs& rivals) {
         uplink_.receive(moment, local_.mesh_id);
     follow_connection();
     std::uint64_t oversize_bytes = 0;
+    bool is_clogged = false;
     for (std::size_t i = 0; i < flows_.size(); ++i) {
         std::optional<Flow>& flow = flows_[i];
         if (!flow) continue;
         const std::optional<Flow>& opposite = flows_[1 - i];
-        flow->survey(moment, is_connected_, opposite ? &*opposite : nullptr);
+        flow->survey(moment, is_connected_, opposite ? opposite->partition_count() : 0);
         if (is_connected_) flow->copy(moment, rivals[i]);
         oversize_bytes += flow->oversize_bytes();
+        is_clogged = is_clogged || (is_connected_ && flow->is_clogged(moment));
     }
     uplink_.send(moment, oversize_bytes);
+    // Only a new connection gets rid of what is queued, and it begins with a small window.
+    if (is_clogged && uplink_.is_ready()) {
+        uplink_.close();
+        moment.wake_at(moment.now_ms());
+    }
     follow_connection();
 
     const std::uint64_t now_ms = moment.now_ms();
@@ -83,6 +90,12 @@ Backlogs Link::backlogs() const {
 }
 
 // --- Status ---
+
+std::uint64_t Link::buffered_bytes() const {
+    std::uint64_t bytes = 0;
+    for (const std::optional<Flow>& flow : flows_) bytes += flow ? flow->buffered_bytes() : 0;
+    return bytes;
+}
 
 Link::Sample Link::sample(std::uint64_t now_ms) const {
     Sample sum{now_ms};

@@ -26,6 +26,7 @@ class Link {
     // `rivals`: of the other links.
     void poll(Moment& moment, const Backlogs& rivals);
     Backlogs backlogs() const;
+    std::uint64_t buffered_bytes() const;
     LinkStatus status(std::uint64_t now_ms, std::uint64_t wall_ms) const;
 
   private:

@@ -38,6 +38,12 @@ std::uint64_t LinkRunner::poll(std::uint64_t now_ms) {
     return moment.next_ms();
 }
 
+std::uint64_t LinkRunner::buffered_bytes() const {
+    std::uint64_t bytes = 0;
+    for (const auto& link : links_) bytes += link->buffered_bytes();
+    return bytes;
+}
+
 std::vector<LinkStatus> LinkRunner::status(std::uint64_t now_ms, std::uint64_t wall_ms) const {
     std::vector<LinkStatus> statuses;
     statuses.reserve(links_.size());

@@ -35,6 +35,8 @@ class LinkRunner {
 
     // One for each link, in the order of their ids. The cost grows with the number of partitions.
     std::vector<LinkStatus> status(std::uint64_t now_ms, std::uint64_t wall_ms) const;
+    // Of the batches that are read and not sent yet.
+    std::uint64_t buffered_bytes() const;
 
   private:
     RequestChannel& local_;

@@ -7,10 +7,15 @@ namespace {
 
 constexpr std::uint64_t kMinTransferBytes = 512;
 constexpr std::uint64_t kTrickleDivisor = 16;
+constexpr std::uint64_t kMinClogBytes = 64U << 10;
 // The rate limit makes up for a late poll by so much.
 constexpr std::uint64_t kRateSlackMs = 50;
 
 }  // namespace
+
+// The line rests for a round trip between two fetches of one partition, which a longer transfer makes up for.
+Pacer::Pacer(const Route& route)
+    : link_(route.link), tuning_(route.tuning), queue_ms_(route.tuning.queue_ms * (route.is_pull() ? 3 : 2) / 2) {}
 
 void Pacer::restart(std::uint64_t round_trip_ms) {
     window_bytes_ = kFirstWindowBytes;
@@ -29,12 +34,23 @@ bool Pacer::has_room(std::uint64_t bytes) const {
     return in_flight_bytes_ == 0 || (!is_outranked_ && in_flight_bytes_ + bytes / 2 <= window_bytes_);
 }
 
-void Pacer::on_finish(std::uint64_t bytes, std::uint64_t took_ms, bool was_limited) {
+bool Pacer::is_clogged(Moment& moment) const {
+    return in_flight_bytes_ >= kMinClogBytes &&
+           moment.has_reached(progress_ms_ + tuning_.silence_ms + 2 * round_trip_ms_);
+}
+
+void Pacer::on_start(std::uint64_t now_ms, std::uint64_t bytes) {
+    if (in_flight_bytes_ == 0) progress_ms_ = now_ms;
+    in_flight_bytes_ += bytes;
+}
+
+void Pacer::on_finish(std::uint64_t started_ms, std::uint64_t now_ms, std::uint64_t bytes, bool was_limited) {
     in_flight_bytes_ -= bytes;
-    took_ms = std::max<std::uint64_t>(took_ms, 1);
+    progress_ms_ = now_ms;
+    const std::uint64_t took_ms = std::max<std::uint64_t>(now_ms - started_ms, 1);
     round_trip_ms_ = std::min(round_trip_ms_, took_ms);
     // With two transfers in the window, one of them must last a round trip.
-    const std::uint64_t aim_ms = round_trip_ms_ + std::max(tuning_.queue_ms, round_trip_ms_);
+    const std::uint64_t aim_ms = round_trip_ms_ + std::max(queue_ms_, round_trip_ms_);
     const std::uint64_t weight = std::min(bytes, window_bytes_);
     if (took_ms > aim_ms) {
         window_bytes_ -= weight * (took_ms - aim_ms) / took_ms / 2;

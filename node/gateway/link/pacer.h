@@ -18,7 +18,7 @@ class Pacer {
   public:
     static constexpr std::uint64_t kMinWindowBytes = 2U << 10, kMaxWindowBytes = 4U << 20;
 
-    Pacer(const LinkDefinition& link, const LinkTuning& tuning) : link_(link), tuning_(tuning) {}
+    explicit Pacer(const Route& route);
 
     // A new connection may use another line.
     void restart(std::uint64_t round_trip_ms);
@@ -32,9 +32,12 @@ class Pacer {
     // The rate limit lets the next transfer start then.
     std::uint64_t due_ms() const { return link_.rate == paid_rate_ ? paid_until_us_ / 1000 : 0; }
 
-    void on_start(std::uint64_t bytes) { in_flight_bytes_ += bytes; }
+    // True if much is on the line, and no transfer has finished for a long time.
+    bool is_clogged(Moment& moment) const;
+
+    void on_start(std::uint64_t now_ms, std::uint64_t bytes);
     // `was_limited`: the link had more to transfer, so a larger window would have been used.
-    void on_finish(std::uint64_t bytes, std::uint64_t took_ms, bool was_limited);
+    void on_finish(std::uint64_t started_ms, std::uint64_t now_ms, std::uint64_t bytes, bool was_limited);
     // Counts bytes that went over the line from `since_ms` on.
     void charge(std::uint64_t since_ms, std::uint64_t bytes);
     std::uint64_t total_bytes() const { return total_bytes_; }
@@ -44,6 +47,8 @@ class Pacer {
 
     const LinkDefinition& link_;
     const LinkTuning& tuning_;
+    const std::uint64_t queue_ms_;
+    std::uint64_t progress_ms_ = 0;
     std::uint64_t window_bytes_ = kFirstWindowBytes;
     std::uint64_t in_flight_bytes_ = 0;
     std::uint64_t round_trip_ms_ = 0;  // the shortest on this connection

@@ -62,7 +62,7 @@ bool PartitionCopy::may_act(Moment& moment) const {
 }
 
 void PartitionCopy::on_disconnect() {
-    if (pieces_in_flight_ != 0) start_over();
+    if (pieces_in_flight_ != 0 || stage_ == Stage::probe) start_over();
     drop_batches();
     is_asking_ = false;
     audit_ms_ = 0;
@@ -96,11 +96,13 @@ void PartitionCopy::on_cursor(const Reply& reply) {
     const bool is_blank = cursor == OriginCursor{};
     if (is_blank && stored_ && *stored_ != cursor) first_offset_ = start_;  // the target was created anew
     if (!is_blank) may_have_early_gap_ = false;
+    if (stored_ != cursor) writing_.on_success();  // an earlier piece, or another runner, has got through
     if (cursor != head_) {
         position_ = {is_blank ? first_offset_ : cursor.next, cursor.last_epoch};
         missed_ = cursor.missed;
         skipped_ = 0;
         trusted_epoch_ = {};
+        dropped_ = {};
     }
     stored_ = head_ = cursor;
     audit_ms_ = reply.now_ms + route_.tuning.audit_ms;
@@ -138,7 +140,7 @@ void PartitionCopy::on_leader_epoch(Epoch epoch) {
 }
 
 Offset PartitionCopy::fetch_offset() const {
-    if (stage_ != Stage::probe) return batches_.empty() ? position_.next : batches_end_;
+    if (stage_ != Stage::probe) return batches_.empty() ? std::max(position_.next, dropped_.end) : batches_end_;
     // The last offset that was read settles the usual case: the log is unchanged.
     if (search_high_ == position_.next) return Offset{search_high_.value - 1};
     return search_low_ + (search_high_ - search_low_) / 2;
@@ -148,10 +150,13 @@ void PartitionCopy::on_fetched(std::uint64_t now_ms, const FetchedPart& part, Bu
     is_asking_ = false;
     if (part.error != ErrorCode::ok) return on_source_error(now_ms, part);
     if (part.topic_id != pair_->source_id) {
+        dropped_ = {};
+        if (stage_ == Stage::probe) begin_search();
         return on_source_error(now_ms, {ErrorCode::unknown_topic, "the topic '" + pair_->source + "' was replaced"});
     }
     start_ = part.start;
     end_ = part.stable_end;
+    if (stage_ == Stage::records && !confirm_gap(now_ms)) return;
     if (batches.empty()) {
         if (stage_ == Stage::probe) return on_probe(now_ms, part, nullptr);
         return reading_.on_success();
@@ -174,20 +179,29 @@ void PartitionCopy::on_source_error(std::uint64_t now_ms, const FetchedPart& par
     if (stage_ == Stage::probe)
         return is_dropped ? narrow_search(asked + 1, search_high_) : narrow_search(search_low_, asked);
     if (!is_dropped || !part.next_offset) {
-        searched_epoch_ = {};
+        dropped_ = {};
         return begin_search();
     }
-    // Offsets that were copied before the source lost and reused them are missed all the same.
-    missed_ += *part.next_offset - asked;
-    position_.next = *part.next_offset;
+    dropped_ = {is_out_of_range ? *part.next_offset : dropped_.start, *part.next_offset};
+    end_ = std::max(end_, dropped_.end + 1);  // so that the next fetch does not wait
+}
+
+// A response with the topic's id has come for the offset behind the dropped ones. False if the log has them after all.
+bool PartitionCopy::confirm_gap(std::uint64_t now_ms) {
+    const Dropped dropped = std::exchange(dropped_, {});
+    if (dropped.end <= position_.next) return true;
+    if (start_ < dropped.start) return false;
+    missed_ += dropped.end - position_.next;
+    position_.next = dropped.end;
     gap_ms_ = now_ms;
-    end_ = std::max(end_, position_.next + 1);  // only a fetch that names the topic's id confirms the gap
+    return true;
 }
 
 void PartitionCopy::on_records(std::uint64_t now_ms, const BatchHeader& first, Offset end, Buffer batches) {
     const bool is_rewound =
         first.epoch < position_.last_epoch || (first.epoch == head_.last_epoch && position_.next < head_.next);
     if (is_rewound && first.records != 0) {
+        start_over();  // the target may have been deleted
         return reading_.on_stall(now_ms, "source_rewound",
                                  "partition " + std::to_string(index_.value) + " of '" + pair_->source +
                                      "' is older than its copy, as if its disk was put back; the link continues if "
@@ -288,7 +302,7 @@ std::optional<Piece> PartitionCopy::take_piece(std::uint64_t now_ms, std::uint64
         pair_->is_limit_too_low = true;
         too_large_for_bytes_ = pair_->max_batch_bytes;
         too_large_until_ms_ = now_ms + kTooLargeRetries * route_.tuning.max_retry_ms;
-        writing_.on_stall(now_ms, std::string(to_string(piece.status().code)), piece.status().message);
+        reading_.on_stall(now_ms, std::string(to_string(piece.status().code)), piece.status().message);
         drop_batches();
         return std::nullopt;
     }

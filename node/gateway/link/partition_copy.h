@@ -104,6 +104,7 @@ class PartitionCopy {
     void start_over();
     void on_source_error(std::uint64_t now_ms, const FetchedPart& part);
     void on_receiver_error(std::uint64_t now_ms, const Status& error);
+    bool confirm_gap(std::uint64_t now_ms);
     void on_records(std::uint64_t now_ms, const BatchHeader& first, Offset end, Buffer batches);
     void begin_search();
     void on_probe(std::uint64_t now_ms, const FetchedPart& part, const BatchHeader* batch);
@@ -137,6 +138,11 @@ class PartitionCopy {
     bool may_have_early_gap_ = false;  // before first_offset_
     std::uint64_t gap_ms_ = 0, stored_gap_wall_ms_ = 0;
 
+    // According to errors, which may be about another topic of the same name: the log's start, and where reading can
+    // go on.
+    struct Dropped {
+        Offset start, end;
+    } dropped_;
     Buffer batches_;
     std::size_t spent_bytes_ = 0;
     Offset batches_end_;

@@ -44,6 +44,7 @@ void ReceiverWriter::poll(Moment& moment, const PartitionCopies& copies) {
 }
 
 void ReceiverWriter::read_cursors(Moment& moment, const PartitionCopies& copies) {
+    if (cursors_.size() >= kMaxCursorReads) return;
     PartitionCopies waiting, idle;
     for (const auto& copy : copies) {
         if (!copy->may_act(moment)) continue;
@@ -86,7 +87,7 @@ void ReceiverWriter::send(std::uint64_t now_ms, const std::shared_ptr<PartitionC
     in_flight_bytes_ += bytes;
     oversize_bytes_ += oversize;
     if (!route_.is_pull()) {
-        pacer_.on_start(bytes);
+        pacer_.on_start(now_ms, bytes);
         pacer_.charge(now_ms, bytes);
         queue_.on_served(*copy, bytes);
     }
@@ -99,7 +100,7 @@ void ReceiverWriter::send(std::uint64_t now_ms, const std::shared_ptr<PartitionC
         oversize_bytes_ -= oversize;
         const auto* response = std::get_if<ProduceResponse>(&reply.body);
         if (response != nullptr && !response->duplicate) copied_records_ += records;
-        if (!route_.is_pull()) pacer_.on_finish(bytes, reply.now_ms - now_ms, is_window_full_ && response != nullptr);
+        if (!route_.is_pull()) pacer_.on_finish(now_ms, reply.now_ms, bytes, is_window_full_ && response != nullptr);
         if (copy->round() == round) copy->on_piece_reply(reply, to);
     };
     pieces_.start(request, on_reply, std::move(piece.batch));

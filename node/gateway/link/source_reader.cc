@@ -54,7 +54,7 @@ void SourceReader::cancel_all() {
     watch_deadlines_ms_.clear();
 }
 
-void SourceReader::poll(Moment& moment, const PartitionCopies& copies) {
+void SourceReader::poll(Moment& moment, const PartitionCopies& copies, std::uint32_t top_priority) {
     PartitionCopies loaded, behind, idle;
     std::uint64_t buffered_bytes = 0;
     for (const auto& copy : copies) {
@@ -77,6 +77,7 @@ void SourceReader::poll(Moment& moment, const PartitionCopies& copies) {
     } else {
         // What has come over the line is not dropped: the reader waits until this mesh has taken it.
         if (buffered_bytes >= kMaxBufferedBytes || !moment.has_reached(pacer_.due_ms())) return;
+        std::erase_if(behind, [&](const auto& copy) { return copy->pair().priority < top_priority; });
         read_far_backlog(moment, behind);
     }
     watch(moment, idle, copies.size());
@@ -105,7 +106,7 @@ void SourceReader::read_far_backlog(Moment& moment, PartitionCopies& behind) {
     FairQueue::sort(behind, max_bytes);
     for (std::size_t first = 0; first < behind.size() && backlog_fetches_ < kMaxFarBacklogFetches;) {
         if (!pacer_.has_room(max_bytes)) return;
-        pacer_.on_start(max_bytes);
+        pacer_.on_start(moment.now_ms(), max_bytes);
         first += read_backlog(moment.now_ms(), behind, first, max_bytes);
     }
 }
@@ -196,7 +197,7 @@ void SourceReader::account(const Fetch& fetch, const Reply& reply) {
     std::uint64_t bytes = 0;
     for (const SharedBytes& frame : reply.frames) bytes += frame.size();
     if (fetch.kind == Kind::backlog)
-        pacer_.on_finish(fetch.max_bytes, reply.now_ms - fetch.started_ms, bytes >= fetch.max_bytes / 2);
+        pacer_.on_finish(fetch.started_ms, reply.now_ms, fetch.max_bytes, bytes >= fetch.max_bytes / 2);
     if (bytes == 0) return;
     pacer_.charge(fetch.kind == Kind::watch ? reply.now_ms : fetch.started_ms,
                   bytes + kMessageOverheadBytes + fetch.copies.size() * kFetchedPartBytes);

@@ -25,7 +25,8 @@ class SourceReader {
     SourceReader(const Route& route, Pacer& pacer, FairQueue& queue)
         : route_(route), pacer_(pacer), queue_(queue), calls_(route.source.channel) {}
 
-    void poll(Moment& moment, const PartitionCopies& copies);
+    // `top_priority` is the highest of any copy that is behind.
+    void poll(Moment& moment, const PartitionCopies& copies, std::uint32_t top_priority);
     void cancel_all();
 
   private:

@@ -1,0 +1,190 @@
+// What a link does with topics that change, and what it tells when it cannot go on.
+#include "tests/unit/link/link_rig.h"
+
+namespace sedge::sim {
+namespace {
+
+using Catch::Contains;
+
+LinkStall await_stall(LinkRig& rig) { return rig.await(LinkState::stalled).stall.value_or(LinkStall{}); }
+
+// Lets the far mesh give another response to requests of this kind.
+void replace_responses(LinkRig& rig, const RequestBody& kind, const std::function<void(ResponseBody&)>& change) {
+    rig.line.on_response = [index = kind.index(), change](Buffer& header) {
+        auto response = decode_response(header, index);
+        if (!response.ok()) return;
+        const std::size_t type = response->body.index();
+        change(response->body);
+        if (type != response->body.index() || std::holds_alternative<HelloResponse>(response->body)) {
+            header.clear();
+            encode_response(response->correlation_id, response->body, header);
+        }
+    };
+}
+
+}  // namespace
+
+TEST_CASE("A link follows topics that appear, grow and are created anew", "[link_status]") {
+    LinkRig rig(GENERATE(Way::push, Way::pull));
+    LinkDefinition link = rig.link_of({"t*"});
+    link.as = "copy.{topic}";
+    rig.create(link);
+    rig.await(LinkState::caught_up);
+    rig.create_topic(rig.source, "t1", 1, {{"cleanup", "compact"}, {"retention", "1h"}});
+    rig.write("t1", 2, 10);
+    CHECK(rig.seconds_until("copy.t1", 2) < 25);
+    const auto target = std::get<TopicResponse>(rig.world.ask(rig.receiver, DescribeTopicRequest{"copy.t1"})).topic;
+    CHECK(std::ranges::count(target.config, std::pair<std::string, std::string>("cleanup", "compact")) == 1);
+    CHECK(std::ranges::count(target.config, std::pair<std::string, std::string>("retention", "1h")) == 0);
+
+    rig.world.ask(rig.source, AlterTopicRequest{"t1", {{"partitions", "2"}}});
+    rig.write("t1", 1, 10, 1);
+    CHECK(rig.seconds_until("copy.t1", 3) < 25);
+
+    rig.world.ask(rig.source, DeleteTopicRequest{"t1"});
+    rig.create_topic(rig.source, "t1", 2);
+    rig.write("t1", 1, 10);
+    CHECK(rig.seconds_until("copy.t1", 4) < 25);
+}
+
+TEST_CASE("A deleted target is filled again", "[link_status]") {
+    LinkRig rig(GENERATE(Way::push, Way::pull));
+    rig.create_topic(rig.source, "t");
+    rig.write("t", 3, 10);
+    rig.create(rig.link_of({"t"}));
+    rig.seconds_until("t", 3);
+    rig.world.ask(rig.receiver, DeleteTopicRequest{"t"});
+    rig.write("t", 1, 10);
+    CHECK(rig.seconds_until("t", 3 + 4) < 5);
+    CHECK(rig.await(LinkState::caught_up).gaps.records == 0);
+}
+
+TEST_CASE("Patterns and templates in both directions do not breed topics", "[link_status]") {
+    LinkRig rig(Way::push);
+    rig.create_topic(rig.site, "t");
+    rig.write("t", 3, 10);
+    LinkDefinition up = rig.link_of({"*"}), down{"down", up.remotes, {}, {"*"}, "down.{topic}"};
+    up.as = "up.{topic}";
+    rig.create(up);
+    rig.create(down);
+    rig.world.pass(300 * kSecondUs);
+    CHECK(rig.copied("up.t") == 3);
+    for (Site* each : {&rig.site, &rig.hub})
+        CHECK(std::get<MetadataResponse>(rig.world.ask(*each, MetadataRequest{})).topics.size() <= 2);
+}
+
+TEST_CASE("The lag and a gap are known while the line is down", "[link_status]") {
+    LinkRig rig(Way::push);
+    rig.create_topic(rig.site, "t");
+    rig.write("t", 5, 100);
+    rig.create(rig.link_of({"t"}));
+    rig.seconds_until("t", 5);
+    rig.await(LinkState::caught_up);
+    rig.line.go_down(100 * kSecondUs);
+    CHECK(await_stall(rig).reason == "unreachable");
+    rig.write("t", 7, 100);
+    rig.world.pass(3 * kSecondUs);
+    CHECK(rig.status().lag_records == 7);
+    rig.world.ask(rig.site, PurgeRequest{"t", {}});
+    rig.world.pass(3 * kSecondUs);
+    CHECK(rig.status().gaps.records == 7);
+
+    CHECK(rig.await(LinkState::caught_up).gaps.records == 7);
+    const auto cursors = std::get<OriginCursorsResponse>(rig.world.ask(rig.hub, OriginCursorsRequest{"t"}));
+    CHECK(cursors.origins.at(0).cursor.missed == 7);
+}
+
+TEST_CASE("Records that are dropped before the first contact are a gap, older ones are not", "[link_status]") {
+    LinkRig rig(Way::push);
+    const bool is_link_older = GENERATE(false, true);
+    rig.create_topic(rig.site, "t");
+    rig.line.go_down(30 * kSecondUs);
+    if (is_link_older) rig.create(rig.link_of({"t"}));
+    rig.write("t", 4, 100);
+    rig.world.ask(rig.site, PurgeRequest{"t", {}});
+    rig.write("t", 1, 100);
+    if (!is_link_older) rig.create(rig.link_of({"t"}));
+    rig.site.end(0, false);
+    rig.site.start(0);
+    rig.seconds_until("t", 1);
+    CHECK(rig.await(LinkState::caught_up).gaps.records == (is_link_older ? 4 : 0));
+}
+
+TEST_CASE("A link to its own mesh stalls", "[link_status]") {
+    LinkRig rig(Way::push);
+    LinkDefinition link = rig.link_of({"t"});
+    link.remotes = {"edge:1"};
+    rig.create(link);
+    CHECK(await_stall(rig).reason == "own_mesh");
+}
+
+TEST_CASE("A far side of release 0.1 stalls the link until it is upgraded", "[link_status]") {
+    LinkRig rig(Way::push);
+    replace_responses(rig, HelloRequest{}, [](ResponseBody& body) { std::get<HelloResponse>(body).max_version = 1; });
+    rig.create(rig.link_of({"t"}));
+    CHECK(await_stall(rig).reason == "remote_too_old");
+    rig.line.on_response = nullptr;
+    rig.await(LinkState::caught_up);
+}
+
+TEST_CASE("A missing permission is reported in the far mesh's words", "[link_status]") {
+    LinkRig rig(Way::push);
+    rig.create_topic(rig.site, "t");
+    rig.create_topic(rig.hub, "t");
+    rig.write("t", 1, 10);
+    replace_responses(rig, DescribeTopicRequest{}, [](ResponseBody& body) {
+        if (const auto* described = std::get_if<TopicResponse>(&body);
+            described != nullptr && described->topic.name == "t")
+            body = ErrorResponse{{ErrorCode::not_authorized, "run sedge acl allow"}, {}, {}, {}};
+    });
+    rig.create(rig.link_of({"t"}));
+    const LinkStall stall = await_stall(rig);
+    CHECK(stall.reason == "not_authorized");
+    CHECK(stall.message == "the far mesh responds: run sedge acl allow");
+    CHECK(rig.status().lag_records == 1);
+    rig.line.on_response = nullptr;
+    rig.seconds_until("t", 1);
+}
+
+TEST_CASE("A target with other partitions stalls only its topic", "[link_status]") {
+    LinkRig rig(GENERATE(Way::push, Way::pull));
+    const std::uint32_t partitions = GENERATE(1U, 3U);
+    for (const char* topic : {"a", "b"}) {
+        rig.create_topic(rig.source, topic, 2);
+        rig.write(topic, 1, 10);
+    }
+    rig.create_topic(rig.receiver, "a", partitions);
+    rig.create(rig.link_of({"a", "b"}));
+    CHECK(await_stall(rig).reason == "partitions_differ");
+    rig.seconds_until("b", 1);
+    CHECK(rig.copied("a") == 0);
+    rig.world.ask(partitions == 1 ? rig.receiver : rig.source,
+                  AlterTopicRequest{"a", {{"partitions", partitions == 1 ? "2" : "3"}}});
+    rig.seconds_until("a", 1);
+    rig.await(LinkState::caught_up);
+}
+
+TEST_CASE("A record that is too large for the target waits without using the line", "[link_status]") {
+    LinkRig rig(GENERATE(Way::push, Way::pull));
+    rig.create_topic(rig.source, "t");
+    rig.create_topic(rig.receiver, "t", 1, {{"max_batch_bytes", "4KB"}});
+    rig.write("t", 100, 100);
+    rig.write("t", 1, 100'000);
+    rig.create(rig.link_of({"t"}));
+    CHECK_THAT(await_stall(rig).message, Contains("offset 100") && Contains("max_batch_bytes"));
+    rig.world.pass(100 * kSecondUs);
+    CHECK(rig.copied("t") == 100);
+    CHECK(rig.line_bytes() < 150'000);
+    rig.world.ask(rig.receiver, AlterTopicRequest{"t", {{"max_batch_bytes", "1MB"}}});
+    CHECK(rig.seconds_until("t", 101) < 10);
+}
+
+TEST_CASE("A pulled topic that is missing is a stall", "[link_status]") {
+    LinkRig rig(Way::pull);
+    rig.create(rig.link_of({"t"}));
+    CHECK(await_stall(rig).reason == "unknown_topic");
+    rig.create_topic(rig.hub, "t");
+    rig.await(LinkState::caught_up);
+}
+
+}  // namespace sedge::sim
