@@ -1,0 +1,131 @@
+#include "node/io/link/link_port.h"
+
+#include <algorithm>
+#include <map>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "node/gateway/link/link_runner.h"
+#include "node/io/link/link_socket.h"
+
+namespace sedge::node {
+namespace {
+
+constexpr std::uint64_t kLinkReportMs = 1'000;
+// While a link connects or the first records move, its status is worth having sooner.
+constexpr std::uint64_t kLinkQuickReportMs = 100;
+constexpr std::size_t kMostQuicklyReportedPartitions = 1'000;
+
+std::optional<ClientKeys> client_keys_of(const AssignedLink& link) {
+    const auto server = key_from_z85(link.definition.remote_mesh_key);
+    const auto own = key_from_z85(link.definition.public_key);
+    if (!server || !own || !link.secret_key) return std::nullopt;
+    return ClientKeys{.own = {*own, *link.secret_key}, .server = *server};
+}
+
+}  // namespace
+
+// The engine, with what its sockets share.
+class LinkPort::Running final : private gateway::link::Dialer {
+  public:
+    Running(NetworkThread& network, Poller& poller, gateway::RequestChannel& channel)
+        : shared_{network, context_, poller, inbound_, [this] { wake(); }}, runner_(channel, *this) {}
+
+    void set_links(const std::vector<AssignedLink>& links) {
+        std::vector<LinkDefinition> definitions;
+        keys_.clear();
+        for (const AssignedLink& link : links) {
+            definitions.push_back(link.definition);
+            keys_.emplace(link.definition.id, client_keys_of(link));
+        }
+        runner_.set_links(definitions);
+        next_report_ms_ = 0;
+        wake();
+    }
+
+    void wake() { has_news_ = true; }
+    std::uint64_t next_turn_ms() const { return has_news_ ? 0 : std::min(next_poll_ms_, next_report_ms_); }
+
+    // The poll before each report also lets a socket notice that its host name has been resolved.
+    void turn(Now now, LinkBoard& board) {
+        if (now.monotonic_ms < next_turn_ms()) return;
+        if (std::exchange(has_news_, false) && reports_quickly_)
+            next_report_ms_ = std::min(next_report_ms_, now.monotonic_ms + kLinkQuickReportMs);
+        next_poll_ms_ = runner_.poll(now.monotonic_ms);
+        if (now.monotonic_ms >= next_report_ms_) report(now, board);
+    }
+
+  private:
+    std::unique_ptr<gateway::link::FarSocket> dial(const LinkDefinition& link, const std::string& address) override {
+        return std::make_unique<LinkSocket>(shared_, names_, address, keys_.at(link.id));
+    }
+
+    void report(Now now, LinkBoard& board) {
+        std::size_t partitions = 0;
+        for (LinkStatus& status : runner_.status(now.monotonic_ms, now.wall_ms)) {
+            for (const LinkTopicStatus& topic : status.topics) partitions += topic.partitions.size();
+            board.report(now, std::move(status));
+        }
+        reports_quickly_ = partitions <= kMostQuicklyReportedPartitions;
+        next_report_ms_ = now.monotonic_ms + kLinkReportMs;
+    }
+
+    zmq::context_t context_;
+    ZmqInbound inbound_;
+    PeerNames names_;
+    const FarDealer::Shared shared_;
+    std::map<std::uint64_t, std::optional<ClientKeys>> keys_;  // by link id
+    gateway::link::LinkRunner runner_;                         // owns the sockets, so it comes last
+    bool has_news_ = false;
+    bool reports_quickly_ = true;
+    std::uint64_t next_poll_ms_ = 0;
+    std::uint64_t next_report_ms_ = 0;
+};
+
+LinkPort::LinkPort(NetworkThread& network, LinkBoard& board) : network_(network), board_(board) {}
+
+LinkPort::~LinkPort() = default;
+
+void LinkPort::on_turn(Now now) {
+    if (!is_stopping_ && board_.version() != version_) follow_board();
+    if (!running_) return;
+    poller_.dispatch();
+    running_->turn(now, board_);
+}
+
+void LinkPort::follow_board() {
+    version_ = board_.version();
+    const std::vector<AssignedLink> links = board_.assigned();
+    if (links.empty()) return running_.reset();
+    if (!running_) running_ = std::make_unique<Running>(network_, poller_, channel_);
+    running_->set_links(links);
+}
+
+std::uint64_t LinkPort::next_turn_ms() const {
+    if (!is_stopping_ && board_.version() != version_) return 0;
+    return running_ ? running_->next_turn_ms() : UINT64_MAX;
+}
+
+void LinkPort::begin_drain() {
+    is_stopping_ = true;
+    running_.reset();
+}
+
+bool LinkPort::receive(Request& request) {
+    if (!channel_.has_request()) return false;
+    message_.assign(channel_.take_request());
+    request.from.id.assign(1, 'l');
+    request.from.principal = {Principal::Kind::admin};  // a pull creates topics
+    request.message = &message_;
+    request.bytes = message_.size_bytes();
+    return true;
+}
+
+bool LinkPort::send(Send&& response, std::uint64_t now_ms) {
+    channel_.on_response(now_ms, response.header, std::move(response.body));
+    if (running_) running_->wake();
+    return false;
+}
+
+}  // namespace sedge::node

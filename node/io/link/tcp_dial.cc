@@ -1,0 +1,73 @@
+#include "node/io/link/tcp_dial.h"
+
+#include <fcntl.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include <array>
+#include <cerrno>
+#include <system_error>
+#include <utility>
+
+#include "node/io/zmq/gate_dialer.h"
+
+namespace sedge::node {
+namespace {
+
+[[noreturn]] void throw_dial_error(int error) { throw std::system_error(error, std::generic_category()); }
+
+}  // namespace
+
+TcpDial::TcpDial(Poller& poller, std::string_view endpoint, std::function<void()> on_done) {
+    const auto address = GateDialer::parse(endpoint);
+    if (!address) throw_dial_error(EINVAL);
+    fd_ = ::socket(address->protocol().family(), SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+    if (fd_ < 0) throw_dial_error(errno);
+    try {
+        // Set now, it also holds if the process is killed.
+        const linger resets{.l_onoff = 1, .l_linger = 0};
+        ::setsockopt(fd_, SOL_SOCKET, SO_LINGER, &resets, sizeof resets);
+        if (::connect(fd_, address->data(), static_cast<socklen_t>(address->size())) != 0 && errno != EINPROGRESS)
+            throw_dial_error(errno);
+        auto on_writable = [this, on_done = std::move(on_done)] {
+            is_done_ = true;
+            on_done();
+        };
+        watch_.emplace(poller, fd_, std::move(on_writable), Poller::Wait::writable);
+    } catch (const std::system_error&) {
+        ::close(fd_);
+        throw;
+    }
+}
+
+TcpDial::~TcpDial() {
+    watch_.reset();
+    ::close(fd_);
+}
+
+int TcpDial::share() {
+    watch_.reset();
+    int error = 0;
+    socklen_t size = sizeof error;
+    if (::getsockopt(fd_, SOL_SOCKET, SO_ERROR, &error, &size) != 0) error = errno;
+    if (error != 0) throw_dial_error(error);
+    const int second = ::fcntl(fd_, F_DUPFD_CLOEXEC, 0);
+    if (second < 0) throw_dial_error(errno);
+    return second;
+}
+
+TcpDial::Traffic TcpDial::traffic() const {
+    // glibc's tcp_info ends before the counts, which Linux has had since 4.1, and <linux/tcp.h> clashes with Asio.
+    struct Info {
+        std::array<std::uint8_t, 120> before;
+        std::uint64_t bytes_acked;
+        std::uint64_t bytes_received;
+    } info{};
+    socklen_t size = sizeof info;
+    if (::getsockopt(fd_, IPPROTO_TCP, TCP_INFO, &info, &size) != 0) return {};
+    return {info.bytes_received, info.bytes_acked};
+}
+
+}  // namespace sedge::node
