@@ -15,6 +15,7 @@
 #include "node/io/http/metrics_text.h"
 #include "node/io/join.h"
 #include "node/io/kafka/kafka_server.h"
+#include "node/io/link/link_port.h"
 #include "node/io/mesh_sealer.h"
 #include "node/io/os/allocator.h"
 #include "node/io/os/file.h"
@@ -295,7 +296,8 @@ void Node::create_loop() {
         // A clean stop ends with status 0, so a service manager does not start the node again.
         if (remark.event == kRemovedEvent) request_stop();
     };
-    std::vector<ClientPort*> ports{pace_clients()};
+    links_ = std::make_unique<LinkPort>(network_, broker_->links());
+    std::vector<ClientPort*> ports{pace_clients(), links_.get()};
     if (plain_) {
         plain_->attach(*broker_);
         ports.push_back(plain_.get());
@@ -317,6 +319,7 @@ bool Node::run() {
     kafka_.reset();
     if (plain_) plain_->report_stop();
     plain_.reset();
+    links_.reset();
     paced_clients_.reset();
     clients_.reset();
     stream_.reset();

@@ -26,6 +26,7 @@
 namespace sedge::node {
 
 class KafkaServer;
+class LinkPort;
 class ZmqPlainPort;
 
 // Called on the thread that runs the node, except for `fatal`.
@@ -109,6 +110,7 @@ class Node {
     std::unique_ptr<PeerTransport> peers_;
     std::unique_ptr<StreamTransport> stream_;
     std::unique_ptr<ZmqPlainPort> plain_;  // null without [[zmq_in]] and [[zmq_out]]
+    std::unique_ptr<LinkPort> links_;
     std::unique_ptr<HttpServer> http_;
     std::unique_ptr<KafkaServer> kafka_;  // null without --kafka-listen
     std::mutex loop_mutex_;               // orders request_stop() with the creation of the loop

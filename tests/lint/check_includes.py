@@ -18,7 +18,7 @@ ALLOWED = {
 }
 LAYERS = {
     "node/core": "base peer journal membership consensus cluster access log planning startup replication topics requests compaction groups balance links health dispatch".split(),
-    "node/io": "os config storage net quota zmq gateway http kafka".split(),
+    "node/io": "os config storage net quota zmq gateway link http kafka".split(),
     "node/gateway": "session link zmq_plain http_api kafka".split(),
 }
 for part, layers in LAYERS.items():
