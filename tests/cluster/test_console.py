@@ -9,6 +9,7 @@ from selenium.webdriver.support.select import Select
 from backup_support import numbered
 from harness import Client, Mesh, Sedge, wait_until
 from harness.browser import Browser, chromium_missing
+from link_support import create_link
 from open_transaction import open_transaction
 
 MARKUP = '<img src=x onerror="window.broken=1"><script>window.broken=1</script>&amp;'
@@ -203,3 +204,15 @@ def test_an_open_transaction_is_shown_and_holds_the_tail(filled, browser):
     browser.open(filled, "topics")
     browser.open(filled, "topics/t/records")
     wait_until(lambda: values(browser)[:1] == ["249"], "the newest records before the aborted ones")
+
+
+def test_a_link_shows_its_lag_and_why_it_is_stalled(filled, new_node, browser):
+    hub = new_node("hub")
+    create_link(filled, "up", hub, "--push", "t")
+    browser.open(filled, "links")
+    browser.wait_for("Connection refused", ".stall")
+    wait_until(lambda: [(row[1], row[-1]) for row in browser.rows("Links")] == [("stalled", "250")], "the lag")
+    browser.find('a[href="#/links/up"]').click()
+    hub.start()
+    browser.wait_for("caught up", ".facts")
+    wait_until(lambda: browser.rows("Topics") == [["t", "push →", "t", "–", "0", "0"]], "the link's topics")

@@ -14,7 +14,8 @@ bool only_reads(const RequestBody& request) {
     return std::holds_alternative<FetchRequest>(request) || std::holds_alternative<ListOffsetsRequest>(request) ||
            std::holds_alternative<ListGroupsRequest>(request) ||
            std::holds_alternative<DescribeGroupRequest>(request) ||
-           std::holds_alternative<ListTransactionsRequest>(request);
+           std::holds_alternative<ListTransactionsRequest>(request) ||
+           std::holds_alternative<ListLinksRequest>(request);
 }
 
 }  // namespace

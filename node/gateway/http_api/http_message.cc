@@ -59,9 +59,11 @@ int http_status_of(ErrorCode code) {
         case ErrorCode::unknown_partition:
         case ErrorCode::unknown_group:
         case ErrorCode::unknown_transaction:
+        case ErrorCode::unknown_link:
         case ErrorCode::unknown_user: return 404;
         case ErrorCode::topic_exists:
         case ErrorCode::user_exists:
+        case ErrorCode::link_exists:
         case ErrorCode::fenced:
         case ErrorCode::transaction_aborted:
         case ErrorCode::rebalancing:

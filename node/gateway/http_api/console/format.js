@@ -18,6 +18,13 @@ export function bytes(value) {
   return `${rounded.format(value / 1024 ** power)} ${units[power]}`;
 }
 
+/** In its largest unit. @param {?number} ms */
+export function duration(ms) {
+  if (ms == null) return UNKNOWN;
+  const [unitMs, unit] = [[86_400_000, "d"], [3_600_000, "h"], [60_000, "min"]].find(([least]) => ms >= 2 * least) ?? [1000, "s"];
+  return `${count(ms / unitMs)} ${unit}`;
+}
+
 /** @param {number} number @param {string} noun */
 export const plural = (number, noun) => `${count(number)} ${noun}${number === 1 ? "" : "s"}`;
 

@@ -4,6 +4,7 @@ import { forgetCredentials, get } from "./api.js";
 import { html, update } from "./dom.js";
 import { groupPage, groupsPage } from "./group_pages.js";
 import { History } from "./history.js";
+import { linkPage, linksPage } from "./link_pages.js";
 import { meshPage } from "./mesh_page.js";
 import { recordsPage } from "./records_page.js";
 import { signInPage } from "./sign_in_page.js";
@@ -49,6 +50,7 @@ function pageAt([section, name, part]) {
   if (section === "topics") return name ? topicPage(history, name) : topicsPage(history);
   if (section === "groups") return name ? groupPage(history, name) : groupsPage(history);
   if (section === "transactions") return transactionsPage();
+  if (section === "links") return name ? linkPage(history, name) : linksPage(history);
   return meshPage(history);
 }
 

@@ -30,7 +30,7 @@ export const bar = (label, value, most) => html("progress", { value: value ?? 0,
 /** @param {string[]} path */
 export const address = (...path) => `#/${path.map(encodeURIComponent).join("/")}`;
 
-/** @param {"topics" | "groups"} section @param {string} name */
+/** @param {"topics" | "groups" | "links"} section @param {string} name */
 export const link = (section, name) => html("a", { href: address(section, name) }, name);
 
 /** @param {string} label @param {HTMLElement} input */

@@ -1,0 +1,106 @@
+// The routes about links to other meshes.
+#include <charconv>
+#include <string>
+#include <vector>
+
+#include "node/gateway/http_api/api_call.h"
+#include "node/gateway/http_api/routes.h"
+#include "schema/text/link_json.h"
+
+namespace sedge::gateway {
+namespace {
+
+void list_links(ApiCall& call) {
+    call.ask<ListLinksResponse>(ListLinksRequest{},
+                                [&call](const ListLinksResponse& list) { call.respond(links_json(list) + "\n"); });
+}
+
+void describe_link(ApiCall& call) {
+    call.ask<ListLinksResponse>(ListLinksRequest{call.name()}, [&call](const ListLinksResponse& list) {
+        if (list.links.empty()) return call.fail({ErrorCode::unknown_link, "there is no such link"});
+        call.respond(link_json(list.links.front()) + "\n");
+    });
+}
+
+void change_link(ApiCall& call, const RequestBody& request, int status_if_changed = 200) {
+    call.ask<LinkResponse>(request, [&call, status_if_changed](const LinkResponse& change) {
+        call.respond(link_change_json(change) + "\n", change.changed ? status_if_changed : 200);
+    });
+}
+
+std::vector<std::string> read_link_texts(Arguments& arguments, std::string_view name) {
+    const std::vector<std::string_view> texts = arguments.texts(name);
+    return {texts.begin(), texts.end()};
+}
+
+std::optional<std::uint32_t> read_link_priority(Arguments& arguments) {
+    const auto priority = arguments.number("priority", 0, limits::kMaxLinkPriority);
+    return priority ? std::optional(static_cast<std::uint32_t>(*priority)) : std::nullopt;
+}
+
+std::vector<TopicPriority> read_topic_priorities(Arguments& arguments) {
+    std::vector<TopicPriority> priorities;
+    for (const auto& [pattern, text] : arguments.pairs("topic_priorities")) {
+        TopicPriority& added = priorities.emplace_back(TopicPriority{std::string(pattern)});
+        const char* const end = text.data() + text.size();
+        const auto [stop, error] = std::from_chars(text.data(), end, added.priority);
+        if (error != std::errc{} || stop != end)
+            arguments.refuse("topic_priorities", "must give each pattern a whole number, as in {\"alarms\": 9}");
+    }
+    return priorities;
+}
+
+void create_link(ApiCall& call) {
+    Arguments& arguments = call.arguments();
+    CreateLinkRequest request{{std::string(arguments.required_text("link"))}};
+    LinkDefinition& link = request.link;
+    link.remotes = read_link_texts(arguments, "remotes");
+    link.push = read_link_texts(arguments, "push");
+    link.pull = read_link_texts(arguments, "pull");
+    link.as = arguments.text("as").value_or("");
+    link.rate = arguments.size_bytes("rate_limit").value_or(0);
+    link.priority = read_link_priority(arguments).value_or(0);
+    link.topic_priorities = read_topic_priorities(arguments);
+    link.keep_until_sent = arguments.flag("keep_until_sent");
+    link.compression = arguments.choice("compression", {"zstd", "lz4", "none"});
+    link.paused = arguments.flag("paused");
+    link.remote_mesh_key = arguments.text("remote_mesh_key").value_or("");
+    link.public_key = arguments.text("public_key").value_or("");
+    request.secret_key = arguments.secret("secret_key").value_or("");
+    if (!request.secret_key.empty() && !call.request().peer.is_private()) {
+        arguments.refuse("secret_key",
+                         "came in clear text from another machine; make another key, and send it over TLS");
+    }
+    request.replace = arguments.flag("replace");
+    change_link(call, request, 201);
+}
+
+void alter_link(ApiCall& call) {
+    Arguments& arguments = call.arguments();
+    change_link(call, AlterLinkRequest{.link = call.name(),
+                                       .rate = arguments.size_bytes("rate_limit"),
+                                       .priority = read_link_priority(arguments)});
+}
+
+template <bool kPaused>
+void set_link_paused(ApiCall& call) {
+    change_link(call, AlterLinkRequest{.link = call.name(), .paused = kPaused});
+}
+
+void delete_link(ApiCall& call) { change_link(call, DeleteLinkRequest{call.name()}); }
+
+constexpr Route kLinkRoutes[] = {
+    {"GET", "/links", list_links},
+    {"POST", "/links", create_link},
+    {"GET", "/links/{link}", describe_link},
+    {"PATCH", "/links/{link}", alter_link},
+    {"DELETE", "/links/{link}", delete_link},
+    {"POST", "/links/{link}/pause", set_link_paused<true>},
+    {"POST", "/links/{link}/resume", set_link_paused<false>},
+};
+
+}  // namespace
+
+std::span<const Route> link_routes() { return kLinkRoutes; }
+
+}  // namespace sedge::gateway
