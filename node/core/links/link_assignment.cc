@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "node/core/base/errors.h"
+#include "node/core/base/mesh_limits.h"
 #include "node/core/links/link_placement.h"
 
 namespace sedge::node {
@@ -21,7 +22,10 @@ LinkAssignment::LinkAssignment(const BrokerOptions& options, const Lifecycle& li
 void LinkAssignment::review(Now now) {
     const bool has_links = !directory_.all().empty();
     next_review_ms_ = has_links ? now.monotonic_ms + kReviewIntervalMs : UINT64_MAX;
-    const NodeId chosen = choose_link_runner(cluster_.membership()).id;
+    // A node that has reached no majority since its start does not gossip, so it never learns that its peers are dead.
+    const bool is_stranded =
+        !lifecycle_.may_gossip() && now.monotonic_ms >= lifecycle_.started_ms() + mesh_limits::kUnknownIsDeadMs;
+    const NodeId chosen = is_stranded ? options_.node_id : choose_link_runner(cluster_.membership()).id;
     if (std::exchange(runner_, chosen) != chosen) statuses_.on_new_runner();
     // Just after its start a node may not know who lives, or that a link was paused or deleted.
     const bool is_informed = lifecycle_.knows_all_topics() || !cluster_.has_just_started(now);
