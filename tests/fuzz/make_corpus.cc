@@ -5,6 +5,7 @@
 #include <string>
 
 #include "node/core/access/user_record.h"
+#include "node/core/links/link_register.h"
 #include "node/core/log/catalogue.h"
 #include "node/core/log/checkpoint.h"
 #include "node/core/log/placement.h"
@@ -63,6 +64,13 @@ void add_users(const Corpus& corpus) {
     corpus.add("users", "user", node::encode_user_record({2, 9, sample_user()}));
     corpus.add("users", "removed", node::encode_user_record({3, 11, std::nullopt}));
     corpus.add("users", "key_claim", node::encode_key_claim({"user", 9}));
+}
+
+void add_links(const Corpus& corpus) {
+    const node::StoredLink sealed{samples::sample_link(), {{std::nullopt, Buffer(32)}, {CurveKey{1}, Buffer(72)}}};
+    const node::StoredLink plain{{.name = "plain", .remotes = {"a:1"}, .pull = {"*"}}};
+    corpus.add("links", "two_links", node::encode_link_register({7, {5, 9}, {sealed, plain}}));
+    corpus.add("links", "no_links", node::encode_link_register({.revision = 1}));
 }
 
 void add_requests(const Corpus& corpus) {
@@ -297,6 +305,7 @@ int main(int argc, char** argv) {
     add_peers(corpus);
     add_groups(corpus);
     add_users(corpus);
+    add_links(corpus);
     add_version_2(corpus);
     return 0;
 }

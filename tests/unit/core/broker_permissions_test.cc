@@ -88,6 +88,13 @@ std::vector<PermissionRow> permission_rows() {
         {SkipOffsetsRequest{"plant.gone"}, "apmM", unknown_topic},
         {DiagnosticsRequest{"nowhere"}, "a", bad_request},
         {ListUsersRequest{.user = "r", .with_passwords = true}, "a"},
+        // Links.
+        {CreateLinkRequest{{.name = "hub"}}, "a", invalid_config},
+        {AlterLinkRequest{"hub", true}, "a", unknown_link},
+        {DeleteLinkRequest{"hub"}, "a", unknown_link},
+        {ListLinksRequest{}, "apnM"},
+        {OriginCursorsRequest{"plant.t", {}, "5eed"}, "apnwmM", ok, true},
+        {OriginCursorsRequest{"plant.t"}, "apnrmcCM", ok, true},
         // The groups' own topic.
         {FetchRequest{kGroupsTopic, {}, {}}, "ap", ok, true},
         {DescribeTopicRequest{kGroupsTopic}, "ap"},

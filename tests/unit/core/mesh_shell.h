@@ -89,6 +89,7 @@ class MeshShell {
     SecurityOptions security;                                 // the same
     Principal principal;                                      // of the requests that send() makes
     std::uint64_t admin_reserve_bytes = BrokerOptions().admin_reserve_bytes;  // the same
+    std::function<void(Broker&)> before_start = [](Broker&) {};               // the same
 
     void start(std::size_t i) {
         Node& node = nodes_[i];
@@ -133,6 +134,7 @@ class MeshShell {
         for (const auto& [partition, end] : std::exchange(node.lost, {})) node.broker->restore_lost(partition, end);
         if (std::exchange(node.has_lost_a_write, false)) node.broker->restore_unknown_loss();
         node.broker->on_synced(node.stored.size());
+        before_start(*node.broker);
         node.broker->start(now, {true, false});
         turn(i);
     }

@@ -23,6 +23,41 @@ struct SampleResponse {
 
 inline constexpr ProducerId kSampleProducer{0x0123456789ABCDEF};
 
+// The keys are the test vectors of ZeroMQ's zmq_curve(7).
+inline LinkDefinition sample_link() {
+    return {.name = "hub",
+            .remotes = {"hub.example.org:7701", "[2001:db8::1]:7701"},
+            .push = {"plant.*", "alarms"},
+            .pull = {"settings"},
+            .as = "oslo.{topic}",
+            .rate = 51'200,
+            .priority = 1,
+            .topic_priorities = {{"alarms", 9}},
+            .keep_until_sent = true,
+            .compression = "lz4",
+            .paused = true,
+            .remote_mesh_key = "rq:rM>}U?@Lns47E1%kR.o@n%FcmmsL/@{H8]yf7",
+            .public_key = "Yne@$w-vo<fVvi]a<NY6T1ed:M$fCG*[IaLV{hID",
+            .id = 0x5EED,
+            .created_ms = 1'700'000'000'000};
+}
+
+inline LinkStatus sample_link_status() {
+    const LinkStall stall{"partitions_differ", "it has 2 partitions there", 1'700'000'001'000};
+    const LinkGaps gaps{12, 1'700'000'002'000};
+    const LinkTopicStatus topic{"settings",
+                                "oslo.settings",
+                                true,
+                                TopicId{{0xF0, 0xF1}},
+                                23,
+                                2'300,
+                                gaps,
+                                stall,
+                                {{PartitionIndex{3}, Offset{77}, Offset{100}}}};
+    return {0x5EED, LinkState::stalled, stall, "5eed5eed", 1'700'000'003'000, 23, 2'300, 6'000, 400, 77, 7'700, gaps,
+            {topic}};
+}
+
 inline Named<RequestBody> version_2_requests() {
     const PartitionIndex third{3};
     const std::vector<NamedPartition> partitions{{"alarms", third}, {"t", {}}};
@@ -59,6 +94,11 @@ inline Named<RequestBody> version_2_requests() {
         {"classic_heartbeat", ClassicHeartbeatRequest{"any group", "member-1", "edge", 4}},
         {"leave_group", LeaveGroupRequest{"any group", "member-1", "edge"}},
         {"delete_offsets", DeleteOffsetsRequest{"any group", partitions}},
+        {"create_link", CreateLinkRequest{sample_link(), "D:)Q[IlAW!ahhC2ac:9*A}h:p?([4%wOTJ%JR%cs", true}},
+        {"alter_link", AlterLinkRequest{"hub", false, 0, 5}},
+        {"delete_link", DeleteLinkRequest{"hub"}},
+        {"list_links", ListLinksRequest{"hub"}},
+        {"origin_cursors", OriginCursorsRequest{"t", third, "5eed5eed", "plant.line-1"}},
     };
 }
 
@@ -107,6 +147,12 @@ inline Named<SampleResponse> version_2_responses() {
             JoinGroupResponse{"member-1", false, 4, "consumer", "range", "member-1", {{"member-1", "edge", opaque}}})},
         {"join_group, only a name", to(JoinGroupRequest{}, JoinGroupResponse{"member-1", true})},
         {"sync_group", to(SyncGroupRequest{}, SyncGroupResponse{"consumer", "range", opaque})},
+        {"create_link", to(CreateLinkRequest{}, LinkResponse{sample_link(), false, "the secret key is not sealed"})},
+        {"list_links", to(ListLinksRequest{}, ListLinksResponse{{{sample_link(), "edge-1", sample_link_status()}}})},
+        {"origin_cursors",
+         to(OriginCursorsRequest{},
+            OriginCursorsResponse{
+                id, {{"5eed5eed", "t", id, third, {Offset{77}, Epoch{5}, 12}, Offset{40}, 1'700'000'002'000}}})},
         {"error, fenced",
          to(EndTransactionRequest{}, ErrorResponse{{ErrorCode::fenced, "another producer has the id"}, {}, {}, {}})},
     };
