@@ -71,6 +71,13 @@ groups:
         annotations:
           summary: "Group {{ $labels.group }} is {{ $value }} records behind in {{ $labels.topic }} and falls further behind."
 
+      - alert: SedgeLinkStalled
+        expr: max by (job, link) (sedge_link_stalled) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "Link {{ $labels.link }} is stalled. `sedge link describe {{ $labels.link }}` shows why."
+
       - alert: SedgeLeadersFlapping
         expr: sum by (job) (changes(sedge_elections_total[30m])) > 10
         labels: {severity: warning}

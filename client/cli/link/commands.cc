@@ -40,11 +40,11 @@ void add_link_create_options(CLI::App& command, LinkArguments& arguments) {
     command.add_flag("--keep-until-sent", arguments.keep_until_sent,
                      "Retention keeps the records of pushed topics until the far side has them");
     command.add_option("--compression", arguments.compression, "On the wire")
-        ->check(CLI::IsMember({"zstd", "lz4", "none"}))
+        ->type_name("zstd|lz4|none")
         ->capture_default_str();
     auto* key = command.add_option("--remote-mesh-key", arguments.remote_mesh_key, "The far mesh's mesh.key");
     auto* identity = command.add_option("--remote-identity", arguments.remote_identity,
-                                        "NAME.key_secret of a user of the far mesh; this mesh stores it encrypted");
+                                        "NAME.key_secret of a user of the far mesh; sealed under this mesh's secret");
     key->type_name("FILE")->needs(identity);
     identity->type_name("FILE")->needs(key);
     command.add_flag("--paused", arguments.paused, "Do not start it before `sedge link resume`");
