@@ -23,6 +23,7 @@
 #include "node/core/consensus/voter_set.h"
 #include "node/io/storage/manifest.h"
 #include "node/io/storage/segment_format.h"
+#include "schema/batch_assembly.h"
 #include "schema/compression.h"
 #include "schema/record_batch.h"
 #include "schema/request.h"
@@ -257,6 +258,18 @@ void add_transactional_checkpoint(const Corpus& corpus) {
     corpus.add("checkpoint", "transactions", node::encode_checkpoint(catalogue));
 }
 
+// A copied batch's extension, and what it leaves in the journal, in a checkpoint and for a new replica.
+void add_cursors(const Corpus& corpus) {
+    const CursorStep step{"b", "s", TopicId{{7}}, {}, {Offset{2}, Epoch{1}}, {Offset{9}, Epoch{2}, 3}};
+    corpus.add("batch", "extension", encode_extension({BatchOrigin{"m", "s", {}, Offset{5}}, {"a"}, step}));
+    node::Catalogue catalogue;
+    node::Partition& log = *catalogue.add({TopicId{{1}}, "topic", 1, 1, {}}).partitions[0];
+    for (const Offset at : {Offset{0}, Offset{4}}) log.on_cursor_moved(node::OriginTable().change_by(step, at, 1));
+    corpus.add("checkpoint", "cursors", node::encode_checkpoint(catalogue));
+    corpus.add("checkpoint", "origin_table", log.origins->encode());
+    corpus.add("checkpoint", "inheritance", node::encode_inheritance(log, Offset{2}));
+}
+
 void add_version_2(const Corpus& corpus) {
     const auto file_name = [](std::string name) {
         std::erase(name, ',');
@@ -281,6 +294,7 @@ void add_version_2(const Corpus& corpus) {
     }
     corpus.add("compression", "snappy_framed", as_bytes(std::string_view("\3\x82SNAPPY\0\0\0\0\1\0\0\0\1\0\0\0\3\1\0x", 24)));
     add_transactional_checkpoint(corpus);
+    add_cursors(corpus);
 }
 
 }  // namespace

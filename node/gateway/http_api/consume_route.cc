@@ -9,6 +9,7 @@
 #include "node/gateway/http_api/http_limits.h"
 #include "node/gateway/http_api/positions.h"
 #include "node/gateway/http_api/routes.h"
+#include "schema/batch_assembly.h"
 
 namespace sedge::gateway {
 namespace {
@@ -87,7 +88,8 @@ class RecordRead : public std::enable_shared_from_this<RecordRead> {
     FetchRequest fetch_request(const Source& source, std::uint32_t wait_ms) const;
     bool skip_missing(Source& source, const ErrorResponse& error);
     void take_records(Source& source, const Reply& reply);
-    bool take_record(Source& source, Offset offset, const RecordView& record);
+    bool take_record(Source& source, Offset offset, const RecordView& record,
+                     const std::optional<RecordOrigins>& origins);
     void note_failure(const Source& source, const Status& status);
     void respond();
 
@@ -296,9 +298,10 @@ void RecordRead::take_records(Source& source, const Reply& reply) {
             if (output_bytes_ > http_limits::kSmallBytes && !call_.environment().has_memory()) return;
             const auto header = check_appended_batch(rest);
             if (!header.ok()) return note_failure(source, header.status());
+            const auto origins = read_origins(*header, rest);
             const Status status =
                 for_each_record(rest.first(header->size_bytes), [&](Offset offset, const RecordView& record) {
-                    wants_more = take_record(source, offset, record);
+                    wants_more = take_record(source, offset, record, origins);
                     return wants_more;
                 });
             if (!status.ok()) return note_failure(source, status);
@@ -308,14 +311,15 @@ void RecordRead::take_records(Source& source, const Reply& reply) {
     }
 }
 
-bool RecordRead::take_record(Source& source, Offset offset, const RecordView& record) {
+bool RecordRead::take_record(Source& source, Offset offset, const RecordView& record,
+                             const std::optional<RecordOrigins>& origins) {
     if (offset < source.progress.next) return true;
     if (source.quota == 0 || output_bytes_ >= options_.max_bytes) return false;
     const std::size_t bytes_before = source.output.size();
     if (options_.as_lines) {
         source.output.append(as_text(record.value.value_or(ByteView()))).append("\n");
     } else {
-        source.output.append(record_json(call_.name(), source.progress.partition, offset, record)).append(",");
+        source.output.append(record_json(call_.name(), source.progress.partition, offset, record, origins)).append(",");
     }
     output_bytes_ += source.output.size() - bytes_before;
     call_.hold(source.output.size() - bytes_before);

@@ -285,7 +285,8 @@ std::string offsets_json(std::string_view topic, const char* field, std::span<co
 
 // --- Records ---
 
-std::string record_json(std::string_view topic, PartitionIndex partition, Offset offset, const RecordView& record) {
+std::string record_json(std::string_view topic, PartitionIndex partition, Offset offset, const RecordView& record,
+                        const std::optional<RecordOrigins>& origins) {
     Json json;
     json["topic"] = topic;
     json["partition"] = partition.value;
@@ -300,6 +301,13 @@ std::string record_json(std::string_view topic, PartitionIndex partition, Offset
             put_bytes(entry, "value", header_value(header));
             return entry;
         });
+    }
+    if (origins) {
+        const RecordOrigin origin = origins->at(offset);
+        json["origin"] = {{"mesh", origin.mesh_id},
+                          {"topic", origin.topic},
+                          {"partition", origin.partition.value},
+                          {"offset", origin.offset.value}};
     }
     return dumped(json);
 }

@@ -11,6 +11,7 @@
 
 #include "node/gateway/http_api/http_message.h"
 #include "schema/record_batch.h"
+#include "schema/record_origin.h"
 #include "schema/response.h"
 
 namespace sedge::gateway {
@@ -71,7 +72,8 @@ struct ReadSummary {
     std::span<const SkippedOffsets> skipped;
 };
 
-std::string record_json(std::string_view topic, PartitionIndex partition, Offset offset, const RecordView& record);
+std::string record_json(std::string_view topic, PartitionIndex partition, Offset offset, const RecordView& record,
+                        const std::optional<RecordOrigins>& origins);
 // `records` are results of record_json(), separated by commas.
 std::string records_json(const ReadSummary& summary, std::string_view records);
 // An absent place is a record that was not acknowledged. Then `failure` says why.
