@@ -278,7 +278,9 @@ class MeshShell {
             if (entry.partition != id) continue;
             if (entry.type == EntryType::truncated) out.erase(out.lower_bound(entry.base_offset.value), out.end());
             if (entry.type == EntryType::log_made) out.clear();
-            if (entry.type == EntryType::log_start) out.erase(out.begin(), out.lower_bound(entry.base_offset.value));
+            // After a purge the start may lie inside a batch, which stays.
+            while (entry.type == EntryType::log_start && !out.empty() && read_batch_header(out.begin()->second)->end_offset() <= entry.base_offset)
+                out.erase(out.begin());
             const ByteView bytes = entry.payload.view();
             if (entry.type == EntryType::records_lost)
                 out.erase(out.lower_bound(entry.base_offset.value), out.lower_bound(read_batch_header(bytes)->end_offset().value));
