@@ -186,8 +186,28 @@ TEST_CASE("a batch that offset deltas would make too large is split", "[compacti
     PassLog log;
     append_stamped(log, builder.finish());
     run_pass(log, {});
-    CHECK(log.size() == 2);
+    REQUIRE(log.size() == 3);  // a hole, because each large record begins a batch
+    CHECK(read_batch_header(log.front().view())->is_empty);
     CHECK(kept_records(log).size() == 2);
+}
+
+TEST_CASE("the parts of a copied batch that is split keep their origin and their step", "[compaction]") {
+    const CursorStep step{"site", "s", {}, {}, {}, {Offset{73}}};
+    const Buffer extension = encode_extension(extension_of_copy({}, Offset{70}, Offset{70}, step));
+    BatchBuilder builder(Codec::lz4);
+    builder.add(1, as_bytes("a"), as_bytes("old"));
+    builder.add(1, as_bytes("b"), as_bytes(std::string(limits::kMaxRecordBytes - 10, 'x')));
+    builder.add(1, as_bytes("a"), as_bytes("new"));
+    const Buffer plain = builder.finish();
+    PassLog log;
+    append_stamped(log,
+                   assemble_batch(*read_batch_header(plain), extension, ByteView(plain).subspan(kBatchHeaderBytes)));
+    run_pass(log, {});
+    REQUIRE(log.size() > 1);
+    for (const SharedBytes& part : log) {
+        const BatchHeader header = read_batch_header(part.view()).value();
+        CHECK(read_extension(header, part.view()).value() == extension_of_copy({}, {}, header.base_offset + 70, step));
+    }
 }
 
 TEST_CASE("a record that its offset delta would make too large begins a batch", "[compaction]") {
