@@ -66,10 +66,20 @@ void convert(const Buffer& batch, node::RecordForm form) {
     fuzz_require(found == expected, "a conversion keeps the records");
 }
 
+// An extension that a leader takes reads the same after compaction has encoded it again.
+void reencode_extension(ByteView bytes) {
+    const auto extension = decode_extension(bytes);
+    if (!extension.ok() || !check_extension(*extension).ok()) return;
+    const Buffer again = encode_extension(*extension);
+    fuzz_require(again.size() <= limits::kMaxBatchExtensionBytes, "a valid extension fits a batch");
+    fuzz_require(decode_extension(again).value() == *extension, "an extension reads the same when it is encoded again");
+}
+
 }  // namespace
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
     const ByteView input = fuzz_bytes(data, size);
+    reencode_extension(input);
     const auto header = read_batch_header(input);
     if (header.ok()) fuzz_require(header->size_bytes <= size && header->count > 0, "a header's batch lies within its bytes");
     fuzz_require(header.ok() || !check_batch(input).ok(), "a batch without a valid header is not valid");

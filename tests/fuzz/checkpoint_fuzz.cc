@@ -1,4 +1,4 @@
-// Checkpoints and the entries of compacted logs from a disk; the checksum is set right, so that the fuzzer gets past it.
+// Checkpoints, and the entries of compacted logs and of cursors, from a disk; the checksum is set right, so that the fuzzer gets past it.
 #include "node/core/log/catalogue.h"
 #include "node/core/log/checkpoint.h"
 #include "node/core/log/compacted/compacted_log.h"
@@ -20,5 +20,14 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     }
     if (const auto entry = node::decode_compacted(bytes))
         fuzz_require(node::decode_compacted(node::encode_compacted(*entry)) == entry);
+    if (auto table = node::OriginTable::decode(bytes)) {
+        fuzz_require(node::OriginTable::decode(table->encode()) == table);
+        const Offset middle = table->batch_offsets().at(table->size() / 2);
+        fuzz_require(table->table_below(middle).cursors_below(middle) == table->cursors_below(middle));
+        table->apply(node::OriginTable(*table), middle);
+        table->truncate({});
+        fuzz_require(table->empty() && table->bytes() == 0);
+    }
+    (void)node::decode_inheritance(bytes);
     return 0;
 }

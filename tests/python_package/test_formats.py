@@ -151,6 +151,17 @@ def test_sparse_batches_give_each_record_its_offset():
         assert {each.headers for each in records} <= {(), (("h", None),)}
 
 
+def test_each_record_of_a_copied_batch_has_its_origin():
+    def origins(extension):
+        rows = [[0, None, None], [0, None, None, [], 2]]
+        return [record.origin for record in decode(sparse_batch(rows, 3, extension=extension))]
+
+    copied = msgpack.packb({"step": [{1: b"\xff"}], "origin": ["m", "s", 4, 70, "later"]})
+    assert origins(copied) == [sedge.Origin("m", "s", 4, 70), sedge.Origin("m", "s", 4, 72)]
+    for other in (b"", b"\x80", b"\x01", copied[:-1], msgpack.packb({"origin": ["m", "s", 4, "70"]})):
+        assert origins(other) == [None, None]
+
+
 def test_markers_holes_and_append_times():
     commit_marker, hole = sparse_batch([], 1, flags=2 | 8 | 16), sparse_batch([], 2**32 - 1, flags=16)
     assert decode(commit_marker + hole) == []

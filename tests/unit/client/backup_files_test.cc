@@ -1,5 +1,6 @@
 #include <catch2/catch.hpp>
 #include <fstream>
+#include <map>
 #include <random>
 
 #include "client/cli/backup/batches.h"
@@ -127,6 +128,45 @@ TEST_CASE("repacking covers the offsets that hold no record", "[backup_files]") 
     CHECK(covered == end);
     CHECK(agree_at(packed.back(), batches.back(), Offset{end.value - 1}));
     CHECK(!agree_at(make_hole({9}, 1, {}), numbered_batch({9}, 1, Codec::none), {9}));
+}
+
+TEST_CASE("repacking keeps each record's origin, and each origin's last cursor", "[backup_files]") {
+    std::mt19937 random(GENERATE(range(0U, 20U)));
+    std::map<std::string_view, OriginCursor> cursors;
+    std::vector<Buffer> batches;
+    for (Offset end{5}; batches.size() < 12; end = read_batch_header(batches.back())->end_offset()) {
+        Buffer& batch =
+            batches.emplace_back(random() % 4 == 0 ? make_hole(end, 1, Epoch{1}) : numbered_batch(end, 3, Codec::none));
+        if (random() % 5 == 0) continue;
+        const BatchHeader header = read_batch_header(batch).value();
+        const std::string_view site = random() % 4 == 0 ? "a" : "b";
+        const Offset first = cursors[site].next + (random() % 4 == 0 ? 1 : 0);
+        const CursorStep step{
+            site, "s", {}, {}, std::exchange(cursors[site], {first + header.count}), {first + header.count}};
+        batch = assemble_batch(header, encode_extension(extension_of_copy({}, first, first, step)),
+                               ByteView(batch).subspan(header.body_at()));
+    }
+    const auto origins_in = [&cursors](const std::vector<Buffer>& log) {
+        std::map<std::string_view, OriginCursor> found;
+        std::vector<std::string> origins;
+        for (const Buffer& batch : log) {
+            const BatchHeader header = check_appended_batch(batch).value();
+            if (const auto step = read_extension(header, batch).value().step) found[step->mesh_id] = step->to;
+            const auto of_batch = read_origins(header, batch);
+            const auto add = [&](Offset offset, const RecordView&) {
+                origins.push_back(of_batch ? to_string(of_batch->at(offset)) : "none");
+                return true;
+            };
+            REQUIRE(for_each_record(batch, add).ok());
+        }
+        CHECK(found == cursors);
+        return origins;
+    };
+    const std::vector<Buffer> packed = repack(batches, {}, random() % 2 == 0 ? 200 : 100'000).value();
+    CHECK(origins_in(packed) == origins_in(batches));
+    CHECK(values_from(packed, {}) == values_from(batches, {}));
+    for (Buffer& batch : batches) forget_producer(batch);
+    CHECK(origins_in(batches) == origins_in(packed));
 }
 
 TEST_CASE("a manifest has format 2 only if it needs it", "[backup_files]") {

@@ -130,6 +130,30 @@ TEST_CASE("an extension keeps its origin, and a cut one is rejected", "[batch_ve
     }
 }
 
+TEST_CASE("a copy keeps its first origin, and knows each mesh that it has left", "[batch_version_2]") {
+    const auto step_from = [](std::string_view mesh_id) {
+        return CursorStep{mesh_id, "t", TopicId{{9}}, PartitionIndex{1}, {}, {Offset{7}, Epoch{2}, 3}};
+    };
+    const BatchExtension at_b = extension_of_copy({}, Offset{90}, Offset{100}, step_from("a"));
+    const BatchExtension at_c = extension_of_copy(at_b, Offset{20}, Offset{22}, step_from("b"));
+    const BatchExtension at_d = extension_of_copy(at_c, Offset{5}, Offset{6}, step_from("c"));
+    CHECK(at_d.origin == BatchOrigin{"a", "t", PartitionIndex{1}, Offset{103}});
+    CHECK(at_d.via == std::vector<std::string_view>{"b"});
+    CHECK((at_d.has_been_in("a") && at_d.has_been_in("b") && at_d.has_been_in("c") && !at_d.has_been_in("d")));
+    for (const BatchExtension& each : {at_b, at_c, at_d, BatchExtension{{}, {}, step_from("a")}}) {
+        const Buffer bytes = encode_extension(each);
+        CHECK(check_extension(each).ok());
+        CHECK(decode_extension(bytes).value() == each);
+        for (std::size_t size = 1; size < bytes.size(); ++size)
+            CHECK_FALSE(decode_extension(ByteView(bytes).first(size)).ok());
+    }
+    BatchExtension far = at_d;
+    far.via.resize(limits::kMaxCopyHops - 2, "x");
+    CHECK(check_extension(far).ok());
+    far.via.emplace_back("x");
+    CHECK_FALSE(check_extension(far).ok());
+}
+
 TEST_CASE("a body decompresses up to the limit and no further, with every codec", "[batch_version_2]") {
     const Codec codec = GENERATE(Codec::zstd, Codec::lz4, Codec::gzip, Codec::snappy);
     const Buffer plain(200'000, std::byte{7});
