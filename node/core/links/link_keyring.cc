@@ -28,7 +28,7 @@ Result<std::vector<SealedSecret>> LinkKeyring::seal(const LinkDefinition& link, 
     return copies;
 }
 
-std::optional<CurveKey> LinkKeyring::open(const SealedSecret& copy) const {
+std::optional<CurveKey> LinkKeyring::secret_in(const SealedSecret& copy) const {
     if (copy.mesh_key) return sealer_->unseal(*copy.mesh_key, copy.bytes);
     CurveKey secret{};
     if (copy.bytes.size() != secret.size()) return std::nullopt;
@@ -39,7 +39,7 @@ std::optional<CurveKey> LinkKeyring::open(const SealedSecret& copy) const {
 std::optional<CurveKey> LinkKeyring::unseal(const StoredLink& link) const {
     if (sealer_ == nullptr) return std::nullopt;
     for (const SealedSecret& copy : link.secrets) {
-        if (const std::optional<CurveKey> secret = open(copy)) return secret;
+        if (const std::optional<CurveKey> secret = secret_in(copy)) return secret;
     }
     return std::nullopt;
 }

@@ -34,7 +34,7 @@ class LinkKeyring {
 
   private:
     bool reseal(StoredLink& link) const;
-    std::optional<CurveKey> open(const SealedSecret& copy) const;
+    std::optional<CurveKey> secret_in(const SealedSecret& copy) const;
     bool is_accepted(const SealedSecret& copy) const;
 
     const SecurityOptions& security_;
