@@ -98,6 +98,7 @@ Result<UserThrottles> ThreadedPort::seat(const Client& client) {
 }
 
 void ThreadedPort::on_access_changed() {
+    if (hooks_.on_access_changed) gateway_thread_.post(hooks_.on_access_changed);
     std::erase_if(seats_, [this](const auto& each) {
         if (broker_->is_valid(each.second.principal)) return false;
         gateway_thread_.post([this, number = each.first] { hooks_.on_revoked(number); });

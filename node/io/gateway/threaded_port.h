@@ -33,6 +33,7 @@ class ThreadedPort final : public ClientPort {
         std::function<void(std::uint64_t client)> on_revoked;     // its principal is no longer valid
         std::function<void(std::uint64_t client)> on_over_quota;  // its user may have fewer connections now
         std::function<void()> on_drain;                           // the node is stopping; respond with report_drained()
+        std::function<void()> on_access_changed;                  // a user or a permission has changed; may be empty
     };
 
     // The arguments must outlive the port, and the gateway's thread must have ended before it is destroyed.

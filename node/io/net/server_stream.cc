@@ -4,10 +4,10 @@
 #include <asio/write.hpp>
 #include <utility>
 
+#include "node/io/net/tls_client.h"
+
 namespace sedge::node {
 namespace {
-
-constexpr unsigned char kTlsHandshakeRecord = 0x16;
 
 // One type of handler for all operations, so that Asio's templates are instantiated once.
 using Completion = std::function<void(asio::error_code, std::size_t)>;
@@ -66,19 +66,7 @@ void ServerStream::close() {
 }
 
 std::optional<std::string> ServerStream::client_name() const {
-    if (!tls_) return std::nullopt;
-    const SSL* const ssl = tls_->stream.native_handle();
-    const X509* const certificate = SSL_get0_peer_certificate(ssl);
-    if (certificate == nullptr || SSL_get_verify_result(ssl) != X509_V_OK) return std::nullopt;
-    const X509_NAME* const subject = X509_get_subject_name(certificate);
-    const int index = X509_NAME_get_index_by_NID(subject, NID_commonName, -1);
-    if (index < 0 || X509_NAME_get_index_by_NID(subject, NID_commonName, index) >= 0) return "";
-    unsigned char* text = nullptr;
-    const int size = ASN1_STRING_to_UTF8(&text, X509_NAME_ENTRY_get_data(X509_NAME_get_entry(subject, index)));
-    if (size < 0) return "";
-    std::string name(reinterpret_cast<const char*>(text), static_cast<std::size_t>(size));
-    OPENSSL_free(text);
-    return name;
+    return tls_ ? certificate_name(*tls_->stream.native_handle()) : std::nullopt;
 }
 
 }  // namespace sedge::node
