@@ -16,7 +16,7 @@ x-node: &node
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
   ulimits:
-    nofile: 16384
+    nofile: 32768
 
 services:
   sedge1:

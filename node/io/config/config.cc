@@ -171,7 +171,7 @@ std::string in_force(const Invocation& invocation, const std::map<std::string_vi
         if (origin != origins.end()) line += "  # " + printable(origin->second);
         out += line + "\n";
     }
-    return out + show_zmq_entries(invocation.config);
+    return out + show_zmq_entries(invocation.config) + show_mqtt_rules(invocation.config);
 }
 
 // Each option with where it was set, if it was, and its value; then the remedy.
@@ -233,6 +233,9 @@ Invocation read_invocation(const std::vector<std::string>& arguments, const Envi
     if (auto status = load_tls(invocation.config, invocation.warnings); !status.ok())
         return usage_error(status.message);
     if (auto status = check_kafka_options(invocation.config); !status.ok()) return usage_error(status.message);
+    invocation.config.mqtt.engine.rules = std::move(file.mqtt_rules);
+    if (auto status = check_mqtt_options(invocation.config, invocation.warnings); !status.ok())
+        return usage_error(status.message);
     if (auto status = check_disk_budget(invocation.config.broker.max_disk_bytes, invocation.config.segment_bytes);
         !status.ok())
         return usage_error(status.message);

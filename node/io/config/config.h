@@ -13,6 +13,7 @@
 #include "node/gateway/zmq_plain/entry.h"
 #include "node/io/config/config_values.h"
 #include "node/io/config/kafka_options.h"
+#include "node/io/config/mqtt_options.h"
 #include "node/io/config/socket_security.h"
 #include "node/io/config/tls_context.h"
 #include "node/io/os/log.h"
@@ -30,6 +31,7 @@ struct NodeConfig {
     bool http = true;
     gateway::HttpPolicy http_policy;  // as configured; see http_policy_of()
     KafkaOptions kafka;
+    MqttPortOptions mqtt;
     TlsFiles tls_files;
     std::shared_ptr<const TlsContext> tls;     // loaded from them; null without TLS
     std::optional<HostPort> advertise;         // what others are told; default: where the node listens

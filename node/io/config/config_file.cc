@@ -9,6 +9,7 @@
 
 #include "node/io/config/config_options.h"
 #include "node/io/config/config_text.h"
+#include "node/io/config/mqtt_tables.h"
 #include "node/io/config/toml_library.h"
 #include "node/io/config/zmq_tables.h"
 #include "schema/closest_name.h"
@@ -31,7 +32,7 @@ std::optional<std::string> scalar_text(const toml::node& node) {
 }
 
 Status unknown_key(const std::string& where, std::string_view key) {
-    std::vector<std::string_view> known{kZmqInKey, kZmqOutKey};
+    std::vector<std::string_view> known{kZmqInKey, kZmqOutKey, kMqttRuleKey};
     for (const auto& option : config_options()) known.push_back(option.key);
     std::string message = where + ": there is no option \"" + std::string(key) + "\"";
     const auto meant = closest_name(key, known);
@@ -40,7 +41,8 @@ Status unknown_key(const std::string& where, std::string_view key) {
 }
 
 // An array of scalars, or a table whose entries become key=value.
-Status read_list(const toml::node& node, const std::string& path, const std::string& key, std::vector<ConfigValue>& out) {
+Status read_list(const toml::node& node, const std::string& path, const std::string& key,
+                 std::vector<ConfigValue>& out) {
     const auto add = [&](const toml::node& element, const std::string& prefix) -> Status {
         const std::string origin = at_line(path, element.source()) + ": " + key;
         auto text = scalar_text(element);
@@ -64,9 +66,11 @@ Status read_list(const toml::node& node, const std::string& path, const std::str
 Status read_option(const toml::key& toml_key, const toml::node& node, const std::string& path, ConfigFile& out) {
     const std::string key(toml_key.str());
     if (key == kZmqInKey || key == kZmqOutKey) return read_zmq_tables(key, node, path, out.zmq_entries);
+    if (key == kMqttRuleKey) return read_mqtt_tables(node, path, out.mqtt_rules);
     const ConfigOption* option = find_config_option(key);
     if (option == nullptr && node.is_table() && !node.as_table()->is_inline())
-        return invalid_config(at_line(path, toml_key.source()) + ": there is no section [" + key + "]; options stand at the top of the file");
+        return invalid_config(at_line(path, toml_key.source()) + ": there is no section [" + key +
+                              "]; options stand at the top of the file");
     if (option == nullptr) return unknown_key(at_line(path, toml_key.source()), key);
     auto& values = out[key];
     if (option->kind == ConfigOption::Kind::list) return read_list(node, path, key, values);
@@ -100,11 +104,13 @@ Result<ConfigFile> parse_config(const std::string& text, const std::string& path
 
 Result<ConfigFile> read_config_file(const std::string& path) {
     std::error_code ignored;
-    if (std::filesystem::is_directory(path, ignored)) return invalid_config(path + ": cannot be read: it is a directory");
+    if (std::filesystem::is_directory(path, ignored))
+        return invalid_config(path + ": cannot be read: it is a directory");
     std::ifstream in(path, std::ios::binary);
     std::string text;
     std::array<char, 4096> piece{};
-    while (in && text.size() <= kMaxConfigFileBytes) text.append(piece.data(), static_cast<std::size_t>(in.read(piece.data(), piece.size()).gcount()));
+    while (in && text.size() <= kMaxConfigFileBytes)
+        text.append(piece.data(), static_cast<std::size_t>(in.read(piece.data(), piece.size()).gcount()));
     if (!in.is_open() || in.bad()) return invalid_config(path + ": cannot be read: " + std::strerror(errno));
     if (text.size() > kMaxConfigFileBytes) return invalid_config(path + ": a configuration file has at most 1MB");
     return parse_config(text, path);

@@ -562,12 +562,9 @@ HostPort NodeConfig::advertised_stream(const HostPort& told_peer, const HostPort
     return address;
 }
 
-std::span<const ConfigOption> config_options() { return kOptions; }
-
-const ConfigOption* find_config_option(std::string_view key) {
-    for (const auto& option : kOptions)
-        if (option.key == key) return &option;
-    return nullptr;
+std::span<const ConfigOption> config_options() {
+    static const std::vector<ConfigOption> all = with_mqtt_options(kOptions);
+    return all;
 }
 
 std::string environment_name(const ConfigOption& option) {

@@ -13,8 +13,8 @@ namespace sedge::node {
 
 struct ConfigOption {
     enum class Kind { one, list, flag };
-    std::string_view key;        // in the file; the environment has SEDGE_ and this in capitals
-    std::string_view option;     // on the command line, with its dashes
+    std::string_view key;     // in the file; the environment has SEDGE_ and this in capitals
+    std::string_view option;  // on the command line, with its dashes
     Kind kind = Kind::one;
     std::string_view value_name;
     std::string_view help;
@@ -26,7 +26,12 @@ struct ConfigOption {
 };
 
 std::span<const ConfigOption> config_options();
-const ConfigOption* find_config_option(std::string_view key);
+inline const ConfigOption* find_config_option(std::string_view key) {
+    for (const ConfigOption& option : config_options()) {
+        if (option.key == key) return &option;
+    }
+    return nullptr;
+}
 std::string environment_name(const ConfigOption& option);
 
 // What no single option can know: limits that depend on each other.
