@@ -9,6 +9,8 @@ namespace {
 
 // A ConnectionId holds the client's number, and then its address.
 constexpr std::size_t kClientNumberBytes = sizeof(std::uint64_t);
+// Fewer bytes are a small part of any budget for responses, so the loop learns of them in its next iteration.
+constexpr std::size_t kTakenBytesWorthWaking = 64U << 10;
 
 std::uint64_t client_number_of(const ConnectionId& connection) {
     std::uint64_t number = 0;
@@ -71,6 +73,17 @@ void ThreadedPort::report_drained() {
     run_on_loop([this] { is_drained_ = true; });
 }
 
+void ThreadedPort::note_taken(ConnectionId to, std::size_t bytes) {
+    {
+        const std::lock_guard lock(mutex_);
+        taken_.emplace_back(std::move(to), bytes);
+        has_taken_.store(true);
+        taken_bytes_ += bytes;
+        if (taken_bytes_ < kTakenBytesWorthWaking) return;
+    }
+    waker_.wake();
+}
+
 // --- The event loop ---
 
 void ThreadedPort::on_turn(Now now) {
@@ -128,14 +141,21 @@ bool ThreadedPort::send(Send&& response, std::uint64_t /*now_ms*/) {
         Send{response.to, std::move(response.header), std::move(response.body), response.reply_bytes});
     gateway_thread_.post([this, sent = std::move(sent)] {
         hooks_.on_response(client_number_of(sent->to), *sent);
-        run_on_loop([this, to = sent->to, bytes = sent->reply_bytes] { taken_.emplace_back(to, bytes); });
+        note_taken(std::move(sent->to), sent->reply_bytes);
     });
     return true;
 }
 
 void ThreadedPort::collect_taken(const Taken& taken) {
-    for (const auto& [to, bytes] : taken_) taken(to, bytes);
-    taken_.clear();
+    if (!has_taken_.load()) return;
+    std::vector<std::pair<ConnectionId, std::size_t>> responses;
+    {
+        const std::lock_guard lock(mutex_);
+        responses.swap(taken_);
+        taken_bytes_ = 0;
+        has_taken_.store(false);
+    }
+    for (const auto& [to, bytes] : responses) taken(to, bytes);
 }
 
 std::string ThreadedPort::address_of(const ConnectionId& client) { return client.id.substr(kClientNumberBytes); }

@@ -83,6 +83,7 @@ class ThreadedPort final : public ClientPort {
     };
 
     void run_on_loop(std::function<void()> task);
+    void note_taken(ConnectionId to, std::size_t bytes);
     Result<UserThrottles> seat(const Client& client);
 
     NetworkThread& gateway_thread_;
@@ -90,9 +91,12 @@ class ThreadedPort final : public ClientPort {
     UserQuotas& quotas_;
     const Hooks hooks_;
 
-    std::mutex mutex_;  // for the two queues; the flags spare the loop the lock while they are empty
+    std::mutex mutex_;  // for the three queues; the flags spare the loop the lock while they are empty
     std::deque<Queued> requests_;
     std::vector<std::function<void()>> tasks_;
+    std::vector<std::pair<ConnectionId, std::size_t>> taken_;
+    std::size_t taken_bytes_ = 0;
+    std::atomic<bool> has_taken_{false};
     std::atomic<bool> has_requests_{false};
     std::atomic<bool> has_tasks_{false};
 
@@ -101,7 +105,6 @@ class ThreadedPort final : public ClientPort {
     Now now_;
     RequestMessage message_;
     std::map<std::uint64_t, Seat> seats_;
-    std::vector<std::pair<ConnectionId, std::size_t>> taken_;
     bool is_drained_ = false;
 };
 
