@@ -1,0 +1,19 @@
+// Reads the [[mqtt_rule]] tables of a configuration file.
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "node/gateway/mqtt/codec/mqtt_rule.h"
+#include "node/io/config/toml_library.h"
+#include "schema/status.h"
+
+namespace sedge::node {
+
+inline constexpr std::string_view kMqttRuleKey = "mqtt_rule";
+
+// `node` is the value of that key. invalid_config names file, line, rule and cause.
+Status read_mqtt_tables(const toml::node& node, const std::string& path, std::vector<gateway::mqtt::MqttRule>& rules);
+
+}  // namespace sedge::node
