@@ -24,15 +24,18 @@ constexpr std::size_t kMaxFromNodes = kMaxIncomingPeers + StreamPort::kMaxConnec
 }  // namespace
 
 ConnectionLimits reserve_connections(std::size_t wanted_clients, std::size_t wanted_plain_peers,
-                                     std::size_t wanted_kafka) {
+                                     std::size_t wanted_kafka, std::size_t wanted_mqtt) {
     const std::size_t wanted_plain = kConnectionsPerPlainPeer * wanted_plain_peers;
     const std::size_t wanted =
         kReservedDescriptors + kDescriptorsPerConnection * (wanted_clients + wanted_plain + kMaxFromNodes);
-    const std::size_t available = reserve_descriptors(wanted + wanted_kafka);
+    const std::size_t available = reserve_descriptors(wanted + wanted_kafka + wanted_mqtt);
     // A Kafka connection takes one descriptor. Where they are short, Kafka gets a quarter.
     const std::size_t kafka = std::min(wanted_kafka, std::max(available / 4, available - std::min(wanted, available)));
-    const std::size_t descriptors = available - kafka;
-    if (descriptors >= wanted) return {wanted_clients, kMaxIncomingPeers, StreamPort::kMaxConnections, 1, kafka};
+    // So does an MQTT connection, and MQTT gets half of the rest.
+    const std::size_t left = available - kafka;
+    const std::size_t mqtt = std::min(wanted_mqtt, std::max(left / 2, left - std::min(wanted, left)));
+    const std::size_t descriptors = left - mqtt;
+    if (descriptors >= wanted) return {wanted_clients, kMaxIncomingPeers, StreamPort::kMaxConnections, 1, kafka, mqtt};
     const std::size_t connections =
         (descriptors - std::min(kReservedDescriptors, descriptors / 4)) / kDescriptorsPerConnection;
     const std::size_t from_nodes = std::min(kMaxFromNodes, connections / 4);
@@ -54,7 +57,7 @@ ConnectionLimits reserve_connections(std::size_t wanted_clients, std::size_t wan
     }
     const double plain_share =
         plain < wanted_plain ? static_cast<double>(plain) / static_cast<double>(wanted_plain) : 1;
-    return {clients, peers, from_nodes - peers, plain_share, kafka};
+    return {clients, peers, from_nodes - peers, plain_share, kafka, mqtt};
 }
 
 }  // namespace sedge::node

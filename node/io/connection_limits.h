@@ -11,10 +11,11 @@ struct ConnectionLimits {
     std::size_t subscribers = 0;  // on the stream port
     double plain_share = 1;       // the part of the plain zmq sockets' peers that fits
     std::size_t kafka = 0;
+    std::size_t mqtt = 0;
 };
 
 // Raises the limit of open files if it can. Logs a warning if fewer than `wanted_clients` fit.
 ConnectionLimits reserve_connections(std::size_t wanted_clients, std::size_t wanted_plain_peers = 0,
-                                     std::size_t wanted_kafka = 0);
+                                     std::size_t wanted_kafka = 0, std::size_t wanted_mqtt = 0);
 
 }  // namespace sedge::node

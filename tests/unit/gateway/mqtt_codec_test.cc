@@ -8,6 +8,7 @@
 #include "node/gateway/mqtt/codec/packet_decoder.h"
 #include "node/gateway/mqtt/codec/packet_encoder.h"
 #include "node/gateway/mqtt/codec/topic_names.h"
+#include "node/gateway/mqtt/codec/websocket_frames.h"
 
 namespace sedge::gateway::mqtt::codec_test {
 
@@ -249,6 +250,25 @@ TEST_CASE("the first matching rule chooses the topic", "[mqtt_codec]") {
     CHECK(topics_for_filter(rules, "plant/1/heat") == Topics{"heat"});
     CHECK(topics_for_filter(rules, "plant/1/+") == Topics{"heat", "plant"});
     CHECK(topics_for_filter(rules, "#") == Topics{"heat", "plant", "mqtt"});
+}
+
+TEST_CASE("WebSocket frames follow RFC 6455", "[mqtt_codec]") {
+    Buffer hello = wire("82 85 37fa213d 7f9f4d5158");
+    CHECK(as_text(WebSocketReader().read(hello).data) == "Hello");
+    for (const auto& [size, header] :
+         {std::pair{125U, "82 7d"}, {126U, "82 7e 007e"}, {65'536U, "82 7f 0000000000010000"}}) {
+        Buffer frame;
+        append_frame(frame, Opcode::binary, Buffer(size));
+        frame.resize(frame.size() - size);
+        CHECK(frame == wire(header));
+    }
+    for (const char* bytes :
+         {"82 00", "c2 80 'mask'", "83 80 'mask'", "8b 80 'mask'", "09 80 'mask'", "89 fe 007e 'mask'", "80 80 'mask'",
+          "02 80 'mask' 82 80 'mask'", "82 ff 8000000000000000 'mask'"}) {
+        INFO(bytes);
+        Buffer frames = wire(bytes);
+        CHECK(WebSocketReader().read(frames).close == CloseCode::protocol_error);
+    }
 }
 
 }  // namespace sedge::gateway::mqtt::codec_test

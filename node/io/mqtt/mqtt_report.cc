@@ -1,0 +1,77 @@
+#include "node/io/mqtt/mqtt_report.h"
+
+#include <string>
+#include <utility>
+
+#include "node/io/os/log.h"
+#include "node/io/os/wall_clock.h"
+
+namespace sedge::node {
+namespace {
+
+constexpr std::uint64_t kMqttLineIntervalMs = 10'000;
+constexpr std::size_t kMaxLoggedDetailBytes = 512;
+
+}  // namespace
+
+std::string_view MqttReport::name_of(std::size_t reason) {
+    static constexpr std::array<std::string_view, kRefusals> kNames{
+        "tls_at_plain_port", "tls_handshake", "needs_tls", "websocket", "origin", "login", "connections"};
+    return reason < kRefusals ? kNames.at(reason)
+                              : to_string(static_cast<gateway::mqtt::MqttProblem>(reason - kRefusals));
+}
+
+void MqttReport::on_refusal(MqttRefusal reason, std::string_view address, std::string_view detail) {
+    count(static_cast<std::size_t>(reason), address, detail);
+}
+
+void MqttReport::on_problem(gateway::mqtt::MqttProblem problem, std::string_view address, std::string_view detail) {
+    count(kRefusals + static_cast<std::size_t>(problem), address, detail);
+}
+
+void MqttReport::count(std::size_t reason, std::string_view address, std::string_view detail) {
+    std::unique_lock lock(mutex_);
+    Tally& tally = tallies_.at(reason);
+    const std::uint64_t before = tally.count++, now_ms = coarse_monotonic_ms();
+    if (now_ms < tally.next_line_ms) return;
+    tally.next_line_ms = now_ms + kMqttLineIntervalMs;
+    const std::uint64_t not_logged = before - std::exchange(tally.logged_count, tally.count);
+    lock.unlock();
+    log_warning("mqtt_problem", {{"reason", name_of(reason)},
+                                 {"address", address},
+                                 {"detail", detail.substr(0, kMaxLoggedDetailBytes)},
+                                 {"not_logged", not_logged}});
+}
+
+void MqttReport::set_counters(const gateway::mqtt::MqttCounters& counters, std::size_t sockets) {
+    const std::lock_guard lock(mutex_);
+    counters_ = counters;
+    sockets_ = sockets;
+}
+
+void MqttReport::add_metrics(std::vector<Metric>& metrics) const {
+    const std::lock_guard lock(mutex_);
+    const gateway::mqtt::MqttCounters& now = counters_;
+    add_gauge(metrics, "sedge_mqtt_connections", "Open connections of MQTT clients.", sockets_);
+    add_gauge(metrics, "sedge_mqtt_sessions", "MQTT sessions of the whole mesh.", now.sessions);
+    add_gauge(metrics, "sedge_mqtt_retained_messages", "Retained messages of the whole mesh.", now.retained_messages);
+    add_gauge(metrics, "sedge_mqtt_retained_bytes", "The size of the retained messages.", now.retained_bytes);
+    add_gauge(metrics, "sedge_mqtt_buffered_bytes", "Incomplete, unstored and unsent MQTT packets.",
+              now.buffered_bytes);
+    add_counter(metrics, "sedge_mqtt_connects_total", "Accepted CONNECT packets.", now.connects);
+    add_counter(metrics, "sedge_mqtt_takeovers_total", "Connections replaced by one with the same client id.",
+                now.takeovers);
+    add_counter(metrics, "sedge_mqtt_received_messages_total", "Messages from MQTT clients.", now.received_messages);
+    add_counter(metrics, "sedge_mqtt_sent_messages_total", "Messages to MQTT clients.", now.sent_messages);
+    add_counter(metrics, "sedge_mqtt_wills_total", "Published wills.", now.wills);
+    add_counter(metrics, "sedge_mqtt_expired_sessions_total", "MQTT sessions that expired.", now.expired_sessions);
+    for (std::size_t reason = 0; reason < tallies_.size(); ++reason) {
+        metrics.push_back({"sedge_mqtt_problems_total",
+                           "Refused MQTT connections and packets, and skipped records, by reason.",
+                           true,
+                           {{"reason", std::string(name_of(reason))}},
+                           static_cast<double>(tallies_[reason].count)});
+    }
+}
+
+}  // namespace sedge::node

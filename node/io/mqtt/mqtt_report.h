@@ -1,0 +1,53 @@
+// The MQTT ports' counters and log lines. Only on the MQTT thread, except for add_metrics().
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <mutex>
+#include <string_view>
+#include <vector>
+
+#include "node/core/base/metric.h"
+#include "node/gateway/mqtt/mqtt_environment.h"
+
+namespace sedge::node {
+
+// Why a connection is refused before the engine has accepted it.
+enum class MqttRefusal : std::uint8_t {
+    tls_at_plain_port,
+    tls_handshake,
+    needs_tls,
+    websocket,  // a bad upgrade request or frame
+    origin,     // a web page of another site
+    login,
+    connections,  // the node's limit, or the user's quota
+};
+
+class MqttReport {
+  public:
+    void on_refusal(MqttRefusal reason, std::string_view address, std::string_view detail);
+    void on_problem(gateway::mqtt::MqttProblem problem, std::string_view address, std::string_view detail);
+    void set_counters(const gateway::mqtt::MqttCounters& counters, std::size_t sockets);
+
+    void add_metrics(std::vector<Metric>& metrics) const;
+
+  private:
+    static constexpr std::size_t kRefusals = static_cast<std::size_t>(MqttRefusal::connections) + 1;
+
+    struct Tally {
+        std::uint64_t count = 0;
+        std::uint64_t logged_count = 0;
+        std::uint64_t next_line_ms = 0;
+    };
+
+    void count(std::size_t reason, std::string_view address, std::string_view detail);
+    static std::string_view name_of(std::size_t reason);
+
+    mutable std::mutex mutex_;
+    std::array<Tally, kRefusals + gateway::mqtt::kMqttProblems> tallies_{};  // the refusals first
+    gateway::mqtt::MqttCounters counters_;
+    std::size_t sockets_ = 0;
+};
+
+}  // namespace sedge::node
