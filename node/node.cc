@@ -17,6 +17,7 @@
 #include "node/io/kafka/kafka_server.h"
 #include "node/io/link/link_port.h"
 #include "node/io/mesh_sealer.h"
+#include "node/io/mqtt/mqtt_server.h"
 #include "node/io/os/allocator.h"
 #include "node/io/os/file.h"
 #include "node/io/os/log.h"
@@ -137,9 +138,9 @@ Status Node::open_directory() {
 }
 
 Status Node::open_ports() {
-    const ConnectionLimits limits =
-        reserve_connections(config_.max_connections, max_peers_of(config_.zmq_entries),
-                            config_.kafka.listen ? gateway::kafka_limits::kMaxConnections : 0);
+    const ConnectionLimits limits = reserve_connections(
+        config_.max_connections, max_peers_of(config_.zmq_entries),
+        config_.kafka.listen ? gateway::kafka_limits::kMaxConnections : 0, MqttServer::wanted_sockets(config_));
     ClientListenerOptions client_options;
     client_options.listen = config_.listen;
     client_options.ipc_path = config_.ipc_listen;
@@ -160,6 +161,7 @@ Status Node::open_ports() {
     peers_ = std::move(peers).value();
     stream_ = std::make_unique<StreamTransport>(*peers_, config_.stream_address(), limits.subscribers);
     if (auto status = open_kafka_port(limits.kafka); !status.ok()) return status;
+    if (auto status = open_mqtt_ports(limits.mqtt); !status.ok()) return status;
     return open_plain_port(limits.plain_share);
 }
 
@@ -169,6 +171,12 @@ Status Node::open_kafka_port(std::size_t max_connections) {
     if (!kafka.ok()) return kafka.status();
     kafka_ = std::move(kafka).value();
     return {};
+}
+
+Status Node::open_mqtt_ports(std::size_t max_sockets) {
+    if (!config_.mqtt.is_on()) return {};
+    mqtt_ = std::make_unique<MqttServer>(MqttSurroundings{config_, tls_, waker_, network_, quotas_}, max_sockets);
+    return mqtt_->open();
 }
 
 Status Node::open_plain_port(double share_of_peers) {
@@ -305,6 +313,7 @@ void Node::create_loop() {
     if (http_) ports.push_back(http_->attach(*broker_));
     const NodeIdentity& identity = directory_->identity();
     if (kafka_) ports.push_back(kafka_->start(*broker_, identity.node_name, identity.mesh_id));
+    if (mqtt_) ports.push_back(mqtt_->start(*broker_, identity.node_name));
     const std::lock_guard lock(loop_mutex_);
     loop_ = std::make_unique<EventLoop>(options, std::move(hooks), *broker_, *journal_, std::move(ports), waker_,
                                         clock_, peers_.get(), stream_.get());
@@ -317,6 +326,7 @@ bool Node::run() {
     const bool is_clean = loop_->run();
     http_.reset();
     kafka_.reset();
+    mqtt_.reset();
     if (plain_) plain_->report_stop();
     plain_.reset();
     links_.reset();
@@ -347,6 +357,8 @@ void Node::on_ready() {
                        {"ipc", config_.ipc_listen.empty() ? "off" : "ipc://" + config_.ipc_listen},
                        {"http", http_ ? to_string(http_->address()) : "off"},
                        {"kafka", kafka_ ? to_string(kafka_->address()) : "off"},
+                       {"mqtt", mqtt_ ? mqtt_->address() : "off"},
+                       {"mqtt_ws", mqtt_ ? mqtt_->websocket_address() : "off"},
                        {"data", config_.data_directory},
                        {"keys", config_.security.keys ? "on" : "off"}});
     for (const HealthProblem& note : broker_->notes()) {
@@ -379,6 +391,7 @@ void Node::housekeeping(Now now) {
         quotas_.add_metrics(metrics);
         if (http_) http_->add_metrics(metrics);
         if (kafka_) kafka_->add_metrics(metrics);
+        if (mqtt_) mqtt_->add_metrics(metrics);
         add_operator_metrics(problems, config_.data_directory, metrics);
         std::string text = metrics_text(metrics);
         if (broker_->wants_diagnostics()) {

@@ -27,6 +27,7 @@ namespace sedge::node {
 
 class KafkaServer;
 class LinkPort;
+class MqttServer;
 class ZmqPlainPort;
 
 // Called on the thread that runs the node, except for `fatal`.
@@ -79,6 +80,7 @@ class Node {
     Status open_ports();
     Admission client_admission();
     Status open_kafka_port(std::size_t max_connections);
+    Status open_mqtt_ports(std::size_t max_sockets);
     Status open_plain_port(double share_of_peers);
     std::optional<UserQuotas::Profile> quota_profile(const Principal& principal) const;
     ClientPort* pace_clients();
@@ -113,6 +115,7 @@ class Node {
     std::unique_ptr<LinkPort> links_;
     std::unique_ptr<HttpServer> http_;
     std::unique_ptr<KafkaServer> kafka_;  // null without --kafka-listen
+    std::unique_ptr<MqttServer> mqtt_;    // null without an MQTT port
     std::mutex loop_mutex_;               // orders request_stop() with the creation of the loop
     std::unique_ptr<EventLoop> loop_;
     std::atomic<bool> is_stop_requested_{false};

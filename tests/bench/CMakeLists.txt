@@ -8,6 +8,10 @@ if(TARGET sedged AND TARGET sedge_cli)
     set_tests_properties(bench.table PROPERTIES TIMEOUT 600 RUN_SERIAL TRUE LABELS "bench;long")
 endif()
 
+# The load generator of scripts/bench_mqtt.
+add_executable(mqtt_load mqtt_load.cc)
+target_link_libraries(mqtt_load PRIVATE sedge_options sedge_gateway)
+
 add_executable(msgpack_cost msgpack_cost.cc)
 target_link_libraries(msgpack_cost PRIVATE sedge_options sedge_schema)
 add_test(NAME bench.msgpack_cost COMMAND msgpack_cost)

@@ -1,6 +1,6 @@
-"""No two headers of node/ define a class with the same name.
+"""No two headers of node/ define a class with the same name in the same namespace.
 
-They share one namespace, and the linker would silently use one class's inline functions for both.
+The linker would silently use one class's inline functions for both.
 """
 
 import re
@@ -15,10 +15,12 @@ def main():
     for path in files(".h"):
         if not name_of(path).startswith("node/"):
             continue
+        namespace = ""
         for number, line in enumerate(without_comments(path.read_text()).splitlines(), 1):
+            namespace = line if line.startswith("namespace sedge") else namespace
             match = DEFINITION.match(line)
-            if match and defined_in.setdefault(match[1], path) != path:
-                complaints.add(path, number, f"{name_of(defined_in[match[1]])} defines {match[1]}, too")
+            if match and defined_in.setdefault((namespace, match[1]), path) != path:
+                complaints.add(path, number, f"{name_of(defined_in[namespace, match[1]])} defines {match[1]}, too")
     complaints.exit(f"{len(defined_in)} classes")
 
 
