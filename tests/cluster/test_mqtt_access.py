@@ -1,0 +1,172 @@
+"""Who may use the MQTT ports: TLS, passwords, client certificates, permissions and quotas."""
+
+import ssl
+
+import pytest
+
+import mqtt_wire as wire
+from harness import Keys, Net, Nodes, Sedge, network_missing, wait_until
+from http_client import Certificates
+from mqtt_support import V311, Device, mosquitto, wait_for_problem, with_mqtt
+from mqtt_wire import Wire, frame, upgrade
+
+PASSWORD = "pä,ss=word"
+BAD_PASSWORD, NOT_AUTHORIZED, QUOTA_EXCEEDED = 0x86, 0x87, 0x97
+
+
+@pytest.fixture(scope="module")
+def certificates(tmp_path_factory):
+    return Certificates(tmp_path_factory.mktemp("tls"))
+
+
+@pytest.fixture(scope="module")
+def secured(tmp_path_factory, certificates):
+    """A node with keys and TLS. The user `ann` may use the MQTT topics open/#."""
+    folder = tmp_path_factory.mktemp("mqtt")
+    (folder / "sedge.toml").write_text('[[mqtt_rule]]\nfilter = "open/#"\ntopic = "open"\n')
+    nodes = Nodes(folder, Keys(folder / "keys"))
+    node = with_mqtt(nodes.make(options=certificates.node_options()), "--config", str(folder / "sedge.toml")).start()
+    add_user(node, "ann")
+    yield node
+    nodes.clean_up()
+
+
+def add_user(node, name, *options, topic="open"):
+    sedge = Sedge(node)
+    sedge.run("user", "add", name, "--password-stdin", *options, stdin=PASSWORD.encode())
+    for operation in ("read", "write"):
+        sedge.run("acl", "allow", name, operation, "--topic", topic)
+
+
+def log_in(node, user, tls=None):
+    return Wire(node, tls).connected(login=(user, PASSWORD))
+
+
+def published(client, topic, payload=b"x"):
+    return client.send(wire.publish(topic, payload, qos=1)).outcome(wire.PUBACK)
+
+
+def test_mosquitto_logs_in_with_a_password_or_a_certificate(secured, certificates):
+    certificate, key = certificates.pair("ann")
+    common = ["--cafile", certificates.ca, "-t", "open/door"]
+    mosquitto("pub", secured, *common, "-u", "ann", "-P", PASSWORD, "-q", "1", "-r", "-m", "ajar")
+    assert mosquitto("sub", secured, *common, "--cert", certificate, "--key", key, "-C", "1") == "ajar\n"
+    assert "not authorised" in mosquitto("pub", secured, *common, "-n", ok=False)
+
+
+@pytest.mark.parametrize("websocket", [False, True], ids=["tcp", "websocket"])
+def test_large_messages_pass_through_tls(secured, certificates, websocket):
+    device = Device("", V311, websocket=websocket, tls=certificates.client("ann")).connect(secured)
+    device.subscribe("open/large").publish("open/large", payload := bytes(range(256)) * 400)
+    assert device.payloads(1) == [payload]
+
+
+def test_packets_in_the_tls_record_of_the_connect_are_served(secured, certificates):
+    client = Wire(secured, certificates.client("ann")).send(
+        wire.connect(), wire.publish("open/x", bytes(12_000), qos=1)
+    )
+    assert client.connack() == 0 and client.outcome(wire.PUBACK) == 0
+
+
+@pytest.mark.parametrize("login", [("ann", "wrong"), ("nobody", PASSWORD), ("admin", PASSWORD), ("x" * 500, "y")])
+def test_a_wrong_login_is_refused_and_nothing_after_it_is_served(secured, login):
+    reader = log_in(secured, "ann")
+    assert reader.subscribed("open/early") == [0]
+    client = Wire(secured).send(wire.connect(login=login, will="open/early"), wire.publish("open/early", b"early"))
+    assert client.connack() == BAD_PASSWORD and client.receive() is None
+    assert reader.send(wire.publish("open/early", b"own")).expect(wire.PUBLISH).endswith(b"own")
+    assert PASSWORD not in secured.log()
+
+
+def test_a_certificate_must_be_of_the_ca_and_name_a_user(secured, certificates, tmp_path):
+    assert Wire(secured, certificates.client("nobody")).send(wire.connect()).connack() == NOT_AUTHORIZED
+    assert published(Wire(secured, certificates.client("admin")).connected(), "closed") == 0
+    forged = certificates.client()
+    forged.load_cert_chain(*Certificates(tmp_path).pair("admin"))
+    with pytest.raises((ssl.SSLError, ConnectionError)):
+        client = Wire(secured, forged)
+        while client.socket.recv(1) == b"":
+            client.send(wire.connect())
+    wait_for_problem(secured, "tls_handshake")
+
+
+def test_a_user_may_do_what_its_permissions_allow(secured):
+    ann = log_in(secured, "ann")
+    assert (published(ann, "open/a"), published(ann, "closed")) == (0, NOT_AUTHORIZED)
+    assert ann.subscribed("open/quiet/#", "closed") == [0, NOT_AUTHORIZED]
+    assert Wire(secured).send(wire.connect(login=("ann", PASSWORD), will="closed")).connack() == NOT_AUTHORIZED
+
+
+def test_a_user_cannot_take_the_session_of_another(secured):
+    add_user(secured, "eve")
+    ann = Wire(secured).connected("boiler", persistent=True, login=("ann", PASSWORD))
+    assert Wire(secured).send(wire.connect("boiler", persistent=True, login=("eve", PASSWORD))).connack() >= 0x80
+    assert published(ann, "open/a") == 0
+
+
+def test_changes_to_a_user_apply_to_its_connections(secured):
+    sedge = Sedge(secured)
+    add_user(secured, "bob", "--max-connections", "1")
+    bob = log_in(secured, "bob")
+    assert Wire(secured).send(wire.connect(login=("bob", PASSWORD))).connack() == QUOTA_EXCEEDED
+    sedge.run("acl", "allow", "bob", "write", "--topic", "mqtt")
+    wait_until(lambda: published(bob, "closed") == 0, "the new permission")
+    sedge.run("acl", "remove", "bob", "write", "--topic", "mqtt")
+    wait_until(lambda: published(bob, "closed") == NOT_AUTHORIZED, "the end of the permission")
+    sedge.run("user", "remove", "bob")
+    assert bob.disconnected() == NOT_AUTHORIZED
+
+
+def test_byte_quotas_slow_a_user_down_and_lose_nothing(secured, certificates):
+    add_user(secured, "slow", "--max-bytes-in", "100KB", "--max-bytes-out", "50KB")
+    client, payload = log_in(secured, "slow", certificates.client()), bytes(range(256)) * 500
+    assert client.subscribed("open/slow") == [0]
+    assert client.send(wire.publish("open/slow", payload)).expect(wire.PUBLISH).endswith(payload)
+    for direction in ("in", "out"):
+        name = f'sedge_quota_throttled_seconds_total{{user="slow",direction="{direction}"}}'
+        wait_until(lambda name=name: secured.metric(name) > 0, name)
+
+
+def test_more_logins_at_once_than_the_password_checker_queues(secured):
+    add_user(secured, "fleet")
+    devices = [Wire(secured) for _ in range(400)]
+    for device in devices:
+        device.send(wire.connect(login=("fleet", PASSWORD)))
+    assert all(device.connack() == 0 for device in devices)
+
+
+def test_stalled_tls_handshakes_keep_nobody_out(secured, certificates):
+    stalled = [Wire(secured).send(b"\x16\x03\x01") for _ in range(270)]
+    assert published(log_in(secured, "ann", certificates.client()), "open/a") == 0
+    assert stalled[0].receive() is None
+
+
+@pytest.mark.parametrize(("login", "reason"), [((), NOT_AUTHORIZED), (("ann", PASSWORD), 0)])
+def test_a_page_of_another_site_cannot_use_the_browsers_certificate(secured, certificates, login, reason):
+    client, _ = upgrade(secured, certificates.client("ann"), Origin="https://other.example.com")
+    client.send(frame(0x82, wire.connect(login=login))).read(2)
+    assert client.connack() == reason
+
+
+def test_a_node_with_keys_needs_tls_for_other_machines(new_node, keys):
+    for option in ("--mqtt-listen", "--mqtt-ws-listen"):
+        refused = new_node(keys=keys).run_to_end("--check", option, "0.0.0.0:1883")
+        assert refused.returncode == 2 and "--tls-cert" in refused.stderr
+
+
+def test_other_machines_connect_without_tls_or_login_only_if_the_node_says_so(new_node, keys, certificates):
+    if reason := network_missing():
+        pytest.skip(reason)
+    net = Net(1)
+    try:
+        node = net.place(new_node(keys=keys), 1)
+        node.options = ["--mqtt-listen", node.address.split(":")[0] + ":1883", *certificates.node_options()]
+        add_user(node.start(), "guest", topic="other")
+        assert Wire(node).send(wire.connect(login=("guest", PASSWORD))).connack() == NOT_AUTHORIZED
+        assert "reason=needs_tls" in node.log() and log_in(node, "guest", certificates.client())
+
+        node.options += ["--mqtt-plaintext", "true", "--mqtt-anonymous-user", "guest"]
+        assert published(Wire(node.restart()).connected(), "t") == NOT_AUTHORIZED
+        assert "kind=mqtt_plaintext" in node.log()
+    finally:
+        net.clean_up()
