@@ -121,6 +121,8 @@ bool UserDirectory::allows(const Principal& principal, std::optional<Operation> 
     if (is_unrestricted(principal)) return true;
     // This topic holds the members and offsets of all groups.
     if (resource == ResourceKind::topic && name == kGroupsTopic) return false;
+    // These topics and transactional ids hold the MQTT sessions and retained messages of all users.
+    if (resource != ResourceKind::group && name.starts_with("__mqtt_")) return false;
     if (principal.kind == Principal::Kind::node) return operation != Operation::manage;
     const Entry* entry = find(principal);
     return entry != nullptr && any_grants(entry->second.permissions, operation, resource, name);
