@@ -207,6 +207,7 @@ void ClientSession::advance() {
         before = phase_;
         if (phase_ > Phase::claiming && core_.lease->is_fenced()) {
             if (wire.is_open()) ++core_.context().counters.takeovers;
+            if (!intake_.is_idle() && phase_ != Phase::storing) core_.services.queues.on_ousted(number());
             wire.close(wire.is_accepted() ? Reason::session_taken_over : Reason::server_busy);
             return retire();
         }

@@ -127,6 +127,10 @@ std::uint64_t ClientWire::stalled_ms() const {
 void ClientWire::close(Reason reason, std::string_view cause) {
     is_open_ = false;
     if (!has_socket_) return;
+    // CONNACK and DISCONNECT allow different codes.
+    if (is_accepted_ && reason == Reason::server_unavailable) reason = Reason::server_busy;
+    if (!is_accepted_ && reason == Reason::session_taken_over) reason = Reason::server_busy;
+    if (!is_accepted_ && reason == Reason::server_shutting_down) reason = Reason::server_unavailable;
     Properties properties;
     if (!cause.empty() && is_accepted_ && max_packet_bytes_ == UINT32_MAX) properties.reason_string = cause;
     if (is_failure(reason) && decoder_.version() && !is_accepted_) send(Connack{false, reason, properties});

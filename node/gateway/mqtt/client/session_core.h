@@ -22,9 +22,9 @@ struct SessionServices {
     EngineContext context;
     MeshView mesh{context};
     RightsDirectory rights{context};
-    PublishQueues queues{context};
     RetainedStore retained{context, mesh.retained_topic()};
     SessionWriter writer{context, mesh};
+    PublishQueues queues{context, writer.table().tail()};
     MqttFeeds feeds{context, mesh};
     SharePlanner shares{context, mesh, writer, feeds};
     RecordMaker records;

@@ -2,6 +2,10 @@
 //
 // A partition has one batch in flight, with acks=all. It is resent with the same sequence number until its outcome is
 // known, so retries neither reorder nor duplicate records. The next batch grows meanwhile.
+//
+// While a queue is stuck, for example on a node that is cut off, a client may move to another node, repeat its
+// unacknowledged publishes there and go on. The old copies must not follow its newer messages, least of all as retained
+// ones. A stuck queue therefore catches up with the sessions' log before it sends, and leaves those records out.
 #pragma once
 
 #include <cstddef>
@@ -9,11 +13,13 @@
 #include <list>
 #include <map>
 #include <memory>
+#include <optional>
+#include <set>
 #include <string_view>
 #include <utility>
 #include <vector>
 
-#include "node/gateway/mqtt/base/mesh_view.h"
+#include "node/gateway/mqtt/store/log_tail.h"
 
 namespace sedge::gateway::mqtt {
 
@@ -26,7 +32,7 @@ using OutcomeRef = std::shared_ptr<const PublishOutcome>;
 
 class PartitionQueue {
   public:
-    PartitionQueue(EngineContext& context, MappedTopic& topic, std::uint32_t partition);
+    PartitionQueue(EngineContext& context, LogTail& sessions, MappedTopic& topic, std::uint32_t partition);
 
     // A task may wait() for it.
     bool has_capacity() const;
@@ -34,9 +40,15 @@ class PartitionQueue {
     // given; those of all calls must come from one queue.
     const OutcomeRef& add(const RecordView& record, TaskNumber waiter, const OutcomeRef& after);
     bool empty() const { return batches_.empty(); }
+    // Another node has taken the task's session.
+    void on_ousted(TaskNumber task);
     void poll();
 
   private:
+    struct Run {
+        TaskNumber waiter = 0;
+        std::uint32_t records = 0;
+    };
     struct Batch {
         BatchBuilder builder;
         Buffer bytes;  // once it takes no more records
@@ -45,14 +57,20 @@ class PartitionQueue {
         std::shared_ptr<PublishOutcome> outcome = std::make_shared<PublishOutcome>();
         OutcomeRef shared_outcome = outcome;
         OutcomeRef after;
-        std::vector<TaskNumber> waiters;
+        std::vector<Run> runs;
+        std::uint64_t begun_ms = 0;
+        bool was_sent = false;
     };
 
+    bool is_stuck(std::uint64_t since_ms) const;
+    bool knows_sessions();
+    void leave_out_ousted();
     void on_reply(const Reply& reply);
     void finish(Reason reason);
     void restart_sequence();
 
     EngineContext& context_;
+    LogTail& sessions_;
     MappedTopic& topic_;
     const PartitionIndex partition_;
     const ProducerId producer_;
@@ -62,19 +80,24 @@ class PartitionQueue {
     std::size_t queued_bytes_ = 0;
     RequestChannel::Call call_;
     Retry retry_;
+    std::set<TaskNumber> ousted_;
+    std::optional<LogTail::SyncTicket> sync_;
+    std::uint64_t synced_ms_ = 0;
 };
 
 class PublishQueues {
   public:
-    explicit PublishQueues(EngineContext& context) : context_(context) {}
+    PublishQueues(EngineContext& context, LogTail& sessions) : context_(context), sessions_(sessions) {}
 
     // Requires topic.is_known().
     PartitionQueue& queue_for(MappedTopic& topic, const RecordView& record);
     bool empty() const;
+    void on_ousted(TaskNumber task);
     void poll();
 
   private:
     EngineContext& context_;
+    LogTail& sessions_;
     std::map<std::pair<std::string_view, std::uint32_t>, PartitionQueue> queues_;
 };
 
