@@ -137,5 +137,20 @@ set_tests_properties(sim.links sim.links_determinism sim.links_planted_bugs PROP
 add_test(NAME sim.links_small COMMAND sedge-link-sim --seeds 12)
 set_tests_properties(sim.links_small PROPERTIES TIMEOUT 900 LABELS "sim-small")
 
+# MQTT engines and devices on such a mesh. tests/unit/mqtt and a fuzzer use the same world.
+file(GLOB mqtt_sources CONFIGURE_DEPENDS mqtt/*.cc)
+list(FILTER mqtt_sources EXCLUDE REGEX "mqtt_main.cc$")
+add_library(sedge_mqtt_world STATIC ${mqtt_sources})
+target_compile_options(sedge_mqtt_world PRIVATE ${SEDGE_SIMULATED_OPTIONS})
+target_link_libraries(sedge_mqtt_world PUBLIC sedge_link_world)
+add_executable(sedge-mqtt-sim mqtt/mqtt_main.cc)
+target_link_libraries(sedge-mqtt-sim PRIVATE sedge_mqtt_world Threads::Threads)
+add_test(NAME sim.mqtt COMMAND sedge-mqtt-sim --seeds 150 --marks)
+add_test(NAME sim.mqtt_determinism COMMAND sedge-mqtt-sim --repeat --seeds 5)
+add_test(NAME sim.mqtt_planted_bugs COMMAND sedge-mqtt-sim --prove --seeds 300)
+set_tests_properties(sim.mqtt sim.mqtt_determinism sim.mqtt_planted_bugs PROPERTIES TIMEOUT 600 LABELS "sim")
+add_test(NAME sim.mqtt_small COMMAND sedge-mqtt-sim --seeds 12)
+set_tests_properties(sim.mqtt_small PROPERTIES TIMEOUT 900 LABELS "sim-small")
+
 # These run in scripts/test --long.
 set_property(TEST sim.mesh sim.mesh_long sim.mesh_planted_bugs sim.fault_08_damage_last APPEND PROPERTY LABELS long)

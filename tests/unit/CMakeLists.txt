@@ -35,6 +35,7 @@ set_tests_properties(unit.core.registers PROPERTIES COST 100)
 target_sources(unit_core PRIVATE ../sim/mesh/register_ledger.cc ../sim/mesh/register_rules.cc)
 sedge_unit_tests(gateway sedge_gateway sedge_core)
 sedge_unit_tests(link sedge_link_world)
+sedge_unit_tests(mqtt sedge_mqtt_world)
 sedge_unit_tests(io sedge_io)
 target_sources(unit_io PRIVATE io/refusing_disk.cc)
 target_link_options(unit_io PRIVATE -Wl,--wrap=pread)  # refusing_disk.h
