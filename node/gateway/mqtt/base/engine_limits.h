@@ -36,6 +36,7 @@ inline constexpr std::size_t kMeanSessionBytes = 1024;          // times max_ses
 inline constexpr std::uint64_t kTickMs = 250;
 inline constexpr std::uint64_t kConnectTimeoutMs = 10'000;    // until CONNECT
 inline constexpr std::uint64_t kAcceptTimeoutMs = 30'000;     // from CONNECT until CONNACK
+inline constexpr std::uint64_t kOldWillPatienceMs = 5'000;    // then CONNACK no longer waits for a will's topic
 inline constexpr std::uint64_t kSubscribeTimeoutMs = 15'000;  // until SUBACK
 inline constexpr std::uint64_t kLingerMs = 30'000;            // for packets that a closed connection left behind
 inline constexpr std::uint64_t kStalledReaderMs = 2'000;      // without reading, while kMaxTotalUnsentBytes is reached

@@ -71,18 +71,23 @@ void ClientSession::evict(std::string_view cause) {
     wake();
 }
 
-// The newer of two connections wins.
+// The newer of two connections wins. One without a socket first handles the packets that are left, such as DISCONNECT.
 bool ClientSession::on_contender(TaskNumber contender) {
-    if (!core_.wire.is_open()) return true;
-    if (contender < number()) return false;
-    if (!core_.wire.has_socket()) return true;  // it first handles the packets that are left, such as DISCONNECT
+    if (core_.wire.is_open() && contender < number()) return false;
+    if (std::exchange(is_contended_, true)) return true;
+    deadline_ms_ = core_.context().now_ms() + kOldWillPatienceMs;
+    if (!core_.wire.has_socket()) return true;
     ++core_.context().counters.takeovers;
     close(Reason::session_taken_over);
     return true;
 }
 
+// The contender then gets the session with its will, and the client repeats its unacknowledged publishes.
+bool ClientSession::must_yield() const { return is_contended_ && core_.context().now_ms() >= deadline_ms_; }
+
 void ClientSession::on_tick() {
     ClientWire& wire = core_.wire;
+    if (must_yield()) return close(Reason::session_taken_over);
     if (!wire.is_open()) return;
     const bool is_overdue = phase_ < Phase::online && core_.context().now_ms() >= deadline_ms_;
     // A client is not silent while the node does not read, unless that is because the client does not read either.
@@ -194,9 +199,18 @@ StoredSession ClientSession::snapshot() {
 
 void ClientSession::on_staged_done(PacketId id, Reason reason) {
     if (id != 0) return intake_.on_staged_done(id, reason);
-    core_.terms.will = Buffer();
+    if (reason == Reason::success || !must_yield()) core_.terms.will = Buffer();
     is_will_staged_ = false;
     if (reason == Reason::success) ++core_.context().counters.wills;
+}
+
+// A will whose topic is down must not keep a device out for good. It is outdated anyway, as the device is back.
+bool ClientSession::gives_up_staged() {
+    if (is_contended_) return must_yield() && phase_ == Phase::closing;
+    const std::uint64_t waited_ms = core_.context().now_ms() + kAcceptTimeoutMs - deadline_ms_;
+    if (phase_ != Phase::burying || !core_.wire.is_open() || waited_ms < kOldWillPatienceMs) return false;
+    core_.wire.report(MqttProblem::unavailable, "the will of the client's last connection cannot be stored");
+    return true;
 }
 
 // --- The phases ---
@@ -349,10 +363,8 @@ void ClientSession::finish_closing() {
     const SessionTerms& terms = core_.terms;
     const std::uint64_t wall_ms = core_.context().wall_ms();
     intake_.advance();
-    if (!terms.will.empty() &&
-        (is_will_staged_ || std::min(terms.will_delay_s, terms.expiry_s) == 0 || wall_ms >= terms.will_wall_ms())) {
-        if (!intake_.is_idle() || !publish_will()) return;
-    }
+    const bool is_will_due = std::min(terms.will_delay_s, terms.expiry_s) == 0 || wall_ms >= terms.will_wall_ms();
+    if (!terms.will.empty() && is_will_due && !must_yield() && (!intake_.is_idle() || !publish_will())) return;
     if (!core_.lease->is_settled()) return;
     if (!core_.lease->was_written()) return retire();
     const bool has_ended = !core_.is_persistent() || wall_ms >= terms.end_wall_ms();
@@ -362,8 +374,8 @@ void ClientSession::finish_closing() {
         core_.terms.closed_wall_ms = wall_ms;
         delivery_.reset();
     }
-    core_.lease->write(has_ended && !has_ousted_other_node_ ? SessionLease::Content::end
-                                                            : SessionLease::Content::state);
+    const bool is_gone = has_ended && terms.will.empty() && !has_ousted_other_node_;
+    core_.lease->write(is_gone ? SessionLease::Content::end : SessionLease::Content::state);
     phase_ = Phase::storing;
 }
 

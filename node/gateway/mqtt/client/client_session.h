@@ -70,6 +70,7 @@ class ClientSession final : public LeaseHolder, private PacketHandler {
     void advance() override;
     StoredSession snapshot() override;
     void on_staged_done(PacketId id, Reason reason) override;
+    bool gives_up_staged() override;
     bool on_contender(TaskNumber contender) override;
     bool takes_packets() override;
     Handling on_packet(const Packet& packet) override;
@@ -79,6 +80,7 @@ class ClientSession final : public LeaseHolder, private PacketHandler {
     void on_acknowledgement(const Packet& packet);
     SessionDelivery& delivery();
 
+    bool must_yield() const;
     void step();
     bool check_will();
     void claim();
@@ -96,10 +98,11 @@ class ClientSession final : public LeaseHolder, private PacketHandler {
     PublishIntake intake_;
     std::unique_ptr<SessionDelivery> delivery_;  // only with subscriptions or messages in flight
     std::unique_ptr<Opening> opening_;
-    std::uint64_t deadline_ms_;  // until it is online
+    std::uint64_t deadline_ms_;  // to get online, or to yield to a contender
     std::uint16_t keep_alive_s_ = 0;
     std::uint16_t window_ = 1;
     Phase phase_;
+    bool is_contended_ = false;
     bool is_will_staged_ = false;
     bool has_ousted_other_node_ = false;
 };

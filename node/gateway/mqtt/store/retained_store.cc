@@ -1,7 +1,6 @@
 #include "node/gateway/mqtt/store/retained_store.h"
 
 #include <algorithm>
-#include <iterator>
 #include <utility>
 
 #include "node/gateway/mqtt/base/engine_limits.h"
@@ -10,7 +9,8 @@
 namespace sedge::gateway::mqtt {
 namespace {
 
-constexpr std::uint64_t kRetainedSweepMs = 10'000;
+constexpr std::uint64_t kRetainedSweepMs = 10'000, kSweepAgainMs = 1'000;
+constexpr std::size_t kTombstoneBatchBytes = 256U << 10;
 
 std::size_t retained_bytes_of(std::string_view name, const Buffer& packed) {
     constexpr std::size_t kEntryBytes = 144;
@@ -20,7 +20,10 @@ std::size_t retained_bytes_of(std::string_view name, const Buffer& packed) {
 }  // namespace
 
 RetainedStore::RetainedStore(EngineContext& context, MappedTopic& topic)
-    : context_(context), topic_(topic), tail_(context, topic, [this](const RecordView& record) { apply(record); }) {}
+    : context_(context),
+      topic_(topic),
+      tail_(context, topic, [this](const RecordView& record) { apply(record); }),
+      call_(context.channel) {}
 
 bool RetainedStore::need() {
     is_needed_ = true;
@@ -39,21 +42,18 @@ bool RetainedStore::has_capacity_for(const RecordView& record) const {
 // than the others gets to the point where it leaves messages out.
 void RetainedStore::apply(const RecordView& record) {
     const std::string_view name = as_text(record.key.value_or(ByteView()));
-    if (const auto old = messages_.find(name); old != messages_.end()) erase(old);
-    const MqttMessage message(record);
-    if (!record.value || !is_topic_name(name) || message.is_expired(context_.wall_ms())) return;
+    if (const auto old = messages_.find(name); old != messages_.end()) {
+        bytes_ -= retained_bytes_of(name, old->second);
+        messages_.erase(old);
+    }
+    if (!record.value || !is_topic_name(name)) return;
     if (bytes_ / 2 > context_.options.max_retained_bytes + kMaxTotalQueuedBytes) {
         return context_.environment.on_problem(MqttProblem::limit, 0,
                                                "the mesh has more retained messages than this node may keep in memory");
     }
     const auto added = messages_.emplace(name, pack_record(record)).first;
     bytes_ += retained_bytes_of(name, added->second);
-    has_expiring_ = has_expiring_ || message.expiry_s;
-}
-
-RetainedStore::Messages::iterator RetainedStore::erase(Messages::iterator message) {
-    bytes_ -= retained_bytes_of(message->first, message->second);
-    return messages_.erase(message);
+    has_expiring_ = has_expiring_ || MqttMessage(record).expiry_s;
 }
 
 std::optional<MqttMessage> RetainedStore::unless_expired(const Buffer& packed) const {
@@ -81,14 +81,27 @@ std::optional<MqttMessage> RetainedStore::next(std::string_view filter, std::str
 
 void RetainedStore::poll() {
     if (is_needed_) tail_.poll();
-    if (!has_expiring_ || !context_.is_due(next_sweep_ms_)) return;
-    next_sweep_ms_ = context_.now_ms() + kRetainedSweepMs;
+    if (has_expiring_ && tail_.is_loaded() && context_.is_due(next_sweep_ms_)) delete_expired();
+}
+
+// The tombstones are appended only where this node's copy ends, so that they cannot delete a newer message.
+void RetainedStore::delete_expired() {
+    BatchBuilder tombstones;
     has_expiring_ = false;
-    for (auto each = messages_.begin(); each != messages_.end();) {
-        const auto message = unless_expired(each->second);
-        has_expiring_ = has_expiring_ || (message && message->expiry_s);
-        each = message ? std::next(each) : erase(each);
+    for (const auto& [name, packed] : messages_) {
+        const auto message = unless_expired(packed);
+        has_expiring_ = has_expiring_ || !message || message->expiry_s;
+        if (!message) tombstones.add(context_.wall_ms(), as_bytes(name), std::nullopt);
+        if (tombstones.size_bytes() >= kTombstoneBatchBytes) break;
     }
+    context_.is_due(next_sweep_ms_ = context_.now_ms() + (tombstones.empty() ? kRetainedSweepMs : kSweepAgainMs));
+    if (tombstones.empty()) return;
+    ProduceRequest request;
+    request.topic = topic_.name();
+    request.partition = PartitionIndex{};
+    request.at_offset = Offset{tail_.position()};
+    call_.start(
+        request, [](const Reply&) {}, tombstones.finish());
 }
 
 }  // namespace sedge::gateway::mqtt

@@ -37,13 +37,14 @@ class RetainedStore {
     using Messages = std::map<std::string, Buffer, std::less<>>;
 
     void apply(const RecordView& record);
-    Messages::iterator erase(Messages::iterator message);
+    void delete_expired();
     std::optional<MqttMessage> unless_expired(const Buffer& packed) const;
 
     EngineContext& context_;
     MappedTopic& topic_;
     LogTail tail_;
-    Messages messages_;
+    RequestChannel::Call call_;
+    Messages messages_;  // also the expired ones, until their tombstones arrive
     std::size_t bytes_ = 0;
     bool is_needed_ = false;
     bool has_expiring_ = false;

@@ -34,6 +34,8 @@ class LeaseHolder : public EngineTask {
     virtual StoredSession snapshot() = 0;
     // A staged message is committed, or has failed for good. From now on snapshot() must reflect that.
     virtual void on_staged_done(PacketId id, Reason reason) = 0;
+    // Asked when the partition of a staged message fails while the sessions' topic works. True fails them all.
+    virtual bool gives_up_staged() { return false; }
     // Another task of this node wants the session. Returns true if the holder will store it and release the lease.
     virtual bool on_contender(TaskNumber contender) = 0;
 };
@@ -74,8 +76,9 @@ class SessionLease : public std::enable_shared_from_this<SessionLease> {
     const std::string user_;
     const SessionBallot ballot_;
     std::list<StagedMessage> staged_;
-    std::uint64_t staged_due_ms_ = 0;  // after a failure
-    std::uint32_t wanted_ = 0;         // versions wrap around
+    std::uint64_t staged_pause_ms_ = 0;  // 0 unless the partition of a staged message has failed
+    std::uint64_t staged_due_ms_ = 0;
+    std::uint32_t wanted_ = 0;  // versions wrap around
     std::uint32_t taken_ = 0;
     std::uint32_t stored_ = 0;
     Content content_ = Content::claim;

@@ -5,6 +5,11 @@
 #include <utility>
 
 namespace sedge::gateway::mqtt {
+namespace {
+
+constexpr std::uint64_t kLeastStagedPauseMs = 20, kMostStagedPauseMs = 2'000;
+
+}  // namespace
 
 // --- A lease ---
 
@@ -105,13 +110,20 @@ void SessionWriter::start_round() {
     const bool is_plain = is_plain_round_due_ && std::ranges::any_of(listed_, [](const auto& lease) {
                               return !lease->is_fenced_ && lease->wanted_ != lease->stored_;
                           });
+    // A message that fails takes its whole transaction with it. The suspects therefore sit out after each failure.
+    const bool skips_suspects = has_transaction_failed_ && std::ranges::any_of(listed_, [](const auto& lease) {
+                                    return !lease->staged_.empty() && lease->staged_pause_ms_ == 0;
+                                });
+    const auto has_turn = [&](const SessionLease& lease) {
+        return !is_plain && !lease.staged_.empty() && (!skips_suspects || lease.staged_pause_ms_ == 0) &&
+               context_.is_due(lease.staged_due_ms_) && transactions_.need();
+    };
     WriteRound& round = round_.emplace(context_, mesh_, table_, max_items_);
     std::erase_if(listed_, [&](const std::shared_ptr<SessionLease>& lease) {
         if (!lease->is_fenced_) {
             if (round.is_full()) return false;
             const std::size_t members = round.members().size();
-            round.add(lease, !is_plain && !lease->staged_.empty() && context_.is_due(lease->staged_due_ms_) &&
-                                 transactions_.need());
+            round.add(lease, has_turn(*lease));
             if (round.members().size() == members && !lease->staged_.empty()) return false;
         }
         lease->is_listed_ = false;
@@ -127,42 +139,62 @@ void SessionWriter::start_round() {
         request, [this](const Reply& reply) { on_produced(reply); }, std::move(body));
 }
 
+// An abort names only the partitions that have responded: it would wait for ever for one without a leader. Batches in
+// the others are aborted when their leaders report them.
 void SessionWriter::on_produced(const Reply& reply) {
     context_.read_clock();
     const auto* produced = std::get_if<ProduceManyResponse>(&reply.body);
-    bool has_failed = produced == nullptr;
     if (produced == nullptr) on_part_failed(0, reply.error()->status);
+    std::vector<NamedPartition> written;
+    std::vector<std::size_t> failed;
     for (std::size_t part = 0; produced != nullptr && part < produced->partitions.size(); ++part) {
         const ProducedPart& result = produced->partitions[part];
-        if (result.error != ErrorCode::ok) on_part_failed(part, {result.error, result.message});
-        has_failed = has_failed || result.error != ErrorCode::ok;
+        if (result.error == ErrorCode::ok) {
+            written.push_back(round_->partitions()[part]);
+        } else {
+            failed.push_back(part);
+            on_part_failed(part, {result.error, result.message});
+        }
     }
-    if (!has_failed) {
+    if (produced != nullptr && failed.empty()) {
         round_offset_ = produced->partitions.front().offset.value;
         step_ = round_->is_transactional() ? Step::check_claims : Step::read_back;
     } else if (round_->is_transactional()) {
-        transactions_.end(false, round_->partitions());
+        if (!failed.empty() && failed.front() != 0) pause_suspects(failed);
+        transactions_.end(false, std::move(written));
         step_ = Step::end_transaction;
     } else {
         fail_round();
     }
 }
 
-// The sessions whose partition has failed pause, so that the others' messages get through in the next round.
+// A batch that is too large is halved until the session or the message that causes it stands alone.
 void SessionWriter::on_part_failed(std::size_t part, const Status& status) {
     MappedTopic& topic = round_->topic_of_part(part);
     topic.on_error(status.code);
     context_.on_failure(part == 0 ? retry_ : message_retry_, "write to the topic '" + topic.name() + "'", status);
+    if (status.code != ErrorCode::record_too_large) return;
     const std::size_t items = part == 0 ? round_->members().size() : round_->messages();
-    const bool is_too_large = status.code == ErrorCode::record_too_large;
-    if (is_too_large) max_items_ = std::max<std::size_t>(items / 2, 1);
+    max_items_ = std::max<std::size_t>(items / 2, 1);
+    if (items > 1) return;
+    context_.environment.on_problem(MqttProblem::too_large, 0, status.message);
     for (const WriteRound::Member& member : round_->members()) {
-        if (part != 0 && !round_->has_message_in(member, part)) continue;
-        if (part != 0) member.lease->staged_due_ms_ = message_retry_.due_ms();
-        if (!is_too_large || items > 1) continue;
-        context_.environment.on_problem(MqttProblem::too_large, 0, status.message);
         if (part == 0) return fence(*member.lease);
-        finish_staged(*member.lease, Reason::quota_exceeded);
+        if (round_->has_message_in(member, part)) return finish_staged(*member.lease, Reason::quota_exceeded);
+    }
+}
+
+void SessionWriter::pause_suspects(const std::vector<std::size_t>& failed_parts) {
+    for (const WriteRound::Member& member : round_->members()) {
+        SessionLease& lease = *member.lease;
+        if (member.messages == 0 || lease.staged_.empty()) continue;
+        const auto has_message = [&](std::size_t part) { return round_->has_message_in(member, part); };
+        const bool is_suspect = std::ranges::any_of(failed_parts, has_message);
+        const std::uint64_t pause_ms = std::clamp(2 * lease.staged_pause_ms_, kLeastStagedPauseMs, kMostStagedPauseMs);
+        lease.staged_pause_ms_ = is_suspect ? pause_ms : 0;
+        lease.staged_due_ms_ = context_.now_ms() + lease.staged_pause_ms_;
+        if (!is_suspect || !lease.holder_->gives_up_staged()) continue;
+        while (!lease.staged_.empty()) finish_staged(lease, Reason::unspecified_error);
     }
 }
 
@@ -195,6 +227,7 @@ void SessionWriter::finish_round() {
     }
     if (round_->is_transactional()) {
         message_retry_.on_success();
+        has_transaction_failed_ = false;
         context_.tasks.wake_waiting();
     }
     round_.reset();
@@ -205,6 +238,7 @@ void SessionWriter::finish_round() {
 
 void SessionWriter::fail_round() {
     ++failures_;
+    has_transaction_failed_ = has_transaction_failed_ || round_->is_transactional();
     for (const WriteRound::Member& each : round_->members()) {
         enlist(*each.lease);
         if (each.lease->holder_ != nullptr) each.lease->holder_->wake();
@@ -219,6 +253,7 @@ void SessionWriter::finish_staged(SessionLease& lease, Reason reason) {
     const PacketId id = lease.staged_.front().id;
     context_.memory.queued_bytes -= lease.staged_.front().record.size();
     lease.staged_.pop_front();
+    lease.staged_pause_ms_ = 0;
     lease.holder_->on_staged_done(id, reason);
     lease.holder_->wake();
 }

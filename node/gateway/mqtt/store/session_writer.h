@@ -52,6 +52,7 @@ class SessionWriter {
     void start_round();
     void on_produced(const Reply& reply);
     void on_part_failed(std::size_t part, const Status& status);
+    void pause_suspects(const std::vector<std::size_t>& failed_parts);
     void advance_round();
     void finish_round();
     void fail_round();
@@ -69,6 +70,7 @@ class SessionWriter {
     std::size_t max_items_ = SIZE_MAX;
     TransactionResponse plain_producer_;
     bool is_plain_round_due_ = false;
+    bool has_transaction_failed_ = false;
     LogTail::SyncTicket sync_ = 0;
     RequestChannel::Call call_;
     Retry retry_;
