@@ -1,0 +1,230 @@
+#include "tests/sim/mqtt/engine_host.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "node/gateway/mqtt/codec/packet_encoder.h"
+#include "tests/sim/violation.h"
+
+namespace sedge::sim {
+namespace {
+
+mq::MqttOptions options_of_host(MqttSurroundings& around, std::size_t node) {
+    mq::MqttOptions options = around.options;
+    options.node_name = around.site.node(node).name();
+    options.seed = around.time.random.next();
+    return options;
+}
+
+}  // namespace
+
+// --- A client's socket ---
+
+MqttSocket::MqttSocket(Timeline& time, std::weak_ptr<EngineHost> host, mq::ConnectionNumber number, mq::Version version)
+    : time_(time),
+      host_(std::move(host)),
+      number_(number),
+      version_(version),
+      latency_us_(time.random.magnitude(50, 20'000)),
+      decoder_(mq::PacketDecoder::of_server(version)) {}
+
+void MqttSocket::travel(std::uint64_t& busy_until_us, std::function<void()> arrive) {
+    busy_until_us = std::max(busy_until_us, time_.clock.now_us() + latency_us_);
+    time_.events.schedule(busy_until_us, [self = shared_from_this(), action = std::move(arrive)] {
+        if (!self->is_dead_) action();
+    });
+}
+
+void MqttSocket::send(const mq::Packet& packet) {
+    Buffer bytes;
+    mq::encode_packet(bytes, version_, packet);
+    if (time_.random.one_in(8)) {
+        const auto cut = bytes.begin() + static_cast<std::ptrdiff_t>(time_.random.between(1, bytes.size() - 1));
+        send_bytes({bytes.begin(), cut});
+        bytes.erase(bytes.begin(), cut);
+    }
+    send_bytes(std::move(bytes));
+}
+
+void MqttSocket::send_bytes(Buffer bytes) {
+    if (!is_open_) return;
+    travel(up_busy_us_, [this, sent = std::move(bytes)]() mutable {
+        if (const auto host = host_.lock()) host->on_arrived(number_, std::move(sent));
+    });
+}
+
+void MqttSocket::close() {
+    send_bytes({});
+    is_open_ = false;
+}
+
+void MqttSocket::deliver(Buffer bytes) {
+    time_.fingerprint.add(bytes);
+    travel(down_busy_us_, [this, sent = std::move(bytes)]() mutable {
+        unread_.push_back(std::move(sent));
+        read();
+    });
+}
+
+void MqttSocket::deliver_close() {
+    travel(down_busy_us_, [this] {
+        if (std::exchange(is_open_, false)) on_closed();
+    });
+}
+
+void MqttSocket::set_reading(bool is_reading) {
+    is_reading_ = is_reading;
+    read();
+}
+
+void MqttSocket::read() {
+    for (; is_reading_ && !unread_.empty(); unread_.pop_front()) {
+        ByteView input = unread_.front();
+        if (const auto host = host_.lock()) {
+            host->post(
+                [number = number_, size = input.size()](mq::MqttBroker& broker) { broker.on_sent(number, size); });
+        }
+        while (is_open_ && !input.empty()) {
+            const mq::Decoded decoded = decoder_.next(input);
+            if (const auto* error = std::get_if<mq::DecodeError>(&decoded)) {
+                violated("the engine sends a malformed packet: " + std::string(error->cause));
+            }
+            require(std::holds_alternative<mq::Packet>(decoded), "the engine sends whole packets");
+            on_packet(std::get<mq::Packet>(decoded));
+        }
+    }
+}
+
+// --- The host ---
+
+EngineHost::EngineHost(MqttSurroundings& around, std::size_t node)
+    : around_(around), node_(node), planter_(around.bug), broker_(channel_, *this, options_of_host(around, node)) {
+    link_to_node_ = around_.site.connect(
+        node, [this](Buffer header, Buffer body) { on_response(std::move(header), std::move(body)); });
+}
+
+EngineHost::~EngineHost() { around_.site.disconnect(link_to_node_); }
+
+std::shared_ptr<MqttSocket> EngineHost::dial(mq::Version version) {
+    const mq::ConnectionNumber number = ++last_connection_;
+    auto socket = std::make_shared<MqttSocket>(around_.time, weak_from_this(), number, version);
+    connections_.emplace(number, Connection{socket});
+    post([number](mq::MqttBroker& broker) { broker.on_opened(number); });
+    return socket;
+}
+
+void EngineHost::on_arrived(mq::ConnectionNumber connection, Buffer bytes) {
+    const auto found = connections_.find(connection);
+    if (found == connections_.end()) return;
+    found->second.unread.push_back(std::move(bytes));
+    if (found->second.is_reading) post([this, connection](mq::MqttBroker&) { read(connection); });
+}
+
+void EngineHost::read(mq::ConnectionNumber connection) {
+    for (;;) {
+        const auto found = connections_.find(connection);
+        if (found == connections_.end() || !found->second.is_reading || found->second.unread.empty()) return;
+        const Buffer bytes = std::move(found->second.unread.front());
+        found->second.unread.pop_front();
+        if (bytes.empty()) connections_.erase(found);
+        bytes.empty() ? broker_.on_closed(connection) : broker_.on_bytes(connection, bytes);
+    }
+}
+
+void EngineHost::reset_connections() {
+    for (const auto& [number, connection] : connections_) connection.socket->deliver_close();
+}
+
+mq::MqttTime EngineHost::now() { return {around_.time.clock.now_ms(), around_.time.clock.wall_ms()}; }
+
+void EngineHost::authenticate(mq::ConnectionNumber connection, std::optional<std::string_view> user,
+                              std::optional<std::string_view> /*password*/) {
+    post([connection, name = std::string(user.value_or(""))](mq::MqttBroker& broker) {
+        broker.on_login(connection, {mq::Reason::success, name});
+    });
+}
+
+EngineHost::Connection& EngineHost::connection_of(mq::ConnectionNumber connection) {
+    const auto found = connections_.find(connection);
+    require(found != connections_.end(), "the engine names a connection that is closed");
+    return found->second;
+}
+
+void EngineHost::send(mq::ConnectionNumber connection, Buffer packets) {
+    connection_of(connection).socket->deliver(std::move(packets));
+}
+
+void EngineHost::set_reading(mq::ConnectionNumber connection, bool is_reading) {
+    connection_of(connection).is_reading = is_reading;
+    if (is_reading) post([this, connection](mq::MqttBroker&) { read(connection); });
+}
+
+void EngineHost::close(mq::ConnectionNumber connection) {
+    connection_of(connection).socket->deliver_close();
+    connections_.erase(connection);
+}
+
+void EngineHost::on_problem(mq::MqttProblem problem, mq::ConnectionNumber /*connection*/, std::string_view detail) {
+    ++around_.problems[problem];
+    around_.time.note(around_.site.node(node_).name() + " reports: " + std::string(detail));
+}
+
+void EngineHost::on_response(Buffer header, Buffer body) {
+    if (header.empty()) return;
+    planter_.plant_in_response(header);
+    post([this, head = std::move(header), rest = SharedBytes::take(std::move(body))](mq::MqttBroker&) {
+        channel_.on_response(around_.time.clock.now_ms(), head,
+                             rest.empty() ? std::vector<SharedBytes>() : std::vector{rest});
+    });
+}
+
+bool EngineHost::lists_users(const gateway::EncodedRequest& request) {
+    const Request decoded = std::get<Request>(decode_request(request.header));
+    if (std::holds_alternative<ProduceRequest>(decoded.body) ||
+        std::holds_alternative<ProduceManyRequest>(decoded.body)) {
+        ++around_.produce_requests;
+    }
+    const auto* list = std::get_if<ListUsersRequest>(&decoded.body);
+    if (list == nullptr) return false;
+    ResponseBody body = ErrorResponse{{ErrorCode::unknown_user, "there is no such user"}, {}, {}, {}};
+    if (const auto found = around_.users.find(list->user); found != around_.users.end()) {
+        body = ListUsersResponse{{UserInfo{.name = found->first, .permissions = found->second}}};
+    }
+    Buffer header;
+    encode_response(decoded.correlation_id, body, header);
+    on_response(std::move(header), {});
+    return true;
+}
+
+void EngineHost::post(Event event) {
+    events_.push_back(std::move(event));
+    wake_at(0);
+}
+
+void EngineHost::wake_at(std::uint64_t time_us) {
+    time_us = std::max(time_us, around_.time.clock.now_us() + 30);
+    if (time_us >= wake_us_) return;
+    wake_us_ = time_us;
+    around_.time.events.schedule(time_us, [alive = weak_from_this(), time_us] {
+        const auto host = alive.lock();
+        if (host && host->wake_us_ == time_us) host->poll();
+    });
+}
+
+void EngineHost::poll() {
+    wake_us_ = kNever;
+    MeshNode& node = around_.site.node(node_);
+    if (node.paused(around_.time.clock.now_us())) return wake_at(around_.time.clock.now_us() + 20'000);
+    for (const Event& event : std::exchange(events_, {})) event(broker_);
+    const std::uint64_t next_ms = broker_.poll();
+    require(next_ms > around_.time.clock.now_ms(), "the engine leaves nothing undone in a poll");
+    if (next_ms < kNever / 1000) wake_at(next_ms * 1000);
+    while (channel_.has_request()) {
+        gateway::EncodedRequest request = channel_.take_request();
+        planter_.plant(request);
+        if (lists_users(request)) continue;
+        around_.site.send(node_, node.nonce(), link_to_node_, std::move(request.header), std::move(request.body));
+    }
+}
+
+}  // namespace sedge::sim

@@ -1,0 +1,122 @@
+// The real MQTT engine on one simulated node, and the TCP connections of its clients.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "node/gateway/mqtt/codec/packet_decoder.h"
+#include "node/gateway/mqtt/mqtt_broker.h"
+#include "tests/sim/link/site.h"
+#include "tests/sim/mqtt/mqtt_bugs.h"
+
+namespace sedge::sim {
+
+namespace mq = gateway::mqtt;
+
+class EngineHost;
+
+// The client's end of a connection. Each direction delivers in order.
+class MqttSocket : public std::enable_shared_from_this<MqttSocket> {
+  public:
+    MqttSocket(Timeline& time, std::weak_ptr<EngineHost> host, mq::ConnectionNumber number, mq::Version version);
+
+    // Every byte from the engine must decode.
+    std::function<void(const mq::Packet&)> on_packet = [](const mq::Packet&) {};
+    std::function<void()> on_closed = [] {};
+
+    void send(const mq::Packet& packet);
+    void send_bytes(Buffer bytes);
+    // The node hears of it behind the bytes that are on their way.
+    void close();
+    // The line is dead from now on, and the node does not hear of it.
+    void vanish() { is_open_ = false, is_dead_ = true; }
+    void set_reading(bool is_reading);
+    bool is_open() const { return is_open_; }
+
+    // For the host.
+    void deliver(Buffer bytes);
+    void deliver_close();
+
+  private:
+    void travel(std::uint64_t& busy_until_us, std::function<void()> arrive);
+    void read();
+
+    Timeline& time_;
+    const std::weak_ptr<EngineHost> host_;
+    const mq::ConnectionNumber number_;
+    const mq::Version version_;
+    const std::uint64_t latency_us_;
+    mq::PacketDecoder decoder_;
+    std::deque<Buffer> unread_;
+    std::uint64_t up_busy_us_ = 0, down_busy_us_ = 0;
+    bool is_open_ = true, is_dead_ = false, is_reading_ = true;
+};
+
+// What the hosts of a world share.
+struct MqttSurroundings {
+    Timeline& time;
+    Site& site;
+    mq::MqttOptions options{};
+    MqttBug bug = MqttBug::none;
+    // The hosts answer list_users from this, and accept any password.
+    std::map<std::string, std::vector<Permission>, std::less<>> users{};
+    std::map<mq::MqttProblem, std::uint64_t> problems{};
+    std::uint64_t produce_requests = 0;
+};
+
+class EngineHost final : public std::enable_shared_from_this<EngineHost>, private mq::MqttEnvironment {
+  public:
+    using Event = std::function<void(mq::MqttBroker&)>;
+
+    EngineHost(MqttSurroundings& around, std::size_t node);
+    ~EngineHost() override;
+
+    std::shared_ptr<MqttSocket> dial(mq::Version version);
+    // Runs before the next poll, which waits while the node is paused.
+    void post(Event event);
+    // An empty buffer is the end of the stream.
+    void on_arrived(mq::ConnectionNumber connection, Buffer bytes);
+    // The process has ended, and its kernel closes the connections.
+    void reset_connections();
+    const mq::MqttBroker& broker() const { return broker_; }
+
+  private:
+    struct Connection {
+        std::shared_ptr<MqttSocket> socket;
+        std::deque<Buffer> unread{};
+        bool is_reading = true;
+    };
+
+    mq::MqttTime now() override;
+    void authenticate(mq::ConnectionNumber connection, std::optional<std::string_view> user,
+                      std::optional<std::string_view> password) override;
+    void send(mq::ConnectionNumber connection, Buffer packets) override;
+    void set_reading(mq::ConnectionNumber connection, bool is_reading) override;
+    void close(mq::ConnectionNumber connection) override;
+    void on_problem(mq::MqttProblem problem, mq::ConnectionNumber connection, std::string_view detail) override;
+
+    Connection& connection_of(mq::ConnectionNumber connection);
+    void read(mq::ConnectionNumber connection);
+    void on_response(Buffer header, Buffer body);
+    bool lists_users(const gateway::EncodedRequest& request);
+    void wake_at(std::uint64_t time_us);
+    void poll();
+
+    MqttSurroundings& around_;
+    const std::size_t node_;
+    MqttBugPlanter planter_;
+    std::string link_to_node_;
+    gateway::RequestChannel channel_;
+    mq::MqttBroker broker_;
+    std::map<mq::ConnectionNumber, Connection> connections_;
+    std::vector<Event> events_;
+    mq::ConnectionNumber last_connection_ = 0;
+    std::uint64_t wake_us_ = kNever;
+};
+
+}  // namespace sedge::sim

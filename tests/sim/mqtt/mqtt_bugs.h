@@ -1,0 +1,51 @@
+// Bugs that the MQTT simulation must find. Each is planted by changing the engine's requests or their responses.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <set>
+#include <span>
+#include <string>
+#include <string_view>
+
+#include "node/gateway/session/request_channel.h"
+
+namespace sedge::sim {
+
+enum class MqttBug : std::uint8_t {
+    none,
+    trust_time_out,      // a publish whose outcome is unknown is acknowledged
+    commit_anyway,       // a transaction is committed although its session was fenced, or a part has failed
+    read_uncommitted,    // subscribers get aborted messages
+    forget_received,     // a stored session lacks the ids of its QoS 2 publishes
+    forget_in_flight,    // it lacks its unfinished deliveries
+    forget_release,      // it does not say that PUBREC has arrived
+    forget_will,         // it lacks its will
+    keep_will,           // it keeps a will that was published
+    skip_ahead,          // a slot of a shared subscription stores cursors behind unacknowledged messages
+    retain_first_value,  // a retained message is not replaced
+};
+
+struct MqttBugName {
+    MqttBug bug;
+    std::string_view name;
+};
+std::span<const MqttBugName> mqtt_bugs();
+
+class MqttBugPlanter {
+  public:
+    explicit MqttBugPlanter(MqttBug bug) : bug_(bug) {}
+    void plant(gateway::EncodedRequest& request);
+    void plant_in_response(Buffer& header);
+
+  private:
+    Buffer with_bug(std::string_view topic, ByteView batch);
+    Buffer session_with_bug(std::string_view key, ByteView value);
+
+    const MqttBug bug_;
+    std::uint32_t last_epoch_ = UINT32_MAX;
+    std::set<std::uint64_t> produces_;          // correlation ids
+    std::map<std::string, Buffer> remembered_;  // wills by session key, or retained values by topic
+};
+
+}  // namespace sedge::sim

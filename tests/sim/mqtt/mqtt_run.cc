@@ -1,0 +1,254 @@
+#include "tests/sim/mqtt/mqtt_run.h"
+
+#include <algorithm>
+#include <array>
+#include <list>
+
+#include "node/gateway/mqtt/base/engine_limits.h"
+#include "tests/sim/mqtt/model_device.h"
+#include "tests/sim/violation.h"
+
+namespace sedge::sim {
+namespace {
+
+constexpr std::uint64_t kMqttFaultsMs = 10'000;
+constexpr std::uint64_t kMqttSettleMs = 90'000;
+
+mq::MqttOptions options_of_seed(std::uint64_t seed) {
+    mq::MqttOptions options;
+    options.partitions = static_cast<std::uint32_t>(1 + seed % 3);
+    if (seed % 2 == 0) options.rules = {{"t/+/2", "exact"}, {"w/#", "status"}};
+    return options;
+}
+
+class MqttRun {
+  public:
+    MqttRun(std::uint64_t seed, MqttBug bug, bool is_verbose)
+        : world_(seed, seed % 7 == 0 ? 1 : 3, options_of_seed(seed), bug, is_verbose),
+          random_(world_.time.random.fork()) {}
+
+    void run();
+    Timeline& time() { return world_.time; }
+
+  private:
+    using Role = ModelDevice::Role;
+    using Log = std::map<std::string, std::vector<std::string>>;  // the payloads of each MQTT topic
+
+    void inject();
+    void crash(std::size_t node);
+    void compact();
+    std::string missing_delivery() const;
+    void settle();
+    void audit_stream(const std::string& topic, const DeviceStream& stream, const std::vector<std::string>& logged);
+    void audit_wills(const ModelDevice& device, const std::vector<std::string>& logged);
+    void audit_retained(Log& log);
+
+    MqttWorld world_;
+    Random random_;
+    DeviceStreams streams_;
+    std::list<ModelDevice> devices_;
+    bool is_calm_ = false;
+};
+
+void MqttRun::run() {
+    for (const Role role : {Role::publisher, Role::subscriber, Role::share_member}) {
+        for (std::uint64_t count = random_.between(1, 3); count > 0; --count) {
+            devices_.emplace_back(world_, streams_, devices_.size() + 1, role);
+        }
+    }
+    world_.pass(random_.magnitude(100, 2'000));
+    inject();
+    world_.pass(kMqttFaultsMs);
+    settle();
+    Log log;
+    for (const char* topic : {"mqtt", "exact", "status"}) {
+        for (LoggedRecord& record : world_.read_all(topic)) log[record.key].push_back(std::move(record.value));
+    }
+    for (const auto& [topic, stream] : streams_) audit_stream(topic, stream, log[topic]);
+    for (const ModelDevice& device : devices_) audit_wills(device, log["w/" + device.name()]);
+    audit_retained(log);
+}
+
+// --- Faults ---
+
+void MqttRun::inject() {
+    if (is_calm_) return;
+    time().later(random_.magnitude(100'000, 1'500'000), [this] { inject(); });
+    const auto node = static_cast<std::size_t>(random_.below(world_.site.size()));
+    const std::uint64_t duration_us = random_.magnitude(300'000, 7'000'000);
+    switch (random_.below(12)) {
+        case 0:
+        case 1:
+        case 2: return crash(node);
+        case 3:
+            if (!random_.one_in(3)) return;
+            for (std::size_t each = 0; each < world_.site.size(); ++each) crash(each);
+            return;
+        case 4: return world_.stop(node, [this, node] { world_.site.restart_later(node); });
+        case 5: return world_.site.isolate(node, duration_us);
+        case 6:
+            time().note("n" + std::to_string(node + 1) + " is paused for " + std::to_string(duration_us / 1000) +
+                        " ms");
+            return world_.site.node(node).pause(time().clock.now_us() + duration_us);
+        case 7: return world_.site.lose_messages(random_.between(10, 100), duration_us / 4);
+        case 8: world_.site.node(node).is_slow = random_.one_in(2); return;
+        case 9: return compact();
+        default: std::next(devices_.begin(), static_cast<std::ptrdiff_t>(random_.below(devices_.size())))->disturb();
+    }
+}
+
+// Some nodes stay away for so long that the others finish their sessions.
+void MqttRun::crash(std::size_t node) {
+    world_.end(node, random_.one_in(2));
+    if (!random_.one_in(4)) return world_.site.restart_later(node);
+    time().later(random_.between(4'000'000, 9'000'000), [this, node] { world_.site.start(node); });
+}
+
+void MqttRun::compact() {
+    for (std::size_t node = 0; node < world_.site.size(); ++node) {
+        Buffer header;
+        encode_request(1, CompactRequest{random_.one_in(3) ? mq::kRetainedTopic : mq::kSessionsTopic}, header);
+        world_.site.send(node, world_.site.node(node).nonce(), "compactor", std::move(header), {});
+    }
+    time().mark("compactions requested");
+}
+
+// --- After the faults ---
+
+// A subscriber must get what was first sent after its SUBACK. Of a share, some member must.
+std::string MqttRun::missing_delivery() const {
+    for (const ModelDevice& device : devices_) {
+        if (!device.subscribed_after()) continue;
+        const bool is_shared = device.role() == Role::share_member;
+        for (const auto& [topic, stream] : streams_) {
+            if (!topic.starts_with("t/") || (is_shared && !topic.ends_with('1'))) continue;
+            const auto before = device.subscribed_after()->find(topic);
+            std::uint64_t number = before == device.subscribed_after()->end() ? 0 : before->second;
+            const auto has_it = [&, &name = topic](const ModelDevice& each) {
+                const auto numbers = each.received().find(name);
+                return (is_shared ? each.role() == Role::share_member : &each == &device) &&
+                       numbers != each.received().end() && numbers->second.contains(number);
+            };
+            while (++number <= stream.acknowledged) {
+                if (std::ranges::any_of(devices_, has_it)) continue;
+                return (is_shared ? "the share" : device.name()) + " lacks " + topic + " " + std::to_string(number);
+            }
+        }
+    }
+    return {};
+}
+
+void MqttRun::settle() {
+    is_calm_ = true;
+    world_.site.heal();
+    for (ModelDevice& device : devices_) device.wind_down();
+    if (random_.one_in(2)) devices_.front().die();
+    // Long enough for a keep-alive to end, and for a transaction to time out.
+    constexpr std::uint64_t kQuietMs = 8'000, kLookEveryMs = 500;
+    std::string why;
+    for (std::uint64_t passed_ms = 0, quiet_ms = 0; quiet_ms < kQuietMs; passed_ms += kLookEveryMs) {
+        if (passed_ms >= kMqttSettleMs) violated("long after the last fault, " + why);
+        world_.pass(kLookEveryMs);
+        const auto busy = std::ranges::find(devices_, false, &ModelDevice::is_idle);
+        std::string problem = busy != devices_.end() ? busy->state() : missing_delivery();
+        for (std::size_t node = 0; node < world_.site.size(); ++node) {
+            const EngineHost* host = world_.host(node);
+            if (host == nullptr || host->broker().counters().buffered_bytes > 1'000) problem = "a node is not idle";
+        }
+        quiet_ms = problem.empty() ? quiet_ms + kLookEveryMs : 0;
+        if (!problem.empty()) why = problem;
+    }
+}
+
+void MqttRun::audit_stream(const std::string& topic, const DeviceStream& stream,
+                           const std::vector<std::string>& logged) {
+    std::set<std::uint64_t> seen;
+    for (const std::string& payload : logged) {
+        const std::uint64_t number = std::stoull(payload);
+        const bool is_new = seen.insert(number).second;
+        if (!is_new && !topic.ends_with('1')) violated("the log has " + topic + " " + payload + " twice");
+        if (!is_new) time().mark("QoS 1 stored twice");
+        if (is_new && !topic.ends_with('0') && number != seen.size()) {
+            violated("the log has " + topic + " " + payload + " in place of " + std::to_string(seen.size()));
+        }
+    }
+    if (seen.size() < stream.acknowledged) violated("the log lacks acknowledged messages of " + topic);
+}
+
+// A DISCONNECT may have been lost, so its connection may have left a will.
+void MqttRun::audit_wills(const ModelDevice& device, const std::vector<std::string>& logged) {
+    for (const std::string& payload : logged) {
+        if (std::ranges::count(logged, payload) > 1)
+            violated("the log has '" + payload + "' of " + device.name() + " twice");
+    }
+    for (const auto& [attempt, ending] : device.connections()) {
+        const std::string what = "the will of connection " + std::to_string(attempt) + " of " + device.name();
+        const auto will = std::ranges::find(logged, "off " + std::to_string(attempt));
+        if (will == logged.end() && ending == ModelDevice::Ending::abnormal) violated(what + " is not published");
+        if (will == logged.end()) continue;
+        time().mark("wills");
+        if (ending == ModelDevice::Ending::none) violated(what + " is published while it lives");
+        for (auto before = logged.begin(); before != will; ++before) {
+            if (before->starts_with("on ") && std::stoull(before->substr(3)) > attempt)
+                violated(what + " follows '" + *before + "'");
+        }
+    }
+}
+
+// With QoS 1 a node may store its copy of a message after the device has repeated it elsewhere and gone on.
+void MqttRun::audit_retained(Log& log) {
+    std::map<std::string, std::string> retained;
+    bool is_done = false;
+    const auto socket = world_.host(static_cast<std::size_t>(random_.below(world_.site.size())))->dial(mq::Version::v5);
+    socket->on_packet = [&](const mq::Packet& packet) {
+        is_done = is_done || std::holds_alternative<mq::Unsuback>(packet);
+        const auto* publish = std::get_if<mq::Publish>(&packet);
+        if (publish == nullptr) return;
+        require(publish->retain && retained.emplace(publish->topic, as_text(publish->payload)).second,
+                "a new subscriber gets each retained message once, and nothing else");
+    };
+    socket->send(mq::Connect{});
+    socket->send(mq::Subscribe{1, {{"#"}}});
+    world_.pass(500);
+    socket->send(mq::Unsubscribe{2, {"#"}});
+    require(world_.until([&] { return is_done; }), "a new subscriber is served");
+    socket->vanish();
+    for (const auto& [topic, payloads] : log) {
+        if (topic.starts_with("t/") || payloads.empty()) continue;
+        const bool is_right = topic.starts_with("r/") && topic.ends_with('1') ? retained.contains(topic)
+                                                                              : retained[topic] == payloads.back();
+        if (!is_right)
+            violated("the retained message of " + topic + " is '" + retained[topic] + "', not '" + payloads.back() +
+                     "'");
+        time().mark("retained messages checked");
+    }
+}
+
+}  // namespace
+
+MeshResult run_mqtt(std::uint64_t seed, MqttBug bug, bool is_verbose) {
+    MqttRun run(seed, bug, is_verbose);
+    std::string violation;
+    try {
+        run.run();
+    } catch (const Violation& found) {
+        violation = found.what;
+    }
+    return {violation.empty(), violation, run.time().fingerprint.value(), run.time().marks};
+}
+
+std::span<const std::string_view> mqtt_marks() {
+    static constexpr std::array<std::string_view, 10> kAll{"sessions resumed",
+                                                           "publishes repeated by devices",
+                                                           "PUBRELs repeated by devices",
+                                                           "deliveries repeated",
+                                                           "repeats recognized by their id",
+                                                           "QoS 1 stored twice",
+                                                           "shared deliveries",
+                                                           "wills",
+                                                           "clean stops",
+                                                           "power cuts"};
+    return kAll;
+}
+
+}  // namespace sedge::sim

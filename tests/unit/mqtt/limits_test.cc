@@ -1,0 +1,110 @@
+// Memory stays bounded, and limits have their reason codes.
+#include <algorithm>
+#include <list>
+
+#include "node/gateway/mqtt/base/engine_limits.h"
+#include "node/gateway/mqtt/codec/packet_encoder.h"
+#include "tests/unit/mqtt/scripted_client.h"
+
+namespace sedge::sim {
+
+using mq::Reason;
+
+TEST_CASE("a subscriber that does not read costs little, and gets everything later", "[limits]") {
+    MqttWorld world(1, 1);
+    ScriptedClient publisher(world, clean_connect("p")), stuck(world, clean_connect("s"));
+    const std::string payload(20'000, 'x');
+    for (int topic = 0; topic < 40; ++topic) publisher.publish("kept/" + std::to_string(topic), payload, kQos1, true);
+    stuck.socket->set_reading(false);
+    stuck.socket->send(mq::Subscribe{1, {{"#"}}});
+    world.pass(200);
+    for (int count = 0; count < 60; ++count) publisher.publish("live", payload);
+    CHECK(counters_of(world).buffered_bytes < mq::kMaxUnsentBytes + 2 * payload.size());
+    world.pass(6'000);
+    stuck.socket->set_reading(true);
+    CHECK(stuck.take(100).size() == 100);
+    CHECK(counters_of(world).buffered_bytes == 0);
+}
+
+TEST_CASE("a publisher is paused while the mesh cannot store", "[limits]") {
+    MqttWorld world(2, 3);
+    mq::Connect connect = clean_connect("p", mq::Version::v311);
+    connect.keep_alive_s = 1;
+    ScriptedClient publisher(world, connect);
+    publisher.publish("a", "first");
+    world.site.isolate(0, 5'000'000);
+    const std::string payload(50'000, 'x');
+    for (mq::PacketId id = 1; id <= 100; ++id)
+        publisher.socket->send(mq::Publish{"a", as_bytes(payload), kQos1, false, false, id});
+    world.pass(4'000);
+    REQUIRE(publisher.responses.size() < 100);
+    CHECK(counters_of(world).buffered_bytes < mq::kMaxPartitionQueuedBytes + 4 * payload.size());
+    CHECK(world.until([&] { return publisher.responses.size() == 100; }));
+}
+
+TEST_CASE("incomplete packets share one budget", "[limits]") {
+    MqttWorld world(3, 1);
+    Buffer packet;
+    mq::encode(packet, mq::Version::v5, mq::Publish{"a", Buffer(1'000'000)});
+    packet.pop_back();
+    std::list<ScriptedClient> clients;
+    for (int count = 0; count < 40; ++count) clients.emplace_back(world, clean_connect("")).socket->send_bytes(packet);
+    ScriptedClient small(world, clean_connect("small"));
+    CHECK(small.publish("a", "b") == Reason::success);
+    CHECK(counters_of(world).buffered_bytes <= mq::kMaxTotalInputBytes);
+    CHECK(std::ranges::count(clients, std::optional(Reason::quota_exceeded), &ScriptedClient::closed_for) == 7);
+}
+
+TEST_CASE("sessions, subscriptions and retained messages have limits", "[limits]") {
+    MqttWorld world(4, 1, {.max_packet_bytes = 4096, .max_sessions = 2, .max_retained_bytes = 3'000});
+    ScriptedClient first(world, clean_connect("1")), second(world, clean_connect("2"));
+    CHECK(ScriptedClient(world, clean_connect("3")).connack == Reason::quota_exceeded);
+    CHECK(ScriptedClient(world, clean_connect(std::string(257, 'x'))).connack == Reason::client_id_not_valid);
+    const std::string payload(2'000, 'x');
+    CHECK(first.publish("a", payload, kQos1, true) == Reason::success);
+    world.pass(100);
+    CHECK(first.publish("b", payload, kQos1, true) == Reason::quota_exceeded);
+    CHECK(first.publish("a", payload, kQos1, true) == Reason::success);
+    CHECK(first.publish("a", "", kQos1, true) == Reason::success);
+    world.pass(100);
+    CHECK(first.publish("b", payload, kQos1, true) == Reason::success);
+    std::size_t granted = 0;
+    while (second.subscribe({std::string(4'000, 'f') + std::to_string(granted)}) == Reason::success) ++granted;
+    CHECK(granted == mq::kMaxSubscriptionBytes / 4'203);
+    CHECK_FALSE(first.publish("a", std::string(4096, 'x')));
+    CHECK(first.closed_for == Reason::packet_too_large);
+    for (mq::PacketId id = 1; id <= mq::kReceiveMaximum + 1; ++id)
+        second.socket->send(mq::Publish{"a", {}, kQos2, false, false, id});
+    CHECK(second.await_close() == Reason::receive_maximum_exceeded);
+}
+
+TEST_CASE("devices that reconnect at once share their writes", "[limits]") {
+    constexpr std::size_t kDevices = 1'000;
+    MqttWorld world(5, 1);
+    const auto connect_all = [&](std::list<ScriptedClient>& clients) {
+        for (std::size_t each = 0; each < kDevices; ++each)
+            clients.emplace_back(world, lasting_connect(std::to_string(each)), 0, false);
+        REQUIRE(world.until([&] { return counters_of(world).connects == kDevices; }));
+    };
+    std::list<ScriptedClient> before, after;
+    connect_all(before);
+    std::size_t number = 0;
+    for (ScriptedClient& each : before)
+        each.socket->send(mq::Subscribe{1, {{"to/" + std::to_string(number++), kQos1}}});
+    world.pass(500);
+    world.end(0, false);
+    world.site.start(0);
+    produce_natively(world, "mqtt", "to/999", "order");
+    world.around.produce_requests = 0;
+    connect_all(after);
+    CHECK(after.back().take(1) == Texts{"order"});
+    CHECK(std::ranges::all_of(after, &ScriptedClient::session_present));
+    CHECK(world.around.produce_requests < kDevices / 10);
+    world.around.produce_requests = 0;
+    for (ScriptedClient& each : after) each.socket->send(mq::Publish{"from", as_bytes("1"), kQos1, false, false, 2});
+    world.pass(500);
+    CHECK(std::ranges::all_of(after, [](const ScriptedClient& each) { return each.responses.contains(2); }));
+    CHECK(world.around.produce_requests < kDevices / 10);
+}
+
+}  // namespace sedge::sim
