@@ -179,8 +179,12 @@ std::optional<Status> ProduceService::compare_cursor(const Call& call, const Top
     const CursorStep& step = *batch.extension.step;
     const OriginTable::Position* position = partition.origins == nullptr ? nullptr : partition.origins->find(step);
     const OriginCursor cursor = position == nullptr ? OriginCursor{} : position->cursor;
-    // A restore brings the cursors back as they were, although the backup may lack batches between them.
-    if (!call.request.at_offset) {
+    if (call.request.at_offset) {
+        // A backup may lack batches, and a restore may split one, so any `from` will do. A cursor that went back would
+        // make its sender store records twice.
+        if (!step.to.covers(cursor) || step.to.missed < cursor.missed)
+            return reject_by_log(call, partition, cursor_differs(cursor, step.from));
+    } else {
         if (batch.extension.has_been_in(options_.mesh_id))
             return Status{ErrorCode::bad_request, "the records were copied from this mesh, and cannot return to it"};
         if (position != nullptr && cursor.covers(step.to)) {

@@ -119,7 +119,19 @@ class CopyingRun {
                 for (std::uint64_t starts = 1 + random_.below(2); starts > 0; --starts, hub_.pass(5))
                     hub_.restart(victim);
         }
-        REQUIRE(hub_.until([this] { return has_settled(); }, 60'000));
+        wait_for_voters();
+    }
+
+    // Otherwise the next fault could take the majority.
+    void wait_for_voters() {
+        const auto all_vote = [this] {
+            hub_.pass(100);
+            if (!has_settled()) return false;
+            const TestAnswer answer = hub_.ask(hub_.leading(), ClusterInfoRequest{});
+            const auto& info = body_of<ClusterInfoResponse>(answer);
+            return info.next_voters.empty() && std::ranges::count(info.nodes, true, &NodeInfo::voter) == 3;
+        };
+        REQUIRE(hub_.until(all_vote, 600));
     }
 
     bool has_settled() {
@@ -329,11 +341,14 @@ TEST_CASE("compaction keeps the origin of each record that survives", "[broker_c
     CHECK(origins == std::vector<std::string>{"site/s/0/103", "other/s/0/2"});
 }
 
-TEST_CASE("a restore sets the cursors without comparing them", "[broker_cursors]") {
+TEST_CASE("a restore moves a cursor ahead from anywhere, but never back", "[broker_cursors]") {
     HubMesh hub(1, 1);
     ProduceRequest restore = batch_request("t");
     restore.at_offset = Offset{};
     REQUIRE(HubMesh::error(hub.ask(0, restore, copied_batch(step_over(40, 42)))) == ErrorCode::ok);
+    restore.at_offset = Offset{2};
+    CHECK(HubMesh::error(hub.ask(0, restore, copied_batch(step_over(0, 1)))) == ErrorCode::out_of_order_sequence);
+    CHECK(HubMesh::error(hub.ask(0, restore, copied_batch(step_over(40, 42)))) == ErrorCode::ok);  // a split batch
     CHECK(hub.is_duplicate(copied_batch(step_over(40, 42))));
     CHECK_FALSE(hub.is_duplicate(copied_batch(step_over(42, 43))));
 }

@@ -68,7 +68,7 @@ TEST_CASE("a compacted partition counts with its entry towards the partition lim
     CHECK(error_of(AlterTopicRequest{"t", {{"partitions", more}}}) == ErrorCode::invalid_config);
 }
 
-TEST_CASE("the cursors that a node admits fit their share of a checkpoint", "[checkpoint_budget]") {
+TEST_CASE("the cursors that a node admits fit their share, of which one topic gets half", "[checkpoint_budget]") {
     constexpr std::uint64_t kSegmentBytes = 1U << 20;
     Catalogue catalogue;
     const auto& logs = catalogue.add({TopicId{{1}}, "t", 3, 1, {}}).partitions;
@@ -83,8 +83,9 @@ TEST_CASE("the cursors that a node admits fit their share of a checkpoint", "[ch
         index.update(*logs[i % 3]);
     }
     const std::size_t bytes = encode_checkpoint(catalogue).size() - bytes_before;
-    CHECK(bytes <= checkpoint_budget::cursor_bytes(kSegmentBytes));
-    CHECK(bytes > checkpoint_budget::cursor_bytes(kSegmentBytes) / 2);
+    CHECK(bytes <= checkpoint_budget::cursor_bytes(kSegmentBytes) / 2);
+    CHECK(bytes > checkpoint_budget::cursor_bytes(kSegmentBytes) / 4);
+    CHECK(index.admit(*catalogue.add({TopicId{{2}}, "u", 1, 1, {}}).partitions[0], step, kSegmentBytes).ok());
     index.remove(logs[0]->id);
     CHECK(index.admit(*logs[1], step, kSegmentBytes).ok());
 }

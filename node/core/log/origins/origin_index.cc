@@ -34,11 +34,21 @@ Status OriginIndex::admit(const Partition& partition, const CursorStep& step, st
                                                std::to_string(limits::kMaxOriginsPerPartition) +
                                                " source partitions; copy this one into another topic"};
     }
+    // A topic may take only as much as is still free, so that its writers cannot block the copies into other topics.
+    const std::uint64_t more_bytes = OriginTable::stored_bytes(step.mesh_id, step.topic);
     const std::uint64_t most_bytes = checkpoint_budget::cursor_bytes(segment_bytes);
-    if (total_bytes_ + OriginTable::stored_bytes(step.mesh_id, step.topic) <= most_bytes) return {};
-    return {ErrorCode::invalid_config, "the cursors of copied partitions have reached this node's limit of " +
+    if (bytes_of(partition.id.topic) + total_bytes_ + 2 * more_bytes <= most_bytes) return {};
+    return {ErrorCode::invalid_config, "the topic's cursors have reached its share of the " +
                                            std::to_string(most_bytes) +
-                                           " bytes; delete topics that receive copies, or raise --segment-bytes"};
+                                           " bytes that a node has for them; copy into another topic, delete topics "
+                                           "that receive copies, or raise --segment-bytes"};
+}
+
+std::uint64_t OriginIndex::bytes_of(TopicId topic) const {
+    std::uint64_t sum = 0;
+    for (auto each = bytes_.lower_bound({topic, {}}); each != bytes_.end() && each->first.topic == topic; ++each)
+        sum += each->second;
+    return sum;
 }
 
 }  // namespace sedge::node

@@ -25,6 +25,7 @@ class OriginIndex {
 
   private:
     void set(const PartitionId& id, std::uint64_t bytes);
+    std::uint64_t bytes_of(TopicId topic) const;
 
     std::map<PartitionId, std::uint64_t> bytes_;
     std::uint64_t total_bytes_ = 0;
