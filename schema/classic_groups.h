@@ -13,6 +13,9 @@
 
 namespace sedge {
 
+// In a commit_offsets with `classic`, it deletes the partition's committed offset.
+inline constexpr Offset kNoCommittedOffset{UINT64_MAX};
+
 // A protocol with a member's metadata for it, or a member with its assignment. The nodes do not interpret the bytes.
 struct NamedBytes {
     std::string_view name;

@@ -127,6 +127,7 @@ def test_a_non_member_commits_with_metadata_and_may_go_back(client, topic):
     assert commit(7, "first") == commit(3, "zurück") == (0, 9, 3)
     assert commit(4, "x" * 5000)[0] == 12
     assert committed() == (3, "zurück")
+    assert commit(-2, "")[0] == 0 and committed() == (-1, ""), "KafkaJS resets a group like this"
 
 
 def test_a_new_member_first_gets_its_id(client):

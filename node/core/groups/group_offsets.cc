@@ -138,6 +138,27 @@ Status GroupOffsets::check_limits(std::string_view group, const Changes& changes
 
 Status GroupOffsets::commit(std::uint64_t now_ms, const GroupAsker& from, const CommitOffsetsRequest& request) {
     if (Status status = check_commit(request); !status.ok()) return status;
+    const auto deletes = [&](const GroupOffset& each) {
+        return request.is_classic && each.offset == kNoCommittedOffset;
+    };
+    if (std::ranges::none_of(request.offsets, deletes)) return store_commit(now_ms, from, request);
+
+    std::set<PartitionId> deleted;
+    for (const GroupOffset& each : request.offsets) {
+        const PartitionId id{store_.find_topic(each.topic).value_or(TopicPartitions{}).topic, each.partition};
+        if (deletes(each) && store_.group(request.group).committed.contains(id)) deleted.insert(id);
+    }
+    Result<Buffer> deletion = deletion_of(deleted);
+    if (!deletion.ok()) return deletion.status();
+    if (!store_.room().has_all()) return store_.room().refusal;  // a lesser room may hold only one of the two records
+    CommitOffsetsRequest others = request;
+    std::erase_if(others.offsets, deletes);
+    Status status = store_commit(now_ms, from, others);
+    if (status.ok() && !deletion->empty()) store_.store(request.group, std::move(*deletion));
+    return status;
+}
+
+Status GroupOffsets::store_commit(std::uint64_t now_ms, const GroupAsker& from, const CommitOffsetsRequest& request) {
     const GroupRoom& room = store_.room();
     const auto has_metadata = [](const GroupOffset& each) { return !each.metadata.empty(); };
     if (!room.new_forms.ok() && std::ranges::any_of(request.offsets, has_metadata)) return room.new_forms;
@@ -181,17 +202,22 @@ Status GroupOffsets::remove(const GroupAsker& from, const DeleteOffsetsRequest& 
                                                  std::string(each.topic) + "'; stop them first"};
         if (const PartitionId id{topic->topic, each.partition}; group.committed.contains(id)) deleted.insert(id);
     }
-    if (!deleted.empty()) {
-        const GroupRoom& room = store_.room();
-        if (!room.new_forms.ok()) return room.new_forms;
-        Buffer value = encode_offsets_deleted(deleted);
-        if (value.size() > room.record_bytes) return room.refusal;
-        if (value.size() > store_.limits().record_bytes)
-            return {ErrorCode::record_too_large, "too many partitions for one request; delete fewer at a time"};
-        store_.store(request.group, std::move(value));
-    }
+    Result<Buffer> deletion = deletion_of(deleted);
+    if (!deletion.ok()) return deletion.status();
+    if (!deletion->empty()) store_.store(request.group, std::move(*deletion));
     store_.reply(from, CommitOffsetsResponse{});
     return {};
+}
+
+Result<Buffer> GroupOffsets::deletion_of(const std::set<PartitionId>& partitions) const {
+    if (partitions.empty()) return Buffer();
+    const GroupRoom& room = store_.room();
+    if (!room.new_forms.ok()) return room.new_forms;
+    Buffer value = encode_offsets_deleted(partitions);
+    if (value.size() > room.record_bytes) return room.refusal;
+    if (value.size() > store_.limits().record_bytes)
+        return Status{ErrorCode::record_too_large, "too many partitions for one request; delete fewer at a time"};
+    return value;
 }
 
 }  // namespace sedge::node

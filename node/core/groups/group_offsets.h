@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <span>
 #include <string_view>
 
@@ -39,6 +40,10 @@ class GroupOffsets {
     Status check_partition(const GroupOffset& offset) const;
     template <class Request>
     Changes changes_of(const Request& request, bool overwrites) const;
+    // For a commit that check_commit() has passed.
+    Status store_commit(std::uint64_t now_ms, const GroupAsker& from, const CommitOffsetsRequest& request);
+    // The record that deletes these offsets, if it can be stored; empty for none.
+    Result<Buffer> deletion_of(const std::set<PartitionId>& partitions) const;
     Status check_limits(std::string_view group, const Changes& changes) const;
 
     GroupStore& store_;

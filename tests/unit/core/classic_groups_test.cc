@@ -292,6 +292,20 @@ TEST_CASE("the offsets of a subscribed topic cannot be deleted", "[classic_group
     CHECK(group.error_of(DeleteOffsetsRequest{"h", {{"u"}}}) == ErrorCode::unknown_group);
 }
 
+TEST_CASE("a member's commit can delete some offsets and store others", "[classic_groups]") {
+    ClassicPair group;
+    group.stabilize();
+    REQUIRE(group.error_of(classic_commit(group.leader, 1, 9)) == ErrorCode::ok);
+    CommitOffsetsRequest request = classic_commit(group.leader, 1, kNoCommittedOffset.value);
+    request.offsets.push_back({"t", PartitionIndex{1}, Offset{4}});
+    CHECK(group.error_of(request, kCannotStore) == ErrorCode::busy);
+    CHECK(group.describe().offsets.at(0).offset == Offset{9});
+    REQUIRE(group.error_of(request) == ErrorCode::ok);
+    group.fail_over();
+    REQUIRE(group.describe().offsets.size() == 1);
+    CHECK(group.describe().offsets.at(0).offset == Offset{4});
+}
+
 TEST_CASE("a name passes between the kinds of group while it has no members", "[classic_groups]") {
     ClassicPair group;
     group.stabilize();

@@ -2,6 +2,7 @@
 #include <catch2/catch.hpp>
 #include <fstream>
 
+#include "node/gateway/kafka/apis/brokers.h"
 #include "node/gateway/kafka/codec/sasl_tokens.h"
 #include "node/gateway/kafka/kafka_limits.h"
 #include "tests/unit/gateway/kafka_rig.h"
@@ -177,6 +178,25 @@ TEST_CASE("A limit of the coordinator is logged, because the response cannot nam
     serve_to_the_end(rig, failing_with(ErrorCode::record_too_large));
     CHECK(first_partition(only_response(rig, api_of(ApiKey::offset_commit), 8)).number("error") == 28);
     CHECK(rig.refusals == std::vector{KafkaRefusal::by_node});
+}
+
+TEST_CASE("Metadata marks the nodes' own topics, and the replicas that are down", "[kafka_session]") {
+    KafkaRig rig;
+    rig.send(sample_request(api_of(ApiKey::metadata), 9));
+    rig.respond(0, [](const RequestBody&) {
+        MetadataResponse response;
+        for (const char* name : {"__groups", "__mqtt_sessions", "__heartbeats"})
+            response.topics.push_back({name, {}, {}, {{{}, "b", {}, {"b", "gone"}, {"b"}, {}, {}, {}}}});
+        return response;
+    });
+    rig.respond(0);
+    std::vector<std::string_view> internal;
+    for (const KafkaFields& topic : only_response(rig, api_of(ApiKey::metadata), 9).items("topics")) {
+        if (topic.flag("is_internal")) internal.push_back(topic.text("name"));
+        const auto offline = topic.items("partitions").at(0).items("offline");
+        CHECK((offline.size() == 1 && offline[0].number("id") == broker_id("gone")));
+    }
+    CHECK(internal == std::vector<std::string_view>{"__consumer_offsets", "__mqtt_sessions"});
 }
 
 TEST_CASE("Errors that may pass become errors that clients retry", "[kafka_session]") {

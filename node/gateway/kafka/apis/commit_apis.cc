@@ -39,7 +39,9 @@ void commit_entries(KafkaCall& call, PartitionEntries& entries) {
     std::vector<GroupOffset> offsets;
     for (const PartitionEntry& entry : entries) {
         if (!entry.is_ok()) continue;
-        const Offset offset{static_cast<std::uint64_t>(entry.fields.number("offset"))};
+        // Clients take a negative offset for none, and some reset a group by committing one.
+        const std::int64_t number = entry.fields.number("offset");
+        const Offset offset = number < 0 ? kNoCommittedOffset : Offset{static_cast<std::uint64_t>(number)};
         offsets.push_back({entry.topic, entry.partition, offset, {}, entry.fields.text("metadata")});
     }
     if (offsets.empty()) return respond_with_errors(call, entries);
@@ -104,7 +106,8 @@ void serve_offset_commit(KafkaCall& call) {
     PartitionEntries& entries = hold_partition_entries(call);
     if (!names_legal_group(call)) fail_remaining(entries, KafkaError::invalid_group_id);
     for (PartitionEntry& entry : entries) {
-        if (entry.fields.number("offset") < 0) entry.error = KafkaError::offset_out_of_range;
+        if (call.key() == ApiKey::txn_offset_commit && entry.fields.number("offset") < 0)
+            entry.error = KafkaError::offset_out_of_range;
         if (entry.fields.text("metadata").size() > limits::kMaxCommitMetadataBytes) {
             entry.error = KafkaError::offset_metadata_too_large;
         }

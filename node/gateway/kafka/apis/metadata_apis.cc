@@ -26,7 +26,7 @@ void write_listed_topic(KafkaWriter& out, const ListedTopic& topic, const Broker
     out.error(topic.error);
     out.text("name", topic.info.name);
     out.bytes("id", std::as_bytes(std::span(topic.info.id.bytes)));
-    out.number("is_internal", topic.info.name == kOffsetsTopic ? 1 : 0);
+    out.number("is_internal", is_internal_for_kafka(topic.info.name) ? 1 : 0);
     out.array("partitions", topic.info.partitions, [&brokers](KafkaWriter& item, const PartitionInfo& partition) {
         item.error(partition.leader ? KafkaError::none : KafkaError::leader_not_available);
         item.number("index", partition.partition.value);

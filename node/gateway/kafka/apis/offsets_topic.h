@@ -10,6 +10,11 @@ namespace sedge::gateway::kafka {
 
 inline constexpr std::string_view kOffsetsTopic = "__consumer_offsets";
 
+// Clients leave these out of subscriptions by pattern. Applications have topics of their own that begin with "__".
+inline bool is_internal_for_kafka(std::string_view name) {
+    return name == kOffsetsTopic || name.starts_with("__mqtt_");
+}
+
 inline std::string_view native_topic_name(std::string_view name) { return name == kOffsetsTopic ? kGroupsTopic : name; }
 inline std::string_view kafka_topic_name(std::string_view name) { return name == kGroupsTopic ? kOffsetsTopic : name; }
 
