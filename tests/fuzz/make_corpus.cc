@@ -235,6 +235,8 @@ void add_groups(const Corpus& corpus) {
     corpus.add("groups", "assignment", assignment);
     const node::ClassicMember classic{"edge", "client", "host", 10'000, 30'000, {{"range", assignment}}, assignment};
     corpus.add("groups", "classic", node::encode_classic_record({"consumer", "range", "a", 1, node::ClassicState::stable, {{"a", classic}}}));
+    const auto only = [&](const char* id) { return node::ClassicGroup{"consumer", "range", id, 1, node::ClassicState::stable, {{id, classic}}}; };
+    corpus.add("groups", "classic_change", node::encode_classic_change(only("b"), only("a")));
     corpus.add("groups", "deleted", node::encode_group_deleted());
 }
 
