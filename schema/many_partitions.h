@@ -64,7 +64,7 @@ struct FetchManyRequest {
     bool as_stored = false;  // as in FetchRequest
     // "zstd", "lz4" or "none": the node cuts the batches to fit max_bytes and compresses them, see piece_cutting.h.
     std::string_view cut{};
-    std::string_view skip_mesh{};  // with `cut`: records that have been in this mesh arrive as empty batches
+    std::string_view skip_mesh{};     // with `cut`: records that have been in this mesh arrive as empty batches
     std::string_view direct_label{};  // as in ProduceManyRequest
 };
 
