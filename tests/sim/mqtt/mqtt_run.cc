@@ -145,6 +145,7 @@ void MqttRun::settle() {
     if (random_.one_in(2)) devices_.front().die();
     // Long enough for a keep-alive to end, and for a transaction to time out.
     constexpr std::uint64_t kQuietMs = 8'000, kLookEveryMs = 500;
+    constexpr std::uint64_t kPingBytes = 30;  // less than any record that waits to be stored
     std::string why;
     for (std::uint64_t passed_ms = 0, quiet_ms = 0; quiet_ms < kQuietMs; passed_ms += kLookEveryMs) {
         if (passed_ms >= kMqttSettleMs) violated("long after the last fault, " + why);
@@ -153,7 +154,8 @@ void MqttRun::settle() {
         std::string problem = busy != devices_.end() ? busy->state() : missing_delivery();
         for (std::size_t node = 0; node < world_.site.size(); ++node) {
             const EngineHost* host = world_.host(node);
-            if (host == nullptr || host->broker().counters().buffered_bytes > 1'000) problem = "a node is not idle";
+            if (host == nullptr || host->broker().counters().buffered_bytes > kPingBytes)
+                problem = "a node is not idle";
         }
         quiet_ms = problem.empty() ? quiet_ms + kLookEveryMs : 0;
         if (!problem.empty()) why = problem;

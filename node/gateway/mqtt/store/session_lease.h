@@ -34,7 +34,8 @@ class LeaseHolder : public EngineTask {
     virtual StoredSession snapshot() = 0;
     // A staged message is committed, or has failed for good. From now on snapshot() must reflect that.
     virtual void on_staged_done(PacketId id, Reason reason) = 0;
-    // Asked when the partition of a staged message fails while the sessions' topic works. True fails them all.
+    // Asked when the partition of a staged message has failed for seconds while the sessions' topic works.
+    // True fails all its staged messages.
     virtual bool gives_up_staged() { return false; }
     // Another task of this node wants the session. Returns true if the holder will store it and release the lease.
     virtual bool on_contender(TaskNumber contender) = 0;

@@ -193,7 +193,7 @@ void SessionWriter::pause_suspects(const std::vector<std::size_t>& failed_parts)
         const std::uint64_t pause_ms = std::clamp(2 * lease.staged_pause_ms_, kLeastStagedPauseMs, kMostStagedPauseMs);
         lease.staged_pause_ms_ = is_suspect ? pause_ms : 0;
         lease.staged_due_ms_ = context_.now_ms() + lease.staged_pause_ms_;
-        if (!is_suspect || !lease.holder_->gives_up_staged()) continue;
+        if (lease.staged_pause_ms_ < kMostStagedPauseMs || !lease.holder_->gives_up_staged()) continue;
         while (!lease.staged_.empty()) finish_staged(lease, Reason::unspecified_error);
     }
 }
