@@ -91,6 +91,19 @@ TEST_CASE("retained messages follow the subscription's options", "[delivery]") {
     CHECK(world.until([&] { return counters_of(world).retained_messages == 1; }));
 }
 
+TEST_CASE("a SUBSCRIBE takes effect behind the same client's publishes", "[delivery]") {
+    MqttWorld world(7, 1);
+    ScriptedClient client(world, clean_connect("c"));
+    client.publish("other", "creates the topics", kQos1, true);
+    world.site.node(0).is_slow = true;
+    client.socket->send(mq::Publish{"a", as_bytes("retained"), kQos0, true});
+    client.socket->send(mq::Publish{"a", as_bytes("too early")});
+    client.subscribe({"a"});
+    world.pass(2'000);
+    REQUIRE(client.take(1) == Texts{"retained"});
+    CHECK(client.messages.back().retain);
+}
+
 TEST_CASE("a session that is behind keeps its order, and a new subscription does not reach back", "[delivery]") {
     MqttWorld world(3, 1);
     mq::Connect connect = lasting_connect("s");

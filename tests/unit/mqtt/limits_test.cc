@@ -78,6 +78,21 @@ TEST_CASE("sessions, subscriptions and retained messages have limits", "[limits]
     CHECK(second.await_close() == Reason::receive_maximum_exceeded);
 }
 
+TEST_CASE("the number of shares is limited", "[limits]") {
+    MqttWorld world(6, 1);
+    ScriptedClient first(world, clean_connect("1")), second(world, clean_connect("2"));
+    Texts filters;
+    for (std::size_t each = 0; each < mq::kMaxShares; ++each)
+        filters.push_back("$share/" + std::to_string(each) + "/a");
+    for (std::size_t half = 0; half < 2; ++half) {
+        mq::Subscribe packet{1};
+        for (std::size_t each = half; each < filters.size(); each += 2) packet.entries.push_back({filters[each]});
+        CHECK((half == 0 ? first : second).request(packet, 1) == Reason::success);
+    }
+    CHECK(first.subscribe({"$share/more/a"}) == Reason::quota_exceeded);
+    CHECK(first.subscribe({filters[1]}) == Reason::success);
+}
+
 TEST_CASE("devices that reconnect at once share their writes", "[limits]") {
     constexpr std::size_t kDevices = 1'000;
     MqttWorld world(5, 1);

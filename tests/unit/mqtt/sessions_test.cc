@@ -116,6 +116,22 @@ TEST_CASE("the engine starts again when its sessions' topic is deleted", "[sessi
     CHECK((again.connack == Reason::success && !again.session_present));
 }
 
+TEST_CASE("the sessions' topic gains replicas when more nodes are there", "[sessions]") {
+    MqttWorld world(10, 3);
+    world.end(2, false);
+    world.pass(5'000);
+    const ScriptedClient client(world, lasting_connect("d"));
+    const auto replicas = [&] {
+        const gateway::Reply reply = world.ask(DescribeTopicRequest{"__mqtt_sessions"});
+        return std::get<TopicResponse>(reply.body).topic.partitions.at(0).isr.size();
+    };
+    CHECK(replicas() == 2);
+    world.site.start(2);
+    world.pass(10'000);
+    CHECK(replicas() == 3);
+    CHECK(client.socket->is_open());
+}
+
 TEST_CASE("a client id belongs to its user", "[sessions]") {
     MqttWorld world(7, 3);
     world.around.users = {{"ann", {}}, {"bob", {}}};

@@ -30,6 +30,7 @@ inline constexpr std::size_t kMaxTotalQueuedBytes = 16U << 20;  // of publishes 
 inline constexpr std::size_t kMaxPartitionQueuedBytes = 2U << 20;
 inline constexpr std::size_t kMaxTotalSubscriptionBytes = 64U << 20;
 inline constexpr std::size_t kMaxCachedRecordBytes = 8U << 20;  // for subscribers that are behind
+inline constexpr std::size_t kMaxShares = 1'000;                // different shared subscriptions, in the mesh
 inline constexpr std::size_t kMeanSessionBytes = 1024;          // times max_sessions: all stored sessions
 
 // --- Times ---

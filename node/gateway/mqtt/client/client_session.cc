@@ -126,6 +126,8 @@ Handling ClientSession::on_packet(const Packet& packet) {
         return intake_.on_publish(*publish, delivery_ && delivery_->subscriptions().has_no_local());
     }
     if (const auto* subscribe = std::get_if<Subscribe>(&packet)) {
+        // Behind the client's own publishes: it expects those that are retained as such, and the others not at all.
+        if (!intake_.is_idle()) return Handling::later;
         return delivery().subscriptions().on_subscribe(*subscribe);
     }
     if (const auto* connect = std::get_if<Connect>(&packet)) {

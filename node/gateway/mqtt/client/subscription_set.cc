@@ -196,6 +196,7 @@ Reason SubscriptionSet::add(const SubscribeEntry& entry, std::uint32_t identifie
         const std::size_t bytes = subscription_bytes(entry.filter, added);
         if (subscriptions_.size() >= kMaxSubscriptions || bytes_ + bytes > kMaxSubscriptionBytes ||
             core_.context().memory.subscription_bytes >= kMaxTotalSubscriptionBytes ||
+            (is_share && !core_.services.shares.has_capacity_for(entry.filter)) ||
             ((core_.is_persistent() || is_share) && !core_.services.writer.table().has_capacity())) {
             core_.wire.report(MqttProblem::limit, "the session, the node or the mesh has too many subscriptions");
             return Reason::quota_exceeded;

@@ -42,6 +42,8 @@ class ShareDirectory {
   public:
     void join(std::string_view share, ShareMember& member);
     void leave(std::string_view share, ShareMember& member);
+    std::size_t size() const { return shares_.size(); }
+    bool contains(std::string_view share) const { return shares_.contains(share); }
     // Offers the message to the members in turn.
     ShareMember::Outcome offer(std::string_view share, const MqttMessage& message, const ShareReceipt& receipt);
 

@@ -27,6 +27,12 @@ bool SharePlanner::may_have_members(std::string_view share) const {
     return shares_.contains(share) || read_version_ != writer_.table().share_version();
 }
 
+// The directory also has the shares of this node that are not stored yet.
+bool SharePlanner::has_capacity_for(std::string_view share) const {
+    return std::max(shares_.size(), directory_.size()) < kMaxShares || shares_.contains(share) ||
+           directory_.contains(share);
+}
+
 void SharePlanner::poll() {
     SessionTable& table = writer_.table();
     bool has_changed = std::erase_if(slots_, [](const auto& each) { return each.second->is_retired(); }) > 0;

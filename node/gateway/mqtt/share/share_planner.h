@@ -24,6 +24,8 @@ class SharePlanner {
     const std::vector<TopicOffsets>* birth_of(std::string_view share) const;
     // Also true while the members have not been read since the last change of the table.
     bool may_have_members(std::string_view share) const;
+    // Whether a session may join the share.
+    bool has_capacity_for(std::string_view share) const;
     bool holds_slots() const { return !slots_.empty(); }
 
     void poll();
