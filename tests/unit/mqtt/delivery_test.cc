@@ -102,6 +102,9 @@ TEST_CASE("a SUBSCRIBE takes effect behind the same client's publishes", "[deliv
     world.pass(2'000);
     REQUIRE(client.take(1) == Texts{"retained"});
     CHECK(client.messages.back().retain);
+    client.socket->send(mq::Subscribe{8, {{"other"}}});
+    client.request(mq::Unsubscribe{9, {"other"}}, 9);
+    CHECK(client.take(1) == Texts{"creates the topics"});
 }
 
 TEST_CASE("a session that is behind keeps its order, and a new subscription does not reach back", "[delivery]") {

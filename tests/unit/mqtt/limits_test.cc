@@ -82,6 +82,7 @@ TEST_CASE("the number of shares is limited", "[limits]") {
     MqttWorld world(6, 1);
     ScriptedClient first(world, clean_connect("1")), second(world, clean_connect("2"));
     Texts filters;
+    filters.reserve(mq::kMaxShares);
     for (std::size_t each = 0; each < mq::kMaxShares; ++each)
         filters.push_back("$share/" + std::to_string(each) + "/a");
     for (std::size_t half = 0; half < 2; ++half) {

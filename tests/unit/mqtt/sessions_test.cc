@@ -116,19 +116,28 @@ TEST_CASE("the engine starts again when its sessions' topic is deleted", "[sessi
     CHECK((again.connack == Reason::success && !again.session_present));
 }
 
-TEST_CASE("the sessions' topic gains replicas when more nodes are there", "[sessions]") {
+TEST_CASE("the engine's topics get as many replicas as nodes live, and more later", "[sessions]") {
     MqttWorld world(10, 3);
-    world.end(2, false);
+    for (const std::size_t node : {0U, 2U}) world.end(node, false);
+    world.site.start(0);
     world.pass(5'000);
-    const ScriptedClient client(world, lasting_connect("d"));
-    const auto replicas = [&] {
-        const gateway::Reply reply = world.ask(DescribeTopicRequest{"__mqtt_sessions"});
+    ScriptedClient client(world, lasting_connect("d"));
+    client.publish("a", "b");
+    const auto replicas = [&](std::string_view topic) {
+        const gateway::Reply reply = world.ask(DescribeTopicRequest{topic});
         return std::get<TopicResponse>(reply.body).topic.partitions.at(0).isr.size();
     };
-    CHECK(replicas() == 2);
+    CHECK((replicas("__mqtt_sessions") == 2 && replicas("mqtt") == 2));
     world.site.start(2);
+    REQUIRE(world.until([&] { return world.site.node(2).broker().partitions().size() == 2; }));
+    world.pass(100);
+    client.publish("a", "b", kQos1, true);
+    CHECK(replicas("__mqtt_retained") == 3);
     world.pass(10'000);
-    CHECK(replicas() == 3);
+    CHECK((replicas("__mqtt_sessions") == 3 && replicas("mqtt") == 3));
+    REQUIRE(world.ask(AlterTopicRequest{"__mqtt_sessions", {{"replicas", "2"}}}).error() == nullptr);
+    world.pass(15'000);
+    CHECK(replicas("__mqtt_sessions") == 2);
     CHECK(client.socket->is_open());
 }
 

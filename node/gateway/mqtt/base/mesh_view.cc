@@ -75,25 +75,35 @@ void MappedTopic::on_metadata(const TopicInfo& info, std::uint32_t storing_nodes
     if (step_ == Step::none && (tag_of(info.id) != tag_ || info.partitions.size() != partitions_)) {
         step_ = Step::look_up;
     }
+    if (info.partitions.empty() || tag_of(info.id) != tag_) return;
+    // A number that has fallen is an operator's decision.
+    const std::size_t present = info.partitions.front().replicas.size();
+    most_replicas_ = std::max(most_replicas_, present);
     const std::uint32_t wanted = std::min(spec_.replicas, storing_nodes);
-    if (!spec_.gains_replicas || info.partitions.empty() || context_.now_ms() < next_growth_ms_) return;
-    if (info.partitions.front().replicas.size() >= wanted) return;
+    const bool may_grow = (spec_.is_internal || created_tag_ == tag_) && present == most_replicas_;
+    if (!may_grow || present >= wanted || context_.now_ms() < next_growth_ms_) return;
     next_growth_ms_ = context_.now_ms() + kGrowthRetryMs;
     const std::string replicas = std::to_string(wanted);
     alter_call_.start(AlterTopicRequest{name_, {{"replicas", replicas}}}, [](const Reply&) {});
 }
 
-void MappedTopic::poll(std::uint32_t storing_nodes) {
+void MappedTopic::poll() {
     if (step_ == Step::none || call_.is_pending() || !context_.is_due(retry_.due_ms())) return;
-    if (step_ == Step::create) return create(storing_nodes);
+    if (step_ == Step::create) return create(spec_.replicas);
     call_.start(DescribeTopicRequest{name_}, [this](const Reply& reply) { on_reply(reply); });
 }
 
-void MappedTopic::create(std::uint32_t storing_nodes) {
-    if (storing_nodes == 0) return;  // no metadata yet
-    CreateTopicRequest request{name_, spec_.partitions, std::min(spec_.replicas, storing_nodes), {}};
+// The node rejects more replicas than it knows living nodes. Its view is newer than the last metadata.
+void MappedTopic::create(std::uint32_t replicas) {
+    CreateTopicRequest request{name_, spec_.partitions, replicas, {}};
     for (const auto& [key, value] : spec_.config) request.config.emplace_back(key, value);
-    call_.start(request, [this](const Reply& reply) { on_reply(reply); });
+    call_.start(request, [this, replicas](const Reply& reply) {
+        const ErrorResponse* error = reply.error();
+        if (error != nullptr && error->status.code == ErrorCode::invalid_config && replicas > 1)
+            return create(replicas - 1);
+        if (error == nullptr) created_tag_ = tag_of(std::get<TopicResponse>(reply.body).topic.id);
+        on_reply(reply);
+    });
 }
 
 void MappedTopic::on_reply(const Reply& reply) {
@@ -110,7 +120,7 @@ void MappedTopic::on_reply(const Reply& reply) {
     for (const auto& [key, value] : info.config) {
         if (key == "max_batch_bytes") max_batch_bytes_ = to_size(parse_size_bytes(value).value_or(max_batch_bytes_));
     }
-    tag_ = tag_of(info.id);
+    if (std::exchange(tag_, tag_of(info.id)) != tag_of(info.id)) most_replicas_ = 0;
     partitions_ = static_cast<std::uint32_t>(info.partitions.size());
     step_ = Step::none;
     is_needed_ = false;
@@ -173,7 +183,7 @@ std::size_t MeshView::rank() const {
 }
 
 void MeshView::poll() {
-    for (auto& [name, topic] : topics_) topic.poll(storing_nodes_);
+    for (auto& [name, topic] : topics_) topic.poll();
     if (call_.is_pending() || !context_.is_due(next_metadata_ms_)) return;
     MetadataRequest request;
     for (const auto& [name, topic] : topics_) request.topics.emplace_back(name);
@@ -186,18 +196,17 @@ void MeshView::on_metadata(const Reply& reply) {
     next_metadata_ms_ = context_.now_ms() + (metadata != nullptr ? kMetadataEveryMs : kTickMs);
     if (metadata == nullptr) return;
     living_.clear();
-    storing_nodes_ = 0;
+    std::uint32_t storing_nodes = 0;
     for (const NodeInfo& node : metadata->nodes) {
         if (node.state != "alive" && node.state != "suspect") continue;
         living_.push_back(node.name);
         dead_since_ms_.erase(node.name);
-        if (takes_replicas(node)) ++storing_nodes_;
+        if (takes_replicas(node)) ++storing_nodes;
     }
-    storing_nodes_ = std::max(storing_nodes_, 1U);
     std::ranges::sort(living_);
     for (const TopicInfo& info : metadata->topics) {
         const auto found = topics_.find(info.name);
-        if (found != topics_.end()) found->second.on_metadata(info, storing_nodes_);
+        if (found != topics_.end()) found->second.on_metadata(info, storing_nodes);
     }
 }
 

@@ -1,7 +1,8 @@
 // What the MQTT engine knows of its mesh: which nodes live, and the topics that it uses. Pure.
 //
 // A topic is created when it is first needed, not at the start. By then the other nodes have usually joined, and an
-// operator has had the chance to create it with other settings.
+// operator has had the chance to create it with other settings. If too few nodes live then, it gains replicas later:
+// an internal topic through any engine, and a topic of the rules through the one that has created it.
 #pragma once
 
 #include <cstddef>
@@ -27,7 +28,7 @@ class MappedTopic {
         std::uint32_t partitions = 1;
         std::uint32_t replicas = 1;
         std::vector<std::pair<std::string, std::string>> config{};
-        bool gains_replicas = false;  // when the mesh grows
+        bool is_internal = false;
     };
 
     MappedTopic(EngineContext& context, std::string topic, Spec spec);
@@ -46,12 +47,12 @@ class MappedTopic {
     std::size_t max_batch_bytes() const { return max_batch_bytes_; }
 
     void on_metadata(const TopicInfo& info, std::uint32_t storing_nodes);
-    void poll(std::uint32_t storing_nodes);
+    void poll();
 
   private:
     enum class Step : std::uint8_t { none, look_up, create };
 
-    void create(std::uint32_t storing_nodes);
+    void create(std::uint32_t replicas);
     void on_reply(const Reply& reply);
 
     EngineContext& context_;
@@ -65,6 +66,8 @@ class MappedTopic {
     std::uint64_t tag_ = 0;
     std::uint32_t partitions_ = 0;
     std::size_t max_batch_bytes_ = limits::kDefaultBatchBytes;
+    std::uint64_t created_tag_ = 0;
+    std::size_t most_replicas_ = 0;
     std::uint64_t next_growth_ms_ = 0;
 };
 
@@ -104,7 +107,6 @@ class MeshView {
     std::uint64_t next_metadata_ms_ = 0;
     std::vector<std::string> living_;  // sorted
     std::map<std::string, std::uint64_t, std::less<>> dead_since_ms_;
-    std::uint32_t storing_nodes_ = 0;
 };
 
 }  // namespace sedge::gateway::mqtt

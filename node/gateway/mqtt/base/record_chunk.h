@@ -24,8 +24,8 @@ class RecordChunk {
   public:
     // Stands for offsets without records.
     RecordChunk(std::uint64_t from, std::uint64_t to) : begin_(from), end_(to) {}
-    RecordChunk(RecordChunk&&) = default;
-    RecordChunk& operator=(RecordChunk&&) = default;
+    RecordChunk(RecordChunk&&) noexcept = default;
+    RecordChunk& operator=(RecordChunk&&) noexcept = default;
 
     // The request whose response decode() reads.
     static FetchRequest request(std::string_view topic, std::uint32_t partition, std::uint64_t from,

@@ -128,7 +128,9 @@ Handling ClientSession::on_packet(const Packet& packet) {
     if (const auto* subscribe = std::get_if<Subscribe>(&packet)) {
         // Behind the client's own publishes: it expects those that are retained as such, and the others not at all.
         if (!intake_.is_idle()) return Handling::later;
-        return delivery().subscriptions().on_subscribe(*subscribe);
+        const Handling handling = delivery().subscriptions().on_subscribe(*subscribe);
+        delivery_->advance();  // the retained messages, before an UNSUBSCRIBE that may follow
+        return handling;
     }
     if (const auto* connect = std::get_if<Connect>(&packet)) {
         on_connect(*connect);
@@ -331,12 +333,10 @@ void ClientSession::resume() {
     phase_ = Phase::online;
 }
 
-// Deliveries are tried before the backlog too, so that retained messages do not wait behind a further SUBSCRIBE.
 void ClientSession::serve() {
     ClientWire& wire = core_.wire;
     wire.release(*core_.lease);
     intake_.advance();
-    if (delivery_ && wire.has_backlog()) delivery_->advance();
     if (wire.has_backlog()) {
         wire.resume(*this);
         intake_.advance();
