@@ -68,7 +68,7 @@ VoterFate VoterManager::fate_of(Now now, AcceptorId id) {
         if (owner != nullptr && owner->state == MemberState::alive && owner->facts.acceptor != AcceptorId{}) {
             return VoterFate::lost;
         }
-    } else if (cluster_.member(home->facts.name)->id != home->id) {
+    } else if (cluster_.is_replaced_by_namesake(home->id)) {
         return VoterFate::lost;
     } else if (home->is_living()) {
         missing_since_ms_.erase(id);
@@ -90,7 +90,7 @@ VoterManager::MissingVotes VoterManager::missing_votes() const {
         const Member* home = member_with_acceptor(members, id);
         if (home == nullptr) {
             ++missing.unknown;
-        } else if (cluster_.member(home->facts.name)->id != home->id) {
+        } else if (cluster_.is_replaced_by_namesake(home->id)) {
             ++missing.lost;
         } else if (!home->is_living()) {
             missing.away.push_back(home->facts.name);
