@@ -14,3 +14,11 @@ def test_the_demo_ends_in_nothing_lost(monkeypatch):
     done = subprocess.run([sys.executable, "-B", STORY, BIN], capture_output=True, text=True, timeout=2 * PATIENCE_S, check=False)
     assert done.returncode == 0, done.stdout + done.stderr
     assert "nothing lost" in done.stdout.splitlines()[-1]
+
+
+def test_the_edge_demo_ends_in_nothing_lost_or_doubled(monkeypatch):
+    monkeypatch.setenv("SEDGE_CONFIG", "/dev/null")
+    command = [sys.executable, "-B", STORY.with_name("demo_edge.py"), BIN]
+    done = subprocess.run(command, capture_output=True, text=True, timeout=2 * PATIENCE_S, check=False)
+    assert done.returncode == 0, done.stdout + done.stderr
+    assert done.stdout.splitlines()[-1] == "nothing lost, nothing doubled"
