@@ -42,7 +42,6 @@ export function linksPage(history) {
     { title: "Link", cell: (each) => link("links", each.link) },
     { title: "State", cell: stateBadge },
     { title: "Remote", optional: true, cell: (each) => each.remotes.join(", ") },
-    { title: "Copies", optional: true, cell: copies },
     { title: "Rate", numeric: true, optional: true, cell: (each) => byteRate(each.rate) },
     { title: "Catches up in", numeric: true, optional: true, cell: catchUp },
     { title: "Lag", numeric: true, cell: (each) => [sparkline(history.series(`link-lag:${each.link}`)), format.count(each.lag_records)] },
