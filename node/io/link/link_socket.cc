@@ -89,7 +89,8 @@ void LinkSocket::follow_dealer() {
         case hung_up: return fail_in_handshake();
         case mechanism_mismatch: return fail_for_mechanism();
         case unknown_key:
-            return fail("unknown_user", "the mesh at " + address_ + " has no user with the link's key; add one there " +
+            return fail("unknown_user", address_ +
+                                            " knows no user with the link's key; if that is a client port, add one " +
                                             "with `sedge user add NAME --public-key='" +
                                             (keys_ ? to_z85(keys_->own.public_key) : "") + "'`");
         case connection_quota:
