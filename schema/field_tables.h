@@ -37,7 +37,8 @@ inline constexpr auto kFields<ProduceManyResponse> =
 template <>
 inline constexpr auto kFields<FetchPart> =
     std::tuple{required("topic", &FetchPart::topic), required("partition", &FetchPart::partition),
-               required("offset", &FetchPart::offset), optional("max_bytes", &FetchPart::max_bytes)};
+               required("offset", &FetchPart::offset), optional("max_bytes", &FetchPart::max_bytes),
+               optional("until", &FetchPart::until)};
 
 template <>
 inline constexpr auto kFields<FetchManyRequest> = std::tuple{required("partitions", &FetchManyRequest::partitions),

@@ -52,6 +52,7 @@ struct FetchPart {
     PartitionIndex partition{};
     Offset offset{};
     std::uint32_t max_bytes = limits::kDefaultFetchBytes;
+    Offset until{};  // with FetchManyRequest::cut, and if it is above `offset`: the batches end here at the latest
 };
 
 // "fetch_many": responds as soon as any part has records or an error, and otherwise after max_wait_ms.
