@@ -32,7 +32,7 @@ class PieceGatherer {
     }
 
     Result<BatchPiece> gather(ByteView batches) {
-        while (piece_.spent_bytes < batches.size()) {
+        while (piece_.spent_bytes < batches.size() && piece_.next < rules_.until) {
             const ByteView rest = batches.subspan(piece_.spent_bytes);
             const auto header = read_batch_header(rest);
             if (!header.ok()) return header.status();
@@ -40,8 +40,8 @@ class PieceGatherer {
             const auto is_spent = take(*header, rest.first(header->size_bytes));
             if (!is_spent.ok()) return is_spent.status();
             if (!*is_spent) break;
-            piece_.next = header->end_offset();
-            piece_.spent_bytes += header->size_bytes;
+            piece_.next = std::min(header->end_offset(), rules_.until);
+            if (piece_.next == header->end_offset()) piece_.spent_bytes += header->size_bytes;
         }
         return finish();
     }
@@ -53,7 +53,7 @@ class PieceGatherer {
         return piece_.spent_bytes == 0 || (header.epoch == epoch_ && header.end_offset() - from_ <= UINT32_MAX);
     }
 
-    // False if the piece ends before the batch does.
+    // False if the piece is full before the batch, or the rules' `until`, is reached.
     Result<bool> take(const BatchHeader& header, ByteView batch) {
         const auto extension = read_extension(header, batch);
         if (!extension.ok()) return extension.status();
@@ -81,6 +81,7 @@ class PieceGatherer {
         while (cursor.next(record_)) {
             const Offset offset = cursor.offset();
             if (offset < from_) continue;
+            if (offset >= rules_.until) break;
             if (builder_.empty()) base_ = end_ = offset;
             const bool fits = plain_bytes() + cursor.bytes().size() <= max_plain_bytes_ &&
                               offset - base_ < limits::kMaxRecordsPerBatch;

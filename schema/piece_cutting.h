@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <optional>
 #include <string_view>
 
@@ -28,6 +29,8 @@ struct CutRules {
     std::size_t expected_ratio = 1;
     // Whether a piece may span empty batches. It never spans records that are left out.
     bool spans_holes = true;
+    // The piece ends here at the latest. It lies behind the piece's first offset.
+    Offset until{UINT64_MAX};
 };
 
 // Consecutive records of one leader epoch and one origin.

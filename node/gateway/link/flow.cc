@@ -14,8 +14,12 @@ constexpr std::uint64_t kLocalTopicsPerSurvey = 50;
 
 }  // namespace
 
-Flow::Flow(const Route& route)
-    : route_(route), pacer_(route), survey_(route_), reader_(route_, pacer_, queue_), writer_(route_, pacer_, queue_) {}
+Flow::Flow(const LinkRoute& route)
+    : route_(route),
+      pacer_(route.link, route.tuning),
+      survey_(route_),
+      reader_(route_, pacer_, queue_),
+      writer_(route_, pacer_, queue_) {}
 
 void Flow::on_disconnect() {
     if (route_.is_pull()) survey_.cancel();
@@ -125,7 +129,7 @@ std::uint64_t Flow::lag_records() const {
 
 std::uint64_t Flow::buffered_bytes() const {
     std::uint64_t bytes = 0;
-    for (const auto& copy : copies_) bytes += copy->buffered_bytes();
+    for (const auto& copy : copies_) bytes += copy->buffered_bytes() + copy->read_ahead().buffered_bytes();
     return bytes;
 }
 

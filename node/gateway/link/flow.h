@@ -16,7 +16,7 @@ namespace sedge::gateway::link {
 
 class Flow {
   public:
-    explicit Flow(const Route& route);
+    explicit Flow(const LinkRoute& route);
     Flow(const Flow&) = delete;
     Flow& operator=(const Flow&) = delete;
 
@@ -48,7 +48,7 @@ class Flow {
 
     std::optional<std::uint32_t> find_backlog_priority(Moment& moment) const;
 
-    const Route route_;
+    const LinkRoute route_;
     Pacer pacer_;
     FairQueue queue_;
     TopicSurvey survey_;

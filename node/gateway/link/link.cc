@@ -23,8 +23,8 @@ Link::Link(LinkDefinition definition, RequestChannel& local, Dialer& dialer, con
       far_{uplink_.channel(), Side::far},
       hello_(local),
       hello_trouble_(tuning) {
-    if (!definition_.push.empty()) flows_[0].emplace(Route{definition_, tuning_, local_, far_});
-    if (!definition_.pull.empty()) flows_[1].emplace(Route{definition_, tuning_, far_, local_});
+    if (!definition_.push.empty()) flows_[0].emplace(LinkRoute{definition_, tuning_, local_, far_});
+    if (!definition_.pull.empty()) flows_[1].emplace(LinkRoute{definition_, tuning_, far_, local_});
 }
 
 void Link::poll(Moment& moment, const Backlogs& rivals) {

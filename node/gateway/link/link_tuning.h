@@ -19,7 +19,7 @@ struct LinkTuning {
     // How often the link looks at the topics of its own mesh.
     std::uint64_t survey_ms = 1'000;
     // How often it compares an idle topic with the receiver, whose topic may have been deleted or restored.
-    std::uint64_t audit_ms = 600'000;
+    std::uint64_t audit_ms = 3'600'000;
     // Offsets with nothing to copy wait so long for a record to carry the cursor past them; then an empty batch does.
     std::uint64_t advance_ms = 60'000;
     // The delay that the link's own data may add to the line. A new record waits about this long behind a backlog.

@@ -13,10 +13,6 @@ constexpr std::uint64_t kRateSlackMs = 50;
 
 }  // namespace
 
-// The line rests for a round trip between two fetches of one partition, which a longer transfer makes up for.
-Pacer::Pacer(const Route& route)
-    : link_(route.link), tuning_(route.tuning), queue_ms_(route.tuning.queue_ms * (route.is_pull() ? 3 : 2) / 2) {}
-
 void Pacer::restart(std::uint64_t round_trip_ms) {
     window_bytes_ = kFirstWindowBytes;
     in_flight_bytes_ = 0;
@@ -50,7 +46,7 @@ void Pacer::on_finish(std::uint64_t started_ms, std::uint64_t now_ms, std::uint6
     const std::uint64_t took_ms = std::max<std::uint64_t>(now_ms - started_ms, 1);
     round_trip_ms_ = std::min(round_trip_ms_, took_ms);
     // With two transfers in the window, one of them must last a round trip.
-    const std::uint64_t aim_ms = round_trip_ms_ + std::max(queue_ms_, round_trip_ms_);
+    const std::uint64_t aim_ms = round_trip_ms_ + std::max(tuning_.queue_ms, round_trip_ms_);
     const std::uint64_t weight = std::min(bytes, window_bytes_);
     if (took_ms > aim_ms) {
         window_bytes_ -= weight * (took_ms - aim_ms) / took_ms / 2;

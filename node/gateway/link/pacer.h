@@ -18,7 +18,7 @@ class Pacer {
   public:
     static constexpr std::uint64_t kMinWindowBytes = 2U << 10, kMaxWindowBytes = 4U << 20;
 
-    explicit Pacer(const Route& route);
+    Pacer(const LinkDefinition& link, const LinkTuning& tuning) : link_(link), tuning_(tuning) {}
 
     // A new connection may use another line.
     void restart(std::uint64_t round_trip_ms);
@@ -47,7 +47,6 @@ class Pacer {
 
     const LinkDefinition& link_;
     const LinkTuning& tuning_;
-    const std::uint64_t queue_ms_;
     std::uint64_t progress_ms_ = 0;
     std::uint64_t window_bytes_ = kFirstWindowBytes;
     std::uint64_t in_flight_bytes_ = 0;

@@ -17,12 +17,10 @@ constexpr std::size_t kMaxExpectedRatio = 64;
 // directions would exchange them for ever.
 constexpr std::uint64_t kMinSkippedForStep = 2;
 
-struct BatchRun {
-    BatchHeader first;
-    Offset end;
-};
+std::uint64_t offsets_between(Offset from, Offset end) { return end > from ? end - from : 0; }
 
-// `batches` is not empty.
+}  // namespace
+
 Result<BatchRun> verify_run(ByteView batches, Offset wanted) {
     BatchRun run;
     for (std::size_t at = 0; at < batches.size();) {
@@ -39,11 +37,7 @@ Result<BatchRun> verify_run(ByteView batches, Offset wanted) {
     return run;
 }
 
-std::uint64_t offsets_between(Offset from, Offset end) { return end > from ? end - from : 0; }
-
-}  // namespace
-
-PartitionCopy::PartitionCopy(const Route& route, std::shared_ptr<TopicPair> pair, const PartitionInfo& source)
+PartitionCopy::PartitionCopy(const LinkRoute& route, std::shared_ptr<TopicPair> pair, const PartitionInfo& source)
     : route_(route),
       pair_(std::move(pair)),
       index_(source.partition),
@@ -64,6 +58,7 @@ bool PartitionCopy::may_act(Moment& moment) const {
 void PartitionCopy::on_disconnect() {
     if (pieces_in_flight_ != 0 || stage_ == Stage::probe) start_over();
     drop_batches();
+    read_ahead_.clear();
     is_asking_ = false;
     audit_ms_ = 0;
 }
@@ -74,6 +69,7 @@ void PartitionCopy::start_over() {
     is_asking_ = false;
     pieces_in_flight_ = 0;
     drop_batches();
+    read_ahead_.clear();
 }
 
 // --- The receiver's cursor ---
@@ -151,6 +147,7 @@ void PartitionCopy::on_fetched(std::uint64_t now_ms, const FetchedPart& part, Bu
     if (part.error != ErrorCode::ok) return on_source_error(now_ms, part);
     if (part.topic_id != pair_->source_id) {
         dropped_ = {};
+        read_ahead_.clear();
         if (stage_ == Stage::probe) begin_search();
         return on_source_error(now_ms, {ErrorCode::unknown_topic, "the topic '" + pair_->source + "' was replaced"});
     }
@@ -220,6 +217,7 @@ void PartitionCopy::on_records(std::uint64_t now_ms, const BatchHeader& first, O
         missed_ += std::exchange(first_offset_, {}).value;
         gap_ms_ = now_ms;
     }
+    read_ahead_.measure(batches.size(), end - position_.next);
     batches_ = std::move(batches);
     batches_end_ = end;
 }
@@ -235,6 +233,7 @@ void PartitionCopy::drop_batches() {
 // never fall within a log, so those records begin at the first batch whose epoch is above the one that was read last.
 
 void PartitionCopy::begin_search() {
+    read_ahead_.clear();
     searched_epoch_ = {};
     search_low_ = {};
     search_high_ = position_.next;

@@ -19,6 +19,7 @@
 #include <string>
 #include <vector>
 
+#include "node/gateway/link/read_ahead.h"
 #include "node/gateway/link/route.h"
 #include "schema/piece_cutting.h"
 
@@ -39,6 +40,13 @@ struct TopicPair {
     bool is_target_in_doubt = false;
 };
 
+struct BatchRun {
+    BatchHeader first;
+    Offset end;
+};
+// Fails unless `batches` are intact and contiguous, and the first one holds `wanted`. `batches` is not empty.
+Result<BatchRun> verify_run(ByteView batches, Offset wanted);
+
 // A batch for the receiver.
 struct Piece {
     Buffer batch;
@@ -51,7 +59,7 @@ class PartitionCopy {
     // What the copy waits for. Pieces may be in flight at any stage but the first.
     enum class Stage : std::uint8_t { cursor, probe, records };
 
-    PartitionCopy(const Route& route, std::shared_ptr<TopicPair> pair, const PartitionInfo& source);
+    PartitionCopy(const LinkRoute& route, std::shared_ptr<TopicPair> pair, const PartitionInfo& source);
 
     const TopicPair& pair() const { return *pair_; }
     PartitionIndex index() const { return index_; }
@@ -81,6 +89,10 @@ class PartitionCopy {
     bool is_behind() const { return position_.next < end_; }
     std::size_t buffered_bytes() const { return batches_.size(); }
     void drop_batches();
+    Offset end() const { return end_; }
+    // Fetches through it do not count as asking. The copy clears it whenever the source's log is in doubt.
+    ReadAhead& read_ahead() { return read_ahead_; }
+    const ReadAhead& read_ahead() const { return read_ahead_; }
 
     // --- Pieces ---
     bool has_piece(Moment& moment) const;
@@ -114,7 +126,7 @@ class PartitionCopy {
     bool owes_step(Moment& moment) const;
     std::uint64_t missed() const;
 
-    const Route& route_;
+    const LinkRoute& route_;
     const std::shared_ptr<TopicPair> pair_;
     const PartitionIndex index_;
     Stage stage_ = Stage::cursor;
@@ -143,6 +155,7 @@ class PartitionCopy {
     struct Dropped {
         Offset start, end;
     } dropped_;
+    ReadAhead read_ahead_;
     Buffer batches_;
     std::size_t spent_bytes_ = 0;
     Offset batches_end_;

@@ -14,7 +14,7 @@ namespace sedge::gateway::link {
 
 class ReceiverWriter {
   public:
-    ReceiverWriter(const Route& route, Pacer& pacer, FairQueue& queue)
+    ReceiverWriter(const LinkRoute& route, Pacer& pacer, FairQueue& queue)
         : route_(route),
           pacer_(pacer),
           queue_(queue),
@@ -35,7 +35,7 @@ class ReceiverWriter {
     bool may_send(Moment& moment) const;
     void send(std::uint64_t now_ms, const std::shared_ptr<PartitionCopy>& copy, Piece piece);
 
-    const Route& route_;
+    const LinkRoute& route_;
     Pacer& pacer_;
     FairQueue& queue_;
     CallSet cursors_, pieces_;

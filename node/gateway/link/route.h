@@ -24,7 +24,7 @@ struct MeshEnd {
     std::string mesh_id{};  // empty until the mesh has responded
 };
 
-struct Route {
+struct LinkRoute {
     const LinkDefinition& link;
     const LinkTuning& tuning;
     const MeshEnd& source;

@@ -20,6 +20,10 @@ constexpr std::uint64_t kMinLocalFetchBytes = 64U << 10, kMaxLocalFetchBytes = 1
 constexpr std::uint64_t kPiecesPerLocalFetch = 32;
 constexpr std::uint64_t kFetchedPartBytes = 100;
 
+bool reads_ahead(const PartitionCopy& copy, std::uint64_t max_bytes) {
+    return copy.read_ahead().is_useful(copy.end() - std::min(copy.end(), copy.fetch_offset()), max_bytes);
+}
+
 // Hands out the bytes of a response's frames in order.
 class FrameReader {
   public:
@@ -56,8 +60,10 @@ void SourceReader::cancel_all() {
 
 void SourceReader::poll(Moment& moment, const PartitionCopies& copies, std::uint32_t top_priority) {
     PartitionCopies loaded, behind, idle;
-    std::uint64_t buffered_bytes = 0;
+    std::uint64_t buffered_bytes = 0, ahead_bytes = 0;
     for (const auto& copy : copies) {
+        take_read_ahead(moment, *copy);
+        ahead_bytes += copy->read_ahead().buffered_bytes();
         const bool may_act = copy->may_act(moment);
         if (!copy->is_behind() || !may_act) queue_.on_idle(*copy);
         if (copy->buffered_bytes() != 0) {
@@ -78,7 +84,7 @@ void SourceReader::poll(Moment& moment, const PartitionCopies& copies, std::uint
         // What has come over the line is not dropped: the reader waits until this mesh has taken it.
         if (buffered_bytes >= kMaxBufferedBytes || !moment.has_reached(pacer_.due_ms())) return;
         std::erase_if(behind, [&](const auto& copy) { return copy->pair().priority < top_priority; });
-        read_far_backlog(moment, behind);
+        read_far_backlog(moment, behind, ahead_bytes < kMaxBufferedBytes);
     }
     watch(moment, idle, copies.size());
 }
@@ -96,29 +102,54 @@ void SourceReader::read_local_backlog(Moment& moment, PartitionCopies& behind, P
             earlier_bytes += copy->buffered_bytes();
     }
     if (behind.empty() || backlog_fetches_ != 0 || earlier_bytes >= kMaxBufferedBytes / 2) return;
-    read_backlog(moment.now_ms(), behind, 0,
+    read_backlog(moment.now_ms(), behind,
                  std::clamp(kPiecesPerLocalFetch * piece_bytes, kMinLocalFetchBytes, kMaxLocalFetchBytes));
 }
 
-void SourceReader::read_far_backlog(Moment& moment, PartitionCopies& behind) {
-    // The fetches of one partition cannot overlap, so a lone one takes the whole window.
-    const std::uint64_t max_bytes = pacer_.transfer_bytes(behind.size() + backlog_fetches_ > 1 ? 2 : 1);
-    FairQueue::sort(behind, max_bytes);
-    for (std::size_t first = 0; first < behind.size() && backlog_fetches_ < kMaxFarBacklogFetches;) {
-        if (!pacer_.has_room(max_bytes)) return;
-        pacer_.on_start(moment.now_ms(), max_bytes);
-        first += read_backlog(moment.now_ms(), behind, first, max_bytes);
+void SourceReader::take_read_ahead(Moment& moment, PartitionCopy& copy) {
+    if (!copy.is_behind()) copy.read_ahead().clear();
+    if (copy.buffered_bytes() != 0) return;
+    auto fetched = copy.read_ahead().take(copy.fetch_offset());
+    if (!fetched) return;
+    copy.on_fetched(moment.now_ms(), fetched->part, std::move(fetched->batches));
+    moment.wake_at(moment.now_ms());  // for the writer
+}
+
+void SourceReader::read_far_backlog(Moment& moment, PartitionCopies& behind, bool may_extend) {
+    const std::uint64_t max_bytes = pacer_.transfer_bytes(2);
+    // The rate limit counts a fetch only when it has ended.
+    const std::size_t most_fetches = route_.link.rate != 0 ? 2 : kMaxFarBacklogFetches;
+    while (!behind.empty() && backlog_fetches_ < most_fetches && pacer_.has_room(max_bytes)) {
+        FairQueue::sort(behind, max_bytes);
+        std::size_t done = 1;
+        if (!reads_ahead(*behind.front(), max_bytes)) {
+            pacer_.on_start(moment.now_ms(), max_bytes);
+            done = read_backlog(moment.now_ms(), behind, max_bytes);
+        } else if (read_range(moment.now_ms(), behind.front(), max_bytes, may_extend)) {
+            done = 0;
+        }
+        behind.erase(behind.begin(), behind.begin() + static_cast<std::ptrdiff_t>(done));
     }
 }
 
-std::size_t SourceReader::read_backlog(std::uint64_t now_ms, const PartitionCopies& behind, std::size_t first,
-                                       std::uint64_t max_bytes) {
+bool SourceReader::read_range(std::uint64_t now_ms, const std::shared_ptr<PartitionCopy>& copy, std::uint64_t max_bytes,
+                              bool may_extend) {
+    const auto range = copy->read_ahead().reserve(copy->fetch_offset(), copy->end(), max_bytes, may_extend);
+    if (!range) return false;
+    pacer_.on_start(now_ms, range->bytes);
+    queue_.on_served(*copy, range->bytes);
+    ++backlog_fetches_;
+    start({Kind::backlog, range->bytes, now_ms, now_ms, {copy}, {}, range});
+    return true;
+}
+
+std::size_t SourceReader::read_backlog(std::uint64_t now_ms, const PartitionCopies& behind, std::uint64_t max_bytes) {
     Fetch fetch{Kind::backlog, max_bytes, now_ms, now_ms};
     std::uint64_t wanted_bytes = 0;
-    for (std::size_t i = first; i < behind.size() && fetch.copies.size() < kMaxBacklogParts; ++i) {
+    for (std::size_t i = 0; i < behind.size() && fetch.copies.size() < kMaxBacklogParts; ++i) {
         // The node fills a response in a random order, so a further part must leave room for the earlier ones.
         wanted_bytes += behind[i]->unsent_bytes() + kFetchedPartBytes;
-        if (i != first && wanted_bytes > max_bytes) break;
+        if (i != 0 && (wanted_bytes > max_bytes || (route_.is_pull() && reads_ahead(*behind[i], max_bytes)))) break;
         fetch.copies.push_back(behind[i]);
     }
     const std::size_t count = fetch.copies.size();
@@ -154,7 +185,9 @@ void SourceReader::watch(Moment& moment, const PartitionCopies& idle, std::size_
 
 void SourceReader::start(Fetch fetch) {
     FetchManyRequest request;
-    request.max_bytes = static_cast<std::uint32_t>(fetch.max_bytes);
+    // A range may take somewhat more than expected.
+    request.max_bytes =
+        static_cast<std::uint32_t>(fetch.max_bytes + (fetch.range ? fetch.max_bytes / 2 + kFetchedPartBytes : 0));
     request.max_wait_ms = static_cast<std::uint32_t>(fetch.deadline_ms - fetch.started_ms);
     // A probe needs only a batch's epoch, also beyond the last stable offset.
     request.isolation = fetch.kind == Kind::probe ? Isolation::uncommitted : Isolation::committed;
@@ -166,7 +199,11 @@ void SourceReader::start(Fetch fetch) {
     for (const auto& copy : fetch.copies) {
         request.partitions.push_back({copy->pair().source, copy->index(), copy->fetch_offset(), request.max_bytes});
         fetch.rounds.push_back(copy->round());
-        copy->on_ask();
+        if (!fetch.range) copy->on_ask();
+    }
+    if (fetch.range) {
+        request.partitions.front().offset = fetch.range->from;
+        request.partitions.front().until = fetch.range->until;
     }
     calls_.start(request, [this, sent = std::move(fetch)](const Reply& reply) { on_reply(sent, reply); });
 }
@@ -183,6 +220,12 @@ void SourceReader::on_reply(const Fetch& fetch, const Reply& reply) {
         const FetchedPart part = is_usable ? response->partitions[i] : FetchedPart{failure.code, failure.message};
         Buffer batches = frames.take(part.size);
         if (copy.round() != fetch.rounds[i]) continue;
+        if (fetch.range) {
+            const auto run = batches.empty() ? Result<BatchRun>(failure) : verify_run(batches, fetch.range->from);
+            copy.read_ahead().on_response(*fetch.range, {part, std::move(batches)},
+                                          run.ok() ? std::optional(run->end) : std::nullopt);
+            continue;
+        }
         if (route_.is_pull()) queue_.on_served(copy, batches.size());
         copy.on_fetched(reply.now_ms, part, std::move(batches));
     }

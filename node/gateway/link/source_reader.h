@@ -9,6 +9,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <set>
 #include <vector>
 
@@ -22,7 +23,7 @@ class SourceReader {
   public:
     static constexpr std::uint64_t kMaxBufferedBytes = 3U << 20;
 
-    SourceReader(const Route& route, Pacer& pacer, FairQueue& queue)
+    SourceReader(const LinkRoute& route, Pacer& pacer, FairQueue& queue)
         : route_(route), pacer_(pacer), queue_(queue), calls_(route.source.channel) {}
 
     // `top_priority` is the highest of any copy that is behind.
@@ -37,19 +38,22 @@ class SourceReader {
         std::uint64_t started_ms = 0, deadline_ms = 0;
         PartitionCopies copies{};
         std::vector<std::uint64_t> rounds{};
+        std::optional<ReadAhead::Range> range{};  // of its only copy; max_bytes is then the expected size
     };
 
     void read_local_backlog(Moment& moment, PartitionCopies& behind, PartitionCopies& loaded);
-    void read_far_backlog(Moment& moment, PartitionCopies& behind);
-    // Starts a fetch for as many of `behind`, from `first` on, as are likely to fill it. Returns their number.
-    std::size_t read_backlog(std::uint64_t now_ms, const PartitionCopies& behind, std::size_t first,
-                             std::uint64_t max_bytes);
+    void take_read_ahead(Moment& moment, PartitionCopy& copy);
+    void read_far_backlog(Moment& moment, PartitionCopies& behind, bool may_extend);
+    bool read_range(std::uint64_t now_ms, const std::shared_ptr<PartitionCopy>& copy, std::uint64_t max_bytes,
+                    bool may_extend);
+    // Starts a fetch for as many of the first of `behind` as are likely to fill it. Returns their number.
+    std::size_t read_backlog(std::uint64_t now_ms, const PartitionCopies& behind, std::uint64_t max_bytes);
     void watch(Moment& moment, const PartitionCopies& idle, std::size_t all_copies);
     void start(Fetch fetch);
     void on_reply(const Fetch& fetch, const Reply& reply);
     void account(const Fetch& fetch, const Reply& reply);
 
-    const Route& route_;
+    const LinkRoute& route_;
     Pacer& pacer_;
     FairQueue& queue_;
     CallSet calls_;

@@ -14,7 +14,7 @@ constexpr std::array<std::string_view, 4> kInheritedSettings = {"cleanup", "tomb
                                                                 "max_batch_bytes"};
 
 // True if `source` looks like a name that the link's template has made: "up.t" for "up.{topic}".
-bool repeats_template(const Route& route, const std::string& source) {
+bool repeats_template(const LinkRoute& route, const std::string& source) {
     const std::string name = route.target_of("*");
     const std::size_t star = name.find('*');
     return star != std::string::npos && name.size() > 1 && source.find(name.substr(0, star)) != std::string::npos &&
@@ -23,7 +23,7 @@ bool repeats_template(const Route& route, const std::string& source) {
 
 }  // namespace
 
-TopicCopy::TopicCopy(const Route& route, const TopicInfo& source)
+TopicCopy::TopicCopy(const LinkRoute& route, const TopicInfo& source)
     : route_(route),
       pair_(std::make_shared<TopicPair>(TopicPair{source.name, source.id, route.target_of(source.name)})),
       look_(route.source.channel),

@@ -17,7 +17,7 @@ namespace sedge::gateway::link {
 
 class TopicCopy {
   public:
-    TopicCopy(const Route& route, const TopicInfo& source);
+    TopicCopy(const LinkRoute& route, const TopicInfo& source);
 
     const TopicPair& pair() const { return *pair_; }
     const PartitionCopies& partitions() const { return partitions_; }
@@ -47,7 +47,7 @@ class TopicCopy {
     void adopt_target(std::uint32_t target_partitions);
     void on_topic_reply(const Reply& reply);
 
-    const Route& route_;
+    const LinkRoute& route_;
     const std::shared_ptr<TopicPair> pair_;
     PartitionCopies partitions_;
     std::vector<std::pair<std::string, std::string>> config_;  // that a new target inherits

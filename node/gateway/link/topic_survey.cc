@@ -26,7 +26,7 @@ std::optional<std::vector<TopicInfo>> TopicSurvey::poll(Moment& moment) {
     if (std::exchange(is_complete_, false)) {
         topics = std::exchange(found_, {});
         std::ranges::sort(*topics, {}, &TopicInfo::name);
-        pause_ms_ = std::min(std::max(pause_ms_ + pause_ms_ / 2, shortest_ms), longest_ms);
+        pause_ms_ = std::min(std::max(2 * pause_ms_, shortest_ms), longest_ms);
         moment.wake_at(finished_ms_ + shortest_ms);  // the caller may hurry
     }
     const std::uint64_t due_ms = finished_ms_ == 0 ? 0 : finished_ms_ + std::max(pause_ms_, shortest_ms);

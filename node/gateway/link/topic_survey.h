@@ -14,7 +14,7 @@ namespace sedge::gateway::link {
 
 class TopicSurvey {
   public:
-    explicit TopicSurvey(const Route& route) : route_(route), call_(route.source.channel), trouble_(route.tuning) {}
+    explicit TopicSurvey(const LinkRoute& route) : route_(route), call_(route.source.channel), trouble_(route.tuning) {}
 
     // The matching topics by name, once after each complete survey.
     std::optional<std::vector<TopicInfo>> poll(Moment& moment);
@@ -29,7 +29,7 @@ class TopicSurvey {
     void ask(const std::string& after);
     void on_reply(const Reply& reply);
 
-    const Route& route_;
+    const LinkRoute& route_;
     RequestChannel::Call call_;
     Trouble trouble_;
     std::vector<TopicInfo> found_;

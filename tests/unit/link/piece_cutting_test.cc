@@ -77,13 +77,14 @@ TEST_CASE("Pieces hold exactly the records to copy, and fit their size", "[piece
         Offset end;
         const Buffer log = mixed_log(random, end);
         const Offset first{random.below(read_batch_header(log)->count)};
-        const CutRules rules{to_size(random.magnitude(50, 5'000)), static_cast<Codec>(random.below(3)), "echo", 8,
-                             random.one_in(2)};
+        CutRules rules{to_size(random.magnitude(50, 5'000)), static_cast<Codec>(random.below(3)), "echo", 8,
+                       random.one_in(2)};
         Buffer served;
         Offset from = first;
         for (ByteView rest = log; !rest.empty();) {
+            rules.until = from + random.magnitude(1, 200);
             const BatchPiece piece = cut_piece(rest, from, rules).value();
-            REQUIRE(piece.next > from);
+            REQUIRE((piece.next > from && piece.next <= rules.until));
             REQUIRE((piece.body.size() <= rules.max_bytes || piece.header.records == 1));
             append_piece(piece, std::exchange(from, piece.next), served);
             rest = rest.subspan(piece.spent_bytes);

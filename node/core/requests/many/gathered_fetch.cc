@@ -79,7 +79,8 @@ GatheredFetch::GatheredFetch(const FetchManyRequest& request)
         // One byte too many keeps an overlong name from matching a topic.
         const std::string_view topic = part.topic.substr(0, limits::kMaxTopicNameBytes + 1);
         if (topics_.empty() || topics_.back() != topic) topics_.emplace_back(topic);
-        parts_.push_back({static_cast<std::uint32_t>(topics_.size() - 1), part.partition, part.offset, part.max_bytes});
+        parts_.push_back({static_cast<std::uint32_t>(topics_.size() - 1), part.partition, part.offset, part.max_bytes,
+                          part.until > part.offset ? part.until : Offset{UINT64_MAX}});
     }
     if (request.cut.empty() || cut_) return;
     for (std::size_t i = 0; i < parts_.size(); ++i)
@@ -148,7 +149,8 @@ std::size_t GatheredFetch::set_fetched(Place place, const FetchResponse& respons
 // One read of the disk returns at most 1 MiB, which would leave a long and fast line idle for much of the time.
 bool GatheredFetch::wants_more(Place place) const {
     const Part& part = parts_[place];
-    return part.read_to && *part.read_to < found_[place].stable_end && found_[place].size < part.max_bytes;
+    return part.read_to && *part.read_to < std::min(found_[place].stable_end, part.until) &&
+           found_[place].size < part.max_bytes;
 }
 
 bool GatheredFetch::set_fetched(const std::vector<Place>& places, FetchManyResponse response,
@@ -235,10 +237,11 @@ Result<Buffer> GatheredFetch::cut_part(const Part& part, std::size_t max_bytes, 
     for (const SharedBytes& frame : part.batches) stored.insert(stored.end(), frame.view().begin(), frame.view().end());
     Offset from = part.offset;
     // Stops when little is left, since a last tiny piece would consist mostly of its header.
-    for (ByteView rest = stored; !rest.empty() && pieces.size() <= max_bytes - max_bytes / 8;) {
+    for (ByteView rest = stored; !rest.empty() && from < part.until && pieces.size() <= max_bytes - max_bytes / 8;) {
         const bool must_fit = !is_first || !pieces.empty();
         if (must_fit && work_bytes >= kCutBytesPerIteration) break;
-        const CutRules rules{max_bytes - pieces.size(), cut_.value_or(Codec::none), skip_mesh_, kCutRatio};
+        const CutRules rules{
+            max_bytes - pieces.size(), cut_.value_or(Codec::none), skip_mesh_, kCutRatio, true, part.until};
         const auto piece = cut_piece(rest, from, rules);
         if (!piece.ok()) return pieces.empty() ? Result<Buffer>(piece.status()) : pieces;
         work_bytes += piece->work_bytes;

@@ -65,6 +65,7 @@ class GatheredFetch {
         PartitionIndex partition;
         Offset offset;
         std::uint32_t max_bytes = 0;
+        Offset until;
         std::vector<SharedBytes> batches{};
         std::optional<Offset> read_to{};  // with `cut`: where `batches` end, as long as the part may be read on
     };
