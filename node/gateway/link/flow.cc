@@ -58,14 +58,14 @@ void Flow::survey(Moment& moment, bool is_connected, std::size_t other_partition
     }
 }
 
-void Flow::adopt(std::uint64_t now_ms, const std::vector<TopicInfo>& listed, std::size_t other_partitions) {
+void Flow::adopt(std::uint64_t now_ms, const std::vector<ListedTopic>& listed, std::size_t other_partitions) {
     has_surveyed_ = true;
     const auto find = [&](const std::string& name) {
-        const auto found = std::ranges::lower_bound(listed, name, {}, &TopicInfo::name);
+        const auto found = std::ranges::lower_bound(listed, name, {}, &ListedTopic::name);
         return found != listed.end() && found->name == name ? &*found : nullptr;
     };
     std::erase_if(topics_, [&](const auto& entry) {
-        const TopicInfo* info = find(entry.first);
+        const ListedTopic* info = find(entry.first);
         return info == nullptr || info->id != entry.second.pair().source_id;
     });
     const auto before = std::exchange(left_out_, {});
@@ -74,10 +74,10 @@ void Flow::adopt(std::uint64_t now_ms, const std::vector<TopicInfo>& listed, std
         left_out_[name] = {reason, std::move(message), known != before.end() ? known->second.since_ms : now_ms};
     };
     std::size_t partitions = partition_count() + other_partitions;
-    for (const TopicInfo& info : listed) {
+    for (const ListedTopic& info : listed) {
         const auto known = topics_.find(info.name);
         const std::size_t had = known == topics_.end() ? 0 : known->second.pair().source_partitions;
-        const std::size_t added = info.partitions.size() - std::min(had, info.partitions.size());
+        const std::size_t added = info.partitions - std::min<std::size_t>(had, info.partitions);
         if (partitions + added > limits::kMaxLinkPartitions) {
             leave_out(info.name, "too_many_partitions",
                       "a link copies at most " + std::to_string(limits::kMaxLinkPartitions) + " partitions; copy '" +

@@ -44,7 +44,7 @@ class Flow {
     void add_to(LinkStatus& status, std::uint64_t now_ms, std::uint64_t wall_ms) const;
 
   private:
-    void adopt(std::uint64_t now_ms, const std::vector<TopicInfo>& listed, std::size_t other_partitions);
+    void adopt(std::uint64_t now_ms, const std::vector<ListedTopic>& listed, std::size_t other_partitions);
 
     std::optional<std::uint32_t> find_backlog_priority(Moment& moment) const;
 

@@ -17,6 +17,11 @@ constexpr std::size_t kMaxExpectedRatio = 64;
 // directions would exchange them for ever.
 constexpr std::uint64_t kMinSkippedForStep = 2;
 
+// No receiver takes such records. Besides `via`, they have left their origin and this source.
+bool has_too_many_hops(const BatchPiece& piece, std::string_view source_mesh) {
+    return extension_of_copy(piece.extension, {}, {}, {source_mesh}).via.size() + 2 > limits::kMaxCopyHops;
+}
+
 std::uint64_t offsets_between(Offset from, Offset end) { return end > from ? end - from : 0; }
 
 }  // namespace
@@ -97,7 +102,7 @@ void PartitionCopy::on_cursor(const Reply& reply) {
         position_ = {is_blank ? first_offset_ : cursor.next, cursor.last_epoch};
         missed_ = cursor.missed;
         skipped_ = 0;
-        trusted_epoch_ = {};
+        trusted_epoch_ = confirmed_epoch_ = {};
         dropped_ = {};
     }
     stored_ = head_ = cursor;
@@ -217,6 +222,7 @@ void PartitionCopy::on_records(std::uint64_t now_ms, const BatchHeader& first, O
         missed_ += std::exchange(first_offset_, {}).value;
         gap_ms_ = now_ms;
     }
+    confirmed_epoch_ = leader_epoch_;
     read_ahead_.measure(batches.size(), end - position_.next);
     batches_ = std::move(batches);
     batches_end_ = end;
@@ -257,8 +263,13 @@ void PartitionCopy::narrow_search(Offset low, Offset high) {
     search_high_ = high;
     if (low < high) return;
     stage_ = Stage::records;
+    if (high < position_.next) {
+        const bool is_pending = parting_ && stored_ && stored_->last_epoch <= parting_->last_epoch;
+        parting_ = {is_pending ? std::min(high, parting_->next) : high, position_.last_epoch};
+    }
     position_.next = high;
     trusted_epoch_ = searched_epoch_;
+    confirmed_epoch_ = leader_epoch_;
 }
 
 // --- Pieces ---
@@ -309,8 +320,12 @@ std::optional<Piece> PartitionCopy::take_piece(std::uint64_t now_ms, std::uint64
     if (skipped_ == 0) skipped_since_ms_ = now_ms;
     skipped_ += piece->next - position_.next;
     position_ = {piece->next, std::max(position_.last_epoch, piece->header.epoch)};
+    leader_epoch_ = std::max(leader_epoch_, piece->header.epoch);
     std::optional<Piece> sealed;
-    if (piece->header.records != 0) {
+    if (has_too_many_hops(*piece, route_.source.mesh_id)) {
+        missed_ += piece->header.records;
+        gap_ms_ = now_ms;
+    } else if (piece->header.records != 0) {
         ratio_ = std::min(piece->plain_bytes / piece->body.size() + 1, kMaxExpectedRatio);
         sealed = seal(*piece);
     } else if (!is_behind()) {
@@ -359,14 +374,24 @@ std::uint64_t PartitionCopy::missed() const {
     return missed_ + offsets_between(batches_.empty() ? position_.next : batches_end_, start_);
 }
 
+// False while the offsets below the cursor may hold other records than those that were copied.
+bool PartitionCopy::is_confirmed(const OriginCursor& cursor) const {
+    if (cursor == OriginCursor{}) return true;
+    if (cursor.last_epoch >= leader_epoch_)
+        return cursor.last_epoch == leader_epoch_ && cursor.next <= std::min(position_.next, end_);
+    return std::max(position_.last_epoch, confirmed_epoch_) >= leader_epoch_;
+}
+
 void PartitionCopy::add_to(LinkTopicStatus& status, std::uint64_t now_ms, std::uint64_t wall_ms) const {
     status.lag_records += lag_records();
     status.lag_bytes += lag_records() * bytes_per_offset_;
     keep_oldest(status.stall, reading_.stall(now_ms));
     keep_oldest(status.stall, writing_.stall(now_ms));
     if (!stored_) return;
-    const Offset sent = *stored_ == OriginCursor{} ? first_offset_ : std::min(stored_->next, position_.next);
-    status.partitions.push_back({index_, sent, std::max(end_, sent)});
+    Offset sent = *stored_ == OriginCursor{} ? first_offset_ : std::min(stored_->next, position_.next);
+    if (parting_ && stored_->last_epoch <= parting_->last_epoch) sent = std::min(sent, parting_->next);
+    // Retention holds all of a partition that is left out.
+    if (is_confirmed(*stored_)) status.partitions.push_back({index_, sent, std::max(end_, sent)});
     if (missed() == 0) return;
     status.gaps.records += missed();
     const std::uint64_t found_ms = gap_ms_ != 0 ? wall_ms - std::min(wall_ms, now_ms - gap_ms_) : stored_gap_wall_ms_;

@@ -125,6 +125,7 @@ class PartitionCopy {
     Piece seal(const BatchPiece& cut_records);
     bool owes_step(Moment& moment) const;
     std::uint64_t missed() const;
+    bool is_confirmed(const OriginCursor& cursor) const;
 
     const LinkRoute& route_;
     const std::shared_ptr<TopicPair> pair_;
@@ -166,8 +167,11 @@ class PartitionCopy {
     Epoch trusted_epoch_;  // its batches are known to continue what was read
     Epoch leader_epoch_;   // the newest that has caused a check
     Epoch searched_epoch_;
+    Epoch confirmed_epoch_;  // under this leader the source had what was read
     // The source has what was read below the first offset, and not from the second on.
     Offset search_low_, search_high_;
+    // A cursor of this epoch or an earlier one says nothing about the source's offsets from here on.
+    std::optional<ReadPosition> parting_;
 
     std::uint64_t turn_ = 0;
 };

@@ -23,7 +23,7 @@ bool repeats_template(const LinkRoute& route, const std::string& source) {
 
 }  // namespace
 
-TopicCopy::TopicCopy(const LinkRoute& route, const TopicInfo& source)
+TopicCopy::TopicCopy(const LinkRoute& route, const ListedTopic& source)
     : route_(route),
       pair_(std::make_shared<TopicPair>(TopicPair{source.name, source.id, route.target_of(source.name)})),
       look_(route.source.channel),
@@ -33,10 +33,10 @@ TopicCopy::TopicCopy(const LinkRoute& route, const TopicInfo& source)
     on_listed(source);
 }
 
-void TopicCopy::on_listed(const TopicInfo& source) {
-    pair_->source_partitions = std::max(pair_->source_partitions, static_cast<std::uint32_t>(source.partitions.size()));
-    for (std::size_t i = 0; i < std::min(partitions_.size(), source.partitions.size()); ++i)
-        partitions_[i]->on_leader_epoch(source.partitions[i].epoch);
+void TopicCopy::on_listed(const ListedTopic& source) {
+    pair_->source_partitions = std::max(pair_->source_partitions, source.partitions);
+    for (std::size_t i = 0; i < std::min(partitions_.size(), source.leader_epochs.size()); ++i)
+        partitions_[i]->on_leader_epoch(source.leader_epochs[i]);
 }
 
 void TopicCopy::on_disconnect() {
@@ -73,8 +73,11 @@ void TopicCopy::describe_source() {
 
 void TopicCopy::on_source(std::uint64_t now_ms, const TopicInfo& source) {
     config_.clear();
-    for (const auto& setting : source.config)
-        if (std::ranges::count(kInheritedSettings, setting.first) != 0) config_.push_back(setting);
+    for (const std::string_view key : kInheritedSettings) {
+        const auto setting = std::ranges::find_if(source.config, [&](const auto& each) { return each.first == key; });
+        if (setting != source.config.end() && setting->second.size() <= limits::kMaxConfigValueBytes)
+            config_.push_back(*setting);
+    }
     for (const PartitionInfo& info : source.partitions) {
         is_source_empty_ = is_source_empty_ && info.end == Offset{};
         if (info.partition.value < partitions_.size())

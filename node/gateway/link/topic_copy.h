@@ -12,20 +12,21 @@
 
 #include "node/gateway/link/partition_copy.h"
 #include "node/gateway/link/route.h"
+#include "node/gateway/link/topic_survey.h"
 
 namespace sedge::gateway::link {
 
 class TopicCopy {
   public:
-    TopicCopy(const LinkRoute& route, const TopicInfo& source);
+    TopicCopy(const LinkRoute& route, const ListedTopic& source);
 
     const TopicPair& pair() const { return *pair_; }
     const PartitionCopies& partitions() const { return partitions_; }
     // True once after an error that suggests that the source topic has changed.
     bool take_source_doubt() { return std::exchange(pair_->is_source_in_doubt, false); }
 
-    // `source` is from a metadata response, and has this topic's id.
-    void on_listed(const TopicInfo& source);
+    // `source` has this topic's id.
+    void on_listed(const ListedTopic& source);
     // Starts the next request, if one is due. The offsets of a topic that is not being fetched are refreshed every
     // `refresh_ms`.
     void poll(Moment& moment, bool is_connected, std::uint64_t refresh_ms);

@@ -12,12 +12,19 @@
 
 namespace sedge::gateway::link {
 
+struct ListedTopic {
+    std::string name;
+    TopicId id;
+    std::uint32_t partitions = 0;
+    std::vector<Epoch> leader_epochs{};  // by partition; empty beyond what a link can copy
+};
+
 class TopicSurvey {
   public:
     explicit TopicSurvey(const LinkRoute& route) : route_(route), call_(route.source.channel), trouble_(route.tuning) {}
 
     // The matching topics by name, once after each complete survey.
-    std::optional<std::vector<TopicInfo>> poll(Moment& moment);
+    std::optional<std::vector<ListedTopic>> poll(Moment& moment);
     // The next survey follows soon.
     void hurry() { pause_ms_ = 0; }
     void cancel();
@@ -26,13 +33,16 @@ class TopicSurvey {
     std::optional<LinkStall> stall(std::uint64_t now_ms) const { return trouble_.stall(now_ms); }
 
   private:
-    void ask(const std::string& after);
+    void ask();
     void on_reply(const Reply& reply);
+    Status take(const TopicInfo& topic);
 
     const LinkRoute& route_;
     RequestChannel::Call call_;
     Trouble trouble_;
-    std::vector<TopicInfo> found_;
+    std::vector<ListedTopic> found_;
+    std::string after_;
+    std::size_t listed_topics_ = 0, kept_epochs_ = 0;
     bool is_complete_ = false;
     std::uint64_t listed_bytes_ = 0;  // an estimate
     std::uint64_t finished_ms_ = 0, pause_ms_ = 0;

@@ -59,6 +59,9 @@ std::optional<LinkStall> Uplink::check_far_side(const std::string& own_mesh) con
         return LinkStall{std::string(to_string(error->status.code)), address() + " responds: " + error->status.message};
     if (hello == nullptr || hello->mesh_id.empty() || (is_ready_ && hello->mesh_id != far_mesh_))
         return LinkStall{"unreachable", "the node at " + address() + " has not joined its mesh yet"};
+    const auto is_printable = [](char each) { return each > ' ' && each <= '~'; };
+    if (hello->mesh_id.size() > limits::kMaxMeshIdBytes || !std::ranges::all_of(hello->mesh_id, is_printable))
+        return LinkStall{"not_sedge", address() + " responds with an invalid mesh id"};
     if (hello->mesh_id == own_mesh) {
         return LinkStall{"own_mesh", address() + " is a node of this mesh; a link needs the address of another mesh"};
     }

@@ -37,6 +37,7 @@ ByteView stored_batch(const MeshDisk& disk, const PartitionId& partition, Offset
 }  // namespace
 
 void LinkLedger::observe(const std::string& mesh_id, MeshNode& node) {
+    if (is_ignoring_) return;
     LogName name{mesh_id, {}};
     for (const auto& [topic_name, topic] : node.broker().catalogue().topics()) {
         if (topic_name.starts_with("__")) continue;
@@ -106,7 +107,13 @@ void LinkLedger::add_copy(const LogName& name, Log& log, const BatchHeader& head
         const std::string origin =
             place_text(from.mesh_id, from.topic, from.partition, from.base_offset + (offset - header.base_offset));
         const auto first = source.entries.begin() + static_cast<std::ptrdiff_t>(done.entries);
-        const auto entry = std::ranges::find(first, source.entries.end(), digest_of(record), &Entry::digest);
+        // A source that has lost a copied record gets it again, in a later epoch.
+        const std::uint64_t digest = digest_of(record);
+        auto entry = std::find_if(first, source.entries.end(), [&](const Entry& each) {
+            return each.digest == digest && each.epoch == step.to.last_epoch;
+        });
+        if (entry == source.entries.end())
+            entry = std::ranges::find(first, source.entries.end(), digest, &Entry::digest);
         if (entry == source.entries.end()) violated(where + " has " + origin + " twice, out of order, or changed");
         if (entry->meshes.contains(name.first)) violated(where + " has an echo of " + entry->origin);
         if (entry->origin != origin) violated(where + " calls " + entry->origin + " " + origin);

@@ -31,6 +31,8 @@ class LinkLedger {
     void observe(const std::string& mesh_id, MeshNode& node);
     // The only node of the mesh has come back without its newest writes.
     void on_rollback(const std::string& mesh_id, MeshNode& node);
+    // For a test that stores copies of its own making.
+    void ignore() { is_ignoring_ = true; }
     // No record of this mesh may be dropped before it is copied.
     void demand_all_of(const std::string& mesh_id) { holding_.insert(mesh_id); }
 
@@ -78,6 +80,7 @@ class LinkLedger {
     std::map<LogName, Log> logs_;
     std::set<std::string> holding_;
     std::uint64_t batches_ = 0;
+    bool is_ignoring_ = false;
 };
 
 }  // namespace sedge::sim

@@ -8,17 +8,14 @@ using Catch::Contains;
 
 LinkStall await_stall(LinkRig& rig) { return rig.await(LinkState::stalled).stall.value_or(LinkStall{}); }
 
-// Lets the far mesh give another response to requests of this kind.
-void replace_responses(LinkRig& rig, const RequestBody& kind, const std::function<void(ResponseBody&)>& change) {
+// Lets the far mesh give another response to requests of this kind. `change` returns false to keep it.
+void replace_responses(LinkRig& rig, const RequestBody& kind, const std::function<bool(ResponseBody&)>& change) {
     rig.line.on_response = [index = kind.index(), change](Buffer& header) {
         auto response = decode_response(header, index);
         if (!response.ok()) return;
-        const std::size_t type = response->body.index();
-        change(response->body);
-        if (type != response->body.index() || std::holds_alternative<HelloResponse>(response->body)) {
-            header.clear();
-            encode_response(response->correlation_id, response->body, header);
-        }
+        if (!change(response->body)) return;
+        header.clear();
+        encode_response(response->correlation_id, response->body, header);
     };
 }
 
@@ -120,7 +117,10 @@ TEST_CASE("A link to its own mesh stalls", "[link_status]") {
 
 TEST_CASE("A far side of release 0.1 stalls the link until it is upgraded", "[link_status]") {
     LinkRig rig(Way::push);
-    replace_responses(rig, HelloRequest{}, [](ResponseBody& body) { std::get<HelloResponse>(body).max_version = 1; });
+    replace_responses(rig, HelloRequest{}, [](ResponseBody& body) {
+        std::get<HelloResponse>(body).max_version = 1;
+        return true;
+    });
     rig.create(rig.link_of({"t"}));
     CHECK(await_stall(rig).reason == "remote_too_old");
     rig.line.on_response = nullptr;
@@ -136,6 +136,7 @@ TEST_CASE("A missing permission is reported in the far mesh's words", "[link_sta
         if (const auto* described = std::get_if<TopicResponse>(&body);
             described != nullptr && described->topic.name == "t")
             body = ErrorResponse{{ErrorCode::not_authorized, "run sedge acl allow"}, {}, {}, {}};
+        return std::holds_alternative<ErrorResponse>(body);
     });
     rig.create(rig.link_of({"t"}));
     const LinkStall stall = await_stall(rig);
@@ -177,6 +178,99 @@ TEST_CASE("A record that is too large for the target waits without using the lin
     CHECK(rig.line_bytes() < 150'000);
     rig.world.ask(rig.receiver, AlterTopicRequest{"t", {{"max_batch_bytes", "1MB"}}});
     CHECK(rig.seconds_until("t", 101) < 10);
+}
+
+TEST_CASE("A far side with an invalid mesh id stalls the link", "[link_status]") {
+    LinkRig rig(Way::pull);
+    replace_responses(rig, HelloRequest{}, [](ResponseBody& body) {
+        std::get<HelloResponse>(body).mesh_id.assign(20'000, 'x');
+        return true;
+    });
+    rig.create(rig.link_of({"t"}));
+    CHECK(await_stall(rig).reason == "not_sedge");
+}
+
+TEST_CASE("An invalid or endless list of topics stalls the link", "[link_status]") {
+    LinkRig rig(Way::pull);
+    const bool is_endless = GENERATE(false, true);
+    replace_responses(rig, MetadataRequest{}, [&](ResponseBody& body) {
+        auto* listed = std::get_if<MetadataResponse>(&body);
+        if (listed == nullptr || listed->nodes.empty()) return false;
+        listed->topics = {{std::string(is_endless ? 1 : 20'000, 't'), {}, {}, {}}};
+        listed->more = is_endless;
+        return true;
+    });
+    rig.create(rig.link_of({"*"}));
+    CHECK_THAT(await_stall(rig).message, Contains("list of topics is invalid"));
+}
+
+TEST_CASE("Records that have made too many hops are a gap", "[link_status]") {
+    LinkRig rig(Way::push);
+    rig.world.ledger().ignore();
+    rig.create_topic(rig.site, "t");
+    std::vector<std::string> names;
+    for (std::size_t i = 2; i < limits::kMaxCopyHops; ++i) names.push_back("mesh" + std::to_string(i));
+    const BatchExtension extension{
+        BatchOrigin{"first", "t"}, {names.begin(), names.end()}, CursorStep{"last", "t", {}, {}, {}, {Offset{1}}}};
+    BatchBuilder builder;
+    builder.add(1, std::nullopt, as_bytes("v"));
+    const Buffer plain = builder.finish();
+    ProduceRequest request;
+    request.topic = "t";
+    request.partition = PartitionIndex{};
+    rig.world.ask(rig.site, request,
+                  assemble_batch(read_batch_header(plain).value(), encode_extension(extension),
+                                 ByteView(plain).subspan(kBatchHeaderBytes)));
+    rig.write("t", 1, 10);
+    rig.create(rig.link_of({"t"}));
+    const LinkStatus status = rig.await(LinkState::caught_up);
+    CHECK(status.gaps.records == 1);
+    CHECK(status.copied_records == 1);
+}
+
+TEST_CASE("A cursor beyond the source's end does not count as sent", "[link_status]") {
+    LinkRig rig(Way::push);
+    rig.create_topic(rig.site, "t");
+    rig.write("t", 3, 10);
+    rig.create(rig.link_of({"t"}));
+    CHECK(rig.await(LinkState::caught_up).topics.at(0).partitions.at(0).sent == Offset{3});
+    replace_responses(rig, OriginCursorsRequest{}, [](ResponseBody& body) {
+        auto* cursors = std::get_if<OriginCursorsResponse>(&body);
+        if (cursors == nullptr || cursors->origins.empty()) return false;
+        cursors->origins.front().cursor.next = Offset{1'000};
+        return true;
+    });
+    rig.line.reset_connections();
+    rig.world.pass(5 * kSecondUs);
+    rig.write("t", 1, 10);
+    const LinkStatus status = rig.await(LinkState::stalled);
+    CHECK(status.stall.value_or(LinkStall{}).reason == "source_rewound");
+    CHECK(status.topics.at(0).partitions.empty());
+}
+
+TEST_CASE("Offsets that the source has reused do not count as sent", "[link_status]") {
+    LinkRig rig(Way::push);
+    rig.create_topic(rig.site, "t");
+    rig.write("t", 2, 10);
+    rig.create(rig.link_of({"t"}));
+    rig.await(LinkState::caught_up);
+    MeshBackup backup = rig.site.node(0).backup();
+    rig.write("t", 5, 10);
+    rig.seconds_until("t", 7);
+    rig.site.end(0, true);
+    backup.starts = rig.site.node(0).starts();
+    rig.site.node(0).put_back(backup);
+    rig.world.ledger().on_rollback(rig.site.mesh_id(), rig.site.node(0));
+    rig.line.go_down(5 * kSecondUs);
+    rig.site.start(0);
+    rig.write("t", 6, 10);
+    const auto is_copied = [&] {
+        for (const LinkTopicStatus& topic : rig.status().topics)
+            for (const LinkPartitionStatus& partition : topic.partitions)
+                REQUIRE((partition.sent.value <= 2 || rig.copied("t") == 13));
+        return rig.copied("t") == 13;
+    };
+    CHECK(rig.world.until(is_copied, 30 * kSecondUs, 2'000));
 }
 
 TEST_CASE("A pulled topic that is missing is a stall", "[link_status]") {
