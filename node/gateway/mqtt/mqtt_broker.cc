@@ -79,10 +79,12 @@ std::uint64_t MqttBroker::poll() {
     EngineContext& context = parts_->services.context;
     context.read_clock();
     context.take_next_poll_ms();
+    context.tasks.wake_yielded();
     do {
         parts_->poll_once();
     } while (context.tasks.has_ready());
     parts_->services.feeds.trim();
+    if (context.tasks.has_yielded()) context.is_due(context.now_ms() + 1);
     return context.take_next_poll_ms();
 }
 

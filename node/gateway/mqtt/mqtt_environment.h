@@ -40,7 +40,8 @@ struct MqttTime {
 // The outcome of a login.
 struct MqttLogin {
     Reason reason = Reason::success;  // a failure goes into the CONNACK
-    // The mesh's user, whose permissions apply. Empty: the client may use all topics.
+    // The mesh's user, whose permissions apply. The admin may use all topics. So may a client without a user,
+    // whose name is empty; its session has no owner while it is offline.
     std::string user{};
 };
 
@@ -52,7 +53,7 @@ enum class MqttProblem : std::uint8_t {
     limit,            // of sessions, subscriptions, retained messages or memory
     timeout,          // keep-alive, or no CONNECT
     unavailable,      // the mesh cannot store or read at the moment
-    skipped_records,  // retention or damage took records that a subscriber had not got yet
+    skipped_records,  // records that are gone before a subscriber got them, or have no MQTT topic of their own
 };
 inline constexpr std::size_t kMqttProblems = 7;
 // The enumerator's name.

@@ -152,6 +152,16 @@ TEST_CASE("rules choose the topic, and records of other protocols reach subscrib
     CHECK(client.messages[3].topic == "temperatures");
 }
 
+TEST_CASE("a record cannot take a name that a rule gives to another topic", "[delivery]") {
+    MqttWorld world(8, 1, {.rules = {{"plant/+/temperature", "temperatures"}, {"site/#", "plant"}}});
+    ScriptedClient client(world, clean_connect("c"));
+    client.subscribe({"#", kQos1});
+    produce_natively(world, "plant", "boiler/temperature", "forged");
+    produce_natively(world, "plant", "boiler/pressure", "its own");
+    CHECK(client.take(1) == Texts{"its own"});
+    CHECK(world.around.problems[mq::MqttProblem::skipped_records] == 1);
+}
+
 TEST_CASE("subscribers follow a topic that grows, is purged or is created again", "[delivery]") {
     MqttWorld world(5, 1);
     ScriptedClient client(world, clean_connect("c"));

@@ -68,14 +68,95 @@ TEST_CASE("sessions, subscriptions and retained messages have limits", "[limits]
     CHECK(first.publish("a", "", kQos1, true) == Reason::success);
     world.pass(100);
     CHECK(first.publish("b", payload, kQos1, true) == Reason::success);
-    std::size_t granted = 0;
-    while (second.subscribe({std::string(4'000, 'f') + std::to_string(granted)}) == Reason::success) ++granted;
-    CHECK(granted == mq::kMaxSubscriptionBytes / 4'203);
+    CHECK(second.subscribe({"$share/g/" + std::string(mq::kMaxSharedFilterBytes, 'f')}) == Reason::quota_exceeded);
     CHECK_FALSE(first.publish("a", std::string(4096, 'x')));
     CHECK(first.closed_for == Reason::packet_too_large);
     for (mq::PacketId id = 1; id <= mq::kReceiveMaximum + 1; ++id)
         second.socket->send(mq::Publish{"a", {}, kQos2, false, false, id});
     CHECK(second.await_close() == Reason::receive_maximum_exceeded);
+}
+
+TEST_CASE("a session has ten thousand subscriptions, within a limit of bytes", "[limits]") {
+    MqttWorld world(7, 1);
+    ScriptedClient many(world, lasting_connect("many")), wide(world, clean_connect("wide"));
+    for (std::size_t first = 0; first < mq::kMaxSubscriptions; first += 1'000) {
+        Texts filters(1'000);
+        mq::Subscribe packet{1};
+        for (std::string& each : filters) {
+            each = "s/" + std::to_string(first + packet.entries.size());
+            packet.entries.push_back({each, kQos0, false, false, mq::RetainHandling::do_not_send});
+        }
+        REQUIRE(many.request(packet, 1) == Reason::success);
+    }
+    CHECK(many.subscribe({"one more"}) == Reason::quota_exceeded);
+    wide.publish("s/9999", "last");
+    CHECK(many.take(1) == Texts{"last"});
+    std::size_t granted = 0;
+    while (wide.subscribe({std::string(60'000, 'f') + std::to_string(granted)}) == Reason::success) ++granted;
+    CHECK(granted == mq::kMaxSubscriptionBytes / 60'202);
+}
+
+TEST_CASE("a long search of the retained messages lets other clients pass", "[limits]") {
+    MqttWorld world(8, 1);
+    ScriptedClient searcher(world, clean_connect("s")), other(world, clean_connect("o"));
+    for (std::size_t each = 0; each < 3 * mq::kRetainedScanStep; ++each) {
+        other.socket->send(mq::Publish{"a/" + std::to_string(each), as_bytes("x"), kQos0, true});
+    }
+    other.publish("z/wanted", "found", kQos1, true);
+    Texts filters(100);
+    mq::Subscribe packet{1, {{"+/wanted"}}};
+    for (std::string& each : filters)
+        packet.entries.push_back({each = "+/none" + std::to_string(packet.entries.size())});
+    REQUIRE(searcher.request(packet, 1) == Reason::success);
+    CHECK(other.publish("live", "x") == Reason::success);
+    CHECK(searcher.messages.empty());
+    CHECK(searcher.take(1) == Texts{"found"});
+}
+
+TEST_CASE("slow subscribers leave capacity for the others", "[limits]") {
+    MqttWorld world(9, 1);
+    ScriptedClient quick(world, clean_connect("q"));
+    quick.subscribe({"small"});
+    std::list<ScriptedClient> slow;
+    const auto add_slow = [&](int count, std::string_view filter) {
+        for (; count > 0; --count) {
+            slow.emplace_back(world, clean_connect("")).subscribe({filter});
+            slow.back().socket->set_reading(false);
+        }
+    };
+    const auto evicted = [&] { return world.around.problems[mq::MqttProblem::limit]; };
+    add_slow(150, "medium");
+    for (int count = 0; count < 6; ++count) quick.publish("medium", std::string(50'000, 'x'));
+    quick.publish("small", "1");
+    CHECK(quick.take(1) == Texts{"1"});
+    CHECK(evicted() == 0);
+    add_slow(20, "large");
+    quick.publish("large", std::string(1'000'000, 'x'));
+    quick.publish("small", "2");
+    CHECK(quick.take(1) == Texts{"2"});
+    CHECK((evicted() > 0 && evicted() <= 20));
+}
+
+TEST_CASE("large wills and unreleased packet ids have limits", "[limits]") {
+    MqttWorld world(10, 1, {.max_sessions = 1'000});
+    const std::string payload(60'000, 'x');
+    const auto connack_of = [&](std::size_t number, std::size_t will_bytes) {
+        const std::string id = std::to_string(number);
+        mq::Connect connect = with_will(lasting_connect(id), "will", 3600);
+        connect.will->payload = as_bytes(payload).first(will_bytes);
+        return ScriptedClient(world, connect).connack;
+    };
+    CHECK(connack_of(0, 10) == Reason::success);
+    std::size_t sessions = 1;
+    while (connack_of(sessions, payload.size()) == Reason::success) ++sessions;
+    CHECK(sessions < 300);
+    CHECK(connack_of(0, payload.size()) == Reason::quota_exceeded);
+    CHECK(connack_of(1, payload.size()) == Reason::success);
+    CHECK(connack_of(0, 10) == Reason::success);
+    ScriptedClient old(world, {mq::Version::v311, "0", false});
+    mq::PacketId id = 1;
+    while (old.request(mq::Publish{"a", {}, kQos2, false, false, id}, id)) ++id;
+    CHECK(id == mq::kMaxUnreleasedAtLimit + 1);
 }
 
 TEST_CASE("the number of shares is limited", "[limits]") {

@@ -152,6 +152,10 @@ TEST_CASE("a client id belongs to its user", "[sessions]") {
     CHECK(ann.socket->is_open());
     ann.disconnect();
     CHECK(ScriptedClient(world, as_user(clean_connect("d"), "bob"), 1).connack == Reason::not_authorized);
+    ScriptedClient admin(world, as_user(lasting_connect("a"), "admin"));
+    CHECK(admin.publish("any", "topic") == Reason::success);
+    admin.disconnect();
+    CHECK(ScriptedClient(world, as_user(lasting_connect("a"), "bob")).connack == Reason::not_authorized);
     world.around.users.erase("ann");
     world.on_access_changed();
     ScriptedClient bob(world, as_user(lasting_connect("d"), "bob"), 1);

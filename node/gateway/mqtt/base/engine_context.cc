@@ -31,15 +31,23 @@ void EngineTask::wait() {
     if (!std::exchange(is_waiting_, true)) queue_.waiting_.push_back(number_);
 }
 
+void EngineTask::yield() {
+    if (!std::exchange(has_yielded_, true)) queue_.yielded_.push_back(number_);
+}
+
 void TaskQueue::wake(TaskNumber number) {
     if (const auto found = tasks_.find(number); found != tasks_.end()) found->second->wake();
 }
 
-void TaskQueue::wake_waiting() {
-    for (const TaskNumber number : std::exchange(waiting_, {})) {
+void TaskQueue::wake_waiting() { wake_all(waiting_, &EngineTask::is_waiting_); }
+
+void TaskQueue::wake_yielded() { wake_all(yielded_, &EngineTask::has_yielded_); }
+
+void TaskQueue::wake_all(std::vector<TaskNumber>& list, bool EngineTask::*is_listed) {
+    for (const TaskNumber number : std::exchange(list, {})) {
         const auto found = tasks_.find(number);
         if (found == tasks_.end()) continue;
-        found->second->is_waiting_ = false;
+        found->second->*is_listed = false;
         found->second->wake();
     }
 }

@@ -36,6 +36,8 @@ class EngineTask {
     void wake();
     // advance() will run after the next TaskQueue::wake_waiting().
     void wait();
+    // advance() will run in the next poll, so that long work leaves time for other events.
+    void yield();
 
   private:
     friend class TaskQueue;
@@ -45,6 +47,7 @@ class EngineTask {
     const TaskNumber number_;
     bool is_ready_ = false;
     bool is_waiting_ = false;
+    bool has_yielded_ = false;
 };
 
 class TaskQueue {
@@ -53,15 +56,20 @@ class TaskQueue {
     void wake(TaskNumber number);
     // Call it when something that many tasks share has become available, such as memory, a topic or permissions.
     void wake_waiting();
+    void wake_yielded();
+    bool has_yielded() const { return !yielded_.empty(); }
     bool has_ready() const { return !ready_.empty(); }
     // Runs the tasks that are ready now.
     void run();
 
   private:
     friend class EngineTask;
+    void wake_all(std::vector<TaskNumber>& list, bool EngineTask::*is_listed);
+
     std::unordered_map<TaskNumber, EngineTask*> tasks_;
     std::vector<TaskNumber> ready_;
     std::vector<TaskNumber> waiting_;
+    std::vector<TaskNumber> yielded_;
     TaskNumber last_number_ = 0;
 };
 
@@ -70,6 +78,7 @@ struct MemoryAccounts {
     std::size_t unsent_bytes = 0;
     std::size_t queued_bytes = 0;
     std::size_t subscription_bytes = 0;
+    std::size_t will_bytes = 0;
 };
 
 class EngineContext {

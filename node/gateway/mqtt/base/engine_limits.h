@@ -17,21 +17,32 @@ inline constexpr std::uint16_t kReceiveMaximum = 1'000;  // its unacknowledged p
 inline constexpr std::uint16_t kDefaultSendWindow = 64;  // unacknowledged deliveries, without a Receive Maximum
 inline constexpr std::uint16_t kMaxSendWindow = 256;
 inline constexpr std::uint16_t kMaxTopicAliases = 16;
-inline constexpr std::size_t kMaxSubscriptions = 1'000;
-inline constexpr std::size_t kMaxSubscriptionBytes = 256U << 10;
+inline constexpr std::size_t kMaxSubscriptions = 10'000;
+inline constexpr std::size_t kMaxSubscriptionBytes = 3U << 20;  // each counts about 200 bytes beside its filter
+inline constexpr std::size_t kMaxSharedFilterBytes = 1024;
+// QoS 2 publishes without their PUBREL, for MQTT 3.1.1, which has no Receive Maximum; and while the mesh's sessions are
+// at their limit of bytes.
+inline constexpr std::size_t kMaxUnreleased = 10'000, kMaxUnreleasedAtLimit = 100;
+inline constexpr std::size_t kSmallWillBytes = 1024;  // never refused for lack of memory
 inline constexpr std::size_t kMaxRetainedNameBytesInFlight = 64U << 10;
-inline constexpr std::size_t kMaxUnsentBytes = 256U << 10;  // then deliveries wait in the log
-inline constexpr std::size_t kMaxBacklogBytes = 16U << 10;  // of packets that must wait; then the node stops reading
+inline constexpr std::size_t kMaxUnsentBytes = 256U << 10;   // then deliveries wait in the log
+inline constexpr std::size_t kLittleUnsentBytes = 4U << 10;  // the same, above half of kMaxTotalUnsentBytes
+inline constexpr std::size_t kMaxBacklogBytes = 16U << 10;   // of packets that must wait; then the node stops reading
 
 // --- Of the node ---
-inline constexpr std::size_t kMaxTotalInputBytes = 32U << 20;   // then the largest holder is disconnected
-inline constexpr std::size_t kMaxTotalUnsentBytes = 32U << 20;  // then clients that do not read are disconnected
+inline constexpr std::size_t kMaxTotalInputBytes = 32U << 20;  // then the largest holder is disconnected
+inline constexpr std::size_t kMaxTotalUnsentBytes = 32U
+                                                    << 20;  // then deliveries wait, and later the largest holders go
 inline constexpr std::size_t kMaxTotalQueuedBytes = 16U << 20;  // of publishes that are not durable yet
 inline constexpr std::size_t kMaxPartitionQueuedBytes = 2U << 20;
 inline constexpr std::size_t kMaxTotalSubscriptionBytes = 64U << 20;
+inline constexpr std::size_t kMaxTotalWillBytes = 32U << 20;
 inline constexpr std::size_t kMaxCachedRecordBytes = 8U << 20;  // for subscribers that are behind
 inline constexpr std::size_t kMaxShares = 1'000;                // different shared subscriptions, in the mesh
 inline constexpr std::size_t kMeanSessionBytes = 1024;          // times max_sessions: all stored sessions
+
+// The retained messages that one session examines before the node serves the others.
+inline constexpr std::size_t kRetainedScanStep = 2'000;
 
 // --- Times ---
 inline constexpr std::uint64_t kTickMs = 250;
@@ -40,8 +51,10 @@ inline constexpr std::uint64_t kAcceptTimeoutMs = 30'000;     // from CONNECT un
 inline constexpr std::uint64_t kOldWillPatienceMs = 5'000;    // then CONNACK no longer waits for a will's topic
 inline constexpr std::uint64_t kSubscribeTimeoutMs = 15'000;  // until SUBACK
 inline constexpr std::uint64_t kLingerMs = 30'000;            // for packets that a closed connection left behind
-inline constexpr std::uint64_t kStalledReaderMs = 2'000;      // without reading, while kMaxTotalUnsentBytes is reached
-inline constexpr std::uint64_t kCheckpointMs = 1'000;         // how often a session stores what it has delivered
+inline constexpr std::uint64_t kUnsentAtLimitMs = 2'000;  // at kMaxTotalUnsentBytes, before clients are disconnected
+inline constexpr std::uint64_t kCheckpointMs = 1'000;     // how often a session stores what it has delivered
+// A session with more subscription bytes waits as many times longer.
+inline constexpr std::size_t kCheckpointBytes = 64U << 10;
 // A session that has delivered nothing stores its position after so many records.
 inline constexpr std::uint64_t kCheckpointRecords = 100'000;
 

@@ -161,11 +161,15 @@ std::vector<MappedTopic*> MeshView::topics_of_filter(std::string_view filter) {
     return result;
 }
 
-std::string MeshView::name_of_foreign(const MappedTopic& topic, std::string_view key) const {
-    if (!is_topic_name(key)) return topic.name();
-    if (topic_for(context_.options.rules, key) == topic.name()) return {};
-    std::string name = topic.name() + "/" + std::string(key);
-    return is_topic_name(name) ? name : topic.name();
+std::optional<std::string> MeshView::name_of_foreign(const MappedTopic& topic, std::string_view key) const {
+    const std::vector<MqttRule>& rules = context_.options.rules;
+    const bool has_name = is_topic_name(key);
+    if (has_name && topic_for(rules, key) == topic.name()) return std::string();
+    std::string name = topic.name() + "/" + std::string(has_name ? key : "");
+    if (!has_name || !is_topic_name(name)) name = topic.name();
+    const auto rule = std::ranges::find_if(rules, [&](const MqttRule& each) { return matches(each.filter, name); });
+    if (rule != rules.end() && rule->topic != topic.name()) return std::nullopt;
+    return name;
 }
 
 bool MeshView::is_alive(std::string_view node) const {

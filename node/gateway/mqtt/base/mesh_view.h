@@ -85,7 +85,8 @@ class MeshView {
     std::vector<MappedTopic*> topics_of_filter(std::string_view filter);
     // The MQTT topic of a record whose key is none, or belongs into another topic; empty if the key is the MQTT topic.
     // Otherwise the right to write one topic would be the right to publish under any name.
-    std::string name_of_foreign(const MappedTopic& topic, std::string_view key) const;
+    // Nothing if a rule gives that name to another topic, too.
+    std::optional<std::string> name_of_foreign(const MappedTopic& topic, std::string_view key) const;
 
     // For how long this node has taken another one for dead or gone, counted from `not_before_ms`; 0 if it lives.
     std::uint64_t dead_for_ms(std::string_view node, std::uint64_t not_before_ms);

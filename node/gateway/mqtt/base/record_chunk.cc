@@ -59,7 +59,7 @@ void RecordChunk::add_batch(const BatchHeader& header, ByteView batch) {
             return false;
         }
         view_bytes += sizeof(ChunkRecord) + sizeof(std::string_view) + record.headers.size() * sizeof(RecordHeader);
-        records_.push_back({offset.value, MqttMessage(record)});
+        records_.push_back({offset.value, header.append_time_ms, MqttMessage(record)});
         return true;
     };
     if (body.ok() && !header.is_empty) (void)for_each_record_of(header, *body, add);

@@ -4,9 +4,11 @@
 #include <cstddef>
 #include <cstdint>
 #include <list>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "node/gateway/mqtt/base/message.h"
@@ -16,6 +18,7 @@ namespace sedge::gateway::mqtt {
 
 struct ChunkRecord {
     std::uint64_t offset = 0;
+    std::uint64_t append_time_ms = 0;
     MqttMessage message;
 };
 
@@ -41,15 +44,18 @@ class RecordChunk {
     // Those at `offset` and behind it.
     std::span<const ChunkRecord> records_from(std::uint64_t offset) const;
 
-    // Gives each record the topic that `name_of(key)` returns, unless that is empty.
+    // Gives each record the topic that `name_of(key)` returns, unless that is empty. Removes those for which it returns
+    // nothing, and returns their number.
     template <class NameOf>
-    void rename(NameOf name_of) {
+    std::size_t rename(NameOf name_of) {
         for (ChunkRecord& each : records_) {
-            std::string name = name_of(each.message.topic);
-            if (name.empty()) continue;
-            bytes_ += name.size() + sizeof name;
-            each.message.topic = names_.emplace_back(std::move(name));
+            std::optional<std::string> name = name_of(each.message.topic);
+            if (!name) each.message.topic = {};
+            if (!name || name->empty()) continue;
+            bytes_ += name->size() + sizeof name;
+            each.message.topic = names_.emplace_back(std::move(*name));
         }
+        return std::erase_if(records_, [](const ChunkRecord& each) { return each.message.topic.empty(); });
     }
     // False only if no record's topic matches the filter. Many sessions pass over the same chunk, so it is indexed.
     bool may_match(std::string_view filter) const;

@@ -24,7 +24,7 @@ RightsDirectory::RightsDirectory(EngineContext& context)
           std::make_shared<UserRights>(UserRights{true, true, {{Operation::manage, ResourceKind::topic, "*"}}})) {}
 
 std::shared_ptr<const UserRights> RightsDirectory::find(std::string_view user) {
-    if (user.empty()) return unrestricted_;
+    if (user.empty() || user == kAdminName) return unrestricted_;
     std::weak_ptr<UserRights>& slot = users_[std::string(user)];
     std::shared_ptr<UserRights> rights = slot.lock();
     if (!rights) {

@@ -26,7 +26,7 @@ class RightsDirectory {
   public:
     explicit RightsDirectory(EngineContext& context);
 
-    // The result stays up to date. The empty name may use all topics.
+    // The result stays up to date. The empty name and the admin may use all topics.
     std::shared_ptr<const UserRights> find(std::string_view user);
     void on_access_changed();
     void poll();

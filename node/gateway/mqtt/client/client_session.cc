@@ -23,7 +23,10 @@ ClientSession::ClientSession(SessionServices& services, SessionOwner& owner, std
     wake();
 }
 
-ClientSession::~ClientSession() { core_.services.writer.release(core_.lease); }
+ClientSession::~ClientSession() {
+    core_.services.writer.release(core_.lease);
+    core_.context().memory.will_bytes -= will_bytes_;
+}
 
 // --- Events ---
 
@@ -44,9 +47,9 @@ void ClientSession::on_login(const MqttLogin& login) {
 }
 
 void ClientSession::on_sent(std::size_t bytes) {
-    const bool was_full = core_.wire.unsent_bytes() >= kMaxUnsentBytes;
+    const bool may_have_waited = core_.wire.unsent_bytes() >= kLittleUnsentBytes;
     core_.wire.on_sent(bytes);
-    if (was_full) wake();
+    if (may_have_waited) wake();
 }
 
 void ClientSession::on_peer_gone() {
@@ -167,6 +170,11 @@ void ClientSession::on_connect(const Connect& connect) {
     opening_ = std::make_unique<Opening>();
     opening_->request = ConnectRequest::from(connect, core_);
     if (!opening_->request) return;
+    std::size_t& total_will_bytes = core_.context().memory.will_bytes;
+    total_will_bytes += will_bytes_ = static_cast<std::uint32_t>(opening_->request->terms.will.size());
+    if (will_bytes_ > kSmallWillBytes && total_will_bytes > kMaxTotalWillBytes) {
+        return core_.wire.fail(Reason::quota_exceeded, MqttProblem::limit, "the node holds too many large wills");
+    }
     phase_ = Phase::logging_in;
     deadline_ms_ = core_.context().now_ms() + kAcceptTimeoutMs;
     core_.context().environment.authenticate(core_.wire.connection(), connect.user_name, connect.password);

@@ -107,7 +107,6 @@ void ClientWire::release(const SessionLease& lease) {
 
 void ClientWire::flush() {
     if (output_.empty()) return;
-    if (unsent_bytes_ == output_.size() + held_.size()) sent_ms_ = context_.now_ms();
     context_.environment.send(connection_, std::exchange(output_, {}));
 }
 
@@ -115,11 +114,6 @@ void ClientWire::on_sent(std::size_t bytes) {
     bytes = std::min(bytes, unsent_bytes_ - output_.size() - held_.size());
     unsent_bytes_ -= bytes;
     context_.memory.unsent_bytes -= bytes;
-    sent_ms_ = context_.now_ms();
-}
-
-std::uint64_t ClientWire::stalled_ms() const {
-    return unsent_bytes_ > output_.size() + held_.size() ? context_.now_ms() - sent_ms_ : 0;
 }
 
 // --- The end ---

@@ -78,8 +78,6 @@ class ClientWire {
     void flush();
     void on_sent(std::size_t bytes);
     std::size_t unsent_bytes() const { return unsent_bytes_; }
-    // For how long the socket has taken none of the bytes that it was given.
-    std::uint64_t stalled_ms() const;
 
     // Tells a client why, if its version can: in CONNACK, or in DISCONNECT once it is accepted.
     void close(Reason reason = Reason::success, std::string_view cause = {});
@@ -108,7 +106,6 @@ class ClientWire {
     Buffer held_;
     std::vector<std::pair<std::uint32_t, std::size_t>> gates_;  // a version, and where its packets begin in held_
     std::uint64_t heard_ms_;
-    std::uint64_t sent_ms_ = 0;
     std::size_t input_bytes_ = 0;
     std::size_t unsent_bytes_ = 0;  // in output_, in held_, and at the socket
     std::uint32_t alias_bytes_ = 0;

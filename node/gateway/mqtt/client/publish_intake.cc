@@ -47,6 +47,12 @@ Handling PublishIntake::take(const Publish& publish, bool marks_local) {
                         "the client has more unacknowledged publishes than the Receive Maximum");
         return Handling::done;
     }
+    if (publish.qos == QoS::exactly_once && received_.size() >= kMaxUnreleasedAtLimit &&
+        (received_.size() >= kMaxUnreleased || (core_.is_persistent() && !services.writer.table().has_capacity()))) {
+        core_.wire.fail(Reason::quota_exceeded, MqttProblem::limit,
+                        "the client has too many QoS 2 publishes without PUBREL");
+        return Handling::done;
+    }
     if (pending_.size() >= kReceiveMaximum) return Handling::later;
     if (!core_.rights->is_known) return core_.wait();
     MappedTopic& topic = services.mesh.topic_of(publish.topic);

@@ -17,7 +17,10 @@ SendWindow::SendWindow(SessionCore& core, std::vector<InFlightMessage> stored, P
 bool SendWindow::has_capacity(QoS qos) {
     if (!core_.wire.has_socket() || core_.wire.unsent_bytes() >= kMaxUnsentBytes) return false;
     if (qos != QoS::at_most_once && sent_.size() - repeats_ >= size_) return false;
-    if (core_.context().memory.unsent_bytes < kMaxTotalUnsentBytes) return true;
+    // Half of the node's budget is kept for clients that have read what they were sent.
+    const std::size_t total = core_.context().memory.unsent_bytes;
+    if (total >= kMaxTotalUnsentBytes / 2 && core_.wire.unsent_bytes() >= kLittleUnsentBytes) return false;
+    if (total < kMaxTotalUnsentBytes) return true;
     core_.task.wait();
     return false;
 }

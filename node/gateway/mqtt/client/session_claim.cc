@@ -133,6 +133,12 @@ SessionClaim::Outcome SessionClaim::acquire() {
     const Access access = holder ? access_to(*holder) : Access::inherits;
     if (access == Access::pending) return Outcome::pending;
     if (access == Access::denied) return deny();
+    if (request_ != nullptr && !table.has_capacity() && request_->terms.will.size() > kSmallWillBytes &&
+        request_->terms.will.size() > table.state(id_).value_or(StoredSession()).terms.will.size()) {
+        core_.wire.fail(Reason::quota_exceeded, MqttProblem::limit,
+                        "the mesh's MQTT sessions have no room for a large will");
+        return Outcome::failed;
+    }
     if (local != nullptr) {
         if (local->holder()->on_contender(core_.task.number())) return Outcome::pending;
         core_.wire.close(Reason::server_busy);

@@ -109,11 +109,12 @@ bool SessionDelivery::repeat(const InFlightMessage& stored) {
 // Returns true if none is left. A scan holds only the next topic, however many messages match.
 bool SessionDelivery::send_retained() {
     RetainedStore& retained = core_.services.retained;
+    std::size_t steps = kRetainedScanStep;
     while (auto* scan = subscriptions_.next_retained_scan()) {
         if (!retained.need()) return core_.not_yet();
         auto& [filter, subscription] = *scan;
         std::string from = subscription.retained_from.value_or("");
-        while (const std::optional<MqttMessage> message = retained.next(filter, from)) {
+        while (const std::optional<MqttMessage> message = retained.next(filter, from, steps)) {
             const DeliveryTerms terms = terms_of_one(subscription, *message, true);
             const bool is_own = subscription.no_local && message->no_local_id == core_.client_id();
             if (!is_own && may_read_retained(*message)) {
@@ -126,7 +127,13 @@ bool SessionDelivery::send_retained() {
             }
             from.assign(message->topic).push_back('\0');
         }
+        if (steps == 0) {
+            subscription.retained_from = std::move(from);
+            core_.task.yield();
+            return false;
+        }
         subscription.retained_from.reset();
+        --steps;
     }
     return true;
 }
@@ -137,7 +144,8 @@ void SessionDelivery::on_tick() {
     subscriptions_.forget_passed_starts();
     FeedReader* reader = subscriptions_.reader();
     if (!core_.is_persistent() || reader == nullptr || core_.context().now_ms() < next_checkpoint_ms_) return;
-    next_checkpoint_ms_ = core_.context().now_ms() + kCheckpointMs;
+    next_checkpoint_ms_ =
+        core_.context().now_ms() + kCheckpointMs * (1 + subscriptions_.size_bytes() / kCheckpointBytes);
     if (has_changed_ || reader->progress() >= stored_progress_ + kCheckpointRecords) {
         core_.lease->write(SessionLease::Content::state);
     }

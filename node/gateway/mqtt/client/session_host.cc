@@ -1,6 +1,7 @@
 #include "node/gateway/mqtt/client/session_host.h"
 
 #include <algorithm>
+#include <functional>
 #include <utility>
 
 #include "node/gateway/mqtt/base/engine_limits.h"
@@ -62,8 +63,11 @@ void SessionHost::poll() {
         by_connection_.erase(found->second->wire().connection());
         sessions_.erase(found);
     }
-    const bool is_at_limit = context.memory.unsent_bytes >= kMaxTotalUnsentBytes;
-    if (std::exchange(was_unsent_at_limit_, is_at_limit) && !is_at_limit) context.tasks.wake_waiting();
+    if (context.memory.unsent_bytes >= kMaxTotalUnsentBytes) {
+        unsent_full_since_ms_ = std::min(unsent_full_since_ms_, context.now_ms());
+    } else if (std::exchange(unsent_full_since_ms_, kNeverMs) != kNeverMs) {
+        context.tasks.wake_waiting();
+    }
     if (!sessions_.empty() && context.is_due(next_tick_ms_)) tick();
     if (!services_.writer.table().sessions().empty() && !context.is_stopping && context.is_due(next_reap_ms_)) reap();
 }
@@ -73,11 +77,21 @@ void SessionHost::tick() {
     EngineContext& context = services_.context;
     context.is_due(next_tick_ms_ = context.now_ms() + kTickMs);
     context.tasks.wake_waiting();
-    for (const auto& [number, session] : sessions_) {
-        if (context.memory.unsent_bytes >= kMaxTotalUnsentBytes && session->wire().stalled_ms() >= kStalledReaderMs) {
-            session->evict("the node holds too many unsent packets, and this client does not read");
-        }
-        session->on_tick();
+    if (unsent_full_since_ms_ != kNeverMs && context.now_ms() >= unsent_full_since_ms_ + kUnsentAtLimitMs)
+        limit_output();
+    for (const auto& [number, session] : sessions_) session->on_tick();
+}
+
+// It frees a quarter of the budget, so that the other clients get more than one message each before it is full again.
+void SessionHost::limit_output() {
+    std::vector<ClientSession*> holders;
+    holders.reserve(sessions_.size());
+    for (const auto& [number, session] : sessions_) holders.push_back(session.get());
+    std::ranges::stable_sort(holders, std::greater<>(),
+                             [](const ClientSession* each) { return each->wire().unsent_bytes(); });
+    for (ClientSession* each : holders) {
+        if (services_.context.memory.unsent_bytes < kMaxTotalUnsentBytes / 4 * 3) return;
+        each->evict("the node holds too many unsent packets, and this client reads the least");
     }
 }
 

@@ -37,6 +37,7 @@ class SessionHost final : private SessionOwner {
   private:
     void on_retired(TaskNumber session) override { retired_.push_back(session); }
     void tick();
+    void limit_output();
     void reap();
     bool is_due(const std::string& id, const SessionHeader& holder, std::uint64_t in_touch_since_ms);
 
@@ -46,7 +47,7 @@ class SessionHost final : private SessionOwner {
     std::vector<TaskNumber> retired_;
     std::uint64_t next_tick_ms_ = 0;
     std::uint64_t next_reap_ms_ = 0;
-    bool was_unsent_at_limit_ = false;
+    std::uint64_t unsent_full_since_ms_ = kNeverMs;
 };
 
 }  // namespace sedge::gateway::mqtt

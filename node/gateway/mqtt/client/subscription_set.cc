@@ -37,9 +37,11 @@ SubscriptionSet::~SubscriptionSet() {
 void SubscriptionSet::recount() {
     std::size_t bytes = 0;
     has_no_local_ = false;
-    for (const auto& [text, subscription] : subscriptions_) {
-        bytes += subscription_bytes(text, subscription);
-        has_no_local_ = has_no_local_ || subscription.no_local;
+    wildcards_.clear();
+    for (const Subscriptions::value_type& each : subscriptions_) {
+        bytes += subscription_bytes(each.first, each.second);
+        has_no_local_ = has_no_local_ || each.second.no_local;
+        if (!is_shared(each.first) && has_wildcard(each.first)) wildcards_.push_back(&each);
     }
     core_.context().memory.subscription_bytes += bytes - std::exchange(bytes_, bytes);
 }
@@ -108,6 +110,7 @@ void SubscriptionSet::store_into(DeliveryState& state) {
 Reason SubscriptionSet::check(std::string_view text) const {
     const auto parsed = parse_subscription(text);
     if (!parsed) return Reason::topic_filter_invalid;
+    if (is_shared(text) && text.size() > kMaxSharedFilterBytes) return Reason::quota_exceeded;
     const std::vector<MappedTopic*> topics = core_.services.mesh.topics_of_filter(parsed->filter);
     const auto may_read = [&](const MappedTopic* topic) {
         return core_.rights->allows(Operation::read, topic->name());
@@ -164,6 +167,8 @@ Handling SubscriptionSet::on_subscribe(const Subscribe& subscribe) {
         Reason reason = check(entry.filter);
         if (reason == Reason::topic_filter_invalid) {
             core_.wire.report(MqttProblem::malformed, "the topic filter " + filter + " is invalid");
+        } else if (reason == Reason::quota_exceeded) {
+            core_.wire.report(MqttProblem::limit, "the shared subscription " + filter + " has more than 1024 bytes");
         } else if (reason == Reason::not_authorized) {
             core_.wire.report(MqttProblem::not_authorized,
                               "user '" + core_.terms.user + "' may not read the topics of the filter " + filter);
@@ -277,14 +282,18 @@ void SubscriptionSet::forget_passed_starts() {
 
 std::optional<DeliveryTerms> SubscriptionSet::terms_for(const MqttMessage& message, const RecordPlace& place) const {
     std::optional<DeliveryTerms> terms;
-    for (const auto& [text, subscription] : subscriptions_) {
-        if (is_shared(text) || !matches(text, message.topic)) continue;
-        if (subscription.no_local && message.no_local_id == core_.client_id()) continue;
-        if (place.feed != nullptr && place.is_before(subscription.since)) continue;
+    const auto add_terms = [&](const StoredSubscription& subscription) {
+        if (subscription.no_local && message.no_local_id == core_.client_id()) return;
+        if (place.feed != nullptr && place.is_before(subscription.since)) return;
         if (!terms) terms.emplace();
         terms->qos = std::max(terms->qos, std::min(subscription.qos, message.qos));
         terms->retain = terms->retain || place.feed == nullptr || (subscription.retain_as_published && message.retain);
         if (subscription.identifier != 0) terms->identifiers.push_back(subscription.identifier);
+    };
+    const StoredSubscription* exact = is_shared(message.topic) ? nullptr : find(message.topic);
+    if (exact != nullptr) add_terms(*exact);
+    for (const Subscriptions::value_type* each : wildcards_) {
+        if (matches(each->first, message.topic)) add_terms(each->second);
     }
     return terms;
 }

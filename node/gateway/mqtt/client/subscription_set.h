@@ -51,6 +51,7 @@ class SubscriptionSet {
     bool has_retained_scans() const { return may_have_scans_; }
     bool has_no_local() const { return has_no_local_; }
     bool has_shares() const;
+    std::size_t size_bytes() const { return bytes_; }
 
     // Of a session that ends with its connection, only the shared subscriptions are stored.
     void store_into(DeliveryState& state);
@@ -74,7 +75,8 @@ class SubscriptionSet {
     FeedTarget& target_;
     ShareMember& member_;
     Subscriptions subscriptions_;
-    std::vector<TopicOffsets> cursors_;  // while there is no reader
+    std::vector<const Subscriptions::value_type*> wildcards_;  // not shared; recount() rebuilds it
+    std::vector<TopicOffsets> cursors_;                        // while there is no reader
     std::optional<FeedReader> reader_;
     std::unique_ptr<Positioning> positioning_;
     std::size_t bytes_ = 0;

@@ -4,6 +4,11 @@
 #include <utility>
 
 namespace sedge::gateway::mqtt {
+namespace {
+
+constexpr std::size_t kMaxLookedUpFilters = 64;
+
+}  // namespace
 
 bool RecordPlace::is_before(const std::vector<TopicOffsets>& list) const {
     const TopicOffsets* found = find_offsets(list, feed->name());
@@ -46,7 +51,7 @@ void FeedReader::attach(TopicFeed& feed, const FeedEnds& ends, const TopicOffset
         if (from != nullptr && from->tag == feed.tag() && partition < from->offsets.size()) {
             next = std::min(from->offsets[partition], end.value_or(UINT64_MAX));  // the log may have been truncated
         }
-        attachment.cursors.push_back({next, end.value_or(0), false});
+        attachment.cursors.push_back({next, end.value_or(ends.done_wall_ms), false, !end});
         starts.push_back(end.value_or(next));
     }
     feed.add_reader(starts);
@@ -101,7 +106,7 @@ void FeedReader::on_live(TopicFeed& feed, std::uint32_t partition, const ChunkRe
     Cursor& cursor = attachment->cursors[partition];
     if (!cursor.is_live || record.offset < cursor.next) return;
     const RecordPlace place{&feed, feed.tag(), partition, record.offset};
-    cursor.is_live = target_.offer(record.message, place, record.offset < cursor.backlog_end);
+    cursor.is_live = target_.offer(record.message, place, cursor.is_backlog(record));
     cursor.next = record.offset + (cursor.is_live ? 1 : 0);
     if (cursor.is_live) return;
     is_behind_ = true;
@@ -131,11 +136,13 @@ bool FeedReader::catch_up(Attachment& attachment, std::uint32_t partition) {
     while (cursor.next < feed.live_position(partition)) {
         const RecordChunk* chunk = feed.chunk_at(partition, cursor.next, task_.number());
         if (chunk == nullptr) return true;
-        if (std::ranges::any_of(filters_, [&](std::string_view filter) { return chunk->may_match(filter); })) {
+        // With many filters, looking each one up would cost more than offering the records.
+        if (filters_.size() > kMaxLookedUpFilters ||
+            std::ranges::any_of(filters_, [&](std::string_view filter) { return chunk->may_match(filter); })) {
             for (const ChunkRecord& record : chunk->records_from(cursor.next)) {
                 cursor.next = record.offset;
                 const RecordPlace place{&feed, feed.tag(), partition, record.offset};
-                if (!target_.offer(record.message, place, record.offset < cursor.backlog_end)) return false;
+                if (!target_.offer(record.message, place, cursor.is_backlog(record))) return false;
             }
         }
         cursor.next = chunk->end();

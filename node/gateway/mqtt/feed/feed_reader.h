@@ -68,6 +68,11 @@ class FeedReader {
         std::uint64_t next = 0;
         std::uint64_t backlog_end = 0;
         bool is_live = true;
+        bool ends_by_time = false;  // the partition did not tell its end, so backlog_end is a time
+
+        bool is_backlog(const ChunkRecord& record) const {
+            return (ends_by_time ? record.append_time_ms : record.offset) < backlog_end;
+        }
     };
     struct Attachment {
         TopicFeed* feed = nullptr;

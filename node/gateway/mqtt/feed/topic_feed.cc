@@ -68,7 +68,11 @@ Result<RecordChunk> TopicFeed::decode(const Partition& partition, std::uint64_t 
     }
     Result<RecordChunk> chunk = RecordChunk::decode(reply, from);
     if (!chunk.ok()) return chunk;
-    chunk->rename([this](std::string_view key) { return mesh_.name_of_foreign(topic_, key); });
+    if (chunk->rename([this](std::string_view key) { return mesh_.name_of_foreign(topic_, key); }) > 0) {
+        context_.environment.on_problem(
+            MqttProblem::skipped_records, 0,
+            "subscribers skip records of the topic '" + name() + "' whose MQTT topic a rule maps to another topic");
+    }
     if (chunk->is_gap()) {
         context_.environment.on_problem(MqttProblem::skipped_records, 0,
                                         "subscribers skip the offsets " + std::to_string(from) + " to " +
@@ -195,6 +199,7 @@ void TopicFeed::poll_ends() {
         return;
     }
     ends.is_done = true;
+    ends.done_wall_ms = context_.wall_ms();
     for (const TaskNumber waiter : running_ends_->waiters) context_.tasks.wake(waiter);
     for (Partition& partition : partitions_) partition.end_call.cancel();
     running_ends_.reset();

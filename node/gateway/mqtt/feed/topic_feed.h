@@ -25,6 +25,7 @@ namespace sedge::gateway::mqtt {
 struct FeedEnds {
     bool is_done = false;
     std::uint64_t tag = 0;
+    std::uint64_t done_wall_ms = 0;
     std::vector<std::optional<std::uint64_t>> offsets{};  // nothing for a partition that did not respond in time
 
     bool is_complete() const {

@@ -67,15 +67,19 @@ std::optional<MqttMessage> RetainedStore::find(std::string_view name) const {
     return found == messages_.end() ? std::nullopt : unless_expired(found->second);
 }
 
-std::optional<MqttMessage> RetainedStore::next(std::string_view filter, std::string_view from) const {
+std::optional<MqttMessage> RetainedStore::next(std::string_view filter, std::string& from, std::size_t& steps) const {
     const std::size_t wildcard = filter.find_first_of("+#");
     if (wildcard == std::string_view::npos) return from <= filter ? find(filter) : std::nullopt;
     const std::string_view prefix = filter.substr(0, wildcard == 0 ? 0 : wildcard - 1);  // "a/#" also matches "a"
-    auto each = messages_.lower_bound(std::max(prefix, from));
-    for (; each != messages_.end() && each->first.starts_with(prefix); ++each) {
-        if (!matches(filter, each->first)) continue;
-        if (auto message = unless_expired(each->second)) return message;
+    auto each = messages_.lower_bound(std::max<std::string_view>(prefix, from));
+    for (; each != messages_.end() && each->first.starts_with(prefix); ++each, --steps) {
+        auto message = steps > 0 && matches(filter, each->first) ? unless_expired(each->second) : std::nullopt;
+        if (!message && steps > 0) continue;
+        from = each->first;
+        if (message) --steps;
+        return message;
     }
+    steps = std::max<std::size_t>(steps, 1);  // the search is over
     return std::nullopt;
 }
 

@@ -25,8 +25,10 @@ class RetainedStore {
 
     // A result is valid until the next poll or response. Expired messages are never returned.
     std::optional<MqttMessage> find(std::string_view name) const;
-    // The first message that matches the filter and whose topic is not before `from`.
-    std::optional<MqttMessage> next(std::string_view filter, std::string_view from) const;
+    // Looks for the first message that matches the filter and whose topic is not before `from`, and moves `from` there.
+    // Each message that it examines costs a step. If the steps run out, it returns nothing and `from` tells where to go
+    // on.
+    std::optional<MqttMessage> next(std::string_view filter, std::string& from, std::size_t& steps) const;
 
     std::size_t size() const { return messages_.size(); }
     std::size_t size_bytes() const { return bytes_; }

@@ -44,12 +44,12 @@ void SessionTable::apply(const RecordView& record) {
     std::vector<SessionRow>& list = session->second;
     auto row = std::ranges::lower_bound(list, key->ballot, {}, &SessionRow::ballot);
     if (row != list.end() && row->ballot == key->ballot) {
-        bytes_ -= row->value.size();
+        bytes_ -= key->id.size() + row->value.size();
         row = list.erase(row);
     }
     if (record.value && decode_session_header(*record.value)) {
         list.insert(row, {key->ballot, Buffer(record.value->begin(), record.value->end())});
-        bytes_ += record.value->size();
+        bytes_ += key->id.size() + record.value->size();
     }
     const bool is_slot = key->id.starts_with(kSlotIdPrefix);
     const SessionRow* with_state = state_row(key->id);
