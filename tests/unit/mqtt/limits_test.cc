@@ -28,7 +28,7 @@ TEST_CASE("a subscriber that does not read costs little, and gets everything lat
 
 TEST_CASE("a publisher is paused while the mesh cannot store", "[limits]") {
     MqttWorld world(2, 3);
-    mq::Connect connect = clean_connect("p", mq::Version::v311);
+    mq::Connect connect = clean_connect("", mq::Version::v311);  // not stored, so the others cannot end it
     connect.keep_alive_s = 1;
     ScriptedClient publisher(world, connect);
     publisher.publish("a", "first");
@@ -39,7 +39,12 @@ TEST_CASE("a publisher is paused while the mesh cannot store", "[limits]") {
     world.pass(4'000);
     REQUIRE(publisher.responses.size() < 100);
     CHECK(counters_of(world).buffered_bytes < mq::kMaxPartitionQueuedBytes + 4 * payload.size());
-    CHECK(world.until([&] { return publisher.responses.size() == 100; }));
+    CHECK(publisher.socket->is_open());  // its keep-alive does not run while the node does not read
+    for (int second = 0; second < 30 && publisher.responses.size() < 100; ++second) {
+        publisher.socket->send(mq::Pingreq{});
+        world.pass(1'000);
+    }
+    CHECK(publisher.responses.size() == 100);
 }
 
 TEST_CASE("incomplete packets share one budget", "[limits]") {

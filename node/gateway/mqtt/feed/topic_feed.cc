@@ -84,15 +84,11 @@ Result<RecordChunk> TopicFeed::decode(const Partition& partition, std::uint64_t 
 
 // --- The end of the log ---
 
-ListOffsetsRequest TopicFeed::end_request(const Partition& partition) const {
-    return {name(), PartitionIndex{partition.index}, ListOffsetsRequest::At::end, 0, false, Isolation::committed};
-}
-
 void TopicFeed::poll_live(Partition& partition) {
     if (partition.live_call.is_pending() || !context_.is_due(partition.live_retry.due_ms())) return;
     if (partition.is_beyond_end) {
-        return partition.live_call.start(end_request(partition),
-                                         [this, &partition](const Reply& reply) { on_live_end(partition, reply); });
+        return topic_.find_end(partition.live_call, partition.index, Isolation::committed,
+                               [this, &partition](const Reply& reply) { on_live_end(partition, reply); });
     }
     const auto on_reply = [this, &partition](const Reply& reply) {
         auto chunk = decode(partition, partition.live_position, reply);
@@ -154,8 +150,8 @@ void TopicFeed::on_loaded(Partition& partition, std::uint64_t from, const Reply&
     auto chunk = decode(partition, from, reply);
     if (!chunk.ok() || chunk->end() == from) {
         const auto* response = std::get_if<FetchResponse>(&reply.body);
-        const bool is_gone =
-            chunk.ok() ? response->end.value <= from : chunk.status().code == ErrorCode::offset_out_of_range;
+        const bool is_gone = chunk.ok() ? !topic_.is_replicated() && response->end.value <= from
+                                        : chunk.status().code == ErrorCode::offset_out_of_range;
         if (is_gone) partition.lost_from = from;
         wake_wanted(partition, from, from + 1);  // they ask again if they still need it
         return on_failure(partition.load_retry,
@@ -208,12 +204,13 @@ void TopicFeed::poll_ends() {
 
 void TopicFeed::request_end(Partition& partition) {
     if (partition.end_call.is_pending() || !context_.is_due(partition.end_retry.due_ms())) return;
-    partition.end_call.start(
-        end_request(partition), [this, &partition, ends = running_ends_->ends](const Reply& reply) {
-            if (const ErrorResponse* error = reply.error()) return on_failure(partition.end_retry, error->status);
-            partition.end_retry.on_success();
-            ends->offsets[partition.index] = std::get<ListOffsetsResponse>(reply.body).offset.value;
-        });
+    topic_.find_end(partition.end_call, partition.index, Isolation::committed,
+                    [this, &partition, ends = running_ends_->ends](const Reply& reply) {
+                        if (const ErrorResponse* error = reply.error())
+                            return on_failure(partition.end_retry, error->status);
+                        partition.end_retry.on_success();
+                        ends->offsets[partition.index] = std::get<ListOffsetsResponse>(reply.body).offset.value;
+                    });
 }
 
 }  // namespace sedge::gateway::mqtt

@@ -98,7 +98,6 @@ class TopicFeed {
     void wake_wanted(Partition& partition, std::uint64_t from, std::uint64_t to);
     void poll_ends();
     void request_end(Partition& partition);
-    ListOffsetsRequest end_request(const Partition& partition) const;
     void on_failure(Retry& retry, const Status& status);
 
     EngineContext& context_;

@@ -74,8 +74,7 @@ void LogTail::poll_sync() {
     if (finished_sync_ >= wanted_sync_ || sync_end_ || sync_call_.is_pending()) return;
     if (!context_.is_due(sync_retry_.due_ms())) return;
     ++started_sync_;
-    const ListOffsetsRequest request{topic_.name(), {}, ListOffsetsRequest::At::end, 0, false, Isolation::uncommitted};
-    sync_call_.start(request, [this](const Reply& reply) {
+    topic_.find_end(sync_call_, 0, Isolation::uncommitted, [this](const Reply& reply) {
         if (const ErrorResponse* error = reply.error()) {
             return context_.on_failure(sync_retry_, "read the topic '" + topic_.name() + "'", error->status);
         }
