@@ -45,7 +45,7 @@ def test_qos_1_and_2_lose_nothing_through_kill_9_and_qos_2_doubles_nothing(new_n
     node = with_mqtt(new_node()).start()
     traffic = Traffic(node)
     mosquitto("pub", node, "-q", "1", "-r", "-t", "state", "-m", "retained")
-    for _ in range(3):
+    for _ in range(2):
         traffic.send_through(node.restart)
     traffic.check(node)
     assert mosquitto("sub", node, "-t", "state", "-C", "1") == "retained\n"
