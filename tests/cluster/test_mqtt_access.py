@@ -5,7 +5,7 @@ import ssl
 import pytest
 
 import mqtt_wire as wire
-from harness import Keys, Net, Nodes, Sedge, network_missing, wait_until
+from harness import Client, Keys, Net, Nodes, RequestFailed, Sedge, network_missing, wait_until
 from http_client import Certificates
 from mqtt_support import V311, Device, mosquitto, wait_for_problem, with_mqtt
 from mqtt_wire import Wire, frame, upgrade
@@ -102,6 +102,15 @@ def test_a_user_cannot_take_the_session_of_another(secured):
     ann = Wire(secured).connected("boiler", persistent=True, login=("ann", PASSWORD))
     assert Wire(secured).send(wire.connect("boiler", persistent=True, login=("eve", PASSWORD))).connack() >= 0x80
     assert published(ann, "open/a") == 0
+
+
+def test_no_permission_opens_the_sessions_of_others(secured):
+    keys = secured.keys.as_user("curious")
+    Sedge(secured).run("user", "add", "curious", f"--public-key={keys.identity.public.decode()}")
+    Sedge(secured).run("acl", "allow", "curious", "read", "--topic", "*")
+    Wire(secured).connected("private", persistent=True, login=("ann", PASSWORD))
+    with Client(secured, keys=keys) as client, pytest.raises(RequestFailed, match="not_authorized"):
+        client.fetch_all("__mqtt_sessions")
 
 
 def test_changes_to_a_user_apply_to_its_connections(secured):

@@ -4,9 +4,9 @@ import pytest
 from paho.mqtt.packettypes import PacketTypes
 
 import mqtt_wire as wire
-from harness import Client, Nodes, wait_until
+from harness import Client, Nodes, Sedge, wait_until
 from kafka_support import Kafka, with_kafka
-from mqtt_support import V311, Device, both_versions, mosquitto, properties, stored, with_mqtt
+from mqtt_support import V311, Device, both_versions, mosquitto, properties, stored, wait_for_problem, with_mqtt
 from mqtt_wire import Wire
 
 RULES = """
@@ -214,3 +214,20 @@ def test_kafka_clients_see_user_properties_as_headers_and_back(site):
     message = device.next()
     assert (message.topic, message.payload, message.qos) == ("kafka/out/1", b"stop", 2)
     assert message.properties.UserProperty == [("by", "ann")]
+
+
+def test_a_subscription_outlasts_the_purge_deletion_and_growth_of_its_topic(new_node):
+    node = with_mqtt(new_node()).start()
+    device, sedge = Device("reader", expiry_s=3_600).connect(node).subscribe("#"), Sedge(node)
+    device.disconnect()
+    sedge.run("produce", "mqtt", "-k", "t", stdin=b"purged")
+    sedge.run("topic", "purge", "mqtt")
+    sedge.run("produce", "mqtt", "-k", "t", stdin=b"kept")
+    assert device.connect(node).payloads(1) == [b"kept"]
+    wait_for_problem(node, "skipped_records")
+    sedge.run("topic", "delete", "mqtt")
+    device.publish("t", "anew")
+    assert device.payloads(1) == [b"anew"]
+    sedge.run("topic", "alter", "mqtt", "partitions=4")
+    sedge.run("produce", "mqtt", "-p", "3", "-k", "t", stdin=b"grown")
+    assert device.payloads(1) == [b"grown"]
