@@ -300,6 +300,10 @@ std::string LinkRun::unfinished(const LinkTopicStatus& status, Site& from, Site&
     const node::Topic* target = to.node(0).broker().catalogue().find(status.target);
     if (source == nullptr || target == nullptr || target->partitions.size() < source->partitions.size())
         return status.target + " lacks partitions";
+    // Otherwise --keep-until-sent would hold records for ever.
+    const auto is_released = [](const LinkPartitionStatus& each) { return each.sent + 1 >= each.end; };
+    if (status.partitions.size() != source->partitions.size() || !std::ranges::all_of(status.partitions, is_released))
+        return "it does not report all of " + status.topic + " as sent";
     std::uint64_t missed = 0;
     for (std::size_t i = 0; i < source->partitions.size(); ++i) {
         const LinkLedger::LogName source_log{from.mesh_id(), source->partitions[i]->id};
