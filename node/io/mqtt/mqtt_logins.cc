@@ -95,7 +95,7 @@ void MqttLogins::admit(Number number) {
     if (entry == under_way_.end()) return finish(number, {});
     const PasswordChecker::Attempt& attempt = entry->second.attempt;
     const Principal principal = attempt.login.value().principal;
-    const std::string user = principal.kind == Principal::Kind::admin ? "" : attempt.user;
+    const std::string user = principal.kind == Principal::Kind::admin ? std::string(kAdminName) : attempt.user;
     port_.admit({number, attempt.host, principal}, [this, number, user](const Result<UserThrottles>& seat) {
         if (seat.ok()) return finish(number, {{Reason::success, user}, *seat});
         const Status& status = seat.status();
