@@ -27,11 +27,10 @@ constexpr auto kKindsWithoutTopic = std::to_array<std::string_view>({"node_dead"
                                                                      "key_mismatch"});
 
 // The subject of these kinds is TOPIC/PARTITION, or TOPIC.
-constexpr auto kKindsOfPartition =
-    std::to_array<std::string_view>({"partition_without_leader", "waiting_for_isr", "unclean_election",
-                                     "cannot_set_aside", "too_few_in_sync", "replicas_not_in_sync", "replica_damaged",
-                                     "records_damaged", "records_lost", "move_stuck", "compaction_lacks_space",
-                                     "copy_gap"});
+constexpr auto kKindsOfPartition = std::to_array<std::string_view>(
+    {"partition_without_leader", "waiting_for_isr", "unclean_election", "cannot_set_aside", "too_few_in_sync",
+     "replicas_not_in_sync", "replica_damaged", "records_damaged", "records_lost", "move_stuck",
+     "compaction_lacks_space", "copy_gap"});
 
 }  // namespace
 
