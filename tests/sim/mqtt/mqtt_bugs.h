@@ -35,7 +35,7 @@ std::span<const MqttBugName> mqtt_bugs();
 class MqttBugPlanter {
   public:
     explicit MqttBugPlanter(MqttBug bug) : bug_(bug) {}
-    void plant(gateway::EncodedRequest& request);
+    void plant(gateway::EncodedRequest& encoded);
     void plant_in_response(Buffer& header);
 
   private:

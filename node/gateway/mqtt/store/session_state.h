@@ -84,6 +84,7 @@ struct StoredSession {
 struct SessionBallot {
     std::uint64_t position = 0;  // how far the claimant had read the log, so it exceeds every ballot that it had seen
     std::uint64_t tie = 0;
+    // NOLINTNEXTLINE(modernize-use-nullptr): clang-tidy 14 takes the generated comparisons with 0 for pointers.
     auto operator<=>(const SessionBallot&) const = default;
 };
 
