@@ -34,7 +34,8 @@ void ReadySet::wait() {
 }
 
 void ReadySet::dispatch() {
-    constexpr int kMaxEvents = 256;
+    // The thread's other work runs between two groups, so the disk stores one group's messages while the next is read.
+    constexpr int kMaxEvents = 32;
     if (!epoll_.is_open()) return;
     std::array<epoll_event, kMaxEvents> events{};
     const int count = ::epoll_wait(epoll_.native_handle(), events.data(), kMaxEvents, 0);
