@@ -26,10 +26,12 @@ add_library(sedge_io STATIC ${io_sources} node.cc)
 find_path(ASIO_INCLUDE_DIR asio/io_context.hpp REQUIRED)
 target_include_directories(sedge_io SYSTEM PUBLIC ${ASIO_INCLUDE_DIR})
 target_link_libraries(sedge_io PUBLIC sedge_core sedge_gateway PkgConfig::zmq ${LMDB_LIBRARY} Threads::Threads
-    PRIVATE sedge_scram PkgConfig::ssl PkgConfig::crypto PkgConfig::sodium spdlog::spdlog fmt::fmt)
+    PRIVATE sedge_scram PkgConfig::ssl PkgConfig::crypto PkgConfig::sodium)
+# Loading the shared libraries of these two would keep 0.5 MB more resident, for the few functions that we use.
+target_link_libraries(sedge_io PRIVATE spdlog::spdlog_header_only fmt::fmt-header-only)
 
 add_executable(sedged main.cc)
-target_link_libraries(sedged PRIVATE sedge_io spdlog::spdlog fmt::fmt)
+target_link_libraries(sedged PRIVATE sedge_io)
 
 if(SEDGE_INSTALL)
     install(TARGETS sedged)
