@@ -85,9 +85,16 @@ void MeshPlacement::check_switch(const PartitionId& partition, const node::Parti
     const auto old_copies = static_cast<std::size_t>(std::ranges::count_if(before->isr, [&](const auto& each) {
         return std::ranges::find(move.holders, name_of_replica(each)) < move.holders.begin() + move.before;
     }));
-    if (next.isr.size() >= std::min(old_copies, move.target.size())) return;
-    violated("a move leaves " + short_name(partition) + " with " + std::to_string(next.isr.size()) +
-             " copies in sync, of " + std::to_string(old_copies));
+    // An election may build on a switch that only a minority has accepted. The election, not the move, then shrank the
+    // ISR.
+    std::size_t copies = next.isr.size();
+    for (const node::RegisterValue& value : ledger_.proposals(node::partition_key(partition))) {
+        const auto each = node::decode_partition_register(value);
+        if (each && each->placement == next.placement && each->epoch < next.epoch) copies = each->isr.size();
+    }
+    if (copies >= std::min(old_copies, move.target.size())) return;
+    violated("a move leaves " + short_name(partition) + " with " + std::to_string(copies) + " copies in sync, of " +
+             std::to_string(old_copies));
 }
 
 void MeshPlacement::check_drop(const std::string& node, const PartitionId& partition, std::uint64_t log) const {

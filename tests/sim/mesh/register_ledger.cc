@@ -207,6 +207,15 @@ std::vector<VoterSet> RegisterLedger::possible_voters(const std::set<std::size_t
     return out;
 }
 
+std::vector<RegisterValue> RegisterLedger::proposals(const RegisterKey& key) const {
+    std::vector<RegisterValue> out;
+    const auto found = registers_.find(key);
+    if (found == registers_.end()) return out;
+    for (const auto& [ballot, proposal] : found->second.proposals)
+        if (proposal.has_value) out.push_back(proposal.value);
+    return out;
+}
+
 std::vector<RegisterValue> RegisterLedger::history(const RegisterKey& key) const {
     std::vector<RegisterValue> out;
     const auto found = registers_.find(key);
