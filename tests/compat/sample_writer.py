@@ -9,6 +9,7 @@ from pathlib import Path
 
 from zmq.utils import z85
 
+import gateways
 import interface
 import streams
 from harness import Client, Mesh, Nodes, Sedge, wait_until
@@ -128,6 +129,18 @@ def anonymous(member):
     return member
 
 
+def pack(sample, scratch, nodes, contents):
+    (scratch / CONTENTS_NAME).write_text(json.dumps(contents))
+    with tarfile.open(sample, "x:xz", format=tarfile.USTAR_FORMAT) as archive:
+        for name in [CONTENTS_NAME, *(node.data.name for node in nodes)]:
+            archive.add(scratch / name, name, filter=anonymous)
+    host = socket.gethostname().encode()
+    # A very short host name occurs in checksums by chance.
+    if found := machine_text_in(sample, bytes(scratch), *([host] if len(host) >= 5 else [])):
+        sample.unlink()
+        sys.exit(f"{sample.name} was discarded, because it contains text of this machine: {found}")
+
+
 def write_sample(sample, count, kill, users=False):
     with tempfile.TemporaryDirectory() as scratch:
         nodes = Nodes(scratch)
@@ -149,17 +162,34 @@ def write_sample(sample, count, kill, users=False):
             partitions = [each for topic in contents["topics"].values() for each in topic["partitions"]]
             read = [record[3] for each in partitions for record in each["records"] if record[3] is not None]
             assert sorted(read) == sorted(value.decode("latin-1") for value in values)
-            (Path(scratch) / CONTENTS_NAME).write_text(json.dumps(contents))
-            with tarfile.open(sample, "x:xz", format=tarfile.USTAR_FORMAT) as archive:
-                for name in [CONTENTS_NAME, *(node.data.name for node in mesh.nodes)]:
-                    archive.add(Path(scratch) / name, name, filter=anonymous)
+            pack(sample, Path(scratch), mesh.nodes, contents)
         finally:
             nodes.clean_up(show_logs=False)
-    host = socket.gethostname().encode()
-    # A very short host name occurs in checksums by chance.
-    if found := machine_text_in(sample, scratch.encode(), *([host] if len(host) >= 5 else [])):
-        sample.unlink()
-        sys.exit(f"{sample.name} was discarded, because it contains text of this machine: {found}")
+
+
+def write_gateway_sample(sample):
+    with tempfile.TemporaryDirectory() as scratch:
+        nodes = Nodes(scratch)
+        try:
+            node, far = (nodes.make(name, port=WRITER_PORT) for name in ("n1", "n2"))
+            for each in (node, far):
+                each.address = f"{WRITER_HOSTS[each.data.name]}:{WRITER_PORT}"
+                each.options = ["--name", each.data.name, "--segment-bytes", "8MB", *OPTIONS]
+            far.start()
+            node.keys = gateways.own_keys(nodes.folder)
+            gateways.create_link_with_key(node.start(), "sealed", far, nodes.folder)
+            node.keys = None
+            gateways.create_link_with_key(gateways.with_gateways(node).restart(), "unsealed", far, nodes.folder)
+            meters = [gateways.write(node, far, "early")]
+            meters.append(gateways.write(node.restart(), far, "late"))
+            contents = gateways.read(node)
+            wait_until(lambda: not node.metric("sedge_journal_non_lmdb_segments"), "the rewrites end")
+            node.kill()
+            for meter in meters:
+                meter.close()
+            pack(sample, nodes.folder, [node], contents)
+        finally:
+            nodes.clean_up(show_logs=False)
 
 
 def write_interface(path):
@@ -181,6 +211,7 @@ def main(folder):
     }
     if folder.name != "v1":
         writers["node-with-users.tar.xz"] = lambda path: write_sample(path, 1, kill=True, users=True)
+        writers[gateways.SAMPLE_NAME] = write_gateway_sample
     for name, write in writers.items():
         existed = (folder / name).exists()
         if not existed:

@@ -1,8 +1,5 @@
 """Data directories of earlier releases open with all their records, settings, groups, transactions and users."""
 
-import contextlib
-import socket
-
 import pytest
 
 import streams
@@ -12,7 +9,6 @@ from samples import (
     HERE,
     VERSIONS,
     WRITER_HOSTS,
-    WRITER_PORT,
     machine_text_in,
     missing_from,
     read_contents,
@@ -26,17 +22,6 @@ PATHS = [version / f"{name}.tar.xz" for version in VERSIONS for name in NAMES]
 PATHS.append(HERE / "v2" / "node-stopped-without-databases.tar.xz")
 PATHS += [version / "node-with-users.tar.xz" for version in VERSIONS[1:]]
 SAMPLES = [pytest.param(path, id=f"{path.parent.name}/{path.name.split('.')[0]}") for path in PATHS]
-
-
-@pytest.fixture
-def former_addresses():
-    """The nodes try the peer addresses in the sample. The test holds these without listening, so they refuse."""
-    with contextlib.ExitStack() as stack:
-        for host in WRITER_HOSTS.values():
-            held = stack.enter_context(socket.socket())
-            held.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-            held.bind((host, WRITER_PORT + 1))
-        yield
 
 
 def start_together(mesh):
