@@ -54,7 +54,12 @@ void StartupFencing::on_tick(Now now) {
     if (now.monotonic_ms >= next_rejoin_ms_) {
         next_rejoin_ms_ = now.monotonic_ms + mesh_limits::kJoinAgainMs;
         // The peers' addresses have changed, this node has lost them, or another process has taken its place.
-        if (cluster_.membership().living() <= 1) request_from_all(now, false);
+        const bool is_isolated = cluster_.membership().living() <= 1;
+        if (is_isolated && lifecycle_.stage() == Stage::claiming && !is_acceptor_needed()) {
+            begin_checking(now, false);  // only that stage finds the other process
+        } else if (is_isolated) {
+            request_from_all(now, false);
+        }
     }
     if (now.monotonic_ms < next_step_ms_) return;
     switch (lifecycle_.stage()) {
@@ -255,6 +260,7 @@ void StartupFencing::claim(Now now) {
     lifecycle_.advance_to(Stage::claiming);
     check_in_.reset();
     voters_present_since_ms_ = now.monotonic_ms;
+    next_rejoin_ms_ = std::min(next_rejoin_ms_, now.monotonic_ms + mesh_limits::kJoinAgainMs);
     const bool replaces_acceptor = stale_ && !stale_->keeps_acceptor;
     next_step_ms_ = replaces_acceptor ? now.monotonic_ms + life_limits::kLookAgainMs : UINT64_MAX;
     claimed_acceptor_ = replaces_acceptor ? renewal_.draw_acceptor_id() : cluster_.registers().acceptor_id();
@@ -343,7 +349,6 @@ void StartupFencing::finish(Now now) {
         if (options_.starts == 1 && is_voter) registers.ask_for_news(peer);
     }
     registers.keep_silent(now.monotonic_ms, false);
-    next_rejoin_ms_ = std::min(next_rejoin_ms_, now.monotonic_ms + mesh_limits::kJoinAgainMs);
     confirm_groups_placement(now);
     listener_->on_admitted(now);
 }
