@@ -2,6 +2,7 @@
 
 import re
 import shutil
+import socket
 from pathlib import Path
 
 from harness import Client, Mesh, Sedge, wait_until
@@ -26,8 +27,13 @@ def mesh_with_a_lagging_group(new_node):
 
 
 def test_the_rules_use_only_metrics_and_kinds_that_exist(new_node):
-    _, coordinator = mesh_with_a_lagging_group(new_node)
-    series = coordinator.metrics()
+    mesh, coordinator = mesh_with_a_lagging_group(new_node)
+    with socket.socket() as closed:
+        closed.bind(("127.0.0.1", 0))
+        remote = f"127.0.0.1:{closed.getsockname()[1]}"
+        Sedge(*mesh.nodes).run("link", "create", "hub", "--remote", remote, "--push", "t", "--no-wait")
+        wait_until(lambda: any(name.startswith("sedge_link_stalled") for name in coordinator.metrics()), "a stall")
+        series = coordinator.metrics()
     rules = RULES.read_text()
     used = set(re.findall(r"\bsedge_[a-z_]+", rules))
     assert len(used) >= 6
