@@ -26,9 +26,9 @@ def test_a_record_comes_back_as_it_was_sent(node, topic):
         reused[:] = b"changed"
     assert [each.result() for each in futures] == [(topic, 0, offset, 1) for offset in range(3)]
     first, second, third = read_all(node.address, topic)
-    assert first == (topic, 0, 0, b"", "grüß".encode(), (("a", b"1"), ("a", b"2")), 5)
+    assert first == (topic, 0, 0, b"", "grüß".encode(), (("a", b"1"), ("a", b"2")), 5, None)
     assert (second.key, second.value, second.headers) == (b"gone", None, ())
-    assert third[3:] == (None, b"mutable", (("é", b""),), 2**62)
+    assert third[3:] == (None, b"mutable", (("é", b""),), 2**62, None)
 
 
 @pytest.mark.parametrize(
