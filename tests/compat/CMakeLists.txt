@@ -15,6 +15,7 @@ endfunction()
 
 sedge_compat_test(backups cluster)
 sedge_compat_test(data_directories cluster)
+sedge_compat_test(gateways cluster)
 sedge_compat_test(interface cluster)
 sedge_compat_test(moving_old_topics cluster)
 sedge_compat_test(vectors compat)
