@@ -90,7 +90,8 @@ void MeshPlacement::check_switch(const PartitionId& partition, const node::Parti
     std::size_t copies = next.isr.size();
     for (const node::RegisterValue& value : ledger_.proposals(node::partition_key(partition))) {
         const auto each = node::decode_partition_register(value);
-        if (each && each->placement == next.placement && each->epoch < next.epoch) copies = each->isr.size();
+        if (each && each->placement == next.placement && each->epoch < next.epoch)
+            copies = std::max(next.isr.size(), each->isr.size());
     }
     if (copies >= std::min(old_copies, move.target.size())) return;
     violated("a move leaves " + short_name(partition) + " with " + std::to_string(copies) + " copies in sync, of " +
