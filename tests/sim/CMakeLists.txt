@@ -68,7 +68,7 @@ add_test(NAME sim.wide_topic COMMAND sedge-mesh-sim --scenario wide_topic --seed
 set_tests_properties(sim.long_links sim.wide_topic PROPERTIES TIMEOUT 600 LABELS "sim")
 
 # Seeds that found bugs in the rules for restarted replicas and voters.
-foreach(seed 163 1080 1642 1968 2798 3029 3211 5299 6115 10058 10069 10305 10390 11739 13094 14183 14950 16317 31346 31916)
+foreach(seed 163 1080 1642 1968 2798 3029 3211 5299 6115 7341 7735 10058 10069 10305 10390 11739 13094 14183 14950 16317 31346 31916)
     add_test(NAME sim.mesh_seed_${seed} COMMAND sedge-mesh-sim --seed ${seed})
     set_tests_properties(sim.mesh_seed_${seed} PROPERTIES TIMEOUT 600 LABELS "sim")
 endforeach()

@@ -102,7 +102,8 @@ void MeshHistory::check_log(const PartitionId& partition, const MeshLog& batches
         require(status.ok(), "a stored batch does not parse");
     }
     check_promises(partition, records, epoch);
-    if (next < watermarks_[partition]) violated("consumers were told of more committed records of " + short_name(partition) + " than there are");
+    // The model of a compacted log never sees records that expire in the step that commits them.
+    if (std::max(next, expired_[partition]) < watermarks_[partition]) violated("consumers were told of more committed records of " + short_name(partition) + " than there are");
     for (const auto& [offset, value] : logs_[partition]) {
         const auto found = records.find(offset);
         if (found == records.end()) violated("the record '" + value + "' at " + place(partition, offset) + " is lost");
