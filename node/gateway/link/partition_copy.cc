@@ -111,6 +111,8 @@ void PartitionCopy::on_cursor(const Reply& reply) {
     stage_ = Stage::records;
     // Behind the end no batch would show that the source has lost records and given their offsets to others.
     if (!is_behind() && leader_epoch_ > std::max(position_.last_epoch, trusted_epoch_)) begin_search();
+    // Another runner has read from a leader that no description has shown. A probe finds a batch of its epoch.
+    if (position_.last_epoch > leader_epoch_ && position_.next == end_) begin_search();
 }
 
 void PartitionCopy::on_receiver_error(std::uint64_t now_ms, const Status& error) {
@@ -254,6 +256,7 @@ void PartitionCopy::on_probe(std::uint64_t now_ms, const FetchedPart& part, cons
     }
     reading_.on_success();
     if (batch == nullptr) return narrow_search(search_low_, asked);
+    if (batch->epoch == position_.last_epoch) leader_epoch_ = std::max(leader_epoch_, batch->epoch);
     if (batch->epoch > position_.last_epoch) return narrow_search(search_low_, batch->base_offset);
     narrow_search(batch->end_offset(), search_high_);
 }
