@@ -1,7 +1,7 @@
 #include "client/client_keys.h"
 
 #include "client/key_file.h"
-#include "schema/printable.h"
+#include "schema/util/printable.h"
 
 namespace sedge {
 namespace {

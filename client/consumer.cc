@@ -14,7 +14,7 @@
 #include "client/never.h"
 #include "client/partition_reader.h"
 #include "client/start_offsets.h"
-#include "schema/batch_assembly.h"
+#include "schema/batch/batch_assembly.h"
 
 namespace sedge {
 namespace {

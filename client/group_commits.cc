@@ -5,7 +5,7 @@
 #include "client/commit_size.h"
 #include "client/group_consumer_impl.h"
 #include "client/in_turns.h"
-#include "schema/topic_pattern.h"
+#include "schema/topics/topic_pattern.h"
 
 namespace sedge {
 namespace {

@@ -9,7 +9,7 @@
 
 #include "client/group_consumer_impl.h"
 #include "client/start_offsets.h"
-#include "schema/topic_pattern.h"
+#include "schema/topics/topic_pattern.h"
 
 namespace sedge {
 namespace {

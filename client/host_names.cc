@@ -12,8 +12,8 @@
 
 #include "client/event_fd.h"
 #include "client/never.h"
-#include "schema/ipc_address.h"
 #include "schema/limits.h"
+#include "schema/util/ipc_address.h"
 
 namespace sedge {
 namespace {

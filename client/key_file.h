@@ -6,8 +6,8 @@
 #include <string>
 #include <string_view>
 
-#include "schema/certificate.h"
 #include "schema/status.h"
+#include "schema/util/certificate.h"
 
 namespace sedge {
 

@@ -11,7 +11,7 @@
 #include <utility>
 
 #include "client/curve_client.h"
-#include "schema/ipc_address.h"
+#include "schema/util/ipc_address.h"
 #include "schema/limits.h"
 
 namespace sedge {

@@ -3,7 +3,7 @@
 #include <string>
 #include <unordered_map>
 
-#include "schema/partitioner.h"
+#include "schema/topics/partitioner.h"
 
 namespace sedge {
 namespace {

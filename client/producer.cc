@@ -7,8 +7,8 @@
 
 #include "client/producer_impl.h"
 #include "schema/limits.h"
-#include "schema/quantity.h"
-#include "schema/utf8.h"
+#include "schema/util/quantity.h"
+#include "schema/util/utf8.h"
 
 namespace sedge {
 namespace {

@@ -1,5 +1,6 @@
 # The only code that both sides share: formats and messages. It includes nothing else of ours.
-file(GLOB sources CONFIGURE_DEPENDS *.cc)
+# The headers in this folder are libsedge's public ones, except request_stamp.h and version.h; those in its subfolders are not.
+file(GLOB sources CONFIGURE_DEPENDS *.cc batch/*.cc codec/*.cc topics/*.cc util/*.cc)
 add_library(sedge_schema STATIC ${sources})
 target_compile_options(sedge_schema PRIVATE ${SEDGE_SIMULATED_OPTIONS})
 target_link_libraries(sedge_schema PRIVATE $<BUILD_INTERFACE:sedge_options> PkgConfig::zstd PkgConfig::lz4 PkgConfig::zlib PkgConfig::snappy)
@@ -13,7 +14,7 @@ target_include_directories(sedge_schema SYSTEM PRIVATE ${SEDGE_MSGPACK_DIR})
 # With an initial stack size of 0, the parser allocates only when it enters an array or a map.
 target_compile_definitions(sedge_schema PRIVATE MSGPACK_NO_BOOST MSGPACK_EMBED_STACK_SIZE=0)
 # A unity build would leak the library's macros into unrelated files.
-set_source_files_properties(msgpack.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+set_source_files_properties(codec/msgpack.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 
 # What only the daemon and the command line share, so that libsedge needs neither JSON nor OpenSSL.
 if(SEDGE_PROGRAMS)

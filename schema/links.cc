@@ -4,9 +4,9 @@
 #include <array>
 #include <utility>
 
-#include "schema/printable.h"
-#include "schema/quantity.h"
-#include "schema/topic_pattern.h"
+#include "schema/topics/topic_pattern.h"
+#include "schema/util/printable.h"
+#include "schema/util/quantity.h"
 #include "schema/z85.h"
 
 namespace sedge {

@@ -1,8 +1,8 @@
 // The rules for the names of topics, groups and transactions.
 #include <algorithm>
 
-#include "schema/printable.h"
 #include "schema/request.h"
+#include "schema/util/printable.h"
 
 namespace sedge {
 namespace {

@@ -7,7 +7,7 @@
 
 #include "client/cli/stop_signal.h"
 #include "client/curve_client.h"
-#include "schema/to_size.h"
+#include "schema/util/to_size.h"
 
 namespace sedge::cli {
 namespace {

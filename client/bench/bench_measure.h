@@ -5,7 +5,7 @@
 #include <cstdint>
 #include <vector>
 
-#include "schema/to_size.h"
+#include "schema/util/to_size.h"
 
 namespace sedge::cli {
 

@@ -7,7 +7,7 @@
 #include "client/bench/bench_limits.h"
 #include "client/cli/parse.h"
 #include "schema/record_batch.h"
-#include "schema/to_size.h"
+#include "schema/util/to_size.h"
 
 namespace sedge::cli {
 namespace {

@@ -8,7 +8,7 @@
 #include "client/cli/problem_groups.h"
 #include "client/cli/scaling/move_output.h"
 #include "client/cli/table.h"
-#include "schema/printable.h"
+#include "schema/util/printable.h"
 
 namespace sedge::cli {
 namespace {

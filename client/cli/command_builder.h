@@ -6,8 +6,8 @@
 #include <string>
 
 #include "client/cli/context.h"
-#include "schema/quantity.h"
 #include "schema/text/ascii.h"
+#include "schema/util/quantity.h"
 
 namespace sedge::cli {
 

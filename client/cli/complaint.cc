@@ -3,8 +3,8 @@
 #include <cstdio>
 
 #include "client/cli/exit_code.h"
-#include "schema/closest_name.h"
-#include "schema/printable.h"
+#include "schema/util/closest_name.h"
+#include "schema/util/printable.h"
 
 namespace sedge::cli {
 

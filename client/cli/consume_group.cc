@@ -9,7 +9,7 @@
 #include "client/cli/group_plan.h"
 #include "client/cli/stop_points.h"
 #include "client/group_consumer.h"
-#include "schema/topic_pattern.h"
+#include "schema/topics/topic_pattern.h"
 
 namespace sedge::cli {
 namespace {

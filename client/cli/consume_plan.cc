@@ -8,7 +8,7 @@
 #include "client/cli/complaint.h"
 #include "client/cli/group_plan.h"
 #include "client/cli/parse.h"
-#include "schema/quantity.h"
+#include "schema/util/quantity.h"
 
 namespace sedge::cli {
 namespace {

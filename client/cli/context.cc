@@ -12,8 +12,8 @@
 
 #include "client/cli/complaint.h"
 #include "client/refusals.h"
-#include "schema/ipc_address.h"
-#include "schema/printable.h"
+#include "schema/util/ipc_address.h"
+#include "schema/util/printable.h"
 
 namespace sedge::cli {
 namespace {

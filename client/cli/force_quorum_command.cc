@@ -12,7 +12,7 @@
 #include "client/cli/commands.h"
 #include "client/cli/json_output.h"
 #include "client/cli/output.h"
-#include "schema/printable.h"
+#include "schema/util/printable.h"
 
 namespace sedge::cli {
 namespace {

@@ -13,7 +13,7 @@
 #include "client/cli/place.h"
 #include "client/cli/table.h"
 #include "client/cli/totals.h"
-#include "schema/printable.h"
+#include "schema/util/printable.h"
 
 namespace sedge::cli {
 namespace {

@@ -5,8 +5,8 @@
 
 #include "client/cli/complaint.h"
 #include "client/cli/parse.h"
-#include "schema/quantity.h"
-#include "schema/topic_pattern.h"
+#include "schema/topics/topic_pattern.h"
+#include "schema/util/quantity.h"
 
 namespace sedge::cli {
 

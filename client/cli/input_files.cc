@@ -11,7 +11,7 @@
 #include <utility>
 
 #include "client/cli/complaint.h"
-#include "schema/to_size.h"
+#include "schema/util/to_size.h"
 
 namespace sedge::cli {
 namespace {

@@ -2,8 +2,8 @@
 
 #include <nlohmann/json.hpp>
 
-#include "schema/base64.h"
-#include "schema/utf8.h"
+#include "schema/util/base64.h"
+#include "schema/util/utf8.h"
 
 namespace sedge::cli {
 namespace {

@@ -22,8 +22,8 @@
 #include "client/cli/security/commands.h"
 #include "client/cli/transactions/commands.h"
 #include "client/cli/usage_errors.h"
-#include "schema/ipc_address.h"
-#include "schema/quantity.h"
+#include "schema/util/ipc_address.h"
+#include "schema/util/quantity.h"
 #include "schema/version.h"
 
 namespace sedge::cli {

@@ -4,7 +4,7 @@
 
 #include "client/cli/clocks.h"
 #include "client/cli/complaint.h"
-#include "schema/quantity.h"
+#include "schema/util/quantity.h"
 #include "schema/text/parse_time.h"
 
 namespace sedge::cli {

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "client/cli/clocks.h"
-#include "schema/to_size.h"
+#include "schema/util/to_size.h"
 
 namespace sedge::cli {
 

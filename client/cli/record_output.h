@@ -10,7 +10,7 @@
 #include "client/cli/output_stream.h"
 #include "client/cli/place.h"
 #include "client/cli/write_pacer.h"
-#include "schema/to_size.h"
+#include "schema/util/to_size.h"
 
 namespace sedge::cli {
 

@@ -4,7 +4,7 @@
 #include "client/cli/parse.h"
 #include "client/cli/record_format.h"
 #include "client/cli/text_encoding.h"
-#include "schema/utf8.h"
+#include "schema/util/utf8.h"
 
 namespace sedge::cli {
 namespace {

@@ -4,7 +4,7 @@
 #include <array>
 #include <cstdio>
 
-#include "schema/printable.h"
+#include "schema/util/printable.h"
 
 namespace sedge::cli {
 namespace {

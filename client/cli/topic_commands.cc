@@ -12,7 +12,7 @@
 #include "client/cli/scaling/commands.h"
 #include "client/cli/table.h"
 #include "client/cli/totals.h"
-#include "schema/printable.h"
+#include "schema/util/printable.h"
 
 namespace sedge::cli {
 namespace {

@@ -6,8 +6,8 @@
 #include "client/cli/complaint.h"
 #include "client/cli/parse.h"
 #include "client/cli/table.h"
-#include "schema/environment_variables.h"
-#include "schema/printable.h"
+#include "schema/util/environment_variables.h"
+#include "schema/util/printable.h"
 
 namespace sedge::cli {
 namespace {

@@ -6,10 +6,10 @@
 #include <set>
 #include <span>
 
-#include "schema/closest_name.h"
-#include "schema/quantity.h"
 #include "schema/text/json_tree.h"
 #include "schema/text/parse_time.h"
+#include "schema/util/closest_name.h"
+#include "schema/util/quantity.h"
 
 namespace sedge {
 namespace {

@@ -5,9 +5,9 @@
 #include <optional>
 #include <string>
 
-#include "schema/quantity.h"
 #include "schema/text/ascii.h"
 #include "schema/text/iso_time.h"
+#include "schema/util/quantity.h"
 
 namespace sedge {
 namespace {

@@ -22,8 +22,8 @@
 
 #include "node/gateway/mqtt/codec/packet_decoder.h"
 #include "node/gateway/mqtt/codec/packet_encoder.h"
-#include "schema/quantity.h"
-#include "schema/to_size.h"
+#include "schema/util/quantity.h"
+#include "schema/util/to_size.h"
 
 using namespace sedge;
 using namespace sedge::gateway::mqtt;

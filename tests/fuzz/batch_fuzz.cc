@@ -1,10 +1,10 @@
 // A batch from a stranger: as it stands, and with its checksums put right so that what lies behind them is reached.
 #include "node/core/log/batch_walk.h"
 #include "node/core/log/conversion/batch_converter.h"
-#include "schema/batch_assembly.h"
-#include "schema/crc32c.h"
+#include "schema/batch/batch_assembly.h"
+#include "schema/batch/crc32c.h"
 #include "schema/limits.h"
-#include "schema/little_endian.h"
+#include "schema/util/little_endian.h"
 #include "schema/record_batch.h"
 #include "tests/fuzz/fuzz_input.h"
 

@@ -1,6 +1,6 @@
 // Any bytes as a key file, and as a key in Z85.
-#include "schema/certificate.h"
-#include "schema/printable.h"
+#include "schema/util/certificate.h"
+#include "schema/util/printable.h"
 #include "tests/fuzz/fuzz_input.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {

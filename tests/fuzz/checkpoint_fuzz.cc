@@ -2,8 +2,8 @@
 #include "node/core/log/catalogue.h"
 #include "node/core/log/checkpoint.h"
 #include "node/core/log/compacted/compacted_log.h"
-#include "schema/crc32c.h"
-#include "schema/little_endian.h"
+#include "schema/batch/crc32c.h"
+#include "schema/util/little_endian.h"
 #include "tests/fuzz/fuzz_input.h"
 
 using namespace sedge;

@@ -1,5 +1,5 @@
 // A compressed body from a stranger: byte 0 chooses the codec, the rest is the body.
-#include "schema/compression.h"
+#include "schema/batch/compression.h"
 #include "tests/fuzz/fuzz_input.h"
 
 using namespace sedge;

@@ -2,7 +2,7 @@
 // token; whether the client must log in; the size of the pieces; and whether the node's responses fail.
 #include "node/gateway/kafka/codec/sasl_tokens.h"
 #include "node/gateway/kafka/kafka_limits.h"
-#include "schema/crc32c.h"
+#include "schema/batch/crc32c.h"
 #include "tests/fuzz/fuzz_input.h"
 #include "tests/unit/gateway/kafka_rig.h"
 

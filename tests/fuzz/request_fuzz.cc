@@ -3,7 +3,7 @@
 
 #include "schema/limits.h"
 #include "schema/request.h"
-#include "schema/usual_produce.h"
+#include "schema/codec/usual_produce.h"
 #include "tests/fuzz/fuzz_input.h"
 
 using namespace sedge;

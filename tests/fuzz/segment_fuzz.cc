@@ -9,8 +9,8 @@
 #include "node/io/storage/segment_index.h"
 #include "node/io/storage/segment_rebuild.h"
 #include "node/io/storage/segment_scan.h"
-#include "schema/crc32c.h"
-#include "schema/little_endian.h"
+#include "schema/batch/crc32c.h"
+#include "schema/util/little_endian.h"
 #include "tests/fuzz/fuzz_input.h"
 
 using namespace sedge;

@@ -11,7 +11,7 @@ BANNED_HEADERS = {
 }
 BANNED_PREFIXES = ("sys/", "netinet/", "arpa/", "boost/", "spdlog/", "zmq", "lmdb")
 # On ARM, only this header reports whether the processor has CRC instructions. The checksum is the same either way.
-ALLOWED_INCLUDES = {("schema/crc32c.cc", "sys/auxv.h")}
+ALLOWED_INCLUDES = {("schema/batch/crc32c.cc", "sys/auxv.h")}
 # Beast's parser does no I/O, and of <chrono> only the calendar is used.
 ALLOWED_INCLUDES |= {("node/gateway/http_api/http_parser.cc", f"boost/beast/http/{name}.hpp") for name in ("parser", "string_body")}
 CALENDAR = "schema/text/iso_time.cc"

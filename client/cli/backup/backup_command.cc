@@ -8,7 +8,7 @@
 #include "client/cli/backup/partition_backup.h"
 #include "client/cli/backup/patterns.h"
 #include "client/cli/clocks.h"
-#include "schema/quantity.h"
+#include "schema/util/quantity.h"
 
 namespace sedge::cli::backup {
 namespace {

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "schema/batch_assembly.h"
-#include "schema/little_endian.h"
+#include "schema/batch/batch_assembly.h"
+#include "schema/util/little_endian.h"
 
 namespace sedge::cli::backup {
 namespace {

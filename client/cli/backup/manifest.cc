@@ -5,11 +5,11 @@
 #include <limits>
 #include <set>
 
-#include "schema/access_codec.h"
-#include "schema/crc32c.h"
-#include "schema/field_writer.h"
-#include "schema/little_endian.h"
-#include "schema/quantity.h"
+#include "schema/batch/crc32c.h"
+#include "schema/codec/access_codec.h"
+#include "schema/codec/field_writer.h"
+#include "schema/util/little_endian.h"
+#include "schema/util/quantity.h"
 #include "schema/z85.h"
 
 namespace sedge::cli::backup {

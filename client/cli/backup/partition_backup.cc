@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "client/cli/clocks.h"
-#include "schema/batch_assembly.h"
+#include "schema/batch/batch_assembly.h"
 
 namespace sedge::cli::backup {
 namespace {

@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "schema/crc32c.h"
+#include "schema/batch/crc32c.h"
 
 namespace sedge::cli::backup {
 

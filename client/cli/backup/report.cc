@@ -6,8 +6,8 @@
 
 #include "client/cli/complaint.h"
 #include "client/cli/output.h"
-#include "schema/printable.h"
 #include "schema/text/iso_time.h"
+#include "schema/util/printable.h"
 
 namespace sedge::cli::backup {
 namespace {

@@ -7,7 +7,7 @@
 #include "client/cli/backup/restore_plan.h"
 #include "client/cli/backup/verification.h"
 #include "client/commit_size.h"
-#include "schema/quantity.h"
+#include "schema/util/quantity.h"
 
 namespace sedge::cli::backup {
 namespace {

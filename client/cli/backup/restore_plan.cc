@@ -6,8 +6,8 @@
 #include "client/cli/backup/partition_restore.h"
 #include "client/cli/backup/patterns.h"
 #include "client/cli/parse.h"
-#include "schema/crc32c.h"
-#include "schema/quantity.h"
+#include "schema/batch/crc32c.h"
+#include "schema/util/quantity.h"
 
 namespace sedge::cli::backup {
 namespace {

@@ -9,7 +9,7 @@
 
 #include "client/admin.h"
 #include "client/cli/parse.h"
-#include "schema/quantity.h"
+#include "schema/util/quantity.h"
 
 namespace sedge::cli {
 namespace {

@@ -9,8 +9,8 @@
 #include "client/cli/debug/tar_writer.h"
 #include "client/cli/json_output.h"
 #include "client/cli/output.h"
-#include "schema/printable.h"
 #include "schema/text/link_json.h"
+#include "schema/util/printable.h"
 #include "schema/version.h"
 
 namespace sedge::cli::debug {

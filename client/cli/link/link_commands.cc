@@ -8,8 +8,8 @@
 #include "client/cli/link/link_text.h"
 #include "client/cli/output.h"
 #include "client/cli/parse.h"
-#include "schema/quantity.h"
 #include "schema/text/link_json.h"
+#include "schema/util/quantity.h"
 
 namespace sedge::cli {
 namespace {

@@ -4,8 +4,8 @@
 #include <array>
 #include <utility>
 
-#include "schema/printable.h"
-#include "schema/quantity.h"
+#include "schema/util/printable.h"
+#include "schema/util/quantity.h"
 
 namespace sedge::cli {
 namespace {

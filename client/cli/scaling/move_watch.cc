@@ -14,7 +14,7 @@
 #include "client/cli/output.h"
 #include "client/cli/problem_groups.h"
 #include "client/cli/stop_signal.h"
-#include "schema/printable.h"
+#include "schema/util/printable.h"
 
 namespace sedge::cli {
 namespace {

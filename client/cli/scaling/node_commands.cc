@@ -4,7 +4,7 @@
 #include "client/cli/output.h"
 #include "client/cli/scaling/commands.h"
 #include "client/cli/scaling/move_watch.h"
-#include "schema/printable.h"
+#include "schema/util/printable.h"
 
 namespace sedge::cli {
 namespace {

@@ -6,8 +6,8 @@
 #include "client/cli/security/commands.h"
 #include "client/cli/security/json.h"
 #include "client/cli/security/new_key_files.h"
-#include "schema/printable.h"
-#include "schema/shell_word.h"
+#include "schema/util/printable.h"
+#include "schema/util/shell_word.h"
 
 namespace sedge::cli {
 namespace {

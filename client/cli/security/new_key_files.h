@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
-#include "schema/certificate.h"
 #include "schema/status.h"
+#include "schema/util/certificate.h"
 
 namespace sedge::cli {
 

@@ -6,7 +6,7 @@
 #include <system_error>
 
 #include "client/cli/line_reader.h"
-#include "schema/utf8.h"
+#include "schema/util/utf8.h"
 
 namespace sedge::cli {
 namespace {

@@ -12,10 +12,10 @@
 #include "client/cli/security/password.h"
 #include "client/connection.h"
 #include "client/key_file.h"
-#include "schema/printable.h"
-#include "schema/quantity.h"
-#include "schema/shell_word.h"
 #include "schema/text/iso_time.h"
+#include "schema/util/printable.h"
+#include "schema/util/quantity.h"
+#include "schema/util/shell_word.h"
 
 namespace sedge::cli {
 namespace {

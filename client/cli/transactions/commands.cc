@@ -9,7 +9,7 @@
 #include "client/cli/command_builder.h"
 #include "client/cli/complaint.h"
 #include "client/cli/output.h"
-#include "schema/printable.h"
+#include "schema/util/printable.h"
 
 namespace sedge::cli {
 namespace {

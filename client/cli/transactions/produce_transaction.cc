@@ -9,8 +9,8 @@
 #include "client/cli/output.h"
 #include "client/cli/parse.h"
 #include "client/cli/stop_signal.h"
-#include "schema/printable.h"
-#include "schema/quantity.h"
+#include "schema/util/printable.h"
+#include "schema/util/quantity.h"
 
 namespace sedge::cli {
 

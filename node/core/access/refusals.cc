@@ -4,7 +4,7 @@
 #include <string>
 
 #include "schema/request.h"
-#include "schema/shell_word.h"
+#include "schema/util/shell_word.h"
 
 namespace sedge::node {
 namespace {

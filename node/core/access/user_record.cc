@@ -4,7 +4,7 @@
 #include <cstring>
 
 #include "node/core/consensus/register_codec.h"
-#include "schema/access_codec.h"
+#include "schema/codec/access_codec.h"
 #include "schema/limits.h"
 #include "schema/z85.h"
 

@@ -3,7 +3,7 @@
 #include <bit>
 #include <cstddef>
 
-#include "schema/little_endian.h"
+#include "schema/util/little_endian.h"
 
 namespace sedge::node {
 namespace {

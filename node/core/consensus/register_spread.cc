@@ -4,7 +4,7 @@
 
 #include "node/core/base/log_entries.h"
 #include "node/core/consensus/registers_state.h"
-#include "schema/to_size.h"
+#include "schema/util/to_size.h"
 
 namespace sedge::node {
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "node/core/base/random.h"
-#include "schema/partitioner.h"
+#include "schema/topics/partitioner.h"
 
 namespace sedge::node {
 namespace {

@@ -5,7 +5,7 @@
 #include "node/core/base/overloaded.h"
 #include "node/core/groups/group_views.h"
 #include "node/core/groups/subscriptions.h"
-#include "schema/topic_pattern.h"
+#include "schema/topics/topic_pattern.h"
 
 namespace sedge::node {
 namespace {

@@ -6,7 +6,7 @@
 
 #include "node/core/access/member_owner.h"
 #include "node/core/base/errors.h"
-#include "schema/printable.h"
+#include "schema/util/printable.h"
 
 namespace sedge::node {
 namespace {

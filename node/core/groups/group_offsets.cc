@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "node/core/access/consumer_protocol.h"
-#include "schema/topic_pattern.h"
+#include "schema/topics/topic_pattern.h"
 
 namespace sedge::node {
 namespace {

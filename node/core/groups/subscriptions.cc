@@ -2,7 +2,7 @@
 
 #include <set>
 
-#include "schema/topic_pattern.h"
+#include "schema/topics/topic_pattern.h"
 
 namespace sedge::node {
 namespace {

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "node/core/base/errors.h"
-#include "schema/quantity.h"
+#include "schema/util/quantity.h"
 
 namespace sedge::node {
 namespace {

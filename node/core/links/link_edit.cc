@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "schema/printable.h"
+#include "schema/util/printable.h"
 
 namespace sedge::node {
 namespace {

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "node/core/consensus/register_codec.h"
-#include "schema/link_codec.h"
+#include "schema/codec/link_codec.h"
 
 namespace sedge::node {
 namespace {

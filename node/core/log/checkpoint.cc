@@ -7,10 +7,10 @@
 
 #include "node/core/base/peer_codec_parts.h"
 #include "node/core/log/replica_log.h"
-#include "schema/crc32c.h"
-#include "schema/little_endian.h"
+#include "schema/batch/crc32c.h"
+#include "schema/util/little_endian.h"
 #include "schema/msgpack.h"
-#include "schema/to_size.h"
+#include "schema/util/to_size.h"
 
 namespace sedge::node {
 namespace {

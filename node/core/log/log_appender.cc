@@ -10,7 +10,7 @@
 #include "node/core/log/checkpoint.h"
 #include "node/core/log/replica_log.h"
 #include "node/core/log/replica_role.h"
-#include "schema/batch_assembly.h"
+#include "schema/batch/batch_assembly.h"
 #include "schema/request.h"
 
 namespace sedge::node {

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "node/core/log/topic_config_names.h"
-#include "schema/quantity.h"
+#include "schema/util/quantity.h"
 
 namespace sedge::node {
 namespace {

@@ -3,8 +3,8 @@
 #include <array>
 #include <vector>
 
-#include "schema/closest_name.h"
-#include "schema/quantity.h"
+#include "schema/util/closest_name.h"
+#include "schema/util/quantity.h"
 
 namespace sedge::node {
 namespace {

@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "schema/crc32c.h"
+#include "schema/batch/crc32c.h"
 #include "schema/limits.h"
 
 namespace sedge::node {

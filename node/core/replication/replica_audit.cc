@@ -9,7 +9,7 @@
 #include "node/core/log/compacted/compacted_copies.h"
 #include "node/core/log/replica_log.h"
 #include "node/core/log/replica_role.h"
-#include "schema/crc32c.h"
+#include "schema/batch/crc32c.h"
 
 namespace sedge::node {
 namespace {

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "node/core/requests/offset_gaps.h"
-#include "schema/batch_assembly.h"
+#include "schema/batch/batch_assembly.h"
 
 namespace sedge::node {
 namespace {

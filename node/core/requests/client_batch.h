@@ -4,7 +4,7 @@
 #include <cstdint>
 
 #include "node/core/log/catalogue.h"
-#include "schema/batch_assembly.h"
+#include "schema/batch/batch_assembly.h"
 #include "schema/request.h"
 
 namespace sedge::node {

@@ -4,7 +4,7 @@
 #include <string>
 
 #include "node/core/log/replica_log.h"
-#include "schema/little_endian.h"
+#include "schema/util/little_endian.h"
 
 namespace sedge::node {
 

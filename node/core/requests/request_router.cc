@@ -5,7 +5,7 @@
 #include "node/core/base/errors.h"
 #include "node/core/base/overloaded.h"
 #include "node/core/requests/heartbeat_wait.h"
-#include "schema/partitioner.h"
+#include "schema/topics/partitioner.h"
 
 namespace sedge::node {
 namespace {

@@ -7,7 +7,7 @@
 #include "node/core/log/transactions/open_records.h"
 #include "node/core/replication/moves/incoming_copy.h"
 #include "node/core/topics/internal_topics.h"
-#include "schema/quantity.h"
+#include "schema/util/quantity.h"
 
 namespace sedge::node {
 namespace {

@@ -4,7 +4,7 @@
 #include <set>
 
 #include "node/core/log/placement.h"
-#include "schema/quantity.h"
+#include "schema/util/quantity.h"
 
 namespace sedge::node {
 namespace {

@@ -13,8 +13,8 @@
 #include "node/core/log/topic_config_names.h"
 #include "node/core/planning/eligible_nodes.h"
 #include "node/core/topics/internal_topics.h"
-#include "schema/mqtt_topics.h"
-#include "schema/to_size.h"
+#include "schema/topics/mqtt_topics.h"
+#include "schema/util/to_size.h"
 
 namespace sedge::node {
 namespace {

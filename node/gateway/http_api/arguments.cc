@@ -4,9 +4,9 @@
 
 #include "node/gateway/http_api/http_limits.h"
 #include "node/gateway/http_api/http_message.h"
-#include "schema/closest_name.h"
-#include "schema/quantity.h"
 #include "schema/text/ascii.h"
+#include "schema/util/closest_name.h"
+#include "schema/util/quantity.h"
 
 namespace sedge::gateway {
 namespace {

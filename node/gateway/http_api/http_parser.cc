@@ -6,8 +6,8 @@
 
 #include "node/gateway/http_api/http_limits.h"
 #include "node/gateway/http_api/json_views.h"
-#include "schema/quantity.h"
 #include "schema/text/ascii.h"
+#include "schema/util/quantity.h"
 
 namespace sedge::gateway {
 namespace {

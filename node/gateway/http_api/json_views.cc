@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
-#include "schema/base64.h"
-#include "schema/utf8.h"
+#include "schema/util/base64.h"
+#include "schema/util/utf8.h"
 #include "schema/version.h"
 
 namespace sedge::gateway {

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <memory>
 
-#include "schema/quantity.h"
 #include "schema/text/parse_time.h"
+#include "schema/util/quantity.h"
 
 namespace sedge::gateway {
 namespace {

@@ -13,8 +13,8 @@
 #include "node/gateway/http_api/routes.h"
 #include "node/gateway/session/batch_queue.h"
 #include "schema/msgpack.h"
-#include "schema/partitioner.h"
-#include "schema/quantity.h"
+#include "schema/topics/partitioner.h"
+#include "schema/util/quantity.h"
 
 namespace sedge::gateway {
 namespace {

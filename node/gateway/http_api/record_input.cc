@@ -4,9 +4,9 @@
 
 #include "node/gateway/http_api/http_limits.h"
 #include "schema/limits.h"
-#include "schema/quantity.h"
 #include "schema/text/ascii.h"
-#include "schema/utf8.h"
+#include "schema/util/quantity.h"
+#include "schema/util/utf8.h"
 
 namespace sedge::gateway {
 namespace {

@@ -5,7 +5,7 @@
 #include "node/gateway/http_api/http_limits.h"
 #include "node/gateway/http_api/positions.h"
 #include "node/gateway/http_api/routes.h"
-#include "schema/quantity.h"
+#include "schema/util/quantity.h"
 
 namespace sedge::gateway {
 namespace {

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "schema/topic_pattern.h"
+#include "schema/topics/topic_pattern.h"
 
 namespace sedge::gateway::link {
 namespace {

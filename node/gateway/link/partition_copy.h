@@ -21,7 +21,7 @@
 
 #include "node/gateway/link/read_ahead.h"
 #include "node/gateway/link/route.h"
-#include "schema/piece_cutting.h"
+#include "schema/batch/piece_cutting.h"
 
 namespace sedge::gateway::link {
 

@@ -13,8 +13,8 @@
 #include "node/gateway/link/trouble.h"
 #include "node/gateway/session/request_channel.h"
 #include "node/gateway/session/retry.h"
+#include "schema/batch/piece_cutting.h"
 #include "schema/links.h"
-#include "schema/piece_cutting.h"
 
 namespace sedge::gateway::link {
 

@@ -4,7 +4,7 @@
 #include <array>
 #include <string_view>
 
-#include "schema/quantity.h"
+#include "schema/util/quantity.h"
 
 namespace sedge::gateway::link {
 namespace {

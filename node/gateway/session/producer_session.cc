@@ -4,7 +4,7 @@
 #include <cassert>
 #include <utility>
 
-#include "schema/partitioner.h"
+#include "schema/topics/partitioner.h"
 
 namespace sedge::gateway {
 namespace {

@@ -2,8 +2,8 @@
 
 #include <utility>
 
-#include "schema/quantity.h"
-#include "schema/to_size.h"
+#include "schema/util/quantity.h"
+#include "schema/util/to_size.h"
 
 namespace sedge::gateway {
 namespace {

@@ -2,9 +2,9 @@
 
 #include <algorithm>
 
-#include "schema/ipc_address.h"
 #include "schema/limits.h"
-#include "schema/partitioner.h"
+#include "schema/topics/partitioner.h"
+#include "schema/util/ipc_address.h"
 
 namespace sedge::gateway {
 namespace {

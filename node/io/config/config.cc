@@ -14,9 +14,9 @@
 #include "node/io/config/http_options.h"
 #include "node/io/config/zmq_entries.h"
 #include "node/io/os/segment_size.h"
-#include "schema/closest_name.h"
+#include "schema/util/closest_name.h"
 #include "schema/limits.h"
-#include "schema/printable.h"
+#include "schema/util/printable.h"
 
 namespace sedge::node {
 namespace {

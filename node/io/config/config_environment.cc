@@ -5,9 +5,9 @@
 #include <algorithm>
 #include <string_view>
 
-#include "schema/closest_name.h"
-#include "schema/environment_variables.h"
-#include "schema/printable.h"
+#include "schema/util/closest_name.h"
+#include "schema/util/environment_variables.h"
+#include "schema/util/printable.h"
 
 namespace sedge::node {
 namespace {

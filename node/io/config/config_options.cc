@@ -12,11 +12,11 @@
 #include "node/io/config/http_options.h"
 #include "node/io/config/security_options.h"
 #include "node/io/os/segment_size.h"
-#include "schema/closest_name.h"
-#include "schema/ipc_address.h"
+#include "schema/util/closest_name.h"
+#include "schema/util/ipc_address.h"
 #include "schema/limits.h"
-#include "schema/printable.h"
-#include "schema/quantity.h"
+#include "schema/util/printable.h"
+#include "schema/util/quantity.h"
 
 namespace sedge::node {
 namespace {

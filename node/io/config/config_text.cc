@@ -8,7 +8,7 @@
 #include <span>
 
 #include "node/io/config/config_values.h"
-#include "schema/utf8.h"
+#include "schema/util/utf8.h"
 
 namespace sedge::node {
 namespace {

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "schema/closest_name.h"
-#include "schema/quantity.h"
+#include "schema/util/closest_name.h"
+#include "schema/util/quantity.h"
 
 namespace sedge::node {
 namespace {

@@ -6,10 +6,10 @@
 
 #include "node/io/config/config_options.h"
 #include "schema/access.h"
-#include "schema/printable.h"
-#include "schema/quantity.h"
 #include "schema/text/ascii.h"
-#include "schema/to_size.h"
+#include "schema/util/printable.h"
+#include "schema/util/quantity.h"
+#include "schema/util/to_size.h"
 
 namespace sedge::node {
 namespace {

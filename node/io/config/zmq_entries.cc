@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "node/io/config/entry_security.h"
-#include "schema/printable.h"
+#include "schema/util/printable.h"
 
 namespace sedge::node {
 namespace {

@@ -6,10 +6,10 @@
 
 #include "node/io/config/config_options.h"
 #include "node/io/config/config_values.h"
-#include "schema/closest_name.h"
-#include "schema/ipc_address.h"
 #include "schema/request.h"
-#include "schema/to_size.h"
+#include "schema/util/closest_name.h"
+#include "schema/util/ipc_address.h"
+#include "schema/util/to_size.h"
 
 namespace sedge::node {
 namespace {

@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "node/io/os/process.h"
-#include "schema/printable.h"
+#include "schema/util/printable.h"
 #include "schema/version.h"
 
 namespace sedge::node {

@@ -5,7 +5,7 @@
 #include <string_view>
 #include <unordered_map>
 
-#include "schema/printable.h"
+#include "schema/util/printable.h"
 
 namespace sedge::node {
 namespace {

@@ -6,8 +6,8 @@
 
 #include <utility>
 
-#include "schema/base64.h"
 #include "schema/limits.h"
+#include "schema/util/base64.h"
 
 namespace sedge::node {
 namespace {

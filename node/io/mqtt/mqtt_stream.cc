@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "schema/quantity.h"
+#include "schema/util/quantity.h"
 
 namespace sedge::node {
 namespace {

@@ -7,8 +7,8 @@
 #include <span>
 #include <utility>
 
-#include "schema/base64.h"
 #include "schema/text/ascii.h"
+#include "schema/util/base64.h"
 
 namespace sedge::node {
 namespace {

@@ -8,7 +8,7 @@
 
 #include <cerrno>
 
-#include "schema/to_size.h"
+#include "schema/util/to_size.h"
 
 namespace sedge::node {
 namespace {

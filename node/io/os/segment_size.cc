@@ -6,7 +6,7 @@
 
 #include "node/core/base/journal_write.h"
 #include "schema/limits.h"
-#include "schema/quantity.h"
+#include "schema/util/quantity.h"
 
 namespace sedge::node {
 namespace {

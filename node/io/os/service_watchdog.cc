@@ -10,7 +10,7 @@
 #include <utility>
 
 #include "node/io/os/service_notify.h"
-#include "schema/quantity.h"
+#include "schema/util/quantity.h"
 
 namespace sedge::node {
 namespace {

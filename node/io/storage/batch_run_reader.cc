@@ -7,7 +7,7 @@
 #include <new>
 #include <utility>
 
-#include "schema/to_size.h"
+#include "schema/util/to_size.h"
 
 namespace sedge::node {
 

@@ -14,8 +14,8 @@
 #include <vector>
 
 #include "node/io/os/log.h"
-#include "schema/base64.h"
-#include "schema/utf8.h"
+#include "schema/util/base64.h"
+#include "schema/util/utf8.h"
 
 namespace sedge::node {
 namespace {

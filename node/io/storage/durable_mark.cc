@@ -3,8 +3,8 @@
 #include <fcntl.h>
 
 #include "node/io/os/file.h"
-#include "schema/crc32c.h"
-#include "schema/little_endian.h"
+#include "schema/batch/crc32c.h"
+#include "schema/util/little_endian.h"
 
 namespace sedge::node {
 namespace {

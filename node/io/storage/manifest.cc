@@ -8,7 +8,7 @@
 #include <sstream>
 
 #include "schema/bytes.h"
-#include "schema/crc32c.h"
+#include "schema/batch/crc32c.h"
 
 namespace sedge::node {
 namespace {

@@ -17,7 +17,7 @@
 
 #include "node/io/config/config_values.h"
 #include "node/io/os/file.h"
-#include "schema/crc32c.h"
+#include "schema/batch/crc32c.h"
 
 namespace sedge::node {
 namespace {

@@ -4,7 +4,7 @@
 
 #include "node/io/storage/segment_rebuild.h"
 #include "node/io/storage/segment_scan.h"
-#include "schema/to_size.h"
+#include "schema/util/to_size.h"
 
 namespace sedge::node {
 namespace {

@@ -4,9 +4,9 @@
 #include <cstring>
 #include <utility>
 
-#include "schema/crc32c.h"
+#include "schema/batch/crc32c.h"
 #include "schema/limits.h"
-#include "schema/little_endian.h"
+#include "schema/util/little_endian.h"
 
 namespace sedge::node {
 namespace {

@@ -9,7 +9,7 @@
 
 #include "node/io/os/log.h"
 #include "node/io/storage/segment_rebuild.h"
-#include "schema/to_size.h"
+#include "schema/util/to_size.h"
 
 namespace sedge::node {
 namespace {

@@ -5,7 +5,7 @@
 #include "node/io/storage/segment_scan.h"
 #include "node/io/storage/topic_table.h"
 #include "schema/record_batch.h"
-#include "schema/to_size.h"
+#include "schema/util/to_size.h"
 
 namespace sedge::node {
 namespace {

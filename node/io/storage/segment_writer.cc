@@ -10,7 +10,7 @@
 #include <utility>
 
 #include "schema/record_batch.h"
-#include "schema/to_size.h"
+#include "schema/util/to_size.h"
 
 namespace sedge::node {
 namespace {

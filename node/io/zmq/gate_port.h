@@ -14,7 +14,7 @@
 #include "node/io/zmq/gate_dialer.h"
 #include "node/io/zmq/gate_mailbox.h"
 #include "node/io/zmq/heartbeat_credit.h"
-#include "schema/to_size.h"
+#include "schema/util/to_size.h"
 
 namespace sedge::node {
 

@@ -5,7 +5,7 @@
 
 #include "node/gateway/kafka/codec/batches.h"
 #include "node/gateway/kafka/codec/big_endian.h"
-#include "schema/crc32c.h"
+#include "schema/batch/crc32c.h"
 #include "tests/sim/violation.h"
 
 namespace sedge::sim {

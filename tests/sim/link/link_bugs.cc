@@ -3,7 +3,7 @@
 #include <array>
 #include <utility>
 
-#include "schema/batch_assembly.h"
+#include "schema/batch/batch_assembly.h"
 #include "schema/request.h"
 #include "schema/response.h"
 

@@ -16,7 +16,7 @@
 #include <utility>
 #include <vector>
 
-#include "schema/batch_assembly.h"
+#include "schema/batch/batch_assembly.h"
 #include "tests/sim/link/site.h"
 
 namespace sedge::sim {

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "schema/to_size.h"
+#include "schema/util/to_size.h"
 #include "tests/sim/link/link_writer.h"
 #include "tests/sim/violation.h"
 

@@ -4,7 +4,7 @@
 #include <utility>
 #include <vector>
 
-#include "schema/to_size.h"
+#include "schema/util/to_size.h"
 
 namespace sedge::sim {
 

@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "node/core/log/record_clock.h"
-#include "schema/quantity.h"
 #include "schema/record_batch.h"
+#include "schema/util/quantity.h"
 #include "tests/sim/mesh/mesh_history.h"
 #include "tests/sim/violation.h"
 

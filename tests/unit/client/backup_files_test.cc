@@ -5,7 +5,7 @@
 
 #include "client/cli/backup/batches.h"
 #include "client/cli/backup/record_files.h"
-#include "schema/batch_assembly.h"
+#include "schema/batch/batch_assembly.h"
 #include "tests/temporary_directory.h"
 
 namespace sedge::cli::backup {

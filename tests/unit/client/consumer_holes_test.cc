@@ -6,7 +6,7 @@
 #include "client/connection.h"
 #include "client/consumer.h"
 #include "client/fetch_version.h"
-#include "schema/batch_assembly.h"
+#include "schema/batch/batch_assembly.h"
 #include "tests/unit/client/fake_broker.h"
 
 namespace sedge {

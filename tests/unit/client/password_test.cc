@@ -5,7 +5,7 @@
 #include <array>
 #include <catch2/catch.hpp>
 
-#include "schema/base64.h"
+#include "schema/util/base64.h"
 
 namespace sedge::cli {
 namespace {

@@ -4,7 +4,7 @@
 #include <random>
 #include <utility>
 
-#include "schema/batch_assembly.h"
+#include "schema/batch/batch_assembly.h"
 
 namespace sedge {
 namespace {

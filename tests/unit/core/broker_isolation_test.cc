@@ -1,6 +1,6 @@
 // What a partition takes of version 2, and what its readers see of transactions.
 #include "node/core/log/batch_walk.h"
-#include "schema/batch_assembly.h"
+#include "schema/batch/batch_assembly.h"
 #include "tests/unit/core/three_nodes.h"
 
 namespace sedge::node {

@@ -1,8 +1,8 @@
 #include <set>
 
 #include "tests/unit/core/broker_shell.h"
-#include "schema/crc32c.h"
-#include "schema/little_endian.h"
+#include "schema/batch/crc32c.h"
+#include "schema/util/little_endian.h"
 
 using namespace sedge;
 using namespace sedge::node;

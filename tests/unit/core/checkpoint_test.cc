@@ -3,9 +3,9 @@
 #include <catch2/catch.hpp>
 
 #include "node/core/base/random.h"
-#include "schema/crc32c.h"
-#include "schema/little_endian.h"
-#include "schema/to_size.h"
+#include "schema/batch/crc32c.h"
+#include "schema/util/little_endian.h"
+#include "schema/util/to_size.h"
 
 using namespace sedge;
 using namespace sedge::node;

@@ -9,8 +9,8 @@
 
 #include "node/core/base/random.h"
 #include "node/core/log/compacted/compacted_log.h"
-#include "schema/batch_assembly.h"
-#include "schema/kafka_records.h"
+#include "schema/batch/batch_assembly.h"
+#include "schema/batch/kafka_records.h"
 #include "schema/limits.h"
 
 using namespace sedge;

@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-#include "schema/batch_assembly.h"
+#include "schema/batch/batch_assembly.h"
 
 namespace sedge::node {
 

@@ -1,7 +1,7 @@
 // Patterns, static members, metadata, expiry, warnings and transactional offsets of native groups.
 #include <set>
 
-#include "schema/topic_pattern.h"
+#include "schema/topics/topic_pattern.h"
 #include "tests/unit/core/coordinator_world.h"
 
 namespace sedge::node::coordinator_test {

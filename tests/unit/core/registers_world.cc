@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "node/core/base/log_entries.h"
-#include "schema/to_size.h"
+#include "schema/util/to_size.h"
 #include "tests/sim/mesh/register_rules.h"
 
 namespace sedge::node {

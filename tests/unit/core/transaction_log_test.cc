@@ -9,7 +9,7 @@
 #include "node/core/log/replica_log.h"
 #include "node/core/log/transactions/committed_reads.h"
 #include "node/core/log/transactions/markers.h"
-#include "schema/batch_assembly.h"
+#include "schema/batch/batch_assembly.h"
 
 namespace sedge::node {
 namespace {

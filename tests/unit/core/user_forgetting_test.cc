@@ -2,8 +2,8 @@
 #include "node/core/access/user_forgetting.h"
 
 #include "node/core/base/feature_level.h"
-#include "schema/little_endian.h"
 #include "schema/msgpack.h"
+#include "schema/util/little_endian.h"
 #include "tests/unit/core/secured_mesh.h"
 
 namespace sedge::node {

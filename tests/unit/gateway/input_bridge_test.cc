@@ -1,5 +1,5 @@
 #include "node/gateway/session/producer_session.h"
-#include "schema/partitioner.h"
+#include "schema/topics/partitioner.h"
 #include "tests/unit/gateway/bridged_mesh.h"
 
 namespace sedge::gateway {

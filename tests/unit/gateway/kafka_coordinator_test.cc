@@ -1,5 +1,5 @@
 // Kafka's requests for the coordinator: their stamps, the versions of KIP-890, and several keys in one request.
-#include "schema/crc32c.h"
+#include "schema/batch/crc32c.h"
 #include "tests/unit/gateway/kafka_exchange.h"
 
 namespace sedge::gateway::kafka {

@@ -13,7 +13,7 @@
 #include "node/gateway/kafka/codec/batches.h"
 #include "node/gateway/kafka/codec/big_endian.h"
 #include "node/gateway/kafka/session/kafka_session.h"
-#include "schema/batch_assembly.h"
+#include "schema/batch/batch_assembly.h"
 
 namespace sedge::gateway::kafka {
 

@@ -1,5 +1,5 @@
 // The gateways on logs with transactions and compaction, and with leaders of release 0.1.
-#include "schema/batch_assembly.h"
+#include "schema/batch/batch_assembly.h"
 #include "tests/unit/gateway/bridged_mesh.h"
 
 namespace sedge::gateway {

@@ -7,8 +7,8 @@
 
 #include "node/io/storage/manifest.h"
 #include "node/io/storage/segment_scan.h"
-#include "schema/batch_assembly.h"
-#include "schema/crc32c.h"
+#include "schema/batch/batch_assembly.h"
+#include "schema/batch/crc32c.h"
 #include "tests/contract/journal_directory.h"
 #include "tests/contract/journal_process.h"
 

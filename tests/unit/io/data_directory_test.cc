@@ -5,7 +5,7 @@
 #include <string>
 
 #include "node/io/storage/data_directory.h"
-#include "schema/crc32c.h"
+#include "schema/batch/crc32c.h"
 #include "tests/temporary_directory.h"
 
 using namespace sedge;

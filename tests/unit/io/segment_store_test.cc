@@ -5,7 +5,7 @@
 #include <catch2/catch.hpp>
 
 #include "node/io/os/file.h"
-#include "schema/to_size.h"
+#include "schema/util/to_size.h"
 #include "tests/temporary_directory.h"
 
 using namespace sedge;

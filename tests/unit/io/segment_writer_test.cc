@@ -7,7 +7,7 @@
 
 #include "node/io/storage/segment_scan.h"
 #include "node/io/storage/segment_store.h"
-#include "schema/to_size.h"
+#include "schema/util/to_size.h"
 #include "tests/sim/random.h"
 #include "tests/temporary_directory.h"
 

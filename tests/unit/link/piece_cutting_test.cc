@@ -1,4 +1,4 @@
-#include "schema/piece_cutting.h"
+#include "schema/batch/piece_cutting.h"
 
 #include <catch2/catch.hpp>
 
@@ -6,8 +6,8 @@
 #include <tuple>
 #include <vector>
 
-#include "schema/kafka_records.h"
-#include "schema/to_size.h"
+#include "schema/batch/kafka_records.h"
+#include "schema/util/to_size.h"
 #include "tests/sim/random.h"
 
 namespace sedge {

@@ -1,4 +1,4 @@
-#include "schema/little_endian.h"
+#include "schema/util/little_endian.h"
 #include "tests/unit/schema/random_batches.h"
 
 namespace sedge::test {

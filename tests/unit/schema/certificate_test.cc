@@ -1,9 +1,9 @@
-#include "schema/certificate.h"
+#include "schema/util/certificate.h"
 
 #include <catch2/catch.hpp>
 #include <numeric>
 
-#include "schema/shell_word.h"
+#include "schema/util/shell_word.h"
 
 namespace sedge {
 namespace {

@@ -1,4 +1,4 @@
-#include "schema/compression.h"
+#include "schema/batch/compression.h"
 
 #include <catch2/catch.hpp>
 #include <random>

@@ -1,9 +1,9 @@
-#include "schema/crc32c.h"
+#include "schema/batch/crc32c.h"
 
 #include <catch2/catch.hpp>
 #include <random>
 
-#include "schema/partitioner.h"
+#include "schema/topics/partitioner.h"
 
 using namespace sedge;
 

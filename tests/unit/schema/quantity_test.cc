@@ -1,4 +1,4 @@
-#include "schema/quantity.h"
+#include "schema/util/quantity.h"
 
 #include <catch2/catch.hpp>
 

@@ -9,12 +9,12 @@
 
 #include <random>
 
-#include "schema/compression.h"
-#include "schema/crc32c.h"
+#include "schema/batch/compression.h"
+#include "schema/batch/crc32c.h"
 #include "schema/limits.h"
-#include "schema/little_endian.h"
+#include "schema/util/little_endian.h"
 #include "schema/msgpack.h"
-#include "schema/to_size.h"
+#include "schema/util/to_size.h"
 
 using namespace sedge;
 

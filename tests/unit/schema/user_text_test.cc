@@ -2,10 +2,10 @@
 #include <catch2/catch.hpp>
 #include <random>
 
-#include "schema/closest_name.h"
-#include "schema/printable.h"
-#include "schema/quantity.h"
-#include "schema/utf8.h"
+#include "schema/util/closest_name.h"
+#include "schema/util/printable.h"
+#include "schema/util/quantity.h"
+#include "schema/util/utf8.h"
 
 namespace sedge {
 

@@ -9,8 +9,8 @@
 #include <nlohmann/json.hpp>
 #include <set>
 
-#include "schema/crc32c.h"
-#include "schema/partitioner.h"
+#include "schema/batch/crc32c.h"
+#include "schema/topics/partitioner.h"
 #include "tests/unit/schema/samples.h"
 #include "tests/unit/source_file.h"
 

@@ -5,9 +5,9 @@
 #include <utility>
 #include <vector>
 
-#include "schema/batch_assembly.h"
-#include "schema/compression.h"
-#include "schema/kafka_records.h"
+#include "schema/batch/batch_assembly.h"
+#include "schema/batch/compression.h"
+#include "schema/batch/kafka_records.h"
 #include "schema/request.h"
 #include "schema/response.h"
 

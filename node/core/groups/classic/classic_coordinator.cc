@@ -5,7 +5,7 @@
 
 #include "node/core/groups/classic/classic_messages.h"
 #include "node/core/requests/heartbeat_wait.h"
-#include "schema/printable.h"
+#include "schema/util/printable.h"
 
 namespace sedge::node {
 namespace {

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <string>
 
-#include "schema/printable.h"
 #include "schema/request.h"
+#include "schema/util/printable.h"
 
 namespace sedge::node {
 

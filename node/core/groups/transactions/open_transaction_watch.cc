@@ -6,7 +6,7 @@
 
 #include "node/core/base/health_text.h"
 #include "schema/request.h"
-#include "schema/shell_word.h"
+#include "schema/util/shell_word.h"
 
 namespace sedge::node {
 namespace {

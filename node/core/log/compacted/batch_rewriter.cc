@@ -2,9 +2,9 @@
 
 #include <algorithm>
 
-#include "schema/batch_assembly.h"
-#include "schema/compression.h"
-#include "schema/kafka_records.h"
+#include "schema/batch/batch_assembly.h"
+#include "schema/batch/compression.h"
+#include "schema/batch/kafka_records.h"
 #include "schema/limits.h"
 #include "schema/msgpack.h"
 

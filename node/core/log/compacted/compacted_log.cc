@@ -6,8 +6,8 @@
 
 #include "node/core/base/peer_codec_parts.h"
 #include "node/core/log/retention.h"
-#include "schema/little_endian.h"
 #include "schema/msgpack.h"
+#include "schema/util/little_endian.h"
 
 namespace sedge::node {
 namespace {

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "node/core/log/batch_walk.h"
-#include "schema/batch_assembly.h"
+#include "schema/batch/batch_assembly.h"
 #include "schema/limits.h"
 
 namespace sedge::node {

@@ -6,7 +6,7 @@
 
 #include "node/core/base/frames.h"
 #include "node/core/log/batch_walk.h"
-#include "schema/batch_assembly.h"
+#include "schema/batch/batch_assembly.h"
 
 namespace sedge::node {
 namespace {

@@ -3,7 +3,7 @@
 #include <cassert>
 #include <utility>
 
-#include "schema/batch_assembly.h"
+#include "schema/batch/batch_assembly.h"
 
 namespace sedge::node {
 

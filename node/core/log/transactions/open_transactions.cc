@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <string>
 
-#include "schema/to_size.h"
+#include "schema/util/to_size.h"
 
 namespace sedge::node {
 namespace {

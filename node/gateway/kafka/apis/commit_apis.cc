@@ -8,7 +8,7 @@
 #include "node/gateway/kafka/apis/partition_entries.h"
 #include "node/gateway/kafka/apis/producer_requests.h"
 #include "node/gateway/kafka/codec/batches.h"
-#include "schema/partitioner.h"
+#include "schema/topics/partitioner.h"
 
 namespace sedge::gateway::kafka {
 namespace {

@@ -10,7 +10,7 @@
 #include "node/gateway/kafka/apis/transactional_batches.h"
 #include "node/gateway/kafka/codec/batches.h"
 #include "node/gateway/kafka/kafka_limits.h"
-#include "schema/partitioner.h"
+#include "schema/topics/partitioner.h"
 
 namespace sedge::gateway::kafka {
 namespace {

@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "schema/limits.h"
-#include "schema/quantity.h"
 #include "schema/text/ascii.h"
+#include "schema/util/quantity.h"
 
 namespace sedge::gateway::kafka {
 namespace {

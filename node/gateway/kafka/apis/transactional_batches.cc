@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "schema/partitioner.h"
+#include "schema/topics/partitioner.h"
 
 namespace sedge::gateway::kafka {
 namespace {

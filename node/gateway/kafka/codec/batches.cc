@@ -8,10 +8,10 @@
 #include <utility>
 
 #include "node/gateway/kafka/codec/big_endian.h"
-#include "schema/batch_assembly.h"
-#include "schema/compression.h"
-#include "schema/crc32c.h"
-#include "schema/kafka_records.h"
+#include "schema/batch/batch_assembly.h"
+#include "schema/batch/compression.h"
+#include "schema/batch/crc32c.h"
+#include "schema/batch/kafka_records.h"
 #include "schema/limits.h"
 
 namespace sedge::gateway::kafka {

@@ -5,7 +5,7 @@
 #include <cstdint>
 #include <string_view>
 
-#include "schema/mqtt_topics.h"
+#include "schema/topics/mqtt_topics.h"
 
 namespace sedge::gateway::mqtt {
 

@@ -5,10 +5,10 @@
 #include "node/gateway/mqtt/base/engine_limits.h"
 #include "node/gateway/mqtt/codec/topic_names.h"
 #include "node/gateway/session/node_roles.h"
-#include "schema/little_endian.h"
-#include "schema/partitioner.h"
-#include "schema/quantity.h"
-#include "schema/to_size.h"
+#include "schema/topics/partitioner.h"
+#include "schema/util/little_endian.h"
+#include "schema/util/quantity.h"
+#include "schema/util/to_size.h"
 
 namespace sedge::gateway::mqtt {
 namespace {

@@ -4,7 +4,7 @@
 #include <cstdint>
 
 #include "node/gateway/mqtt/codec/mqtt_limits.h"
-#include "schema/utf8.h"
+#include "schema/util/utf8.h"
 
 namespace sedge::gateway::mqtt {
 namespace {

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "schema/to_size.h"
+#include "schema/util/to_size.h"
 
 namespace sedge::sim {
 

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "schema/to_size.h"
+#include "schema/util/to_size.h"
 #include "tests/sim/violation.h"
 
 namespace sedge::sim {

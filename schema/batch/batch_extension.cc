@@ -1,0 +1,190 @@
+// The extension of a version 2 batch; see batch_assembly.h and protocol/copying.md.
+#include <algorithm>
+#include <cstdint>
+#include <span>
+#include <string>
+#include <utility>
+
+#include "schema/batch/batch_assembly.h"
+#include "schema/limits.h"
+#include "schema/msgpack.h"
+#include "schema/request.h"
+
+namespace sedge {
+namespace {
+
+constexpr std::uint32_t kBatchOriginFields = 4, kOriginCursorFields = 3, kCursorStepFields = 6;
+
+bool read_extension_u32(MsgpackReader& reader, std::uint32_t& out) {
+    std::uint64_t value = 0;
+    if (!reader.read_uint(value)) return false;
+    out = static_cast<std::uint32_t>(value);
+    return value <= UINT32_MAX;
+}
+
+bool read_batch_origin(MsgpackReader& reader, BatchOrigin& origin) {
+    std::uint32_t size = 0;
+    return reader.read_array(size) && size >= kBatchOriginFields && reader.read_str(origin.mesh_id) &&
+           reader.read_str(origin.topic) && read_extension_u32(reader, origin.partition.value) &&
+           reader.read_uint(origin.base_offset.value) && reader.skip(size - kBatchOriginFields);
+}
+
+bool read_via(MsgpackReader& reader, std::vector<std::string_view>& via) {
+    std::uint32_t size = 0;
+    if (!reader.read_array(size)) return false;
+    via.resize(size);
+    return std::ranges::all_of(via, [&reader](std::string_view& mesh_id) { return reader.read_str(mesh_id); });
+}
+
+bool read_origin_cursor(MsgpackReader& reader, OriginCursor& cursor) {
+    std::uint32_t size = 0;
+    return reader.read_array(size) && size >= kOriginCursorFields && reader.read_uint(cursor.next.value) &&
+           read_extension_u32(reader, cursor.last_epoch.value) && reader.read_uint(cursor.missed) &&
+           reader.skip(size - kOriginCursorFields);
+}
+
+bool read_cursor_step(MsgpackReader& reader, CursorStep& step) {
+    std::uint32_t size = 0;
+    if (!reader.read_array(size) || size < kCursorStepFields) return false;
+    if (!reader.read_str(step.mesh_id) || !reader.read_str(step.topic)) return false;
+    const auto id = reader.bin();
+    if (!id || id->size() != step.topic_id.bytes.size()) return false;
+    std::ranges::transform(*id, step.topic_id.bytes.begin(),
+                           [](std::byte each) { return std::to_integer<std::uint8_t>(each); });
+    return read_extension_u32(reader, step.partition.value) && read_origin_cursor(reader, step.from) &&
+           read_origin_cursor(reader, step.to) && reader.skip(size - kCursorStepFields);
+}
+
+bool read_extension_field(MsgpackReader& reader, BatchExtension& extension) {
+    std::string_view name;
+    if (!reader.read_str(name)) return false;
+    if (name == "origin") return read_batch_origin(reader, extension.origin.emplace());
+    if (name == "via") return read_via(reader, extension.via);
+    if (name == "step") return read_cursor_step(reader, extension.step.emplace());
+    return reader.skip();
+}
+
+void write_origin_cursor(MsgpackWriter& writer, const OriginCursor& cursor) {
+    writer.array(kOriginCursorFields);
+    writer.uint(cursor.next.value);
+    writer.uint(cursor.last_epoch.value);
+    writer.uint(cursor.missed);
+}
+
+// On a first hop the step's names are the origin's. They are left empty then, because uplinks are metered.
+void write_cursor_step(MsgpackWriter& writer, const CursorStep& step, const BatchOrigin& origin) {
+    writer.array(kCursorStepFields);
+    writer.str(step.mesh_id == origin.mesh_id ? "" : step.mesh_id);
+    writer.str(step.topic == origin.topic ? "" : step.topic);
+    writer.bin(std::as_bytes(std::span(step.topic_id.bytes)));
+    writer.uint(step.partition.value);
+    write_origin_cursor(writer, step.from);
+    write_origin_cursor(writer, step.to);
+}
+
+bool is_mesh_id(std::string_view text) {
+    return !text.empty() && text.size() <= limits::kMaxMeshIdBytes &&
+           std::ranges::all_of(text, [](char each) { return each > ' ' && each <= '~'; });
+}
+
+Status bad_extension(std::string what) { return {ErrorCode::corrupt_batch, std::move(what)}; }
+
+Status check_source_names(std::string_view mesh_id, std::string_view topic) {
+    if (!is_mesh_id(mesh_id))
+        return bad_extension("a mesh id in a batch's extension is 1 to " + std::to_string(limits::kMaxMeshIdBytes) +
+                             " printable ASCII characters");
+    if (Status status = check_topic_name(topic); !status.ok())
+        return bad_extension("in the batch's extension: " + status.message);
+    return {};
+}
+
+Status check_cursor_step(const CursorStep& step) {
+    if (Status status = check_source_names(step.mesh_id, step.topic); !status.ok()) return status;
+    if (!step.from.covers(step.to) && step.to.missed >= step.from.missed) return {};
+    return bad_extension("a step must lead to a later epoch or offset, and cannot lower the count of missed offsets");
+}
+
+}  // namespace
+
+bool BatchExtension::has_been_in(std::string_view mesh_id) const {
+    return (origin && origin->mesh_id == mesh_id) || (step && step->mesh_id == mesh_id) ||
+           std::ranges::find(via, mesh_id) != via.end();
+}
+
+BatchExtension extension_of_copy(const BatchExtension& stored, Offset stored_base, Offset first,
+                                 const CursorStep& step) {
+    if (!stored.origin) return {BatchOrigin{step.mesh_id, step.topic, step.partition, first}, {}, step};
+    BatchExtension copy{stored.origin, stored.via, step};
+    // Modulo 2^64, so `first` may also lie in an earlier batch.
+    copy.origin->base_offset = Offset{stored.origin->base_offset.value + first.value - stored_base.value};
+    if (stored.step && !copy.has_been_in(stored.step->mesh_id)) copy.via.push_back(stored.step->mesh_id);
+    return copy;
+}
+
+Buffer encode_extension(const BatchExtension& extension) {
+    Buffer bytes;
+    const auto& [origin, via, step] = extension;
+    const std::uint32_t fields = (origin ? 1U : 0U) + (via.empty() ? 0U : 1U) + (step ? 1U : 0U);
+    if (fields == 0) return bytes;
+    MsgpackWriter writer(bytes);
+    writer.map(fields);
+    if (origin) {
+        writer.str("origin");
+        writer.array(kBatchOriginFields);
+        writer.str(origin->mesh_id);
+        writer.str(origin->topic);
+        writer.uint(origin->partition.value);
+        writer.uint(origin->base_offset.value);
+    }
+    if (!via.empty()) {
+        writer.str("via");
+        writer.array(static_cast<std::uint32_t>(via.size()));
+        for (const std::string_view mesh_id : via) writer.str(mesh_id);
+    }
+    if (step) {
+        writer.str("step");
+        write_cursor_step(writer, *step, origin.value_or(BatchOrigin{}));
+    }
+    return bytes;
+}
+
+Status check_extension(const BatchExtension& extension) {
+    const auto& [origin, via, step] = extension;
+    if (via.size() + 2 > limits::kMaxCopyHops)
+        return bad_extension("a record can be copied through at most " + std::to_string(limits::kMaxCopyHops) +
+                             " meshes");
+    Status status = origin ? check_source_names(origin->mesh_id, origin->topic) : Status{};
+    for (const std::string_view mesh_id : via) {
+        if (status.ok()) status = check_source_names(mesh_id, "via");
+    }
+    return status.ok() && step ? check_cursor_step(*step) : status;
+}
+
+Result<BatchExtension> decode_extension(ByteView bytes) {
+    BatchExtension extension;
+    if (bytes.empty()) return extension;
+    MsgpackReader reader(bytes);
+    std::uint32_t fields = 0;
+    bool is_read = reader.read_map(fields);
+    for (std::uint32_t i = 0; is_read && i < fields; ++i) is_read = read_extension_field(reader, extension);
+    if (!is_read || !reader.at_end()) return bad_extension("the batch's extension is malformed");
+    if (extension.step && extension.origin) {
+        if (extension.step->mesh_id.empty()) extension.step->mesh_id = extension.origin->mesh_id;
+        if (extension.step->topic.empty()) extension.step->topic = extension.origin->topic;
+    }
+    return extension;
+}
+
+Result<BatchExtension> read_extension(const BatchHeader& header, ByteView batch) {
+    return decode_extension(batch.first(header.body_at()).last(header.extension_bytes));
+}
+
+std::optional<RecordOrigins> read_origins(const BatchHeader& header, ByteView batch) {
+    if (header.extension_bytes == 0) return std::nullopt;
+    const auto extension = read_extension(header, batch);
+    if (!extension.ok() || !extension->origin) return std::nullopt;
+    const auto& [mesh_id, topic, partition, base_offset] = *extension->origin;
+    return RecordOrigins({mesh_id, topic, partition, base_offset}, header.base_offset);
+}
+
+}  // namespace sedge
