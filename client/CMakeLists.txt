@@ -1,5 +1,5 @@
-# libsedge: what applications link.
-file(GLOB client_sources CONFIGURE_DEPENDS *.cc)
+# libsedge: what applications link. The headers in this folder are public; those in its subfolders are not.
+file(GLOB client_sources CONFIGURE_DEPENDS *.cc consume/*.cc net/*.cc produce/*.cc)
 add_library(sedge_client STATIC ${client_sources})
 set_target_properties(sedge_client PROPERTIES OUTPUT_NAME sedge EXPORT_NAME client)
 target_compile_features(sedge_client PUBLIC cxx_std_20)

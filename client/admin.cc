@@ -5,9 +5,9 @@
 #include <atomic>
 #include <mutex>
 
-#include "client/commit_size.h"
-#include "client/connection.h"
-#include "client/start_offsets.h"
+#include "client/consume/commit_size.h"
+#include "client/net/connection.h"
+#include "client/consume/start_offsets.h"
 
 namespace sedge {
 namespace {

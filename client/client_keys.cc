@@ -1,6 +1,6 @@
 #include "client/client_keys.h"
 
-#include "client/key_file.h"
+#include "client/net/key_file.h"
 #include "schema/util/printable.h"
 
 namespace sedge {

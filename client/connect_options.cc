@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "client/address_book.h"
+#include "client/net/address_book.h"
 
 namespace sedge {
 

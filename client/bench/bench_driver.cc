@@ -6,7 +6,7 @@
 #include <cstring>
 
 #include "client/cli/stop_signal.h"
-#include "client/curve_client.h"
+#include "client/net/curve_client.h"
 #include "schema/util/to_size.h"
 
 namespace sedge::cli {

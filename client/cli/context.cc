@@ -11,7 +11,7 @@
 #include <thread>
 
 #include "client/cli/complaint.h"
-#include "client/refusals.h"
+#include "client/net/refusals.h"
 #include "schema/util/ipc_address.h"
 #include "schema/util/printable.h"
 

@@ -23,7 +23,7 @@
 #include "client/cli/record_parser.h"
 #include "client/cli/stop_signal.h"
 #include "client/cli/transactions/produce_transaction.h"
-#include "client/event_fd.h"
+#include "client/net/event_fd.h"
 #include "client/partitioner.h"
 #include "client/producer.h"
 

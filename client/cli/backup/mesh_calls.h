@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "client/cli/context.h"
-#include "client/connection.h"
+#include "client/net/connection.h"
 
 namespace sedge::cli::backup {
 

@@ -6,7 +6,7 @@
 #include "client/cli/backup/partition_restore.h"
 #include "client/cli/backup/restore_plan.h"
 #include "client/cli/backup/verification.h"
-#include "client/commit_size.h"
+#include "client/consume/commit_size.h"
 #include "schema/util/quantity.h"
 
 namespace sedge::cli::backup {

@@ -1,4 +1,4 @@
-#include "client/address_book.h"
+#include "client/net/address_book.h"
 
 #include <catch2/catch.hpp>
 

@@ -1,4 +1,4 @@
-#include "client/connection.h"
+#include "client/net/connection.h"
 
 #include <arpa/inet.h>
 #include <sys/socket.h>

@@ -3,9 +3,9 @@
 #include <utility>
 
 #include "client/admin.h"
-#include "client/connection.h"
+#include "client/consume/fetch_version.h"
 #include "client/consumer.h"
-#include "client/fetch_version.h"
+#include "client/net/connection.h"
 #include "schema/batch/batch_assembly.h"
 #include "tests/unit/client/fake_broker.h"
 

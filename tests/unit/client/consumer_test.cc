@@ -3,7 +3,7 @@
 #include <catch2/catch.hpp>
 #include <chrono>
 
-#include "client/connection.h"
+#include "client/net/connection.h"
 #include "client/producer.h"
 #include "tests/unit/client/fake_broker.h"
 

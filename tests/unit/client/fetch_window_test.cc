@@ -1,4 +1,4 @@
-#include "client/fetch_window.h"
+#include "client/consume/fetch_window.h"
 
 #include <catch2/catch.hpp>
 

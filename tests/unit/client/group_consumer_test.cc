@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "client/admin.h"
-#include "client/connection.h"
+#include "client/net/connection.h"
 #include "tests/unit/client/group_members.h"
 
 namespace sedge::group_test {

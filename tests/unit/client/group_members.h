@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "client/admin.h"
-#include "client/connection.h"
 #include "client/group_consumer.h"
+#include "client/net/connection.h"
 #include "tests/unit/client/fake_broker.h"
 
 namespace sedge::group_test {

@@ -1,4 +1,4 @@
-#include "client/group_session.h"
+#include "client/consume/group_session.h"
 
 #include <catch2/catch.hpp>
 

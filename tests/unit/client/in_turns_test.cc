@@ -1,4 +1,4 @@
-#include "client/in_turns.h"
+#include "client/net/in_turns.h"
 
 #include <catch2/catch.hpp>
 #include <map>

@@ -1,4 +1,4 @@
-#include "client/mesh_map.h"
+#include "client/net/mesh_map.h"
 
 #include <catch2/catch.hpp>
 

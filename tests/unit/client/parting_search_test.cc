@@ -1,4 +1,4 @@
-#include "client/parting_search.h"
+#include "client/consume/parting_search.h"
 
 #include <catch2/catch.hpp>
 #include <random>

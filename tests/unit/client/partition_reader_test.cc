@@ -1,4 +1,4 @@
-#include "client/partition_reader.h"
+#include "client/consume/partition_reader.h"
 
 #include <catch2/catch.hpp>
 

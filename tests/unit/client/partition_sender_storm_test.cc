@@ -5,7 +5,7 @@
 #include <map>
 #include <random>
 
-#include "client/partition_sender.h"
+#include "client/produce/partition_sender.h"
 #include "node/core/log/producer_table.h"
 
 namespace sedge {

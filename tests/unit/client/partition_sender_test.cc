@@ -1,4 +1,4 @@
-#include "client/partition_sender.h"
+#include "client/produce/partition_sender.h"
 
 #include <catch2/catch.hpp>
 #include <map>

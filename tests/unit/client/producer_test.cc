@@ -4,7 +4,7 @@
 #include <condition_variable>
 #include <thread>
 
-#include "client/connection.h"
+#include "client/net/connection.h"
 #include "tests/unit/client/fake_broker.h"
 
 namespace sedge {

@@ -2,10 +2,10 @@
 #include <catch2/catch.hpp>
 #include <optional>
 
-#include "client/connection.h"
 #include "client/group_consumer.h"
+#include "client/net/connection.h"
+#include "client/produce/transaction_state.h"
 #include "client/producer.h"
-#include "client/transaction_state.h"
 #include "tests/unit/client/fake_broker.h"
 
 namespace sedge {

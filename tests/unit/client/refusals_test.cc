@@ -1,4 +1,4 @@
-#include "client/refusals.h"
+#include "client/net/refusals.h"
 
 #include <catch2/catch.hpp>
 

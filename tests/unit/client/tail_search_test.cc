@@ -1,4 +1,4 @@
-#include "client/tail_search.h"
+#include "client/consume/tail_search.h"
 
 #include <catch2/catch.hpp>
 #include <random>

@@ -1,0 +1,96 @@
+// Fetches of one partition: which to send next, and in what order their answers count. A pure state machine, so that it is tested
+// without sockets; internal to libsedge.
+//
+// What is kept at every moment: what has been handed over is exactly the records from the start up to next_offset(), without gaps
+// except those reported. An answer counts only if it joins on there; anything else is fetched again.
+//
+// To keep the pipe full, more fetches are sent before the first is answered. Where they should begin is not known for sure: the
+// guess is that the next answers span as many offsets as the last ones did. A guess that was too far leaves a gap, and its answer is
+// thrown away; after one of those, or when the node has no memory for it, no guesses are made for a while.
+//
+// A topic's only disk may be replaced, and with durability=os a power cut may take the end of a log: then other records get its offsets, in another
+// epoch. So when the epoch changes, and at a start that names one, the record before next_offset() is looked at again: if its epoch is another one
+// than it was, the reader stops; or, if it was told to, looks for the first record that it has not seen, and goes on there.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "client/consumer.h"
+#include "client/consume/fetch_answer.h"
+#include "client/consume/parting_search.h"
+
+namespace sedge {
+
+class PartitionReader {
+  public:
+    explicit PartitionReader(ReadPosition start, bool follows_new_log = false, TopicId topic = {})
+        : follows_new_log_(follows_new_log), next_offset_(start.next), topic_id_(topic) {
+        if (start.last_epoch == Epoch{} || start.next == Offset{}) return;
+        epoch_ = start.last_epoch;
+        looks_back_ = true;
+    }
+
+    struct Fetch {
+        std::uint64_t id = 0;
+        Offset offset;
+        bool wants_one_batch = false;  // and does not wait for it
+    };
+    // The fetch that should be sent now, if any; nullopt while enough are under way, during a pause, and when stopped.
+    std::optional<Fetch> next_fetch(std::uint64_t now_ms);
+    // When next_fetch() may have something, if it is only waiting for time.
+    std::uint64_t resumes_ms() const;
+
+    // What an answer brings to hand over, in order.
+    struct Output {
+        std::vector<FetchedBatch> batches;
+        std::vector<ConsumerProblem> problems;  // without topic and partition
+    };
+    void on_answer(std::uint64_t now_ms, std::uint64_t id, FetchAnswer answer, Output& out);
+
+    Offset next_offset() const { return next_offset_; }
+    TopicId topic_id() const { return topic_id_; }  // zeros: not known yet
+    // There is more, as far as the last answer knew.
+    bool is_behind() const { return next_offset_ < known_end_; }
+    bool is_fetching() const { return !open_.empty(); }
+    bool stopped() const { return stopped_; }
+
+  private:
+    struct Open {
+        Fetch fetch;
+        bool guessed = false;
+        std::optional<FetchAnswer> answer;
+    };
+    bool is_other_topic(const TopicId& id);
+    bool may_take(const FetchAnswer& answer, Output& out);
+    void leave_log(const Status& why, Offset start, Output& out);
+    void search(std::uint64_t now_ms, const Open& open, Output& out);
+    bool settle(std::uint64_t now_ms, Open& open, Output& out);
+    bool take_batches(Open& open, Output& out);
+    void on_failure(std::uint64_t now_ms, const Open& open, Output& out);
+    void skip_to(Offset offset, Status why, Output& out);
+    void stop(const Status& why, Output& out);
+    void pause(std::uint64_t now_ms);
+
+    const bool follows_new_log_;
+    Offset next_offset_;
+    TopicId topic_id_;
+    Offset known_end_;
+    std::optional<Epoch> epoch_;        // of the record before next_offset_, if it was handed over
+    bool looks_back_ = false;           // the next fetch begins with that record
+    std::optional<PartingSearch> search_;  // for where to go on in another log
+    std::deque<Open> open_;             // in the order of their offsets
+    std::uint64_t last_id_ = 0;
+    std::uint64_t last_count_ = 0;      // offsets of the last answer
+    std::uint32_t same_count_ = 0;      // answers in a row that had as many
+    std::uint32_t no_guess_for_ = 0;    // answers
+    std::uint64_t paused_until_ms_ = 0;
+    std::uint32_t pause_ms_ = 0;
+    std::uint32_t bad_batches_ = 0;     // in a row at next_offset_
+    bool stopped_ = false;
+};
+
+}  // namespace sedge
