@@ -8,7 +8,7 @@
 #include "client/bench/bench_arguments.h"
 #include "client/bench/bench_mesh.h"
 #include "client/bench/bench_report.h"
-#include "client/cli/complaint.h"
+#include "client/cli/output/complaint.h"
 #include "client/producer.h"
 
 namespace sedge::cli {

@@ -5,9 +5,9 @@
 #include <memory>
 
 #include "client/cli/command_builder.h"
-#include "client/cli/compact_command.h"
-#include "client/cli/force_quorum_command.h"
-#include "client/cli/purge_command.h"
+#include "client/cli/commands/compact_command.h"
+#include "client/cli/commands/force_quorum_command.h"
+#include "client/cli/commands/purge_command.h"
 #include "schema/limits.h"
 
 namespace sedge::cli {

@@ -10,7 +10,7 @@
 #include <memory>
 #include <thread>
 
-#include "client/cli/complaint.h"
+#include "client/cli/output/complaint.h"
 #include "client/net/refusals.h"
 #include "schema/util/ipc_address.h"
 #include "schema/util/printable.h"

@@ -10,7 +10,7 @@
 
 #include "client/admin.h"
 #include "client/cli/exit_code.h"
-#include "client/cli/table.h"
+#include "client/cli/output/table.h"
 #include "client/connect_options.h"
 #include "schema/status.h"
 

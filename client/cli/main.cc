@@ -11,7 +11,7 @@
 #include "client/bench/bench.h"
 #include "client/cli/backup/commands.h"
 #include "client/cli/commands.h"
-#include "client/cli/complaint.h"
+#include "client/cli/output/complaint.h"
 #include "client/cli/completion/command.h"
 #include "client/cli/context.h"
 #include "client/cli/debug/commands.h"

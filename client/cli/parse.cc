@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "client/cli/clocks.h"
-#include "client/cli/complaint.h"
+#include "client/cli/output/complaint.h"
 #include "schema/util/quantity.h"
 #include "schema/text/parse_time.h"
 

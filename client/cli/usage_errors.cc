@@ -3,9 +3,9 @@
 #include <CLI/CLI.hpp>
 #include <algorithm>
 
-#include "client/cli/complaint.h"
+#include "client/cli/output/complaint.h"
+#include "client/cli/output/table.h"
 #include "client/cli/parse.h"
-#include "client/cli/table.h"
 #include "schema/util/environment_variables.h"
 #include "schema/util/printable.h"
 

@@ -4,7 +4,7 @@
 #include <future>
 #include <vector>
 
-#include "client/cli/progress_bar.h"
+#include "client/cli/output/progress_bar.h"
 
 namespace sedge::cli::backup {
 

@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "client/cli/complaint.h"
+#include "client/cli/output/complaint.h"
 
 namespace sedge::cli::backup {
 

@@ -4,8 +4,8 @@
 #include <nlohmann/json.hpp>
 #include <set>
 
-#include "client/cli/complaint.h"
-#include "client/cli/output.h"
+#include "client/cli/output/complaint.h"
+#include "client/cli/output/output.h"
 #include "schema/text/iso_time.h"
 #include "schema/util/printable.h"
 

@@ -10,7 +10,7 @@
 #include "client/cli/completion/candidates.h"
 #include "client/cli/completion/mesh_names.h"
 #include "client/cli/completion/shell_scripts.h"
-#include "client/cli/output.h"
+#include "client/cli/output/output.h"
 
 namespace sedge::cli {
 namespace {

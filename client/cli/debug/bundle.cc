@@ -4,11 +4,11 @@
 #include <future>
 #include <nlohmann/json.hpp>
 
-#include "client/cli/complaint.h"
 #include "client/cli/debug/commands.h"
 #include "client/cli/debug/tar_writer.h"
-#include "client/cli/json_output.h"
-#include "client/cli/output.h"
+#include "client/cli/output/complaint.h"
+#include "client/cli/output/json_output.h"
+#include "client/cli/output/output.h"
 #include "schema/text/link_json.h"
 #include "schema/util/printable.h"
 #include "schema/version.h"

@@ -3,10 +3,10 @@
 #include <utility>
 
 #include "client/cli/clocks.h"
-#include "client/cli/complaint.h"
 #include "client/cli/link/commands.h"
 #include "client/cli/link/link_text.h"
-#include "client/cli/output.h"
+#include "client/cli/output/complaint.h"
+#include "client/cli/output/output.h"
 #include "client/cli/parse.h"
 #include "schema/text/link_json.h"
 #include "schema/util/quantity.h"

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "client/cli/table.h"
+#include "client/cli/output/table.h"
 #include "schema/links.h"
 
 namespace sedge::cli {

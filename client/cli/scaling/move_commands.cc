@@ -3,8 +3,8 @@
 #include <map>
 #include <memory>
 
-#include "client/cli/complaint.h"
-#include "client/cli/output.h"
+#include "client/cli/output/complaint.h"
+#include "client/cli/output/output.h"
 #include "client/cli/parse.h"
 #include "client/cli/scaling/commands.h"
 #include "client/cli/scaling/move_watch.h"

@@ -5,7 +5,7 @@
 #include <optional>
 #include <string>
 
-#include "client/cli/table.h"
+#include "client/cli/output/table.h"
 #include "schema/response.h"
 
 namespace sedge::cli {

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "client/cli/progress_bar.h"
+#include "client/cli/output/progress_bar.h"
 #include "schema/response.h"
 
 namespace sedge::cli {

@@ -10,9 +10,9 @@
 #include <thread>
 
 #include "client/cli/clocks.h"
-#include "client/cli/complaint.h"
-#include "client/cli/output.h"
-#include "client/cli/problem_groups.h"
+#include "client/cli/output/complaint.h"
+#include "client/cli/output/output.h"
+#include "client/cli/output/problem_groups.h"
 #include "client/cli/stop_signal.h"
 #include "schema/util/printable.h"
 

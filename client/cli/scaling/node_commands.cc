@@ -1,7 +1,7 @@
 // `sedge node ...`: the work.
 #include <algorithm>
 
-#include "client/cli/output.h"
+#include "client/cli/output/output.h"
 #include "client/cli/scaling/commands.h"
 #include "client/cli/scaling/move_watch.h"
 #include "schema/util/printable.h"

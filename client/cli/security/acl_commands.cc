@@ -1,8 +1,8 @@
 // `sedge acl ...`: the work.
 #include <algorithm>
 
-#include "client/cli/complaint.h"
-#include "client/cli/output.h"
+#include "client/cli/output/complaint.h"
+#include "client/cli/output/output.h"
 #include "client/cli/parse.h"
 #include "client/cli/security/commands.h"
 #include "client/cli/security/json.h"

@@ -1,8 +1,8 @@
 // `sedge security init`.
 #include <filesystem>
 
-#include "client/cli/complaint.h"
-#include "client/cli/output.h"
+#include "client/cli/output/complaint.h"
+#include "client/cli/output/output.h"
 #include "client/cli/security/commands.h"
 #include "client/cli/security/json.h"
 #include "client/cli/security/new_key_files.h"

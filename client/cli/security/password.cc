@@ -5,7 +5,7 @@
 
 #include <system_error>
 
-#include "client/cli/line_reader.h"
+#include "client/cli/input/line_reader.h"
 #include "schema/util/utf8.h"
 
 namespace sedge::cli {

@@ -3,8 +3,8 @@
 #include <thread>
 
 #include "client/cli/clocks.h"
-#include "client/cli/complaint.h"
-#include "client/cli/output.h"
+#include "client/cli/output/complaint.h"
+#include "client/cli/output/output.h"
 #include "client/cli/parse.h"
 #include "client/cli/security/commands.h"
 #include "client/cli/security/json.h"

@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "client/cli/command_builder.h"
-#include "client/cli/complaint.h"
-#include "client/cli/output.h"
+#include "client/cli/output/complaint.h"
+#include "client/cli/output/output.h"
 #include "schema/util/printable.h"
 
 namespace sedge::cli {

@@ -5,8 +5,8 @@
 #include <nlohmann/json.hpp>
 
 #include "client/cli/clocks.h"
-#include "client/cli/complaint.h"
-#include "client/cli/output.h"
+#include "client/cli/output/complaint.h"
+#include "client/cli/output/output.h"
 #include "client/cli/parse.h"
 #include "client/cli/stop_signal.h"
 #include "schema/util/printable.h"

@@ -1,4 +1,4 @@
-#include "client/cli/failed_lines.h"
+#include "client/cli/input/failed_lines.h"
 
 #include <catch2/catch.hpp>
 

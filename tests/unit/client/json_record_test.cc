@@ -1,9 +1,9 @@
-#include "client/cli/json_record.h"
+#include "client/cli/input/json_record.h"
 
 #include <catch2/catch.hpp>
 #include <random>
 
-#include "client/cli/json_output.h"
+#include "client/cli/output/json_output.h"
 
 namespace sedge::cli {
 namespace {

@@ -1,4 +1,4 @@
-#include "client/cli/problem_groups.h"
+#include "client/cli/output/problem_groups.h"
 
 #include <catch2/catch.hpp>
 

@@ -1,4 +1,4 @@
-#include "client/cli/record_format.h"
+#include "client/cli/output/record_format.h"
 
 #include <catch2/catch.hpp>
 

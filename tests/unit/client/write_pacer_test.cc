@@ -1,4 +1,4 @@
-#include "client/cli/write_pacer.h"
+#include "client/cli/commands/write_pacer.h"
 
 #include <catch2/catch.hpp>
 

@@ -1,0 +1,133 @@
+#include "client/cli/commands/consume_plan.h"
+
+#include <algorithm>
+#include <map>
+#include <set>
+#include <utility>
+
+#include "client/cli/commands/group_plan.h"
+#include "client/cli/output/complaint.h"
+#include "client/cli/parse.h"
+#include "schema/util/quantity.h"
+
+namespace sedge::cli {
+namespace {
+
+Status wrong_option(std::string message) { return {ErrorCode::bad_request, std::move(message)}; }
+
+Status check_group_options(const ConsumeArguments& arguments, std::size_t topics) {
+    if (!arguments.group) return {};
+    if (Status status = check_group_name(*arguments.group); !status.ok()) return status;
+    if (!arguments.partitions.empty())
+        return wrong_option("-g and -p exclude each other: the group shares out the partitions");
+    if (topics > limits::kMaxGroupTopics)
+        return wrong_option("a member of a group reads at most " + std::to_string(limits::kMaxGroupTopics) + " topics");
+    return {};
+}
+
+Status plan_stop(const ConsumeArguments& arguments, ConsumePlan& plan) {
+    if (arguments.until) {
+        const auto until = parse_start(*arguments.until, "stopping");
+        if (!until.ok()) return wrong_option("--until: " + until.status().message);
+        plan.until = *until;
+        const bool is_comparable = until->kind == plan.start.kind &&
+                                   (until->kind == StartAt::Kind::offset || until->kind == StartAt::Kind::time);
+        if (is_comparable && until->value < plan.start.value)
+            return wrong_option("--until " + *arguments.until + " is before -o " + arguments.from);
+    }
+    if (arguments.wait) {
+        plan.wait_ms = parse_duration_ms(*arguments.wait);
+        if (plan.wait_ms.value_or(0) == 0) return wrong_option(wrong_duration("--wait", *arguments.wait));
+    }
+    return {};
+}
+
+// The other partitions can still be read to their ends. Fails if there are no others.
+Status leave_out_leaderless(const Context& context, Admin& admin, const std::string& topic, ChosenPartitions& chosen) {
+    const auto ends = admin.each_offset_at(topic, chosen.partitions, StartAt::end());
+    if (!ends.empty() && std::ranges::none_of(ends, &Result<Offset>::ok)) return ends.front().status();
+    const std::vector<PartitionIndex> all = std::exchange(chosen.partitions, {});
+    for (std::size_t i = 0; i < all.size(); ++i) {
+        if (ends[i].ok()) {
+            chosen.partitions.push_back(all[i]);
+            continue;
+        }
+        report_failure(context, "read partition " + std::to_string(all[i].value) + " of " + topic, ends[i].status());
+        chosen.has_left_out = true;
+    }
+    return {};
+}
+
+}  // namespace
+
+Result<ConsumePlan> plan_consume(const ConsumeArguments& arguments, bool json) {
+    ConsumePlan plan;
+    std::set<std::string_view> seen;
+    for (const std::string& topic : arguments.topics)
+        if (seen.insert(topic).second) plan.topics.push_back(topic);
+    auto format = RecordFormat::parse(arguments.format);
+    if (!format.ok()) return format.status();
+    if (!json) plan.format = std::move(*format);
+    const auto start = parse_start(arguments.from);
+    if (!start.ok()) return start.status();
+    plan.start = *start;
+    if (Status status = plan_stop(arguments, plan); !status.ok()) return status;
+    if (Status status = check_group_options(arguments, plan.topics.size()); !status.ok()) return status;
+    auto membership = plan_membership(arguments);
+    if (!membership.ok()) return membership.status();
+    plan.membership = std::move(*membership);
+    for (const std::string& text : arguments.labels) {
+        auto label = parse_pair(text);
+        if (!label) return wrong_option("'" + text + "' is not key=value, for example --label site=oslo");
+        plan.consumer.labels.push_back(std::move(*label));
+    }
+    plan.consumer.isolation = arguments.isolation == "uncommitted" ? Isolation::uncommitted : Isolation::committed;
+    // In a new log the consumer would wait for ever for an offset of the old one.
+    plan.consumer.follows_new_log = !arguments.stop_at_end && !plan.until;
+    return plan;
+}
+
+Result<ChosenPartitions> choose_partitions(const Context& context, Admin& admin, const ConsumeArguments& arguments,
+                                           StartAt start, const std::string& topic) {
+    const auto described = admin.describe_topic_for(Operation::read, topic);
+    if (!described.ok()) return with_suggestion(admin, described.status(), topic);
+    ChosenPartitions chosen;
+    chosen.has_held_records = std::ranges::any_of(
+        described->partitions, [](const PartitionInfo& each) { return each.stable_end.has_value(); });
+    std::set<std::uint32_t> seen;
+    for (const std::uint32_t index : arguments.partitions) {
+        if (index >= described->partitions.size()) return no_such_partition(index, described->partitions.size());
+        if (seen.insert(index).second) chosen.partitions.push_back({index});
+    }
+    if (arguments.partitions.empty())
+        for (const PartitionInfo& each : described->partitions) chosen.partitions.push_back(each.partition);
+    if (arguments.stop_at_end)
+        if (Status status = leave_out_leaderless(context, admin, topic, chosen); !status.ok()) return status;
+    if (start.kind != StartAt::Kind::offset) return chosen;
+    const std::string_view advice =
+        arguments.group ? "begin at -N or @TIME" : "choose one with -p, or begin at -N or @TIME";
+    Status status = check_not_beyond_end(admin, topic, chosen.partitions, Offset{start.value}, advice);
+    if (!status.ok()) return status;
+    return chosen;
+}
+
+void note_held_records(Admin& admin, const std::vector<Place>& places) {
+    std::map<std::string, Result<TopicInfo>> topics;
+    std::string first;
+    std::size_t count = 0;
+    for (const auto& [name, index] : places) {
+        if (!topics.contains(name)) topics.emplace(name, admin.describe_topic(name));
+        const Result<TopicInfo>& topic = topics.at(name);
+        const auto held_from =
+            topic.ok() && index < topic->partitions.size() ? topic->partitions[index].stable_end : std::nullopt;
+        if (held_from && count++ == 0)
+            first = name + " partition " + std::to_string(index) + " from offset " + std::to_string(held_from->value);
+    }
+    if (count == 0) return;
+    const std::string others = count == 1   ? ""
+                               : count == 2 ? ", and of 1 more partition"
+                                            : ", and of " + std::to_string(count - 1) + " more partitions";
+    complain("note: an open transaction holds back the records of " + first + others + kHeldRecordsAdvice);
+}
+
+}  // namespace sedge::cli

@@ -1,0 +1,106 @@
+#include "client/cli/input/input_files.h"
+
+#include <fcntl.h>
+#include <poll.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <cstring>
+#include <utility>
+
+#include "client/cli/output/complaint.h"
+#include "schema/util/to_size.h"
+
+namespace sedge::cli {
+namespace {
+
+std::string shown_name(const std::string& file) { return file == "-" ? "standard input" : file; }
+
+}  // namespace
+
+std::string check_input_files(const std::vector<std::string>& files) {
+    for (const std::string& file : files) {
+        if (file == "-") continue;
+        struct stat status {};
+        if (stat(file.c_str(), &status) != 0 || access(file.c_str(), R_OK) != 0)
+            return "cannot read the file '" + file + "': " + std::strerror(errno);
+        if (S_ISDIR(status.st_mode)) return "'" + file + "' is a directory; name the files in it";
+    }
+    return {};
+}
+
+InputFiles::InputFiles(std::vector<std::string> files, std::string delimiter, std::size_t max_line_bytes)
+    : files_(files.empty() ? std::vector<std::string>{"-"} : std::move(files)),
+      delimiter_(std::move(delimiter)),
+      max_line_bytes_(max_line_bytes) {
+    open_next();
+}
+
+InputFiles::~InputFiles() { close_file(); }
+
+void InputFiles::open_next() {
+    close_file();
+    if (lines_before_.size() == files_.size()) return;
+    const std::string& file = files_[lines_before_.size()];
+    lines_before_.push_back(line_number_);
+    fd_ = file == "-" ? STDIN_FILENO : open(file.c_str(), O_RDONLY | O_CLOEXEC);
+    if (fd_ < 0) return fail(std::strerror(errno));
+    reader_.emplace(fd_, max_line_bytes_, delimiter_);
+}
+
+void InputFiles::close_file() {
+    reader_.reset();
+    if (fd_ > STDIN_FILENO) close(fd_);
+    fd_ = -1;
+}
+
+void InputFiles::fail(const std::string& why) {
+    const bool is_last = lines_before_.size() == files_.size();
+    complain("reading " + shown_name(files_[lines_before_.size() - 1]) + " failed: " + why +
+             (is_last ? "" : "; the files after it were not sent"));
+    has_failed_ = true;
+    close_file();
+}
+
+LineReader::Next InputFiles::next(std::string_view& line) {
+    while (reader_) {
+        const LineReader::Next next = reader_->next(line);
+        if (next == LineReader::Next::line || next == LineReader::Next::too_long) ++line_number_;
+        if (next != LineReader::Next::end) return next;
+        if (reader_->error() == 0)
+            open_next();
+        else if (reader_->error() == EILSEQ && reader_->encoding() != nullptr)
+            fail("it begins as " + std::string(reader_->encoding()) + ", but " + name_of(line_number_ + 1) +
+                 " is not valid in that encoding");
+        else
+            fail(std::strerror(reader_->error()));
+    }
+    return LineReader::Next::end;
+}
+
+void InputFiles::fill() {
+    if (!reader_) return;
+    reader_->fill();
+    if (reader_->encoding() != nullptr && !std::exchange(has_noted_encoding_, true))
+        complain("note: the input is " + std::string(reader_->encoding()) + " text and is sent as UTF-8");
+}
+
+std::string InputFiles::name_of(std::uint64_t line_number) const {
+    if (delimiter_.empty())
+        return shown_name(files_[std::clamp<std::size_t>(to_size(line_number), 1, files_.size()) - 1]);
+    const auto after = std::ranges::lower_bound(lines_before_, line_number);
+    const auto file = static_cast<std::size_t>(std::max<std::ptrdiff_t>(after - lines_before_.begin(), 1) - 1);
+    const std::string line = "line " + std::to_string(line_number - lines_before_[file]);
+    return has_named_files() ? line + " of " + shown_name(files_[file]) : line;
+}
+
+bool InputFiles::has_more() {
+    if (!reader_) return false;
+    if (reader_->has_more() || lines_before_.size() < files_.size()) return true;
+    pollfd input{fd_, POLLIN, 0};
+    return poll(&input, 1, 0) > 0 && (input.revents & POLLIN) != 0 && reader_->fill();  // a file is readable at its end
+}
+
+}  // namespace sedge::cli
