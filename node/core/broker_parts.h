@@ -16,7 +16,7 @@
 #include "node/core/health/member_health.h"
 #include "node/core/health/partition_health.h"
 #include "node/core/log/compacted/compacted_copies.h"
-#include "node/core/replication/write_completion.h"
+#include "node/core/replication/leader/write_completion.h"
 #include "node/core/startup/checkpointer.h"
 #include "node/core/startup/journal_replay.h"
 #include "node/core/topics/dead_register_rules.h"

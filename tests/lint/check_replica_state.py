@@ -10,7 +10,7 @@ from common import Complaints, files, name_of, without_comments
 
 OWNERS = ("node/core/log/role/", "node/core/log/replica_role.")
 # The queues of held responses are plain data, and have one user.
-QUEUES, QUEUES_USER = "node/core/log/role/held_responses.h", "node/core/replication/delayed_responses.cc"
+QUEUES, QUEUES_USER = "node/core/log/role/held_responses.h", "node/core/replication/leader/delayed_responses.cc"
 # The members that an owner may show: each has private state itself, or is a collection of such.
 PUBLIC_TYPES = {"Candidacy", "LogComparison", "IntactCopy", "LeaderReplicas", "LeaseRounds", "TransferState"}
 PUBLIC_TYPES |= {"MoveWatch", "HeldResponses", "std::map<NodeId, FollowerProgress>"}

@@ -14,7 +14,7 @@
 
 #include "node/core/balance/evacuation.h"
 #include "node/core/balance/load_survey.h"
-#include "node/core/replication/unclean_recovery.h"
+#include "node/core/replication/election/unclean_recovery.h"
 
 namespace sedge::node {
 

@@ -12,7 +12,7 @@
 #include "node/core/groups/transactions/transaction_service.h"
 #include "node/core/health/log_integrity.h"
 #include "node/core/health/monitor.h"
-#include "node/core/replication/stream_lane.h"
+#include "node/core/replication/stream/stream_lane.h"
 #include "node/core/startup/incarnations.h"
 #include "node/core/startup/join_service.h"
 #include "node/core/topics/purge_service.h"

@@ -14,7 +14,7 @@
 #include "node/core/health/diagnostics_service.h"
 #include "node/core/health/health_service.h"
 #include "node/core/links/links.h"
-#include "node/core/replication/unclean_recovery.h"
+#include "node/core/replication/election/unclean_recovery.h"
 #include "node/core/requests/fetch_service.h"
 #include "node/core/requests/many/fetch_many_service.h"
 #include "node/core/requests/many/produce_many_service.h"

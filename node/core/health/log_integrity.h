@@ -13,13 +13,13 @@
 #include "node/core/health/event_log.h"
 #include "node/core/health/storage_health.h"
 #include "node/core/journal/disk_reads.h"
-#include "node/core/replication/log_repair.h"
 #include "node/core/replication/partition_directory.h"
-#include "node/core/replication/repair_source.h"
-#include "node/core/replication/replica_audit.h"
+#include "node/core/replication/repair/log_repair.h"
+#include "node/core/replication/repair/repair_source.h"
+#include "node/core/replication/repair/replica_audit.h"
+#include "node/core/replication/repair/scrubber.h"
 #include "node/core/replication/replica_listeners.h"
 #include "node/core/replication/replica_manager.h"
-#include "node/core/replication/scrubber.h"
 #include "node/core/topics/topic_listener.h"
 
 namespace sedge::node {

@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "node/core/replication/node_context.h"
-#include "node/core/replication/scrubber.h"
+#include "node/core/replication/repair/scrubber.h"
 #include "schema/response.h"
 
 namespace sedge::node {

@@ -7,7 +7,7 @@
 
 #include "node/core/cluster/cluster.h"
 #include "node/core/log/catalogue.h"
-#include "node/core/replication/election_pacer.h"
+#include "node/core/replication/election/election_pacer.h"
 
 namespace sedge::node {
 

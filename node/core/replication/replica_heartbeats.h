@@ -20,7 +20,7 @@
 #include "node/core/base/set_digest.h"
 #include "node/core/cluster/cluster.h"
 #include "node/core/log/catalogue.h"
-#include "node/core/replication/replica_stream.h"
+#include "node/core/replication/stream/replica_stream.h"
 
 namespace sedge::node {
 

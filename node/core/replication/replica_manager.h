@@ -11,14 +11,14 @@
 
 #include "node/core/base/core_context.h"
 #include "node/core/base/part.h"
-#include "node/core/replication/damage_tracker.h"
-#include "node/core/replication/delayed_responses.h"
-#include "node/core/replication/election.h"
-#include "node/core/replication/follower.h"
-#include "node/core/replication/leader.h"
+#include "node/core/replication/election/election.h"
+#include "node/core/replication/election/unclean_recovery.h"
+#include "node/core/replication/follower/follower.h"
+#include "node/core/replication/leader/delayed_responses.h"
+#include "node/core/replication/leader/leader.h"
 #include "node/core/replication/moves/move_driver.h"
+#include "node/core/replication/repair/damage_tracker.h"
 #include "node/core/replication/replica_heartbeats.h"
-#include "node/core/replication/unclean_recovery.h"
 #include "node/core/startup/startup_fencing.h"
 
 namespace sedge::node {

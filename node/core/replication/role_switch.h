@@ -6,7 +6,7 @@
 #pragma once
 
 #include "node/core/log/log_appender.h"
-#include "node/core/replication/delayed_responses.h"
+#include "node/core/replication/leader/delayed_responses.h"
 
 namespace sedge::node {
 

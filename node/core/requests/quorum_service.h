@@ -17,7 +17,7 @@
 #include "node/core/cluster/survivor_survey.h"
 #include "node/core/log/catalogue.h"
 #include "node/core/peer/responder.h"
-#include "node/core/replication/unclean_recovery.h"
+#include "node/core/replication/election/unclean_recovery.h"
 
 namespace sedge::node {
 

@@ -3,7 +3,7 @@
 
 #include "node/core/base/log_entries.h"
 #include "node/core/peer/peer_envelope.h"
-#include "node/core/replication/recover_messages.h"
+#include "node/core/replication/election/recover_messages.h"
 #include "node/core/log/replica_messages.h"
 #include "node/core/consensus/vote_copy_messages.h"
 #include "schema/limits.h"

@@ -9,7 +9,7 @@
 #include "node/core/log/checkpoint.h"
 #include "node/core/log/epoch_jump.h"
 #include "node/core/log/placement.h"
-#include "node/core/replication/scrubber.h"
+#include "node/core/replication/repair/scrubber.h"
 #include "schema/record_batch.h"
 #include "tests/sim/mesh/compaction/mesh_compaction.h"
 #include "tests/sim/violation.h"

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "node/core/peer/peer_envelope.h"
-#include "node/core/replication/repair_messages.h"
+#include "node/core/replication/repair/repair_messages.h"
 
 namespace sedge::sim {
 namespace {

@@ -5,7 +5,7 @@
 #include <variant>
 
 #include "node/core/peer/peer_envelope.h"
-#include "node/core/replication/stream_messages.h"
+#include "node/core/replication/stream/stream_messages.h"
 #include "schema/limits.h"
 #include "tests/sim/violation.h"
 

@@ -4,7 +4,7 @@
 #include "node/core/health/health_survey.h"
 #include "node/core/health/log_ends.h"
 #include "node/core/health/topic_metrics.h"
-#include "node/core/replication/repair_messages.h"
+#include "node/core/replication/repair/repair_messages.h"
 #include "tests/unit/core/three_nodes.h"
 
 using namespace sedge;

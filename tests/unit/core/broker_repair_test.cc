@@ -1,6 +1,6 @@
 // Damaged replicas are found by readers and by the scrub, and repaired without discarding a last good copy.
 #include "node/core/log/replica_log.h"
-#include "node/core/replication/scrubber.h"
+#include "node/core/replication/repair/scrubber.h"
 #include "tests/unit/core/mesh_shell.h"
 
 using namespace sedge;

@@ -1,4 +1,4 @@
-#include "node/core/replication/catch_up.h"
+#include "node/core/replication/stream/catch_up.h"
 
 #include <catch2/catch.hpp>
 

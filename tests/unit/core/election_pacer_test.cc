@@ -1,4 +1,4 @@
-#include "node/core/replication/election_pacer.h"
+#include "node/core/replication/election/election_pacer.h"
 
 #include <catch2/catch.hpp>
 #include <utility>

@@ -5,8 +5,8 @@
 #include <variant>
 
 #include "node/core/base/health_text.h"
-#include "node/core/replication/stream_publisher.h"
-#include "node/core/replication/stream_subscriber.h"
+#include "node/core/replication/stream/stream_publisher.h"
+#include "node/core/replication/stream/stream_subscriber.h"
 
 namespace sedge::node {
 namespace {

@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "node/core/replication/leadership_transfer.h"
+#include "node/core/replication/leader/leadership_transfer.h"
 #include "node/core/replication/moves/move_rules.h"
 #include "node/core/replication/moves/move_throttle.h"
 #include "node/core/replication/replica_listeners.h"

@@ -9,7 +9,7 @@
 #include <cstdint>
 #include <map>
 
-#include "node/core/replication/catch_up.h"
+#include "node/core/replication/stream/catch_up.h"
 
 namespace sedge::node {
 
