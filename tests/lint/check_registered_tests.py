@@ -26,7 +26,7 @@ def is_catch_file_run(path: Path) -> bool:
     if path.parent == TESTS / "contract":
         return bool({path.name.removesuffix("_test.cc"), path.stem} & words_of(path.parent / "CMakeLists.txt"))
     parts = re.findall(r"^sedge_unit_tests\((\w+)", (TESTS / "unit/CMakeLists.txt").read_text(), re.MULTILINE)
-    return path.name.endswith("_test.cc") and path.parent in [TESTS / "unit" / part for part in parts]
+    return path.name.endswith("_test.cc") and any(path.is_relative_to(TESTS / "unit" / part) for part in parts)
 
 
 def main() -> None:

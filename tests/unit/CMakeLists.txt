@@ -8,8 +8,8 @@ endif()
 
 # One executable a part of the tree; each Catch2 test file is one ctest: unit.<part>.<file without _test>.
 function(sedge_unit_tests part)
-    file(GLOB sources CONFIGURE_DEPENDS ${part}/*_test.cc)
-    file(GLOB helpers CONFIGURE_DEPENDS ${part}/*_world.cc)
+    file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${part}/*_test.cc)
+    file(GLOB_RECURSE helpers CONFIGURE_DEPENDS ${part}/*_world.cc)
     if(NOT sources)
         return()
     endif()

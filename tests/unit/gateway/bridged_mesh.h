@@ -10,7 +10,7 @@
 
 #include "node/core/base/random.h"
 #include "node/gateway/zmq_plain/bridge.h"
-#include "tests/unit/core/mesh_shell.h"
+#include "tests/unit/core/support/mesh_shell.h"
 #include "tests/unit/gateway/fake_socket.h"
 
 namespace sedge::gateway {
