@@ -3,9 +3,10 @@ find_program(SEDGE_PYTHON python3 PATHS /usr/bin NO_DEFAULT_PATH REQUIRED)
 
 if(TARGET sedged AND TARGET sedge_cli)
     add_test(NAME bench.table
-             COMMAND ${SEDGE_PYTHON} -B ${CMAKE_SOURCE_DIR}/scripts/bench_table.py --bin ${CMAKE_RUNTIME_OUTPUT_DIRECTORY}
+             COMMAND ${SEDGE_PYTHON} -B ${CMAKE_SOURCE_DIR}/scripts/benchmarks/bench_table.py --bin ${CMAKE_RUNTIME_OUTPUT_DIRECTORY}
                      --dir ${CMAKE_CURRENT_BINARY_DIR} --rounds 1 --size 2MB)
-    set_tests_properties(bench.table PROPERTIES TIMEOUT 600 RUN_SERIAL TRUE LABELS "bench;long")
+    set_tests_properties(bench.table PROPERTIES TIMEOUT 600 RUN_SERIAL TRUE LABELS "bench;long"
+                         ENVIRONMENT "PYTHONPATH=${CMAKE_SOURCE_DIR}/scripts")
 endif()
 
 # The load generator of scripts/bench_mqtt.

@@ -6,11 +6,12 @@ from pathlib import Path
 
 from harness.node import BIN, PATIENCE_S
 
-STORY = Path(__file__).resolve().parents[2] / "scripts" / "demo_story.py"
+STORY = Path(__file__).resolve().parents[2] / "scripts" / "demos" / "demo_story.py"
 
 
 def test_the_demo_ends_in_nothing_lost(monkeypatch):
     monkeypatch.setenv("SEDGE_CONFIG", "/dev/null")
+    monkeypatch.setenv("PYTHONPATH", str(STORY.parents[1]))
     done = subprocess.run([sys.executable, "-B", STORY, BIN], capture_output=True, text=True, timeout=2 * PATIENCE_S, check=False)
     assert done.returncode == 0, done.stdout + done.stderr
     assert "nothing lost" in done.stdout.splitlines()[-1]
@@ -18,6 +19,7 @@ def test_the_demo_ends_in_nothing_lost(monkeypatch):
 
 def test_the_edge_demo_ends_in_nothing_lost_or_doubled(monkeypatch):
     monkeypatch.setenv("SEDGE_CONFIG", "/dev/null")
+    monkeypatch.setenv("PYTHONPATH", str(STORY.parents[1]))
     command = [sys.executable, "-B", STORY.with_name("demo_edge.py"), BIN]
     done = subprocess.run(command, capture_output=True, text=True, timeout=2 * PATIENCE_S, check=False)
     assert done.returncode == 0, done.stdout + done.stderr

@@ -9,7 +9,7 @@ from pathlib import Path
 
 import sedge
 
-sys.path.append(str(Path(__file__).resolve().parents[2] / "scripts"))
+sys.path += [str(Path(__file__).resolve().parents[2] / name) for name in ("scripts", "scripts/benchmarks")]
 from bench_node import Node
 
 package = Path(sedge.__file__).parent

@@ -13,7 +13,7 @@ import zmq
 
 from bench_node import Node
 
-sys.path.append(str(Path(__file__).resolve().parents[1] / "client/python"))
+sys.path.append(str(Path(__file__).resolve().parents[2] / "client/python"))
 import sedge
 
 VALUE = bytes(100)

@@ -17,7 +17,7 @@ from bench_mesh import BenchMesh
 from bench_node import Node, Peak
 from bench_python import python_rows
 from bench_secured import secured_node
-from bench_wear import CASES, measure_wear
+from disk_wear import CASES, measure_wear
 from end_cleanly import end_cleanly
 
 UNITS = {"KB": 10**3, "MB": 10**6, "GB": 10**9}

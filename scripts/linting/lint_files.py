@@ -9,7 +9,7 @@ from pathlib import Path
 
 from lint_tidy import run_clang_tidy
 
-ROOT = Path(__file__).resolve().parents[1]
+ROOT = Path(__file__).resolve().parents[2]
 RELEASED_FILES = ROOT / "tests/lint/released_files.list"
 RUFF = str(ROOT / ".venv/bin/ruff")
 FOLDERS = (".ci", "client", "docs", "node", "schema", "scripts", "tests")

@@ -41,7 +41,7 @@ def parse_options() -> argparse.Namespace:
     add("--records", type=positive, default=600_000, help="of 100 B on one replica; fewer if larger or replicated")
     add("--partitions", type=positive, default=1, help="of the topic")
     add("--producer", nargs="+", default=[], metavar="KEY=VALUE", help="settings beside acks=all and Java's defaults")
-    add("--dir", type=Path, default=Path(__file__).resolve().parents[2] / "build", help="for the brokers' data")
+    add("--dir", type=Path, default=Path(__file__).resolve().parents[3] / "build", help="for the brokers' data")
     add("--json", action="store_true", help="print the figures of every round as one document")
     options = parser.parse_args()
     if options.work == ["gap"] and 3 not in options.replicas:
