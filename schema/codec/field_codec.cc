@@ -26,6 +26,22 @@ void write(MsgpackWriter& writer, Isolation value) {
 void write(MsgpackWriter& writer, LinkState value) { writer.str(to_string(value)); }
 void write(MsgpackWriter& writer, Operation value) { writer.str(to_string(value)); }
 void write(MsgpackWriter& writer, ResourceKind value) { writer.str(to_string(value)); }
+void write(MsgpackWriter& writer, ScramMechanism value) { writer.str(to_string(value)); }
+
+// A list may repeat the names that a client has asked for.
+void write(MsgpackWriter& writer, const std::vector<std::string>& names) {
+    writer.array(static_cast<std::uint32_t>(names.size()));
+    for (const std::string& name : names) writer.str(printable(name));
+}
+
+void write(MsgpackWriter& writer, const OwnedPartition& value) {
+    writer.array(value.metadata.empty() ? 4 : 5);
+    writer.str(value.topic);
+    writer.uint(value.partition.value);
+    value.committed ? writer.uint(value.committed->next.value) : writer.nil();
+    writer.uint(value.committed ? value.committed->last_epoch.value : 0);
+    if (!value.metadata.empty()) write(writer, value.metadata);
+}
 
 void write(MsgpackWriter& writer, const GroupOffset& value) {
     writer.array(value.metadata.empty() ? 4 : 5);
@@ -115,6 +131,26 @@ const char* read(MsgpackReader& reader, ResourceKind& value) {
     return resource ? nullptr : R"("topic", "group" or "transaction")";
 }
 
+const char* read(MsgpackReader& reader, ScramMechanism& value) {
+    const auto mechanism = scram_mechanism_from(reader.str().value_or(""));
+    value = mechanism.value_or(value);
+    return mechanism ? nullptr : R"("SCRAM-SHA-256" or "SCRAM-SHA-512")";
+}
+
+const char* read(MsgpackReader& reader, OwnedPartition& value) {
+    constexpr std::uint32_t kRequired = 3, kWithEpoch = 4, kWithMetadata = 5;
+    std::optional<Offset> next;
+    Epoch last_epoch;
+    std::uint32_t size = 0;
+    const bool is_read = reader.read_array(size) && size >= kRequired && read_value(reader, value.topic) &&
+                         read_value(reader, value.partition) && read_value(reader, next) &&
+                         (size < kWithEpoch || read_value(reader, last_epoch)) &&
+                         (size < kWithMetadata || read_value(reader, value.metadata)) &&
+                         reader.skip(size - std::min(size, kWithMetadata));
+    if (next) value.committed = ReadPosition{*next, last_epoch};
+    return is_read ? nullptr : "an array of arrays [topic, partition, offset, last_epoch, metadata]";
+}
+
 const char* read(MsgpackReader& reader, GroupOffset& value) {
     constexpr std::uint32_t kRequired = 3, kWithEpoch = 4, kWithMetadata = 5;
     std::uint64_t partition = 0;
@@ -134,13 +170,27 @@ const char* read(MsgpackReader& reader, GroupOffset& value) {
     return nullptr;
 }
 
-std::string FieldReader::wanted_integer(std::uint64_t most) {
-    return most == UINT64_MAX ? "must be an integer, 0 or more"
-                              : "must be an integer from 0 to " + std::to_string(most);
+bool FieldReader::read_size(std::string_view name, bool is_map, std::uint32_t& size) {
+    if (!(is_map ? reader_.read_map(size) : reader_.read_array(size)))
+        return check(name, is_map ? "a map" : "an array");
+    if (size > max_elements_ - elements_)
+        return fail(name, "has too many elements; a message has at most " + std::to_string(max_elements_));
+    elements_ += size;
+    return true;
 }
 
-bool FieldReader::fail(std::string_view name, const std::string& what) {
-    problem_ = "field '" + std::string(excerpt(name)) + "' " + what;
+bool FieldReader::read_number(std::string_view name, std::uint64_t most, std::uint64_t& number) {
+    if (reader_.read_whole(number) && number <= most) return true;
+    return fail(name, most == UINT64_MAX ? "must be an integer, 0 or more"
+                                         : "must be an integer from 0 to " + std::to_string(most));
+}
+
+bool FieldReader::check(std::string_view name, const char* wanted) {
+    return wanted == nullptr || fail(name, std::string("must be ") + wanted);
+}
+
+bool FieldReader::fail(std::string_view name, std::string_view what) {
+    problem_.assign("field '").append(excerpt(name)).append("' ").append(what);
     return false;
 }
 

@@ -1,7 +1,8 @@
-// Writes and reads a struct as a msgpack map, from a table of its fields. Internal to schema/.
+// Writes and reads a struct as msgpack, from a table of its fields.
 //
-// A table is a specialization of kFields, see field_tables.h. The writer omits an optional field that has its default
-// value. The reader skips unknown fields, and takes nil for an omitted one.
+// A specialization of kFields makes the struct a map, in the table's order. The writer omits an optional field that has
+// its default value. The reader skips unknown fields, and takes nil for an omitted one. A specialization of kColumns
+// makes it an array, whose reader skips further elements.
 #pragma once
 
 #include <algorithm>
@@ -11,17 +12,16 @@
 #include <string>
 #include <string_view>
 #include <tuple>
+#include <utility>
 #include <vector>
 
-#include "schema/access.h"
-#include "schema/group_offset.h"
 #include "schema/limits.h"
-#include "schema/links.h"
-#include "schema/many_partitions.h"
 #include "schema/msgpack.h"
-#include "schema/status.h"
+#include "schema/response.h"
 
 namespace sedge::codec {
+
+class FieldReader;
 
 template <class Struct, class Value>
 struct Field {
@@ -29,6 +29,27 @@ struct Field {
     Value Struct::*member;
     bool is_required;
     bool is_always_written = is_required;
+    bool (*is_written)(const Struct&) = nullptr;
+    const char* wanted = nullptr;
+    bool (*is_valid)(const Value&) = nullptr;
+
+    constexpr Field only_if(bool (*condition)(const Struct&)) const {
+        return {name, member, is_required, false, condition, wanted, is_valid};
+    }
+    // `description` goes into the error for a value that has the wrong type or fails the check.
+    constexpr Field must_be(const char* description, bool (*check)(const Value&) = nullptr) const {
+        return {name, member, is_required, is_always_written, is_written, description, check};
+    }
+};
+
+// A field that is not simply one member. It is optional for the reader.
+template <class Struct>
+struct ComputedField {
+    std::string_view name;
+    void (*write)(MsgpackWriter&, const Struct&);
+    bool (*read)(FieldReader&, Struct&);
+    bool (*is_written)(const Struct&) = nullptr;  // nullptr: always
+    bool is_required = false;
 };
 
 template <class Struct, class Value>
@@ -48,15 +69,43 @@ constexpr Field<Struct, Value> always(std::string_view name, Value Struct::*memb
 
 template <class Struct>
 inline constexpr std::nullptr_t kFields = nullptr;
+template <class Struct>
+requires std::is_empty_v<Struct>
+inline constexpr std::tuple<> kFields<Struct>{};
+
+template <class Struct>
+inline constexpr std::nullptr_t kColumns = nullptr;
+template <class First, class Second>
+inline constexpr auto kColumns<std::pair<First, Second>> =
+    std::tuple{&std::pair<First, Second>::first, &std::pair<First, Second>::second};
 
 template <class Struct>
 concept HasFields = !std::is_null_pointer_v<decltype(kFields<Struct>)>;
+template <class Struct>
+concept HasColumns = !std::is_null_pointer_v<decltype(kColumns<Struct>)>;
+template <class Value>
+concept IsBytes = std::convertible_to<Value, std::string_view> || std::same_as<Value, Buffer>;
+// A std::map, or a list of names with their texts or bytes.
+template <class Value>
+concept IsMap = requires {
+    typename Value::mapped_type;
+}
+|| (IsBytes<typename Value::value_type::first_type> && IsBytes<typename Value::value_type::second_type>);
 template <class Value>
 concept IsId = std::unsigned_integral<decltype(Value::value)>;
 template <class Value>
 concept IsList = std::same_as<Value, std::vector<typename Value::value_type>> && !std::same_as<Value, Buffer>;
 template <class Value>
 concept IsOptional = std::same_as<Value, std::optional<typename Value::value_type>>;
+
+template <std::size_t Most, class List>
+bool has_at_most(const List& list) {
+    if constexpr (IsOptional<List>) {
+        return !list || list->size() <= Most;
+    } else {
+        return list.size() <= Most;
+    }
+}
 
 // The values that are neither numbers nor made of other values.
 void write(MsgpackWriter& writer, bool value);
@@ -71,7 +120,10 @@ void write(MsgpackWriter& writer, Isolation value);
 void write(MsgpackWriter& writer, LinkState value);
 void write(MsgpackWriter& writer, Operation value);
 void write(MsgpackWriter& writer, ResourceKind value);
+void write(MsgpackWriter& writer, ScramMechanism value);
 void write(MsgpackWriter& writer, const GroupOffset& value);
+void write(MsgpackWriter& writer, const OwnedPartition& value);
+void write(MsgpackWriter& writer, const std::vector<std::string>& names);
 
 // Each returns nullptr, or says what the value must be.
 const char* read(MsgpackReader& reader, bool& value);
@@ -86,35 +138,62 @@ const char* read(MsgpackReader& reader, Isolation& value);
 const char* read(MsgpackReader& reader, LinkState& value);
 const char* read(MsgpackReader& reader, Operation& value);
 const char* read(MsgpackReader& reader, ResourceKind& value);
+const char* read(MsgpackReader& reader, ScramMechanism& value);
 const char* read(MsgpackReader& reader, GroupOffset& value);
+const char* read(MsgpackReader& reader, OwnedPartition& value);
 
 template <class Value>
-bool is_default(const Value& value, const Value& default_value) {
+void write_value(MsgpackWriter& writer, const Value& value);
+
+template <class Struct, class Value>
+bool is_written(const Field<Struct, Value>& field, const Struct& owner) {
+    if (field.is_always_written) return true;
+    if (field.is_written != nullptr) return field.is_written(owner);
+    const Value& value = owner.*field.member;
     if constexpr (requires { value.empty(); }) {
-        return value.empty();
+        return !value.empty();
     } else if constexpr (IsOptional<Value>) {
-        return !value;
+        return value.has_value();
+    } else if constexpr (std::equality_comparable<Value>) {
+        return value != Struct{}.*field.member;
+    }
+    return true;
+}
+template <class Struct>
+bool is_written(const ComputedField<Struct>& field, const Struct& owner) {
+    return field.is_written == nullptr || field.is_written(owner);
+}
+
+template <class AnyField, class Struct>
+void write_field(MsgpackWriter& writer, const AnyField& field, const Struct& owner) {
+    if (!is_written(field, owner)) return;
+    writer.str(field.name);
+    if constexpr (requires { field.member; }) {
+        write_value(writer, owner.*field.member);
     } else {
-        return value == default_value;
+        field.write(writer, owner);
     }
 }
 
 template <class Value>
 void write_value(MsgpackWriter& writer, const Value& value) {
     if constexpr (HasFields<Value>) {
-        const Value defaults{};
-        [[maybe_unused]] const auto is_written = [&](const auto& field) {
-            return field.is_always_written || !is_default(value.*field.member, defaults.*field.member);
-        };
-        [[maybe_unused]] const auto write_field = [&](const auto& field) {
-            if (!is_written(field)) return;
-            writer.str(field.name);
-            write_value(writer, value.*field.member);
-        };
-        writer.map(
-            std::apply([&](const auto&... all) { return (0U + ... + (is_written(all) ? 1U : 0U)); }, kFields<Value>));
-        std::apply([&](const auto&... all) { (write_field(all), ...); }, kFields<Value>);
-    } else if constexpr (IsList<Value>) {
+        std::apply(
+            [&](const auto&... fields) {
+                writer.map((0U + ... + (is_written(fields, value) ? 1U : 0U)));
+                (write_field(writer, fields, value), ...);
+            },
+            kFields<Value>);
+    } else if constexpr (HasColumns<Value>) {
+        writer.array(std::tuple_size_v<decltype(kColumns<Value>)>);
+        std::apply([&](auto... members) { (write_value(writer, value.*members), ...); }, kColumns<Value>);
+    } else if constexpr (IsMap<Value>) {
+        writer.map(static_cast<std::uint32_t>(value.size()));
+        for (const auto& [key, mapped] : value) {
+            write_value(writer, key);
+            write_value(writer, mapped);
+        }
+    } else if constexpr (IsList<Value> && !std::same_as<Value, std::vector<std::string>>) {
         writer.array(static_cast<std::uint32_t>(value.size()));
         for (const auto& each : value) write_value(writer, each);
     } else if constexpr (IsOptional<Value>) {
@@ -131,38 +210,73 @@ void write_value(MsgpackWriter& writer, const Value& value) {
 // Reads one message. After a failure, problem() says what is wrong with which field.
 class FieldReader {
   public:
-    explicit FieldReader(MsgpackReader& reader) : reader_(reader) {}
+    // `max_elements` bounds all lists and maps together.
+    explicit FieldReader(MsgpackReader& reader, std::size_t max_elements = limits::kMaxListedElements)
+        : reader_(reader), max_elements_(max_elements) {}
 
     template <class Value>
     bool read_value(std::string_view name, Value& value) {
         if constexpr (HasFields<Value>) {
             return read_struct(name, value);
-        } else if constexpr (IsList<Value>) {
+        } else if constexpr (HasColumns<Value>) {
+            constexpr std::uint32_t kCount = std::tuple_size_v<decltype(kColumns<Value>)>;
             std::uint32_t size = 0;
-            if (!reader_.read_array(size)) return fail(name, "must be an array");
-            if (size > elements_left_) return fail(name, "has too many elements; a message has at most 30000");
-            elements_left_ -= size;
-            value.assign(size, {});
-            return std::ranges::all_of(value, [&](auto& each) { return read_value(name, each); });
+            if (!reader_.read_array(size) || size < kCount) return fail(name, "must be a longer array");
+            const auto read_all = [&](auto... members) { return (read_value(name, value.*members) && ...); };
+            return std::apply(read_all, kColumns<Value>) && reader_.skip(size - kCount);
+        } else if constexpr (IsMap<Value> || IsList<Value>) {
+            value.clear();
+            std::uint32_t size = 0;
+            if (!read_size(name, IsMap<Value>, size)) return false;
+            while (size > 0 && read_element(name, value)) --size;
+            return size == 0;
         } else if constexpr (IsOptional<Value>) {
-            return read_value(name, value.emplace());
+            return reader_.nil() || read_value(name, value.emplace());
         } else if constexpr (IsId<Value>) {
             return read_value(name, value.value);
         } else if constexpr (std::unsigned_integral<Value> && !std::same_as<Value, bool>) {
             std::uint64_t number = 0;
-            constexpr Value kMost = std::numeric_limits<Value>::max();
-            if (!reader_.read_whole(number) || number > kMost) return fail(name, wanted_integer(kMost));
+            if (!read_number(name, std::numeric_limits<Value>::max(), number)) return false;
             value = static_cast<Value>(number);
             return true;
         } else {
-            const char* wanted = read(reader_, value);
-            return wanted == nullptr || fail(name, std::string("must be ") + wanted);
+            return check(name, read(reader_, value));
         }
     }
 
+    MsgpackReader::Type peek() const { return reader_.peek(); }
+    // Returns false.
+    bool fail(std::string_view name, std::string_view what);
     const std::string& problem() const { return problem_; }
 
   private:
+    template <class Container>
+    bool read_element(std::string_view name, Container& all) {
+        if constexpr (IsMap<Container>) {
+            std::remove_const_t<typename Container::value_type::first_type> key;
+            typename Container::value_type::second_type mapped;
+            if (!read_value(name, key)) return false;
+            if (reader_.nil()) return true;
+            if (!read_value(name, mapped)) return false;
+            all.insert(all.end(), {std::move(key), std::move(mapped)});
+            return true;
+        } else {
+            return read_value(name, all.emplace_back());
+        }
+    }
+
+    template <class Struct, class Value>
+    bool read_field(const Field<Struct, Value>& field, Struct& owner) {
+        Value& value = owner.*field.member;
+        if (read_value(field.name, value) && (field.is_valid == nullptr || field.is_valid(value))) return true;
+        check(field.name, field.wanted);
+        return false;
+    }
+    template <class Struct>
+    bool read_field(const ComputedField<Struct>& field, Struct& owner) {
+        return field.read(*this, owner);
+    }
+
     template <class Struct>
     bool read_struct(std::string_view own_name, Struct& value) {
         std::uint32_t size = 0;
@@ -180,7 +294,7 @@ class FieldReader {
                     return false;
                 }
                 seen |= bit;
-                is_read = read_value(name, value.*field.member);
+                is_read = read_field(field, value);
                 return true;
             };
             const bool is_known =
@@ -196,12 +310,21 @@ class FieldReader {
         return std::apply([&](const auto&... all) { return (is_present(all) && ...); }, kFields<Struct>);
     }
 
-    static std::string wanted_integer(std::uint64_t most);
-    bool fail(std::string_view name, const std::string& what);
+    bool read_size(std::string_view name, bool is_map, std::uint32_t& size);
+    bool read_number(std::string_view name, std::uint64_t most, std::uint64_t& number);
+    // Fails unless `wanted` is nullptr.
+    bool check(std::string_view name, const char* wanted);
 
     MsgpackReader& reader_;
-    std::size_t elements_left_ = limits::kMaxListedElements;
+    const std::size_t max_elements_;
+    std::size_t elements_ = 0;
     std::string problem_;
 };
+
+// For a value inside a message that is coded otherwise.
+template <class Value>
+bool read_value(MsgpackReader& reader, Value& value) {
+    return FieldReader(reader).read_value({}, value);
+}
 
 }  // namespace sedge::codec

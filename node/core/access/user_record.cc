@@ -4,7 +4,7 @@
 #include <cstring>
 
 #include "node/core/consensus/register_codec.h"
-#include "schema/codec/access_codec.h"
+#include "schema/codec/user_messages.h"
 #include "schema/limits.h"
 #include "schema/z85.h"
 
@@ -21,8 +21,8 @@ void write_stored_user(MsgpackWriter& writer, const User& user) {
     writer.array(kUserElements);
     user.key ? writer.bin(std::as_bytes(std::span(*user.key))) : writer.nil();
     writer.uint(user.credential);
-    write_password(writer, user.password);
-    write_quota(writer, user.quota);
+    codec::write_value(writer, user.password);
+    codec::write_value(writer, user.quota);
     writer.array(static_cast<std::uint32_t>(user.permissions.size()));
     for (const Permission& permission : user.permissions) {
         writer.array(kPermissionElements);
@@ -58,8 +58,9 @@ bool read_stored_user(MsgpackReader& reader, User& out) {
     std::uint32_t size = 0;
     return reader.read_array(size) && size >= kUserElements && read_stored_key(reader, out.key) &&
            reader.read_uint(out.credential) && out.key.has_value() == (out.credential != 0) &&
-           read_password(reader, out.password) && check_password(out.password).ok() && read_quota(reader, out.quota) &&
-           read_stored_permissions(reader, out.permissions) && reader.skip(size - kUserElements);
+           codec::read_value(reader, out.password) && check_password(out.password).ok() &&
+           codec::read_value(reader, out.quota) && read_stored_permissions(reader, out.permissions) &&
+           reader.skip(size - kUserElements);
 }
 
 }  // namespace

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "node/core/consensus/register_codec.h"
-#include "schema/codec/link_codec.h"
+#include "schema/codec/link_messages.h"
 
 namespace sedge::node {
 namespace {
@@ -22,7 +22,7 @@ std::string_view stored_name(const StoredLink& link) { return link.definition.na
 
 void write_stored_link(MsgpackWriter& writer, const StoredLink& link) {
     writer.array(kStoredLinkElements);
-    write_link(writer, link.definition);
+    codec::write_value(writer, link.definition);
     writer.array(static_cast<std::uint32_t>(link.secrets.size()));
     for (const SealedSecret& secret : link.secrets) {
         writer.array(kSealedSecretElements);
@@ -54,7 +54,7 @@ bool read_link_list(MsgpackReader& reader, std::size_t most, std::vector<Element
 
 bool read_stored_link(MsgpackReader& reader, StoredLink& out) {
     std::uint32_t size = 0;
-    return reader.read_array(size) && size >= kStoredLinkElements && read_link(reader, out.definition) &&
+    return reader.read_array(size) && size >= kStoredLinkElements && codec::read_value(reader, out.definition) &&
            check_link(out.definition).ok() &&
            read_link_list(reader, StoredLink::kMaxSecrets, out.secrets, read_sealed_secret) &&
            reader.skip(size - kStoredLinkElements);

@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "node/core/base/errors.h"
-#include "node/core/base/overloaded.h"
 #include "node/core/requests/heartbeat_wait.h"
+#include "schema/codec/api.h"
 #include "schema/topics/partitioner.h"
 
 namespace sedge::node {
@@ -20,47 +20,29 @@ struct RouteTarget {
     std::uint64_t wait_ms = 0;      // see Forwarder::Hop
 };
 
-// nullopt if any node can serve the request.
+std::uint64_t wait_ms_of(const RequestBody& body) {
+    if (const auto* fetch = std::get_if<FetchRequest>(&body))
+        return std::min(fetch->max_wait_ms, limits::kMaxFetchWaitMs);
+    if (const auto* beat = std::get_if<GroupHeartbeatRequest>(&body))
+        return std::min(beat->max_wait_ms, longest_wait_ms(beat->session_ms));
+    if (const auto* join = std::get_if<JoinGroupRequest>(&body)) return longest_join_wait_ms(join->rebalance_ms);
+    return std::holds_alternative<SyncGroupRequest>(body) ? kLongestSyncWaitMs : 0;
+}
+
+// nullopt if any node can serve the request. Each part of a request for many partitions is routed by itself.
 std::optional<RouteTarget> route_target(const RequestBody& body) {
-    using Target = std::optional<RouteTarget>;
-    return std::visit(
-        Overloaded{
-            [](const ProduceRequest& produce) -> Target { return RouteTarget{produce.topic}; },
-            [](const FetchRequest& fetch) -> Target {
-                return RouteTarget{fetch.topic, fetch.partition, std::min(fetch.max_wait_ms, limits::kMaxFetchWaitMs)};
-            },
-            [](const ListOffsetsRequest& list) -> Target {
-                return RouteTarget{list.topic, list.partition};
-            },
-            [](const OneOf<PurgeRequest, SkipOffsetsRequest, CompactRequest, OriginCursorsRequest> auto& request)
-                -> Target {
-                return RouteTarget{request.topic, request.partition};
-            },
-            [](const GroupHeartbeatRequest& heartbeat) -> Target {
-                return RouteTarget{
-                    kGroupsTopic, {}, std::min(heartbeat.max_wait_ms, longest_wait_ms(heartbeat.session_ms))};
-            },
-            [](const JoinGroupRequest& join) -> Target {
-                return RouteTarget{kGroupsTopic, {}, longest_join_wait_ms(join.rebalance_ms)};
-            },
-            [](const SyncGroupRequest&) -> Target {
-                return RouteTarget{kGroupsTopic, {}, kLongestSyncWaitMs};
-            },
-            [](const OneOf<CommitOffsetsRequest, ListGroupsRequest, DescribeGroupRequest, DeleteGroupRequest,
-                           ClassicHeartbeatRequest, LeaveGroupRequest, DeleteOffsetsRequest, InitTransactionsRequest,
-                           AddToTransactionRequest, EndTransactionRequest, ListTransactionsRequest,
-                           AbortTransactionRequest> auto&) -> Target { return RouteTarget{kGroupsTopic}; },
-            // Each part is routed by itself.
-            [](const OneOf<ProduceManyRequest, FetchManyRequest> auto&) -> Target { return std::nullopt; },
-            [](const OneOf<HelloRequest, MetadataRequest, DescribeTopicRequest, ClusterInfoRequest,
-                           ClusterHealthRequest, CreateTopicRequest, AlterTopicRequest, DeleteTopicRequest,
-                           RecoverTopicRequest, AddUserRequest, AlterUserRequest, RemoveUserRequest, ListUsersRequest,
-                           AddPermissionRequest, RemovePermissionRequest, MovePartitionRequest, CancelMovesRequest,
-                           ListMovesRequest, RebalanceRequest, DrainNodeRequest, RemoveNodeRequest, ForceQuorumRequest,
-                           DiagnosticsRequest, CreateLinkRequest, AlterLinkRequest, DeleteLinkRequest, ListLinksRequest,
-                           RevokeUserRequest, ListRevocationsRequest> auto&) -> Target { return std::nullopt; },
-        },
-        body);
+    if (const auto* produce = std::get_if<ProduceRequest>(&body)) return RouteTarget{produce->topic};
+    const codec::ServedBy served_by = codec::api_of(body).served_by;
+    if (served_by == codec::ServedBy::any_node) return std::nullopt;
+    RouteTarget target{kGroupsTopic, {}, wait_ms_of(body)};
+    const auto name_partition = [&target](const auto& request) {
+        if constexpr (requires { RouteTarget{request.topic, request.partition}; }) {
+            target.topic = request.topic;
+            target.partition = request.partition;
+        }
+    };
+    if (served_by == codec::ServedBy::partition_leader) std::visit(name_partition, body);
+    return target;
 }
 
 std::string partition_text(const Topic& topic, PartitionIndex index) {

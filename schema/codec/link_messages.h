@@ -1,16 +1,24 @@
-// The fields of the messages about links, by their names on the wire. The mesh stores definitions in this form too.
+// The requests about links, and their fields by their names on the wire.
 #pragma once
 
+#include "schema/codec/api.h"
 #include "schema/codec/field_codec.h"
-#include "schema/links.h"
-#include "schema/origin_cursors.h"
 
 namespace sedge::codec {
+
+inline constexpr std::array kLinkApis{
+    api<CreateLinkRequest, LinkResponse>("create_link").since(2),
+    api<AlterLinkRequest, LinkResponse>("alter_link").since(2),
+    api<DeleteLinkRequest, LinkResponse>("delete_link").since(2),
+    api<ListLinksRequest, ListLinksResponse>("list_links").since(2).read_only(),
+    api<OriginCursorsRequest, OriginCursorsResponse>("origin_cursors").since(2).at_leader().read_only(),
+};
 
 template <>
 inline constexpr auto kFields<TopicPriority> =
     std::tuple{required("pattern", &TopicPriority::pattern), required("priority", &TopicPriority::priority)};
 
+// The mesh stores definitions in this form, too.
 template <>
 inline constexpr auto kFields<LinkDefinition> =
     std::tuple{required("name", &LinkDefinition::name),

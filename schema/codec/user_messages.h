@@ -1,0 +1,115 @@
+// The requests about users and permissions, and their fields by their names on the wire.
+#pragma once
+
+#include "schema/codec/api.h"
+#include "schema/codec/field_codec.h"
+
+namespace sedge::codec {
+
+inline constexpr std::array kUserApis{
+    api<AddUserRequest, UserResponse>("add_user"),
+    api<AlterUserRequest, UserResponse>("alter_user"),
+    api<RemoveUserRequest, RemoveUserResponse>("remove_user"),
+    api<ListUsersRequest, ListUsersResponse>("list_users").read_only(),
+    api<AddPermissionRequest, UserResponse>("add_permission"),
+    api<RemovePermissionRequest, UserResponse>("remove_permission"),
+    api<RevokeUserRequest, RevocationsResponse>("revoke_user").since(2),
+    api<ListRevocationsRequest, RevocationsResponse>("list_revocations").since(2).read_only(),
+};
+
+// The mesh's registers and backups hold the next four in this form, too.
+template <>
+inline constexpr auto kFields<Quota> =
+    std::tuple{always("connections", &Quota::connections), always("bytes_in", &Quota::bytes_in),
+               always("bytes_out", &Quota::bytes_out)};
+
+template <>
+inline constexpr auto kFields<ScramVerifier> =
+    std::tuple{required("mechanism", &ScramVerifier::mechanism), always("iterations", &ScramVerifier::iterations),
+               always("salt", &ScramVerifier::salt), always("stored_key", &ScramVerifier::stored_key),
+               always("server_key", &ScramVerifier::server_key)};
+
+template <>
+inline constexpr auto kFields<Permission> =
+    std::tuple{required("operation", &Permission::operation), required("resource", &Permission::resource),
+               always("pattern", &Permission::pattern)};
+
+inline void write_public_key(MsgpackWriter& writer, const UserInfo& user) {
+    user.public_key.empty() ? writer.nil() : writer.str(user.public_key);
+}
+inline bool read_public_key(FieldReader& reader, UserInfo& user) {
+    return reader.read_value("public_key", user.public_key);
+}
+
+template <>
+inline constexpr auto kFields<UserInfo> =
+    std::tuple{optional("password", &UserInfo::password),
+               always("name", &UserInfo::name),
+               ComputedField<UserInfo>{"public_key", write_public_key, read_public_key},
+               always("has_password", &UserInfo::has_password),
+               always("quota", &UserInfo::quota),
+               always("permissions", &UserInfo::permissions)};
+
+template <>
+inline constexpr auto kFields<QuotaChange> =
+    std::tuple{optional("connections", &QuotaChange::connections), optional("bytes_in", &QuotaChange::bytes_in),
+               optional("bytes_out", &QuotaChange::bytes_out)};
+
+// More than there are mechanisms, so that check_password() can name the mistake of a repeated one.
+inline constexpr std::size_t kMaxVerifiersRead = 8;
+template <class Request>
+inline constexpr auto kUserChangeFields = std::tuple{
+    required("user", &Request::user), optional("public_key", &Request::public_key),
+    optional("password", &Request::password)
+        .must_be(R"(an array of maps with mechanism ("SCRAM-SHA-256" or "SCRAM-SHA-512"), )"
+                 "iterations, salt, stored_key and server_key",
+                 has_at_most<kMaxVerifiersRead>),
+    always("quota", &Request::quota).must_be("a map of connections, bytes_in and bytes_out to integers, 0 or more")};
+template <>
+inline constexpr auto kFields<AddUserRequest> = kUserChangeFields<AddUserRequest>;
+template <>
+inline constexpr auto kFields<AlterUserRequest> = kUserChangeFields<AlterUserRequest>;
+
+template <>
+inline constexpr auto kFields<UserResponse> =
+    std::tuple{always("user", &UserResponse::user), always("changed", &UserResponse::changed)};
+
+template <>
+inline constexpr auto kFields<RemoveUserRequest> = std::tuple{required("user", &RemoveUserRequest::user)};
+
+template <>
+inline constexpr auto kFields<ListUsersRequest> =
+    std::tuple{optional("with_passwords", &ListUsersRequest::with_passwords), optional("user", &ListUsersRequest::user),
+               optional("after", &ListUsersRequest::after)};
+
+template <>
+inline constexpr auto kFields<ListUsersResponse> =
+    std::tuple{optional("more", &ListUsersResponse::more), always("users", &ListUsersResponse::users)};
+
+template <>
+inline constexpr auto kFields<AddPermissionRequest> = std::tuple{
+    required("user", &AddPermissionRequest::user), required("operation", &AddPermissionRequest::operation),
+    required("resource", &AddPermissionRequest::resource), required("pattern", &AddPermissionRequest::pattern)};
+
+template <>
+inline constexpr auto kFields<RemovePermissionRequest> = std::tuple{
+    required("user", &RemovePermissionRequest::user), required("operation", &RemovePermissionRequest::operation),
+    required("resource", &RemovePermissionRequest::resource), required("pattern", &RemovePermissionRequest::pattern)};
+
+template <>
+inline constexpr auto kFields<RevokeUserRequest> =
+    std::tuple{required("user", &RevokeUserRequest::user), optional("until_ms", &RevokeUserRequest::until_ms),
+               optional("certificates_only", &RevokeUserRequest::certificates_only)};
+
+template <>
+inline constexpr auto kFields<ListRevocationsRequest> = std::tuple{optional("after", &ListRevocationsRequest::after)};
+
+template <>
+inline constexpr auto kFields<Revocation> =
+    std::tuple{required("user", &Revocation::user), required("until_ms", &Revocation::until_ms)};
+
+template <>
+inline constexpr auto kFields<RevocationsResponse> = std::tuple{
+    required("revocations", &RevocationsResponse::revocations), optional("more", &RevocationsResponse::more)};
+
+}  // namespace sedge::codec
