@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "client/net/connection.h"
+#include "schema/batch/batch_cursor.h"
 
 namespace sedge {
 
@@ -22,18 +23,10 @@ FetchAnswer read_fetch_answer(Reply& reply, const std::shared_ptr<const std::str
     answer.topic_id = fetched->topic_id;
     if (isolation == Isolation::committed && fetched->stable_end && *fetched->stable_end < fetched->high_watermark)
         answer.held_from = fetched->stable_end;
-    for (const auto& frame : reply.frames) {
-        for (std::size_t at = 0; at < frame.size();) {
-            const auto header = check_appended_batch(frame.view().subspan(at));
-            if (!header.ok()) {
-                answer.status = header.status();
-                answer.status.code = ErrorCode::corrupt_batch;
-                return answer;
-            }
-            answer.batches.push_back({topic, partition, *header, frame.part(at, header->size_bytes), Offset{}});
-            at += header->size_bytes;
-        }
-    }
+    BatchCursor batches(reply.frames);
+    while (batches.next())
+        answer.batches.push_back({topic, partition, batches.header(), batches.shared_bytes(), Offset{}});
+    if (!batches.status().ok()) answer.status = {ErrorCode::corrupt_batch, batches.status().message};
     return answer;
 }
 

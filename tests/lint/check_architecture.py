@@ -28,7 +28,9 @@ CLASSES, FOLDERS = {}, {}
 for header in files(".h", under=("node",)):
     if name_of(header).startswith("node/core/"):
         for found in classes_in(header.read_text()):
-            CLASSES[found.name], FOLDERS[found.name] = found, folder_of(header)
+            # A small nested struct may have the name of a part.
+            if found.name not in CLASSES or len(found.declarations) > len(CLASSES[found.name].declarations):
+                CLASSES[found.name], FOLDERS[found.name] = found, folder_of(header)
 
 
 def parts_of(owner):

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "schema/batch/batch_assembly.h"
+#include "schema/batch/batch_cursor.h"
 #include "schema/util/little_endian.h"
 
 namespace sedge::cli::backup {
@@ -145,14 +146,9 @@ Status repack_run(const BatchRun& run, Offset from, std::size_t max_bytes, std::
 
 Result<std::vector<FetchedBatch>> batches_in(const std::vector<SharedBytes>& frames) {
     std::vector<FetchedBatch> batches;
-    for (const SharedBytes& frame : frames) {
-        for (ByteView rest = frame.view(); !rest.empty();) {
-            const auto header = check_appended_batch(rest);
-            if (!header.ok()) return header.status();
-            batches.push_back({*header, rest.first(header->size_bytes)});
-            rest = rest.subspan(header->size_bytes);
-        }
-    }
+    BatchCursor cursor(frames);
+    while (cursor.next()) batches.push_back({cursor.header(), cursor.bytes()});
+    if (!cursor.status().ok()) return cursor.status();
     return batches;
 }
 

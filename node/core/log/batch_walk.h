@@ -5,6 +5,7 @@
 #include <span>
 #include <vector>
 
+#include "schema/batch/batch_cursor.h"
 #include "schema/bytes.h"
 #include "schema/record_batch.h"
 
@@ -13,14 +14,11 @@ namespace sedge::node {
 // Calls visit(header, batch) for each of the verified batches until it returns false. True if it never did.
 template <class Visit>
 bool for_each_batch(std::span<const SharedBytes> frames, Visit&& visit) {
-    for (const SharedBytes& frame : frames) {
-        for (std::size_t at = 0; at < frame.size();) {
-            const auto header = read_batch_header(frame.view().subspan(at));
-            if (!header.ok() || !visit(*header, frame.part(at, header->size_bytes))) return false;
-            at += header->size_bytes;
-        }
+    BatchCursor batches(frames, BatchCursor::Check::headers_only);
+    while (batches.next()) {
+        if (!visit(batches.header(), batches.shared_bytes())) return false;
     }
-    return true;
+    return batches.status().ok();
 }
 
 // The stamped batch that reports the offsets of `header` as lost.

@@ -7,25 +7,11 @@
 #include "node/gateway/http_api/json_views.h"
 
 namespace sedge::gateway {
-namespace {
-
-// Of the requests that a node may forward to another one.
-bool only_reads(const RequestBody& request) {
-    return std::holds_alternative<FetchRequest>(request) || std::holds_alternative<ListOffsetsRequest>(request) ||
-           std::holds_alternative<ListGroupsRequest>(request) ||
-           std::holds_alternative<DescribeGroupRequest>(request) ||
-           std::holds_alternative<ListTransactionsRequest>(request) ||
-           std::holds_alternative<ListLinksRequest>(request);
-}
-
-}  // namespace
 
 ApiCall::ApiCall(RequestChannel& channel, HttpEnvironment& environment, ApiRequest request, std::uint64_t now_ms)
-    : channel_(channel),
+    : ClientCall(channel, now_ms, http_limits::kRetryMs),
       environment_(environment),
       request_(std::move(request)),
-      now_ms_(now_ms),
-      retry_until_ms_(now_ms + http_limits::kRetryMs),
       deadline_ms_(now_ms + http_limits::kCallTimeoutMs),
       held_bytes_(request_.body.size()) {}
 
@@ -36,58 +22,14 @@ bool ApiCall::may_proceed() {
     return !response_;
 }
 
-// --- Native requests ---
-
 void ApiCall::send(const RequestBody& request, RequestChannel::Handler handler, Buffer body) {
-    if (!may_proceed()) return;
-    const auto pending = pending_.emplace(pending_.end(), channel_, std::move(handler), std::move(body));
-    encode_request(0, request, pending->header);
-    attempt(pending);
-}
-
-void ApiCall::attempt(PendingList::iterator pending) {
-    const auto decoded = decode_request(pending->header);
-    if (const auto* error = std::get_if<RequestError>(&decoded)) return fail(error->status);
-    const RequestBody& request = std::get<Request>(decoded).body;
-    const bool is_read = only_reads(request);
-    pending->call.start(
-        request, [this, pending, is_read](const Reply& reply) { on_reply(pending, is_read, reply); }, pending->body);
-}
-
-void ApiCall::on_reply(PendingList::iterator pending, bool is_read, const Reply& reply) {
-    if (response_) return;
-    now_ms_ = std::max(now_ms_, reply.now_ms);
-    const ErrorCode code = reply.error() == nullptr ? ErrorCode::ok : reply.error()->status.code;
-    const bool is_passing =
-        code == ErrorCode::not_leader || code == ErrorCode::busy || (is_read && is_maybe_done(code));
-    if (is_passing && now_ms_ < retry_until_ms_) {
-        pending->retry.on_failure(now_ms_, {});
-        return run_at(pending->retry.due_ms(), [this, pending] { attempt(pending); });
-    }
-    const RequestChannel::Handler handler = std::move(pending->handler);
-    pending_.erase(pending);
-    handler(reply);
-}
-
-void ApiCall::for_each(std::size_t count, std::function<void(std::size_t, Task)> step, Task then) {
-    if (count == 0) return then();
-    const auto loop = std::make_shared<Loop>(Loop{count, std::move(step), std::move(then)});
-    while (loop->started < std::min(count, http_limits::kNativeRequestsAtOnce)) start_step(loop);
-}
-
-void ApiCall::start_step(const std::shared_ptr<Loop>& loop) {
-    loop->step(loop->started++, [this, loop] {
-        if (++loop->finished == loop->count) return loop->then();
-        if (loop->started < loop->count) start_step(loop);
-    });
+    if (may_proceed()) ClientCall::send(request, std::move(handler), std::move(body));
 }
 
 // --- Waiting ---
 
-void ApiCall::run_at(std::uint64_t time_ms, Task task) { timers_.emplace(time_ms, std::move(task)); }
-
 void ApiCall::wait(std::uint64_t wait_ms, Task on_end) {
-    wait_until_ms_ = now_ms_ + wait_ms;
+    wait_until_ms_ = now_ms() + wait_ms;
     deadline_ms_ += wait_ms;
     on_wait_end_ = std::move(on_end);
 }
@@ -106,15 +48,12 @@ void ApiCall::on_password_hashed(Result<std::vector<ScramVerifier>> verifiers) {
 }
 
 std::uint64_t ApiCall::poll(std::uint64_t now_ms) {
-    now_ms_ = std::max(now_ms_, now_ms);
-    if (!response_ && on_wait_end_ && (now_ms_ >= wait_until_ms_ || !may_wait_)) std::exchange(on_wait_end_, nullptr)();
-    while (!response_ && !timers_.empty() && timers_.begin()->first <= now_ms_)
-        timers_.extract(timers_.begin()).mapped()();
-    if (now_ms_ >= deadline_ms_) {
+    if (!response_ && on_wait_end_ && (now_ms >= wait_until_ms_ || !may_wait_)) std::exchange(on_wait_end_, nullptr)();
+    const std::uint64_t next_timer_ms = ClientCall::poll(now_ms);
+    if (now_ms >= deadline_ms_) {
         fail({ErrorCode::timed_out, "the node has not responded in time; a change may have been made all the same"});
     }
-    const std::uint64_t next_ms = std::min(deadline_ms_, on_wait_end_ ? wait_until_ms_ : kNeverMs);
-    return timers_.empty() ? next_ms : std::min(next_ms, timers_.begin()->first);
+    return std::min({next_timer_ms, deadline_ms_, on_wait_end_ ? wait_until_ms_ : kNeverMs});
 }
 
 // --- Responding ---

@@ -9,6 +9,7 @@
 #include "node/gateway/http_api/http_limits.h"
 #include "node/gateway/http_api/positions.h"
 #include "node/gateway/http_api/routes.h"
+#include "node/gateway/session/fetching.h"
 #include "schema/batch/batch_assembly.h"
 
 namespace sedge::gateway {
@@ -236,15 +237,8 @@ void RecordRead::read_backlog() {
 
 FetchRequest RecordRead::fetch_request(const Source& source, std::uint32_t wait_ms) const {
     const auto max_bytes = static_cast<std::uint32_t>(std::max(fetch_bytes_, kMinFetchBytes));
-    return {call_.name(),
-            source.progress.partition,
-            source.progress.next,
-            max_bytes,
-            wait_ms,
-            false,
-            false,
-            options_.position.isolation,
-            true};
+    return fetch_of(call_.name(), source.progress.partition, source.progress.next, max_bytes, wait_ms,
+                    options_.position.isolation);
 }
 
 void RecordRead::fetch(Source& source, const ApiCall::Task& done) {
@@ -279,9 +273,10 @@ void RecordRead::await_records(Source& source) {
 // Goes past records that have expired or are lost. The response reports them.
 bool RecordRead::skip_missing(Source& source, const ErrorResponse& error) {
     ReadProgress& progress = source.progress;
-    if (!error.next_offset || *error.next_offset <= progress.next) return false;
-    skipped_.push_back({progress.partition, progress.next, *error.next_offset, error.status.message});
-    progress.next = *error.next_offset;
+    const auto end = end_of_gap(error.status.code, error.next_offset, progress.next);
+    if (!end) return false;
+    skipped_.push_back({progress.partition, progress.next, *end, error.status.message});
+    progress.next = *end;
     return true;
 }
 
@@ -293,22 +288,18 @@ void RecordRead::take_records(Source& source, const Reply& reply) {
     source.progress.high_watermark = fetched.high_watermark;
     source.progress.stable_end = fetched.stable_end;
     bool wants_more = true;
-    for (const SharedBytes& frame : reply.frames) {
-        for (ByteView rest = frame.view(); wants_more && !rest.empty();) {
-            if (output_bytes_ > http_limits::kSmallBytes && !call_.environment().has_memory()) return;
-            const auto header = check_appended_batch(rest);
-            if (!header.ok()) return note_failure(source, header.status());
-            const auto origins = read_origins(*header, rest);
-            const Status status =
-                for_each_record(rest.first(header->size_bytes), [&](Offset offset, const RecordView& record) {
-                    wants_more = take_record(source, offset, record, origins);
-                    return wants_more;
-                });
-            if (!status.ok()) return note_failure(source, status);
-            if (wants_more) source.progress.next = std::max(source.progress.next, header->end_offset());
-            rest = rest.subspan(header->size_bytes);
-        }
+    BatchCursor batches(reply.frames);
+    while (wants_more && (output_bytes_ <= http_limits::kSmallBytes || call_.environment().has_memory()) &&
+           batches.next()) {
+        const auto origins = read_origins(batches.header(), batches.bytes());
+        const Status status = for_each_record(batches.bytes(), [&](Offset offset, const RecordView& record) {
+            wants_more = take_record(source, offset, record, origins);
+            return wants_more;
+        });
+        if (!status.ok()) return note_failure(source, status);
+        if (wants_more) source.progress.next = std::max(source.progress.next, batches.header().end_offset());
     }
+    if (!batches.status().ok()) note_failure(source, batches.status());
 }
 
 bool RecordRead::take_record(Source& source, Offset offset, const RecordView& record,

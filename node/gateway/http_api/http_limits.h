@@ -29,7 +29,6 @@ inline constexpr std::uint64_t kMinBytesPerMs = 1;
 inline constexpr std::uint64_t kCallTimeoutMs = 30'000;  // besides the wait of a long poll
 // For this long, a call repeats the native requests that fail because a leader changes or the node is busy.
 inline constexpr std::uint64_t kRetryMs = 5'000;
-inline constexpr std::size_t kNativeRequestsAtOnce = 32;  // of one call that asks about many topics or partitions
 
 inline constexpr std::uint64_t kDefaultPageItems = 100, kMaxPageItems = 1'000;
 inline constexpr std::size_t kMaxPagePartitions = 10'000;

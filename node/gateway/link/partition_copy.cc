@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "node/gateway/session/fetching.h"
 #include "schema/util/to_size.h"
 
 namespace sedge::gateway::link {
@@ -28,17 +29,18 @@ std::uint64_t offsets_between(Offset from, Offset end) { return end > from ? end
 
 Result<BatchRun> verify_run(ByteView batches, Offset wanted) {
     BatchRun run;
-    for (std::size_t at = 0; at < batches.size();) {
-        const auto header = check_appended_batch(batches.subspan(at));
-        if (!header.ok()) return header.status();
+    const SharedBytes frame(nullptr, batches);
+    BatchCursor cursor({&frame, 1});
+    for (bool is_first = true; cursor.next(); is_first = false) {
+        const BatchHeader& header = cursor.header();
         const bool is_in_place =
-            at == 0 ? header->base_offset <= wanted && wanted < header->end_offset() : header->base_offset == run.end;
-        if (!is_in_place || header->is_lost)
+            is_first ? header.base_offset <= wanted && wanted < header.end_offset() : header.base_offset == run.end;
+        if (!is_in_place || header.is_lost)
             return Status{ErrorCode::corrupt_batch, "a fetch has returned other offsets than were requested"};
-        if (at == 0) run.first = *header;
-        run.end = header->end_offset();
-        at += header->size_bytes;
+        if (is_first) run.first = header;
+        run.end = header.end_offset();
     }
+    if (!cursor.status().ok()) return cursor.status();
     return run;
 }
 
@@ -177,16 +179,15 @@ void PartitionCopy::on_source_error(std::uint64_t now_ms, const FetchedPart& par
     if (is_out_of_range || part.error == ErrorCode::unknown_topic || part.error == ErrorCode::unknown_partition)
         pair_->is_source_in_doubt = true;
     const Offset asked = fetch_offset();
-    const bool is_dropped = part.next_offset && *part.next_offset > asked;
-    if (!(is_out_of_range || (part.error == ErrorCode::damaged && is_dropped)))
-        return reading_.on_error(now_ms, route_.source.side, {part.error, part.message});
+    const auto gap_end = end_of_gap(part.error, part.next_offset, asked);
+    if (!is_out_of_range && !gap_end) return reading_.on_error(now_ms, route_.source.side, {part.error, part.message});
     if (stage_ == Stage::probe)
-        return is_dropped ? narrow_search(asked + 1, search_high_) : narrow_search(search_low_, asked);
-    if (!is_dropped || !part.next_offset) {
+        return gap_end ? narrow_search(asked + 1, search_high_) : narrow_search(search_low_, asked);
+    if (!gap_end) {
         dropped_ = {};
         return begin_search();
     }
-    dropped_ = {is_out_of_range ? *part.next_offset : dropped_.start, *part.next_offset};
+    dropped_ = {is_out_of_range ? *gap_end : dropped_.start, *gap_end};
     end_ = std::max(end_, dropped_.end + 1);  // so that the next fetch does not wait
 }
 

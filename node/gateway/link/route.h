@@ -3,11 +3,8 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <iterator>
-#include <list>
 #include <string>
 #include <string_view>
-#include <utility>
 
 #include "node/gateway/link/link_tuning.h"
 #include "node/gateway/link/trouble.h"
@@ -52,28 +49,6 @@ class Moment {
   private:
     std::uint64_t now_ms_;
     std::uint64_t next_ms_ = kNeverMs;
-};
-
-// Any number of pending requests on a channel. Destroying it cancels them.
-class CallSet {
-  public:
-    explicit CallSet(RequestChannel& channel) : channel_(channel) {}
-
-    void start(const RequestBody& request, RequestChannel::Handler handler, Buffer body = {}) {
-        calls_.emplace_back(channel_);
-        const auto call = std::prev(calls_.end());
-        auto finish = [this, call, inner = std::move(handler)](const Reply& reply) {
-            calls_.erase(call);
-            inner(reply);
-        };
-        call->start(request, std::move(finish), std::move(body));
-    }
-    void cancel_all() { calls_.clear(); }
-    std::size_t size() const { return calls_.size(); }
-
-  private:
-    RequestChannel& channel_;
-    std::list<RequestChannel::Call> calls_;
 };
 
 }  // namespace sedge::gateway::link

@@ -34,10 +34,11 @@ bool BatchQueue::add(const RecordView& record, std::size_t max_batch_bytes) {
     return is_full;
 }
 
-void BatchQueue::close() {
-    const std::uint32_t records = open_.count();
-    open_.set_producer(producer_, 0, 0);
-    closed_bytes_ += closed_.emplace_back(Batch{open_.finish(), records}).bytes.size();
+void BatchQueue::push(BatchBuilder& records) {
+    assert(&records == &open_ || open_.empty());
+    const std::uint32_t count = records.count();
+    records.set_producer(producer_, 0, 0);
+    closed_bytes_ += closed_.emplace_back(Batch{records.finish(), count}).bytes.size();
 }
 
 const BatchQueue::Batch& BatchQueue::front() {

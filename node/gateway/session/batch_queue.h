@@ -21,6 +21,8 @@ class BatchQueue {
 
     // No batch exceeds `max_batch_bytes`, except one that holds a single record. True if a batch became full.
     bool add(const RecordView& record, std::size_t max_batch_bytes);
+    // Adds all records of the builder as one batch, and leaves it empty. Requires that no added record is still open.
+    void push(BatchBuilder& records);
     // The oldest batch, which takes no further records. Requires !empty().
     const Batch& front();
     void pop();
@@ -38,7 +40,7 @@ class BatchQueue {
     static std::size_t packed_bytes(const RecordView& record);
 
   private:
-    void close();
+    void close() { push(open_); }
     void replace_front(BatchQueue& parts);
 
     ProducerId producer_;

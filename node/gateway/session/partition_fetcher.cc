@@ -2,22 +2,9 @@
 
 #include <utility>
 
+#include "node/gateway/session/fetching.h"
+
 namespace sedge::gateway {
-namespace {
-
-Result<std::vector<FetchedBatch>> verified_batches(const std::vector<SharedBytes>& frames) {
-    std::vector<FetchedBatch> batches;
-    for (const SharedBytes& frame : frames) {
-        for (std::size_t at = 0; at < frame.size(); at += batches.back().bytes.size()) {
-            const auto header = check_appended_batch(frame.view().subspan(at));
-            if (!header.ok()) return header.status();
-            batches.push_back({*header, frame.part(at, header->size_bytes)});
-        }
-    }
-    return batches;
-}
-
-}  // namespace
 
 PartitionFetcher::PartitionFetcher(RequestChannel& channel, Owner& owner, std::string_view topic, PartitionId partition,
                                    std::optional<ReadPosition> position, StartAt start)
@@ -30,14 +17,9 @@ void PartitionFetcher::fetch(std::uint32_t max_bytes, std::uint32_t max_wait_ms)
         call_.start(ListOffsetsRequest{topic_, partition_.partition, at, 0, false, Isolation::committed}, handler);
         return;
     }
-    FetchRequest request{topic_, partition_.partition, position_->next, max_bytes, max_wait_ms};
-    request.isolation = Isolation::committed;
-    request.as_stored = true;
-    if (search_) {
-        // A probe needs only a batch's epoch, also beyond the last stable offset.
-        request = {topic_, partition_.partition, search_->probe(), 1, 0, false, false, Isolation::uncommitted, true};
-    }
-    call_.start(request, handler);
+    call_.start(search_ ? probe_of(topic_, partition_.partition, search_->probe())
+                        : fetch_of(topic_, partition_.partition, position_->next, max_bytes, max_wait_ms),
+                handler);
 }
 
 void PartitionFetcher::on_reply(const Reply& reply) {
@@ -84,17 +66,19 @@ Status PartitionFetcher::on_fetched(const FetchResponse& response, const std::ve
     if (response.topic_id != partition_.topic && response.topic_id != TopicId{}) {
         return {ErrorCode::unknown_topic, "topic '" + std::string(topic_) + "' was recreated"};
     }
-    auto batches = verified_batches(frames);
-    if (!batches.ok()) return batches.status();
-    if (search_) return on_probe(response, *batches);
-    if (!batches->empty()) {
+    std::vector<FetchedBatch> batches;
+    BatchCursor cursor(frames);
+    while (cursor.next()) batches.push_back({cursor.header(), cursor.shared_bytes()});
+    if (!cursor.status().ok()) return cursor.status();
+    if (search_) return on_probe(response, batches);
+    if (!batches.empty()) {
         // Within one epoch, a log only grows.
-        if (position_->last_epoch != Epoch{} && batches->front().header.epoch != position_->last_epoch) {
+        if (position_->last_epoch != Epoch{} && batches.front().header.epoch != position_->last_epoch) {
             search_.emplace(*position_, response.start);
             return {};
         }
-        const ReadPosition end{batches->back().header.end_offset(), batches->back().header.epoch};
-        if (!owner_.on_batches(partition_.partition, position_->next, std::move(*batches))) return {};
+        const ReadPosition end{batches.back().header.end_offset(), batches.back().header.epoch};
+        if (!owner_.on_batches(partition_.partition, position_->next, std::move(batches))) return {};
         position_ = end;
     }
     is_caught_up_ = position_->next >= response.stable_end.value_or(response.high_watermark);

@@ -1,11 +1,7 @@
-// An idempotent producer for one topic. It never gives up on a record that the topic can hold. Pure.
+// An idempotent producer for one topic, with a PartitionWriter for each partition. Pure.
 //
-// Invariants:
-//  - A record stays queued until the partition has acknowledged it with acks=all, or has rejected it as too large.
-//  - A partition has one batch in flight, which is resent with the same sequence number until its outcome is known.
-//    Retries therefore neither reorder nor duplicate records. The next batch grows meanwhile, so no linger is needed.
-//  - A produce request names its topic but not the topic's id. A topic that was recreated rejects every sequence
-//    number but 0, so a batch with sequence 0 is sent only directly after a lookup has confirmed the id.
+// A produce request names its topic but not the topic's id. A topic that was recreated rejects every sequence number
+// but 0, so a batch with sequence 0 is sent only directly after a lookup has confirmed the id.
 #pragma once
 
 #include <cstddef>
@@ -14,7 +10,7 @@
 #include <optional>
 #include <string>
 
-#include "node/gateway/session/batch_queue.h"
+#include "node/gateway/session/partition_writer.h"
 #include "node/gateway/session/topic_lookup.h"
 
 namespace sedge::gateway {
@@ -48,18 +44,9 @@ class ProducerSession {
     std::optional<Stall> stall() const;
 
   private:
-    struct Partition {
-        Partition(RequestChannel& channel, PartitionIndex number, ProducerId producer, std::uint32_t first_epoch)
-            : index(number), queue(producer), call(channel), epoch(first_epoch) {}
-
-        PartitionIndex index;
-        BatchQueue queue;
-        RequestChannel::Call call;
-        Retry retry;
-        std::uint32_t epoch;
-        std::uint32_t sequence = 0;  // of the oldest batch
+    struct Partition : PartitionWriter {
+        using PartitionWriter::PartitionWriter;
         std::uint64_t sent_ms = 0;
-        bool may_be_stored = false;  // an attempt to store the oldest batch had an unknown outcome
     };
 
     bool has_batch_in_flight() const;
@@ -68,12 +55,7 @@ class ProducerSession {
     void on_layout(std::uint64_t now_ms, const TopicLayout& layout);
     std::uint64_t send_due_batches(std::uint64_t now_ms, bool is_topic_confirmed);
     void send(std::uint64_t now_ms, Partition& partition);
-    void on_reply(Partition& partition, const Reply& reply);
-    void on_failure(std::uint64_t now_ms, Partition& partition, const Status& status);
-    void on_too_large(Partition& partition, const Status& status);
-    // False if the oldest batch has no record without a key.
-    bool drop_keyless(Partition& partition);
-    void restart_sequence(Partition& partition);
+    void on_outcome(const WriteOutcome& outcome);
     void count_oversized(std::string cause);
 
     RequestChannel& channel_;

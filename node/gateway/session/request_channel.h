@@ -35,6 +35,7 @@ struct Reply {
 
     // nullptr if the request succeeded.
     const ErrorResponse* error() const { return std::get_if<ErrorResponse>(&body); }
+    Status status() const { return error() == nullptr ? Status{} : error()->status; }
 };
 
 class RequestChannel {

@@ -28,7 +28,7 @@ void AdminEntry::conclude(const Reply& reply) {
         partitions = topic.partitions.size();
         replicas = topic.partitions.empty() ? 0 : topic.partitions.front().replicas.size();
     }
-    conclude(status_of(reply));
+    conclude(reply.status());
 }
 
 void serve_admin_entries(KafkaCall& call, std::string_view field, bool only_validates,

@@ -52,7 +52,7 @@ void send_commit(KafkaCall& call, RequestBody request, RequestChannel::Handler h
     if (call.key() != ApiKey::offset_commit) return send_for_producer(call, std::move(request), std::move(handler));
     const std::uint32_t client = key_hash(as_bytes(call.session().client_host + std::string(call.client_id())));
     auto on_reply = [&call, then = std::move(handler)](const Reply& reply) {
-        if (status_of(reply).code == ErrorCode::out_of_order_sequence) call.close_afterwards();
+        if (reply.status().code == ErrorCode::out_of_order_sequence) call.close_afterwards();
         then(reply);
     };
     call.send(std::move(request), std::move(on_reply), call.session().age.stamp_commit(client));
@@ -71,7 +71,7 @@ void commit_entries(KafkaCall& call, PartitionEntries& entries) {
     }
     if (offsets.empty()) return respond_with_errors(call, entries);
     send_commit(call, commit_request(call, std::move(offsets)), [&call, &entries](const Reply& reply) {
-        const KafkaError error = commit_error(call, status_of(reply));
+        const KafkaError error = commit_error(call, reply.status());
         const auto conclude = [&call, &entries, error](bool may_succeed_now) {
             if (may_succeed_now) return commit_entries(call, entries);
             fail_remaining(entries, error);
@@ -139,7 +139,7 @@ void fill_in_offsets(const DescribeGroupResponse& group, bool requires_stable, c
 void fetch_group_offsets(KafkaCall& call, FetchedGroup& group, bool requires_stable, const KafkaCall::Task& done) {
     if (group.error != KafkaError::none) return done();
     const auto on_reply = [&call, &group, requires_stable, done](const Reply& reply) {
-        const Status status = status_of(reply);
+        const Status status = reply.status();
         if (status.code != ErrorCode::unknown_group) group.error = group_error(status);
         if (const auto* const described = std::get_if<DescribeGroupResponse>(&reply.body)) {
             // The entries of a request for all topics refer to the names in it.
@@ -204,7 +204,7 @@ void serve_offset_delete(KafkaCall& call) {
         if (entry.is_ok()) request.partitions.push_back({entry.topic, entry.partition});
     }
     call.send(std::move(request), [&call, &entries](const Reply& reply) {
-        const Status status = status_of(reply);
+        const Status status = reply.status();
         const KafkaError error = group_error(status);
         if (status.code == ErrorCode::unknown_group) return call.respond_with(KafkaError::group_id_not_found);
         if (status.code == ErrorCode::group_in_use) {

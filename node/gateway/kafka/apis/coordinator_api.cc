@@ -50,7 +50,7 @@ std::optional<KafkaBroker> broker_beyond_partition(KafkaCall& call, const Cluste
 }
 
 bool has_reached_coordinator(const Reply& reply) {
-    const ErrorCode code = status_of(reply).code;
+    const ErrorCode code = reply.status().code;
     return code != ErrorCode::not_leader && code != ErrorCode::shutting_down && !is_maybe_done(code);
 }
 

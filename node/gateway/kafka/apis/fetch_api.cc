@@ -12,6 +12,7 @@
 #include "node/gateway/kafka/apis/partition_entries.h"
 #include "node/gateway/kafka/codec/batches.h"
 #include "node/gateway/kafka/kafka_limits.h"
+#include "node/gateway/session/fetching.h"
 
 namespace sedge::gateway::kafka {
 namespace {
@@ -30,25 +31,6 @@ struct FetchedPartition {
     std::optional<Offset> gap_end{};                  // of a gap before the first batch
     bool is_within_gap = false;                       // the last read has ended in that gap, and the log may go on
     std::vector<std::pair<Offset, Offset>> losses{};  // within the gap
-};
-
-// Hands out the bytes of a fetch_many response, batch by batch.
-class BatchFrames {
-  public:
-    explicit BatchFrames(std::span<const SharedBytes> frames) : frames_(frames) {}
-
-    ByteView rest() {
-        while (rest_.empty() && !frames_.empty()) {
-            rest_ = frames_.front().view();
-            frames_ = frames_.subspan(1);
-        }
-        return rest_;
-    }
-    void skip(std::size_t bytes) { rest_ = rest_.subspan(bytes); }
-
-  private:
-    std::span<const SharedBytes> frames_;
-    ByteView rest_;
 };
 
 std::uint32_t clamped_field(const KafkaFields& fields, std::string_view name, std::int64_t least, std::uint64_t most) {
@@ -106,7 +88,7 @@ class FetchCall {
     void on_reply(const Reply& reply) {
         const auto* const response = std::get_if<FetchManyResponse>(&reply.body);
         if (response == nullptr || response->partitions.size() != asked_.size()) {
-            const ErrorCode code = response == nullptr ? status_of(reply).code : ErrorCode::busy;
+            const ErrorCode code = response == nullptr ? reply.status().code : ErrorCode::busy;
             if (code == ErrorCode::busy && postpones()) return;
             for (PartitionEntry* entry : asked_) {
                 if (entry->is_ok()) entry->error = read_error(code);
@@ -119,11 +101,11 @@ class FetchCall {
         const bool is_busy = std::ranges::count(response->partitions, ErrorCode::busy, &FetchedPart::error) != 0;
         if ((!has_memory || (is_busy && bytes == 0)) && postpones()) return;
         is_full_ = !has_memory;
-        BatchFrames frames(reply.frames);
+        BatchCursor batches(reply.frames, BatchCursor::Check::headers_only);
         const std::size_t bytes_before = bytes_;
         has_met_gap_ = false;
         for (std::size_t i = 0; i < asked_.size(); ++i)
-            take_part(*asked_[i], request_.partitions[i], response->partitions[i], frames);
+            take_part(*asked_[i], request_.partitions[i], response->partitions[i], batches);
         const bool reads_on = (has_memory && reads_behind_gaps()) || (bytes_ != bytes_before && wants_more());
         if (!reads_on) return respond();
         keep_batches();
@@ -200,10 +182,10 @@ class FetchCall {
     }
 
     // Moves `asked` behind the batches that it takes.
-    void take_part(PartitionEntry& entry, FetchPart& asked, const FetchedPart& part, BatchFrames& frames) {
+    void take_part(PartitionEntry& entry, FetchPart& asked, const FetchedPart& part, BatchCursor& batches) {
         FetchedPartition& fetched = fetched_of(entry);
         fetched.is_within_gap = false;
-        if (part.error == ErrorCode::damaged && part.next_offset > asked.offset) {
+        if (part.error == ErrorCode::damaged && end_of_gap(part.error, part.next_offset, asked.offset)) {
             has_stopped_part_ = true;
             if (!fetched.batches.empty()) return;
             fetched.losses.emplace_back(asked.offset, part.next_offset.value_or(Offset{}));
@@ -223,17 +205,14 @@ class FetchCall {
         }
         bool is_stopped = !entry.is_ok();
         for (std::size_t left = part.size; left != 0;) {
-            const ByteView batch = frames.rest();
-            const auto header = read_batch_header(batch);
-            if (!header.ok() || header->size_bytes > left) {
+            if (!batches.next() || batches.bytes().size() > left) {
                 entry.error = KafkaError::kafka_storage_error;
                 is_full_ = true;  // the later parts' batches cannot be found
                 return;
             }
-            frames.skip(header->size_bytes);
-            left -= header->size_bytes;
+            left -= batches.bytes().size();
             if (is_stopped || is_full_) continue;
-            is_stopped = !add_batch(entry, asked, *header, batch);
+            is_stopped = !add_batch(entry, asked, batches.header(), batches.bytes());
             has_stopped_part_ = has_stopped_part_ || is_stopped;
         }
         const Offset end = request_.isolation == Isolation::committed ? part.stable_end : part.high_watermark;

@@ -119,7 +119,7 @@ void serve_describe_groups(KafkaCall& call) {
         call.send(DescribeGroupRequest{group.name}, [&call, &group, &bytes, done](const Reply& reply) {
             const auto* const found = std::get_if<DescribeGroupResponse>(&reply.body);
             if (found == nullptr) {
-                if (status_of(reply).code != ErrorCode::unknown_group) group.error = group_error(status_of(reply));
+                if (reply.status().code != ErrorCode::unknown_group) group.error = group_error(reply.status());
             } else if (bytes > kafka_limits::kMaxDescribedBytes) {
                 group.error = KafkaError::coordinator_not_available;  // the client asks again for the rest
             } else {
@@ -144,14 +144,13 @@ void serve_describe_groups(KafkaCall& call) {
 void serve_list_groups(KafkaCall& call) {
     call.send(ClusterInfoRequest{}, [&call](const Reply& about_nodes) {
         const auto* const cluster = std::get_if<ClusterInfoResponse>(&about_nodes.body);
-        if (cluster == nullptr) return call.respond_with(group_error(status_of(about_nodes)));
+        if (cluster == nullptr) return call.respond_with(group_error(about_nodes.status()));
         if (BrokerList(call.policy(), cluster->nodes).controller() != broker_id(call.policy().node_name)) {
             return call.respond_with(KafkaError::none);
         }
         call.send(ListGroupsRequest{}, [&call](const Reply& reply) {
             const auto* const list = std::get_if<ListGroupsResponse>(&reply.body);
-            list == nullptr ? call.respond_with(group_error(status_of(reply)))
-                            : respond_with_groups(call, list->groups);
+            list == nullptr ? call.respond_with(group_error(reply.status())) : respond_with_groups(call, list->groups);
         });
     });
 }
@@ -159,7 +158,7 @@ void serve_list_groups(KafkaCall& call) {
 void serve_delete_groups(KafkaCall& call) {
     const auto remove = [&call](GroupEntry& group, const KafkaCall::Task& done) {
         call.send(DeleteGroupRequest{group.name}, [&group, done](const Reply& reply) {
-            const Status status = status_of(reply);
+            const Status status = reply.status();
             group.error = group_error(status);
             if (status.code == ErrorCode::unknown_group) group.error = KafkaError::group_id_not_found;
             if (status.code == ErrorCode::group_in_use) group.error = KafkaError::non_empty_group;

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "node/gateway/kafka/apis/offsets_topic.h"
+#include "node/gateway/session/fetching.h"
 #include "schema/record_batch.h"
 
 namespace sedge::gateway::kafka {
@@ -39,9 +40,7 @@ class TimestampSearch : public std::enable_shared_from_this<TimestampSearch> {
 
     // The batch gives only the first guess, so any failure is harmless.
     void read_last_batch() {
-        FetchRequest request{request_.topic, request_.partition, Offset{end_.value - 1}, 1};
-        request.isolation = Isolation::uncommitted;
-        request.as_stored = true;
+        const FetchRequest request = probe_of(request_.topic, request_.partition, Offset{end_.value - 1});
         call_.send_once(request, [self = shared_from_this()](const Reply& reply) {
             const auto header = read_batch_header(reply.frames.empty() ? ByteView() : reply.frames.front().view());
             const std::uint64_t guess_ms = !header.ok()       ? 0
@@ -76,7 +75,7 @@ class TimestampSearch : public std::enable_shared_from_this<TimestampSearch> {
     }
 
     void fail(const Reply& reply) {
-        entry_.error = read_error(status_of(reply).code);
+        entry_.error = read_error(reply.status().code);
         entry_.offset = entry_.timestamp = -1;
         done_();
     }

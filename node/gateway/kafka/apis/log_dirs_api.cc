@@ -60,8 +60,8 @@ class LogDirsCall {
                     if (is_reported(response->topic, each)) topic.sizes.emplace_back(each.partition, each.bytes);
                 }
                 call_.account(sizeof topic + topic.name.size() + topic.sizes.size() * sizeof topic.sizes[0]);
-            } else if (status_of(reply).code != ErrorCode::unknown_topic) {
-                error_ = topic_error(status_of(reply));
+            } else if (reply.status().code != ErrorCode::unknown_topic) {
+                error_ = topic_error(reply.status());
             }
             done();
         });

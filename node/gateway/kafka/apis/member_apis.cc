@@ -92,7 +92,7 @@ void serve_join_group(KafkaCall& call) {
             if (const auto* const joined = std::get_if<JoinGroupResponse>(&reply.body)) {
                 return write_joined(out, *joined);
             }
-            out.error(join_error(status_of(reply)));
+            out.error(join_error(reply.status()));
             out.text("member", call.request().text("member"));
         });
     });
@@ -110,7 +110,7 @@ void serve_sync_group(KafkaCall& call) {
                              named_bytes_of(fields.items("assignments"), "member", "assignment")};
     call.send(std::move(request), [&call](const Reply& reply) {
         const auto* const synced = std::get_if<SyncGroupResponse>(&reply.body);
-        if (synced == nullptr) return call.respond_with(group_error(status_of(reply)));
+        if (synced == nullptr) return call.respond_with(group_error(reply.status()));
         call.respond([synced](KafkaWriter& out) {
             out.text("protocol_type", synced->protocol_type);
             out.text("protocol", synced->protocol);
@@ -124,7 +124,7 @@ void serve_heartbeat(KafkaCall& call) {
     const KafkaFields& fields = call.request();
     call.send(ClassicHeartbeatRequest{fields.text("group"), fields.text("member"), fields.text("instance"),
                                       generation_of(fields)},
-              [&call](const Reply& reply) { call.respond_with(group_error(status_of(reply))); });
+              [&call](const Reply& reply) { call.respond_with(group_error(reply.status())); });
 }
 
 void serve_leave_group(KafkaCall& call) {
@@ -137,7 +137,7 @@ void serve_leave_group(KafkaCall& call) {
     }
     const auto leave = [&call, &members](std::size_t index, const KafkaCall::Task& done) {
         call.send(members[index].request, [&member = members[index], done](const Reply& reply) {
-            const Status status = status_of(reply);
+            const Status status = reply.status();
             member.error = status.code == ErrorCode::bad_request ? KafkaError::unknown_member_id : group_error(status);
             done();
         });

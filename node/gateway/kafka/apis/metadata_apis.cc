@@ -120,7 +120,7 @@ class MetadataLookup {
         }
         if (!call_.policy().has_keys || index >= kafka_limits::kMaxCreatedByMetadata) return create(index, done);
         call_.send_once(DescribeTopicRequest{name}, [this, index, &name, done](const Reply& reply) {
-            if (status_of(reply).code != ErrorCode::not_authorized) return create(index, done);
+            if (reply.status().code != ErrorCode::not_authorized) return create(index, done);
             add(name, KafkaError::topic_authorization_failed);
             done();
         });
@@ -134,7 +134,7 @@ class MetadataLookup {
         }
         const CreateTopicRequest request{name, call_.policy().default_partitions, kDefaultReplicas, {}};
         call_.send_once(request, [this, &name, done](const Reply& reply) {
-            const ErrorCode code = status_of(reply).code;
+            const ErrorCode code = reply.status().code;
             if (const auto* const created = std::get_if<TopicResponse>(&reply.body)) {
                 add(created->topic);
             } else if (code == ErrorCode::topic_exists || is_retriable(code) || is_maybe_done(code)) {
@@ -199,7 +199,7 @@ void serve_describe_cluster(KafkaCall& call) {
     AuthorizedOperations& operations = call.hold(AuthorizedOperations());
     const auto on_reply = [&call, &operations](const Reply& reply) {
         const auto* const cluster = std::get_if<ClusterInfoResponse>(&reply.body);
-        if (cluster == nullptr) return call.respond_with(topic_error(status_of(reply)));
+        if (cluster == nullptr) return call.respond_with(topic_error(reply.status()));
         call.respond([&](KafkaWriter& out) {
             const BrokerList brokers(call.policy(), cluster->nodes);
             out.text("cluster_id", call.policy().mesh_id);

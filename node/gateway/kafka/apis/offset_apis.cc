@@ -7,6 +7,7 @@
 #include "node/gateway/kafka/apis/highest_timestamp.h"
 #include "node/gateway/kafka/apis/offsets_topic.h"
 #include "node/gateway/kafka/apis/partition_entries.h"
+#include "node/gateway/session/fetching.h"
 #include "schema/record_batch.h"
 
 namespace sedge::gateway::kafka {
@@ -31,7 +32,7 @@ void serve_each_partition(KafkaCall& call, PartitionEntries& entries, EntryStep 
 
 RequestChannel::Handler store_offset(PartitionEntry& entry, KafkaCall::Task done) {
     return [&entry, done = std::move(done)](const Reply& reply) {
-        entry.error = read_error(status_of(reply).code);
+        entry.error = read_error(reply.status().code);
         if (const auto* const found = std::get_if<ListOffsetsResponse>(&reply.body)) {
             entry.offset = static_cast<std::int64_t>(found->offset.value);
         }
@@ -42,12 +43,10 @@ RequestChannel::Handler store_offset(PartitionEntry& entry, KafkaCall::Task done
 // The node gives only the offset, and the log's end if no record is that late. Kafka gives the record's timestamp too,
 // and -1 for both in that case.
 void read_timestamp(KafkaCall& call, PartitionEntry& entry, Isolation isolation, const KafkaCall::Task& done) {
-    FetchRequest request{native_topic_name(entry.topic), entry.partition,
-                         Offset{static_cast<std::uint64_t>(entry.offset)}, 1};
-    request.isolation = isolation;
-    request.as_stored = true;
+    const FetchRequest request = fetch_of(native_topic_name(entry.topic), entry.partition,
+                                          Offset{static_cast<std::uint64_t>(entry.offset)}, 1, 0, isolation);
     call.send(request, [&entry, wanted = request.offset, done](const Reply& reply) {
-        entry.error = read_error(status_of(reply).code);
+        entry.error = read_error(reply.status().code);
         if (reply.frames.empty() || reply.frames.front().empty()) {
             entry.offset = -1;
             return done();
@@ -87,7 +86,7 @@ void look_up_offset(KafkaCall& call, PartitionEntry& entry, const KafkaCall::Tas
 // As in Kafka, a topic that only compacts keeps its records: they are the only copy of some state.
 KafkaError check_deletion(const Reply& reply) {
     const auto* const described = std::get_if<TopicResponse>(&reply.body);
-    if (described == nullptr) return read_error(status_of(reply).code);
+    if (described == nullptr) return read_error(reply.status().code);
     const bool only_compacts =
         std::ranges::count(described->topic.config, Settings::value_type{"cleanup", "compact"}) != 0;
     return only_compacts ? KafkaError::policy_violation : KafkaError::none;

@@ -124,7 +124,7 @@ class ProduceCall {
     void on_reply(const Reply& reply) {
         const auto* const response = std::get_if<ProduceManyResponse>(&reply.body);
         const bool has_parts = response != nullptr && response->partitions.size() == sent_.size();
-        const Status failure = response == nullptr ? status_of(reply) : Status{ErrorCode::unconfirmed};
+        const Status failure = response == nullptr ? reply.status() : Status{ErrorCode::unconfirmed};
         order_.set_time(call_.now_ms());
         for (std::size_t i = 0; i < sent_.size(); ++i) {
             note_outcome(*sent_[i], has_parts ? response->partitions[i] : ProducedPart{failure.code, failure.message});

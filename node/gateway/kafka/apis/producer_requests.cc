@@ -29,7 +29,7 @@ void send_for_producer(KafkaCall& call, RequestBody request, RequestChannel::Han
     stamp.raises_epoch = call.key() == ApiKey::end_txn && call.version() >= kFirstEndThatRaisesEpoch;
     auto on_reply = [&call, &age, subject, then = std::move(handler)](const Reply& reply) {
         const bool adds = call.key() == ApiKey::add_partitions_to_txn || call.key() == ApiKey::add_offsets_to_txn;
-        const ErrorCode code = status_of(reply).code;
+        const ErrorCode code = reply.status().code;
         if (code == ErrorCode::ok && adds) age.on_added(call.last_sent_ms());
         if (code == ErrorCode::out_of_order_sequence) age.on_rejected(subject, call.now_ms());
         then(reply);

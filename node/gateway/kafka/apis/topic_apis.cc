@@ -35,7 +35,7 @@ bool refuses_partitions(AdminEntry& entry, std::int64_t count, std::size_t least
 
 void validate_creation(KafkaCall& call, AdminEntry& entry) {
     call.send(DescribeTopicRequest{entry.name, Operation::manage}, [&entry](const Reply& reply) {
-        const Status status = status_of(reply);
+        const Status status = reply.status();
         if (status.ok()) return entry.fail(KafkaError::topic_already_exists, "the topic exists already");
         entry.conclude(status.code == ErrorCode::unknown_topic ? Status{} : status);
     });
@@ -97,7 +97,7 @@ void delete_topic_by_id(KafkaCall& call, AdminEntry& entry, const NamesById& ids
     // The metadata leave out a topic that the user may not see, whose name an error would reveal.
     call.send(MetadataRequest{{native_topic_name(name)}}, [&call, &entry, &name, fail_as_unknown](const Reply& reply) {
         const auto* const found = std::get_if<MetadataResponse>(&reply.body);
-        if (found == nullptr) return entry.fail(topic_error(status_of(reply)), "the node cannot look up topics now");
+        if (found == nullptr) return entry.fail(topic_error(reply.status()), "the node cannot look up topics now");
         if (found->topics.empty() || found->topics.front().id != entry.id) return fail_as_unknown();
         entry.name = name;
         delete_topic(call, entry, false);

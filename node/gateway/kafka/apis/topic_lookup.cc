@@ -17,7 +17,7 @@ struct TopicListing {
 void list_next_page(KafkaCall& call, TopicListing& listing) {
     call.send(MetadataRequest{{}, listing.after}, [&call, &listing](const Reply& reply) {
         const auto* const page = std::get_if<MetadataResponse>(&reply.body);
-        if (page == nullptr) return listing.then(status_of(reply));
+        if (page == nullptr) return listing.then(reply.status());
         for (const TopicInfo& topic : page->topics) {
             if (topic.name == kOffsetsTopic) continue;  // a native topic, which the name of the groups' topic hides
             call.policy().topic_names->add(topic.id, kafka_topic_name(topic.name));

@@ -26,7 +26,7 @@ void respond_with_producer(KafkaCall& call, ProducerId id, std::uint32_t epoch) 
 void request_next_epoch(KafkaCall& call, RequestBody request) {
     send_for_producer(call, std::move(request), [&call](const Reply& reply) {
         const auto* const producer = std::get_if<TransactionResponse>(&reply.body);
-        if (producer == nullptr) return call.respond_with(producer_request_error(call, status_of(reply)));
+        if (producer == nullptr) return call.respond_with(producer_request_error(call, reply.status()));
         respond_with_producer(call, producer->producer_id, producer->epoch);
     });
 }
@@ -62,16 +62,15 @@ void serve_add_partitions_to_txn(KafkaCall& call) {
     auto request = request_of_producer<AddToTransactionRequest>(call.request());
     for (const PartitionEntry& entry : entries) request.partitions.push_back({entry.topic, entry.partition});
     send_for_producer(call, std::move(request), [&call, conclude](const Reply& reply) {
-        conclude(producer_request_error(call, status_of(reply)));
+        conclude(producer_request_error(call, reply.status()));
     });
 }
 
 void serve_add_offsets_to_txn(KafkaCall& call) {
     auto request = request_of_producer<AddToTransactionRequest>(call.request());
     request.groups.push_back({.group = call.request().text("group"), .is_classic = true});
-    send_for_producer(call, std::move(request), [&call](const Reply& reply) {
-        call.respond_with(producer_request_error(call, status_of(reply)));
-    });
+    send_for_producer(call, std::move(request),
+                      [&call](const Reply& reply) { call.respond_with(producer_request_error(call, reply.status())); });
 }
 
 void serve_end_txn(KafkaCall& call) {

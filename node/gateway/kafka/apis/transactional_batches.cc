@@ -42,7 +42,7 @@ void TransactionalBatches::prepare(KafkaCall::Task then) {
     call_.hold_back_successors(true);
     call_.send(transaction_, [this, &added, next = std::move(then)](const Reply& reply) {
         call_.hold_back_successors(false);
-        failure_ = status_of(reply);
+        failure_ = reply.status();
         // Clients would split the batch, but it is the transaction that is too large.
         if (failure_.code == ErrorCode::record_too_large) failure_.code = ErrorCode::transaction_aborted;
         if (failure_.ok()) {

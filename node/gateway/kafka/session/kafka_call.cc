@@ -1,7 +1,5 @@
 #include "node/gateway/kafka/session/kafka_call.h"
 
-#include <algorithm>
-
 #include "node/gateway/kafka/codec/big_endian.h"
 #include "node/gateway/kafka/kafka_limits.h"
 
@@ -9,45 +7,19 @@ namespace sedge::gateway::kafka {
 
 KafkaCall::KafkaCall(SessionState& session, const KafkaApi& api, Buffer frame, const RequestHeader& header,
                      const KafkaFields& request, std::uint64_t now_ms)
-    : session_(session),
+    : ClientCall(session.channel, now_ms, kafka_limits::kRetryMs),
+      session_(session),
       api_(api),
       frame_(std::move(frame)),
       header_(header),
-      request_(request),
-      now_ms_(now_ms),
-      retry_until_ms_(now_ms + kafka_limits::kRetryMs) {}
+      request_(request) {}
 
-// --- Native requests ---
-
-void KafkaCall::send_once(const RequestBody& request, RequestChannel::Handler handler, Buffer body,
-                          const RequestStamp& stamp) {
-    last_sent_ms_ = now_ms_;
-    const auto pending = pending_.emplace(pending_.end(), session_.channel);
-    const auto on_reply = [this, pending, handler = std::move(handler)](const Reply& reply) {
-        pending_.erase(pending);
-        now_ms_ = std::max(now_ms_, reply.now_ms);
-        if (!has_ended()) handler(reply);
+void KafkaCall::send(const RequestBody& request, RequestChannel::Handler handler, const RequestStamp& stamp) {
+    auto on_reply = [this, inner = std::move(handler)](const Reply& reply) {
+        report_limit(reply.status());
+        inner(reply);
     };
-    pending->start(request, on_reply, std::move(body), stamp);
-}
-
-void KafkaCall::send(RequestBody request, RequestChannel::Handler handler, const RequestStamp& stamp) {
-    attempt(std::make_shared<Attempts>(Attempts{std::move(request), std::move(handler), stamp}));
-}
-
-void KafkaCall::attempt(const std::shared_ptr<Attempts>& attempts) {
-    const auto on_reply = [this, attempts](const Reply& reply) {
-        const ErrorCode code = status_of(reply).code;
-        const bool is_passing =
-            code == ErrorCode::not_leader || code == ErrorCode::busy || code == ErrorCode::transaction_pending;
-        if (!is_passing || now_ms_ >= retry_until_ms_) {
-            report_limit(status_of(reply));
-            return attempts->handler(reply);
-        }
-        attempts->retry.on_failure(now_ms_, {});
-        run_at(attempts->retry.due_ms(), [this, attempts] { attempt(attempts); });
-    };
-    send_once(attempts->request, on_reply, {}, attempts->stamp);
+    ClientCall::send(request, std::move(on_reply), {}, stamp);
 }
 
 // The responses about groups and transactions have only a code, and clients repeat some of them for ever.
@@ -58,33 +30,6 @@ void KafkaCall::report_limit(const Status& status) const {
     if (status.code != ErrorCode::busy && status.code != ErrorCode::record_too_large && !is_group_limit) return;
     environment().on_refusal(KafkaRefusal::by_node, std::string(api_.name) + ": " + status.message);
 }
-
-void KafkaCall::for_each(std::size_t count, std::function<void(std::size_t, const Task&)> step, Task then) {
-    run_loop(hold(Loop{count, std::move(step), std::move(then)}));
-}
-
-// A step may call `done` at once, which must not recurse.
-void KafkaCall::run_loop(Loop& loop) {
-    if (std::exchange(loop.is_running, true)) return;
-    while (loop.started < std::min(loop.count, loop.finished + kafka_limits::kNativeRequestsAtOnce)) {
-        loop.step(loop.started++, [this, &loop] {
-            ++loop.finished;
-            run_loop(loop);
-        });
-    }
-    loop.is_running = false;
-    if (loop.finished == loop.count) loop.then();
-}
-
-std::uint64_t KafkaCall::poll(std::uint64_t now_ms) {
-    now_ms_ = std::max(now_ms_, now_ms);
-    while (!has_ended() && !timers_.empty() && timers_.begin()->first <= now_ms_) {
-        timers_.extract(timers_.begin()).mapped()();
-    }
-    return has_ended() || timers_.empty() ? kNeverMs : timers_.begin()->first;
-}
-
-// --- Responding ---
 
 void KafkaCall::respond(const Write& write, std::size_t expected_bytes) {
     response_ = encode_kafka_response(api_, version(), header_.correlation_id, write, expected_bytes);

@@ -79,7 +79,13 @@ std::uint64_t EngineContext::random_number() {
 void EngineContext::on_failure(Retry& retry, std::string_view action, const Status& status) {
     read_clock();
     retry.on_failure(now_ms(), status.message);
-    if (now_ms() < std::max(retry.stall()->since_ms + kLastingFailureMs, next_report_ms_)) return;
+    report_if_lasting(retry, action, status);
+}
+
+void EngineContext::report_if_lasting(const Retry& retry, std::string_view action, const Status& status) {
+    read_clock();
+    const std::optional<Stall>& stall = retry.stall();
+    if (!stall || now_ms() < std::max(stall->since_ms + kLastingFailureMs, next_report_ms_)) return;
     next_report_ms_ = now_ms() + kLastingFailureMs;
     const std::string_view cause = status.message.empty() ? sedge::to_string(status.code) : status.message;
     environment.on_problem(MqttProblem::unavailable, 0, "cannot " + std::string(action) + ": " + std::string(cause));

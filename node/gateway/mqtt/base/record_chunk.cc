@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "node/gateway/session/fetching.h"
+
 namespace sedge::gateway::mqtt {
 namespace {
 
@@ -14,30 +16,21 @@ constexpr std::size_t kMaxChunkBytes = 2U << 20;
 
 FetchRequest RecordChunk::request(std::string_view topic, std::uint32_t partition, std::uint64_t from,
                                   std::uint32_t max_wait_ms) {
-    FetchRequest fetch{topic, PartitionIndex{partition}, Offset{from}, kChunkFetchBytes, max_wait_ms};
-    fetch.isolation = Isolation::committed;
-    fetch.as_stored = true;
-    return fetch;
+    return fetch_of(topic, PartitionIndex{partition}, Offset{from}, kChunkFetchBytes, max_wait_ms);
 }
 
 Result<RecordChunk> RecordChunk::decode(const Reply& reply, std::uint64_t from) {
     RecordChunk chunk(from, from);
     if (const ErrorResponse* error = reply.error()) {
-        const ErrorCode code = error->status.code;
-        chunk.end_ = error->next_offset.value_or(Offset{}).value;
-        chunk.is_gap_ = (code == ErrorCode::offset_out_of_range || code == ErrorCode::damaged) && chunk.end_ > from;
-        if (!chunk.is_gap_) return error->status;
+        const auto end = end_of_gap(error->status.code, error->next_offset, Offset{from});
+        if (!end) return error->status;
+        chunk.end_ = end->value;
+        chunk.is_gap_ = true;
     }
-    for (const SharedBytes& frame : reply.frames) {
-        chunk.memory_.push_back(frame);
-        for (ByteView rest = frame.view(); !rest.empty();) {
-            const auto header = check_appended_batch(rest);
-            if (!header.ok()) return header.status();
-            if (chunk.is_full()) return chunk;
-            chunk.add_batch(*header, rest.first(header->size_bytes));
-            rest = rest.subspan(header->size_bytes);
-        }
-    }
+    chunk.memory_ = reply.frames;
+    BatchCursor batches(reply.frames);
+    while (!chunk.is_full() && batches.next()) chunk.add_batch(batches.header(), batches.bytes());
+    if (!batches.status().ok()) return batches.status();
     return chunk;
 }
 

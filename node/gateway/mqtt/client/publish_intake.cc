@@ -95,7 +95,7 @@ bool PublishIntake::handle_repeat(PacketId id) {
 // gets the message in at least one of the two ways.
 Handling PublishIntake::store(const Publish& publish, MappedTopic& topic, const RecordView& record) {
     SessionServices& services = core_.services;
-    Pending pending{nullptr, nullptr, publish.id, publish.qos};
+    Pending pending{{}, {}, publish.id, publish.qos};
     pending.is_staged = publish.qos == QoS::exactly_once && core_.is_persistent();
     if (!pending_.empty() && pending.is_staged != is_staging_) return Handling::later;
     if (pending.is_staged) {
@@ -110,7 +110,7 @@ Handling PublishIntake::store(const Publish& publish, MappedTopic& topic, const 
             if (!retained.has_capacity()) return core_.wait();
             pending.retained = retained.add(as_retained(record), core_.task.number(), nullptr);
         }
-        pending.stored = queue.add(record, core_.task.number(), pending.retained);
+        pending.stored = queue.add(record, core_.task.number(), pending.retained.batch);
     }
     is_staging_ = pending.is_staged;
     ++services.context.counters.received_messages;
@@ -122,7 +122,7 @@ Handling PublishIntake::store(const Publish& publish, MappedTopic& topic, const 
 Handling PublishIntake::refuse(const Publish& publish, Reason reason, MqttProblem problem, const std::string& cause) {
     core_.wire.report(problem, cause);
     if (publish.qos == QoS::at_most_once) return Handling::done;
-    add_pending({nullptr, nullptr, publish.id, publish.qos, reason});
+    add_pending({{}, {}, publish.id, publish.qos, reason});
     core_.task.wake();
     return Handling::done;
 }
@@ -130,7 +130,7 @@ Handling PublishIntake::refuse(const Publish& publish, Reason reason, MqttProble
 void PublishIntake::add_pending(Pending pending) {
     if (pending.qos != QoS::at_most_once) {
         ++unacknowledged_;
-    } else if (!pending_.empty() && pending_.back().stored == pending.stored) {
+    } else if (!pending_.empty() && pending_.back().stored.batch == pending.stored.batch) {
         return;  // it needs no acknowledgement, and the one before it already stands for its batch
     }
     pending_.push_back(std::move(pending));
@@ -146,9 +146,9 @@ void PublishIntake::on_staged_done(PacketId id, Reason reason) {
 
 void PublishIntake::advance() {
     auto each = pending_.begin();
-    for (; each != pending_.end() && !each->is_staged && (!each->stored || each->stored->is_done); ++each) {
-        Reason reason = each->stored ? each->stored->reason : each->reason;
-        if (each->retained && is_failure(each->retained->reason)) reason = each->retained->reason;
+    for (; each != pending_.end() && !each->is_staged && (!each->stored.batch || each->stored.batch->is_done); ++each) {
+        Reason reason = each->stored.batch ? each->stored.reason() : each->reason;
+        if (each->retained.batch && is_failure(each->retained.reason())) reason = each->retained.reason();
         if (each->qos != QoS::at_most_once) acknowledge(*each, reason);
     }
     pending_.erase(pending_.begin(), each);
@@ -159,7 +159,7 @@ void PublishIntake::acknowledge(const Pending& pending, Reason reason) {
     --unacknowledged_;
     if (is_failure(reason) && core_.wire.version() == Version::v311) return core_.wire.close();
     if (pending.qos == QoS::at_least_once) return core_.wire.send(Puback{pending.id, reason});
-    if (pending.stored && reason == Reason::success) add_received(pending.id);
+    if (pending.stored.batch && reason == Reason::success) add_received(pending.id);
     core_.wire.send(Pubrec{pending.id, reason});
 }
 

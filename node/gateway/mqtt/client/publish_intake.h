@@ -33,8 +33,8 @@ class PublishIntake {
 
   private:
     struct Pending {
-        OutcomeRef stored{};    // nullptr if it is staged or refused
-        OutcomeRef retained{};  // nullptr unless it is in the shared batches, and retained
+        PublishTicket stored{};    // without a batch if it is staged or refused
+        PublishTicket retained{};  // without one unless it is in the shared batches, and retained
         PacketId id = 0;
         QoS qos = QoS::at_most_once;
         Reason reason = Reason::success;

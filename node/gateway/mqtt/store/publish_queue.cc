@@ -17,53 +17,45 @@ PartitionQueue::PartitionQueue(EngineContext& context, LogTail& sessions, Mapped
     : context_(context),
       sessions_(sessions),
       topic_(topic),
-      partition_{partition},
-      producer_{context.random_number() | 1},
-      call_(context.channel) {}
+      writer_(context.channel, PartitionIndex{partition}, ProducerId{context.random_number() | 1}, 0) {}
 
 bool PartitionQueue::has_capacity() const {
     return queued_bytes_ < kMaxPartitionQueuedBytes && context_.memory.queued_bytes < kMaxTotalQueuedBytes;
 }
 
-const OutcomeRef& PartitionQueue::add(const RecordView& record, TaskNumber waiter, const OutcomeRef& after) {
+PublishTicket PartitionQueue::add(const RecordView& record, TaskNumber waiter, const OutcomeRef& after) {
     const std::size_t limit = std::min(topic_.max_batch_bytes(), kLargestSharedBatchBytes);
-    if (batches_.empty() || !batches_.back().bytes.empty() ||
+    if (batches_.empty() || batches_.back().builder.empty() ||
         batches_.back().size_bytes + batch_bytes_of(record) > limit) {
         batches_.emplace_back().begun_ms = context_.now_ms();
     }
     Batch& batch = batches_.back();
+    const std::uint32_t position = batch.builder.count();
     batch.builder.add(record.timestamp_ms, record.key, record.value, record.headers);
     const std::size_t added = batch.builder.size_bytes() - std::exchange(batch.size_bytes, batch.builder.size_bytes());
     queued_bytes_ += added;
     context_.memory.queued_bytes += added;
-    ++batch.records;
     if (after) batch.after = after;
-    if (batch.runs.empty() || batch.runs.back().waiter != waiter) batch.runs.push_back({waiter, 0});
+    if (batch.runs.empty() || batch.runs.back().waiter != waiter) batch.runs.push_back({waiter, position});
     ++batch.runs.back().records;
-    return batch.shared_outcome;
+    return {batch.outcome, position};
 }
 
 void PartitionQueue::poll() {
-    if (batches_.empty() || call_.is_pending()) return;
+    if (batches_.empty() || writer_.is_sending()) return;
     Batch& batch = batches_.front();
     // Close the batch also if it must wait: further records could keep it waiting for ever.
-    if (batch.bytes.empty()) {
-        batch.builder.set_producer(producer_, epoch_, sequence_);
-        batch.bytes = batch.builder.finish();
-    }
-    if ((batch.after && !batch.after->is_done) || !context_.is_due(retry_.due_ms()) || !knows_sessions()) return;
+    if (!batch.builder.empty()) writer_.queue().push(batch.builder);
+    if ((batch.after && !batch.after->is_done) || !context_.is_due(writer_.retry().due_ms()) || !knows_sessions())
+        return;
     if (!ousted_.empty()) leave_out_ousted();
-    if (batch.records == 0) {
+    if (writer_.queue().empty()) {
         finish(Reason::session_taken_over);
         context_.is_due(context_.now_ms() + 1);
         return;
     }
     batch.was_sent = true;
-    ProduceRequest request;
-    request.topic = topic_.name();
-    request.partition = partition_;
-    call_.start(
-        request, [this](const Reply& reply) { on_reply(reply); }, batch.bytes);
+    writer_.send(topic_.name(), topic_.max_batch_bytes(), [this](const WriteOutcome& outcome) { on_outcome(outcome); });
 }
 
 bool PartitionQueue::is_stuck(std::uint64_t since_ms) const {
@@ -94,52 +86,49 @@ void PartitionQueue::leave_out_ousted() {
     const auto is_ousted = [this](const Run& run) { return ousted_.contains(run.waiter); };
     const bool may_repeat = !batch.was_sent || topic_.name() == kRetainedTopic;
     if (may_repeat ? std::ranges::none_of(batch.runs, is_ousted) : !std::ranges::all_of(batch.runs, is_ousted)) return;
-    if (batch.was_sent) restart_sequence();
+    if (batch.was_sent) writer_.restart();
     auto run = batch.runs.begin();
     std::uint32_t taken = 0;
-    (void)for_each_record(batch.bytes, [&](Offset, const RecordView& record) {
+    writer_.queue().drain([&](const RecordView& record) {
+        while (taken == run->records) ++run, taken = 0;
+        ++taken;
         if (!is_ousted(*run)) batch.builder.add(record.timestamp_ms, record.key, record.value, record.headers);
-        if (++taken == run->records) ++run, taken = 0;
-        return true;
     });
     std::erase_if(batch.runs, is_ousted);
-    batch.records = batch.builder.count();
-    batch.builder.set_producer(producer_, epoch_, sequence_);
-    if (batch.records > 0) batch.bytes = batch.builder.finish();
+    if (!batch.builder.empty()) writer_.queue().push(batch.builder);
 }
 
-void PartitionQueue::on_reply(const Reply& reply) {
-    const ErrorResponse* error = reply.error();
-    if (error == nullptr) {
-        sequence_ = (sequence_ + batches_.front().records) % kSequenceModulus;
-        return finish(Reason::success);
+void PartitionQueue::on_outcome(const WriteOutcome& outcome) {
+    const Status& status = outcome.status;
+    Batch& batch = batches_.front();
+    std::uint32_t left = outcome.records;
+    for (auto run = batch.runs.begin(); left != 0; ++run) {
+        const std::uint32_t settled = std::min(left, run->records);
+        for (std::uint32_t i = 0; !status.ok() && i < settled; ++i)
+            batch.outcome->rejected.push_back(run->position + i);
+        run->position += settled;
+        run->records -= settled;
+        left -= settled;
     }
-    const ErrorCode code = error->status.code;
-    const std::string action = "write to the topic '" + topic_.name() + "'";
-    topic_.on_error(code);
-    const bool has_lost_partition = code == ErrorCode::unknown_partition && partition_.value >= topic_.partitions();
-    if (code == ErrorCode::record_too_large || has_lost_partition) {
+    if (!status.ok()) {
+        const std::string action = "write to the topic '" + topic_.name() + "'";
+        topic_.on_error(status.code);
+        const bool has_lost_partition =
+            status.code == ErrorCode::unknown_partition && writer_.partition().value >= topic_.partitions();
+        if (outcome.records == 0 && !has_lost_partition)
+            return context_.report_if_lasting(writer_.retry(), action, status);
         // The topic has changed since the batch was built.
-        context_.environment.on_problem(MqttProblem::unavailable, 0, "cannot " + action + ": " + error->status.message);
-        restart_sequence();
-        return finish(Reason::implementation_specific_error);
+        context_.environment.on_problem(MqttProblem::unavailable, 0, "cannot " + action + ": " + status.message);
+        if (has_lost_partition) return finish(Reason::implementation_specific_error);
     }
-    if (code == ErrorCode::unknown_producer || code == ErrorCode::out_of_order_sequence ||
-        code == ErrorCode::stale_producer_epoch) {
-        restart_sequence();
-    }
-    context_.on_failure(retry_, action, error->status);
-}
-
-// A higher epoch starts at sequence 0, and fences late copies of earlier batches.
-void PartitionQueue::restart_sequence() {
-    sequence_ = 0;
-    renumber_batch(batches_.front().bytes, ++epoch_, sequence_);
+    if (writer_.queue().empty()) finish(Reason::success);
 }
 
 void PartitionQueue::finish(Reason reason) {
     const Batch& batch = batches_.front();
-    *batch.outcome = {true, reason};
+    batch.outcome->is_done = true;
+    batch.outcome->reason = reason;
+    if (reason != Reason::success) writer_.abandon();
     for (const Run& run : batch.runs) context_.tasks.wake(run.waiter);
     if (!has_capacity()) context_.tasks.wake_waiting();
     queued_bytes_ -= batch.size_bytes;
@@ -147,7 +136,6 @@ void PartitionQueue::finish(Reason reason) {
     batches_.pop_front();
     if (batches_.empty()) ousted_.clear();
     sync_.reset();
-    retry_.on_success();
 }
 
 PartitionQueue& PublishQueues::queue_for(MappedTopic& topic, const RecordView& record) {

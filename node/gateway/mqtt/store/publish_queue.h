@@ -1,13 +1,11 @@
 // Stores the publishes that need no transaction. Those of all connections share a batch for each partition. Pure.
 //
-// A partition has one batch in flight, with acks=all. It is resent with the same sequence number until its outcome is
-// known, so retries neither reorder nor duplicate records. The next batch grows meanwhile.
-//
 // While a queue is stuck, for example on a node that is cut off, a client may move to another node, repeat its
 // unacknowledged publishes there and go on. The old copies must not follow its newer messages, least of all as retained
 // ones. A stuck queue therefore catches up with the sessions' log before it sends, and leaves those records out.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <list>
@@ -20,6 +18,7 @@
 #include <vector>
 
 #include "node/gateway/mqtt/store/log_tail.h"
+#include "node/gateway/session/partition_writer.h"
 
 namespace sedge::gateway::mqtt {
 
@@ -27,8 +26,20 @@ namespace sedge::gateway::mqtt {
 struct PublishOutcome {
     bool is_done = false;
     Reason reason = Reason::success;
+    std::vector<std::uint32_t> rejected{};  // the positions of the records that the topic does not take, sorted
 };
 using OutcomeRef = std::shared_ptr<const PublishOutcome>;
+
+// Of one record.
+struct PublishTicket {
+    OutcomeRef batch{};
+    std::uint32_t position = 0;
+
+    // Requires batch->is_done.
+    Reason reason() const {
+        return std::ranges::binary_search(batch->rejected, position) ? Reason::quota_exceeded : batch->reason;
+    }
+};
 
 class PartitionQueue {
   public:
@@ -38,24 +49,22 @@ class PartitionQueue {
     bool has_capacity() const;
     // Copies the record, and wakes `waiter` at the outcome. The record is sent only when `after` is done, if it is
     // given; those of all calls must come from one queue.
-    const OutcomeRef& add(const RecordView& record, TaskNumber waiter, const OutcomeRef& after);
+    PublishTicket add(const RecordView& record, TaskNumber waiter, const OutcomeRef& after);
     bool empty() const { return batches_.empty(); }
     // Another node has taken the task's session.
     void on_ousted(TaskNumber task);
     void poll();
 
   private:
+    // A task's consecutive records that have no outcome yet.
     struct Run {
         TaskNumber waiter = 0;
-        std::uint32_t records = 0;
+        std::uint32_t position = 0, records = 0;
     };
     struct Batch {
-        BatchBuilder builder;
-        Buffer bytes;  // once it takes no more records
+        BatchBuilder builder;  // empty once the writer has the records
         std::size_t size_bytes = 0;
-        std::uint32_t records = 0;
         std::shared_ptr<PublishOutcome> outcome = std::make_shared<PublishOutcome>();
-        OutcomeRef shared_outcome = outcome;
         OutcomeRef after;
         std::vector<Run> runs;
         std::uint64_t begun_ms = 0;
@@ -65,21 +74,15 @@ class PartitionQueue {
     bool is_stuck(std::uint64_t since_ms) const;
     bool knows_sessions();
     void leave_out_ousted();
-    void on_reply(const Reply& reply);
+    void on_outcome(const WriteOutcome& outcome);
     void finish(Reason reason);
-    void restart_sequence();
 
     EngineContext& context_;
     LogTail& sessions_;
     MappedTopic& topic_;
-    const PartitionIndex partition_;
-    const ProducerId producer_;
-    std::uint32_t epoch_ = 0;
-    std::uint32_t sequence_ = 0;
+    PartitionWriter writer_;
     std::list<Batch> batches_;
     std::size_t queued_bytes_ = 0;
-    RequestChannel::Call call_;
-    Retry retry_;
     std::set<TaskNumber> ousted_;
     std::optional<LogTail::SyncTicket> sync_;
     std::uint64_t synced_ms_ = 0;

@@ -1,0 +1,65 @@
+// The idempotent writer of one partition. It never gives up on a record that the partition can hold. Pure.
+//
+// Invariants:
+//  - A record stays queued until the partition has acknowledged it with acks=all, or has rejected it for good.
+//  - One batch is in flight, and is resent with the same sequence number until its outcome is known. Retries therefore
+//    neither reorder nor duplicate records. The next batch grows meanwhile, so no linger is needed.
+//  - A batch that is too large is split, so that only a record that is too large by itself is rejected.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <string_view>
+
+#include "node/gateway/session/batch_queue.h"
+#include "node/gateway/session/request_channel.h"
+#include "node/gateway/session/retry.h"
+
+namespace sedge::gateway {
+
+struct WriteOutcome {
+    Status status;
+    // These have left the queue: its first records; or, with invalid_record, those of its first batch without a key.
+    std::uint32_t records = 0;
+};
+
+class PartitionWriter {
+  public:
+    using OnOutcome = std::function<void(const WriteOutcome&)>;
+
+    PartitionWriter(RequestChannel& channel, PartitionIndex partition, ProducerId producer, std::uint32_t epoch)
+        : partition_(partition), queue_(producer), call_(channel), epoch_(epoch) {}
+
+    // Call restart() before changing a batch that was sent.
+    BatchQueue& queue() { return queue_; }
+    const BatchQueue& queue() const { return queue_; }
+
+    // Sends the oldest batch. Requires one, and !is_sending(). `max_batch_bytes` is the topic's limit as last seen.
+    void send(std::string_view topic, std::size_t max_batch_bytes, OnOutcome on_outcome);
+    // A higher epoch starts at sequence 0, and fences late copies of earlier batches.
+    void restart();
+    // Forgets the queued records, and that they have failed.
+    void abandon();
+
+    PartitionIndex partition() const { return partition_; }
+    std::uint32_t epoch() const { return epoch_; }
+    bool is_sending() const { return call_.is_pending(); }
+    // Even a topic that was recreated takes the next batch.
+    bool is_at_sequence_zero() const { return sequence_ == 0; }
+    const Retry& retry() const { return retry_; }
+
+  private:
+    WriteOutcome on_reply(const Reply& reply, std::size_t max_batch_bytes);
+    std::uint32_t pop();
+
+    const PartitionIndex partition_;
+    BatchQueue queue_;
+    RequestChannel::Call call_;
+    Retry retry_;
+    std::uint32_t epoch_;
+    std::uint32_t sequence_ = 0;  // of the oldest batch
+    bool may_be_stored_ = false;  // an attempt to store the oldest batch had an unknown outcome
+};
+
+}  // namespace sedge::gateway
