@@ -7,7 +7,7 @@
 
 #include "client/produce/producer_impl.h"
 #include "schema/limits.h"
-#include "schema/util/quantity.h"
+#include "schema/topics/topic_settings.h"
 #include "schema/util/utf8.h"
 
 namespace sedge {
@@ -45,13 +45,6 @@ std::size_t payload_bytes(const ProducerRecord& record) {
     std::size_t bytes = (record.key ? record.key->size() : 0) + (record.value ? record.value->size() : 0);
     for (const auto& header : record.headers) bytes += header.name.size() + header.value.size() + kRecordFramingBytes;
     return bytes;
-}
-
-std::size_t max_batch_bytes_of(const TopicInfo& topic) {
-    std::uint64_t bytes = limits::kDefaultBatchBytes;
-    for (const auto& [key, value] : topic.config)
-        if (key == "max_batch_bytes") bytes = parse_size_bytes(value).value_or(bytes);
-    return static_cast<std::size_t>(std::clamp<std::uint64_t>(bytes, limits::kMinBatchBytes, limits::kMaxBatchBytes));
 }
 
 bool is_compacted(const TopicInfo& topic) {

@@ -7,6 +7,7 @@
 #include "client/cli/backup/patterns.h"
 #include "client/cli/parse.h"
 #include "schema/batch/crc32c.h"
+#include "schema/topics/topic_settings.h"
 #include "schema/util/quantity.h"
 
 namespace sedge::cli::backup {
@@ -204,11 +205,7 @@ Status RestorePlanner::choose_config(TopicPlan& topic) {
     for (const std::string& setting : arguments_.config) {
         const std::size_t equals = setting.find('=');
         const std::string name(trimmed(setting.substr(0, equals)));
-        // A description leaves these out while they do not apply.
-        if (name == "tombstone_retention" || name == "compaction_lag" || name == "max_compaction_lag" ||
-            name == "timestamps") {
-            config.try_emplace(name);
-        }
+        if (find_topic_setting(name) != nullptr) config.try_emplace(name);  // a description leaves some out
         const auto found = config.find(name);
         if (equals == std::string::npos || found == config.end()) {
             std::vector<std::string> keys;

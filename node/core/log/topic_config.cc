@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "node/core/log/topic_config_names.h"
+#include "schema/topics/topic_settings.h"
 #include "schema/util/quantity.h"
 
 namespace sedge::node {
@@ -83,29 +84,58 @@ Status set_max_compaction_lag(TopicConfig& config, std::string_view value) {
     return {};
 }
 
+Status set_durability(TopicConfig& config, std::string_view value) {
+    if (value != "fsync" && value != "os") return wrong("durability", value, "fsync or os");
+    config.sync = value == "fsync";
+    return {};
+}
+
+Status set_timestamps(TopicConfig& config, std::string_view value) {
+    if (value != "create" && value != "append") return wrong("timestamps", value, "create or append");
+    config.stamps_time = value == "append";
+    return {};
+}
+
+std::string time_or_unlimited(std::optional<std::uint64_t> time_ms) { return time_ms ? format_duration_ms(*time_ms) : "-1"; }
+
+struct SettingAccess {
+    std::string_view name;
+    Status (*set)(TopicConfig&, std::string_view value);
+    std::string (*text)(const TopicConfig&);
+    bool is_listed_if_compacted = false;
+};
+
+// In the order of kTopicSettings.
+constexpr std::array<SettingAccess, kTopicSettings.size()> kSettingAccess{{
+    {"min_insync", set_min_insync, [](const TopicConfig& c) { return std::to_string(c.min_insync); }},
+    {"retention", set_retention, [](const TopicConfig& c) { return time_or_unlimited(c.retention_ms); }},
+    {"retention_bytes", set_retention_bytes, [](const TopicConfig& c) { return c.retention_bytes ? format_size_bytes(*c.retention_bytes) : "-1"; }},
+    {"cleanup", set_cleanup, [](const TopicConfig& c) { return std::string(!c.compacts ? "delete" : c.deletes ? "compact,delete" : "compact"); }},
+    {"durability", set_durability, [](const TopicConfig& c) { return std::string(c.sync ? "fsync" : "os"); }},
+    {"max_batch_bytes", set_max_batch_bytes, [](const TopicConfig& c) { return format_size_bytes(c.max_batch_bytes); }},
+    {"tombstone_retention",
+     [](TopicConfig& c, std::string_view value) { return set_config_time(c.tombstone_retention_ms, "tombstone_retention", value); },
+     [](const TopicConfig& c) { return format_duration_ms(c.tombstone_retention_ms); }, true},
+    {"compaction_lag", [](TopicConfig& c, std::string_view value) { return set_config_time(c.compaction_lag_ms, "compaction_lag", value); },
+     [](const TopicConfig& c) { return format_duration_ms(c.compaction_lag_ms); }, true},
+    {"timestamps", set_timestamps, [](const TopicConfig& c) { return std::string(c.stamps_time ? "append" : "create"); }},
+    {"max_compaction_lag", set_max_compaction_lag, [](const TopicConfig& c) { return time_or_unlimited(c.max_compaction_lag_ms); }},
+}};
+static_assert(std::ranges::equal(kSettingAccess, kTopicSettings, {}, &SettingAccess::name, &TopicSetting::name));
+
+bool is_listed(const TopicConfig& config, std::size_t index) {
+    const SettingAccess& access = kSettingAccess[index];
+    return kTopicSettings[index].feature_level == 1 || (config.compacts && access.is_listed_if_compacted) ||
+           access.text(config) != access.text(TopicConfig{});
+}
+
 }  // namespace
 
 Status set_config(TopicConfig& config, std::string_view key, std::string_view value) {
     if (value.size() > limits::kMaxConfigValueBytes)
         return wrong(excerpt(key), value, "at most " + std::to_string(limits::kMaxConfigValueBytes) + " characters");
-    if (key == "min_insync") return set_min_insync(config, value);
-    if (key == "retention") return set_retention(config, value);
-    if (key == "retention_bytes") return set_retention_bytes(config, value);
-    if (key == "max_batch_bytes") return set_max_batch_bytes(config, value);
-    if (key == "durability") {
-        if (value != "fsync" && value != "os") return wrong(key, value, "fsync or os");
-        config.sync = value == "fsync";
-        return {};
-    }
-    if (key == "cleanup") return set_cleanup(config, value);
-    if (key == "tombstone_retention") return set_config_time(config.tombstone_retention_ms, key, value);
-    if (key == "compaction_lag") return set_config_time(config.compaction_lag_ms, key, value);
-    if (key == "max_compaction_lag") return set_max_compaction_lag(config, value);
-    if (key == "timestamps") {
-        if (value != "create" && value != "append") return wrong(key, value, "create or append");
-        config.stamps_time = value == "append";
-        return {};
-    }
+    for (const SettingAccess& access : kSettingAccess)
+        if (access.name == key) return access.set(config, value);
     const auto native = native_topic_setting(key, value);
     if (!native.ok()) return native.status();
     if (native->key.empty()) return {};
@@ -115,30 +145,17 @@ Status set_config(TopicConfig& config, std::string_view key, std::string_view va
 }
 
 std::vector<std::pair<std::string, std::string>> config_pairs(const TopicConfig& config) {
-    std::vector<std::pair<std::string, std::string>> pairs{
-        {"cleanup", !config.compacts ? "delete" : config.deletes ? "compact,delete" : "compact"},
-        {"durability", config.sync ? "fsync" : "os"},
-        {"max_batch_bytes", format_size_bytes(config.max_batch_bytes)},
-        {"min_insync", std::to_string(config.min_insync)},
-        {"retention", config.retention_ms ? format_duration_ms(*config.retention_ms) : "-1"},
-        {"retention_bytes", config.retention_bytes ? format_size_bytes(*config.retention_bytes) : "-1"},
-    };
-    if (config.compacts || config.compaction_lag_ms != 0)
-        pairs.emplace_back("compaction_lag", format_duration_ms(config.compaction_lag_ms));
-    if (config.compacts || config.tombstone_retention_ms != TopicConfig{}.tombstone_retention_ms)
-        pairs.emplace_back("tombstone_retention", format_duration_ms(config.tombstone_retention_ms));
-    if (config.stamps_time) pairs.emplace_back("timestamps", "append");
-    if (config.max_compaction_lag_ms)
-        pairs.emplace_back("max_compaction_lag", format_duration_ms(*config.max_compaction_lag_ms));
+    std::vector<std::pair<std::string, std::string>> pairs;
+    for (std::size_t i = 0; i < kSettingAccess.size(); ++i)
+        if (is_listed(config, i)) pairs.emplace_back(kSettingAccess[i].name, kSettingAccess[i].text(config));
     std::ranges::sort(pairs);
     return pairs;
 }
 
-bool needs_feature_level_2(const TopicConfig& config) {
-    return config.compacts || config.stamps_time || config.compaction_lag_ms != 0 ||
-           config.tombstone_retention_ms != TopicConfig{}.tombstone_retention_ms;
+const TopicSetting* setting_of_level(const TopicConfig& config, std::uint32_t feature_level) {
+    for (std::size_t i = 0; i < kTopicSettings.size(); ++i)
+        if (kTopicSettings[i].feature_level == feature_level && is_listed(config, i)) return &kTopicSettings[i];
+    return nullptr;
 }
-
-bool needs_feature_level_3(const TopicConfig& config) { return config.max_compaction_lag_ms.has_value(); }
 
 }  // namespace sedge::node

@@ -11,6 +11,10 @@
 #include "schema/limits.h"
 #include "schema/status.h"
 
+namespace sedge {
+struct TopicSetting;
+}
+
 namespace sedge::node {
 
 struct TopicConfig {
@@ -35,9 +39,7 @@ Status set_config(TopicConfig& config, std::string_view key, std::string_view va
 // out while it has its default and does not apply, so that 0.1 can read the descriptions of ordinary topics.
 std::vector<std::pair<std::string, std::string>> config_pairs(const TopicConfig& config);
 
-// True if release 0.1 cannot read config_pairs().
-bool needs_feature_level_2(const TopicConfig& config);
-// The same for release 0.2.
-bool needs_feature_level_3(const TopicConfig& config);
+// One of config_pairs() that only nodes of this feature level or a later one can read; nullptr if there is none.
+const TopicSetting* setting_of_level(const TopicConfig& config, std::uint32_t feature_level);
 
 }  // namespace sedge::node

@@ -3,6 +3,7 @@
 #include <array>
 #include <vector>
 
+#include "schema/topics/topic_settings.h"
 #include "schema/util/closest_name.h"
 #include "schema/util/quantity.h"
 
@@ -15,41 +16,29 @@ struct TopicKeySpelling {
     std::string_view implied_unit;  // of a value that is a bare number
 };
 
-constexpr std::array<TopicKeySpelling, 32> kTopicKeySpellings{{
-    {"min_insync", "min_insync", ""},
-    {"retention", "retention", ""},
-    {"retention_bytes", "retention_bytes", ""},  // also Kafka's retention.bytes
-    {"cleanup", "cleanup", ""},
-    {"durability", "durability", ""},
-    {"max_batch_bytes", "max_batch_bytes", ""},
-    {"tombstone_retention", "tombstone_retention", ""},
-    {"compaction_lag", "compaction_lag", ""},
-    {"max_compaction_lag", "max_compaction_lag", ""},
-    {"timestamps", "timestamps", ""},
-    {"delete.retention.ms", "tombstone_retention", "ms"},
-    {"min.compaction.lag.ms", "compaction_lag", "ms"},
-    {"max.compaction.lag.ms", "max_compaction_lag", "ms"},
-    {"message.timestamp.type", "timestamps", ""},
-    {"min.insync.replicas", "min_insync", ""},
-    {"retention.ms", "retention", "ms"},
+// Beyond those of kTopicSettings.
+constexpr std::array<TopicKeySpelling, 6> kFurtherSpellings{{
     {"retention.minutes", "retention", "m"},
     {"retention.hours", "retention", "h"},
-    {"cleanup.policy", "cleanup", ""},
-    {"max.message.bytes", "max_batch_bytes", ""},
-    // Kafka's names for the broker-wide defaults of the same settings.
-    {"log.retention.ms", "retention", "ms"},
     {"log.retention.minutes", "retention", "m"},
     {"log.retention.hours", "retention", "h"},
-    {"log.retention.bytes", "retention_bytes", ""},
-    {"log.cleanup.policy", "cleanup", ""},
-    {"log.cleaner.delete.retention.ms", "tombstone_retention", "ms"},
-    {"log.cleaner.min.compaction.lag.ms", "compaction_lag", "ms"},
-    {"log.cleaner.max.compaction.lag.ms", "max_compaction_lag", "ms"},
-    {"log.message.timestamp.type", "timestamps", ""},
-    {"message.max.bytes", "max_batch_bytes", ""},
     {"flush.messages", "durability", ""},
     {"flush.ms", "durability", ""},
 }};
+
+std::vector<TopicKeySpelling> topic_key_spellings() {
+    std::vector<TopicKeySpelling> all;
+    all.reserve(3 * kTopicSettings.size() + kFurtherSpellings.size());
+    for (const TopicSetting& each : kTopicSettings) all.push_back({each.name, each.name, ""});
+    for (const TopicSetting& each : kTopicSettings) {
+        const bool is_time = each.form == TopicSetting::Form::time || each.form == TopicSetting::Form::longest_time;
+        for (const std::string_view name : {each.kafka_name, each.kafka_broker_name}) {
+            if (!name.empty()) all.push_back({name, each.name, is_time ? "ms" : ""});
+        }
+    }
+    all.insert(all.end(), kFurtherSpellings.begin(), kFurtherSpellings.end());
+    return all;
+}
 
 // A Kafka key that has no counterpart.
 struct FixedKafkaKey {
@@ -97,21 +86,20 @@ Result<NativeTopicSetting> translate_topic_value(const TopicKeySpelling& spellin
 
 Status unknown_topic_key(std::string_view key) {
     std::vector<std::string_view> names;
-    names.reserve(kTopicKeySpellings.size());
-    for (const TopicKeySpelling& spelling : kTopicKeySpellings) names.push_back(spelling.name);
+    std::ranges::transform(topic_key_spellings(), std::back_inserter(names), &TopicKeySpelling::name);
     const std::string_view meant = closest_name(key, names);
-    return {ErrorCode::invalid_config,
-            "there is no key '" + std::string(excerpt(key)) + "'" +
-                (meant.empty() ? "" : " (did you mean " + std::string(meant) + "?)") +
-                "; known: min_insync, retention, retention_bytes, cleanup, durability, max_batch_bytes, "
-                "tombstone_retention, compaction_lag, timestamps, max_compaction_lag"};
+    std::string text = "there is no key '" + std::string(excerpt(key)) + "'";
+    if (!meant.empty()) text.append(" (did you mean ").append(meant).append("?)");
+    for (const TopicSetting& each : kTopicSettings)
+        text.append(&each == kTopicSettings.data() ? "; known: " : ", ").append(each.name);
+    return {ErrorCode::invalid_config, text};
 }
 
 }  // namespace
 
 Result<NativeTopicSetting> native_topic_setting(std::string_view key, std::string_view value) {
     const std::string folded = folded_name(excerpt(key));
-    for (const TopicKeySpelling& spelling : kTopicKeySpellings) {
+    for (const TopicKeySpelling& spelling : topic_key_spellings()) {
         if (folded_name(spelling.name) == folded) return translate_topic_value(spelling, value);
     }
     for (const FixedKafkaKey& fixed : kFixedKafkaKeys) {

@@ -14,6 +14,7 @@
 #include "node/core/planning/eligible_nodes.h"
 #include "node/core/topics/internal_topics.h"
 #include "schema/topics/mqtt_topics.h"
+#include "schema/topics/topic_settings.h"
 #include "schema/util/to_size.h"
 
 namespace sedge::node {
@@ -357,14 +358,15 @@ MeshSnapshot TopicManager::snapshot_for(const Topic& topic) const {
 }
 
 Status TopicManager::check_feature_level(const TopicDescription& before, const TopicDescription& after) const {
-    if (needs_feature_level_3(after.config) && cluster_.feature_level() < kFeatureLevel3) {
+    const TopicSetting* const newest = setting_of_level(after.config, kFeatureLevel3);
+    if (newest != nullptr && cluster_.feature_level() < kFeatureLevel3) {
         if (lowest_feature_level(cluster_.members()) >= kFeatureLevel3)
             return {ErrorCode::busy, "the mesh is about to reach feature level 3; try again"};
-        return {ErrorCode::invalid_config,
-                "max_compaction_lag (Kafka's max.compaction.lag.ms) is available only after every node has been "
-                "upgraded to release 0.3 (see: sedge cluster info)"};
+        return {ErrorCode::invalid_config, std::string(newest->name) + " (Kafka's " + std::string(newest->kafka_name) +
+                                               ") is available only after every node has been "
+                                               "upgraded to release 0.3 (see: sedge cluster info)"};
     }
-    const bool has_new_keys = needs_feature_level_2(after.config);
+    const bool has_new_keys = setting_of_level(after.config, kFeatureLevel2) != nullptr;
     if ((after.placement == before.placement && !has_new_keys) || cluster_.feature_level() >= kFeatureLevel2) return {};
     if (lowest_feature_level(cluster_.members()) >= kFeatureLevel2)
         return {ErrorCode::busy, "the mesh is about to reach feature level 2; try again"};

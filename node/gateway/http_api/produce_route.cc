@@ -14,6 +14,7 @@
 #include "node/gateway/session/batch_queue.h"
 #include "schema/msgpack.h"
 #include "schema/topics/partitioner.h"
+#include "schema/topics/topic_settings.h"
 #include "schema/util/quantity.h"
 
 namespace sedge::gateway {
@@ -39,13 +40,6 @@ std::size_t bytes_of(const std::vector<JsonRecord>& records) {
         for (const auto& [name, value] : record.headers) bytes += name.size() + (value ? value->size() : 0);
     }
     return bytes;
-}
-
-std::size_t batch_limit_of(const TopicInfo& topic) {
-    for (const auto& [key, value] : topic.config) {
-        if (key == "max_batch_bytes") return static_cast<std::size_t>(parse_size_bytes(value).value_or(0));
-    }
-    return limits::kDefaultBatchBytes;
 }
 
 class RecordWrite : public std::enable_shared_from_this<RecordWrite> {
@@ -119,7 +113,7 @@ void RecordWrite::send_batches(const TopicInfo& topic) {
             .push_back(i);
     }
     for (const auto& [partition, records] : by_partition) {
-        const Status status = pack(records, batch_limit_of(topic), lanes_.emplace_back(Lane{partition}));
+        const Status status = pack(records, max_batch_bytes_of(topic), lanes_.emplace_back(Lane{partition}));
         if (!status.ok()) return call_.fail(status);
     }
     std::vector<JsonRecord>().swap(records_);

@@ -1,17 +1,12 @@
 #include "node/gateway/link/topic_copy.h"
 
 #include <algorithm>
-#include <array>
 #include <string_view>
 
-#include "schema/util/quantity.h"
+#include "schema/topics/topic_settings.h"
 
 namespace sedge::gateway::link {
 namespace {
-
-// Retention, durability and replicas suit a mesh's disks and nodes, so the receiver's defaults apply.
-constexpr std::array<std::string_view, 4> kInheritedSettings = {"cleanup", "tombstone_retention", "compaction_lag",
-                                                                "max_batch_bytes"};
 
 // True if `source` looks like a name that the link's template has made: "up.t" for "up.{topic}".
 bool repeats_template(const LinkRoute& route, const std::string& source) {
@@ -73,9 +68,11 @@ void TopicCopy::describe_source() {
 
 void TopicCopy::on_source(std::uint64_t now_ms, const TopicInfo& source) {
     config_.clear();
-    for (const std::string_view key : kInheritedSettings) {
-        const auto setting = std::ranges::find_if(source.config, [&](const auto& each) { return each.first == key; });
-        if (setting != source.config.end() && setting->second.size() <= limits::kMaxConfigValueBytes)
+    for (const TopicSetting& known : kTopicSettings) {
+        const auto setting =
+            std::ranges::find_if(source.config, [&](const auto& each) { return each.first == known.name; });
+        if (known.is_inherited && setting != source.config.end() &&
+            setting->second.size() <= limits::kMaxConfigValueBytes)
             config_.push_back(*setting);
     }
     for (const PartitionInfo& info : source.partitions) {
@@ -139,10 +136,7 @@ void TopicCopy::on_target(const TopicInfo& target) {
         pair_->target_partitions = 0;
         for (const auto& copy : partitions_) copy->begin_audit();
     }
-    std::uint64_t limit = limits::kDefaultBatchBytes;
-    for (const auto& [key, value] : target.config)
-        if (key == "max_batch_bytes") limit = parse_size_bytes(value).value_or(limit);
-    limit = std::clamp<std::uint64_t>(limit, limits::kMinBatchBytes, limits::kMaxBatchBytes);
+    const std::uint64_t limit = max_batch_bytes_of(target);
     if (std::exchange(pair_->max_batch_bytes, limit) != limit) pair_->is_limit_too_low = false;
     pair_->is_target_in_doubt = false;
     if (does_target_fit_ || count == pair_->source_partitions) return adopt_target(count);

@@ -2,8 +2,7 @@
 
 #include <utility>
 
-#include "schema/util/quantity.h"
-#include "schema/util/to_size.h"
+#include "schema/topics/topic_settings.h"
 
 namespace sedge::gateway {
 namespace {
@@ -46,11 +45,7 @@ void TopicLookup::on_reply(const Reply& reply) {
             reply.now_ms, "topic '" + topic_ + "' does not exist; create it with `sedge topic create " + topic_ + "`");
     }
     const TopicInfo& topic = std::get<TopicResponse>(reply.body).topic;
-    TopicLayout layout{topic.id, static_cast<std::uint32_t>(topic.partitions.size())};
-    for (const auto& [key, value] : topic.config) {
-        if (key == "max_batch_bytes")
-            layout.max_batch_bytes = to_size(parse_size_bytes(value).value_or(layout.max_batch_bytes));
-    }
+    const TopicLayout layout{topic.id, static_cast<std::uint32_t>(topic.partitions.size()), max_batch_bytes_of(topic)};
     retry_.on_success();
     is_wanted_ = false;
     partitions_ = layout.partitions;

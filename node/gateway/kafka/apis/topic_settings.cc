@@ -6,38 +6,33 @@
 
 #include "schema/limits.h"
 #include "schema/text/ascii.h"
+#include "schema/topics/topic_settings.h"
 #include "schema/util/quantity.h"
 
 namespace sedge::gateway::kafka {
 namespace {
 
 using SettingType = DescribedSetting::Type;
-enum class SettingForm : std::uint8_t { same, milliseconds, longest_time, bytes, timestamp_type };
+using SettingForm = TopicSetting::Form;
 
-struct MappedKey {
-    std::string_view name;
-    std::string_view broker_name;
-    std::string_view native;
-    SettingForm form;
-    SettingType type;
-    std::string_view unlisted{};  // the native value of a topic that does not list the setting
-};
+SettingType kafka_type(const TopicSetting& setting) {
+    switch (setting.form) {
+        case SettingForm::word:
+        case SettingForm::timestamp_type: return SettingType::string;
+        case SettingForm::list: return SettingType::list;
+        case SettingForm::count:
+        case SettingForm::small_size: return SettingType::int32;
+        default: return SettingType::int64;
+    }
+}
 
-constexpr std::array<MappedKey, 9> kMappedKeys{{
-    {"cleanup.policy", "log.cleanup.policy", "cleanup", SettingForm::same, SettingType::list},
-    {"delete.retention.ms", "log.cleaner.delete.retention.ms", "tombstone_retention", SettingForm::milliseconds,
-     SettingType::int64, "1d"},
-    {"max.compaction.lag.ms", "log.cleaner.max.compaction.lag.ms", "max_compaction_lag", SettingForm::longest_time,
-     SettingType::int64, "-1"},
-    {"max.message.bytes", "message.max.bytes", "max_batch_bytes", SettingForm::bytes, SettingType::int32},
-    {"message.timestamp.type", "log.message.timestamp.type", "timestamps", SettingForm::timestamp_type,
-     SettingType::string, "create"},
-    {"min.compaction.lag.ms", "log.cleaner.min.compaction.lag.ms", "compaction_lag", SettingForm::milliseconds,
-     SettingType::int64, "0s"},
-    {"min.insync.replicas", "min.insync.replicas", "min_insync", SettingForm::same, SettingType::int32},
-    {"retention.bytes", "log.retention.bytes", "retention_bytes", SettingForm::bytes, SettingType::int64},
-    {"retention.ms", "log.retention.ms", "retention", SettingForm::milliseconds, SettingType::int64},
-}};
+// The settings that Kafka has too, in the order of its names.
+std::vector<TopicSetting> mapped_keys() {
+    std::vector<TopicSetting> keys(kTopicSettings.begin(), kTopicSettings.end());
+    std::erase_if(keys, [](const TopicSetting& each) { return each.kafka_name.empty(); });
+    std::ranges::sort(keys, {}, &TopicSetting::kafka_name);
+    return keys;
+}
 
 struct FixedKey {
     std::string_view name;
@@ -83,18 +78,19 @@ bool syncs_each_write(const Settings& settings) {
     return std::ranges::count(settings, Settings::value_type{"durability", "os"}) == 0;
 }
 
-std::string_view native_value(const Settings& settings, const MappedKey& key) {
+std::string_view native_value(const Settings& settings, const TopicSetting& key) {
     for (const auto& [name, value] : settings) {
-        if (name == key.native) return value;
+        if (name == key.name) return value;
     }
-    return key.unlisted;
+    return key.unlisted_value;
 }
 
-std::string kafka_value(const Settings& settings, const MappedKey& key) {
+std::string kafka_value(const Settings& settings, const TopicSetting& key) {
     const std::string_view value = native_value(settings, key);
     if (key.form == SettingForm::timestamp_type) return value == "append" ? "LogAppendTime" : "CreateTime";
-    if (key.form == SettingForm::same) return std::string(value);
-    const auto number = key.form == SettingForm::bytes ? parse_size_bytes(value) : parse_duration_ms(value);
+    const bool is_size = key.form == SettingForm::size || key.form == SettingForm::small_size;
+    if (!is_size && kafka_type(key) != SettingType::int64) return std::string(value);
+    const auto number = is_size ? parse_size_bytes(value) : parse_duration_ms(value);
     if (number) return std::to_string(*number);
     return std::string(key.form == SettingForm::longest_time ? kLongestTime : "-1");
 }
@@ -122,11 +118,11 @@ Status check_fixed_value(const FixedKey& key, std::string_view value) {
 }
 
 // The node reads Kafka's keys and units. These are the values that only Kafka takes.
-std::string_view adapted_value(const MappedKey& key, std::string_view value) {
+std::string_view adapted_value(const TopicSetting& key, std::string_view value) {
     // Applications raise this limit as a precaution, and most of them never reach it.
     static_assert(limits::kMaxBatchBytes == 4U << 20);
-    if (key.native == "max_batch_bytes" && parse_whole_number(value).value_or(0) > limits::kMaxBatchBytes) return "4MB";
-    if (key.native != "retention" && key.native != "retention_bytes") return value;
+    if (key.name == "max_batch_bytes" && parse_whole_number(value).value_or(0) > limits::kMaxBatchBytes) return "4MB";
+    if (key.name != "retention" && key.name != "retention_bytes") return value;
     if (value == kLongestTime) return "-1";
     return value == "0" ? "1" : value;
 }
@@ -135,9 +131,10 @@ std::string_view adapted_value(const MappedKey& key, std::string_view value) {
 
 std::vector<DescribedSetting> describe_topic_settings(const KafkaPolicy& policy, const Settings& native) {
     std::vector<DescribedSetting> settings;
-    for (const MappedKey& key : kMappedKeys) {
+    for (const TopicSetting& key : mapped_keys()) {
         const std::string value = kafka_value(native, key);
-        settings.push_back({key.name, value, key.type, value == kafka_value(policy.default_settings, key)});
+        settings.push_back(
+            {key.kafka_name, value, kafka_type(key), value == kafka_value(policy.default_settings, key)});
     }
     const bool syncs = syncs_each_write(native);
     for (const auto& [name, value] : kFlushKeys) {
@@ -153,8 +150,9 @@ std::vector<DescribedSetting> describe_broker_settings(const KafkaPolicy& policy
         {"auto.create.topics.enable", policy.creates_topics ? "true" : "false", SettingType::boolean, true, true},
         {"default.replication.factor", std::to_string(replicas), SettingType::int32, true, true},
         {"num.partitions", std::to_string(policy.default_partitions), SettingType::int32, true, true}};
-    for (const MappedKey& key : kMappedKeys) {
-        settings.push_back({key.broker_name, kafka_value(policy.default_settings, key), key.type, true, true});
+    for (const TopicSetting& key : mapped_keys()) {
+        settings.push_back(
+            {key.kafka_broker_name, kafka_value(policy.default_settings, key), kafka_type(key), true, true});
     }
     return settings;
 }
@@ -179,12 +177,12 @@ Status add_native_setting(const KafkaPolicy& policy, std::string_view key, std::
         if (!value || parse_whole_number(*value)) return {};
         return {ErrorCode::invalid_config, std::string(key) + " must be a whole number"};
     }
-    for (const MappedKey& mapped : kMappedKeys) {
-        if (mapped.name != key) continue;
+    for (const TopicSetting& mapped : mapped_keys()) {
+        if (mapped.kafka_name != key) continue;
         if (value) {
             value = adapted_value(mapped, *value);
         } else {
-            key = mapped.native;
+            key = mapped.name;
             value = native_value(policy.default_settings, mapped);
         }
     }
@@ -197,8 +195,8 @@ Status add_native_setting(const KafkaPolicy& policy, std::string_view key, std::
 
 Settings default_native_settings(const KafkaPolicy& policy) {
     Settings native;
-    for (const MappedKey& key : kMappedKeys)
-        native.emplace_back(key.native, native_value(policy.default_settings, key));
+    for (const TopicSetting& key : mapped_keys())
+        native.emplace_back(key.name, native_value(policy.default_settings, key));
     return native;
 }
 

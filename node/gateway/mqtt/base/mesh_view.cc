@@ -6,9 +6,8 @@
 #include "node/gateway/mqtt/codec/topic_names.h"
 #include "node/gateway/session/node_roles.h"
 #include "schema/topics/partitioner.h"
+#include "schema/topics/topic_settings.h"
 #include "schema/util/little_endian.h"
-#include "schema/util/quantity.h"
-#include "schema/util/to_size.h"
 
 namespace sedge::gateway::mqtt {
 namespace {
@@ -110,9 +109,7 @@ void MappedTopic::on_reply(const Reply& reply) {
         return context_.on_failure(retry_, action + " the topic '" + name_ + "'", error->status);
     }
     const TopicInfo& info = std::get<TopicResponse>(reply.body).topic;
-    for (const auto& [key, value] : info.config) {
-        if (key == "max_batch_bytes") max_batch_bytes_ = to_size(parse_size_bytes(value).value_or(max_batch_bytes_));
-    }
+    max_batch_bytes_ = max_batch_bytes_of(info);
     if (std::exchange(tag_, tag_of(info.id)) != tag_of(info.id)) most_replicas_ = 0;
     if (!info.partitions.empty()) most_replicas_ = std::max(most_replicas_, info.partitions.front().replicas.size());
     partitions_ = static_cast<std::uint32_t>(info.partitions.size());

@@ -47,14 +47,14 @@ TEST_CASE("the keys of compaction have Kafka's spellings too", "[topic_config_na
 
 TEST_CASE("release 0.1 meets a new key only in a topic that needs feature level 2", "[topic_config_names]") {
     CHECK(config_pairs({}).size() == 6);
-    CHECK_FALSE(needs_feature_level_2({}));
+    CHECK(setting_of_level({}, 2) == nullptr);
     for (const auto& [key, value] : {std::pair{"cleanup", "compact"},
                                      {"cleanup", "compact,delete"},
                                      {"timestamps", "append"},
                                      {"compaction_lag", "1m"},
                                      {"tombstone_retention", "0"}}) {
         const TopicConfig config = topic_config_with(key, value);
-        CHECK(needs_feature_level_2(config));
+        CHECK(setting_of_level(config, 2) != nullptr);
         TopicConfig decoded;
         for (const auto& each : config_pairs(config)) REQUIRE(set_config(decoded, each.first, each.second).ok());
         CHECK(decoded == config);

@@ -1,0 +1,62 @@
+// The settings of a topic, and what nodes, gateways, links and the command line have to know about each.
+#pragma once
+
+#include <algorithm>
+#include <array>
+#include <cstdint>
+#include <string_view>
+
+#include "schema/limits.h"
+#include "schema/response.h"
+#include "schema/util/quantity.h"
+
+namespace sedge {
+
+struct TopicSetting {
+    // What a value is. Kafka writes each form in its own way.
+    enum class Form : std::uint8_t { word, list, count, size, small_size, time, longest_time, timestamp_type };
+
+    std::string_view name;
+    Form form = Form::word;
+    std::string_view kafka_name{};         // empty: Kafka has no such setting
+    std::string_view kafka_broker_name{};  // of its default at a broker
+    bool is_inherited = false;             // by a topic that a link creates; the others suit a mesh's disks and nodes
+    // A setting of a later level is left out of a description while it has `unlisted_value`, so that older nodes can
+    // read the descriptions of ordinary topics.
+    std::uint32_t feature_level = 1;
+    std::string_view unlisted_value{};
+};
+
+inline constexpr auto kTopicSettings = [] {
+    using enum TopicSetting::Form;
+    return std::to_array<TopicSetting>({
+        {"min_insync", count, "min.insync.replicas", "min.insync.replicas"},
+        {"retention", time, "retention.ms", "log.retention.ms"},
+        {"retention_bytes", size, "retention.bytes", "log.retention.bytes"},
+        {"cleanup", list, "cleanup.policy", "log.cleanup.policy", true},
+        {"durability", word},
+        {"max_batch_bytes", small_size, "max.message.bytes", "message.max.bytes", true},
+        {"tombstone_retention", time, "delete.retention.ms", "log.cleaner.delete.retention.ms", true, 2, "1d"},
+        {"compaction_lag", time, "min.compaction.lag.ms", "log.cleaner.min.compaction.lag.ms", true, 2, "0s"},
+        {"timestamps", timestamp_type, "message.timestamp.type", "log.message.timestamp.type", false, 2, "create"},
+        {"max_compaction_lag", longest_time, "max.compaction.lag.ms", "log.cleaner.max.compaction.lag.ms", false, 3,
+         "-1"},
+    });
+}();
+
+// nullptr if there is none.
+constexpr const TopicSetting* find_topic_setting(std::string_view name) {
+    const auto* const found = std::ranges::find(kTopicSettings, name, &TopicSetting::name);
+    return found == kTopicSettings.end() ? nullptr : found;
+}
+
+// Of a topic that was described.
+inline std::size_t max_batch_bytes_of(const TopicInfo& topic) {
+    std::uint64_t bytes = limits::kDefaultBatchBytes;
+    for (const auto& [key, value] : topic.config) {
+        if (key == "max_batch_bytes") bytes = parse_size_bytes(value).value_or(bytes);
+    }
+    return static_cast<std::size_t>(std::clamp<std::uint64_t>(bytes, limits::kMinBatchBytes, limits::kMaxBatchBytes));
+}
+
+}  // namespace sedge
