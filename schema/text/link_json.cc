@@ -1,67 +1,61 @@
 #include "schema/text/link_json.h"
 
-#include <nlohmann/json.hpp>
+#include "schema/text/json_views.h"
 
 namespace sedge {
 namespace {
 
-using LinkJson = nlohmann::ordered_json;
+using namespace json_views;
 
-// A stall's message may quote the far side, whose text need not be UTF-8.
-std::string link_text(const LinkJson& json) { return json.dump(-1, ' ', false, LinkJson::error_handler_t::replace); }
+Json time_or_null(std::uint64_t wall_ms) { return wall_ms == 0 ? Json() : Json(wall_ms); }
 
-LinkJson text_or_null(const std::string& text) { return text.empty() ? LinkJson() : LinkJson(text); }
-LinkJson time_or_null(std::uint64_t wall_ms) { return wall_ms == 0 ? LinkJson() : LinkJson(wall_ms); }
-
-LinkJson stall_view(const std::optional<LinkStall>& stall) {
+Json stall_view(const std::optional<LinkStall>& stall) {
     if (!stall) return {};
     return {{"reason", stall->reason}, {"message", stall->message}, {"since_ms", time_or_null(stall->since_ms)}};
 }
 
-LinkJson gaps_view(const LinkGaps& gaps) {
-    return {{"records", gaps.records}, {"last_ms", time_or_null(gaps.last_ms)}};
-}
+Json gaps_view(const LinkGaps& gaps) { return {{"records", gaps.records}, {"last_ms", time_or_null(gaps.last_ms)}}; }
 
-LinkJson definition_view(const LinkDefinition& link) {
-    LinkJson priorities = LinkJson::array();
+Json definition_view(const LinkDefinition& link) {
+    Json priorities = Json::array();
     for (const TopicPriority& each : link.topic_priorities)
         priorities.push_back({{"pattern", each.pattern}, {"priority", each.priority}});
     return {{"link", link.name},
             {"remotes", link.remotes},
             {"push", link.push},
             {"pull", link.pull},
-            {"as", text_or_null(link.as)},
-            {"rate_limit", link.rate == 0 ? LinkJson() : LinkJson(link.rate)},
+            {"as", or_null(link.as)},
+            {"rate_limit", link.rate == 0 ? Json() : Json(link.rate)},
             {"priority", link.priority},
             {"topic_priorities", std::move(priorities)},
             {"keep_until_sent", link.keep_until_sent},
             {"compression", link.compression},
             {"paused", link.paused},
-            {"remote_mesh_key", text_or_null(link.remote_mesh_key)},
-            {"public_key", text_or_null(link.public_key)},
+            {"remote_mesh_key", or_null(link.remote_mesh_key)},
+            {"public_key", or_null(link.public_key)},
             {"created_ms", time_or_null(link.created_ms)}};
 }
 
-LinkJson summary_view(const LinkInfo& info) {
+Json summary_view(const LinkInfo& info) {
     const LinkStatus& status = info.status;
-    LinkJson json = definition_view(info.link);
-    json.update({{"node", text_or_null(info.node)},
+    Json json = definition_view(info.link);
+    json.update({{"node", or_null(info.node)},
                  {"state", to_string(status.state)},
                  {"stall", stall_view(status.stall)},
-                 {"remote_mesh", text_or_null(status.remote_mesh)},
+                 {"remote_mesh", or_null(status.remote_mesh)},
                  {"last_contact_ms", time_or_null(status.last_contact_ms)},
                  {"lag_records", status.lag_records},
                  {"lag_bytes", status.lag_bytes},
                  {"rate", status.rate},
-                 {"catch_up_ms", status.catch_up_ms ? LinkJson(*status.catch_up_ms) : LinkJson()},
+                 {"catch_up_ms", or_null(status.catch_up_ms)},
                  {"copied_records", status.copied_records},
                  {"copied_bytes", status.copied_bytes},
                  {"gaps", gaps_view(status.gaps)}});
     return json;
 }
 
-LinkJson linked_topic_view(const LinkTopicStatus& topic) {
-    LinkJson partitions = LinkJson::array();
+Json linked_topic_view(const LinkTopicStatus& topic) {
+    Json partitions = Json::array();
     for (const LinkPartitionStatus& each : topic.partitions)
         partitions.push_back({{"partition", each.partition.value}, {"sent", each.sent.value}, {"end", each.end.value}});
     return {{"topic", topic.topic},
@@ -77,23 +71,23 @@ LinkJson linked_topic_view(const LinkTopicStatus& topic) {
 }  // namespace
 
 std::string link_json(const LinkInfo& link) {
-    LinkJson json = summary_view(link);
-    LinkJson& topics = json["topics"] = LinkJson::array();
+    Json json = summary_view(link);
+    Json& topics = json["topics"] = Json::array();
     for (const LinkTopicStatus& topic : link.status.topics) topics.push_back(linked_topic_view(topic));
-    return link_text(json);
+    return dumped(json);
 }
 
 std::string links_json(const ListLinksResponse& list) {
-    LinkJson links = LinkJson::array();
+    Json links = Json::array();
     for (const LinkInfo& link : list.links) links.push_back(summary_view(link));
-    return link_text({{"links", std::move(links)}});
+    return dumped({{"links", std::move(links)}});
 }
 
 std::string link_change_json(const LinkResponse& change) {
-    LinkJson json = definition_view(change.link);
+    Json json = definition_view(change.link);
     json["changed"] = change.changed;
     if (!change.warning.empty()) json["warning"] = change.warning;
-    return link_text(json);
+    return dumped(json);
 }
 
 }  // namespace sedge

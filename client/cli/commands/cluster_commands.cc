@@ -28,7 +28,7 @@ int cluster_info(const Context& context) {
     const auto cluster = admin.cluster_info();
     if (!cluster.ok()) return report_failure(context, "cluster info", cluster.status(), admin.last_node());
     const MovesResponse moves = moves_if_known(context, admin.last_node());
-    if (context.json) return print(json_of(*cluster, moves.count)) ? kDone : kLeftUndone;
+    if (context.json) return print(cluster_json(*cluster, kIndented, moves.count)) ? kDone : kLeftUndone;
     const bool has_retiring = std::ranges::any_of(cluster->nodes, [](const NodeInfo& node) { return !node.retiring.empty(); });
     std::vector<std::string> titles{"NODE", "ADDRESS", "STATE", "VERSION", "VOTER", "LABELS"};
     if (has_retiring) titles.emplace_back("RETIRING");
@@ -65,7 +65,7 @@ int cluster_voters(const Context& context) {
     Admin admin(context.connect_options(), context.timeout_ms);
     const auto cluster = admin.cluster_info();
     if (!cluster.ok()) return report_failure(context, "cluster voters", cluster.status(), admin.last_node());
-    if (context.json) return print(json_of_voters(*cluster)) ? kDone : kLeftUndone;
+    if (context.json) return print(voters_json(*cluster, kIndented)) ? kDone : kLeftUndone;
     Table table({"NODE", "STATE", "VOTES", "NEXT"});
     for (const auto& node : cluster->nodes) {
         const bool next = std::find(cluster->next_voters.begin(), cluster->next_voters.end(), node.name) != cluster->next_voters.end();
@@ -80,7 +80,7 @@ int cluster_health(const Context& context) {
     const auto health = admin.cluster_health();
     if (!health.ok()) return report_failure(context, "cluster health", health.status(), admin.last_node());
     const int code = health->healthy ? kDone : kRefused;
-    if (context.json) return print(json_of(*health)) ? code : static_cast<int>(kLeftUndone);
+    if (context.json) return print(health_json(*health, kIndented)) ? code : static_cast<int>(kLeftUndone);
     std::string text = in_tone(health->healthy ? "healthy" : "not healthy", health->healthy ? Tone::good : Tone::bad, context.display) + "\n";
     if (!health->problems.empty()) {
         Table table({"PROBLEM", "SUBJECT", "WHAT TO DO"});

@@ -18,31 +18,10 @@
 namespace sedge::cli {
 namespace {
 
-// What the group has committed or its members own, by topic and partition.
-std::vector<GroupLag> partitions_of(const DescribeGroupResponse& group) {
-    std::map<Place, GroupLag> lags;
-    const auto lag_of = [&](const std::string& topic, PartitionIndex partition) -> GroupLag& {
-        GroupLag& lag = lags[{topic, partition.value}];
-        lag.topic = topic;
-        lag.partition = partition;
-        return lag;
-    };
-    for (const auto& each : group.offsets) {
-        GroupLag& lag = lag_of(each.topic, each.partition);
-        lag.committed = each.offset;
-        lag.metadata = each.metadata;
-    }
-    for (const auto& member : group.members)
-        for (const auto& [topic, partition] : member.partitions) lag_of(topic, partition).member = member.member;
-    std::vector<GroupLag> out;
-    for (auto& [place, lag] : lags) out.push_back(std::move(lag));
-    return out;
-}
-
 // Adds the ends as they are now. A partition without a leader has none, and keeps nobody from seeing the others.
-Status add_ends(Admin& admin, std::vector<GroupLag>& lags) {
+Status add_ends(Admin& admin, std::vector<PartitionLag>& lags) {
     std::optional<TopicInfo> topic;
-    for (GroupLag& lag : lags) {
+    for (PartitionLag& lag : lags) {
         if (!topic || topic->name != lag.topic) {
             auto described = admin.describe_topic(lag.topic);
             const bool is_deleted = !described.ok() && described.status().code == ErrorCode::unknown_topic;
@@ -83,10 +62,10 @@ std::string table_of_members(const Context& context, const std::vector<GroupMemb
     return table.text(context.display);
 }
 
-std::string table_of_partitions(const Context& context, const std::vector<GroupLag>& lags) {
-    const bool has_metadata = std::ranges::any_of(lags, [](const GroupLag& each) { return !each.metadata.empty(); });
+std::string table_of_partitions(const Context& context, const std::vector<PartitionLag>& lags) {
+    const bool has_metadata = std::ranges::any_of(lags, [](const PartitionLag& each) { return !each.metadata.empty(); });
     Table table(cells({"TOPIC", "PARTITION", "COMMITTED", "END", "LAG", "MEMBER", "METADATA"}, has_metadata));
-    for (const GroupLag& each : lags) {
+    for (const PartitionLag& each : lags) {
         const std::string shown(excerpt(each.metadata));  // --json has all of it
         table.row(cells({each.topic, std::to_string(each.partition.value), text_or(each.committed, "none"), text_or(each.end, "?"), text_or(each.lag(), "?"),
                          each.member.empty() ? "none" : each.member, shown.size() < each.metadata.size() ? shown + "..." : shown}, has_metadata));
@@ -114,7 +93,7 @@ Result<std::vector<PartitionIndex>> chosen_partitions(Admin& admin, const GroupA
 // What --dry-run prints: where the group would go on, beside where it is.
 int show_planned_seek(const Context& context, const std::string& name, const DescribeGroupResponse& group, const std::vector<CommittedOffset>& offsets) {
     if (!group.members.empty()) complain("note: group " + name + " has members at the moment; stop them before the real seek");
-    if (context.json) return print(json_of_seek(name, offsets, true)) ? kDone : kLeftUndone;
+    if (context.json) return print(committed_json(name, offsets, true, kIndented)) ? kDone : kLeftUndone;
     Offsets committed;
     for (const auto& each : group.offsets) committed[{each.topic, each.partition.value}] = each.offset;
     std::string text;
@@ -144,9 +123,9 @@ int group_describe(const Context& context, const GroupArguments& arguments) {
     const auto what = "describe group " + arguments.name;
     const auto group = admin.describe_group(arguments.name);
     if (!group.ok()) return report_failure(context, what, with_suggestion(admin, group.status(), arguments.name), admin.last_node());
-    std::vector<GroupLag> lags = partitions_of(*group);
+    std::vector<PartitionLag> lags = partitions_of_group(*group);
     if (const Status status = add_ends(admin, lags); !status.ok()) return report_failure(context, what, status, admin.last_node());
-    if (context.json) return print(json_of(arguments.name, *group, lags)) ? kDone : kLeftUndone;
+    if (context.json) return print(group_json(arguments.name, *group, lags, kIndented)) ? kDone : kLeftUndone;
     std::string text = "group    " + arguments.name + "\nmembers  " + std::to_string(group->members.size()) + "\n";
     if (group->classic) text += lines_of_classic(*group->classic);
     if (!group->members.empty()) text += "\n" + table_of_members(context, group->members);
@@ -182,7 +161,7 @@ int group_seek(const Context& context, const GroupArguments& arguments) {
     if (const Status status = admin.seek_group(arguments.name, offsets); !status.ok()) return fail(status);
     if (!before.ok() && before.status().code == ErrorCode::unknown_group)
         complain("there was no group " + arguments.name + " before; if you meant another one, see `sedge group list`");
-    if (context.json) return print(json_of_seek(arguments.name, offsets, false)) ? kDone : kLeftUndone;
+    if (context.json) return print(committed_json(arguments.name, offsets, false, kIndented)) ? kDone : kLeftUndone;
     std::string text;
     for (const auto& each : offsets)
         text += "group " + arguments.name + " goes on at offset " + std::to_string(each.offset.value) + " of " + each.topic + " partition " +
@@ -194,7 +173,7 @@ int group_delete(const Context& context, const GroupArguments& arguments) {
     Admin admin(context.connect_options(), context.timeout_ms);
     const auto status = admin.delete_group(arguments.name);
     if (!status.ok()) return report_failure(context, "delete group " + arguments.name, with_suggestion(admin, status, arguments.name), admin.last_node());
-    return print(context.json ? json_of_deleted_group(arguments.name) : "group " + arguments.name + " deleted\n") ? kDone : kLeftUndone;
+    return print(context.json ? deleted_group_json(arguments.name, kIndented) : "group " + arguments.name + " deleted\n") ? kDone : kLeftUndone;
 }
 
 }  // namespace sedge::cli

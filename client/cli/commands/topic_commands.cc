@@ -123,7 +123,7 @@ int topic_delete(const Context& context, const TopicArguments& arguments) {
     Admin admin(context.connect_options(), context.timeout_ms);
     const auto status = admin.delete_topic(arguments.name);
     if (!status.ok()) return report_topic_failure(context, admin, "delete", arguments.name, status);
-    return print(context.json ? json_of_deleted(arguments.name) : "topic " + arguments.name + " deleted\n") ? kDone : kLeftUndone;
+    return print(context.json ? deleted_topic_json(arguments.name, kIndented) : "topic " + arguments.name + " deleted\n") ? kDone : kLeftUndone;
 }
 
 int topic_recover(const Context& context, const TopicArguments& arguments) {
@@ -135,7 +135,7 @@ int topic_recover(const Context& context, const TopicArguments& arguments) {
     const auto partition = arguments.partition ? std::optional(PartitionIndex{*arguments.partition}) : std::nullopt;
     const auto recovered = admin.recover_topic(arguments.name, partition, arguments.damaged);
     if (!recovered.ok()) return report_topic_failure(context, admin, "recover", arguments.name, recovered.status());
-    if (context.json) return print(json_of_recovered(arguments.name, *recovered)) ? kDone : kLeftUndone;
+    if (context.json) return print(recovered_json(arguments.name, *recovered, kIndented)) ? kDone : kLeftUndone;
     std::string text;
     for (const auto& each : *recovered) {
         text += "partition " + std::to_string(each.partition.value) + " goes on at node " + printable(each.node);

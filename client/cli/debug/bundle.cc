@@ -2,13 +2,13 @@
 #include <algorithm>
 #include <cctype>
 #include <future>
-#include <nlohmann/json.hpp>
 
 #include "client/cli/debug/commands.h"
 #include "client/cli/debug/tar_writer.h"
 #include "client/cli/output/complaint.h"
 #include "client/cli/output/json_output.h"
 #include "client/cli/output/output.h"
+#include "schema/text/json_views.h"
 #include "schema/text/link_json.h"
 #include "schema/util/printable.h"
 #include "schema/version.h"
@@ -86,35 +86,24 @@ BundlePart collect_groups(Admin& admin) {
                 part.lacks("group '" + names[i] + "'", described[i].status());
                 continue;
             }
-            std::vector<GroupLag> offsets;
+            std::vector<PartitionLag> offsets;
             for (const CommittedOffset& each : described[i]->offsets)
                 offsets.push_back({each.topic, each.partition, each.offset, std::nullopt, {}});
-            documents.push_back(json_of(names[i], *described[i], offsets));
+            documents.push_back(group_json(names[i], *described[i], offsets, kIndented));
         }
         return json_list(documents);
     });
 }
 
 BundlePart collect_health(Admin& admin) {
-    return BundlePart::of("health.json", admin.cluster_health(),
-                          [](const ClusterHealthResponse& health, BundlePart&) { return json_of(health); });
+    return BundlePart::of("health.json", admin.cluster_health(), [](const ClusterHealthResponse& health, BundlePart&) {
+        return health_json(health, kIndented);
+    });
 }
 
 BundlePart collect_moves(Admin& admin) {
     return BundlePart::of("moves.json", admin.list_moves(), [](const MovesResponse& response, BundlePart&) {
-        auto moves = nlohmann::ordered_json::array();
-        for (const MoveInfo& move : response.moves) {
-            moves.push_back({{"topic", move.topic},
-                             {"partition", move.partition.value},
-                             {"from", move.from},
-                             {"to", move.to},
-                             {"state", move.state},
-                             {"bytes_copied", move.bytes_copied},
-                             {"bytes_total", move.bytes_total},
-                             {"reason", move.reason}});
-        }
-        const nlohmann::ordered_json json{{"count", response.count}, {"moves", std::move(moves)}};
-        return json.dump(2, ' ', false, nlohmann::ordered_json::error_handler_t::replace) + "\n";
+        return json_views::document(json_views::moves_view(response), kIndented);
     });
 }
 
@@ -208,17 +197,18 @@ int write_bundle(const Context& context, const std::string& path) {
     Admin admin(context.connect_options(), context.timeout_ms);
     const auto cluster = admin.cluster_info();
     bundle.add({{{"versions.txt", versions_text(cluster)}}});
-    bundle.add(BundlePart::of("cluster.json", cluster, [](const auto& info, BundlePart&) { return json_of(info); }));
+    bundle.add(BundlePart::of("cluster.json", cluster,
+                              [](const auto& info, BundlePart&) { return cluster_json(info, kIndented); }));
     if (cluster.ok()) collect_mesh(context, admin, *cluster, bundle);
     std::string missing;
     for (const std::string& line : bundle.missing()) missing += printable(line) + "\n";
     bundle.add({{{"missing.txt", missing}}});
     if (const Status status = archive.finish(); !status.ok()) return fail(status);
 
-    const nlohmann::ordered_json json{{"file", path}, {"files", bundle.files()}, {"missing", bundle.missing()}};
-    const bool is_printed = print(
-        context.json ? json.dump(2, ' ', false, nlohmann::ordered_json::error_handler_t::replace) + "\n"
-                     : "wrote " + printable(path) + " with " + std::to_string(bundle.files().size()) + " files\n");
+    const json_views::Json json{{"file", path}, {"files", bundle.files()}, {"missing", bundle.missing()}};
+    const bool is_printed = print(context.json ? json_views::document(json, kIndented)
+                                               : "wrote " + printable(path) + " with " +
+                                                     std::to_string(bundle.files().size()) + " files\n");
     if (!cluster.ok()) return report_failure(context, "the bundle has nothing of the mesh", cluster.status());
     for (const std::string& line : bundle.missing()) complain("the bundle lacks " + line);
     return is_printed && bundle.missing().empty() ? kDone : kLeftUndone;

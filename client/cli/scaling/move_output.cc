@@ -1,6 +1,6 @@
 #include "client/cli/scaling/move_output.h"
 
-#include <nlohmann/json.hpp>
+#include "schema/text/json_views.h"
 
 namespace sedge::cli {
 namespace {
@@ -43,26 +43,12 @@ std::string progress_table(const MovesResponse& moves, Display display) {
 }
 
 std::string json_of(const MovesResponse& moves, const MoveOutcome& outcome) {
-    using Document = nlohmann::ordered_json;
-    Document json;
+    json_views::Json json = json_views::Json::object();
     if (outcome.node) json["node"] = *outcome.node;
     if (outcome.dry_run) json["dry_run"] = true;
     if (outcome.done) json["done"] = *outcome.done;
-    json["count"] = moves.count;
-    json["bytes_copied"] = moves.bytes_copied;
-    json["bytes_total"] = moves.bytes_total;
-    json["moves"] = Document::array();
-    for (const MoveInfo& move : moves.moves) {
-        json["moves"].push_back({{"topic", move.topic},
-                                 {"partition", move.partition.value},
-                                 {"from", move.from},
-                                 {"to", move.to},
-                                 {"state", move.state},
-                                 {"bytes_copied", move.bytes_copied},
-                                 {"bytes_total", move.bytes_total},
-                                 {"reason", move.reason}});
-    }
-    return json.dump(2, ' ', false, Document::error_handler_t::replace) + "\n";
+    json.update(json_views::moves_view(moves));
+    return json_views::document(json, JsonStyle::indented);
 }
 
 }  // namespace sedge::cli

@@ -181,7 +181,7 @@ int user_remove(const Context& context, const UserArguments& arguments) {
     const Status status = admin.remove_user(arguments.name);
     if (!status.ok()) return report_failure(context, "user remove " + arguments.name, status, admin.last_node());
     const std::string text = "user " + printable(arguments.name) + " removed\n";
-    return print(context.json ? json_of_removed_user(arguments.name) : text) ? kDone : kLeftUndone;
+    return print(context.json ? removed_user_json(arguments.name, JsonStyle::indented) : text) ? kDone : kLeftUndone;
 }
 
 }  // namespace sedge::cli

@@ -1,7 +1,6 @@
 #include "client/cli/transactions/commands.h"
 
 #include <memory>
-#include <nlohmann/json.hpp>
 #include <string>
 #include <utility>
 #include <vector>
@@ -9,6 +8,7 @@
 #include "client/cli/command_builder.h"
 #include "client/cli/output/complaint.h"
 #include "client/cli/output/output.h"
+#include "schema/text/json_views.h"
 #include "schema/util/printable.h"
 
 namespace sedge::cli {
@@ -18,24 +18,6 @@ struct TransactionArguments {
     std::string id;
     bool all = false;
 };
-
-nlohmann::ordered_json transaction_json(const TransactionInfo& info) {
-    auto partitions = nlohmann::ordered_json::array();
-    for (const auto& [topic, partition] : info.partitions)
-        partitions.push_back({{"topic", topic}, {"partition", partition.value}});
-    return {{"transactional_id", info.transactional_id},
-            {"state", info.state},
-            {"producer_id", std::to_string(info.producer_id.value)},  // too large for a JSON reader's double
-            {"epoch", info.epoch},
-            {"age_ms", info.age_ms},
-            {"timeout_ms", info.timeout_ms},
-            {"partitions", std::move(partitions)}};
-}
-
-int print_transaction_json(const nlohmann::ordered_json& json) {
-    return print(json.dump(2, ' ', false, nlohmann::ordered_json::error_handler_t::replace) + "\n") ? kDone
-                                                                                                    : kLeftUndone;
-}
 
 std::string transaction_partitions_text(const TransactionInfo& info) {
     constexpr std::size_t kMostNamed = 4;
@@ -59,9 +41,8 @@ int transaction_list(const Context& context, const TransactionArguments& argumen
     const auto listed = admin.list_transactions(arguments.all);
     if (!listed.ok()) return report_failure(context, "list transactions", listed.status(), admin.last_node());
     if (context.json) {
-        auto transactions = nlohmann::ordered_json::array();
-        for (const TransactionInfo& each : *listed) transactions.push_back(transaction_json(each));
-        return print_transaction_json({{"transactions", std::move(transactions)}});
+        const auto list = json_views::array_of(*listed, json_views::transaction_view);
+        return print(json_views::document({{"transactions", list}}, JsonStyle::indented)) ? kDone : kLeftUndone;
     }
     Table table({"ID", "STATE", "AGE", "TIMEOUT", "PRODUCER", "EPOCH", "PARTITIONS"});
     for (const TransactionInfo& each : *listed) {
@@ -93,11 +74,9 @@ int transaction_abort(const Context& context, const TransactionArguments& argume
                               with_closest_id(admin, result.status(), arguments.id), node);
     }
     const std::optional<TransactionInfo>& aborted = *result;
-    if (context.json) {
-        nlohmann::ordered_json json{{"transactional_id", arguments.id}, {"aborted", aborted.has_value()}};
-        if (aborted) json["transaction"] = transaction_json(*aborted);
-        return print_transaction_json(json);
-    }
+    if (context.json)
+        return print(aborted_json(arguments.id, aborted ? &*aborted : nullptr, JsonStyle::indented)) ? kDone
+                                                                                                     : kLeftUndone;
     const std::string text =
         aborted ? "transaction " + arguments.id + " aborted in " + transaction_partitions_text(*aborted)
                 : "nothing to abort: " + arguments.id + " has no open transaction";

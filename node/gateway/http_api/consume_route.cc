@@ -310,7 +310,8 @@ bool RecordRead::take_record(Source& source, Offset offset, const RecordView& re
     if (options_.as_lines) {
         source.output.append(as_text(record.value.value_or(ByteView()))).append("\n");
     } else {
-        source.output.append(record_json(call_.name(), source.progress.partition, offset, record, origins)).append(",");
+        const auto origin = origins ? std::optional(origins->at(offset)) : std::nullopt;
+        source.output.append(record_json(call_.name(), source.progress.partition, offset, record, origin)).append(",");
     }
     output_bytes_ += source.output.size() - bytes_before;
     call_.hold(source.output.size() - bytes_before);

@@ -10,27 +10,13 @@
 namespace sedge::gateway {
 namespace {
 
-// --- Lag ---
-
-// What a group has committed or its members own, in the order of topics and partitions.
-std::vector<PartitionLag> partitions_of_group(const DescribeGroupResponse& group) {
-    std::map<std::pair<std::string, PartitionIndex>, PartitionLag> found;
-    const auto entry = [&found](const std::string& topic, PartitionIndex partition) -> PartitionLag& {
-        return found.try_emplace({topic, partition}, PartitionLag{topic, partition}).first->second;
-    };
-    for (const CommittedOffset& each : group.offsets) {
-        PartitionLag& lag = entry(each.topic, each.partition);
-        lag.committed = each.offset;
-        lag.metadata = each.metadata;
-    }
-    for (const GroupMemberInfo& member : group.members) {
-        for (const auto& [topic, partition] : member.partitions) entry(topic, partition).member = member.member;
-    }
-    std::vector<PartitionLag> lags;
-    lags.reserve(found.size());
-    for (auto& [place, lag] : found) lags.push_back(std::move(lag));
-    return lags;
+void respond_with_offsets(ApiCall& call, std::string_view topic, const OffsetList& offsets, bool is_dry_run) {
+    std::vector<CommittedOffset> committed;
+    for (const PartitionOffset& each : offsets) committed.push_back({std::string(topic), each.partition, each.offset});
+    call.respond(committed_json(call.name(), committed, is_dry_run));
 }
+
+// --- Lag ---
 
 // Describes each topic once. The lags must live until `then` runs. A partition without a leader gets no end.
 void add_ends(ApiCall& call, const std::vector<PartitionLag*>& lags, ApiCall::Task then) {
@@ -139,7 +125,7 @@ void respond_with_committed(ApiCall& call, std::string_view topic, const OffsetL
             if (each.topic == topic && place != offsets.end() && place->partition == each.partition)
                 place->offset = each.offset;
         }
-        call.respond(committed_json(call.name(), topic, offsets, false));
+        respond_with_offsets(call, topic, offsets, false);
     };
     call.ask<DescribeGroupResponse>(DescribeGroupRequest{call.name()}, on_group);
 }
@@ -153,7 +139,7 @@ void store_offsets(ApiCall& call, std::string_view topic, const OffsetList& offs
         request.offsets.push_back({topic, each.partition, each.offset, {}, metadata});
     call.ask<CommitOffsetsResponse>(request, [&call, topic, offsets, may_rewind](const CommitOffsetsResponse&) {
         if (!may_rewind) return respond_with_committed(call, topic, offsets);
-        call.respond(committed_json(call.name(), topic, offsets, false));
+        respond_with_offsets(call, topic, offsets, false);
     });
 }
 
@@ -172,7 +158,7 @@ void seek_group(ApiCall& call) {
     const bool is_dry_run = arguments.flag("dry_run");
     const auto on_offsets = [&call, topic, is_dry_run](const OffsetList& offsets) {
         check_not_beyond_end(call, topic, offsets, [&call, topic, offsets, is_dry_run] {
-            if (is_dry_run) return call.respond(committed_json(call.name(), topic, offsets, true));
+            if (is_dry_run) return respond_with_offsets(call, topic, offsets, true);
             store_offsets(call, topic, offsets, true);
         });
     };

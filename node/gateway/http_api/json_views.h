@@ -1,5 +1,5 @@
-// The API's responses as JSON, with the field names of the command line's --json. Only json_views.cc includes the JSON
-// library, which is slow to compile. Bytes that are not UTF-8 never make a function fail.
+// The responses that only the HTTP API has, as JSON; see json_documents.h for the others. Only json_views.cc includes
+// the JSON library, which is slow to compile.
 #pragma once
 
 #include <cstdint>
@@ -10,9 +10,7 @@
 #include <vector>
 
 #include "node/gateway/http_api/http_message.h"
-#include "schema/record_batch.h"
-#include "schema/record_origin.h"
-#include "schema/response.h"
+#include "schema/text/json_documents.h"
 
 namespace sedge::gateway {
 
@@ -24,9 +22,8 @@ inline HttpResponse out_of_memory() {
 
 // --- The mesh ---
 std::string session_json(std::string_view node, bool needs_user, const std::optional<std::string>& user, bool is_tls);
-std::string json_of(const ClusterInfoResponse& cluster);
-std::string voters_json(const ClusterInfoResponse& cluster);
-std::string json_of(const ClusterHealthResponse& health);
+inline std::string json_of(const ClusterInfoResponse& cluster) { return cluster_json(cluster); }
+inline std::string json_of(const ClusterHealthResponse& health) { return health_json(health); }
 std::string json_of(const MovesResponse& moves);
 std::string json_of(const ForceQuorumResponse& quorum);
 std::string json_of(const DiagnosticsResponse& diagnostics);
@@ -40,8 +37,6 @@ struct PartitionOffset {
 std::string topic_json(const TopicInfo& topic, std::optional<bool> is_created = std::nullopt);
 // A topic without a configuration could not be described, and gets no size.
 std::string topics_json(std::span<const TopicInfo> topics, bool has_more);
-std::string deleted_topic_json(std::string_view topic);
-std::string recovered_json(std::string_view topic, const RecoverTopicResponse& recovered);
 struct PartitionCompaction {
     PartitionIndex partition;
     std::optional<CompactResponse> progress{};  // absent: its leader has not responded yet
@@ -72,8 +67,6 @@ struct ReadSummary {
     std::span<const SkippedOffsets> skipped;
 };
 
-std::string record_json(std::string_view topic, PartitionIndex partition, Offset offset, const RecordView& record,
-                        const std::optional<RecordOrigins>& origins);
 // `records` are results of record_json(), separated by commas.
 std::string records_json(const ReadSummary& summary, std::string_view records);
 // An absent place is a record that was not acknowledged. Then `failure` says why.
@@ -81,35 +74,19 @@ HttpResponse produced_response(std::string_view topic, std::span<const std::opti
                                const Status& failure);
 
 // --- Groups ---
-struct PartitionLag {
-    std::string topic;
-    PartitionIndex partition;
-    std::optional<Offset> committed{};
-    std::optional<Offset> end{};
-    std::string member{};
-    std::string metadata{};
-
-    std::optional<std::uint64_t> lag() const;
-};
 struct GroupTotal {
     GroupSummary summary;
     std::optional<std::uint64_t> lag{};
 };
 
 std::string groups_json(std::span<const GroupTotal> groups, bool has_more);
-std::string group_json(std::string_view name, const DescribeGroupResponse& group, std::span<const PartitionLag> lags);
-std::string committed_json(std::string_view group, std::string_view topic, std::span<const PartitionOffset> offsets,
-                           bool is_dry_run);
-std::string deleted_group_json(std::string_view group);
 
 // --- Transactions ---
 std::string json_of(const ListTransactionsResponse& transactions);
-std::string aborted_json(std::string_view transactional_id, const ListTransactionsResponse& aborted);
 
 // --- Users ---
 std::string json_of(const UserInfo& user);
 std::string json_of(const UserResponse& change);
 std::string json_of(const ListUsersResponse& users);
-std::string removed_user_json(std::string_view user);
 
 }  // namespace sedge::gateway

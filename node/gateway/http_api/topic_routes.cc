@@ -98,7 +98,7 @@ void recover_topic(ApiCall& call) {
     const RecoverTopicRequest request{call.name(), arguments.partition(), arguments.flag("accept_loss"),
                                       arguments.flag("damaged")};
     call.ask<RecoverTopicResponse>(request, [&call](const RecoverTopicResponse& recovered) {
-        call.respond(recovered_json(call.name(), recovered));
+        call.respond(recovered_json(call.name(), recovered.partitions));
     });
 }
 

@@ -13,8 +13,10 @@ void list_transactions(ApiCall& call) {
 
 void abort_transaction(ApiCall& call) {
     call.ask<ListTransactionsResponse>(
-        AbortTransactionRequest{call.name()},
-        [&call](const ListTransactionsResponse& aborted) { call.respond(aborted_json(call.name(), aborted)); });
+        AbortTransactionRequest{call.name()}, [&call](const ListTransactionsResponse& aborted) {
+            call.respond(
+                aborted_json(call.name(), aborted.transactions.empty() ? nullptr : aborted.transactions.data()));
+        });
 }
 
 constexpr Route kTransactionRoutes[] = {

@@ -8,34 +8,20 @@
 #include <cerrno>
 #include <cstring>
 #include <ctime>
-#include <nlohmann/json.hpp>
 #include <set>
 #include <utility>
 #include <vector>
 
 #include "node/io/os/log.h"
-#include "schema/util/base64.h"
-#include "schema/util/utf8.h"
+#include "schema/text/json_views.h"
 
 namespace sedge::node {
 namespace {
-
-using Json = nlohmann::ordered_json;
 
 constexpr std::size_t kFlushBytes = 256u << 10;
 constexpr std::size_t kTopicInName = 150;  // a file's name has 255 bytes at most, a topic's 249
 constexpr std::string_view kCommittedEnding = "_committed.json";
 constexpr std::string_view kJsonEnding = ".json", kUncommittedEnding = ".transactions";
-
-// `name`: the text; `name`_base64 if it is none; null if it is absent.
-void put(Json& json, const std::string& name, const std::optional<ByteView>& bytes) {
-    if (!bytes)
-        json[name] = nullptr;
-    else if (is_utf8(*bytes))
-        json[name] = as_text(*bytes);
-    else
-        json[name + "_base64"] = to_base64(*bytes);
-}
 
 // Names in the order of time, as long as the clock is right.
 std::string file_name(const KeepAside& request) {
@@ -98,18 +84,9 @@ void CutOffStore::Cut::add(const RecordView& record, Offset offset, TransactionO
     Output& output = outcome == TransactionOutcome::committed ? committed_ : uncommitted_;
     if (!is_full() && !output.file.is_open()) open(output);
     if (is_full()) return;
-    Json json;
-    json["topic"] = request_->topic;
-    json["partition"] = request_->partition.partition.value;
-    json["offset"] = offset.value;
-    json["timestamp_ms"] = record.timestamp_ms;
-    put(json, "key", record.key);
-    put(json, "value", record.value);
-    auto headers = Json::object();
-    for (const RecordHeader& header : record.headers) put(headers, std::string(header.name), header.value);
-    json["headers"] = std::move(headers);
+    json_views::Json json = json_views::record_view(request_->topic, request_->partition.partition, offset, record);
     if (outcome != TransactionOutcome::committed) json["transaction"] = name_of(outcome);
-    output.text += json.dump(-1, ' ', false, Json::error_handler_t::replace) + "\n";
+    output.text += json_views::document(json);
     ++output.records;
     if (output.text.size() >= kFlushBytes) flush(output);
 }
