@@ -64,6 +64,11 @@ constexpr bool in_order() {
 }
 static_assert(in_order(), "kNames must list every ErrorCode in its order");
 
+// In the order of ErrorReason.
+constexpr std::array<std::string_view, 7> kReasonNames = {
+    "", "topic_permission", "group_permission", "transaction_permission", "partition_count", "replica_count", "connection_limit"};
+static_assert(kReasonNames.size() == static_cast<std::size_t>(ErrorReason::connection_limit) + 1);
+
 const Name& entry(ErrorCode code) { return kNames[static_cast<std::size_t>(code)]; }
 
 }  // namespace
@@ -74,6 +79,14 @@ std::optional<ErrorCode> error_code_from(std::string_view name) {
     for (const Name& candidate : kNames)
         if (candidate.text == name) return candidate.code;
     return std::nullopt;
+}
+
+std::string_view to_string(ErrorReason reason) { return kReasonNames[static_cast<std::size_t>(reason)]; }
+
+ErrorReason error_reason_from(std::string_view name) {
+    for (std::size_t i = 0; i < kReasonNames.size(); ++i)
+        if (kReasonNames[i] == name) return static_cast<ErrorReason>(i);
+    return ErrorReason::none;
 }
 
 bool is_retriable(ErrorCode code) { return entry(code).retriable; }

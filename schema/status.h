@@ -6,6 +6,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <tuple>
 #include <utility>
 #include <variant>
 
@@ -57,6 +58,21 @@ enum class ErrorCode : std::uint8_t {
     link_exists,
 };
 
+// Tells causes apart that share a code, so that no program has to read a message. Nodes before release 0.3 give none.
+enum class ErrorReason : std::uint8_t {
+    none,
+    topic_permission,        // not_authorized: the kind of resource that the client lacks a permission for
+    group_permission,
+    transaction_permission,
+    partition_count,         // invalid_config: the number that is wrong
+    replica_count,
+    connection_limit,        // unreachable: the user has as many connections as its quota allows
+};
+
+// The name on the wire; empty for `none`. A name that this build does not know is `none`.
+std::string_view to_string(ErrorReason reason);
+ErrorReason error_reason_from(std::string_view name);
+
 // The name on the wire, for example "unknown_topic".
 std::string_view to_string(ErrorCode code);
 // The code of a wire name; nullopt if this build does not know it.
@@ -72,9 +88,18 @@ inline std::string_view excerpt(std::string_view text) { return text.substr(0, 6
 struct Status {
     ErrorCode code = ErrorCode::ok;
     std::string message{};  // for a person: what failed and what would be right
+    ErrorReason reason = ErrorReason::none;
 
     bool ok() const { return code == ErrorCode::ok; }
-    bool operator==(const Status&) const = default;
+    bool operator==(const Status& other) const { return code == other.code && message == other.message; }
+
+    // A structured binding has the code and the message, as before there were reasons.
+    template <std::size_t Index>
+    constexpr auto& get() & { return std::get<Index>(std::tie(code, message)); }
+    template <std::size_t Index>
+    constexpr const auto& get() const& { return std::get<Index>(std::tie(code, message)); }
+    template <std::size_t Index>
+    constexpr auto&& get() && { return std::move(get<Index>()); }
 };
 
 // A value, or the reason why there is none. Check ok() first: value(), * and -> need a value, status() needs a failure; the wrong one throws
@@ -101,3 +126,8 @@ class [[nodiscard]] Result {
 };
 
 }  // namespace sedge
+
+template <>
+struct std::tuple_size<sedge::Status> : std::integral_constant<std::size_t, 2> {};
+template <std::size_t Index>
+struct std::tuple_element<Index, sedge::Status> : std::tuple_element<Index, std::tuple<sedge::ErrorCode, std::string>> {};

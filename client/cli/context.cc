@@ -11,7 +11,6 @@
 #include <thread>
 
 #include "client/cli/output/complaint.h"
-#include "client/net/refusals.h"
 #include "schema/util/ipc_address.h"
 #include "schema/util/printable.h"
 
@@ -44,7 +43,7 @@ std::string why_unknown(const std::string& node) {
 
 // What a person can do about it; empty when the message says all.
 std::string hint_for(const Context& context, const Status& status) {
-    if (status.message.find(explain(Refusal::too_many_connections)) != std::string::npos) return {};
+    if (status.reason == ErrorReason::connection_limit) return {};
     switch (status.code) {
         case ErrorCode::not_authorized:
             return context.keys ? "" : "use --mesh-key DIR/mesh.key --identity DIR/NAME.key_secret, or set SEDGE_MESH_KEY and SEDGE_IDENTITY";

@@ -77,7 +77,8 @@ Status Refusals::status() const {
     const bool may_pass = may_come_back || refusal == Refusal::too_many_connections;
     const std::string others = may_come_back ? "no node that accepted this client answers, and " : "";
     return {may_pass ? ErrorCode::unreachable : ErrorCode::not_authorized,
-            others + refused->first + ": " + explain(refusal)};
+            others + refused->first + ": " + explain(refusal),
+            refusal == Refusal::too_many_connections ? ErrorReason::connection_limit : ErrorReason::none};
 }
 
 bool Refusals::is_final() const {

@@ -34,10 +34,21 @@ inline void write_message(MsgpackWriter& writer, const ErrorResponse& error) {
 inline bool read_message(FieldReader& reader, ErrorResponse& error) {
     return reader.read_value("message", error.status.message);
 }
+inline bool has_reason(const ErrorResponse& error) { return error.status.reason != ErrorReason::none; }
+inline void write_reason(MsgpackWriter& writer, const ErrorResponse& error) {
+    writer.str(to_string(error.status.reason));
+}
+inline bool read_reason(FieldReader& reader, ErrorResponse& error) {
+    std::string_view name;
+    const bool is_read = reader.read_value("reason", name);
+    error.status.reason = error_reason_from(name);
+    return is_read;
+}
 
 template <>
 inline constexpr auto kFields<ErrorResponse> = std::tuple{
     ComputedField<ErrorResponse>{"message", write_message, read_message},
+    ComputedField<ErrorResponse>{"reason", write_reason, read_reason, has_reason},
     optional("next_offset", &ErrorResponse::next_offset), optional("min_version", &ErrorResponse::min_version),
     optional("max_version", &ErrorResponse::max_version)};
 

@@ -13,6 +13,8 @@ class SedgeError(Exception):
 
     code: str = "unknown"
     """The error's name in the protocol, such as "unknown_topic"."""
+    reason: str = ""
+    """Tells causes apart that share a code, such as "topic_permission". Empty if the node gave none."""
     outcome_unknown: bool = False
     """True if the request may have taken effect anyway; for a record, that it may be stored."""
     topic: str | None = None

@@ -50,7 +50,8 @@ Status lacks_permission(const UserDirectory& users, const Principal& principal, 
     const std::string_view user = users.name_of(principal);
     const bool is_user = principal.kind == Principal::Kind::user;
     if (need.resource == ResourceKind::transaction) {
-        return {ErrorCode::not_authorized, transaction_refusal(user, is_user, need)};
+        return {ErrorCode::not_authorized, transaction_refusal(user, is_user, need),
+                ErrorReason::transaction_permission};
     }
     const bool is_legal = check_topic_name(need.name).ok();
     std::string text = is_user ? "user '" + std::string(user) + "'" : "a gateway";
@@ -68,7 +69,9 @@ Status lacks_permission(const UserDirectory& users, const Principal& principal, 
             text.append(" or `").append(allow_command(user, Operation::write, need)).append("`");
         }
     }
-    return {ErrorCode::not_authorized, std::move(text)};
+    const bool is_topic = need.resource == ResourceKind::topic;
+    return {ErrorCode::not_authorized, std::move(text),
+            is_topic ? ErrorReason::topic_permission : ErrorReason::group_permission};
 }
 
 Status invalid_principal(const Principal& principal) {

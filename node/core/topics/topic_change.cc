@@ -14,7 +14,8 @@ Status parse_count(std::string_view key, std::string_view value, std::uint32_t m
     const std::uint64_t number = parse_whole_number(value).value_or(0);
     if (number < 1 || number > most) {
         return {ErrorCode::invalid_config,
-                std::string(key) + "=" + std::string(excerpt(value)) + ": wanted 1 to " + std::to_string(most)};
+                std::string(key) + "=" + std::string(excerpt(value)) + ": wanted 1 to " + std::to_string(most),
+                key == "replicas" ? ErrorReason::replica_count : ErrorReason::partition_count};
     }
     count = static_cast<std::uint32_t>(number);
     return {};
@@ -34,11 +35,12 @@ Status change_replicas(std::uint32_t replicas, MeshSnapshot& mesh, TopicDescript
         if (current.size() == replicas) continue;
         mesh.in_sync.resize(topic.partitions);
         const auto target = mesh.chooser.resize({topic.id, index}, current, replicas, mesh.in_sync[index.value]);
-        if (!target) return {ErrorCode::invalid_config, setting + eligible_text(mesh)};
+        if (!target) return {ErrorCode::invalid_config, setting + eligible_text(mesh), ErrorReason::replica_count};
         if (!begin_move(topic, index, *target, 0)) {
             return {ErrorCode::invalid_config,
                     setting + "too many nodes hold partition " + std::to_string(index.value) +
-                        " at the moment; wait until its move has ended (sedge partition moves)"};
+                        " at the moment; wait until its move has ended (sedge partition moves)",
+                    ErrorReason::replica_count};
         }
     }
     return {};
@@ -53,16 +55,20 @@ bool ring_fits_mesh(const TopicDescription& topic, const MeshSnapshot& mesh) {
 Status grow_partitions(std::uint32_t partitions, MeshSnapshot& mesh, TopicDescription& topic) {
     const std::string setting = "partitions=" + std::to_string(partitions) + ": ";
     if (partitions < topic.partitions) {
-        return {ErrorCode::invalid_config, setting + "the topic has " + std::to_string(topic.partitions) +
-                                               " partitions, and their number can only grow"};
+        return {ErrorCode::invalid_config,
+                setting + "the topic has " + std::to_string(topic.partitions) +
+                    " partitions, and their number can only grow",
+                ErrorReason::partition_count};
     }
     const bool follows_ring = ring_fits_mesh(topic, mesh);
     while (topic.partitions < partitions) {
         const auto nodes =
             follows_ring ? replicas_of(topic, PartitionIndex{topic.partitions}) : mesh.chooser.place(topic.replicas);
         if (!nodes) {
-            return {ErrorCode::invalid_config, setting + "each partition needs replicas=" +
-                                                   std::to_string(topic.replicas) + ", but " + eligible_text(mesh)};
+            return {ErrorCode::invalid_config,
+                    setting + "each partition needs replicas=" + std::to_string(topic.replicas) + ", but " +
+                        eligible_text(mesh),
+                    ErrorReason::partition_count};
         }
         add_partition(topic, *nodes);
     }
@@ -71,9 +77,10 @@ Status grow_partitions(std::uint32_t partitions, MeshSnapshot& mesh, TopicDescri
 
 Status reshape(const TopicChange& change, MeshSnapshot& mesh, TopicDescription& topic) {
     if (change.replicas && *change.replicas < topic.config.min_insync) {
-        return {ErrorCode::invalid_config, "replicas=" + std::to_string(*change.replicas) +
-                                               ": the topic has min_insync=" + std::to_string(topic.config.min_insync) +
-                                               ", so it needs at least that many; lower min_insync too"};
+        return {ErrorCode::invalid_config,
+                "replicas=" + std::to_string(*change.replicas) + ": the topic has min_insync=" +
+                    std::to_string(topic.config.min_insync) + ", so it needs at least that many; lower min_insync too",
+                ErrorReason::replica_count};
     }
     Status status = change.replicas ? change_replicas(*change.replicas, mesh, topic) : Status{};
     if (status.ok() && change.partitions) status = grow_partitions(*change.partitions, mesh, topic);

@@ -48,14 +48,17 @@ Status topic_exists(std::string_view name) {
 Status check_shape(const CreateTopicRequest& request, std::size_t data_nodes) {
     if (Status status = check_topic_name(request.topic); !status.ok()) return status;
     if (request.partitions < 1 || request.partitions > limits::kMaxPartitionsPerTopic)
-        return {ErrorCode::invalid_config, "partitions=" + std::to_string(request.partitions) + ": wanted 1 to " +
-                                               std::to_string(limits::kMaxPartitionsPerTopic)};
+        return {ErrorCode::invalid_config,
+                "partitions=" + std::to_string(request.partitions) + ": wanted 1 to " +
+                    std::to_string(limits::kMaxPartitionsPerTopic),
+                ErrorReason::partition_count};
     const std::size_t max_replicas = std::min<std::size_t>(data_nodes, limits::kMaxReplicas);
     if (request.replicas < 1 || request.replicas > max_replicas)
-        return {ErrorCode::invalid_config, "replicas=" + std::to_string(request.replicas) + ": this mesh has " +
-                                               std::to_string(data_nodes) +
-                                               (data_nodes == 1 ? " node alive that holds" : " nodes alive that hold") +
-                                               " data, so " + std::to_string(max_replicas) + " is the most"};
+        return {ErrorCode::invalid_config,
+                "replicas=" + std::to_string(request.replicas) + ": this mesh has " + std::to_string(data_nodes) +
+                    (data_nodes == 1 ? " node alive that holds" : " nodes alive that hold") + " data, so " +
+                    std::to_string(max_replicas) + " is the most",
+                ErrorReason::replica_count};
     return {};
 }
 

@@ -12,6 +12,7 @@ using namespace json_views;
 
 Json error_view(const Status& status) {
     Json json{{"error", to_string(status.code)}, {"message", status.message}};
+    if (status.reason != ErrorReason::none) json["reason"] = to_string(status.reason);
     return json;
 }
 

@@ -39,6 +39,7 @@ def decode_response(frames: Sequence[bytes]) -> tuple[int, Outcome]:
     if code == "ok":
         return correlation_id, Response(fields, frames[1:])
     error = _ERROR_CLASSES.get(code, errors.SedgeError)(fields.get("message", str, code))
+    error.reason = fields.get("reason", str, "")
     error.code = code
     error.next_offset = fields.optional("next_offset", int)
     error.outcome_unknown = isinstance(error, errors.TimedOutError | errors.UnconfirmedError)

@@ -1,16 +1,14 @@
 #include "node/gateway/kafka/codec/errors.h"
 
-#include <string>
-
 namespace sedge::gateway::kafka {
 namespace {
 
 bool may_pass(ErrorCode code) { return is_retriable(code) || is_maybe_done(code); }
 
-// One request can need permissions on several kinds of resource. Only the refusal's message names the missing one.
+// One request can need permissions on several kinds of resource.
 KafkaError authorization_error(const Status& status, KafkaError otherwise) {
-    if (status.message.find(" topic '") != std::string::npos) return KafkaError::topic_authorization_failed;
-    if (status.message.find(" group '") != std::string::npos) return KafkaError::group_authorization_failed;
+    if (status.reason == ErrorReason::topic_permission) return KafkaError::topic_authorization_failed;
+    if (status.reason == ErrorReason::group_permission) return KafkaError::group_authorization_failed;
     return otherwise;
 }
 
@@ -58,8 +56,8 @@ KafkaError topic_error(const Status& status) {
         case ErrorCode::invalid_topic_name: return KafkaError::invalid_topic;
         case ErrorCode::bad_request: return KafkaError::invalid_request;
         case ErrorCode::invalid_config:
-            if (status.message.starts_with("partitions=")) return KafkaError::invalid_partitions;
-            if (status.message.starts_with("replicas=")) return KafkaError::invalid_replication_factor;
+            if (status.reason == ErrorReason::partition_count) return KafkaError::invalid_partitions;
+            if (status.reason == ErrorReason::replica_count) return KafkaError::invalid_replication_factor;
             return KafkaError::invalid_config;
         case ErrorCode::disk_full: return KafkaError::kafka_storage_error;
         default: return may_pass(status.code) ? KafkaError::request_timed_out : read_error(status.code);
