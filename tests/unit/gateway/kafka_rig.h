@@ -34,15 +34,19 @@ inline void write_sample(KafkaWriter& out, const Layout& layout) {
         const std::string_view name = field.name;
         if (field.is_array()) {
             if (name == "assignments") continue;
-            out.array(name, std::array{0}, [&field](KafkaWriter& item, int) { write_sample(item, field.elements); });
+            out.array(ArrayField(field), std::array{0},
+                      [&field](KafkaWriter& item, int) { write_sample(item, field.elements); });
         } else if (field.type == FieldLayout::Type::number) {
             const bool is_one =
                 name == "acks" || name == "partitions" || name == "replicas" || name.ends_with("_bytes");
-            out.number(name, name.ends_with("_ms") ? 6'000 : name == "type" || name == "count" ? 2 : is_one ? 1 : 0);
+            out.number(NumberField(field), name.ends_with("_ms")               ? 6'000
+                                           : name == "type" || name == "count" ? 2
+                                           : is_one                            ? 1
+                                                                               : 0);
         } else if (name == "records") {
-            out.bytes(name, kafka_sample_batch());
+            out.bytes(BytesField(field), kafka_sample_batch());
         } else if (field.type != FieldLayout::Type::uuid) {
-            out.text(name, name == "mechanism" ? "PLAIN" : name == "value" ? "1000" : "retention.ms");
+            out.text(BytesField(field), name == "mechanism" ? "PLAIN" : name == "value" ? "1000" : "retention.ms");
         }
     }
 }

@@ -31,10 +31,10 @@ void AdminEntry::conclude(const Reply& reply) {
     conclude(reply.status());
 }
 
-void serve_admin_entries(KafkaCall& call, std::string_view field, bool only_validates,
+void serve_admin_entries(KafkaCall& call, ArrayField field, bool only_validates,
                          std::function<void(KafkaCall&, AdminEntry&, bool only_validates)> step,
                          void (*write)(const KafkaCall&, KafkaWriter&, const AdminEntry&),
-                         std::string_view response_field) {
+                         std::optional<ArrayField> response_field) {
     auto& entries = call.hold(std::vector<AdminEntry>());
     for (const KafkaFields& fields : call.request().items(field)) entries.push_back({fields, fields.text("name")});
     call.account(std::min(entries.size(), kafka_limits::kMaxAdminEntries) * kAdminEntryBytes);
@@ -44,12 +44,11 @@ void serve_admin_entries(KafkaCall& call, std::string_view field, bool only_vali
         if (index < kafka_limits::kMaxAdminEntries) return step(call, entries[index], only_validates);
         entries[index].fail(KafkaError::invalid_request, "a request names at most 10,000 resources");
     };
-    call.for_each(
-        entries.size(), begin, [&call, &entries, name = response_field.empty() ? field : response_field, write] {
-            call.respond([&](KafkaWriter& out) {
-                out.array(name, entries, [&](KafkaWriter& item, const AdminEntry& entry) { write(call, item, entry); });
-            });
+    call.for_each(entries.size(), begin, [&call, &entries, name = response_field.value_or(field), write] {
+        call.respond([&](KafkaWriter& out) {
+            out.array(name, entries, [&](KafkaWriter& item, const AdminEntry& entry) { write(call, item, entry); });
         });
+    });
 }
 
 void with_topic(KafkaCall& call, AdminEntry& entry, std::optional<Operation> operation,

@@ -28,10 +28,10 @@ struct AdminEntry {
 };
 
 // Serves the elements of the request's array `field`, and responds with an array of that name, or of `response_field`.
-void serve_admin_entries(KafkaCall& call, std::string_view field, bool only_validates,
+void serve_admin_entries(KafkaCall& call, ArrayField field, bool only_validates,
                          std::function<void(KafkaCall&, AdminEntry&, bool only_validates)> step,
                          void (*write)(const KafkaCall&, KafkaWriter&, const AdminEntry&),
-                         std::string_view response_field = {});
+                         std::optional<ArrayField> response_field = {});
 
 // Runs `then` with the entry's topic, or concludes the entry with the reason why not.
 void with_topic(KafkaCall& call, AdminEntry& entry, std::optional<Operation> operation,

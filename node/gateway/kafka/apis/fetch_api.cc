@@ -33,7 +33,7 @@ struct FetchedPartition {
     std::vector<std::pair<Offset, Offset>> losses{};  // within the gap
 };
 
-std::uint32_t clamped_field(const KafkaFields& fields, std::string_view name, std::int64_t least, std::uint64_t most) {
+std::uint32_t clamped_field(const KafkaFields& fields, NumberField name, std::int64_t least, std::uint64_t most) {
     return static_cast<std::uint32_t>(std::clamp(fields.number(name), least, static_cast<std::int64_t>(most)));
 }
 

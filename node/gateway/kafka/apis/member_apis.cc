@@ -20,8 +20,7 @@ std::uint32_t generation_of(const KafkaFields& fields) {
     return static_cast<std::uint32_t>(std::max<std::int64_t>(fields.number("generation"), 0));
 }
 
-std::vector<NamedBytes> named_bytes_of(const std::vector<KafkaFields>& items, std::string_view name,
-                                       std::string_view bytes) {
+std::vector<NamedBytes> named_bytes_of(const std::vector<KafkaFields>& items, BytesField name, BytesField bytes) {
     std::vector<NamedBytes> all;
     all.reserve(items.size());
     for (const KafkaFields& item : items) all.push_back({item.text(name), item.bytes(bytes)});

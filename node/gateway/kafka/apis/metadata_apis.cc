@@ -23,7 +23,7 @@ struct ListedTopic {
     bool has_name = true;
 };
 
-void write_broker_ids(KafkaWriter& out, std::string_view field, const std::vector<std::string>& nodes) {
+void write_broker_ids(KafkaWriter& out, ArrayField field, const std::vector<std::string>& nodes) {
     out.array(field, nodes, [](KafkaWriter& item, const std::string& node) { item.number("id", broker_id(node)); });
 }
 

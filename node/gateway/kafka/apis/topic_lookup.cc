@@ -44,7 +44,7 @@ void list_topics(KafkaCall& call, std::function<void(const TopicInfo&)> visit,
     list_next_page(call, call.hold(TopicListing{std::move(visit), std::move(then)}));
 }
 
-void resolve_topic_ids(KafkaCall& call, std::string_view field, std::function<void(const NamesById&)> then) {
+void resolve_topic_ids(KafkaCall& call, ArrayField field, std::function<void(const NamesById&)> then) {
     NamesById& found = call.hold(NamesById{});
     bool is_complete = true;
     for (const KafkaFields& topic : call.request().items(field)) {

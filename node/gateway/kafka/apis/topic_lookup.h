@@ -25,6 +25,6 @@ struct NamesById {
 
 // Resolves the ids of the elements of the request's array `field`. The call holds the result. A topic may have been
 // deleted, so the caller compares its id with that in the node's response.
-void resolve_topic_ids(KafkaCall& call, std::string_view field, std::function<void(const NamesById&)> then);
+void resolve_topic_ids(KafkaCall& call, ArrayField field, std::function<void(const NamesById&)> then);
 
 }  // namespace sedge::gateway::kafka

@@ -108,23 +108,23 @@ const FieldLayout& KafkaFields::find(std::string_view name, ByteView& rest) cons
     return *field;
 }
 
-std::int64_t KafkaFields::number(std::string_view name) const {
+std::int64_t KafkaFields::number(NumberField name) const {
     ByteView rest;
-    const FieldLayout& field = find(name, rest);
+    const FieldLayout& field = find(name.text(), rest);
     return field.is_in(encoding_.version) ? load_be(rest, 0, field.width) : field.default_number;
 }
 
-ByteView KafkaFields::bytes(std::string_view name) const {
+ByteView KafkaFields::bytes(BytesField name) const {
     ByteView rest;
-    const FieldLayout& field = find(name, rest);
+    const FieldLayout& field = find(name.text(), rest);
     if (!field.is_in(encoding_.version)) return {};
     MessageCursor cursor(encoding_, rest);
     return cursor.take(cursor.length(field));
 }
 
-std::vector<KafkaFields> KafkaFields::items(std::string_view name) const {
+std::vector<KafkaFields> KafkaFields::items(ArrayField name) const {
     ByteView rest;
-    const FieldLayout& field = find(name, rest);
+    const FieldLayout& field = find(name.text(), rest);
     if (!field.is_in(encoding_.version)) return {};
     MessageCursor cursor(encoding_, rest);
     std::vector<KafkaFields> found(static_cast<std::size_t>(std::max<std::int64_t>(cursor.length(field), 0)));
@@ -135,9 +135,9 @@ std::vector<KafkaFields> KafkaFields::items(std::string_view name) const {
     return found;
 }
 
-bool KafkaFields::is_null(std::string_view name) const {
+bool KafkaFields::is_null(AnyField name) const {
     ByteView rest;
-    const FieldLayout& field = find(name, rest);
+    const FieldLayout& field = find(name.text(), rest);
     return !field.is_in(encoding_.version) || MessageCursor(encoding_, rest).length(field) < 0;
 }
 

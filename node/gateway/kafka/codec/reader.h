@@ -6,7 +6,7 @@
 #include <string_view>
 #include <vector>
 
-#include "node/gateway/kafka/codec/layout.h"
+#include "node/gateway/kafka/codec/field_names.h"
 #include "schema/bytes.h"
 
 namespace sedge::gateway::kafka {
@@ -21,12 +21,12 @@ class KafkaFields {
     // nullopt if the message is cut short, or exceeds kMaxElements or kMaxStringBytes. As in Kafka, bytes may follow.
     static std::optional<KafkaFields> check(const Layout& layout, Encoding encoding, ByteView bytes);
 
-    std::int64_t number(std::string_view name) const;
-    bool flag(std::string_view name) const { return number(name) != 0; }
-    ByteView bytes(std::string_view name) const;  // also of a UUID
-    std::string_view text(std::string_view name) const { return as_text(bytes(name)); }
-    std::vector<KafkaFields> items(std::string_view name) const;
-    bool is_null(std::string_view name) const;
+    std::int64_t number(NumberField name) const;
+    bool flag(NumberField name) const { return number(name) != 0; }
+    ByteView bytes(BytesField name) const;  // also of a UUID
+    std::string_view text(BytesField name) const { return as_text(bytes(name)); }
+    std::vector<KafkaFields> items(ArrayField name) const;
+    bool is_null(AnyField name) const;
 
   private:
     KafkaFields(const Layout& layout, Encoding encoding, ByteView bytes)

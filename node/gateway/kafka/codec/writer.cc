@@ -7,16 +7,16 @@
 
 namespace sedge::gateway::kafka {
 
-void KafkaWriter::number(std::string_view name, std::int64_t value) {
-    if (const FieldLayout* const field = advance_to(name)) append_be(out_, field->width, value);
+void KafkaWriter::number(NumberField name, std::int64_t value) {
+    if (const FieldLayout* const field = advance_to(name.text())) append_be(out_, field->width, value);
 }
 
-void KafkaWriter::text(std::string_view name, std::string_view value) {
+void KafkaWriter::text(BytesField name, std::string_view value) {
     if (!value.empty()) bytes(name, as_bytes(value.substr(0, kafka_limits::kMaxStringBytes)));
 }
 
-void KafkaWriter::pieces(std::string_view name, std::span<const ByteView> values) {
-    const FieldLayout* const field = advance_to(name);
+void KafkaWriter::pieces(BytesField name, std::span<const ByteView> values) {
+    const FieldLayout* const field = advance_to(name.text());
     if (field == nullptr) return;
     std::int64_t size = 0;
     for (const ByteView piece : values) size += std::ssize(piece);

@@ -8,7 +8,7 @@
 #include <string_view>
 
 #include "node/gateway/kafka/codec/errors.h"
-#include "node/gateway/kafka/codec/layout.h"
+#include "node/gateway/kafka/codec/field_names.h"
 #include "schema/bytes.h"
 
 namespace sedge::gateway::kafka {
@@ -19,19 +19,19 @@ class KafkaWriter {
   public:
     KafkaWriter(const Layout& layout, Encoding encoding, Buffer& out) : rest_(layout), encoding_(encoding), out_(out) {}
 
-    void number(std::string_view name, std::int64_t value);
-    void count(std::string_view name, std::uint64_t value) { number(name, static_cast<std::int64_t>(value)); }
+    void number(NumberField name, std::int64_t value);
+    void count(NumberField name, std::uint64_t value) { number(name, static_cast<std::int64_t>(value)); }
     void error(KafkaError code) { number("error", static_cast<std::int64_t>(code)); }
     // An empty text is null if the field is nullable.
-    void text(std::string_view name, std::string_view value);
-    void bytes(std::string_view name, ByteView value) { pieces(name, {&value, 1}); }  // also a UUID
+    void text(BytesField name, std::string_view value);
+    void bytes(BytesField name, ByteView value) { pieces(name, {&value, 1}); }  // also a UUID
     // One value from several pieces.
-    void pieces(std::string_view name, std::span<const ByteView> values);
+    void pieces(BytesField name, std::span<const ByteView> values);
 
     // Calls write(KafkaWriter&, element) for each element of the range.
     template <class Range, class Write>
-    void array(std::string_view name, const Range& range, const Write& write) {
-        const FieldLayout* const field = begin_array(name, std::size(range));
+    void array(ArrayField name, const Range& range, const Write& write) {
+        const FieldLayout* const field = begin_array(name.text(), std::size(range));
         if (field == nullptr) return;
         for (const auto& element : range) {
             KafkaWriter item(field->elements, encoding_, out_);

@@ -1,0 +1,67 @@
+// The names of Kafka's fields as types. A name compiles only if the table of APIs has a field of that name and kind.
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <string_view>
+
+#include "node/gateway/kafka/codec/api_layouts.h"
+
+namespace sedge::gateway::kafka {
+
+enum class FieldKind : std::uint8_t { any, number, bytes, array };
+
+struct KnownField {
+    const char* name = nullptr;  // ends in ':'
+    FieldKind kind = FieldKind::any;
+};
+
+constexpr bool is_name_letter(char letter) { return (letter >= 'a' && letter <= 'z') || letter == '_'; }
+
+inline constexpr auto kKnownFields = [] {
+    constexpr std::size_t kMostFields = 768;
+    std::array<KnownField, kMostFields> fields{};
+    KnownField* next = fields.data();
+    for (const ApiDescription& api : kApiDescriptions) {
+        for (const char* at : {api.request.data(), api.response.data()}) {
+            for (const char* name = at; *at != 0; ++at) {
+                const bool is_number = *at == ':' && (at[1] == 'i' || (at[1] == 'b' && at[2] == 'o'));
+                const bool is_array = *at == ':' && !is_name_letter(at[1]);
+                if (*at == ':')
+                    *next++ = {name, is_number ? FieldKind::number : is_array ? FieldKind::array : FieldKind::bytes};
+                if (!is_name_letter(*at)) name = at + 1;
+            }
+        }
+    }
+    return fields;
+}();
+
+// Not constexpr, so that the compiler stops at its call.
+void no_kafka_field_has_this_name_and_kind();
+
+template <FieldKind Kind>
+class FieldName {
+  public:
+    consteval FieldName(const char* name) : name_(name) {  // NOLINT(google-explicit-constructor): stands for a literal
+        for (const KnownField* known = kKnownFields.data(); known->name != nullptr; ++known) {
+            std::size_t same = 0;
+            while (name[same] == known->name[same]) ++same;
+            if (name[same] == 0 && known->name[same] == ':' && (Kind == FieldKind::any || Kind == known->kind)) return;
+        }
+        no_kafka_field_has_this_name_and_kind();
+    }
+    constexpr explicit FieldName(const FieldLayout& field) : name_(field.name) {}
+
+    constexpr std::string_view text() const { return name_; }
+
+  private:
+    std::string_view name_;
+};
+
+using AnyField = FieldName<FieldKind::any>;
+using NumberField = FieldName<FieldKind::number>;  // also a flag
+using BytesField = FieldName<FieldKind::bytes>;    // also a text or a UUID
+using ArrayField = FieldName<FieldKind::array>;
+
+}  // namespace sedge::gateway::kafka
