@@ -24,13 +24,14 @@ Buffer fetch_of_at_least(std::size_t min_bytes, std::size_t partition_bytes = 1U
 
 TEST_CASE("The codec writes a known message in both encodings, and reads it", "[kafka_session]") {
     const Layout layout = parse_layout("a:i16=-2 old:i8@0-0 names:<name:str?> items:[n:i32@1=5] b:bytes?");
-    const auto written = [&layout](Encoding encoding) {
+    const ArrayField names(layout[2]), items(layout[3]);
+    const NumberField number(layout[3].elements[0]);
+    const auto written = [&](Encoding encoding) {
         Buffer out;
         KafkaWriter writer(layout, encoding, out);
-        writer.number("old", 9);
-        writer.array("names", std::array{"x", ""},
-                     [](KafkaWriter& item, const char* name) { item.text("name", name); });
-        writer.array("items", std::array{1}, [](KafkaWriter& item, int n) { item.number("n", n); });
+        writer.number(NumberField(layout[1]), 9);
+        writer.array(names, std::array{"x", ""}, [](KafkaWriter& item, const char* name) { item.text("name", name); });
+        writer.array(items, std::array{1}, [&](KafkaWriter& item, int n) { item.number(number, n); });
         writer.finish();
         return std::string(as_text(out));
     };
@@ -40,10 +41,10 @@ TEST_CASE("The codec writes a known message in both encodings, and reads it", "[
 
     const std::string with_tags = "\xff\xfe\2\0\3\0\0\0\1\1\x81\1\2??\0\0\0\2\0\2z\0"s;
     const KafkaFields fields = KafkaFields::check(layout, {1, true}, as_bytes(with_tags)).value();
-    CHECK(fields.number("a") == -2);
-    CHECK(fields.items("names").at(0).is_null("name"));
-    CHECK(fields.items("items").at(1).number("n") == 2);
-    CHECK(fields.text("b") == "z");
+    CHECK(fields.number(NumberField(layout[0])) == -2);
+    CHECK(fields.items(names).at(0).is_null("name"));
+    CHECK(fields.items(items).at(1).number(number) == 2);
+    CHECK(fields.text(BytesField(layout[4])) == "z");
 }
 
 TEST_CASE("Every version of every API gets a well-formed response, also if the node fails", "[kafka_session]") {

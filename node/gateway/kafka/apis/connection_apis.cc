@@ -18,7 +18,7 @@ constexpr std::uint8_t kSupportedFeaturesTag = 0, kFeaturesEpochTag = 1, kFinali
 
 // A list with the one feature. A supported range begins with its minimum, and a finalized one with its maximum.
 Buffer transaction_version_range(std::int64_t first, std::int64_t second) {
-    static const Layout layout = parse_layout("features:[name:str first:i16 second:i16]");
+    static const Layout layout = parse_layout(kFeaturesLayout);
     Buffer bytes;
     KafkaWriter(layout, {0, true}, bytes).array("features", std::array{0}, [&](KafkaWriter& item, int) {
         item.text("name", "transaction.version");

@@ -34,8 +34,8 @@ std::string_view protocol_type_of(const std::optional<ClassicGroupInfo>& classic
 
 // A native member's topics and partitions, in version 0 of the formats of Kafka's consumers.
 ClassicMemberInfo as_classic_member(const GroupMemberInfo& member) {
-    static const Layout subscription = parse_layout("version:i16 topics:<name:str> user_data:bytes?");
-    static const Layout assignment = parse_layout("version:i16 topics:[name:str partitions:<index:i32>] user:bytes?");
+    static const Layout subscription = parse_layout(kSubscriptionLayout);
+    static const Layout assignment = parse_layout(kAssignmentLayout);
     ClassicMemberInfo info{"sedge"};
     KafkaWriter topics(subscription, {}, info.metadata);
     topics.array("topics", member.topics, [](KafkaWriter& item, const std::string& name) { item.text("name", name); });

@@ -130,7 +130,7 @@ void serve_create_topics(KafkaCall& call) {
 
 void serve_delete_topics(KafkaCall& call) {
     if (call.version() < kFirstDeleteWithIds)
-        return serve_admin_entries(call, "names", false, delete_topic, write_deleted_topic, "topics");
+        return serve_admin_entries(call, "names", false, delete_topic, write_deleted_topic, ArrayField("topics"));
     resolve_topic_ids(call, "topics", [&call](const NamesById& ids) {
         const auto step = [&ids](KafkaCall& same, AdminEntry& entry, bool) { delete_topic_by_id(same, entry, ids); };
         serve_admin_entries(call, "topics", false, step, write_deleted_topic);

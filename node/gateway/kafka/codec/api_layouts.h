@@ -138,4 +138,10 @@ inline constexpr std::array<ApiDescription, 34> kApiDescriptions{{
      "rack:str?] operations:i32=-2147483648"},
 }};
 
+// What some messages carry inside a field.
+inline constexpr std::string_view kFeaturesLayout = "features:[name:str first:i16 second:i16]";
+inline constexpr std::string_view kSubscriptionLayout = "version:i16 topics:<name:str> user_data:bytes?";
+inline constexpr std::string_view kAssignmentLayout =
+    "version:i16 topics:[name:str partitions:<index:i32>] user:bytes?";
+
 }  // namespace sedge::gateway::kafka

@@ -19,21 +19,26 @@ struct KnownField {
 
 constexpr bool is_name_letter(char letter) { return (letter >= 'a' && letter <= 'z') || letter == '_'; }
 
+constexpr FieldKind kind_of_type(const char* type) {
+    if (!is_name_letter(type[0])) return FieldKind::array;
+    return type[0] == 'i' || (type[0] == 'b' && type[1] == 'o') ? FieldKind::number : FieldKind::bytes;
+}
+
 inline constexpr auto kKnownFields = [] {
     constexpr std::size_t kMostFields = 768;
     std::array<KnownField, kMostFields> fields{};
     KnownField* next = fields.data();
-    for (const ApiDescription& api : kApiDescriptions) {
-        for (const char* at : {api.request.data(), api.response.data()}) {
-            for (const char* name = at; *at != 0; ++at) {
-                const bool is_number = *at == ':' && (at[1] == 'i' || (at[1] == 'b' && at[2] == 'o'));
-                const bool is_array = *at == ':' && !is_name_letter(at[1]);
-                if (*at == ':')
-                    *next++ = {name, is_number ? FieldKind::number : is_array ? FieldKind::array : FieldKind::bytes};
-                if (!is_name_letter(*at)) name = at + 1;
-            }
+    const auto add = [&next](std::string_view layout) {
+        for (const char *at = layout.data(), *name = at; *at != 0; ++at) {
+            if (*at == ':') *next++ = {name, kind_of_type(at + 1)};
+            if (!is_name_letter(*at)) name = at + 1;
         }
+    };
+    for (const ApiDescription& api : kApiDescriptions) {
+        add(api.request);
+        add(api.response);
     }
+    for (const std::string_view layout : {kFeaturesLayout, kSubscriptionLayout, kAssignmentLayout}) add(layout);
     return fields;
 }();
 
