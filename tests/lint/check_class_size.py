@@ -1,4 +1,4 @@
-"""No class of the product has more than 50 methods, or a constructor with more than 10 parameters.
+"""No class of the product or the simulators has more than 50 methods, or a constructor with more than 10 parameters.
 
 No class of the core has a friend.
 """
@@ -37,7 +37,7 @@ def main():
     assert most_parameters(classes_in(SAMPLE)[0]) == 2
     assert [(each.name, len(each.methods())) for each in classes_in(SAMPLE)] == [("Sample", 4), ("Nested", 1)]
     complaints, checked = Complaints(), 0
-    for path in files(".h", ".cc", under=("schema", "node", "client")):
+    for path in files(".h", ".cc", under=("schema", "node", "client", "tests/sim")):
         for each in classes_in(path.read_text()):
             checked += 1
             if (count := len(each.methods())) > MAX_METHODS:

@@ -5,7 +5,7 @@
 #include "node/core/log/compacted/compacted_copies.h"
 #include "node/core/log/replica_log.h"
 #include "schema/record_batch.h"
-#include "tests/sim/mesh/mesh_world.h"
+#include "tests/sim/mesh/mesh_checks.h"
 #include "tests/sim/violation.h"
 
 namespace sedge::sim {
@@ -141,21 +141,22 @@ void MeshPurger::on_response(std::uint64_t now_us, const Response& response) {
 
 // --- The world ---
 
-void MeshWorld::make_budgets() {
-    if (scenario_.has_compaction) {
-        for (const auto& each : nodes_)
-            each->tables.emplace(random_.between(2, 30), options_.bug == MeshBug::starve_compaction);
+void MeshChecks::make_budgets() {
+    if (world_.scenario.has_compaction) {
+        for (const auto& each : world_.nodes)
+            each->tables.emplace(world_.random.between(2, 30), world_.options.bug == MeshBug::starve_compaction);
         return;
     }
-    starts_ = std::make_unique<StartLedger>();
-    for (const auto& each : nodes_) {
-        if (random_.one_in(4)) continue;
-        each->budget.emplace(random_.between(1, 4), *starts_, options_.bug == MeshBug::drop_newer_records);
+    world_.starts = std::make_unique<StartLedger>();
+    for (const auto& each : world_.nodes) {
+        if (world_.random.one_in(4)) continue;
+        each->budget.emplace(world_.random.between(1, 4), *world_.starts,
+                             world_.options.bug == MeshBug::drop_newer_records);
     }
     const auto choose = [this](Random& random) -> std::optional<MeshPurger::Target> {
-        const std::size_t index = random.below(nodes_.size());
-        if (!nodes_[index]->running()) return std::nullopt;
-        auto views = nodes_[index]->broker().partitions();
+        const std::size_t index = random.below(world_.nodes.size());
+        if (!world_.nodes[index]->running()) return std::nullopt;
+        auto views = world_.nodes[index]->broker().partitions();
         std::erase_if(views, [](const auto& view) {
             return view.topic == kGroupsTopic || !(view.leads || (view.is_kept && view.log == 0));
         });
@@ -163,19 +164,19 @@ void MeshWorld::make_budgets() {
         return MeshPurger::Target{index, views[random.below(views.size())]};
     };
     const auto on_purged = [this](const MeshPurger::Target& target, Offset start) { check_purge(target, start); };
-    clients_.push_back(
-        std::make_unique<MeshPurger>(random_.fork(), client_world_, *starts_, MeshPurger::Hooks{choose, on_purged}));
+    world_.clients.push_back(std::make_unique<MeshPurger>(world_.random.fork(), world_.client_world, *world_.starts,
+                                                          MeshPurger::Hooks{choose, on_purged}));
 }
 
 // Checks the logs that were in the ISR both before the request and after the response.
-void MeshWorld::check_purge(const MeshPurger::Target& target, Offset start) {
-    const MeshNode& leader = *nodes_[target.node];
+void MeshChecks::check_purge(const MeshPurger::Target& target, Offset start) {
+    const MeshNode& leader = *world_.nodes[target.node];
     if (!leader.running()) return;
     const auto views = leader.broker().partitions();
     const auto now = std::ranges::find(views, target.view.id, &node::Broker::PartitionView::id);
     if (now == views.end() || now->epoch != target.view.epoch || now->log != target.view.log) return;
-    mark("purges acknowledged");
-    for (const auto& each : nodes_) {
+    world_.mark("purges acknowledged");
+    for (const auto& each : world_.nodes) {
         const std::pair replica(each->id(), each->disk().log_id(now->id));
         const bool is_in_sync =
             std::ranges::count(target.view.isr, replica) > 0 && std::ranges::count(now->isr, replica) > 0;
@@ -186,14 +187,14 @@ void MeshWorld::check_purge(const MeshPurger::Target& target, Offset start) {
     }
 }
 
-void MeshWorld::check_log_start(std::size_t index, const node::JournalEntry& entry) {
+void MeshChecks::check_log_start(std::size_t index, const node::JournalEntry& entry) {
     if (entry.type != node::EntryType::log_start) return;
-    if (known_topics_.name_of(entry.partition.topic) == kGroupsTopic) return;
-    starts_->check(entry.partition, entry.base_offset);
-    const auto& budget = node_at(index).budget;
-    if (budget && budget->is_reached()) mark("starts moved at the budget");
-    const MeshLog& log = node_at(index).disk().log(entry.partition);
-    if (log.empty() && entry.base_offset > Offset{}) mark("new logs that begin inside a batch");
+    if (world_.known_topics.name_of(entry.partition.topic) == kGroupsTopic) return;
+    world_.starts->check(entry.partition, entry.base_offset);
+    const auto& budget = world_.node_at(index).budget;
+    if (budget && budget->is_reached()) world_.mark("starts moved at the budget");
+    const MeshLog& log = world_.node_at(index).disk().log(entry.partition);
+    if (log.empty() && entry.base_offset > Offset{}) world_.mark("new logs that begin inside a batch");
 }
 
 }  // namespace sedge::sim

@@ -4,7 +4,9 @@
 #include "node/core/groups/group_records.h"
 #include "schema/record_batch.h"
 #include "tests/sim/mesh/compaction/mesh_records.h"
-#include "tests/sim/mesh/mesh_world.h"
+#include "tests/sim/mesh/mesh_checks.h"
+#include "tests/sim/mesh/mesh_scaling.h"
+#include "tests/sim/mesh/mesh_users.h"
 #include "tests/sim/violation.h"
 
 namespace sedge::sim {
@@ -13,65 +15,65 @@ using node::EntryType;
 
 // --- At every step ---
 
-void MeshWorld::on_written(std::size_t index, const node::JournalEntry& entry) {
-    known_topics_.on_written(entry);
-    if (users_ && users_->on_written(entry)) check_feature_level("a user is stored");
+void MeshChecks::on_written(std::size_t index, const node::JournalEntry& entry) {
+    world_.known_topics.on_written(entry);
+    if (world_.users && world_.users->on_written(entry)) check_feature_level("a user is stored");
     if (entry.type == EntryType::running_time) check_feature_level("running time is stored");
     if (entry.type == EntryType::compacted) check_feature_level("a compacted log is stored");
-    if (entry.type == EntryType::batch) retention_.on_batch(clock_.now_ms(), entry);
+    if (entry.type == EntryType::batch) world_.retention.on_batch(world_.clock.now_ms(), entry);
     if (entry.type != EntryType::log_start) return;
-    last_per_partition_us_ = clock_.now_us();  // retention wakes a quiet partition, and its next heartbeat reports the start
-    const std::string& name = known_topics_.name_of(entry.partition.topic);
-    if (name == kGroupsTopic) return mark("snapshots of groups");
-    const auto topic = std::ranges::find_if(topics_, [&](const MeshTopic& each) { return each.name == name; });
+    world_.last_per_partition_us = world_.clock.now_us();  // retention wakes a quiet partition, and its next heartbeat reports the start
+    const std::string& name = world_.known_topics.name_of(entry.partition.topic);
+    if (name == kGroupsTopic) return world_.mark("snapshots of groups");
+    const auto topic = std::ranges::find_if(world_.topics, [&](const MeshTopic& each) { return each.name == name; });
     if (!topic->expires()) violated("records of " + name + ", which keeps them, expire");
-    if (!starts_) check_retention(node_at(index), *topic, entry);
-    mark("records expired");
-    history_.expired(entry.partition, entry.base_offset.value);
+    if (!world_.starts) check_retention(world_.node_at(index), *topic, entry);
+    world_.mark("records expired");
+    world_.history.expired(entry.partition, entry.base_offset.value);
 }
 
-void MeshWorld::check_retention(const MeshNode& node, const MeshTopic& topic, const node::JournalEntry& entry) {
-    node::Now now = clock_.now();
+void MeshChecks::check_retention(const MeshNode& node, const MeshTopic& topic, const node::JournalEntry& entry) {
+    node::Now now = world_.clock.now();
     now.wall_ms = static_cast<std::uint64_t>(static_cast<std::int64_t>(now.wall_ms) + node.clock_ahead_ms);
-    retention_.check_start(now, topic, entry.partition, entry.base_offset, node.disk().log(entry.partition), node.bytes_being_written(entry.partition));
+    world_.retention.check_start(now, topic, entry.partition, entry.base_offset, node.disk().log(entry.partition), node.bytes_being_written(entry.partition));
 }
 
-void MeshWorld::on_stored(std::size_t index, const node::JournalEntry& entry) {
-    ledger_.on_stored(index, entry);
-    check_switches();
-    check_retirements();
-    if (users_ && entry.type == EntryType::acceptor_record) users_->check_keys();
-    if (index == nodes_.size()) return;  // a copy, which is to do nothing
-    known_topics_.on_stored(nodes_[index]->name(), nodes_[index]->id(), entry);
-    if (entry.type == EntryType::topic_deleted) mark(clock_.now_us() < split_until_us_ ? "topics deleted while split" : "topics deleted");
+void MeshChecks::on_stored(std::size_t index, const node::JournalEntry& entry) {
+    world_.ledger.on_stored(index, entry);
+    scaling_.check_switches();
+    scaling_.check_retirements();
+    if (world_.users && entry.type == EntryType::acceptor_record) world_.users->check_keys();
+    if (index == world_.nodes.size()) return;  // a copy, which is to do nothing
+    world_.known_topics.on_stored(world_.nodes[index]->name(), world_.nodes[index]->id(), entry);
+    if (entry.type == EntryType::topic_deleted) world_.mark(world_.clock.now_us() < world_.split_until_us ? "topics deleted while split" : "topics deleted");
     observe_forgetting(entry);
-    if (entry.type == EntryType::log_made) mark("logs made");
+    if (entry.type == EntryType::log_made) world_.mark("logs made");
     if (entry.type == EntryType::records_lost) {
         const auto lost = read_batch_header(entry.payload.view());
-        const bool is_first = !history_.is_given_up(entry.partition, lost->base_offset.value);
-        mark(is_first ? "records given up" : "records given up by others, too");
-        if (is_first) committed_.given_up(entry.partition, entry.payload.view());
-        if (is_first) history_.given_up(entry.partition, lost->base_offset.value, lost->end_offset().value);
+        const bool is_first = !world_.history.is_given_up(entry.partition, lost->base_offset.value);
+        world_.mark(is_first ? "records given up" : "records given up by others, too");
+        if (is_first) world_.committed.given_up(entry.partition, entry.payload.view());
+        if (is_first) world_.history.given_up(entry.partition, lost->base_offset.value, lost->end_offset().value);
     }
     if (entry.type != EntryType::acceptor_fence) return;
-    const node::RegisterValue* chosen = ledger_.chosen(std::string(node::kVotersKey));
+    const node::RegisterValue* chosen = world_.ledger.chosen(std::string(node::kVotersKey));
     const auto voters = chosen == nullptr ? std::nullopt : node::decode_voter_set(*chosen);
-    if (!voters || voters->number <= std::exchange(voters_number_, std::max(voters_number_, voters->number))) return;
-    mark(cut_.empty() ? "voters changed" : "voters changed while links were cut");
-    if (options_.verbose) note("--- " + voters_text());
+    if (!voters || voters->number <= std::exchange(world_.voters_number, std::max(world_.voters_number, voters->number))) return;
+    world_.mark(world_.cut.empty() ? "voters changed" : "voters changed while links were cut");
+    if (world_.options.verbose) world_.note("--- " + voters_text());
 }
 
 // Who votes, by the nodes where their memories are.
-std::string MeshWorld::voters_text() const {
-    const node::RegisterValue* chosen = ledger_.chosen(std::string(node::kVotersKey));
+std::string MeshChecks::voters_text() const {
+    const node::RegisterValue* chosen = world_.ledger.chosen(std::string(node::kVotersKey));
     const auto voters = chosen == nullptr ? std::nullopt : node::decode_voter_set(*chosen);
     if (!voters) return "nobody votes";
     std::string out = "voters " + std::to_string(voters->number) + ":";
     const auto add = [&](const std::vector<node::AcceptorId>& memories) {
         for (const node::AcceptorId memory : memories) {
             std::string name = " somebody who is gone";
-            for (std::size_t i = 0; i < nodes_.size(); ++i)
-                if (ledger_.memory_of(i) == memory) name = " " + nodes_[i]->name();
+            for (std::size_t i = 0; i < world_.nodes.size(); ++i)
+                if (world_.ledger.memory_of(i) == memory) name = " " + world_.nodes[i]->name();
             out += name;
         }
     };
@@ -81,15 +83,15 @@ std::string MeshWorld::voters_text() const {
     return out;
 }
 
-void MeshWorld::check_leaders(MeshNode& node) {
+void MeshChecks::check_leaders(MeshNode& node) {
     if (!node.running()) return;
     node.broker().partitions(views_);
     for (const auto& view : views_) {
         require(view.start <= view.high_watermark && view.high_watermark <= view.end, "a high watermark lies outside its log");
-        if (options_.verbose) note_change(node, view);
+        if (world_.options.verbose) note_change(node, view);
         // A copied disk may have what its original then loses with the power: nobody is shown it, where there is one replica.
-        const bool is_copied = double_ && &node == double_.get() && view.log == 0;
-        if (view.is_kept && !is_copied && !known_topics_.is_deleted(view.id.topic) && !compaction_.watches(view.topic)) committed_.check(node, view);
+        const bool is_copied = world_.twin && &node == world_.twin.get() && view.log == 0;
+        if (view.is_kept && !is_copied && !world_.known_topics.is_deleted(view.id.topic) && !world_.compaction.watches(view.topic)) world_.committed.check(node, view);
         if (!view.leads) continue;
         const std::pair self{node.id(), node.nonce()};
         const auto [at, is_new] = leaders_.emplace(std::pair{view.id, view.epoch.value}, self);
@@ -97,16 +99,16 @@ void MeshWorld::check_leaders(MeshNode& node) {
         violated("two leaders in epoch " + std::to_string(view.epoch.value) + " of " + view.topic + "/" + std::to_string(view.id.partition.value) +
                  ": nodes " + std::to_string(at->second.first) + " and " + std::to_string(self.first));
     }
-    if (!ledger_.wrong().empty()) violated(ledger_.wrong());
+    if (!world_.ledger.wrong().empty()) violated(world_.ledger.wrong());
 }
 
 // Every node knows the first one, so the level cannot rise before that one is upgraded or replaced.
-void MeshWorld::check_feature_level(std::string_view what) const {
-    if (nodes_[0]->id() == 1 && nodes_[0]->feature_level == node::kFirstFeatureLevel) violated(std::string(what) + " while a node has feature level 1");
+void MeshChecks::check_feature_level(std::string_view what) const {
+    if (world_.nodes[0]->id() == 1 && world_.nodes[0]->feature_level == node::kFirstFeatureLevel) violated(std::string(what) + " while a node has feature level 1");
 }
 
 // Who leads and follows, as it changes.
-void MeshWorld::note_change(const MeshNode& node, const node::Broker::PartitionView& view) {
+void MeshChecks::note_change(const MeshNode& node, const node::Broker::PartitionView& view) {
     if (!view.is_kept) return;
     std::string text = std::string(view.leads ? "leads" : "follows") + " epoch " + std::to_string(view.epoch.value) + " log " + std::to_string(view.log % 1000) + " isr";
     for (const auto& [id, log] : view.isr) text += " " + std::to_string(id) + ":" + std::to_string(log % 1000);
@@ -114,11 +116,11 @@ void MeshWorld::note_change(const MeshNode& node, const node::Broker::PartitionV
     std::string& before = shown_[key];
     if (before == text) return;
     before = text;
-    note(key + " " + text + "; hw " + std::to_string(view.high_watermark.value) + " end " + std::to_string(view.end.value));
+    world_.note(key + " " + text + "; hw " + std::to_string(view.high_watermark.value) + " end " + std::to_string(view.end.value));
 }
 
 // A leader that another one has replaced must not acknowledge what that one does not have. Called when the answer leaves the node.
-void MeshWorld::check_promise(const MeshNode& node, const MeshClient& client, const Buffer& answer) {
+void MeshChecks::check_promise(const MeshNode& node, const MeshClient& client, const Buffer& answer) {
     const auto place = client.promised_by(answer);
     if (!place) return;
     std::optional<PartitionId> partition;
@@ -126,8 +128,8 @@ void MeshWorld::check_promise(const MeshNode& node, const MeshClient& client, co
     for (const auto& view : node.broker().partitions())
         if (view.topic == place->first && view.id.partition.value == place->second && view.leads) partition = view.id, epoch = view.epoch;
     if (!partition) return;  // it hands on what another one said
-    mark("promises of leaders checked");
-    for (const auto& other : nodes_) {
+    world_.mark("promises of leaders checked");
+    for (const auto& other : world_.nodes) {
         if (!other->running()) continue;
         for (const auto& view : other->broker().partitions())
             if (view.id == *partition && view.leads && view.epoch > epoch)
@@ -153,21 +155,21 @@ bool holds(const MeshLog& log, std::uint64_t offset, const std::string& value) {
 
 }  // namespace
 
-std::optional<TopicId> MeshWorld::topic_of(const std::string& topic, std::uint32_t partition, std::uint64_t offset, const std::string& value) const {
-    const auto& made = known_topics_.made(topic);
+std::optional<TopicId> MeshChecks::topic_of(const std::string& topic, std::uint32_t partition, std::uint64_t offset, const std::string& value) const {
+    const auto& made = world_.known_topics.made(topic);
     if (made.size() == 1) return made.front();
     for (const TopicId& id : made) {
         const PartitionId place{id, PartitionIndex{partition}};
-        for (const auto& node : nodes_)
+        for (const auto& node : world_.nodes)
             if (holds(node->disk().log(place), offset, value) || holds(node->disk().buried_log(place), offset, value)) return id;
-        if (double_ && holds(double_->disk().log(place), offset, value)) return id;
+        if (world_.twin && holds(world_.twin->disk().log(place), offset, value)) return id;
     }
     return std::nullopt;
 }
 
-std::map<TopicId, Epoch> MeshWorld::leading_epochs(const std::string& topic, std::uint32_t partition) const {
+std::map<TopicId, Epoch> MeshChecks::leading_epochs(const std::string& topic, std::uint32_t partition) const {
     std::map<TopicId, Epoch> oldest;
-    for (const auto& node : nodes_) {
+    for (const auto& node : world_.nodes) {
         if (!node->running()) continue;
         for (const auto& view : node->broker().partitions()) {
             if (view.topic != topic || view.id.partition.value != partition || !view.leads) continue;
@@ -180,38 +182,38 @@ std::map<TopicId, Epoch> MeshWorld::leading_epochs(const std::string& topic, std
 
 // --- In the end ---
 
-bool MeshWorld::is_healthy(std::string& why) {
-    if (!stopping_.empty()) return why = "a node is stopping", false;
-    for (const auto& client : clients_)
+bool MeshChecks::is_healthy(std::string& why) {
+    if (!world_.stopping.empty()) return why = "a node is stopping", false;
+    for (const auto& client : world_.clients)
         if (!client->is_idle()) return why = client->name() + " waits", false;
-    for (const auto& node : nodes_) {
+    for (const auto& node : world_.nodes) {
         if (!node->running()) return why = node->name() + " does not run", false;
         if (node->tables && node->tables->is_full()) return why = node->name() + " stays full although its live records fit", false;
         for (const auto& view : node->broker().partitions()) {
-            if (known_topics_.id_of(view.topic) != view.id.topic) return why = node->name() + " still has a topic " + view.topic + " that is gone", false;
+            if (world_.known_topics.id_of(view.topic) != view.id.topic) return why = node->name() + " still has a topic " + view.topic + " that is gone", false;
             // The current copy, and one that is being written or released. A slow disk has both of these for a moment.
             if (node->disk().copies_of(view.id) > 2) return why = "dead copies of " + short_name(view.id) + " stay on " + node->name(), false;
         }
     }
-    for (const MeshTopic& topic : topics_)
+    for (const MeshTopic& topic : world_.topics)
         if (topic.stays && !is_healthy(topic, why)) return false;
-    if (placement_.description(std::string(kGroupsTopic)) && !is_healthy({.name = std::string(kGroupsTopic)}, why)) return false;
+    if (world_.placement.description(std::string(kGroupsTopic)) && !is_healthy({.name = std::string(kGroupsTopic)}, why)) return false;
     // What a client asked for and did not wait for may still be done.
-    for (const auto& node : nodes_)
+    for (const auto& node : world_.nodes)
         for (const auto& metric : node->broker().metrics())
             if ((metric.name == "sedge_register_changes" || metric.name == "sedge_moving_partitions") && metric.value > 0)
                 return why = node->name() + " has " + metric.name, false;
-    if (double_) return why = "two processes live as " + double_->name(), false;
-    return has_only_members(why) && has_its_voters(why) && streams_deliver(why) && (!users_ || knows_its_users(why));
+    if (world_.twin) return why = "two processes live as " + world_.twin->name(), false;
+    return scaling_.has_only_members(why) && has_its_voters(why) && streams_deliver(why) && (!world_.users || user_checks_.knows_its_users(why));
 }
 
-bool MeshWorld::is_healthy(const MeshTopic& topic, std::string& why) const {
+bool MeshChecks::is_healthy(const MeshTopic& topic, std::string& why) const {
     std::map<std::uint32_t, std::size_t> led;
     std::map<std::uint32_t, std::uint64_t> ends;
     why = "topic " + topic.name;
-    const auto agreed = placement_.description(topic.name);
+    const auto agreed = world_.placement.description(topic.name);
     if (!agreed) return why += " does not exist", false;
-    for (const auto& node : nodes_) {
+    for (const auto& node : world_.nodes) {
         const auto views = node->broker().partitions();
         if (std::cmp_not_equal(std::ranges::count_if(views, [&](const auto& view) { return view.topic == topic.name; }), agreed->partitions))
             return why += " is not known to " + node->name(), false;
@@ -237,16 +239,16 @@ bool MeshWorld::is_healthy(const MeshTopic& topic, std::string& why) const {
 }
 
 // As many as the node wants that sees to it, and none whose memory is lost.
-bool MeshWorld::has_its_voters(std::string& why) const {
-    const node::RegisterValue* chosen = ledger_.chosen(std::string(node::kVotersKey));
+bool MeshChecks::has_its_voters(std::string& why) const {
+    const node::RegisterValue* chosen = world_.ledger.chosen(std::string(node::kVotersKey));
     const auto voters = chosen == nullptr ? std::nullopt : node::decode_voter_set(*chosen);
     if (!voters || voters->changing()) return why = "the voters are changing", false;
     std::set<node::AcceptorId> memories;
-    for (std::size_t i = 0; i < nodes_.size(); ++i) memories.insert(ledger_.memory_of(i));
+    for (std::size_t i = 0; i < world_.nodes.size(); ++i) memories.insert(world_.ledger.memory_of(i));
     for (const node::AcceptorId each : voters->voters)
         if (!memories.contains(each)) return why = "a voter is gone for good and keeps its vote", false;
-    const auto lowest = std::min_element(nodes_.begin(), nodes_.end(), [](const auto& a, const auto& b) { return a->id() < b->id(); });
-    const std::size_t wanted = node::voters_for(nodes_.size(), (*lowest)->wanted_voters());
+    const auto lowest = std::min_element(world_.nodes.begin(), world_.nodes.end(), [](const auto& a, const auto& b) { return a->id() < b->id(); });
+    const std::size_t wanted = node::voters_for(world_.nodes.size(), (*lowest)->wanted_voters());
     if (voters->voters.size() != wanted) return why = std::to_string(voters->voters.size()) + " vote, not " + std::to_string(wanted), false;
     return true;
 }
@@ -262,34 +264,34 @@ bool same_bytes(const MeshLog& a, const MeshLog& b, std::uint64_t from) {
 
 }  // namespace
 
-void MeshWorld::check_end() {
-    for (const MeshTopic& topic : topics_) {
+void MeshChecks::check_end() {
+    for (const MeshTopic& topic : world_.topics) {
         if (!topic.stays) continue;
-        const TopicId id = known_topics_.id_of(topic.name).value();
+        const TopicId id = world_.known_topics.id_of(topic.name).value();
         for (std::uint32_t partition = 0; partition < topic.partitions; ++partition) {
             const PartitionId place{id, PartitionIndex{partition}};
             std::vector<const MeshLog*> logs;
             std::uint64_t start = 0;  // of whoever heard most of retention
-            for (const auto& node : nodes_)
+            for (const auto& node : world_.nodes)
                 for (const auto& view : node->broker().partitions())
                     if (view.id == place && view.is_kept) logs.push_back(&node->disk().log(place)), start = std::max(start, view.start.value);
-            const std::size_t replicas = node::replicas_of(*placement_.description(topic.name), place.partition).size();
+            const std::size_t replicas = node::replicas_of(*world_.placement.description(topic.name), place.partition).size();
             require(logs.size() == replicas, "a partition is not kept by as many nodes as it has replicas");
             if (topic.compacts) {
-                for (const auto& node : nodes_)
-                    if (node::keeps(*placement_.description(topic.name), place.partition, node->name())) compaction_.check_end(*node, place);
-                logs = {&compaction_.originals(place)};
+                for (const auto& node : world_.nodes)
+                    if (node::keeps(*world_.placement.description(topic.name), place.partition, node->name())) world_.compaction.check_end(*node, place);
+                logs = {&world_.compaction.originals(place)};
             }
-            history_.check_log(place, *logs.front(), leading_epochs(topic.name, partition)[id], topic.compacts);
+            world_.history.check_log(place, *logs.front(), leading_epochs(topic.name, partition)[id], topic.compacts);
             for (const MeshLog* log : logs) require(same_bytes(*log, *logs.front(), start), "replicas differ");
         }
     }
 }
 
-std::string MeshWorld::view_of_all() {
+std::string MeshChecks::view_of_all() {
     std::string out = "\n    " + voters_text();
-    for (const node::Retirement& each : retirements_.retiring) out += "; " + each.name + " retires, stage " + std::to_string(static_cast<int>(each.stage));
-    for (const auto& node : nodes_) {
+    for (const node::Retirement& each : world_.retirements.retiring) out += "; " + each.name + " retires, stage " + std::to_string(static_cast<int>(each.stage));
+    for (const auto& node : world_.nodes) {
         out += "\n    " + node->name() + (node->running() ? "" : " (down)");
         if (!node->running()) continue;
         for (const auto& view : node->broker().partitions()) {

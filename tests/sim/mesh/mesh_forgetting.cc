@@ -4,31 +4,33 @@
 
 #include "node/core/access/user_forgetting.h"
 #include "node/core/log/topic_register.h"
-#include "tests/sim/mesh/mesh_world.h"
+#include "tests/sim/mesh/mesh_checks.h"
 #include "tests/sim/violation.h"
 
 namespace sedge::sim {
 
-bool MeshWorld::may_forget(const node::RegisterKey& key, const node::RegisterValue& value) const {
+bool MeshChecks::may_forget(const node::RegisterKey& key, const node::RegisterValue& value) const {
     // UserLedger::check_claims() finds a claim that was needed.
     if (node::is_user_or_claim(key)) return !node::user_of_register(key) || node::is_removed_user(key, value);
-    if (const auto partition = node::partition_of_register(key)) return known_topics_.is_deleted(partition->topic);
+    if (const auto partition = node::partition_of_register(key))
+        return world_.known_topics.is_deleted(partition->topic);
     const auto agreed = node::decode_topic_register(value);
     return value.empty() || (agreed && agreed->deleted);
 }
 
-void MeshWorld::observe_forgetting(const node::JournalEntry& entry) {
-    if (entry.type != node::EntryType::topic_deleted || ledger_.floors().empty()) return;
-    const node::RegisterValue* value = ledger_.chosen(node::topic_key(known_topics_.name_of(entry.partition.topic)));
-    if (value != nullptr && value->empty()) mark("topics removed after their names were forgotten");
+void MeshChecks::observe_forgetting(const node::JournalEntry& entry) {
+    if (entry.type != node::EntryType::topic_deleted || world_.ledger.floors().empty()) return;
+    const node::RegisterValue* value =
+        world_.ledger.chosen(node::topic_key(world_.known_topics.name_of(entry.partition.topic)));
+    if (value != nullptr && value->empty()) world_.mark("topics removed after their names were forgotten");
 }
 
-void MeshWorld::check_forgetting() {
-    if (ledger_.floors().empty()) return;
-    mark("rounds of forgetting", ledger_.floors().size());
-    for (const MeshTopic& topic : topics_) {
+void MeshChecks::check_forgetting() {
+    if (world_.ledger.floors().empty()) return;
+    world_.mark("rounds of forgetting", world_.ledger.floors().size());
+    for (const MeshTopic& topic : world_.topics) {
         std::set<TopicId> deleted;
-        for (const node::RegisterValue& value : ledger_.history(node::topic_key(topic.name))) {
+        for (const node::RegisterValue& value : world_.ledger.history(node::topic_key(topic.name))) {
             const auto agreed = node::decode_topic_register(value);
             if (!agreed) continue;
             if (agreed->deleted) deleted.insert(agreed->topic.id);
@@ -41,30 +43,31 @@ void MeshWorld::check_forgetting() {
 
 // --- Planted bugs ---
 
-std::optional<Buffer> MeshWorld::payload_with_forgetting_bug(const node::PeerEnvelope& envelope) const {
+std::optional<Buffer> MeshChecks::payload_with_forgetting_bug(const node::PeerEnvelope& envelope) const {
     Buffer payload;
-    if (options_.bug == MeshBug::revive_forgotten && envelope.kind == node::PeerKind::register_news) {
-        if (ledger_.floors().empty()) return std::nullopt;
-        const std::uint64_t floor = *ledger_.floors().rbegin();
+    if (world_.options.bug == MeshBug::revive_forgotten && envelope.kind == node::PeerKind::register_news) {
+        if (world_.ledger.floors().empty()) return std::nullopt;
+        const std::uint64_t floor = *world_.ledger.floors().rbegin();
         node::RegisterNews news = node::decode_register_news(envelope.payload).value_or(node::RegisterNews{});
         // Old gossip about a forgotten topic arrives with this message, and passes for a value above the floor.
-        for (const MeshTopic& topic : topics_) {
+        for (const MeshTopic& topic : world_.topics) {
             const node::RegisterKey key = node::topic_key(topic.name);
-            const node::RegisterValue* last = ledger_.chosen(key);
+            const node::RegisterValue* last = world_.ledger.chosen(key);
             auto old = last == nullptr ? std::nullopt : node::decode_topic_register(*last);
-            if (!old || !old->deleted || ledger_.chosen_ballot(key).counter > floor) continue;
+            if (!old || !old->deleted || world_.ledger.chosen_ballot(key).counter > floor) continue;
             old->deleted = false;
             news.emplace_back(key, node::ChosenValue{{floor + 1, {}, 0}, node::encode_topic_register(*old)});
         }
         node::encode_register_news(news, payload);
         return payload;
     }
-    const bool overlooks_users = options_.bug == MeshBug::forget_living_users;
-    if ((options_.bug != MeshBug::forget_living && !overlooks_users) || envelope.kind != node::PeerKind::register_reply)
+    const bool overlooks_users = world_.options.bug == MeshBug::forget_living_users;
+    if ((world_.options.bug != MeshBug::forget_living && !overlooks_users) ||
+        envelope.kind != node::PeerKind::register_reply)
         return std::nullopt;
     auto answer = node::decode_acceptor_answer(envelope.payload);
     auto* fenced = answer ? std::get_if<node::Fenced>(&answer->reply) : nullptr;
-    if (!answer || fenced == nullptr || ledger_.floors().empty()) return std::nullopt;
+    if (!answer || fenced == nullptr || world_.ledger.floors().empty()) return std::nullopt;
     std::erase_if(fenced->keys, [&](const node::RegisterKey& key) {
         return overlooks_users ? node::is_user_or_claim(key) : node::is_topic_key(key);
     });

@@ -2,6 +2,7 @@
 // and they stop only when every replica knows what its leader knows.
 #include <map>
 
+#include "tests/sim/mesh/mesh_checks.h"
 #include "tests/sim/mesh/mesh_world.h"
 #include "tests/sim/violation.h"
 
@@ -13,41 +14,43 @@ constexpr std::uint64_t kQuietForUs = 1'200'000;  // longer than the interval of
 
 }  // namespace
 
-void MeshWorld::observe_idle_traffic(node::PeerKind kind) {
+void MeshChecks::observe_idle_traffic(node::PeerKind kind) {
     using enum node::PeerKind;
-    if (kind == replica_heartbeat) mark("heartbeats for quiet partitions");
-    if (kind == heartbeat_mismatch) mark("quiet partitions woken by a mismatch");
+    if (kind == replica_heartbeat) world_.mark("heartbeats for quiet partitions");
+    if (kind == heartbeat_mismatch) world_.mark("quiet partitions woken by a mismatch");
     if (kind == replica_heartbeat || kind == register_summary) {
         check_feature_level("a summary of feature level 2 is sent");
-        may_go_quiet_ = true;
+        world_.may_go_quiet = true;
     }
     if (kind == follow || kind == chunks || kind == progress || kind == register_digest) {
-        last_per_partition_us_ = clock_.now_us();
+        world_.last_per_partition_us = world_.clock.now_us();
     }
 }
 
 void MeshWorld::check_idle_mesh() {
-    if (!may_go_quiet_) return;  // a single node, or feature level 1
-    clients_.clear();
-    const std::uint64_t deadline_us = clock_.now_us() + kQuietWithinUs;
-    while (clock_.now_us() < last_per_partition_us_ + kQuietForUs) {
-        if (clock_.now_us() >= deadline_us) violated("an idle mesh keeps sending for each partition" + view_of_all());
-        run_until(last_per_partition_us_ + kQuietForUs);
+    if (!world_.may_go_quiet) return;  // a single node, or feature level 1
+    world_.clients.clear();
+    const std::uint64_t deadline_us = world_.clock.now_us() + kQuietWithinUs;
+    while (world_.clock.now_us() < world_.last_per_partition_us + kQuietForUs) {
+        if (world_.clock.now_us() >= deadline_us)
+            violated("an idle mesh keeps sending for each partition" + checks_.view_of_all());
+        run_until(world_.last_per_partition_us + kQuietForUs);
     }
-    mark("idle meshes gone quiet");
-    for (const auto& each : nodes_) require(each->running(), "a node of an idle mesh has stopped");
+    world_.mark("idle meshes gone quiet");
+    for (const auto& each : world_.nodes) require(each->running(), "a node of an idle mesh has stopped");
     std::map<PartitionId, node::Broker::PartitionView> led;
-    for (const auto& each : nodes_) {
+    for (const auto& each : world_.nodes) {
         for (const auto& view : each->broker().partitions()) {
             if (view.leads) led.emplace(view.id, view);
         }
     }
-    for (const auto& each : nodes_) {
+    for (const auto& each : world_.nodes) {
         for (const auto& view : each->broker().partitions()) {
             const auto leader = led.find(view.id);
             if (leader == led.end() || !view.is_kept) continue;
             if (view.high_watermark != leader->second.high_watermark || view.start < leader->second.start) {
-                violated(view.topic + " went quiet before " + each->name() + " knew its offsets" + view_of_all());
+                violated(view.topic + " went quiet before " + each->name() + " knew its offsets" +
+                         checks_.view_of_all());
             }
         }
     }

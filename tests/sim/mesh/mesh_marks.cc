@@ -2,7 +2,7 @@
 
 #include <array>
 
-#include "tests/sim/mesh/mesh_world.h"
+#include "tests/sim/mesh/mesh_state.h"
 
 namespace sedge::sim {
 namespace {
@@ -82,7 +82,7 @@ constexpr std::array kRare{
 
 std::span<const MeshMark> rare_marks() { return kRare; }
 
-void MeshWorld::collect_marks(MeshNode& node) {
+void MeshState::collect_marks(MeshNode& node) {
     if (const std::uint64_t found = std::exchange(node.damage_found, 0); found > 0) mark("damage found", found);
     struct Counted {
         std::string_view metric, mark;

@@ -6,8 +6,9 @@
 #include "node/core/log/replica_messages.h"
 #include "node/core/log/topic_register.h"
 #include "schema/record_batch.h"
+#include "tests/sim/mesh/mesh_checks.h"
 #include "tests/sim/mesh/mesh_mover.h"
-#include "tests/sim/mesh/mesh_world.h"
+#include "tests/sim/mesh/mesh_scaling.h"
 #include "tests/sim/violation.h"
 
 namespace sedge::sim {
@@ -19,60 +20,63 @@ constexpr std::uint64_t kMoverSeed = 0x6d6f7665;
 }  // namespace
 
 // A third of the mixed worlds has one.
-void MeshWorld::make_mover() {
-    if (!scenario_.has_moves && (&scenario_ != &mixed_scenario() || options_.seed % 3 != 0)) return;
+void MeshScaling::make_mover() {
+    if (!world_.scenario.has_moves && (&world_.scenario != &mixed_scenario() || world_.options.seed % 3 != 0)) return;
     std::vector<std::string> names;
-    for (const MeshTopic& topic : topics_) names.push_back(topic.name);
-    if (scenario_.has_group) names.emplace_back(kGroupsTopic);
-    auto mover = std::make_unique<MeshMover>(Random(options_.seed ^ kMoverSeed), client_world_, placement_, names);
-    if (options_.bug == MeshBug::switch_drops_copy) placement_.drop_a_copy_at_switches();
-    if (scenario_.alters_topics) mover->alter_topics_too();
-    clients_.push_back(std::move(mover));
-    known_topics_.expect_moves();
-    client_world_.copies_producers = nodes_.front()->feature_level >= node::kFeatureLevel2;
+    for (const MeshTopic& topic : world_.topics) names.push_back(topic.name);
+    if (world_.scenario.has_group) names.emplace_back(kGroupsTopic);
+    auto mover = std::make_unique<MeshMover>(Random(world_.options.seed ^ kMoverSeed), world_.client_world,
+                                             world_.placement, names);
+    if (world_.options.bug == MeshBug::switch_drops_copy) world_.placement.drop_a_copy_at_switches();
+    if (world_.scenario.alters_topics) mover->alter_topics_too();
+    world_.clients.push_back(std::move(mover));
+    world_.known_topics.expect_moves();
+    world_.client_world.copies_producers = world_.nodes.front()->feature_level >= node::kFeatureLevel2;
 }
 
 // A disk from before a partition's first move serves it alone again until it hears of the move. The clients of this
 // world know one history of a partition, so restored_sole.h plays that fault.
-bool MeshWorld::may_lose_sole_partition(std::size_t index) const {
-    if (!known_topics_.expects_moves()) return false;
-    if (!nodes_[index]->running()) return true;
-    return std::ranges::any_of(nodes_[index]->broker().partitions(), [&](const auto& view) {
-        const bool has_register = ledger_.chosen(node::partition_key(view.id)) != nullptr;
+bool MeshScaling::may_lose_sole_partition(std::size_t index) const {
+    if (!world_.known_topics.expects_moves()) return false;
+    if (!world_.nodes[index]->running()) return true;
+    return std::ranges::any_of(world_.nodes[index]->broker().partitions(), [&](const auto& view) {
+        const bool has_register = world_.ledger.chosen(node::partition_key(view.id)) != nullptr;
         return view.is_kept && (view.log == 0 || (view.placement > 0 && !has_register));
     });
 }
 
-void MeshWorld::check_move_entry(std::size_t index, const node::JournalEntry& entry) {
+void MeshScaling::check_move_entry(std::size_t index, const node::JournalEntry& entry) {
     using node::EntryType;
-    if (entry.type == EntryType::log_adopted) mark("lone logs replicated");
+    if (entry.type == EntryType::log_adopted) world_.mark("lone logs replicated");
     if (entry.type == EntryType::producers_copied) {
-        check_feature_level("producers are copied");
-        mark("producers copied");
+        checks_.check_feature_level("producers are copied");
+        world_.mark("producers copied");
     }
     if (entry.type == EntryType::topic_altered || entry.type == EntryType::topic_created) {
         const auto topic = node::decode_topic(entry.payload.view());
         require(topic.has_value(), "the description of a topic does not parse");
-        if (topic->placement.version != 0) check_feature_level("a placement is stored");
-        placement_.on_description(*topic);
+        if (topic->placement.version != 0) checks_.check_feature_level("a placement is stored");
+        world_.placement.on_description(*topic);
     }
     if (entry.type != EntryType::log_made || node::decode_number(entry.payload.view()) != 0u) return;
-    mark("replicas dropped");
-    note(node_at(index).name() + " drops " + short_name(entry.partition));
-    placement_.check_drop(node_at(index).name(), entry.partition, node_at(index).disk().log_id(entry.partition));
+    world_.mark("replicas dropped");
+    world_.note(world_.node_at(index).name() + " drops " + short_name(entry.partition));
+    world_.placement.check_drop(world_.node_at(index).name(), entry.partition,
+                                world_.node_at(index).disk().log_id(entry.partition));
 }
 
-void MeshWorld::check_switches() {
+void MeshScaling::check_switches() {
     const std::uint64_t switches =
-        placement_.check_switches([this](const PartitionId& partition, const node::Replica& replica) {
-            if (incomplete_logs_.contains(replica.log.value) || (lie_ && lie_->logs.contains(replica.log.value)))
+        world_.placement.check_switches([this](const PartitionId& partition, const node::Replica& replica) {
+            if (world_.incomplete_logs.contains(replica.log.value) ||
+                (world_.lie && world_.lie->logs.contains(replica.log.value)))
                 return;
-            const std::uint64_t committed = committed_.end_of(partition);
-            if (committed == 0 || history_.has_expired(partition, committed - 1)) return;
+            const std::uint64_t committed = world_.committed.end_of(partition);
+            if (committed == 0 || world_.history.has_expired(partition, committed - 1)) return;
             // A disk and its copy have the same log id, and only the one that holds the node's place goes on.
             const MeshNode* behind = nullptr;
-            for (std::size_t index = 0; index < nodes_.size() + (double_ ? 1 : 0); ++index) {
-                const MeshNode& node = node_at(index);
+            for (std::size_t index = 0; index < world_.nodes.size() + (world_.twin ? 1 : 0); ++index) {
+                const MeshNode& node = world_.node_at(index);
                 if (node.id() != replica.node.value || node.disk().log_id(partition) != replica.log.value) continue;
                 const MeshLog& log = node.disk().log(partition);
                 if (!log.empty() && read_batch_header(log.rbegin()->second.view())->end_offset().value >= committed)
@@ -82,21 +86,21 @@ void MeshWorld::check_switches() {
             if (behind != nullptr)
                 violated(short_name(partition) + " switches to " + behind->name() + ", which has not caught up");
         });
-    if (switches > 0) mark(calm_ ? "moves switched after the faults" : "moves switched", switches);
+    if (switches > 0) world_.mark(world_.calm ? "moves switched after the faults" : "moves switched", switches);
 }
 
 // A new replica seems to its leader to have all that is committed.
-std::optional<Buffer> MeshWorld::payload_with_move_bug(const node::PeerEnvelope& envelope) const {
-    if (options_.bug != MeshBug::switch_before_catch_up || envelope.kind != node::PeerKind::progress)
+std::optional<Buffer> MeshScaling::payload_with_move_bug(const node::PeerEnvelope& envelope) const {
+    if (world_.options.bug != MeshBug::switch_before_catch_up || envelope.kind != node::PeerKind::progress)
         return std::nullopt;
     auto reports = node::decode_progress(envelope.payload);
-    for (const auto& node : nodes_) {
+    for (const auto& node : world_.nodes) {
         if (!node->running()) continue;
         for (const auto& view : node->broker().partitions()) {
             for (node::Progress& each : *reports) {
                 const bool is_in_sync =
                     std::ranges::count(view.isr, std::pair(envelope.from.value, each.log.value)) > 0;
-                if (view.leads && view.id == each.partition && !is_in_sync && placement_.may_be_moving(view.id))
+                if (view.leads && view.id == each.partition && !is_in_sync && world_.placement.may_be_moving(view.id))
                     each.end = view.end;
             }
         }

@@ -2,15 +2,15 @@
 #include <algorithm>
 
 #include "node/core/base/health_text.h"
-#include "tests/sim/mesh/mesh_world.h"
+#include "tests/sim/mesh/mesh_checks.h"
 #include "tests/sim/violation.h"
 
 namespace sedge::sim {
 
 // After the faults, every stream recovers by itself.
-bool MeshWorld::streams_deliver(std::string& why) {
-    for (const auto& each : nodes_) {
-        for (const HealthProblem& problem : each->broker().health(clock_.now())) {
+bool MeshChecks::streams_deliver(std::string& why) {
+    for (const auto& each : world_.nodes) {
+        for (const HealthProblem& problem : each->broker().health(world_.clock.now())) {
             if (problem.kind != "stream_blocked" && problem.kind != "stream_port_unavailable") continue;
             why = each->name() + ": " + problem.message;
             return false;
@@ -19,11 +19,11 @@ bool MeshWorld::streams_deliver(std::string& why) {
     return true;
 }
 
-void MeshWorld::check_stream_costs() const {
-    if (!has_only_stream_faults(scenario_)) return;
-    const bool loses_nothing =
-        std::ranges::all_of(scenario_.faults, [](const FaultWeight& each) { return each.fault == Fault::delay_lane; });
-    for (const auto& each : nodes_) {
+void MeshChecks::check_stream_costs() const {
+    if (!has_only_stream_faults(world_.scenario)) return;
+    const bool loses_nothing = std::ranges::all_of(
+        world_.scenario.faults, [](const FaultWeight& each) { return each.fault == Fault::delay_lane; });
+    for (const auto& each : world_.nodes) {
         for (const node::Metric& metric : each->broker().metrics()) {
             if (metric.value == 0) continue;
             if (metric.name == "sedge_isr_shrinks_total")

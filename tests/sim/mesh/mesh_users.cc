@@ -2,6 +2,8 @@
 #include <algorithm>
 
 #include "node/core/access/user_forgetting.h"
+#include "tests/sim/mesh/mesh_network.h"
+#include "tests/sim/mesh/mesh_users.h"
 #include "tests/sim/mesh/mesh_world.h"
 #include "tests/sim/mesh/user_clients.h"
 #include "tests/sim/violation.h"
@@ -32,14 +34,15 @@ Buffer with_revived_users(const RegisterLedger& ledger, ByteView sent) {
 
 }  // namespace
 
-void MeshWorld::make_user_clients() {
-    users_ = std::make_unique<UserLedger>(ledger_, client_world_.mark);
+void MeshUsers::make_user_clients() {
+    world_.users = std::make_unique<UserLedger>(world_.ledger, world_.client_world.mark);
     for (const char* name : {"admin1", "admin2", "admin3"}) {
-        clients_.push_back(std::make_unique<UserAdmin>(name, random_.fork(), client_world_, *users_));
+        world_.clients.push_back(
+            std::make_unique<UserAdmin>(name, world_.random.fork(), world_.client_world, *world_.users));
     }
     const auto log_end = [this] {
         Offset end;
-        for (const auto& each : nodes_) {
+        for (const auto& each : world_.nodes) {
             if (!each->running()) continue;
             for (const auto& view : each->broker().partitions()) {
                 if (view.topic == kUsersTopic && view.id.partition.value == 0) end = std::max(end, view.high_watermark);
@@ -47,47 +50,50 @@ void MeshWorld::make_user_clients() {
         }
         return end;
     };
-    clients_.push_back(std::make_unique<UserFetcher>(random_.fork(), client_world_, *users_, log_end));
+    world_.clients.push_back(
+        std::make_unique<UserFetcher>(world_.random.fork(), world_.client_world, *world_.users, log_end));
 }
 
-bool MeshWorld::knows_its_users(std::string& why) const {
-    const auto stale = std::ranges::find_if(nodes_, [&](const auto& each) { return !users_->is_up_to_date(*each); });
-    if (stale != nodes_.end()) why = (*stale)->name() + " goes by other users than the voters";
-    return stale == nodes_.end();
+bool MeshUsers::knows_its_users(std::string& why) const {
+    const auto stale =
+        std::ranges::find_if(world_.nodes, [&](const auto& each) { return !world_.users->is_up_to_date(*each); });
+    if (stale != world_.nodes.end()) why = (*stale)->name() + " goes by other users than the voters";
+    return stale == world_.nodes.end();
 }
 
 // In the healed mesh, the removal of all users must reach every node in time.
 void MeshWorld::check_revocation() {
-    run_until(clock_.now_us() + kAbandonedForUs);
-    users_->check_claims();
-    if (!ledger_.users_floors().empty()) mark("rounds that forgot users", ledger_.users_floors().size());
-    const auto exists = [this](std::string_view name) { return users_->chosen(name).user.has_value(); };
+    run_until(world_.clock.now_us() + kAbandonedForUs);
+    world_.users->check_claims();
+    if (!world_.ledger.users_floors().empty())
+        world_.mark("rounds that forgot users", world_.ledger.users_floors().size());
+    const auto exists = [this](std::string_view name) { return world_.users->chosen(name).user.has_value(); };
     if (std::ranges::none_of(kUserNames, exists)) return;
     for (const std::string_view name : kUserNames) {
         Buffer header;
         encode_request(1, RemoveUserRequest{name}, header);
-        send_to_node(random_.below(nodes_.size()), "last admin", std::move(header));
+        network_.send_to_node(world_.random.below(world_.nodes.size()), "last admin", std::move(header));
     }
-    run_until(clock_.now_us() + kRevokedWithinUs);
+    run_until(world_.clock.now_us() + kRevokedWithinUs);
     require(std::ranges::none_of(kUserNames, exists), "a healthy mesh does not remove a user");
-    if (std::string why; !knows_its_users(why)) violated("2 s after a removal, " + why);
-    mark("revocations timed");
+    if (std::string why; !user_checks_.knows_its_users(why)) violated("2 s after a removal, " + why);
+    world_.mark("revocations timed");
 }
 
 // --- Planted bugs ---
 
-std::optional<Buffer> MeshWorld::payload_with_user_bug(const node::PeerEnvelope& envelope) const {
+std::optional<Buffer> MeshUsers::payload_with_user_bug(const node::PeerEnvelope& envelope) const {
     Buffer payload;
-    if (options_.bug == MeshBug::withhold_users && envelope.kind == node::PeerKind::register_news) {
+    if (world_.options.bug == MeshBug::withhold_users && envelope.kind == node::PeerKind::register_news) {
         node::RegisterNews news = node::decode_register_news(envelope.payload).value_or(node::RegisterNews{});
         std::erase_if(news, [](const auto& each) { return node::user_of_register(each.first).has_value(); });
         node::encode_register_news(news, payload);
         return payload;
     }
-    if (options_.bug == MeshBug::revive_users && envelope.kind == node::PeerKind::register_news) {
-        return with_revived_users(ledger_, envelope.payload);
+    if (world_.options.bug == MeshBug::revive_users && envelope.kind == node::PeerKind::register_news) {
+        return with_revived_users(world_.ledger, envelope.payload);
     }
-    if (options_.bug != MeshBug::ignore_key_claims || envelope.kind != node::PeerKind::register_reply) {
+    if (world_.options.bug != MeshBug::ignore_key_claims || envelope.kind != node::PeerKind::register_reply) {
         return std::nullopt;
     }
     auto answer = node::decode_acceptor_answer(envelope.payload);

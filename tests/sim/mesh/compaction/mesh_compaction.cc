@@ -14,20 +14,20 @@ constexpr std::uint64_t kCompactionSeed = 0x636f6d70;
 
 // A quarter of the mixed worlds has a compacted topic, unless their nodes may never reach feature level 2.
 void MeshWorld::make_compaction() {
-    const bool is_chosen = &scenario_ == &mixed_scenario() && (options_.seed + 1) % 8 < 2;
-    if (!scenario_.has_compaction && !is_chosen) return;
-    if (!scenario_.has_compaction && nodes_.front()->feature_level < node::kFeatureLevel2) return;
-    for (const auto& each : nodes_) each->feature_level = node::kNewestFeatureLevel;
-    Random random(options_.seed ^ kCompactionSeed);
-    MeshTopic& topic = scenario_.has_compaction ? topics_.front() : topics_.back();
+    const bool is_chosen = &world_.scenario == &mixed_scenario() && (world_.options.seed + 1) % 8 < 2;
+    if (!world_.scenario.has_compaction && !is_chosen) return;
+    if (!world_.scenario.has_compaction && world_.nodes.front()->feature_level < node::kFeatureLevel2) return;
+    for (const auto& each : world_.nodes) each->feature_level = node::kNewestFeatureLevel;
+    Random random(world_.options.seed ^ kCompactionSeed);
+    MeshTopic& topic = world_.scenario.has_compaction ? world_.topics.front() : world_.topics.back();
     topic.compacts = true;
-    topic.tombstone_ms = options_.bug == MeshBug::drop_tombstone_early ? kMeshTombstoneMs / 3 : kMeshTombstoneMs;
+    topic.tombstone_ms = world_.options.bug == MeshBug::drop_tombstone_early ? kMeshTombstoneMs / 3 : kMeshTombstoneMs;
     topic.compaction_lag_ms = random.one_in(6) ? 1'000 : 0;
     if (!topic.expires() && random.one_in(6)) topic.retention = "30d";  // only purges move its start
-    compaction_.watch(topic.name);
-    client_world_.compaction = &compaction_;
-    client_world_.retention = &retention_;
-    clients_.push_back(std::make_unique<MeshCompactor>(random.fork(), client_world_, topic));
+    world_.compaction.watch(topic.name);
+    world_.client_world.compaction = &world_.compaction;
+    world_.client_world.retention = &world_.retention;
+    world_.clients.push_back(std::make_unique<MeshCompactor>(random.fork(), world_.client_world, topic));
 }
 
 void MeshCompactor::ask(std::uint64_t now_us) {
