@@ -49,6 +49,21 @@ std::int64_t bits_of(std::initializer_list<int> operations) {
 
 }  // namespace
 
+TEST_CASE("Kafka's error codes follow an error's reason, not its wording", "[kafka_admin]") {
+    const auto lacking = [](ErrorReason reason) {
+        return Status{ErrorCode::not_authorized, "use topic 'a' of group 'b'", reason};
+    };
+    CHECK(group_error(lacking(ErrorReason::topic_permission)) == KafkaError::topic_authorization_failed);
+    CHECK(group_error(lacking(ErrorReason::none)) == KafkaError::group_authorization_failed);
+    CHECK(transaction_error(lacking(ErrorReason::group_permission), true) == KafkaError::group_authorization_failed);
+    CHECK(transaction_error(lacking(ErrorReason::transaction_permission), true) ==
+          KafkaError::transactional_id_authorization_failed);
+    CHECK(topic_error({ErrorCode::invalid_config, "", ErrorReason::partition_count}) == KafkaError::invalid_partitions);
+    CHECK(topic_error({ErrorCode::invalid_config, "", ErrorReason::replica_count}) ==
+          KafkaError::invalid_replication_factor);
+    CHECK(topic_error({ErrorCode::invalid_config, "replicas=9"}) == KafkaError::invalid_config);
+}
+
 TEST_CASE("Metadata finds a topic by its id beside an empty name", "[kafka_admin]") {
     KafkaRig rig;
     const auto look_up = [&rig](std::uint8_t id) {

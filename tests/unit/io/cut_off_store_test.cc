@@ -54,6 +54,17 @@ TEST_CASE("records that are cut off can be read by a person", "[cut_off_store]")
     CHECK(text_of(files[1]).find(R"("value_base64":"/w==")") != std::string::npos);
 }
 
+TEST_CASE("a truncated record keeps its repeated and its null headers", "[cut_off_store]") {
+    const TemporaryDirectory directory;
+    CutOffStore store(directory.path() + "/cut-off", 1u << 20);
+    const KeepAside request{1, {}, "t", Offset{0}, Offset{1}};
+    CutOffStore::Cut cut = store.begin(request);
+    cut.add({0, {}, {}, {{"via", as_bytes("a")}, {"via", as_bytes("b")}, {"none", {}, true}}}, Offset{0});
+    cut.finish();
+    const std::string text = text_of(files_in(directory.path() + "/cut-off").at(0));
+    CHECK(text.find(R"("headers":{"via":["a","b"],"none":null})") != std::string::npos);
+}
+
 TEST_CASE("the oldest cuts make room for the newest, within the budget", "[cut_off_store]") {
     const TemporaryDirectory directory;
     CutOffStore store(directory.path() + "/cut-off", 100'000);

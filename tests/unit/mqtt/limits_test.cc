@@ -47,6 +47,29 @@ TEST_CASE("a publisher is paused while the mesh cannot store", "[limits]") {
     CHECK(publisher.responses.size() == 100);
 }
 
+TEST_CASE("a lowered batch limit rejects only the message that exceeds it", "[limits]") {
+    MqttWorld world(9, 1);
+    ScriptedClient subscriber(world, clean_connect("s")), publisher(world, clean_connect("p"));
+    REQUIRE(publisher.publish("first", "creates the topic") == Reason::success);
+    subscriber.subscribe({"a/#", kQos1});
+    REQUIRE(world.ask(AlterTopicRequest{"mqtt", {{"max_batch_bytes", "1KB"}}}).error() == nullptr);
+    const std::string small(600, 's'), large(2'000, 'l');
+    constexpr mq::PacketId kFirst = 101, kLarge = 104, kLast = 106;
+    Buffer packets;  // they arrive together, and so share a batch
+    for (mq::PacketId id = kFirst; id <= kLast; ++id) {
+        const std::string topic = "a/" + std::to_string(id);
+        mq::encode(packets, mq::Version::v5,
+                   mq::Publish{topic, as_bytes(id == kLarge ? large : small), kQos1, false, false, id});
+    }
+    publisher.socket->send_bytes(packets);
+    const auto received = subscriber.take(5);
+    world.pass(1'000);
+    for (mq::PacketId id = kFirst; id <= kLast; ++id)
+        CHECK(publisher.responses.at(id) == (id == kLarge ? Reason::quota_exceeded : Reason::success));
+    CHECK(received.size() == 5);
+    CHECK(std::ranges::adjacent_find(received, std::greater_equal<>()) == received.end());
+}
+
 TEST_CASE("incomplete packets share one budget", "[limits]") {
     MqttWorld world(3, 1);
     Buffer packet;

@@ -52,6 +52,17 @@ TEST_CASE("every error comes back as an answer to every api", "[responses]") {
     }
 }
 
+TEST_CASE("an error's reason comes back, and one that is not known is none", "[responses]") {
+    const auto reason_in = [](const Buffer& frame) { return std::get<ErrorResponse>(decode_response(frame, 0)->body).status.reason; };
+    for (int reason = 0; reason <= static_cast<int>(ErrorReason::connection_limit); ++reason) {
+        const Status status{ErrorCode::not_authorized, "what to do", static_cast<ErrorReason>(reason)};
+        CHECK(reason_in(encoded(ErrorResponse{status, {}, {}, {}})) == status.reason);
+    }
+    Buffer newer = encoded(ErrorResponse{{ErrorCode::busy, "", ErrorReason::replica_count}, {}, {}, {}});
+    newer.back() = std::byte{'x'};
+    CHECK(reason_in(newer) == ErrorReason::none);
+}
+
 TEST_CASE("an error that is not known is final and keeps its name", "[responses]") {
     Buffer frame;
     MsgpackWriter writer(frame);
