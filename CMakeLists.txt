@@ -64,6 +64,15 @@ if(CMAKE_SIZEOF_VOID_P EQUAL 4)
     target_compile_options(sedge_options INTERFACE -Wno-psabi)
 endif()
 
+# Precompiles the headers that most files of a target include, and those that are named. Only with g++: the builds with
+# clang then find an #include that a file lacks. Angle brackets keep this folder's path out of the compiler cache.
+function(sedge_precompile target)
+    if(PROJECT_NAME STREQUAL CMAKE_PROJECT_NAME AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+        target_precompile_headers(${target} PRIVATE <algorithm> <deque> <functional> <map> <memory> <set> <unordered_map>
+            <schema/record_batch.h> <schema/request.h> <schema/response.h> ${ARGN})
+    endif()
+endfunction()
+
 add_subdirectory(schema)
 if(SEDGE_PROGRAMS)
     add_subdirectory(node)

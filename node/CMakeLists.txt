@@ -3,6 +3,7 @@ file(GLOB_RECURSE core_sources CONFIGURE_DEPENDS core/*.cc)
 add_library(sedge_core STATIC ${core_sources})
 target_compile_options(sedge_core PRIVATE ${SEDGE_SIMULATED_OPTIONS})
 target_link_libraries(sedge_core PUBLIC sedge_options sedge_schema)
+sedge_precompile(sedge_core <node/core/base/core_context.h> <node/core/base/effects.h>)
 
 # gateway: other protocols as native requests. As pure as the core, and independent of it.
 file(GLOB_RECURSE gateway_sources CONFIGURE_DEPENDS gateway/*.cc)
@@ -14,6 +15,7 @@ add_custom_command(OUTPUT served_files.cc DEPENDS ${served_paths} ${http_api}/em
     COMMAND ${CMAKE_COMMAND} "-DFILES=${served_files}" -DOUTPUT=served_files.cc -P ${http_api}/embed_files.cmake)
 add_library(sedge_gateway STATIC ${gateway_sources} served_files.cc)
 target_link_libraries(sedge_gateway PUBLIC sedge_options sedge_schema sedge_text)
+sedge_precompile(sedge_gateway)
 find_path(BEAST_INCLUDE_DIR boost/beast/http/parser.hpp REQUIRED)
 target_include_directories(sedge_gateway SYSTEM PRIVATE ${BEAST_INCLUDE_DIR})
 # The first two are slow to compile and the third changes with the console, so each is compiled alone.
@@ -29,6 +31,7 @@ target_link_libraries(sedge_io PUBLIC sedge_core sedge_gateway PkgConfig::zmq ${
     PRIVATE sedge_scram PkgConfig::ssl PkgConfig::crypto PkgConfig::sodium)
 # Loading the shared libraries of these two would keep 0.5 MB more resident, for the few functions that we use.
 target_link_libraries(sedge_io PRIVATE spdlog::spdlog_header_only fmt::fmt-header-only)
+sedge_precompile(sedge_io <asio/io_context.hpp> <asio/steady_timer.hpp> <chrono> <condition_variable> <filesystem> <mutex> <thread> <node/core/base/effects.h>)
 
 add_executable(sedged main.cc)
 target_link_libraries(sedged PRIVATE sedge_io)

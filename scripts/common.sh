@@ -25,6 +25,7 @@ configure() {
     if command -v ccache >/dev/null; then
         options+=(-DCMAKE_CXX_COMPILER_LAUNCHER=ccache)
         export CCACHE_BASEDIR="$root" CCACHE_NOHASHDIR=1
+        export CCACHE_SLOPPINESS=include_file_ctime,include_file_mtime,pch_defines,time_macros  # for precompiled headers
     fi
     # Otherwise a second configuration finds the same libraries with other options, and much is compiled again.
     options+=(-U "__pkg_config_checked_*")

@@ -17,6 +17,7 @@ function(sedge_unit_tests part)
     target_link_libraries(unit_${part} PRIVATE sedge_options ${catch_main} ${ARGN})
     # Compiles in half the time; what is tested is optimized as always.
     target_compile_options(unit_${part} PRIVATE -O0)
+    sedge_precompile(unit_${part} <catch2/catch.hpp>)
     foreach(source ${sources})
         get_filename_component(name ${source} NAME_WE)
         string(REGEX REPLACE "_test$" "" name ${name})
