@@ -47,3 +47,15 @@ set_source_files_properties(source_file.cc PROPERTIES COMPILE_DEFINITIONS "SEDGE
 target_sources(unit_schema PRIVATE source_file.cc)
 target_sources(unit_core PRIVATE source_file.cc)
 target_sources(unit_io PRIVATE source_file.cc)
+
+# For scripts/test --unit: one file, such as core/log/retention_test.cc, with all else that its part's program has.
+if(SEDGE_ONE_TEST AND EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${SEDGE_ONE_TEST})
+    string(REGEX REPLACE "/.*" "" part ${SEDGE_ONE_TEST})
+    get_target_property(helpers unit_${part} SOURCES)
+    list(FILTER helpers EXCLUDE REGEX "_test[.]cc$")
+    add_executable(unit_one EXCLUDE_FROM_ALL ${SEDGE_ONE_TEST} ${helpers})
+    foreach(property LINK_LIBRARIES LINK_OPTIONS COMPILE_OPTIONS PRECOMPILE_HEADERS)
+        get_property(value TARGET unit_${part} PROPERTY ${property})
+        set_property(TARGET unit_one PROPERTY ${property} "${value}")
+    endforeach()
+endif()
