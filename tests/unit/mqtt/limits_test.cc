@@ -53,13 +53,11 @@ TEST_CASE("a lowered batch limit rejects only the message that exceeds it", "[li
     REQUIRE(publisher.publish("first", "creates the topic") == Reason::success);
     subscriber.subscribe({"a/#", kQos1});
     REQUIRE(world.ask(AlterTopicRequest{"mqtt", {{"max_batch_bytes", "1KB"}}}).error() == nullptr);
-    const std::string small(600, 's'), large(2'000, 'l');
     constexpr mq::PacketId kFirst = 101, kLarge = 104, kLast = 106;
     Buffer packets;  // they arrive together, and so share a batch
     for (mq::PacketId id = kFirst; id <= kLast; ++id) {
-        const std::string topic = "a/" + std::to_string(id);
-        mq::encode(packets, mq::Version::v5,
-                   mq::Publish{topic, as_bytes(id == kLarge ? large : small), kQos1, false, false, id});
+        const std::string payload = std::to_string(id) + std::string(id == kLarge ? 2'000 : 600, 'x');
+        mq::encode(packets, mq::Version::v5, mq::Publish{"a/b", as_bytes(payload), kQos1, false, false, id});
     }
     publisher.socket->send_bytes(packets);
     const auto received = subscriber.take(5);
