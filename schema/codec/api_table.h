@@ -46,10 +46,10 @@ inline bool read_reason(FieldReader& reader, ErrorResponse& error) {
 }
 
 template <>
-inline constexpr auto kFields<ErrorResponse> = std::tuple{
-    ComputedField<ErrorResponse>{"message", write_message, read_message},
-    ComputedField<ErrorResponse>{"reason", write_reason, read_reason, has_reason},
-    optional("next_offset", &ErrorResponse::next_offset), optional("min_version", &ErrorResponse::min_version),
-    optional("max_version", &ErrorResponse::max_version)};
+inline constexpr auto kFields<ErrorResponse> =
+    Table{ComputedField<ErrorResponse>{"message", write_message, read_message},
+          ComputedField<ErrorResponse>{"reason", write_reason, read_reason, has_reason},
+          optional("next_offset", &ErrorResponse::next_offset), optional("min_version", &ErrorResponse::min_version),
+          optional("max_version", &ErrorResponse::max_version)};
 
 }  // namespace sedge::codec

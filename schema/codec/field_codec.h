@@ -11,7 +11,6 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -67,17 +66,31 @@ constexpr Field<Struct, Value> always(std::string_view name, Value Struct::*memb
     return {name, member, false, true};
 }
 
+template <class... Rows>
+constexpr auto applier_of(Rows... rows) {
+    return [rows...](const auto& visit) { return visit(rows...); };
+}
+
+// A list of rows of any types. It compiles in a fraction of the time and memory that a std::tuple takes.
+template <class... Rows>
+struct Table {
+    static constexpr std::uint32_t kSize = sizeof...(Rows);
+    constexpr explicit Table(Rows... rows) : apply(applier_of(rows...)) {}
+
+    decltype(applier_of(std::declval<Rows>()...)) apply;  // apply(visit) is visit(rows...)
+};
+
 template <class Struct>
 inline constexpr std::nullptr_t kFields = nullptr;
 template <class Struct>
 requires std::is_empty_v<Struct>
-inline constexpr std::tuple<> kFields<Struct>{};
+inline constexpr Table<> kFields<Struct>{};
 
 template <class Struct>
 inline constexpr std::nullptr_t kColumns = nullptr;
 template <class First, class Second>
 inline constexpr auto kColumns<std::pair<First, Second>> =
-    std::tuple{&std::pair<First, Second>::first, &std::pair<First, Second>::second};
+    Table{&std::pair<First, Second>::first, &std::pair<First, Second>::second};
 
 template <class Struct>
 concept HasFields = !std::is_null_pointer_v<decltype(kFields<Struct>)>;
@@ -178,15 +191,13 @@ void write_field(MsgpackWriter& writer, const AnyField& field, const Struct& own
 template <class Value>
 void write_value(MsgpackWriter& writer, const Value& value) {
     if constexpr (HasFields<Value>) {
-        std::apply(
-            [&](const auto&... fields) {
-                writer.map((0U + ... + (is_written(fields, value) ? 1U : 0U)));
-                (write_field(writer, fields, value), ...);
-            },
-            kFields<Value>);
+        kFields<Value>.apply([&](const auto&... fields) {
+            writer.map((0U + ... + (is_written(fields, value) ? 1U : 0U)));
+            (write_field(writer, fields, value), ...);
+        });
     } else if constexpr (HasColumns<Value>) {
-        writer.array(std::tuple_size_v<decltype(kColumns<Value>)>);
-        std::apply([&](auto... members) { (write_value(writer, value.*members), ...); }, kColumns<Value>);
+        writer.array(kColumns<Value>.kSize);
+        kColumns<Value>.apply([&](auto... members) { (write_value(writer, value.*members), ...); });
     } else if constexpr (IsMap<Value>) {
         writer.map(static_cast<std::uint32_t>(value.size()));
         for (const auto& [key, mapped] : value) {
@@ -219,11 +230,11 @@ class FieldReader {
         if constexpr (HasFields<Value>) {
             return read_struct(name, value);
         } else if constexpr (HasColumns<Value>) {
-            constexpr std::uint32_t kCount = std::tuple_size_v<decltype(kColumns<Value>)>;
+            constexpr std::uint32_t kCount = kColumns<Value>.kSize;
             std::uint32_t size = 0;
             if (!reader_.read_array(size) || size < kCount) return fail(name, "must be a longer array");
             const auto read_all = [&](auto... members) { return (read_value(name, value.*members) && ...); };
-            return std::apply(read_all, kColumns<Value>) && reader_.skip(size - kCount);
+            return kColumns<Value>.apply(read_all) && reader_.skip(size - kCount);
         } else if constexpr (IsMap<Value> || IsList<Value>) {
             value.clear();
             std::uint32_t size = 0;
@@ -297,8 +308,7 @@ class FieldReader {
                 is_read = read_field(field, value);
                 return true;
             };
-            const bool is_known =
-                std::apply([&](const auto&... all) { return (try_field(all) || ...); }, kFields<Struct>);
+            const bool is_known = kFields<Struct>.apply([&](const auto&... all) { return (try_field(all) || ...); });
             if (!is_known) is_read = reader_.skip() || fail(name, "is malformed");
             if (!is_read) return false;
         }
@@ -307,7 +317,7 @@ class FieldReader {
             seen >>= 1U;
             return is_seen || !field.is_required || fail(field.name, "is missing");
         };
-        return std::apply([&](const auto&... all) { return (is_present(all) && ...); }, kFields<Struct>);
+        return kFields<Struct>.apply([&](const auto&... all) { return (is_present(all) && ...); });
     }
 
     bool read_size(std::string_view name, bool is_map, std::uint32_t& size);

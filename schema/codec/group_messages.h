@@ -1,6 +1,8 @@
 // The requests about consumer groups, and their fields by their names on the wire.
 #pragma once
 
+#include <tuple>
+
 #include "schema/codec/api.h"
 #include "schema/codec/field_codec.h"
 #include "schema/codec/transaction_messages.h"
@@ -32,65 +34,65 @@ inline bool names_member(const CommitOffsetsRequest& request) { return !request.
 
 template <>
 inline constexpr auto kFields<GroupHeartbeatRequest> =
-    std::tuple{optional("instance", &GroupHeartbeatRequest::instance),
-               required("group", &GroupHeartbeatRequest::group),
-               required("member", &GroupHeartbeatRequest::member).must_be(kWantedMember, is_member_id),
-               always("epoch", &GroupHeartbeatRequest::epoch),
-               optional("topics", &GroupHeartbeatRequest::topics)
-                   .must_be("an array of at most 64 topic names", has_at_most<limits::kMaxGroupTopics>),
-               always("session_ms", &GroupHeartbeatRequest::session_ms).must_be("1000 to 3600000", is_session_time),
-               always("max_wait_ms", &GroupHeartbeatRequest::max_wait_ms),
-               optional("leave", &GroupHeartbeatRequest::leave)};
+    Table{optional("instance", &GroupHeartbeatRequest::instance),
+          required("group", &GroupHeartbeatRequest::group),
+          required("member", &GroupHeartbeatRequest::member).must_be(kWantedMember, is_member_id),
+          always("epoch", &GroupHeartbeatRequest::epoch),
+          optional("topics", &GroupHeartbeatRequest::topics)
+              .must_be("an array of at most 64 topic names", has_at_most<limits::kMaxGroupTopics>),
+          always("session_ms", &GroupHeartbeatRequest::session_ms).must_be("1000 to 3600000", is_session_time),
+          always("max_wait_ms", &GroupHeartbeatRequest::max_wait_ms),
+          optional("leave", &GroupHeartbeatRequest::leave)};
 
 template <>
-inline constexpr auto kFields<GroupHeartbeatResponse> = std::tuple{
-    always("epoch", &GroupHeartbeatResponse::epoch), always("partitions", &GroupHeartbeatResponse::partitions)};
+inline constexpr auto kFields<GroupHeartbeatResponse> =
+    Table{always("epoch", &GroupHeartbeatResponse::epoch), always("partitions", &GroupHeartbeatResponse::partitions)};
 
 template <>
 inline constexpr auto kFields<CommitOffsetsRequest> =
-    std::tuple{optional("classic", &CommitOffsetsRequest::is_classic),
-               optional("instance", &CommitOffsetsRequest::instance),
-               required("group", &CommitOffsetsRequest::group),
-               optional("member", &CommitOffsetsRequest::member).must_be(kWantedMember, is_member_id),
-               always("epoch", &CommitOffsetsRequest::epoch).only_if(names_member),
-               required("offsets", &CommitOffsetsRequest::offsets)
-                   .must_be("an array of at most 10000 arrays [topic, partition, offset, last_epoch]",
-                            has_at_most<limits::kMaxCommittedAtOnce>),
-               optional("rewind", &CommitOffsetsRequest::rewind)};
+    Table{optional("classic", &CommitOffsetsRequest::is_classic),
+          optional("instance", &CommitOffsetsRequest::instance),
+          required("group", &CommitOffsetsRequest::group),
+          optional("member", &CommitOffsetsRequest::member).must_be(kWantedMember, is_member_id),
+          always("epoch", &CommitOffsetsRequest::epoch).only_if(names_member),
+          required("offsets", &CommitOffsetsRequest::offsets)
+              .must_be("an array of at most 10000 arrays [topic, partition, offset, last_epoch]",
+                       has_at_most<limits::kMaxCommittedAtOnce>),
+          optional("rewind", &CommitOffsetsRequest::rewind)};
 
 template <>
-inline constexpr auto kFields<CommitOffsetsResponse> = std::tuple{optional("warning", &CommitOffsetsResponse::warning)};
+inline constexpr auto kFields<CommitOffsetsResponse> = Table{optional("warning", &CommitOffsetsResponse::warning)};
 
 template <>
-inline constexpr auto kFields<ClassicMemberInfo> = std::tuple{
+inline constexpr auto kFields<ClassicMemberInfo> = Table{
     required("client_id", &ClassicMemberInfo::client_id), required("client_host", &ClassicMemberInfo::client_host),
     required("metadata", &ClassicMemberInfo::metadata), required("assignment", &ClassicMemberInfo::assignment)};
 
 template <>
-inline constexpr auto kFields<ClassicGroupInfo> = std::tuple{
+inline constexpr auto kFields<ClassicGroupInfo> = Table{
     required("protocol_type", &ClassicGroupInfo::protocol_type), required("protocol", &ClassicGroupInfo::protocol),
     required("state", &ClassicGroupInfo::state), required("generation", &ClassicGroupInfo::generation)};
 
 template <>
 inline constexpr auto kFields<GroupSummary> =
-    std::tuple{optional("classic", &GroupSummary::classic), always("group", &GroupSummary::group),
-               always("members", &GroupSummary::members)};
+    Table{optional("classic", &GroupSummary::classic), always("group", &GroupSummary::group),
+          always("members", &GroupSummary::members)};
 
 template <>
-inline constexpr auto kFields<ListGroupsResponse> = std::tuple{always("groups", &ListGroupsResponse::groups)};
+inline constexpr auto kFields<ListGroupsResponse> = Table{always("groups", &ListGroupsResponse::groups)};
 
 template <>
-inline constexpr auto kFields<DescribeGroupRequest> = std::tuple{required("group", &DescribeGroupRequest::group)};
+inline constexpr auto kFields<DescribeGroupRequest> = Table{required("group", &DescribeGroupRequest::group)};
 
 template <>
 inline constexpr auto kFields<GroupMemberInfo> =
-    std::tuple{optional("instance", &GroupMemberInfo::instance), optional("classic", &GroupMemberInfo::classic),
-               always("member", &GroupMemberInfo::member), always("topics", &GroupMemberInfo::topics),
-               always("partitions", &GroupMemberInfo::partitions)};
+    Table{optional("instance", &GroupMemberInfo::instance), optional("classic", &GroupMemberInfo::classic),
+          always("member", &GroupMemberInfo::member), always("topics", &GroupMemberInfo::topics),
+          always("partitions", &GroupMemberInfo::partitions)};
 
 template <>
 inline constexpr auto kColumns<CommittedOffset> =
-    std::tuple{&CommittedOffset::topic, &CommittedOffset::partition, &CommittedOffset::offset};
+    Table{&CommittedOffset::topic, &CommittedOffset::partition, &CommittedOffset::offset};
 
 // The details are not further columns of `offsets`, because clients unpack its rows into three variables.
 inline bool has_offset_details(const DescribeGroupResponse& group) {
@@ -110,75 +112,73 @@ inline bool read_offset_details(FieldReader& reader, DescribeGroupResponse& grou
 }
 
 template <>
-inline constexpr auto kFields<DescribeGroupResponse> = std::tuple{
-    optional("classic", &DescribeGroupResponse::classic), optional("pending", &DescribeGroupResponse::pending),
-    always("members", &DescribeGroupResponse::members), always("offsets", &DescribeGroupResponse::offsets),
-    ComputedField<DescribeGroupResponse>{"offset_details", write_offset_details, read_offset_details,
-                                         has_offset_details}};
+inline constexpr auto kFields<DescribeGroupResponse> =
+    Table{optional("classic", &DescribeGroupResponse::classic), optional("pending", &DescribeGroupResponse::pending),
+          always("members", &DescribeGroupResponse::members), always("offsets", &DescribeGroupResponse::offsets),
+          ComputedField<DescribeGroupResponse>{"offset_details", write_offset_details, read_offset_details,
+                                               has_offset_details}};
 
 template <>
-inline constexpr auto kFields<DeleteGroupRequest> = std::tuple{required("group", &DeleteGroupRequest::group)};
+inline constexpr auto kFields<DeleteGroupRequest> = Table{required("group", &DeleteGroupRequest::group)};
 
 template <>
 inline constexpr auto kFields<NamedBytes> =
-    std::tuple{required("name", &NamedBytes::name), required("bytes", &NamedBytes::bytes)};
+    Table{required("name", &NamedBytes::name), required("bytes", &NamedBytes::bytes)};
 
 template <>
-inline constexpr auto kFields<JoinGroupRequest> =
-    std::tuple{required("group", &JoinGroupRequest::group),
-               optional("member", &JoinGroupRequest::member),
-               optional("instance", &JoinGroupRequest::instance),
-               required("protocol_type", &JoinGroupRequest::protocol_type),
-               required("protocols", &JoinGroupRequest::protocols),
-               optional("session_ms", &JoinGroupRequest::session_ms),
-               optional("rebalance_ms", &JoinGroupRequest::rebalance_ms),
-               optional("wants_member_id", &JoinGroupRequest::wants_member_id),
-               optional("client_id", &JoinGroupRequest::client_id),
-               optional("client_host", &JoinGroupRequest::client_host)};
+inline constexpr auto kFields<JoinGroupRequest> = Table{required("group", &JoinGroupRequest::group),
+                                                        optional("member", &JoinGroupRequest::member),
+                                                        optional("instance", &JoinGroupRequest::instance),
+                                                        required("protocol_type", &JoinGroupRequest::protocol_type),
+                                                        required("protocols", &JoinGroupRequest::protocols),
+                                                        optional("session_ms", &JoinGroupRequest::session_ms),
+                                                        optional("rebalance_ms", &JoinGroupRequest::rebalance_ms),
+                                                        optional("wants_member_id", &JoinGroupRequest::wants_member_id),
+                                                        optional("client_id", &JoinGroupRequest::client_id),
+                                                        optional("client_host", &JoinGroupRequest::client_host)};
 
 template <>
 inline constexpr auto kFields<JoinedMember> =
-    std::tuple{required("member", &JoinedMember::member), optional("instance", &JoinedMember::instance),
-               required("metadata", &JoinedMember::metadata)};
+    Table{required("member", &JoinedMember::member), optional("instance", &JoinedMember::instance),
+          required("metadata", &JoinedMember::metadata)};
 
 template <>
 inline constexpr auto kFields<JoinGroupResponse> =
-    std::tuple{required("member", &JoinGroupResponse::member),
-               optional("must_join_again", &JoinGroupResponse::must_join_again),
-               required("generation", &JoinGroupResponse::generation),
-               required("protocol_type", &JoinGroupResponse::protocol_type),
-               required("protocol", &JoinGroupResponse::protocol),
-               required("leader", &JoinGroupResponse::leader),
-               required("members", &JoinGroupResponse::members)};
+    Table{required("member", &JoinGroupResponse::member),
+          optional("must_join_again", &JoinGroupResponse::must_join_again),
+          required("generation", &JoinGroupResponse::generation),
+          required("protocol_type", &JoinGroupResponse::protocol_type),
+          required("protocol", &JoinGroupResponse::protocol),
+          required("leader", &JoinGroupResponse::leader),
+          required("members", &JoinGroupResponse::members)};
 
 template <>
-inline constexpr auto kFields<SyncGroupRequest> =
-    std::tuple{required("group", &SyncGroupRequest::group),
-               required("member", &SyncGroupRequest::member),
-               optional("instance", &SyncGroupRequest::instance),
-               required("generation", &SyncGroupRequest::generation),
-               optional("protocol_type", &SyncGroupRequest::protocol_type),
-               optional("protocol", &SyncGroupRequest::protocol),
-               optional("assignments", &SyncGroupRequest::assignments)};
+inline constexpr auto kFields<SyncGroupRequest> = Table{required("group", &SyncGroupRequest::group),
+                                                        required("member", &SyncGroupRequest::member),
+                                                        optional("instance", &SyncGroupRequest::instance),
+                                                        required("generation", &SyncGroupRequest::generation),
+                                                        optional("protocol_type", &SyncGroupRequest::protocol_type),
+                                                        optional("protocol", &SyncGroupRequest::protocol),
+                                                        optional("assignments", &SyncGroupRequest::assignments)};
 
 template <>
-inline constexpr auto kFields<SyncGroupResponse> = std::tuple{
-    required("protocol_type", &SyncGroupResponse::protocol_type), required("protocol", &SyncGroupResponse::protocol),
-    required("assignment", &SyncGroupResponse::assignment)};
+inline constexpr auto kFields<SyncGroupResponse> =
+    Table{required("protocol_type", &SyncGroupResponse::protocol_type),
+          required("protocol", &SyncGroupResponse::protocol), required("assignment", &SyncGroupResponse::assignment)};
 
 template <>
 inline constexpr auto kFields<ClassicHeartbeatRequest> =
-    std::tuple{required("group", &ClassicHeartbeatRequest::group), required("member", &ClassicHeartbeatRequest::member),
-               optional("instance", &ClassicHeartbeatRequest::instance),
-               required("generation", &ClassicHeartbeatRequest::generation)};
+    Table{required("group", &ClassicHeartbeatRequest::group), required("member", &ClassicHeartbeatRequest::member),
+          optional("instance", &ClassicHeartbeatRequest::instance),
+          required("generation", &ClassicHeartbeatRequest::generation)};
 
 template <>
 inline constexpr auto kFields<LeaveGroupRequest> =
-    std::tuple{required("group", &LeaveGroupRequest::group), optional("member", &LeaveGroupRequest::member),
-               optional("instance", &LeaveGroupRequest::instance)};
+    Table{required("group", &LeaveGroupRequest::group), optional("member", &LeaveGroupRequest::member),
+          optional("instance", &LeaveGroupRequest::instance)};
 
 template <>
-inline constexpr auto kFields<DeleteOffsetsRequest> = std::tuple{
-    required("group", &DeleteOffsetsRequest::group), required("partitions", &DeleteOffsetsRequest::partitions)};
+inline constexpr auto kFields<DeleteOffsetsRequest> =
+    Table{required("group", &DeleteOffsetsRequest::group), required("partitions", &DeleteOffsetsRequest::partitions)};
 
 }  // namespace sedge::codec

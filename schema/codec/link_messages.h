@@ -16,114 +16,113 @@ inline constexpr std::array kLinkApis{
 
 template <>
 inline constexpr auto kFields<TopicPriority> =
-    std::tuple{required("pattern", &TopicPriority::pattern), required("priority", &TopicPriority::priority)};
+    Table{required("pattern", &TopicPriority::pattern), required("priority", &TopicPriority::priority)};
 
 // The mesh stores definitions in this form, too.
 template <>
-inline constexpr auto kFields<LinkDefinition> =
-    std::tuple{required("name", &LinkDefinition::name),
-               required("remotes", &LinkDefinition::remotes),
-               optional("push", &LinkDefinition::push),
-               optional("pull", &LinkDefinition::pull),
-               optional("as", &LinkDefinition::as),
-               optional("rate", &LinkDefinition::rate),
-               optional("priority", &LinkDefinition::priority),
-               optional("topic_priorities", &LinkDefinition::topic_priorities),
-               optional("keep_until_sent", &LinkDefinition::keep_until_sent),
-               optional("compression", &LinkDefinition::compression),
-               optional("paused", &LinkDefinition::paused),
-               optional("remote_mesh_key", &LinkDefinition::remote_mesh_key),
-               optional("public_key", &LinkDefinition::public_key),
-               optional("id", &LinkDefinition::id),
-               optional("created_ms", &LinkDefinition::created_ms)};
+inline constexpr auto kFields<LinkDefinition> = Table{required("name", &LinkDefinition::name),
+                                                      required("remotes", &LinkDefinition::remotes),
+                                                      optional("push", &LinkDefinition::push),
+                                                      optional("pull", &LinkDefinition::pull),
+                                                      optional("as", &LinkDefinition::as),
+                                                      optional("rate", &LinkDefinition::rate),
+                                                      optional("priority", &LinkDefinition::priority),
+                                                      optional("topic_priorities", &LinkDefinition::topic_priorities),
+                                                      optional("keep_until_sent", &LinkDefinition::keep_until_sent),
+                                                      optional("compression", &LinkDefinition::compression),
+                                                      optional("paused", &LinkDefinition::paused),
+                                                      optional("remote_mesh_key", &LinkDefinition::remote_mesh_key),
+                                                      optional("public_key", &LinkDefinition::public_key),
+                                                      optional("id", &LinkDefinition::id),
+                                                      optional("created_ms", &LinkDefinition::created_ms)};
 
 template <>
 inline constexpr auto kFields<LinkStall> =
-    std::tuple{required("reason", &LinkStall::reason), required("message", &LinkStall::message),
-               required("since_ms", &LinkStall::since_ms)};
+    Table{required("reason", &LinkStall::reason), required("message", &LinkStall::message),
+          required("since_ms", &LinkStall::since_ms)};
 
 template <>
 inline constexpr auto kFields<LinkGaps> =
-    std::tuple{required("records", &LinkGaps::records), required("last_ms", &LinkGaps::last_ms)};
+    Table{required("records", &LinkGaps::records), required("last_ms", &LinkGaps::last_ms)};
 
 template <>
 inline constexpr auto kFields<LinkPartitionStatus> =
-    std::tuple{required("partition", &LinkPartitionStatus::partition), required("sent", &LinkPartitionStatus::sent),
-               required("end", &LinkPartitionStatus::end)};
+    Table{required("partition", &LinkPartitionStatus::partition), required("sent", &LinkPartitionStatus::sent),
+          required("end", &LinkPartitionStatus::end)};
 
 template <>
-inline constexpr auto kFields<LinkTopicStatus> = std::tuple{required("topic", &LinkTopicStatus::topic),
-                                                            required("target", &LinkTopicStatus::target),
-                                                            optional("pull", &LinkTopicStatus::is_pull),
-                                                            required("topic_id", &LinkTopicStatus::topic_id),
-                                                            required("lag_records", &LinkTopicStatus::lag_records),
-                                                            required("lag_bytes", &LinkTopicStatus::lag_bytes),
-                                                            optional("gaps", &LinkTopicStatus::gaps),
-                                                            optional("stall", &LinkTopicStatus::stall),
-                                                            required("partitions", &LinkTopicStatus::partitions)};
+inline constexpr auto kFields<LinkTopicStatus> = Table{required("topic", &LinkTopicStatus::topic),
+                                                       required("target", &LinkTopicStatus::target),
+                                                       optional("pull", &LinkTopicStatus::is_pull),
+                                                       required("topic_id", &LinkTopicStatus::topic_id),
+                                                       required("lag_records", &LinkTopicStatus::lag_records),
+                                                       required("lag_bytes", &LinkTopicStatus::lag_bytes),
+                                                       optional("gaps", &LinkTopicStatus::gaps),
+                                                       optional("stall", &LinkTopicStatus::stall),
+                                                       required("partitions", &LinkTopicStatus::partitions)};
 
 template <>
-inline constexpr auto kFields<LinkStatus> = std::tuple{required("id", &LinkStatus::id),
-                                                       required("state", &LinkStatus::state),
-                                                       optional("stall", &LinkStatus::stall),
-                                                       optional("remote_mesh", &LinkStatus::remote_mesh),
-                                                       optional("last_contact_ms", &LinkStatus::last_contact_ms),
-                                                       required("lag_records", &LinkStatus::lag_records),
-                                                       required("lag_bytes", &LinkStatus::lag_bytes),
-                                                       required("rate", &LinkStatus::rate),
-                                                       optional("catch_up_ms", &LinkStatus::catch_up_ms),
-                                                       required("copied_records", &LinkStatus::copied_records),
-                                                       required("copied_bytes", &LinkStatus::copied_bytes),
-                                                       optional("gaps", &LinkStatus::gaps),
-                                                       optional("topics", &LinkStatus::topics)};
+inline constexpr auto kFields<LinkStatus> = Table{required("id", &LinkStatus::id),
+                                                  required("state", &LinkStatus::state),
+                                                  optional("stall", &LinkStatus::stall),
+                                                  optional("remote_mesh", &LinkStatus::remote_mesh),
+                                                  optional("last_contact_ms", &LinkStatus::last_contact_ms),
+                                                  required("lag_records", &LinkStatus::lag_records),
+                                                  required("lag_bytes", &LinkStatus::lag_bytes),
+                                                  required("rate", &LinkStatus::rate),
+                                                  optional("catch_up_ms", &LinkStatus::catch_up_ms),
+                                                  required("copied_records", &LinkStatus::copied_records),
+                                                  required("copied_bytes", &LinkStatus::copied_bytes),
+                                                  optional("gaps", &LinkStatus::gaps),
+                                                  optional("topics", &LinkStatus::topics)};
 
 template <>
 inline constexpr auto kFields<CreateLinkRequest> =
-    std::tuple{required("link", &CreateLinkRequest::link), optional("secret_key", &CreateLinkRequest::secret_key),
-               optional("replace", &CreateLinkRequest::replace)};
+    Table{required("link", &CreateLinkRequest::link), optional("secret_key", &CreateLinkRequest::secret_key),
+          optional("replace", &CreateLinkRequest::replace)};
 
 template <>
 inline constexpr auto kFields<AlterLinkRequest> =
-    std::tuple{required("link", &AlterLinkRequest::link), optional("paused", &AlterLinkRequest::paused),
-               optional("rate", &AlterLinkRequest::rate), optional("priority", &AlterLinkRequest::priority)};
+    Table{required("link", &AlterLinkRequest::link), optional("paused", &AlterLinkRequest::paused),
+          optional("rate", &AlterLinkRequest::rate), optional("priority", &AlterLinkRequest::priority)};
 
 template <>
-inline constexpr auto kFields<DeleteLinkRequest> = std::tuple{required("link", &DeleteLinkRequest::link)};
+inline constexpr auto kFields<DeleteLinkRequest> = Table{required("link", &DeleteLinkRequest::link)};
 
 template <>
 inline constexpr auto kFields<LinkResponse> =
-    std::tuple{required("link", &LinkResponse::link), required("changed", &LinkResponse::changed),
-               optional("warning", &LinkResponse::warning)};
+    Table{required("link", &LinkResponse::link), required("changed", &LinkResponse::changed),
+          optional("warning", &LinkResponse::warning)};
 
 template <>
-inline constexpr auto kFields<ListLinksRequest> = std::tuple{optional("link", &ListLinksRequest::link)};
+inline constexpr auto kFields<ListLinksRequest> = Table{optional("link", &ListLinksRequest::link)};
 
 template <>
-inline constexpr auto kFields<LinkInfo> = std::tuple{
-    required("link", &LinkInfo::link), required("node", &LinkInfo::node), required("status", &LinkInfo::status)};
+inline constexpr auto kFields<LinkInfo> =
+    Table{required("link", &LinkInfo::link), required("node", &LinkInfo::node), required("status", &LinkInfo::status)};
 
 template <>
-inline constexpr auto kFields<ListLinksResponse> = std::tuple{required("links", &ListLinksResponse::links)};
+inline constexpr auto kFields<ListLinksResponse> = Table{required("links", &ListLinksResponse::links)};
 
 template <>
-inline constexpr auto kFields<OriginCursorsRequest> = std::tuple{
+inline constexpr auto kFields<OriginCursorsRequest> = Table{
     required("topic", &OriginCursorsRequest::topic), required("partition", &OriginCursorsRequest::partition),
     optional("mesh_id", &OriginCursorsRequest::mesh_id), optional("source_topic", &OriginCursorsRequest::source_topic)};
 
 template <>
 inline constexpr auto kFields<OriginCursor> =
-    std::tuple{required("next", &OriginCursor::next), required("last_epoch", &OriginCursor::last_epoch),
-               required("missed", &OriginCursor::missed)};
+    Table{required("next", &OriginCursor::next), required("last_epoch", &OriginCursor::last_epoch),
+          required("missed", &OriginCursor::missed)};
 
 template <>
 inline constexpr auto kFields<OriginInfo> =
-    std::tuple{required("mesh_id", &OriginInfo::mesh_id),   required("topic", &OriginInfo::topic),
-               required("topic_id", &OriginInfo::topic_id), required("partition", &OriginInfo::partition),
-               required("cursor", &OriginInfo::cursor),     required("batch_offset", &OriginInfo::batch_offset),
-               optional("gap_ms", &OriginInfo::gap_ms)};
+    Table{required("mesh_id", &OriginInfo::mesh_id),   required("topic", &OriginInfo::topic),
+          required("topic_id", &OriginInfo::topic_id), required("partition", &OriginInfo::partition),
+          required("cursor", &OriginInfo::cursor),     required("batch_offset", &OriginInfo::batch_offset),
+          optional("gap_ms", &OriginInfo::gap_ms)};
 
 template <>
-inline constexpr auto kFields<OriginCursorsResponse> = std::tuple{
-    required("topic_id", &OriginCursorsResponse::topic_id), required("origins", &OriginCursorsResponse::origins)};
+inline constexpr auto kFields<OriginCursorsResponse> =
+    Table{required("topic_id", &OriginCursorsResponse::topic_id), required("origins", &OriginCursorsResponse::origins)};
 
 }  // namespace sedge::codec

@@ -21,91 +21,91 @@ inline constexpr std::array kMeshApis{
 };
 
 template <>
-inline constexpr auto kFields<HelloResponse> = std::tuple{optional("bytes_in", &HelloResponse::bytes_in),
-                                                          optional("bytes_out", &HelloResponse::bytes_out),
-                                                          always("min_version", &HelloResponse::min_version),
-                                                          always("max_version", &HelloResponse::max_version),
-                                                          always("node", &HelloResponse::node),
-                                                          always("mesh_id", &HelloResponse::mesh_id),
-                                                          always("software", &HelloResponse::software),
-                                                          always("max_frame_bytes", &HelloResponse::max_frame_bytes),
-                                                          always("max_batch_bytes", &HelloResponse::max_batch_bytes)};
+inline constexpr auto kFields<HelloResponse> = Table{optional("bytes_in", &HelloResponse::bytes_in),
+                                                     optional("bytes_out", &HelloResponse::bytes_out),
+                                                     always("min_version", &HelloResponse::min_version),
+                                                     always("max_version", &HelloResponse::max_version),
+                                                     always("node", &HelloResponse::node),
+                                                     always("mesh_id", &HelloResponse::mesh_id),
+                                                     always("software", &HelloResponse::software),
+                                                     always("max_frame_bytes", &HelloResponse::max_frame_bytes),
+                                                     always("max_batch_bytes", &HelloResponse::max_batch_bytes)};
 
 template <>
 inline constexpr auto kFields<NodeInfo> =
-    std::tuple{optional("retiring", &NodeInfo::retiring), always("name", &NodeInfo::name),
-               always("address", &NodeInfo::address),     always("state", &NodeInfo::state),
-               always("version", &NodeInfo::version),     always("voter", &NodeInfo::voter),
-               always("labels", &NodeInfo::labels)};
+    Table{optional("retiring", &NodeInfo::retiring), always("name", &NodeInfo::name),
+          always("address", &NodeInfo::address),     always("state", &NodeInfo::state),
+          always("version", &NodeInfo::version),     always("voter", &NodeInfo::voter),
+          always("labels", &NodeInfo::labels)};
 
 template <>
 inline constexpr auto kFields<ClusterInfoResponse> =
-    std::tuple{always("mesh_id", &ClusterInfoResponse::mesh_id), always("nodes", &ClusterInfoResponse::nodes),
-               always("voter_set", &ClusterInfoResponse::voter_set), always("voters", &ClusterInfoResponse::voters),
-               always("next_voters", &ClusterInfoResponse::next_voters)};
+    Table{always("mesh_id", &ClusterInfoResponse::mesh_id), always("nodes", &ClusterInfoResponse::nodes),
+          always("voter_set", &ClusterInfoResponse::voter_set), always("voters", &ClusterInfoResponse::voters),
+          always("next_voters", &ClusterInfoResponse::next_voters)};
 
 template <>
 inline constexpr auto kFields<HealthProblem> =
-    std::tuple{always("kind", &HealthProblem::kind), always("subject", &HealthProblem::subject),
-               always("message", &HealthProblem::message)};
+    Table{always("kind", &HealthProblem::kind), always("subject", &HealthProblem::subject),
+          always("message", &HealthProblem::message)};
 
 template <>
 inline constexpr auto kFields<ClusterHealthResponse> =
-    std::tuple{always("healthy", &ClusterHealthResponse::healthy), always("problems", &ClusterHealthResponse::problems),
-               optional("notes", &ClusterHealthResponse::notes)};
+    Table{always("healthy", &ClusterHealthResponse::healthy), always("problems", &ClusterHealthResponse::problems),
+          optional("notes", &ClusterHealthResponse::notes)};
 
 template <>
 inline constexpr auto kFields<MovePartitionRequest> =
-    std::tuple{required("topic", &MovePartitionRequest::topic), required("partition", &MovePartitionRequest::partition),
-               required("to", &MovePartitionRequest::to)
-                   .must_be("an array of at most 7 node names", has_at_most<limits::kMaxReplicas>),
-               always("rate", &MovePartitionRequest::rate)};
+    Table{required("topic", &MovePartitionRequest::topic), required("partition", &MovePartitionRequest::partition),
+          required("to", &MovePartitionRequest::to)
+              .must_be("an array of at most 7 node names", has_at_most<limits::kMaxReplicas>),
+          always("rate", &MovePartitionRequest::rate)};
 
 template <>
 inline constexpr auto kFields<CancelMovesRequest> =
-    std::tuple{optional("topic", &CancelMovesRequest::of_topic), optional("partition", &CancelMovesRequest::partition)};
+    Table{optional("topic", &CancelMovesRequest::of_topic), optional("partition", &CancelMovesRequest::partition)};
 
 template <>
 inline constexpr auto kFields<RebalanceRequest> =
-    std::tuple{always("dry_run", &RebalanceRequest::dry_run), always("rate", &RebalanceRequest::rate)};
+    Table{always("dry_run", &RebalanceRequest::dry_run), always("rate", &RebalanceRequest::rate)};
 
 template <>
 inline constexpr auto kFields<DrainNodeRequest> =
-    std::tuple{required("node", &DrainNodeRequest::node), always("dry_run", &DrainNodeRequest::dry_run),
-               always("undo", &DrainNodeRequest::undo), always("rate", &DrainNodeRequest::rate)};
+    Table{required("node", &DrainNodeRequest::node), always("dry_run", &DrainNodeRequest::dry_run),
+          always("undo", &DrainNodeRequest::undo), always("rate", &DrainNodeRequest::rate)};
 
 template <>
 inline constexpr auto kFields<RemoveNodeRequest> =
-    std::tuple{required("node", &RemoveNodeRequest::node), always("dry_run", &RemoveNodeRequest::dry_run),
-               always("accept_loss", &RemoveNodeRequest::accept_loss), always("rate", &RemoveNodeRequest::rate)};
+    Table{required("node", &RemoveNodeRequest::node), always("dry_run", &RemoveNodeRequest::dry_run),
+          always("accept_loss", &RemoveNodeRequest::accept_loss), always("rate", &RemoveNodeRequest::rate)};
 
 template <>
-inline constexpr auto kFields<MoveInfo> = std::tuple{always("topic", &MoveInfo::topic),
-                                                     always("partition", &MoveInfo::partition),
-                                                     always("from", &MoveInfo::from),
-                                                     always("to", &MoveInfo::to),
-                                                     always("state", &MoveInfo::state),
-                                                     always("bytes_copied", &MoveInfo::bytes_copied),
-                                                     always("bytes_total", &MoveInfo::bytes_total),
-                                                     always("reason", &MoveInfo::reason)};
+inline constexpr auto kFields<MoveInfo> = Table{always("topic", &MoveInfo::topic),
+                                                always("partition", &MoveInfo::partition),
+                                                always("from", &MoveInfo::from),
+                                                always("to", &MoveInfo::to),
+                                                always("state", &MoveInfo::state),
+                                                always("bytes_copied", &MoveInfo::bytes_copied),
+                                                always("bytes_total", &MoveInfo::bytes_total),
+                                                always("reason", &MoveInfo::reason)};
 
 template <>
-inline constexpr auto kFields<MovesResponse> = std::tuple{
-    always("moves", &MovesResponse::moves), always("count", &MovesResponse::count),
-    always("bytes_copied", &MovesResponse::bytes_copied), always("bytes_total", &MovesResponse::bytes_total)};
+inline constexpr auto kFields<MovesResponse> =
+    Table{always("moves", &MovesResponse::moves), always("count", &MovesResponse::count),
+          always("bytes_copied", &MovesResponse::bytes_copied), always("bytes_total", &MovesResponse::bytes_total)};
 
 template <>
-inline constexpr auto kFields<ForceQuorumRequest> = std::tuple{always("accept_loss", &ForceQuorumRequest::accept_loss)};
+inline constexpr auto kFields<ForceQuorumRequest> = Table{always("accept_loss", &ForceQuorumRequest::accept_loss)};
 
 template <>
 inline constexpr auto kFields<ForceQuorumResponse> =
-    std::tuple{always("voters", &ForceQuorumResponse::voters), always("fenced", &ForceQuorumResponse::fenced)};
+    Table{always("voters", &ForceQuorumResponse::voters), always("fenced", &ForceQuorumResponse::fenced)};
 
 template <>
-inline constexpr auto kFields<DiagnosticsRequest> = std::tuple{always("node", &DiagnosticsRequest::node)};
+inline constexpr auto kFields<DiagnosticsRequest> = Table{always("node", &DiagnosticsRequest::node)};
 
 template <>
 inline constexpr auto kFields<DiagnosticsResponse> =
-    std::tuple{always("node", &DiagnosticsResponse::node), always("files", &DiagnosticsResponse::files)};
+    Table{always("node", &DiagnosticsResponse::node), always("files", &DiagnosticsResponse::files)};
 
 }  // namespace sedge::codec

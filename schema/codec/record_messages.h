@@ -19,36 +19,35 @@ inline constexpr std::array kRecordApis{
 
 // A produce can come with every record, so its request is coded by hand, and so is the writing of its response.
 template <>
-inline constexpr auto kFields<ProduceResponse> = std::tuple{
+inline constexpr auto kFields<ProduceResponse> = Table{
     always("partition", &ProduceResponse::partition),   always("offset", &ProduceResponse::offset),
     always("copies", &ProduceResponse::durable_copies), optional("count", &ProduceResponse::count),
     optional("duplicate", &ProduceResponse::duplicate), optional("append_time_ms", &ProduceResponse::append_time_ms)};
 
 template <>
-inline constexpr auto kFields<FetchRequest> = std::tuple{optional("isolation", &FetchRequest::isolation),
-                                                         optional("as_stored", &FetchRequest::as_stored),
-                                                         required("topic", &FetchRequest::topic),
-                                                         required("partition", &FetchRequest::partition),
-                                                         required("offset", &FetchRequest::offset),
-                                                         always("max_bytes", &FetchRequest::max_bytes),
-                                                         always("max_wait_ms", &FetchRequest::max_wait_ms),
-                                                         always("plain", &FetchRequest::plain),
-                                                         optional("any_replica", &FetchRequest::any_replica)};
+inline constexpr auto kFields<FetchRequest> = Table{optional("isolation", &FetchRequest::isolation),
+                                                    optional("as_stored", &FetchRequest::as_stored),
+                                                    required("topic", &FetchRequest::topic),
+                                                    required("partition", &FetchRequest::partition),
+                                                    required("offset", &FetchRequest::offset),
+                                                    always("max_bytes", &FetchRequest::max_bytes),
+                                                    always("max_wait_ms", &FetchRequest::max_wait_ms),
+                                                    always("plain", &FetchRequest::plain),
+                                                    optional("any_replica", &FetchRequest::any_replica)};
 
 template <>
-inline constexpr auto kColumns<PlainRecord> = std::tuple{&PlainRecord::offset, &PlainRecord::timestamp_ms,
-                                                         &PlainRecord::key, &PlainRecord::value, &PlainRecord::headers};
+inline constexpr auto kColumns<PlainRecord> = Table{&PlainRecord::offset, &PlainRecord::timestamp_ms, &PlainRecord::key,
+                                                    &PlainRecord::value, &PlainRecord::headers};
 
 template <>
-inline constexpr auto kFields<FetchResponse> =
-    std::tuple{optional("tombstone_horizon", &FetchResponse::tombstone_horizon),
-               optional("stable_end", &FetchResponse::stable_end),
-               optional("next_offset", &FetchResponse::next_offset),
-               always("start", &FetchResponse::start),
-               always("end", &FetchResponse::end),
-               always("high_watermark", &FetchResponse::high_watermark),
-               always("topic_id", &FetchResponse::topic_id),
-               always("records", &FetchResponse::records)};
+inline constexpr auto kFields<FetchResponse> = Table{optional("tombstone_horizon", &FetchResponse::tombstone_horizon),
+                                                     optional("stable_end", &FetchResponse::stable_end),
+                                                     optional("next_offset", &FetchResponse::next_offset),
+                                                     always("start", &FetchResponse::start),
+                                                     always("end", &FetchResponse::end),
+                                                     always("high_watermark", &FetchResponse::high_watermark),
+                                                     always("topic_id", &FetchResponse::topic_id),
+                                                     always("records", &FetchResponse::records)};
 
 inline void write_place(MsgpackWriter& writer, const ListOffsetsRequest& request) {
     if (request.at == ListOffsetsRequest::At::time) return writer.uint(request.timestamp_ms);
@@ -66,84 +65,83 @@ inline bool read_place(FieldReader& reader, ListOffsetsRequest& request) {
 
 template <>
 inline constexpr auto kFields<ListOffsetsRequest> =
-    std::tuple{optional("isolation", &ListOffsetsRequest::isolation), required("topic", &ListOffsetsRequest::topic),
-               required("partition", &ListOffsetsRequest::partition),
-               ComputedField<ListOffsetsRequest>{"at", write_place, read_place},
-               optional("any_replica", &ListOffsetsRequest::any_replica)};
+    Table{optional("isolation", &ListOffsetsRequest::isolation), required("topic", &ListOffsetsRequest::topic),
+          required("partition", &ListOffsetsRequest::partition),
+          ComputedField<ListOffsetsRequest>{"at", write_place, read_place},
+          optional("any_replica", &ListOffsetsRequest::any_replica)};
 
 template <>
-inline constexpr auto kFields<ListOffsetsResponse> = std::tuple{always("offset", &ListOffsetsResponse::offset)};
+inline constexpr auto kFields<ListOffsetsResponse> = Table{always("offset", &ListOffsetsResponse::offset)};
 
 template <>
 inline constexpr auto kFields<PurgeRequest> =
-    std::tuple{required("topic", &PurgeRequest::topic), required("partition", &PurgeRequest::partition),
-               optional("before", &PurgeRequest::before)};
+    Table{required("topic", &PurgeRequest::topic), required("partition", &PurgeRequest::partition),
+          optional("before", &PurgeRequest::before)};
 
 template <>
 inline constexpr auto kFields<SkipOffsetsRequest> =
-    std::tuple{required("topic", &SkipOffsetsRequest::topic), required("partition", &SkipOffsetsRequest::partition),
-               required("from", &SkipOffsetsRequest::from), required("to", &SkipOffsetsRequest::to)};
+    Table{required("topic", &SkipOffsetsRequest::topic), required("partition", &SkipOffsetsRequest::partition),
+          required("from", &SkipOffsetsRequest::from), required("to", &SkipOffsetsRequest::to)};
 
 template <>
 inline constexpr auto kFields<ProducePart> =
-    std::tuple{required("topic", &ProducePart::topic), required("partition", &ProducePart::partition),
-               required("size", &ProducePart::size)};
+    Table{required("topic", &ProducePart::topic), required("partition", &ProducePart::partition),
+          required("size", &ProducePart::size)};
 
 template <>
 inline constexpr auto kFields<ProduceManyRequest> =
-    std::tuple{required("partitions", &ProduceManyRequest::partitions), optional("acks", &ProduceManyRequest::acks),
-               optional("direct_label", &ProduceManyRequest::direct_label)};
+    Table{required("partitions", &ProduceManyRequest::partitions), optional("acks", &ProduceManyRequest::acks),
+          optional("direct_label", &ProduceManyRequest::direct_label)};
 
 template <>
-inline constexpr auto kFields<ProducedPart> = std::tuple{
-    optional("error", &ProducedPart::error),         optional("message", &ProducedPart::message),
-    required("offset", &ProducedPart::offset),       required("copies", &ProducedPart::copies),
-    optional("duplicate", &ProducedPart::duplicate), optional("append_time_ms", &ProducedPart::append_time_ms)};
+inline constexpr auto kFields<ProducedPart> =
+    Table{optional("error", &ProducedPart::error),         optional("message", &ProducedPart::message),
+          required("offset", &ProducedPart::offset),       required("copies", &ProducedPart::copies),
+          optional("duplicate", &ProducedPart::duplicate), optional("append_time_ms", &ProducedPart::append_time_ms)};
 
 template <>
-inline constexpr auto kFields<ProduceManyResponse> =
-    std::tuple{required("partitions", &ProduceManyResponse::partitions)};
+inline constexpr auto kFields<ProduceManyResponse> = Table{required("partitions", &ProduceManyResponse::partitions)};
 
 template <>
 inline constexpr auto kFields<FetchPart> =
-    std::tuple{required("topic", &FetchPart::topic), required("partition", &FetchPart::partition),
-               required("offset", &FetchPart::offset), optional("max_bytes", &FetchPart::max_bytes),
-               optional("until", &FetchPart::until)};
+    Table{required("topic", &FetchPart::topic), required("partition", &FetchPart::partition),
+          required("offset", &FetchPart::offset), optional("max_bytes", &FetchPart::max_bytes),
+          optional("until", &FetchPart::until)};
 
 template <>
-inline constexpr auto kFields<FetchManyRequest> = std::tuple{required("partitions", &FetchManyRequest::partitions),
-                                                             optional("max_bytes", &FetchManyRequest::max_bytes),
-                                                             optional("max_wait_ms", &FetchManyRequest::max_wait_ms),
-                                                             optional("isolation", &FetchManyRequest::isolation),
-                                                             optional("any_replica", &FetchManyRequest::any_replica),
-                                                             optional("as_stored", &FetchManyRequest::as_stored),
-                                                             optional("cut", &FetchManyRequest::cut),
-                                                             optional("skip_mesh", &FetchManyRequest::skip_mesh),
-                                                             optional("direct_label", &FetchManyRequest::direct_label)};
+inline constexpr auto kFields<FetchManyRequest> = Table{required("partitions", &FetchManyRequest::partitions),
+                                                        optional("max_bytes", &FetchManyRequest::max_bytes),
+                                                        optional("max_wait_ms", &FetchManyRequest::max_wait_ms),
+                                                        optional("isolation", &FetchManyRequest::isolation),
+                                                        optional("any_replica", &FetchManyRequest::any_replica),
+                                                        optional("as_stored", &FetchManyRequest::as_stored),
+                                                        optional("cut", &FetchManyRequest::cut),
+                                                        optional("skip_mesh", &FetchManyRequest::skip_mesh),
+                                                        optional("direct_label", &FetchManyRequest::direct_label)};
 
 template <>
-inline constexpr auto kFields<FetchedPart> = std::tuple{optional("error", &FetchedPart::error),
-                                                        optional("message", &FetchedPart::message),
-                                                        optional("next_offset", &FetchedPart::next_offset),
-                                                        required("start", &FetchedPart::start),
-                                                        required("end", &FetchedPart::end),
-                                                        required("high_watermark", &FetchedPart::high_watermark),
-                                                        required("stable_end", &FetchedPart::stable_end),
-                                                        required("topic_id", &FetchedPart::topic_id),
-                                                        required("size", &FetchedPart::size)};
+inline constexpr auto kFields<FetchedPart> = Table{optional("error", &FetchedPart::error),
+                                                   optional("message", &FetchedPart::message),
+                                                   optional("next_offset", &FetchedPart::next_offset),
+                                                   required("start", &FetchedPart::start),
+                                                   required("end", &FetchedPart::end),
+                                                   required("high_watermark", &FetchedPart::high_watermark),
+                                                   required("stable_end", &FetchedPart::stable_end),
+                                                   required("topic_id", &FetchedPart::topic_id),
+                                                   required("size", &FetchedPart::size)};
 
 template <>
-inline constexpr auto kFields<FetchManyResponse> = std::tuple{required("partitions", &FetchManyResponse::partitions)};
+inline constexpr auto kFields<FetchManyResponse> = Table{required("partitions", &FetchManyResponse::partitions)};
 
 template <>
 inline constexpr auto kFields<CompactRequest> =
-    std::tuple{required("topic", &CompactRequest::topic), required("partition", &CompactRequest::partition),
-               optional("up_to", &CompactRequest::up_to)};
+    Table{required("topic", &CompactRequest::topic), required("partition", &CompactRequest::partition),
+          optional("up_to", &CompactRequest::up_to)};
 
 template <>
-inline constexpr auto kFields<CompactResponse> = std::tuple{
-    required("up_to", &CompactResponse::up_to),           required("done", &CompactResponse::done),
-    required("bytes_read", &CompactResponse::bytes_read), required("bytes_total", &CompactResponse::bytes_total),
-    required("bytes", &CompactResponse::bytes),           optional("reason", &CompactResponse::reason)};
+inline constexpr auto kFields<CompactResponse> =
+    Table{required("up_to", &CompactResponse::up_to),           required("done", &CompactResponse::done),
+          required("bytes_read", &CompactResponse::bytes_read), required("bytes_total", &CompactResponse::bytes_total),
+          required("bytes", &CompactResponse::bytes),           optional("reason", &CompactResponse::reason)};
 
 }  // namespace sedge::codec

@@ -29,66 +29,65 @@ inline bool read_replicas(FieldReader& reader, CreateTopicRequest& request) {
 
 template <>
 inline constexpr auto kFields<MetadataRequest> =
-    std::tuple{optional("after", &MetadataRequest::after),
-               always("topics", &MetadataRequest::topics)
-                   .must_be("an array of at most 10000 topic names", has_at_most<limits::kMaxTopics>)};
+    Table{optional("after", &MetadataRequest::after),
+          always("topics", &MetadataRequest::topics)
+              .must_be("an array of at most 10000 topic names", has_at_most<limits::kMaxTopics>)};
 
 template <>
 inline constexpr auto kFields<CreateTopicRequest> =
-    std::tuple{required("topic", &CreateTopicRequest::topic), always("partitions", &CreateTopicRequest::partitions),
-               ComputedField<CreateTopicRequest>{"replicas", write_replicas, read_replicas, names_replicas},
-               always("config", &CreateTopicRequest::config).must_be(kWantedConfig, has_at_most<kMaxConfigKeys>)};
+    Table{required("topic", &CreateTopicRequest::topic), always("partitions", &CreateTopicRequest::partitions),
+          ComputedField<CreateTopicRequest>{"replicas", write_replicas, read_replicas, names_replicas},
+          always("config", &CreateTopicRequest::config).must_be(kWantedConfig, has_at_most<kMaxConfigKeys>)};
 
 template <>
 inline constexpr auto kFields<AlterTopicRequest> =
-    std::tuple{required("topic", &AlterTopicRequest::topic),
-               always("config", &AlterTopicRequest::config).must_be(kWantedConfig, has_at_most<kMaxConfigKeys>)};
+    Table{required("topic", &AlterTopicRequest::topic),
+          always("config", &AlterTopicRequest::config).must_be(kWantedConfig, has_at_most<kMaxConfigKeys>)};
 
 template <>
-inline constexpr auto kFields<DeleteTopicRequest> = std::tuple{required("topic", &DeleteTopicRequest::topic)};
+inline constexpr auto kFields<DeleteTopicRequest> = Table{required("topic", &DeleteTopicRequest::topic)};
 
 template <>
-inline constexpr auto kFields<DescribeTopicRequest> = std::tuple{
-    required("topic", &DescribeTopicRequest::topic), optional("operation", &DescribeTopicRequest::operation)};
+inline constexpr auto kFields<DescribeTopicRequest> =
+    Table{required("topic", &DescribeTopicRequest::topic), optional("operation", &DescribeTopicRequest::operation)};
 
 template <>
-inline constexpr auto kFields<PartitionInfo> = std::tuple{optional("stable_end", &PartitionInfo::stable_end),
-                                                          optional("moving_to", &PartitionInfo::moving_to),
-                                                          always("partition", &PartitionInfo::partition),
-                                                          always("leader", &PartitionInfo::leader),
-                                                          always("epoch", &PartitionInfo::epoch),
-                                                          always("replicas", &PartitionInfo::replicas),
-                                                          always("isr", &PartitionInfo::isr),
-                                                          always("start", &PartitionInfo::start),
-                                                          always("end", &PartitionInfo::end),
-                                                          always("high_watermark", &PartitionInfo::high_watermark),
-                                                          always("bytes", &PartitionInfo::bytes)};
+inline constexpr auto kFields<PartitionInfo> = Table{optional("stable_end", &PartitionInfo::stable_end),
+                                                     optional("moving_to", &PartitionInfo::moving_to),
+                                                     always("partition", &PartitionInfo::partition),
+                                                     always("leader", &PartitionInfo::leader),
+                                                     always("epoch", &PartitionInfo::epoch),
+                                                     always("replicas", &PartitionInfo::replicas),
+                                                     always("isr", &PartitionInfo::isr),
+                                                     always("start", &PartitionInfo::start),
+                                                     always("end", &PartitionInfo::end),
+                                                     always("high_watermark", &PartitionInfo::high_watermark),
+                                                     always("bytes", &PartitionInfo::bytes)};
 
 template <>
 inline constexpr auto kFields<TopicInfo> =
-    std::tuple{always("name", &TopicInfo::name), always("id", &TopicInfo::id), always("config", &TopicInfo::config),
-               always("partitions", &TopicInfo::partitions)};
+    Table{always("name", &TopicInfo::name), always("id", &TopicInfo::id), always("config", &TopicInfo::config),
+          always("partitions", &TopicInfo::partitions)};
 
 template <>
 inline constexpr auto kFields<MetadataResponse> =
-    std::tuple{optional("more", &MetadataResponse::more), always("nodes", &MetadataResponse::nodes),
-               always("topics", &MetadataResponse::topics), always("unknown", &MetadataResponse::unknown)};
+    Table{optional("more", &MetadataResponse::more), always("nodes", &MetadataResponse::nodes),
+          always("topics", &MetadataResponse::topics), always("unknown", &MetadataResponse::unknown)};
 
 template <>
-inline constexpr auto kFields<TopicResponse> = std::tuple{always("topic", &TopicResponse::topic)};
+inline constexpr auto kFields<TopicResponse> = Table{always("topic", &TopicResponse::topic)};
 
 template <>
-inline constexpr auto kFields<RecoverTopicRequest> = std::tuple{
-    required("topic", &RecoverTopicRequest::topic), optional("partition", &RecoverTopicRequest::partition),
-    always("accept_loss", &RecoverTopicRequest::accept_loss), optional("damaged", &RecoverTopicRequest::damaged)};
+inline constexpr auto kFields<RecoverTopicRequest> =
+    Table{required("topic", &RecoverTopicRequest::topic), optional("partition", &RecoverTopicRequest::partition),
+          always("accept_loss", &RecoverTopicRequest::accept_loss), optional("damaged", &RecoverTopicRequest::damaged)};
 
 template <>
 inline constexpr auto kFields<RecoveredPartition> =
-    std::tuple{always("partition", &RecoveredPartition::partition), always("node", &RecoveredPartition::node),
-               always("lost_from", &RecoveredPartition::lost_from), always("lost_to", &RecoveredPartition::lost_to)};
+    Table{always("partition", &RecoveredPartition::partition), always("node", &RecoveredPartition::node),
+          always("lost_from", &RecoveredPartition::lost_from), always("lost_to", &RecoveredPartition::lost_to)};
 
 template <>
-inline constexpr auto kFields<RecoverTopicResponse> =
-    std::tuple{always("partitions", &RecoverTopicResponse::partitions)};
+inline constexpr auto kFields<RecoverTopicResponse> = Table{always("partitions", &RecoverTopicResponse::partitions)};
 
 }  // namespace sedge::codec

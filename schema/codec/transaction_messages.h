@@ -16,68 +16,67 @@ inline constexpr std::array kTransactionApis{
 
 template <>
 inline constexpr auto kFields<NamedPartition> =
-    std::tuple{required("topic", &NamedPartition::topic), required("partition", &NamedPartition::partition)};
+    Table{required("topic", &NamedPartition::topic), required("partition", &NamedPartition::partition)};
 
 template <>
 inline constexpr auto kFields<InitTransactionsRequest> =
-    std::tuple{required("transactional_id", &InitTransactionsRequest::transactional_id),
-               required("nonce", &InitTransactionsRequest::nonce),
-               optional("timeout_ms", &InitTransactionsRequest::timeout_ms),
-               optional("keeps_epoch", &InitTransactionsRequest::keeps_epoch),
-               optional("producer_id", &InitTransactionsRequest::producer_id),
-               optional("epoch", &InitTransactionsRequest::epoch)};
+    Table{required("transactional_id", &InitTransactionsRequest::transactional_id),
+          required("nonce", &InitTransactionsRequest::nonce),
+          optional("timeout_ms", &InitTransactionsRequest::timeout_ms),
+          optional("keeps_epoch", &InitTransactionsRequest::keeps_epoch),
+          optional("producer_id", &InitTransactionsRequest::producer_id),
+          optional("epoch", &InitTransactionsRequest::epoch)};
 
 template <>
-inline constexpr auto kFields<TransactionOffsets> = std::tuple{
-    required("group", &TransactionOffsets::group),        optional("member", &TransactionOffsets::member),
-    optional("epoch", &TransactionOffsets::epoch),        required("offsets", &TransactionOffsets::offsets),
-    optional("classic", &TransactionOffsets::is_classic), optional("instance", &TransactionOffsets::instance)};
+inline constexpr auto kFields<TransactionOffsets> =
+    Table{required("group", &TransactionOffsets::group),        optional("member", &TransactionOffsets::member),
+          optional("epoch", &TransactionOffsets::epoch),        required("offsets", &TransactionOffsets::offsets),
+          optional("classic", &TransactionOffsets::is_classic), optional("instance", &TransactionOffsets::instance)};
 
 template <>
-inline constexpr auto kFields<AddToTransactionRequest> = std::tuple{
+inline constexpr auto kFields<AddToTransactionRequest> = Table{
     required("transactional_id", &AddToTransactionRequest::transactional_id),
     required("producer_id", &AddToTransactionRequest::producer_id), required("epoch", &AddToTransactionRequest::epoch),
     optional("partitions", &AddToTransactionRequest::partitions), optional("groups", &AddToTransactionRequest::groups)};
 
 template <>
 inline constexpr auto kFields<EndTransactionRequest> =
-    std::tuple{required("transactional_id", &EndTransactionRequest::transactional_id),
-               required("producer_id", &EndTransactionRequest::producer_id),
-               required("epoch", &EndTransactionRequest::epoch),
-               required("commit", &EndTransactionRequest::commit),
-               optional("partitions", &EndTransactionRequest::partitions),
-               optional("groups", &EndTransactionRequest::groups),
-               optional("wait", &EndTransactionRequest::wait)};
+    Table{required("transactional_id", &EndTransactionRequest::transactional_id),
+          required("producer_id", &EndTransactionRequest::producer_id),
+          required("epoch", &EndTransactionRequest::epoch),
+          required("commit", &EndTransactionRequest::commit),
+          optional("partitions", &EndTransactionRequest::partitions),
+          optional("groups", &EndTransactionRequest::groups),
+          optional("wait", &EndTransactionRequest::wait)};
 
 template <>
-inline constexpr auto kFields<TransactionResponse> = std::tuple{
-    required("producer_id", &TransactionResponse::producer_id), required("epoch", &TransactionResponse::epoch)};
+inline constexpr auto kFields<TransactionResponse> =
+    Table{required("producer_id", &TransactionResponse::producer_id), required("epoch", &TransactionResponse::epoch)};
 
 template <>
 inline constexpr auto kFields<ListTransactionsRequest> =
-    std::tuple{optional("after", &ListTransactionsRequest::after), optional("all", &ListTransactionsRequest::all)};
+    Table{optional("after", &ListTransactionsRequest::after), optional("all", &ListTransactionsRequest::all)};
 
 template <>
 inline constexpr auto kFields<AbortTransactionRequest> =
-    std::tuple{required("transactional_id", &AbortTransactionRequest::transactional_id)};
+    Table{required("transactional_id", &AbortTransactionRequest::transactional_id)};
 
 template <>
-inline constexpr auto kFields<TransactionPartition> = std::tuple{
-    required("topic", &TransactionPartition::topic), required("partition", &TransactionPartition::partition)};
+inline constexpr auto kFields<TransactionPartition> =
+    Table{required("topic", &TransactionPartition::topic), required("partition", &TransactionPartition::partition)};
 
 template <>
-inline constexpr auto kFields<TransactionInfo> =
-    std::tuple{required("transactional_id", &TransactionInfo::transactional_id),
-               required("producer_id", &TransactionInfo::producer_id),
-               required("epoch", &TransactionInfo::epoch),
-               required("state", &TransactionInfo::state),
-               required("age_ms", &TransactionInfo::age_ms),
-               required("timeout_ms", &TransactionInfo::timeout_ms),
-               required("partitions", &TransactionInfo::partitions)};
+inline constexpr auto kFields<TransactionInfo> = Table{required("transactional_id", &TransactionInfo::transactional_id),
+                                                       required("producer_id", &TransactionInfo::producer_id),
+                                                       required("epoch", &TransactionInfo::epoch),
+                                                       required("state", &TransactionInfo::state),
+                                                       required("age_ms", &TransactionInfo::age_ms),
+                                                       required("timeout_ms", &TransactionInfo::timeout_ms),
+                                                       required("partitions", &TransactionInfo::partitions)};
 
 template <>
 inline constexpr auto kFields<ListTransactionsResponse> =
-    std::tuple{required("transactions", &ListTransactionsResponse::transactions),
-               optional("more", &ListTransactionsResponse::more)};
+    Table{required("transactions", &ListTransactionsResponse::transactions),
+          optional("more", &ListTransactionsResponse::more)};
 
 }  // namespace sedge::codec

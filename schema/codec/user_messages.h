@@ -20,19 +20,19 @@ inline constexpr std::array kUserApis{
 // The mesh's registers and backups hold the next four in this form, too.
 template <>
 inline constexpr auto kFields<Quota> =
-    std::tuple{always("connections", &Quota::connections), always("bytes_in", &Quota::bytes_in),
-               always("bytes_out", &Quota::bytes_out)};
+    Table{always("connections", &Quota::connections), always("bytes_in", &Quota::bytes_in),
+          always("bytes_out", &Quota::bytes_out)};
 
 template <>
 inline constexpr auto kFields<ScramVerifier> =
-    std::tuple{required("mechanism", &ScramVerifier::mechanism), always("iterations", &ScramVerifier::iterations),
-               always("salt", &ScramVerifier::salt), always("stored_key", &ScramVerifier::stored_key),
-               always("server_key", &ScramVerifier::server_key)};
+    Table{required("mechanism", &ScramVerifier::mechanism), always("iterations", &ScramVerifier::iterations),
+          always("salt", &ScramVerifier::salt), always("stored_key", &ScramVerifier::stored_key),
+          always("server_key", &ScramVerifier::server_key)};
 
 template <>
 inline constexpr auto kFields<Permission> =
-    std::tuple{required("operation", &Permission::operation), required("resource", &Permission::resource),
-               always("pattern", &Permission::pattern)};
+    Table{required("operation", &Permission::operation), required("resource", &Permission::resource),
+          always("pattern", &Permission::pattern)};
 
 inline void write_public_key(MsgpackWriter& writer, const UserInfo& user) {
     user.public_key.empty() ? writer.nil() : writer.str(user.public_key);
@@ -43,22 +43,22 @@ inline bool read_public_key(FieldReader& reader, UserInfo& user) {
 
 template <>
 inline constexpr auto kFields<UserInfo> =
-    std::tuple{optional("password", &UserInfo::password),
-               always("name", &UserInfo::name),
-               ComputedField<UserInfo>{"public_key", write_public_key, read_public_key},
-               always("has_password", &UserInfo::has_password),
-               always("quota", &UserInfo::quota),
-               always("permissions", &UserInfo::permissions)};
+    Table{optional("password", &UserInfo::password),
+          always("name", &UserInfo::name),
+          ComputedField<UserInfo>{"public_key", write_public_key, read_public_key},
+          always("has_password", &UserInfo::has_password),
+          always("quota", &UserInfo::quota),
+          always("permissions", &UserInfo::permissions)};
 
 template <>
 inline constexpr auto kFields<QuotaChange> =
-    std::tuple{optional("connections", &QuotaChange::connections), optional("bytes_in", &QuotaChange::bytes_in),
-               optional("bytes_out", &QuotaChange::bytes_out)};
+    Table{optional("connections", &QuotaChange::connections), optional("bytes_in", &QuotaChange::bytes_in),
+          optional("bytes_out", &QuotaChange::bytes_out)};
 
 // More than there are mechanisms, so that check_password() can name the mistake of a repeated one.
 inline constexpr std::size_t kMaxVerifiersRead = 8;
 template <class Request>
-inline constexpr auto kUserChangeFields = std::tuple{
+inline constexpr auto kUserChangeFields = Table{
     required("user", &Request::user), optional("public_key", &Request::public_key),
     optional("password", &Request::password)
         .must_be(R"(an array of maps with mechanism ("SCRAM-SHA-256" or "SCRAM-SHA-512"), )"
@@ -72,44 +72,44 @@ inline constexpr auto kFields<AlterUserRequest> = kUserChangeFields<AlterUserReq
 
 template <>
 inline constexpr auto kFields<UserResponse> =
-    std::tuple{always("user", &UserResponse::user), always("changed", &UserResponse::changed)};
+    Table{always("user", &UserResponse::user), always("changed", &UserResponse::changed)};
 
 template <>
-inline constexpr auto kFields<RemoveUserRequest> = std::tuple{required("user", &RemoveUserRequest::user)};
+inline constexpr auto kFields<RemoveUserRequest> = Table{required("user", &RemoveUserRequest::user)};
 
 template <>
 inline constexpr auto kFields<ListUsersRequest> =
-    std::tuple{optional("with_passwords", &ListUsersRequest::with_passwords), optional("user", &ListUsersRequest::user),
-               optional("after", &ListUsersRequest::after)};
+    Table{optional("with_passwords", &ListUsersRequest::with_passwords), optional("user", &ListUsersRequest::user),
+          optional("after", &ListUsersRequest::after)};
 
 template <>
 inline constexpr auto kFields<ListUsersResponse> =
-    std::tuple{optional("more", &ListUsersResponse::more), always("users", &ListUsersResponse::users)};
+    Table{optional("more", &ListUsersResponse::more), always("users", &ListUsersResponse::users)};
 
 template <>
-inline constexpr auto kFields<AddPermissionRequest> = std::tuple{
-    required("user", &AddPermissionRequest::user), required("operation", &AddPermissionRequest::operation),
-    required("resource", &AddPermissionRequest::resource), required("pattern", &AddPermissionRequest::pattern)};
+inline constexpr auto kFields<AddPermissionRequest> =
+    Table{required("user", &AddPermissionRequest::user), required("operation", &AddPermissionRequest::operation),
+          required("resource", &AddPermissionRequest::resource), required("pattern", &AddPermissionRequest::pattern)};
 
 template <>
-inline constexpr auto kFields<RemovePermissionRequest> = std::tuple{
+inline constexpr auto kFields<RemovePermissionRequest> = Table{
     required("user", &RemovePermissionRequest::user), required("operation", &RemovePermissionRequest::operation),
     required("resource", &RemovePermissionRequest::resource), required("pattern", &RemovePermissionRequest::pattern)};
 
 template <>
 inline constexpr auto kFields<RevokeUserRequest> =
-    std::tuple{required("user", &RevokeUserRequest::user), optional("until_ms", &RevokeUserRequest::until_ms),
-               optional("certificates_only", &RevokeUserRequest::certificates_only)};
+    Table{required("user", &RevokeUserRequest::user), optional("until_ms", &RevokeUserRequest::until_ms),
+          optional("certificates_only", &RevokeUserRequest::certificates_only)};
 
 template <>
-inline constexpr auto kFields<ListRevocationsRequest> = std::tuple{optional("after", &ListRevocationsRequest::after)};
+inline constexpr auto kFields<ListRevocationsRequest> = Table{optional("after", &ListRevocationsRequest::after)};
 
 template <>
 inline constexpr auto kFields<Revocation> =
-    std::tuple{required("user", &Revocation::user), required("until_ms", &Revocation::until_ms)};
+    Table{required("user", &Revocation::user), required("until_ms", &Revocation::until_ms)};
 
 template <>
-inline constexpr auto kFields<RevocationsResponse> = std::tuple{
-    required("revocations", &RevocationsResponse::revocations), optional("more", &RevocationsResponse::more)};
+inline constexpr auto kFields<RevocationsResponse> =
+    Table{required("revocations", &RevocationsResponse::revocations), optional("more", &RevocationsResponse::more)};
 
 }  // namespace sedge::codec

@@ -137,42 +137,42 @@ namespace backup = cli::backup;
 
 template <>
 constexpr auto kColumns<backup::RecordFile> =
-    std::tuple{&backup::RecordFile::bytes, &backup::RecordFile::crc, &backup::RecordFile::end};
+    Table{&backup::RecordFile::bytes, &backup::RecordFile::crc, &backup::RecordFile::end};
 
 template <>
-constexpr auto kColumns<backup::Gap> = std::tuple{&backup::Gap::from, &backup::Gap::to};
+constexpr auto kColumns<backup::Gap> = Table{&backup::Gap::from, &backup::Gap::to};
 
 template <>
-constexpr auto kFields<backup::PartitionCopy> = std::tuple{
-    ComputedField<backup::PartitionCopy>{"batch_version", backup::write_batch_version, backup::read_batch_version,
-                                         backup::has_format_2_fields},
-    always("holes", &backup::PartitionCopy::holes).only_if(backup::has_format_2_fields),
-    always("tombstone_horizon", &backup::PartitionCopy::tombstone_horizon).only_if(backup::has_format_2_fields),
-    always("group_metadata", &backup::PartitionCopy::group_metadata).only_if(backup::has_format_2_fields),
-    always("start", &backup::PartitionCopy::start),
-    required("end", &backup::PartitionCopy::end),
-    always("last_epoch", &backup::PartitionCopy::last_epoch),
-    always("last_crc", &backup::PartitionCopy::last_crc),
-    always("files", &backup::PartitionCopy::files),
-    always("gaps", &backup::PartitionCopy::gaps),
-    always("groups", &backup::PartitionCopy::groups)};
+constexpr auto kFields<backup::PartitionCopy> =
+    Table{ComputedField<backup::PartitionCopy>{"batch_version", backup::write_batch_version, backup::read_batch_version,
+                                               backup::has_format_2_fields},
+          always("holes", &backup::PartitionCopy::holes).only_if(backup::has_format_2_fields),
+          always("tombstone_horizon", &backup::PartitionCopy::tombstone_horizon).only_if(backup::has_format_2_fields),
+          always("group_metadata", &backup::PartitionCopy::group_metadata).only_if(backup::has_format_2_fields),
+          always("start", &backup::PartitionCopy::start),
+          required("end", &backup::PartitionCopy::end),
+          always("last_epoch", &backup::PartitionCopy::last_epoch),
+          always("last_crc", &backup::PartitionCopy::last_crc),
+          always("files", &backup::PartitionCopy::files),
+          always("gaps", &backup::PartitionCopy::gaps),
+          always("groups", &backup::PartitionCopy::groups)};
 
 template <>
 constexpr auto kFields<backup::TopicCopy> =
-    std::tuple{always("name", &backup::TopicCopy::name),
-               always("id", &backup::TopicCopy::id),
-               always("replicas", &backup::TopicCopy::replicas),
-               always("config", &backup::TopicCopy::config),
-               ComputedField<backup::TopicCopy>{"state", backup::write_copy_state, backup::read_copy_state},
-               always("finished_ms", &backup::TopicCopy::finished_ms),
-               required("partitions", &backup::TopicCopy::partitions)};
+    Table{always("name", &backup::TopicCopy::name),
+          always("id", &backup::TopicCopy::id),
+          always("replicas", &backup::TopicCopy::replicas),
+          always("config", &backup::TopicCopy::config),
+          ComputedField<backup::TopicCopy>{"state", backup::write_copy_state, backup::read_copy_state},
+          always("finished_ms", &backup::TopicCopy::finished_ms),
+          required("partitions", &backup::TopicCopy::partitions)};
 
 template <>
 constexpr auto kFields<backup::Manifest> =
-    std::tuple{always("mesh_id", &backup::Manifest::mesh_id), always("copies", &backup::Manifest::copies),
-               always("users", &backup::Manifest::users),
-               ComputedField<backup::Manifest>{"revocations", backup::write_revocations, backup::read_revocations,
-                                               backup::has_revocations}};
+    Table{always("mesh_id", &backup::Manifest::mesh_id), always("copies", &backup::Manifest::copies),
+          always("users", &backup::Manifest::users),
+          ComputedField<backup::Manifest>{"revocations", backup::write_revocations, backup::read_revocations,
+                                          backup::has_revocations}};
 
 }  // namespace sedge::codec
 
