@@ -1,17 +1,17 @@
 #include "node/io/http/snapshot_board.h"
 
 #include <algorithm>
+#include <nlohmann/json.hpp>
 
 #include "node/core/base/health_text.h"
 #include "node/core/health/visible_health.h"
 #include "node/io/http/metrics_text.h"
-#include "schema/text/json_views.h"
 
 namespace sedge::node {
 namespace {
 
 gateway::HttpResponse health_answer(const Snapshot* snapshot, std::uint64_t now_ms, const Viewer& viewer) {
-    json_views::Json body;
+    nlohmann::json body;
     int status = 503;
     if (snapshot == nullptr) {
         body["status"] = "starting";
@@ -24,10 +24,14 @@ gateway::HttpResponse health_answer(const Snapshot* snapshot, std::uint64_t now_
         status = 200;
         const bool is_healthy = std::none_of(snapshot->problems.begin(), snapshot->problems.end(), needs_action);
         body["status"] = is_healthy ? "ok" : "degraded";
+        auto problems = nlohmann::json::array();
         const ClusterHealthResponse visible = visible_health({is_healthy, snapshot->problems}, viewer);
-        body["problems"] = json_views::array_of(visible.problems, json_views::problem_view);
+        for (const auto& problem : visible.problems)
+            problems.push_back({{"kind", problem.kind}, {"subject", problem.subject}, {"message", problem.message}});
+        body["problems"] = std::move(problems);
     }
-    return {status, "application/json", json_views::document(body)};
+    // Whatever bytes a topic's name has: never an exception.
+    return {status, "application/json", body.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace) + "\n"};
 }
 
 }  // namespace
