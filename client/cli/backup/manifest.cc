@@ -8,6 +8,7 @@
 #include "schema/codec/user_messages.h"
 #include "schema/util/little_endian.h"
 #include "schema/util/quantity.h"
+#include "schema/util/utf8.h"
 #include "schema/z85.h"
 
 namespace sedge::cli::backup {
@@ -55,6 +56,12 @@ std::uint64_t offsets_in_batches(const PartitionCopy& partition) {
     return count;
 }
 
+// Nodes send no other text, and the writer would escape it.
+bool has_utf8_texts(const auto& pairs) {
+    return std::ranges::all_of(
+        pairs, [](const auto& each) { return is_utf8(as_bytes(each.first)) && is_utf8(as_bytes(each.second)); });
+}
+
 bool is_sound_partition(const PartitionCopy& partition) {
     const auto is_sound_file = [](const RecordFile& file) {
         return file.bytes > 0 && file.bytes <= kMaxRecordFileBytes;
@@ -68,7 +75,7 @@ bool is_sound_partition(const PartitionCopy& partition) {
     return std::ranges::all_of(partition.files, is_sound_file) && has_ordered_ranges(partition) &&
            std::ranges::all_of(partition.groups, is_sound_group) &&
            std::ranges::all_of(partition.group_metadata, has_sound_metadata) &&
-           partition.holes <= offsets_in_batches(partition) &&
+           has_utf8_texts(partition.group_metadata) && partition.holes <= offsets_in_batches(partition) &&
            (partition.holes == 0 || partition.has_version_2_batches);
 }
 
@@ -83,14 +90,15 @@ bool is_sound_manifest(const Manifest& manifest) {
     std::set<std::string_view> names;
     const auto is_sound_copy = [&](const TopicCopy& copy) {
         return check_topic_name(copy.name).ok() && copy.name != kGroupsTopic &&
-               copy.config.size() <= kMaxCopyConfigKeys && copy.replicas >= 1 &&
+               copy.config.size() <= kMaxCopyConfigKeys && has_utf8_texts(copy.config) && copy.replicas >= 1 &&
                copy.replicas <= limits::kMaxReplicas && !copy.partitions.empty() &&
                copy.partitions.size() <= limits::kMaxPartitionsPerTopic &&
                std::ranges::all_of(copy.partitions, is_sound_partition) &&
                (copy.state == CopyState::replaced || names.insert(copy.name).second);
     };
-    return !manifest.mesh_id.empty() && std::ranges::all_of(manifest.copies, is_sound_copy) &&
-           manifest.users.size() <= limits::kMaxUsers && std::ranges::all_of(manifest.users, is_sound_user);
+    return !manifest.mesh_id.empty() && is_utf8(as_bytes(manifest.mesh_id)) &&
+           std::ranges::all_of(manifest.copies, is_sound_copy) && manifest.users.size() <= limits::kMaxUsers &&
+           std::ranges::all_of(manifest.users, is_sound_user);
 }
 
 // --- The fields that are not simply members ---
