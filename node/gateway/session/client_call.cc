@@ -37,19 +37,21 @@ void ClientCall::send(const RequestBody& request, RequestChannel::Handler handle
                       const RequestStamp& stamp) {
     const auto attempts = std::make_shared<Attempts>(Attempts{std::move(handler), {{}, std::move(body), stamp}});
     encode_request(0, request, attempts->request.header);
-    attempt(request, attempts);
+    attempt(attempts);
 }
 
-void ClientCall::attempt(const RequestBody& request, const std::shared_ptr<Attempts>& attempts) {
+void ClientCall::attempt(const std::shared_ptr<Attempts>& attempts) {
+    const auto decoded = decode_request(attempts->request.header);
+    if (const auto* error = std::get_if<RequestError>(&decoded)) {
+        const Reply reply{now_ms_, ErrorResponse{error->status, {}, {}, {}}, {}};
+        return run_at(now_ms_, [attempts, reply] { attempts->handler(reply); });
+    }
+    const RequestBody& request = std::get<Request>(decoded).body;
     const auto on_reply = [this, attempts, is_read_only = codec::api_of(request).is_read_only](const Reply& reply) {
         if (!may_repeat(reply.status().code, is_read_only) || now_ms_ >= retry_until_ms_)
             return attempts->handler(reply);
         attempts->retry.on_failure(now_ms_, {});
-        run_at(attempts->retry.due_ms(), [this, attempts] {
-            const auto decoded = decode_request(attempts->request.header);
-            if (const auto* again = std::get_if<Request>(&decoded)) return attempt(again->body, attempts);
-            attempts->handler({now_ms_, ErrorResponse{std::get<RequestError>(decoded).status, {}, {}, {}}, {}});
-        });
+        run_at(attempts->retry.due_ms(), [this, attempts] { attempt(attempts); });
     };
     send_once(request, on_reply, attempts->request.body, attempts->request.stamp);
 }

@@ -53,7 +53,7 @@ class ClientCall {
     };
     struct Attempts;
 
-    void attempt(const RequestBody& request, const std::shared_ptr<Attempts>& attempts);
+    void attempt(const std::shared_ptr<Attempts>& attempts);
     void run_loop(Loop& loop);
 
     std::uint64_t now_ms_;
