@@ -4,8 +4,21 @@
 #include <utility>
 
 #include "node/gateway/mqtt/base/engine_limits.h"
+#include "node/gateway/mqtt/codec/topic_names.h"
 
 namespace sedge::gateway::mqtt {
+namespace {
+
+// A bridge must not get its own messages back, and has to know which ones to retain at its broker.
+Subscribe with_bridge_options(Subscribe subscribe) {
+    for (SubscribeEntry& entry : subscribe.entries) {
+        entry.no_local = !entry.filter.starts_with(kSharePrefix);
+        entry.retain_as_published = true;
+    }
+    return subscribe;
+}
+
+}  // namespace
 
 ClientSession::ClientSession(SessionServices& services, SessionOwner& owner, ConnectionNumber connection)
     : LeaseHolder(services.context.tasks),
@@ -131,7 +144,9 @@ Handling ClientSession::on_packet(const Packet& packet) {
     if (const auto* subscribe = std::get_if<Subscribe>(&packet)) {
         // Behind the client's own publishes: it expects those that are retained as such, and the others not at all.
         if (!intake_.is_idle()) return Handling::later;
-        const Handling handling = delivery().subscriptions().on_subscribe(*subscribe);
+        SubscriptionSet& set = delivery().subscriptions();
+        const Handling handling =
+            is_bridge_ ? set.on_subscribe(with_bridge_options(*subscribe)) : set.on_subscribe(*subscribe);
         delivery_->advance();  // the retained messages, before an UNSUBSCRIBE that may follow
         return handling;
     }
@@ -170,6 +185,7 @@ void ClientSession::on_connect(const Connect& connect) {
     opening_ = std::make_unique<Opening>();
     opening_->request = ConnectRequest::from(connect, core_);
     if (!opening_->request) return;
+    is_bridge_ = connect.is_bridge;
     std::size_t& total_will_bytes = core_.context().memory.will_bytes;
     total_will_bytes += will_bytes_ = static_cast<std::uint32_t>(opening_->request->terms.will.size());
     if (will_bytes_ > kSmallWillBytes && total_will_bytes > kMaxTotalWillBytes) {

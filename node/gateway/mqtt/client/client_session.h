@@ -103,6 +103,7 @@ class ClientSession final : public LeaseHolder, private PacketHandler {
     std::uint16_t keep_alive_s_ = 0;
     std::uint16_t window_ = 1;
     Phase phase_;
+    bool is_bridge_ = false;
     bool is_contended_ = false;
     bool is_will_staged_ = false;
     bool has_ousted_other_node_ = false;

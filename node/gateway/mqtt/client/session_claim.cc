@@ -55,6 +55,7 @@ std::optional<ConnectRequest> ConnectRequest::from(const Connect& connect, Sessi
     request.window = std::min(properties.receive_maximum.value_or(kDefaultSendWindow), kMaxSendWindow);
     request.keep_alive_s = connect.keep_alive_s;
     request.clean_start = connect.clean_start;
+    request.is_version_31 = connect.is_version_31;
     request.terms.is_connected = true;
     request.terms.expiry_s = std::min(request.asked_expiry_s, core.context().options.max_session_expiry_s);
     if (connect.will) {
@@ -65,7 +66,7 @@ std::optional<ConnectRequest> ConnectRequest::from(const Connect& connect, Sessi
 }
 
 Connack ConnectRequest::connack(bool session_present, const MqttOptions& options) const {
-    Connack packet{session_present};
+    Connack packet{session_present && !is_version_31};  // in 3.1 the byte is reserved
     packet.properties.receive_maximum = kReceiveMaximum;
     packet.properties.maximum_packet_size = options.max_packet_bytes;
     packet.properties.topic_alias_maximum = kMaxTopicAliases;

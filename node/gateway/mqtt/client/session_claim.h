@@ -23,6 +23,7 @@ struct ConnectRequest {
     std::uint16_t keep_alive_s = 0;
     bool clean_start = false;
     bool is_id_assigned = false;
+    bool is_version_31 = false;
 
     Connack connack(bool session_present, const MqttOptions& options) const;
 };

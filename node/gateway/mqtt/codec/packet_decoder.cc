@@ -22,11 +22,18 @@ PacketDecoder PacketDecoder::of_server(Version version, std::uint32_t max_packet
     return decoder;
 }
 
+// MQTT 3.1 marks every repeated packet as a duplicate, not only a PUBLISH.
+std::uint8_t PacketDecoder::first_byte_of(ByteView packet) const {
+    const auto byte = std::to_integer<unsigned>(packet[0]);
+    const bool ignores_mark = is_version_31_ && static_cast<PacketType>(byte >> 4U) != PacketType::publish;
+    return static_cast<std::uint8_t>(ignores_mark ? byte & ~unsigned{kDuplicateFlag} : byte);
+}
+
 // Reads the fixed header at the start of a packet.
 std::variant<NeedMore, PacketDecoder::Frame, DecodeError> PacketDecoder::measure(ByteView start) const {
     constexpr std::size_t kMaxHeaderBytes = 5;
     if (start.empty()) return NeedMore{};
-    if (const auto error = check_first_byte(std::to_integer<std::uint8_t>(start[0]), sender_, version_)) return *error;
+    if (const auto error = check_first_byte(first_byte_of(start), sender_, version_)) return *error;
     Frame frame{1, 0};
     for (bool has_more = true; has_more; ++frame.header_bytes) {
         if (frame.header_bytes == kMaxHeaderBytes) {
@@ -75,8 +82,9 @@ Decoded PacketDecoder::continue_partial(ByteView& input) {
 }
 
 Decoded PacketDecoder::decode(ByteView packet, const Frame& frame) {
-    Decoded decoded =
-        parse_packet(std::to_integer<std::uint8_t>(packet[0]), packet.subspan(frame.header_bytes), sender_, version_);
+    Decoded decoded = parse_packet(first_byte_of(packet), packet.subspan(frame.header_bytes), sender_, version_);
+    if (const auto* connect = std::get_if<Connect>(std::get_if<Packet>(&decoded)))
+        is_version_31_ = connect->is_version_31;
     // Version 3.1.1 allows a longer encoding, and some small clients always use one.
     if (version_ == Version::v5 && frame.header_bytes != 1 + varint_size(frame.body_bytes)) {
         decoded = DecodeError{Reason::malformed_packet, "the length of a packet has more bytes than it needs"};

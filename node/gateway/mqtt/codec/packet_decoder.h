@@ -55,6 +55,7 @@ class PacketDecoder {
   private:
     struct Frame;
 
+    std::uint8_t first_byte_of(ByteView packet) const;
     std::variant<NeedMore, Frame, DecodeError> measure(ByteView start) const;
     Decoded continue_partial(ByteView& input);
     Decoded decode(ByteView packet, const Frame& frame);
@@ -64,6 +65,7 @@ class PacketDecoder {
     std::optional<Version> version_;
     Sender sender_ = Sender::client;
     bool is_partial_delivered_ = false;
+    bool is_version_31_ = false;
 };
 
 }  // namespace sedge::gateway::mqtt

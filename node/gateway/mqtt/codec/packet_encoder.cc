@@ -108,8 +108,9 @@ void write_body(PacketFieldWriter& out, PacketType type, const Connect& packet) 
         flags |= kWillFlag | static_cast<unsigned>(packet.will->qos) << kWillQosShift |
                  flag_if(packet.will->retain, kWillRetainFlag);
     }
-    out.string(kProtocolName);
-    out.integer(packet.version);
+    out.string(packet.is_version_31 ? kProtocolName31 : kProtocolName);
+    out.byte((packet.is_version_31 ? kProtocolLevel31 : static_cast<unsigned>(packet.version)) |
+             flag_if(packet.is_bridge, kBridgeLevelFlag));
     out.byte(flags);
     out.integer(packet.keep_alive_s);
     out.properties(type, packet.properties);

@@ -104,18 +104,23 @@ class BodyParser {
         if (const auto problem = topic_name_problem(name)) in_.fail(Reason::topic_name_invalid, *problem);
     }
 
-    void read_protocol() {
+    void read_protocol(Connect& packet) {
         const std::string_view name = in_.binary();
-        const auto level = in_.integer<std::uint8_t>();
-        in_.require(name == kProtocolName || name == "MQIsdp", Reason::malformed_packet, "the protocol is not MQTT");
+        const unsigned level_byte = in_.integer<std::uint8_t>();
+        in_.require(name == kProtocolName || name == kProtocolName31, Reason::malformed_packet,
+                    "the protocol is not MQTT");
         if (in_.error()) return;
-        const bool is_supported = name == kProtocolName && (level == 4 || level == 5);
-        version_ = is_supported ? static_cast<Version>(level) : Version::v311;
-        in_.require(is_supported, Reason::unsupported_protocol_version, "only MQTT 3.1.1 and 5.0 are supported");
+        packet.is_version_31 = name == kProtocolName31;
+        packet.is_bridge = (level_byte & kBridgeLevelFlag) != 0;
+        const bool is_old = (level_byte & ~kBridgeLevelFlag) ==
+                            (packet.is_version_31 ? kProtocolLevel31 : static_cast<unsigned>(Version::v311));
+        const bool is_5 = !packet.is_version_31 && level_byte == static_cast<unsigned>(Version::v5);
+        version_ = is_5 ? Version::v5 : Version::v311;
+        in_.require(is_old || is_5, Reason::unsupported_protocol_version, "only MQTT 3.1, 3.1.1 and 5.0 are supported");
     }
 
     void read(Connect& packet) {
-        read_protocol();
+        read_protocol(packet);
         packet.version = version_.value_or(Version::v311);
         const unsigned flags = in_.integer<std::uint8_t>();
         const auto has = [flags](unsigned flag) { return (flags & flag) != 0; };
@@ -137,8 +142,10 @@ class BodyParser {
             check_topic_name(will.topic);
             will.payload = as_bytes(in_.binary());
         }
-        if (has(kUserNameFlag)) packet.user_name = in_.string();
-        if (has(kPasswordFlag)) packet.password = in_.binary();
+        // In 3.1 the packet's length outweighs these flags.
+        const auto follows = [&](unsigned flag) { return has(flag) && !(packet.is_version_31 && in_.is_done()); };
+        if (follows(kUserNameFlag)) packet.user_name = in_.string();
+        if (follows(kPasswordFlag)) packet.password = in_.binary();
     }
 
     void read(Connack& packet) {

@@ -138,6 +138,9 @@ struct Connect {
     std::optional<std::string_view> password{};  // binary
     std::optional<Will> will{};
     Properties properties{};
+    // These two go with Version::v311.
+    bool is_version_31 = false;  // its packets differ from those of 3.1.1 only in a few flags
+    bool is_bridge = false;      // the top bit of the protocol level, as Mosquitto's bridges set it
 };
 
 struct Connack {

@@ -45,7 +45,8 @@ constexpr unsigned fixed_flags(PacketType type) {
     return type == PacketType::pubrel || type == PacketType::subscribe || type == PacketType::unsubscribe ? 2 : 0;
 }
 
-inline constexpr std::string_view kProtocolName = "MQTT";
+inline constexpr std::string_view kProtocolName = "MQTT", kProtocolName31 = "MQIsdp";
+inline constexpr unsigned kProtocolLevel31 = 3, kBridgeLevelFlag = 0x80;
 inline constexpr unsigned kRetainFlag = 0x01, kQosShift = 1, kDuplicateFlag = 0x08;
 inline constexpr unsigned kReservedConnectFlag = 0x01, kCleanStartFlag = 0x02, kWillFlag = 0x04, kWillQosShift = 3,
                           kWillRetainFlag = 0x20, kPasswordFlag = 0x40, kUserNameFlag = 0x80;
