@@ -97,9 +97,24 @@ TEST_CASE("sessions, subscriptions and retained messages have limits", "[limits]
     CHECK(second.subscribe({"$share/g/" + std::string(mq::kMaxSharedFilterBytes, 'f')}) == Reason::quota_exceeded);
     CHECK_FALSE(first.publish("a", std::string(4096, 'x')));
     CHECK(first.closed_for == Reason::packet_too_large);
-    for (mq::PacketId id = 1; id <= mq::kReceiveMaximum + 1; ++id)
-        second.socket->send(mq::Publish{"a", {}, kQos2, false, false, id});
-    CHECK(second.await_close() == Reason::receive_maximum_exceeded);
+}
+
+TEST_CASE("a burst beyond the Receive Maximum is slowed down, and only unreleased publishes have a limit", "[limits]") {
+    MqttWorld world(10, 1);
+    ScriptedClient client(world, clean_connect("js"));
+    const auto send_burst = [&](std::size_t count, mq::QoS qos) {
+        Buffer packets;
+        for (std::size_t id = 1; id <= count; ++id)
+            mq::encode(packets, mq::Version::v5,
+                       mq::Publish{"a", {}, qos, false, false, static_cast<mq::PacketId>(id)});
+        client.socket->send_bytes(packets);
+    };
+    constexpr std::size_t kBurst = std::size_t{3} * mq::kReceiveMaximum;
+    send_burst(kBurst, kQos1);
+    REQUIRE(world.until([&] { return client.responses.size() == kBurst; }));
+    CHECK(client.socket->is_open());
+    send_burst(mq::kMaxUnreleased + kBurst, kQos2);
+    CHECK(client.await_close() == Reason::quota_exceeded);
 }
 
 TEST_CASE("a session has ten thousand subscriptions, within a limit of bytes", "[limits]") {

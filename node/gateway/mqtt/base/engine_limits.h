@@ -22,7 +22,7 @@ inline constexpr std::uint16_t kMaxTopicAliases = 16;
 inline constexpr std::size_t kMaxSubscriptions = 10'000;
 inline constexpr std::size_t kMaxSubscriptionBytes = 3U << 20;  // each counts about 200 bytes beside its filter
 inline constexpr std::size_t kMaxSharedFilterBytes = 1024;
-// QoS 2 publishes without their PUBREL, for MQTT 3.1.1, which has no Receive Maximum; and while the mesh's sessions are
+// QoS 2 publishes without their PUBREL; and while the mesh's sessions are
 // at their limit of bytes.
 inline constexpr std::size_t kMaxUnreleased = 10'000, kMaxUnreleasedAtLimit = 100;
 inline constexpr std::size_t kSmallWillBytes = 1024;  // never refused for lack of memory

@@ -41,18 +41,13 @@ bool PublishIntake::resolve_alias(Publish& publish) {
 Handling PublishIntake::take(const Publish& publish, bool marks_local) {
     SessionServices& services = core_.services;
     if (publish.qos == QoS::exactly_once && handle_repeat(publish.id)) return Handling::done;
-    if (publish.qos != QoS::at_most_once && core_.wire.version() == Version::v5 &&
-        unacknowledged_ + received_.size() >= kReceiveMaximum) {
-        core_.wire.fail(Reason::receive_maximum_exceeded, MqttProblem::malformed,
-                        "the client has more unacknowledged publishes than the Receive Maximum");
-        return Handling::done;
-    }
     if (publish.qos == QoS::exactly_once && received_.size() >= kMaxUnreleasedAtLimit &&
         (received_.size() >= kMaxUnreleased || (core_.is_persistent() && !services.writer.table().has_capacity()))) {
         core_.wire.fail(Reason::quota_exceeded, MqttProblem::limit,
                         "the client has too many QoS 2 publishes without PUBREL");
         return Handling::done;
     }
+    // A client that exceeds the Receive Maximum, as MQTT.js does, is only slowed down.
     if (pending_.size() >= kReceiveMaximum) return Handling::later;
     if (!core_.rights->is_known) return core_.wait();
     MappedTopic& topic = services.mesh.topic_of(publish.topic);
@@ -128,9 +123,7 @@ Handling PublishIntake::refuse(const Publish& publish, Reason reason, MqttProble
 }
 
 void PublishIntake::add_pending(Pending pending) {
-    if (pending.qos != QoS::at_most_once) {
-        ++unacknowledged_;
-    } else if (!pending_.empty() && pending_.back().stored.batch == pending.stored.batch) {
+    if (pending.qos == QoS::at_most_once && !pending_.empty() && pending_.back().stored.batch == pending.stored.batch) {
         return;  // it needs no acknowledgement, and the one before it already stands for its batch
     }
     pending_.push_back(std::move(pending));
@@ -156,7 +149,6 @@ void PublishIntake::advance() {
 }
 
 void PublishIntake::acknowledge(const Pending& pending, Reason reason) {
-    --unacknowledged_;
     if (is_failure(reason) && core_.wire.version() == Version::v311) return core_.wire.close();
     if (pending.qos == QoS::at_least_once) return core_.wire.send(Puback{pending.id, reason});
     if (pending.stored.batch && reason == Reason::success) add_received(pending.id);

@@ -54,8 +54,7 @@ class PublishIntake {
     std::vector<Pending> pending_;
     std::vector<PacketId> received_;
     std::vector<std::string> aliases_;
-    std::uint16_t unacknowledged_ = 0;  // of pending_, those with a packet id
-    bool is_staging_ = false;           // the kind of those in pending_
+    bool is_staging_ = false;  // the kind of those in pending_
 };
 
 }  // namespace sedge::gateway::mqtt
