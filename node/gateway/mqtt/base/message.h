@@ -49,6 +49,8 @@ struct MqttMessage {
 
 // The same record for the topic of retained messages, where an empty payload is a tombstone.
 RecordView as_retained(RecordView record);
+// Removes the retained message of the record's MQTT topic.
+inline RecordView as_cleared(const RecordView& record) { return {record.timestamp_ms, record.key, std::nullopt, {}}; }
 // An upper bound for the size of a batch that holds only this record.
 std::size_t batch_bytes_of(const RecordView& record);
 

@@ -423,11 +423,7 @@ bool ClientSession::publish_will() {
     const bool has_topic = topic.need();
     if ((message.retain && !services.retained.need()) || !has_topic) return core_.not_yet();
     will->timestamp_ms = core_.context().wall_ms();
-    const bool retain = message.retain && services.retained.has_capacity_for(*will);
-    if (retain != message.retain) {
-        core_.wire.report(MqttProblem::limit, "a will is not retained: the retained messages have reached their limit");
-    }
-    core_.lease->stage({&topic, pack_record(*will), retain, 0});
+    core_.lease->stage({&topic, pack_record(*will), message.retain, 0, !message.retain || core_.may_retain(*will)});
     is_will_staged_ = true;
     return false;
 }

@@ -68,10 +68,6 @@ Handling PublishIntake::take(const Publish& publish, bool marks_local) {
         return refuse(publish, Reason::quota_exceeded, MqttProblem::too_large,
                       "a message exceeds max_batch_bytes of the topic '" + topic.name() + "'");
     }
-    if (publish.retain && !services.retained.has_capacity_for(record)) {
-        return refuse(publish, Reason::quota_exceeded, MqttProblem::limit,
-                      "the retained messages have reached their limit of bytes");
-    }
     return store(publish, topic, record);
 }
 
@@ -96,14 +92,16 @@ Handling PublishIntake::store(const Publish& publish, MappedTopic& topic, const 
     if (pending.is_staged) {
         // Half of the budget stays for the other kind, which must go on while transactions cannot.
         if (services.context.memory.queued_bytes >= kMaxTotalQueuedBytes / 2) return core_.wait();
-        core_.lease->stage({&topic, pack_record(record), publish.retain, publish.id});
+        core_.lease->stage(
+            {&topic, pack_record(record), publish.retain, publish.id, !publish.retain || core_.may_retain(record)});
     } else {
         PartitionQueue& queue = services.queues.queue_for(topic, record);
         if (!queue.has_capacity()) return core_.wait();
         if (publish.retain) {
             PartitionQueue& retained = services.queues.queue_for(services.retained.topic(), record);
             if (!retained.has_capacity()) return core_.wait();
-            pending.retained = retained.add(as_retained(record), core_.task.number(), nullptr);
+            pending.retained = retained.add(core_.may_retain(record) ? as_retained(record) : as_cleared(record),
+                                            core_.task.number(), nullptr);
         }
         pending.stored = queue.add(record, core_.task.number(), pending.retained.batch);
     }

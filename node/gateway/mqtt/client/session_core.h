@@ -45,6 +45,12 @@ struct SessionCore {
     bool is_persistent() const { return terms.expiry_s > 0; }
     // Stores the session. What is sent in order from now on leaves only when that is done.
     void store_before_sending() { wire.hold_until(lease->write(SessionLease::Content::state)); }
+    // At the limit a message still reaches its subscribers. It then clears the retained one, which it has outdated.
+    bool may_retain(const RecordView& record) {
+        if (services.retained.has_capacity_for(record)) return true;
+        wire.report(MqttProblem::limit, "a message is not retained: the retained messages have reached their limit");
+        return false;
+    }
     // For a task that must try again when something shared has become available.
     Handling wait() const {
         task.wait();

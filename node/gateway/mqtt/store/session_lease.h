@@ -23,7 +23,8 @@ struct StagedMessage {
     MappedTopic* topic = nullptr;  // is_known()
     Buffer record{};               // see pack_record()
     bool retain = false;
-    PacketId id = 0;  // joins the session's received ids. 0: it is the will, which leaves the session
+    PacketId id = 0;      // joins the session's received ids. 0: it is the will, which leaves the session
+    bool is_kept = true;  // with `retain`; see SessionCore::may_retain()
 };
 
 class LeaseHolder : public EngineTask {

@@ -57,7 +57,7 @@ bool WriteRound::add_message(const StagedMessage& message) {
     if (!builder.empty() && builder.size_bytes() + bytes > message.topic->max_batch_bytes()) return false;
     builder.add(record.timestamp_ms, record.key, record.value, record.headers);
     if (message.retain) {
-        const RecordView retained = as_retained(record);
+        const RecordView retained = message.is_kept ? as_retained(record) : as_cleared(record);
         part_for(mesh_.retained_topic(), 0)
             .builder.add(retained.timestamp_ms, retained.key, retained.value, retained.headers);
     }
