@@ -118,6 +118,7 @@ inline constexpr std::array kRows{
     HealthRow{"kafka_plaintext", Severity::note, Witness::node, Names::nothing},
     HealthRow{"mqtt_open", Severity::note, Witness::node, Names::nothing},
     HealthRow{"mqtt_plaintext", Severity::note, Witness::node, Names::nothing},
+    HealthRow{"mqtt_drops_refused", Severity::note, Witness::node, Names::nothing},
     HealthRow{"zmq_no_peer", Severity::note, Witness::node, Names::any_topic},
     HealthRow{"zmq_unprotected", Severity::note, Witness::node, Names::any_topic},
 };

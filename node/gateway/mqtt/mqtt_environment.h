@@ -30,6 +30,8 @@ struct MqttOptions {
     // Of the whole mesh. Each node keeps the sessions and the retained messages in memory.
     std::size_t max_sessions = 100'000;
     std::size_t max_retained_bytes = 32U << 20;
+    // Before version 5, a forbidden publish is acknowledged instead of ending the connection.
+    bool drops_forbidden_publishes = false;
 };
 
 struct MqttTime {
@@ -69,6 +71,7 @@ struct MqttCounters {
     std::uint64_t expired_sessions = 0;
     std::uint64_t rejected_retained = 0;  // at max_retained_bytes
     std::uint64_t rejected_wills = 0;     // at kMaxTotalWillBytes
+    std::uint64_t dropped_publishes = 0;  // see drops_forbidden_publishes
     // At present. The sessions and the retained messages are those of the whole mesh.
     std::uint64_t connections = 0;
     std::uint64_t sessions = 0;

@@ -84,6 +84,12 @@ Status set_mqtt_plaintext(NodeConfig& config, std::string_view value) {
     return {};
 }
 
+Status set_mqtt_refused_publish(NodeConfig& config, std::string_view value) {
+    if (value != "close" && value != "drop") return invalid_config("wanted close or drop");
+    config.mqtt.engine.drops_forbidden_publishes = value == "drop";
+    return {};
+}
+
 Status set_mqtt_count(std::size_t& count, std::string_view value, std::uint64_t most) {
     const auto number = parse_number(value, 1, most);
     if (!number.ok()) return number.status();
@@ -128,6 +134,10 @@ constexpr std::array kMqttOptions{
     ConfigOption{"mqtt_anonymous_user", "--mqtt-anonymous-user", ConfigOption::Kind::one, "USER",
                  "with keys, the user of MQTT clients that do not log in (default: none, they are refused)",
                  set_mqtt_anonymous_user, [](const NodeConfig& c) { return mqtt_quoted(c.mqtt.anonymous_user); }},
+    ConfigOption{
+        "mqtt_refused_publish", "--mqtt-refused-publish", ConfigOption::Kind::one, "close|drop",
+        "what a forbidden publish of MQTT 3.1 or 3.1.1 gets (default: close)", set_mqtt_refused_publish,
+        [](const NodeConfig& c) { return mqtt_quoted(c.mqtt.engine.drops_forbidden_publishes ? "drop" : "close"); }},
     ConfigOption{"mqtt_max_connections", "--mqtt-max-connections", ConfigOption::Kind::one, "N",
                  "MQTT clients connected at once (default: 20000)",
                  [](NodeConfig& c, std::string_view value) {

@@ -66,6 +66,11 @@ void MqttListener::on_attached(Broker& broker, const std::string& /*mesh_id*/) {
         broker.on_notes("mqtt", {{HealthKind("mqtt_plaintext"), surroundings().node_name,
                                   "--mqtt-plaintext: MQTT clients may send passwords and messages unencrypted"}});
     }
+    if (config.mqtt.engine.drops_forbidden_publishes) {
+        broker.on_notes("mqtt_refused", {{HealthKind("mqtt_drops_refused"), surroundings().node_name,
+                                          "--mqtt-refused-publish drop: forbidden publishes are acknowledged and not "
+                                          "stored; sedge_mqtt_dropped_publishes_total counts them"}});
+    }
     if (max_clients_ < config.mqtt.max_connections) {
         log_info("fewer_mqtt_connections", {{"mqtt_max_connections", config.mqtt.max_connections},
                                             {"allowed", max_clients_},

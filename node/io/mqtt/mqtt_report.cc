@@ -80,6 +80,8 @@ void MqttReport::add_metrics(std::vector<Metric>& metrics) const {
     add_counter(metrics, "sedge_mqtt_received_messages_total", "Messages from MQTT clients.", now.received_messages);
     add_counter(metrics, "sedge_mqtt_sent_messages_total", "Messages to MQTT clients.", now.sent_messages);
     add_counter(metrics, "sedge_mqtt_wills_total", "Published wills.", now.wills);
+    add_counter(metrics, "sedge_mqtt_dropped_publishes_total", "Forbidden publishes that were acknowledged.",
+                now.dropped_publishes);
     add_counter(metrics, "sedge_mqtt_expired_sessions_total", "MQTT sessions that expired.", now.expired_sessions);
     for (std::size_t reason = 0; reason < tallies_.size(); ++reason) {
         metrics.push_back({"sedge_mqtt_problems_total",

@@ -7,7 +7,7 @@ import pytest
 import mqtt_wire as wire
 from harness import Client, Keys, Net, Nodes, RequestFailed, Sedge, network_missing, wait_until
 from http_client import Certificates
-from mqtt_support import V311, Device, mosquitto, wait_for_problem, with_mqtt
+from mqtt_support import V311, Device, mosquitto, stored, wait_for_problem, with_mqtt
 from mqtt_wire import Wire, frame, upgrade
 
 PASSWORD = "pä,ss=word"
@@ -52,6 +52,28 @@ def test_mosquitto_logs_in_with_a_password_or_a_certificate(secured, certificate
     mosquitto("pub", secured, *common, "-u", "ann", "-P", PASSWORD, "-q", "1", "-r", "-m", "ajar")
     assert mosquitto("sub", secured, *common, "--cert", certificate, "--key", key, "-C", "1") == "ajar\n"
     assert "not authorised" in mosquitto("pub", secured, *common, "-n", ok=False)
+
+
+@pytest.mark.parametrize("mode", ["close", "drop"])
+def test_a_forbidden_publish_of_3_1_1_multiplies_no_permitted_one(new_node, keys, tmp_path, mode):
+    (tmp_path / "sedge.toml").write_text('[[mqtt_rule]]\nfilter = "open/#"\ntopic = "open"\n')
+    options = ["--config", str(tmp_path / "sedge.toml"), "--mqtt-refused-publish", mode]
+    node = with_mqtt(new_node(keys=keys), *options).start()
+    add_user(node, "ann")
+    login = wire.string("gateway") + wire.string("ann") + wire.string(PASSWORD)
+    client = Wire(node).send(wire.packet(0x10, wire.string("MQTT") + b"\4\xc0\0\0" + login))
+    assert client.connack() == 0
+    topics = ["open/1", "open/2", "closed", *(f"open/{number}" for number in range(4, 200))]
+    client.send(*(wire.packet(0x32, wire.string(each) + n.to_bytes(2, "big")) for n, each in enumerate(topics, 1)))
+    acknowledged = topics if mode == "drop" else topics[:2]
+    for number in range(1, len(acknowledged) + 1):
+        assert client.expect(wire.PUBACK) == number.to_bytes(2, "big")
+    if mode == "close":
+        assert client.receive() is None
+    assert [key for key, _ in stored(node, "open")] == [each for each in acknowledged if each != "closed"]
+    dropped = int(mode == "drop")
+    wait_until(lambda: node.metric("sedge_mqtt_dropped_publishes_total") == dropped, "the count")
+    assert [each["kind"] for each in Sedge(node).health().get("notes", [])].count("mqtt_drops_refused") == dropped
 
 
 @pytest.mark.parametrize("websocket", [False, True], ids=["tcp", "websocket"])

@@ -16,6 +16,7 @@ void PublishIntake::set_received(std::vector<PacketId> ids) {
 void PublishIntake::add_received(PacketId id) { received_.insert(std::ranges::lower_bound(received_, id), id); }
 
 Handling PublishIntake::on_publish(const Publish& publish, bool marks_local) {
+    if (is_closing_) return Handling::later;
     if (!publish.properties.topic_alias) return take(publish, marks_local);
     Publish resolved = publish;
     return resolve_alias(resolved) ? take(resolved, marks_local) : Handling::done;
@@ -111,10 +112,18 @@ Handling PublishIntake::store(const Publish& publish, MappedTopic& topic, const 
     return Handling::done;
 }
 
-// MQTT 3.1.1 has no negative acknowledgement, and a positive one would claim that the message is stored.
+// MQTT 3.1.1 has no negative acknowledgement, and a positive one would claim that the message is stored. The connection
+// closes behind the earlier publishes' acknowledgements. No later one is stored, because the client will repeat those.
 Handling PublishIntake::refuse(const Publish& publish, Reason reason, MqttProblem problem, const std::string& cause) {
     core_.wire.report(problem, cause);
     if (publish.qos == QoS::at_most_once) return Handling::done;
+    if (core_.wire.version() == Version::v311) {
+        is_closing_ = reason != Reason::not_authorized || !core_.context().options.drops_forbidden_publishes;
+        if (!is_closing_) {
+            ++core_.context().counters.dropped_publishes;
+            reason = Reason::success;
+        }
+    }
     add_pending({{}, {}, publish.id, publish.qos, reason});
     core_.task.wake();
     return Handling::done;

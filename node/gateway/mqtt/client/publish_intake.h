@@ -54,6 +54,7 @@ class PublishIntake {
     std::vector<Pending> pending_;
     std::vector<PacketId> received_;
     std::vector<std::string> aliases_;
+    bool is_closing_ = false;  // the last of pending_ will close the connection
     bool is_staging_ = false;  // the kind of those in pending_
 };
 
