@@ -68,6 +68,21 @@ TEST_CASE("a lowered batch limit rejects only the message that exceeds it", "[li
     CHECK(std::ranges::adjacent_find(received, std::greater_equal<>()) == received.end());
 }
 
+TEST_CASE("the first message after a raised batch limit is stored", "[limits]") {
+    MqttWorld world(12, 1);
+    ScriptedClient client(world, clean_connect("c"));
+    client.subscribe({"a", kQos1});
+    const std::string large(5'000, 'x');
+    for (const mq::QoS qos : {kQos0, kQos1}) {
+        REQUIRE(world.ask(AlterTopicRequest{"mqtt", {{"max_batch_bytes", "2KB"}}}).error() == nullptr);
+        for (int attempt = 0; attempt < 2; ++attempt) CHECK(client.publish("a", large) == Reason::quota_exceeded);
+        REQUIRE(world.ask(AlterTopicRequest{"mqtt", {{"max_batch_bytes", "1MB"}}}).error() == nullptr);
+        client.socket->send(
+            mq::Publish{"a", as_bytes(large), qos, false, false, qos == kQos0 ? mq::PacketId{0} : mq::PacketId{99}});
+        CHECK(client.take(1) == Texts{large});
+    }
+}
+
 TEST_CASE("incomplete packets share one budget", "[limits]") {
     MqttWorld world(3, 1);
     Buffer packet;

@@ -55,6 +55,16 @@ void MappedTopic::on_error(ErrorCode code) {
     if (step_ == Step::none) step_ = Step::look_up;
 }
 
+bool MappedTopic::is_current(std::uint32_t& ticket) {
+    if (ticket == 0) ticket = lookups_ + (call_.is_pending() ? 2 : 1);
+    if (lookups_ < ticket) {
+        on_error(ErrorCode::unknown_topic);
+        return false;
+    }
+    ticket = 0;
+    return true;
+}
+
 std::uint32_t MappedTopic::partition_of(const RecordView& record) const {
     return partitions_ == 1 ? 0 : partition_of_key(record.key.value_or(ByteView()), partitions_).value;
 }
@@ -115,6 +125,7 @@ void MappedTopic::on_reply(const Reply& reply) {
     partitions_ = static_cast<std::uint32_t>(info.partitions.size());
     step_ = Step::none;
     is_needed_ = false;
+    ++lookups_;
     retry_.on_success();
     context_.tasks.wake_waiting();
 }

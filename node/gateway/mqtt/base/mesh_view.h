@@ -39,6 +39,9 @@ class MappedTopic {
     bool need();
     // A request has failed. Looks the topic up again, if the error suggests that it has changed.
     void on_error(ErrorCode code);
+    // True once a lookup has ended that began after the first call with this ticket, which is 0 at first and then
+    // again. Waiting tasks are woken after each lookup.
+    bool is_current(std::uint32_t& ticket);
 
     // These require is_known().
     std::uint64_t tag() const { return tag_; }
@@ -65,6 +68,7 @@ class MappedTopic {
     Retry retry_;
     Step step_ = Step::none;
     bool is_needed_ = false;
+    std::uint32_t lookups_ = 0;  // that have succeeded
     std::uint64_t tag_ = 0;
     std::uint32_t partitions_ = 0;
     std::size_t max_batch_bytes_ = limits::kDefaultBatchBytes;

@@ -65,10 +65,11 @@ Handling PublishIntake::take(const Publish& publish, bool marks_local) {
     const RecordView& record =
         services.records.make(publish, core_.context().wall_ms(), marks_local ? core_.client_id() : "");
     if (batch_bytes_of(record) > topic.max_batch_bytes()) {
-        topic.on_error(ErrorCode::record_too_large);  // the limit may have been raised
+        if (!topic.is_current(lookup_ticket_)) return core_.wait();  // the limit may have been raised
         return refuse(publish, Reason::quota_exceeded, MqttProblem::too_large,
                       "a message exceeds max_batch_bytes of the topic '" + topic.name() + "'");
     }
+    lookup_ticket_ = 0;
     return store(publish, topic, record);
 }
 
@@ -115,6 +116,7 @@ Handling PublishIntake::store(const Publish& publish, MappedTopic& topic, const 
 // MQTT 3.1.1 has no negative acknowledgement, and a positive one would claim that the message is stored. The connection
 // closes behind the earlier publishes' acknowledgements. No later one is stored, because the client will repeat those.
 Handling PublishIntake::refuse(const Publish& publish, Reason reason, MqttProblem problem, const std::string& cause) {
+    lookup_ticket_ = 0;
     core_.wire.report(problem, cause);
     if (publish.qos == QoS::at_most_once) return Handling::done;
     if (core_.wire.version() == Version::v311) {

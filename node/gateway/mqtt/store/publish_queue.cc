@@ -118,7 +118,8 @@ void PartitionQueue::on_outcome(const WriteOutcome& outcome) {
         if (outcome.records == 0 && !has_lost_partition)
             return context_.report_if_lasting(writer_.retry(), action, status);
         // The topic has changed since the batch was built.
-        context_.environment.on_problem(MqttProblem::unavailable, 0, "cannot " + action + ": " + status.message);
+        const MqttProblem problem = has_lost_partition ? MqttProblem::unavailable : MqttProblem::too_large;
+        context_.environment.on_problem(problem, 0, "cannot " + action + ": " + status.message);
         if (has_lost_partition) return finish(Reason::implementation_specific_error);
     }
     if (writer_.queue().empty()) finish(Reason::success);
