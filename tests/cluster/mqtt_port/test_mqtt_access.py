@@ -119,6 +119,17 @@ def test_a_user_may_do_what_its_permissions_allow(secured):
     assert Wire(secured).send(wire.connect(login=("ann", PASSWORD), will="closed")).connack() == NOT_AUTHORIZED
 
 
+def test_a_revoked_login_leaves_no_will(secured):
+    add_user(secured, "stolen")
+    reader = log_in(secured, "ann")
+    assert reader.subscribed("open/will") == [0]
+    thief = Wire(secured).connected("device", login=("stolen", PASSWORD), will="open/will")
+    Sedge(secured).run("user", "revoke", "stolen")
+    assert thief.disconnected() == NOT_AUTHORIZED
+    Wire(secured).connected("device", login=("ann", PASSWORD))  # a will would come before this CONNACK
+    assert reader.send(wire.publish("open/will", b"own")).expect(wire.PUBLISH).endswith(b"own")
+
+
 def test_a_user_cannot_take_the_session_of_another(secured):
     add_user(secured, "eve")
     ann = Wire(secured).connected("boiler", persistent=True, login=("ann", PASSWORD))

@@ -77,6 +77,8 @@ void ClientSession::on_access_changed() {
 }
 
 void ClientSession::close(Reason reason) {
+    // The will of a revoked login may be a thief's.
+    if (reason == Reason::not_authorized) core_.terms.will = Buffer();
     core_.wire.close(reason);
     wake();
 }
