@@ -22,15 +22,15 @@ PasswordMemory::Digest digest_at_host(const PasswordMemory::Guess& guess) {
 // comes after them, so that one client behind a router does not lock out the users who have logged in.
 std::optional<PasswordMemory::Verdict> PasswordMemory::recall(std::uint64_t now_ms, const Guess& guess) {
     if (wrong_.contains(digest_at_host(guess))) return Verdict::wrong;
-    if (by_user_.wait_ms(user_key_of(guess), now_ms) > 0) return Verdict::throttled;
-    const bool is_host_throttled = by_host_.wait_ms(guess.host, now_ms) > 0;
+    if (passwords_.by_user.wait_ms(user_key_of(guess), now_ms) > 0) return Verdict::throttled;
+    const bool is_host_throttled = passwords_.by_host.wait_ms(guess.host, now_ms) > 0;
     const auto known = right_.find(guess.user);
     if (known == right_.end() || known->second.credential != guess.credential)
         return is_host_throttled ? std::optional(Verdict::throttled) : std::nullopt;
     if (known->second.digest == guess.digest) return Verdict::right;
     // A throttled host gets the same response for every name, and so cannot tell which users exist.
     if (is_host_throttled) {
-        by_user_.on_failure(user_key_of(guess), now_ms);
+        passwords_.by_user.on_failure(user_key_of(guess), now_ms);
         return Verdict::throttled;
     }
     remember_wrong(now_ms, guess);
@@ -46,21 +46,21 @@ void PasswordMemory::on_hashed(std::uint64_t now_ms, const Guess& guess, bool is
 
 std::optional<std::uint64_t> PasswordMemory::admit_proof(std::uint64_t now_ms, const Guess& guess, bool is_right) {
     const std::uint64_t wait_ms =
-        std::max(by_user_.wait_ms(user_key_of(guess), now_ms), by_host_.wait_ms(guess.host, now_ms));
+        std::max(proofs_.by_user.wait_ms(user_key_of(guess), now_ms), proofs_.by_host.wait_ms(guess.host, now_ms));
     if (wait_ms > kMaxProofWaitMs) return std::nullopt;
-    if (!is_right) count_failure(now_ms, guess);
+    if (!is_right) proofs_.count_failure(now_ms, guess);
     return wait_ms;
 }
 
-void PasswordMemory::count_failure(std::uint64_t now_ms, const Guess& guess) {
-    by_user_.on_failure(user_key_of(guess), now_ms);
-    by_host_.on_failure(guess.host, now_ms);
+void PasswordMemory::Limiters::count_failure(std::uint64_t now_ms, const Guess& guess) {
+    by_user.on_failure(user_key_of(guess), now_ms);
+    by_host.on_failure(guess.host, now_ms);
 }
 
 void PasswordMemory::remember_wrong(std::uint64_t now_ms, const Guess& guess) {
     const Digest digest = digest_at_host(guess);
     if (!wrong_.insert(digest).second) return;  // another thread has hashed it meanwhile
-    count_failure(now_ms, guess);
+    passwords_.count_failure(now_ms, guess);
     wrong_oldest_first_.push_back(digest);
     if (wrong_.size() <= kMaxRemembered) return;
     wrong_.erase(wrong_oldest_first_.front());

@@ -50,14 +50,20 @@ class PasswordMemory {
         Digest digest{};
     };
 
-    void count_failure(std::uint64_t now_ms, const Guess& guess);
+    struct Limiters {
+        void count_failure(std::uint64_t now_ms, const Guess& guess);
+
+        FailureLimiter by_user{kUserBurst, kUserIntervalMs};
+        FailureLimiter by_host{kHostBurst, kHostIntervalMs};
+    };
+
     void remember_wrong(std::uint64_t now_ms, const Guess& guess);
 
     std::map<std::string, Right> right_;  // by user
     std::set<Digest> wrong_;              // each mixed with its host
     std::deque<Digest> wrong_oldest_first_;
-    FailureLimiter by_user_{kUserBurst, kUserIntervalMs};
-    FailureLimiter by_host_{kHostBurst, kHostIntervalMs};
+    // Apart, because the repeats of a stale SCRAM client would otherwise lock out the logins with a password.
+    Limiters passwords_, proofs_;
 };
 
 }  // namespace sedge::node

@@ -48,6 +48,8 @@ TEST_CASE("beyond the limit a SCRAM verdict waits for its turn, right or wrong",
         CHECK(memory.admit_proof(0, guess_of_ann(1), false) == wait_ms);
     }
     CHECK_FALSE(memory.admit_proof(0, guess_of_ann(0), true).has_value());
+    // Logins with a password go on: this one is not throttled, but hashed.
+    CHECK_FALSE(memory.recall(0, guess_of_ann(0)).has_value());
 }
 
 }  // namespace sedge::node
