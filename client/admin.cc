@@ -1,6 +1,7 @@
 #include "client/admin.h"
 
 #include <algorithm>
+#include <chrono>
 #include <iterator>
 #include <atomic>
 #include <mutex>
@@ -276,6 +277,14 @@ Status Admin::remove_user(std::string_view name) {
     if (gone.ok()) return {};
     if (!retried_blindly || gone.status().code != ErrorCode::unknown_user) return gone.status();
     return {ErrorCode::unknown_user, gone.status().message + " (any more): either the name is wrong, or an attempt whose response was lost has removed it"};
+}
+
+Result<Revocation> Admin::revoke_user(std::string_view name) {
+    const auto now = std::chrono::duration_cast<std::chrono::milliseconds>(std::chrono::system_clock::now().time_since_epoch());
+    const auto revoked = impl_->ask<RevocationsResponse>(RevokeUserRequest{name, static_cast<std::uint64_t>(now.count())});
+    if (!revoked.ok()) return revoked.status();
+    if (revoked->revocations.empty()) return Status{ErrorCode::bad_request, "the node's response names no revocation"};
+    return revoked->revocations.front();
 }
 
 Result<LinkResponse> Admin::create_link(const NewLink& link) {

@@ -114,6 +114,8 @@ class Admin {
     // `changed` is false, and remove_user() fails with unknown_user, also if an attempt whose response was lost has removed it.
     Result<UserResponse> remove_permission(std::string_view user, const Permission& permission);
     Status remove_user(std::string_view name);
+    // Voids the user's key, its password, and its client certificates that begin at or before the returned time.
+    Result<Revocation> revoke_user(std::string_view name);
     // By name, with their permissions. An ordinary user sees only itself.
     Result<std::vector<UserInfo>> list_users();
     Result<UserInfo> describe_user(std::string_view name);

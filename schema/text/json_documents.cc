@@ -106,6 +106,10 @@ std::string aborted_json(std::string_view transactional_id, const TransactionInf
     return document(json, style);
 }
 
+std::string revocation_json(const Revocation& revocation, JsonStyle style) {
+    return document({{"user", revocation.user}, {"revoked", true}, {"until_ms", revocation.until_ms}}, style);
+}
+
 std::string removed_user_json(std::string_view user, JsonStyle style) {
     return document({{"user", user}, {"removed", true}}, style);
 }

@@ -30,6 +30,7 @@ std::string committed_json(std::string_view group, std::span<const CommittedOffs
 std::string deleted_group_json(std::string_view group, JsonStyle style = {});
 // `aborted` is nullptr if the id had no open transaction.
 std::string aborted_json(std::string_view transactional_id, const TransactionInfo* aborted, JsonStyle style = {});
+std::string revocation_json(const Revocation& revocation, JsonStyle style = {});
 std::string removed_user_json(std::string_view user, JsonStyle style = {});
 
 // One line, without its end.

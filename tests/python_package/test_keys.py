@@ -51,6 +51,8 @@ def test_managing_users(admin, keys, name):
     altered = admin.alter_user(name, password="", max_bytes_in=1 << 20)
     assert altered == sedge.UserInfo(name, public_key, False, (), 9, 1 << 20, 0)
     assert altered in admin.list_users()
+    assert admin.revoke_user(name) > 0
+    assert [each.public_key for each in admin.list_users() if each.name == name] == [None]
     admin.remove_user(name)
     with pytest.raises(sedge.UnknownUserError):
         admin.remove_user(name)

@@ -28,10 +28,6 @@ std::string json_of_changed_user(const UserResponse& response, const std::option
     return security_document(json);
 }
 
-std::string json_of_revocation(const Revocation& revocation) {
-    return security_document({{"user", revocation.user}, {"revoked", true}, {"until_ms", revocation.until_ms}});
-}
-
 std::string json_of_users(const std::vector<UserInfo>& users) {
     return security_document({{"users", array_of(users, user_view)}});
 }

@@ -10,7 +10,6 @@
 #include "client/cli/security/json.h"
 #include "client/cli/security/new_key_files.h"
 #include "client/cli/security/password.h"
-#include "client/net/connection.h"
 #include "client/net/key_file.h"
 #include "schema/text/iso_time.h"
 #include "schema/util/printable.h"
@@ -156,17 +155,15 @@ int user_list(const Context& context, const UserArguments& arguments) {
 }
 
 int user_revoke(const Context& context, const UserArguments& arguments) {
-    Connection connection(context.connect_options());
-    Reply reply = connection.call_until(RevokeUserRequest{arguments.name, unix_time_ms()}, context.timeout_ms);
-    const auto* response = std::get_if<RevocationsResponse>(&reply.body);
-    if (reply.status.ok() && (response == nullptr || response->revocations.empty()))
-        reply.status = {ErrorCode::bad_request, "the node's response names no revocation"};
-    if (!reply.status.ok()) return report_failure(context, "user revoke " + arguments.name, reply.status, reply.node);
-    const Revocation& revoked = response->revocations.front();
+    Admin admin(context.connect_options(), context.timeout_ms);
+    const auto result = admin.revoke_user(arguments.name);
+    if (!result.ok())
+        return report_failure(context, "user revoke " + arguments.name, result.status(), admin.last_node());
+    const Revocation& revoked = *result;
     // A certificate's dates count whole seconds, so one that a script issues next must begin in a later one.
     constexpr std::uint64_t kSecondMs = 1'000;
     std::this_thread::sleep_for(std::chrono::milliseconds(kSecondMs - unix_time_ms() % kSecondMs));
-    if (context.json) return print(json_of_revocation(revoked)) ? kDone : kLeftUndone;
+    if (context.json) return print(revocation_json(revoked, JsonStyle::indented)) ? kDone : kLeftUndone;
     const std::string name = printable(arguments.name);
     std::string text = "user " + name + " revoked\nIts client certificates must begin after " +
                        format_iso_time(revoked.until_ms) + ".\n";

@@ -75,6 +75,7 @@ class Admin(AdminBase):
     add_user = _blocking(AdminOperations.add_user)
     alter_user = _blocking(AdminOperations.alter_user)
     remove_user = _blocking(AdminOperations.remove_user)
+    revoke_user = _blocking(AdminOperations.revoke_user)
     list_users = _blocking(AdminOperations.list_users)
     add_permission = _blocking(AdminOperations.add_permission)
     remove_permission = _blocking(AdminOperations.remove_permission)

@@ -65,6 +65,13 @@ void remove_user(ApiCall& call) {
                                  [&call](const RemoveUserResponse&) { call.respond(removed_user_json(call.name())); });
 }
 
+void revoke_user(ApiCall& call) {
+    call.ask<RevocationsResponse>(RevokeUserRequest{call.name()}, [&call](const RevocationsResponse& done) {
+        if (done.revocations.empty()) return call.fail({ErrorCode::bad_request, "the response names no revocation"});
+        call.respond(revocation_json(done.revocations.front()));
+    });
+}
+
 template <class Request>
 void change_permission(ApiCall& call) {
     Arguments& arguments = call.arguments();
@@ -82,6 +89,7 @@ constexpr Route kUserRoutes[] = {
     {"GET", "/users/{user}", describe_user},
     {"PATCH", "/users/{user}", alter_user},
     {"DELETE", "/users/{user}", remove_user},
+    {"POST", "/users/{user}/revoke", revoke_user},
     {"POST", "/users/{user}/permissions", change_permission<AddPermissionRequest>},
     {"DELETE", "/users/{user}/permissions", change_permission<RemovePermissionRequest>},
 };

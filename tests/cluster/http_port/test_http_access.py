@@ -69,6 +69,7 @@ def test_a_user_is_needed_and_may_do_what_its_permissions_allow(secured, certifi
     [
         ("PATCH", "/users/ann", {"password": "new"}, 401),
         ("DELETE", "/users/ann", None, 401),
+        ("POST", "/users/ann/revoke", None, 401),
         ("DELETE", "/users/ann/permissions?operation=read&resource=topic&pattern=open", None, 403),
     ],
 )

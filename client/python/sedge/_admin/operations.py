@@ -3,7 +3,7 @@
 import asyncio
 import os
 from collections.abc import Mapping
-from time import monotonic
+from time import monotonic, time_ns
 from typing import Literal
 
 from .._arguments import check_choice, check_free_name, check_int, check_seconds, check_text, check_topic, wrong_type
@@ -216,6 +216,15 @@ class AdminOperations(ScalingOperations, LinkOperations):
 
     async def remove_user(self, user: str) -> None:
         await self._delete("remove_user", {"user": check_text("user", user)}, UnknownUserError)
+
+    async def revoke_user(self, user: str) -> int:
+        """Voids the user's key, password and client certificates, and closes its connections.
+
+        Returns a Unix time in milliseconds: a new certificate must begin after it.
+        """
+        fields = {"user": check_text("user", user), "until_ms": time_ns() // 1_000_000}
+        revoked = (await self._call("revoke_user", fields)).children("revocations")
+        return max((each.get("until_ms", int) for each in revoked), default=0)
 
     async def list_users(self) -> list[UserInfo]:
         """The admin sees all users, and any other user sees itself."""

@@ -10,7 +10,14 @@ from typing import Any
 from .._arguments import is_name
 from .batches import version_of
 
-_APIS_OF_VERSION_2 = {"compact", "init_transactions", "end_transaction", "list_transactions", "abort_transaction"}
+_APIS_OF_VERSION_2 = {
+    "compact",
+    "init_transactions",
+    "end_transaction",
+    "list_transactions",
+    "abort_transaction",
+    "revoke_user",
+}
 _APIS_OF_VERSION_2 |= {"create_link", "alter_link", "delete_link", "list_links"}
 _OFFSET_ROW_WITHOUT_METADATA = 4
 
