@@ -171,6 +171,7 @@ const char* read(MsgpackReader& reader, GroupOffset& value) {
 }
 
 bool FieldReader::read_size(std::string_view name, bool is_map, std::uint32_t& size) {
+    list_name_ = nullptr;
     if (!(is_map ? reader_.read_map(size) : reader_.read_array(size)))
         return check(name, is_map ? "a map" : "an array");
     if (size > max_elements_ - elements_)
@@ -190,7 +191,10 @@ bool FieldReader::check(std::string_view name, const char* wanted) {
 }
 
 bool FieldReader::fail(std::string_view name, std::string_view what) {
-    problem_.assign("field '").append(excerpt(name)).append("' ").append(what);
+    problem_.assign(name.data() == list_name_ ? "each element of field '" : "field '")
+        .append(excerpt(name))
+        .append("' ")
+        .append(what);
     return false;
 }
 

@@ -272,6 +272,7 @@ class FieldReader {
             all.insert(all.end(), {std::move(key), std::move(mapped)});
             return true;
         } else {
+            list_name_ = name.data();
             return read_value(name, all.emplace_back());
         }
     }
@@ -280,6 +281,7 @@ class FieldReader {
     bool read_field(const Field<Struct, Value>& field, Struct& owner) {
         Value& value = owner.*field.member;
         if (read_value(field.name, value) && (field.is_valid == nullptr || field.is_valid(value))) return true;
+        list_name_ = nullptr;
         check(field.name, field.wanted);
         return false;
     }
@@ -328,6 +330,7 @@ class FieldReader {
     MsgpackReader& reader_;
     const std::size_t max_elements_;
     std::size_t elements_ = 0;
+    const char* list_name_ = nullptr;  // an element is read under the name of its list
     std::string problem_;
 };
 

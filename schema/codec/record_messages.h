@@ -55,9 +55,10 @@ inline void write_place(MsgpackWriter& writer, const ListOffsetsRequest& request
 }
 inline bool read_place(FieldReader& reader, ListOffsetsRequest& request) {
     request.at = ListOffsetsRequest::At::time;
-    if (reader.peek() != MsgpackReader::Type::str) return reader.read_value("at", request.timestamp_ms);
+    const bool is_word = reader.peek() == MsgpackReader::Type::str;
+    if (!is_word && reader.read_value("at", request.timestamp_ms)) return true;
     std::string_view place;
-    if (!reader.read_value("at", place) || (place != "start" && place != "end"))
+    if (!is_word || !reader.read_value("at", place) || (place != "start" && place != "end"))
         return reader.fail("at", R"(must be "start", "end" or a Unix time in milliseconds)");
     request.at = place == "start" ? ListOffsetsRequest::At::start : ListOffsetsRequest::At::end;
     return true;
