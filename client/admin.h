@@ -52,8 +52,6 @@ class Admin {
   public:
     explicit Admin(ConnectOptions connect = {}, std::uint32_t timeout_ms = 10'000);
     ~Admin();
-    Admin(const Admin&) = delete;
-    Admin& operator=(const Admin&) = delete;
 
     // A failure is what a node answered last (unknown_topic, topic_exists, invalid_config, ...); or unreachable or timed_out, if none did.
     Result<TopicInfo> create_topic(const NewTopic& topic);
