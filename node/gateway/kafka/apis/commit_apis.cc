@@ -48,14 +48,14 @@ Epoch committed_leader_epoch(const KafkaCall& call, const PartitionEntry& entry)
 }
 
 // Only a new connection can show that a rejected commit was the client's latest; see ConnectionAge.
-void send_commit(KafkaCall& call, RequestBody request, RequestChannel::Handler handler) {
-    if (call.key() != ApiKey::offset_commit) return send_for_producer(call, std::move(request), std::move(handler));
+void send_commit(KafkaCall& call, const RequestBody& request, RequestChannel::Handler handler) {
+    if (call.key() != ApiKey::offset_commit) return send_for_producer(call, request, std::move(handler));
     const std::uint32_t client = key_hash(as_bytes(call.session().client_host + std::string(call.client_id())));
     auto on_reply = [&call, then = std::move(handler)](const Reply& reply) {
         if (reply.status().code == ErrorCode::out_of_order_sequence) call.close_afterwards();
         then(reply);
     };
-    call.send(std::move(request), std::move(on_reply), call.session().age.stamp_commit(client));
+    call.send(request, std::move(on_reply), call.session().age.stamp_commit(client));
 }
 
 // A native commit is atomic, whereas Kafka refuses only the partitions that do not exist.

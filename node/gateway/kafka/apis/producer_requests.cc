@@ -20,7 +20,7 @@ bool knows_transaction_abortable(const KafkaCall& call) {
 
 }  // namespace
 
-void send_for_producer(KafkaCall& call, RequestBody request, RequestChannel::Handler handler) {
+void send_for_producer(KafkaCall& call, const RequestBody& request, RequestChannel::Handler handler) {
     ConnectionAge& age = call.session().age;
     const std::uint64_t subject = std::uint64_t{key_hash(as_bytes(call.request().text("transactional_id")))} << 32U |
                                   static_cast<std::uint16_t>(call.key());
@@ -34,7 +34,7 @@ void send_for_producer(KafkaCall& call, RequestBody request, RequestChannel::Han
         if (code == ErrorCode::out_of_order_sequence) age.on_rejected(subject, call.now_ms());
         then(reply);
     };
-    call.send(std::move(request), std::move(on_reply), stamp);
+    call.send(request, std::move(on_reply), stamp);
 }
 
 KafkaError producer_request_error(const KafkaCall& call, const Status& status) {

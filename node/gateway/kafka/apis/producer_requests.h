@@ -6,7 +6,7 @@
 namespace sedge::gateway::kafka {
 
 // Sends the native request of InitProducerId, AddPartitionsToTxn, AddOffsetsToTxn, TxnOffsetCommit or EndTxn.
-void send_for_producer(KafkaCall& call, RequestBody request, RequestChannel::Handler handler);
+void send_for_producer(KafkaCall& call, const RequestBody& request, RequestChannel::Handler handler);
 KafkaError producer_request_error(const KafkaCall& call, const Status& status);
 
 }  // namespace sedge::gateway::kafka

@@ -24,7 +24,7 @@ void respond_with_producer(KafkaCall& call, ProducerId id, std::uint32_t epoch) 
 }
 
 void request_next_epoch(KafkaCall& call, RequestBody request) {
-    send_for_producer(call, std::move(request), [&call](const Reply& reply) {
+    send_for_producer(call, request, [&call](const Reply& reply) {
         const auto* const producer = std::get_if<TransactionResponse>(&reply.body);
         if (producer == nullptr) return call.respond_with(producer_request_error(call, reply.status()));
         respond_with_producer(call, producer->producer_id, producer->epoch);
@@ -61,7 +61,7 @@ void serve_add_partitions_to_txn(KafkaCall& call) {
     if (!std::ranges::all_of(entries, &PartitionEntry::is_ok)) return conclude(KafkaError::operation_not_attempted);
     auto request = request_of_producer<AddToTransactionRequest>(call.request());
     for (const PartitionEntry& entry : entries) request.partitions.push_back({entry.topic, entry.partition});
-    send_for_producer(call, std::move(request), [&call, conclude](const Reply& reply) {
+    send_for_producer(call, request, [&call, conclude](const Reply& reply) {
         conclude(producer_request_error(call, reply.status()));
     });
 }
@@ -69,7 +69,7 @@ void serve_add_partitions_to_txn(KafkaCall& call) {
 void serve_add_offsets_to_txn(KafkaCall& call) {
     auto request = request_of_producer<AddToTransactionRequest>(call.request());
     request.groups.push_back({.group = call.request().text("group"), .is_classic = true});
-    send_for_producer(call, std::move(request),
+    send_for_producer(call, request,
                       [&call](const Reply& reply) { call.respond_with(producer_request_error(call, reply.status())); });
 }
 
