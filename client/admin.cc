@@ -116,6 +116,13 @@ class Admin::Impl {
     Connection connection_;
 };
 
+struct AdminAccess {
+    template <class Answer>
+    static Result<Answer> ask(Admin& admin, const RequestBody& request) {
+        return admin.impl_->ask<Answer>(request);
+    }
+};
+
 Admin::Admin(ConnectOptions connect, std::uint32_t timeout_ms)
     : impl_(std::make_unique<Impl>(std::move(connect), timeout_ms)) {}
 Admin::~Admin() = default;
@@ -279,9 +286,9 @@ Status Admin::remove_user(std::string_view name) {
     return {ErrorCode::unknown_user, gone.status().message + " (any more): either the name is wrong, or an attempt whose response was lost has removed it"};
 }
 
-Result<Revocation> Admin::revoke_user(std::string_view name) {
+Result<Revocation> revoke_user(Admin& admin, std::string_view name) {
     const auto now = std::chrono::duration_cast<std::chrono::milliseconds>(std::chrono::system_clock::now().time_since_epoch());
-    const auto revoked = impl_->ask<RevocationsResponse>(RevokeUserRequest{name, static_cast<std::uint64_t>(now.count())});
+    const auto revoked = AdminAccess::ask<RevocationsResponse>(admin, RevokeUserRequest{name, static_cast<std::uint64_t>(now.count())});
     if (!revoked.ok()) return revoked.status();
     if (revoked->revocations.empty()) return Status{ErrorCode::bad_request, "the node's response names no revocation"};
     return revoked->revocations.front();

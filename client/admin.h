@@ -52,6 +52,8 @@ class Admin {
   public:
     explicit Admin(ConnectOptions connect = {}, std::uint32_t timeout_ms = 10'000);
     ~Admin();
+    Admin(const Admin&) = delete;
+    Admin& operator=(const Admin&) = delete;
 
     // A failure is what a node answered last (unknown_topic, topic_exists, invalid_config, ...); or unreachable or timed_out, if none did.
     Result<TopicInfo> create_topic(const NewTopic& topic);
@@ -112,8 +114,6 @@ class Admin {
     // `changed` is false, and remove_user() fails with unknown_user, also if an attempt whose response was lost has removed it.
     Result<UserResponse> remove_permission(std::string_view user, const Permission& permission);
     Status remove_user(std::string_view name);
-    // Voids the user's key, its password, and its client certificates that begin at or before the returned time.
-    Result<Revocation> revoke_user(std::string_view name);
     // By name, with their permissions. An ordinary user sees only itself.
     Result<std::vector<UserInfo>> list_users();
     Result<UserInfo> describe_user(std::string_view name);
@@ -154,8 +154,12 @@ class Admin {
     std::string last_node() const;
 
   private:
+    friend struct AdminAccess;  // for the functions that take an Admin
     class Impl;
     std::unique_ptr<Impl> impl_;
 };
+
+// Voids the user's key, its password, and its client certificates that begin at or before the returned time.
+Result<Revocation> revoke_user(Admin& admin, std::string_view name);
 
 }  // namespace sedge

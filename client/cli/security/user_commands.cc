@@ -156,7 +156,7 @@ int user_list(const Context& context, const UserArguments& arguments) {
 
 int user_revoke(const Context& context, const UserArguments& arguments) {
     Admin admin(context.connect_options(), context.timeout_ms);
-    const auto result = admin.revoke_user(arguments.name);
+    const auto result = sedge::revoke_user(admin, arguments.name);
     if (!result.ok())
         return report_failure(context, "user revoke " + arguments.name, result.status(), admin.last_node());
     const Revocation& revoked = *result;
