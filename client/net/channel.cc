@@ -24,10 +24,10 @@ std::uint64_t quota_delay_ms(std::uint64_t bytes, std::uint64_t bytes_per_second
 
 }  // namespace
 
-void fail_request(Connection::Callback& done, ErrorCode code, std::string message, bool maybe_done) {
+void fail_request(Connection::Callback& done, Status why, bool maybe_done) {
     if (!done) return;
     Reply reply;
-    reply.status = {code, std::move(message)};
+    reply.status = std::move(why);
     reply.body = ErrorResponse{reply.status, {}, {}, {}};
     reply.maybe_done = maybe_done;
     done(reply);
@@ -143,7 +143,7 @@ bool Channel::check_deadlines(std::uint64_t now_ms) {
     std::sort(overdue.begin(), overdue.end());
     for (const auto id : overdue) {
         auto request = written_.extract(id);
-        fail_request(request.mapped().done, ErrorCode::timed_out, "no answer from " + address() + " in time", true);
+        fail_request(request.mapped().done, {ErrorCode::timed_out, "no answer from " + address() + " in time"}, true);
     }
     return !is_silent;
 }
@@ -154,7 +154,7 @@ void Channel::fail_open(const std::string& why) {
     std::vector<std::uint64_t> ids;  // they count up as requests are made
     for (const auto& entry : lost) ids.push_back(entry.first);
     std::sort(ids.begin(), ids.end());
-    for (const auto id : ids) fail_request(lost[id].done, ErrorCode::unreachable, why, true);
+    for (const auto id : ids) fail_request(lost[id].done, {ErrorCode::unreachable, why}, true);
 }
 
 void Channel::add_poll_items(std::vector<zmq_pollitem_t>& items) {

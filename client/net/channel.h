@@ -31,7 +31,7 @@ struct OutgoingRequest {
 };
 
 // Fails a request that has no answer. An empty `done` is left alone.
-void fail_request(Connection::Callback& done, ErrorCode code, std::string message, bool maybe_done);
+void fail_request(Connection::Callback& done, Status why, bool maybe_done);
 
 class Channel {
   public:

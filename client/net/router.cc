@@ -110,7 +110,7 @@ void Router::close(const std::string& why) {
     };
     if (home_) end(*home_);
     for (auto& [address, channel] : direct_) end(*channel);
-    for (auto& request : std::exchange(waiting_, {})) fail_request(request.done, ErrorCode::unreachable, why, false);
+    for (auto& request : std::exchange(waiting_, {})) fail_request(request.done, {ErrorCode::unreachable, why}, false);
 }
 
 // --- Links ---
@@ -237,7 +237,7 @@ void Router::give_up_waiting() {
     waiting_.erase(first, waiting_.end());
     if (given_up.empty()) return;
     const Status why = why_no_node();
-    for (auto& request : given_up) fail_request(request.done, why.code, why.message, false);
+    for (auto& request : given_up) fail_request(request.done, why, false);
 }
 
 Status Router::why_no_node() const {
@@ -395,7 +395,7 @@ void Router::ask(Channel& channel, const RequestBody& request, Connection::Callb
     encode_request(outgoing.id, request, outgoing.header);
     outgoing.timeout_ms = options_.request_timeout_ms;
     outgoing.done = std::move(done);
-    if (!channel.write(now_ms_, outgoing)) fail_request(outgoing.done, ErrorCode::unreachable, channel.why_lost(), false);
+    if (!channel.write(now_ms_, outgoing)) fail_request(outgoing.done, {ErrorCode::unreachable, channel.why_lost()}, false);
 }
 
 void Router::on_metadata(const Reply& reply) {
