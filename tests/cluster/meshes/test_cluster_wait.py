@@ -18,7 +18,7 @@ def test_it_waits_for_a_node_and_its_replicas(new_node, ending):
     sedge = Sedge(first)
     assert sedge.lines("cluster", "wait") == ["ready"]
     getattr(last, ending)()
-    late = sedge.run("cluster", "wait", "--timeout", "4s", "--json", ok=False)
+    late = Sedge(first, timeout="4s").run("cluster", "wait", "--json", ok=False)
     assert late.returncode == 4
     assert json.loads(late.stdout)["ready"] is False
 

@@ -9,7 +9,7 @@ import pytest
 
 import mqtt_wire as wire
 from harness import Nodes, wait_until
-from mqtt_support import Device, mosquitto, wait_for_problem, with_mqtt
+from mqtt_support import Device, wait_for_problem, with_mqtt
 from mqtt_wire import Wire, frame, upgrade
 
 
@@ -45,7 +45,8 @@ def test_other_protocols_are_turned_away_and_counted(site):
         assert Wire(site).send(b"POST / HTTP/1.1\r\n\r\n" + wire.connect()).receive() is None
     with pytest.raises(OSError):
         Wire(site, ssl.create_default_context())
-    assert "unacceptable protocol version" in mosquitto("pub", site, "-V", "31", "-t", "t", "-n", ok=False)
+    unacceptable_version = 1
+    assert Wire(site).send(wire.connect().replace(b"MQTT\x05", b"MQTT\x02")).connack() == unacceptable_version
     wait_for_problem(site, "tls_at_plain_port")
     wait_for_problem(site, "malformed")
     assert 1 <= site.log().count("reason=malformed") < 20
