@@ -23,7 +23,7 @@ void respond_with_producer(KafkaCall& call, ProducerId id, std::uint32_t epoch) 
     });
 }
 
-void request_next_epoch(KafkaCall& call, RequestBody request) {
+void request_next_epoch(KafkaCall& call, const RequestBody& request) {
     send_for_producer(call, request, [&call](const Reply& reply) {
         const auto* const producer = std::get_if<TransactionResponse>(&reply.body);
         if (producer == nullptr) return call.respond_with(producer_request_error(call, reply.status()));
@@ -76,7 +76,7 @@ void serve_add_offsets_to_txn(KafkaCall& call) {
 void serve_end_txn(KafkaCall& call) {
     auto request = request_of_producer<EndTransactionRequest>(call.request());
     request.commit = call.request().flag("commit");
-    request_next_epoch(call, std::move(request));
+    request_next_epoch(call, request);
 }
 
 }  // namespace sedge::gateway::kafka
