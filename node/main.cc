@@ -10,6 +10,7 @@
 
 #include "node/io/config/config.h"
 #include "node/io/config/config_environment.h"
+#include "node/io/new_identity.h"
 #include "node/io/os/allocator.h"
 #include "node/io/os/line_writer.h"
 #include "node/io/os/log.h"
@@ -82,6 +83,11 @@ int run(const std::vector<std::string>& arguments) {
             log_warning("doubtful_setting", {{"reason", warning}});
         else
             std::fprintf(stderr, "sedged: warning: %s\n", warning.c_str());
+    }
+    if (invocation.action == Invocation::Action::new_identity) {
+        const auto done = give_new_identity(invocation.config.data_directory, invocation.new_mesh_id);
+        invocation.output = done.ok() ? *done : "sedged: " + done.status().message + "\n";
+        invocation.exit_status = done.ok() ? 0 : kFailure;
     }
     if (invocation.action != Invocation::Action::run) {
         std::fputs(invocation.output.c_str(), invocation.exit_status == 0 ? stdout : stderr);

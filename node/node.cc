@@ -65,6 +65,7 @@ BrokerOptions broker_options(const NodeConfig& config, const NodeIdentity& ident
     if (config.security.keys && !config.tls_files.client_ca.empty())
         options.labels.emplace_back(kClientCaLabel, "true");
     options.security = security_options(config);
+    if (config.mqtt.is_on()) options.mqtt_file_rules = config.mqtt.engine.rules;
     for (const HostPort& each : config.join) {
         options.join_addresses.push_back("tcp://" + to_string(port_above(each, kPeerPortDistance)));
     }
@@ -423,6 +424,9 @@ void Node::report_limits(Now now, std::vector<LimitUse> uses) {
     if (plain_) plain_->add_limit_uses(uses);
     for (const auto& each : listeners_) each->add_limit_uses(uses);
     broker_->on_limit_uses(now, std::move(uses));
+    std::vector<HealthProblem> problems;
+    for (const auto& each : listeners_) each->add_problems(problems);
+    broker_->on_problems("listeners", std::move(problems));
 }
 
 void Node::report_segment_wait(Now now) {

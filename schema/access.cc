@@ -66,14 +66,14 @@ std::optional<ScramMechanism> scram_mechanism_from(std::string_view name) {
 // A name is also a file name and a word of a shell command, so it starts with neither a dot nor a dash.
 Status check_user_name(std::string_view name) {
     const auto is_allowed = [](char c) {
-        return is_ascii_alphanumeric(c) || c == '.' || c == '_' || c == '-' || c == '@';
+        return is_ascii_alphanumeric(c) || c == '.' || c == '_' || c == '-' || c == '@' || c == ':';
     };
     if (!name.empty() && name.size() <= limits::kMaxUserNameBytes && is_ascii_alphanumeric(name.front()) &&
         std::all_of(name.begin(), name.end(), is_allowed)) {
         return {};
     }
     return {ErrorCode::bad_request, "a user name has 1 to " + std::to_string(limits::kMaxUserNameBytes) +
-                                        " of the characters a-z A-Z 0-9 . _ - @ and starts with a letter or a digit"};
+                                        " of the characters a-z A-Z 0-9 . _ - @ : and starts with a letter or a digit"};
 }
 
 Status check_pattern(std::string_view pattern) {

@@ -149,6 +149,7 @@ Status check_link(const LinkDefinition& link) {
     }
     if (link.compression != "zstd" && link.compression != "lz4" && link.compression != "none")
         return bad_link("compression: must be zstd, lz4 or none");
+    if (link.from_end && link.from_ms != 0) return bad_link("a link starts at the end or at a time, not at both");
     if (link.keep_until_sent && link.push.empty())
         return bad_link("keep_until_sent holds back this mesh's retention, so it needs topics to push");
     return {};

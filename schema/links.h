@@ -9,6 +9,8 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <tuple>
+#include <utility>
 #include <vector>
 
 #include "schema/ids.h"
@@ -55,8 +57,31 @@ struct LinkDefinition {
     // `rate`, `priority` and `paused` change.
     std::uint64_t id = 0;
     std::uint64_t created_ms = 0;  // wall clock, set by the mesh; a replacement keeps it
+    // A partition that the receiver has nothing of is copied from its start. With one of these it is copied from where
+    // it ended when the link was created, or from its first record with this timestamp or a later one.
+    bool from_end = false;
+    std::uint64_t from_ms = 0;
 
     bool operator==(const LinkDefinition&) const = default;
+
+    // A structured binding has the fields of release 0.2.
+    static constexpr auto bound_fields(auto& link) {
+        return std::tie(link.name, link.remotes, link.push, link.pull, link.as, link.rate, link.priority,
+                        link.topic_priorities, link.keep_until_sent, link.compression, link.paused,
+                        link.remote_mesh_key, link.public_key, link.id, link.created_ms);
+    }
+    template <std::size_t Index>
+    constexpr auto& get() & {
+        return std::get<Index>(bound_fields(*this));
+    }
+    template <std::size_t Index>
+    constexpr const auto& get() const& {
+        return std::get<Index>(bound_fields(*this));
+    }
+    template <std::size_t Index>
+    constexpr auto&& get() && {
+        return std::move(get<Index>());
+    }
 };
 
 // invalid_config that names the field and says what would be right.
@@ -178,3 +203,9 @@ struct ListLinksResponse {
 };
 
 }  // namespace sedge
+
+template <>
+struct std::tuple_size<sedge::LinkDefinition> : std::integral_constant<std::size_t, 15> {};
+template <std::size_t Index>
+struct std::tuple_element<Index, sedge::LinkDefinition>
+    : std::remove_reference<decltype(std::declval<sedge::LinkDefinition&>().get<Index>())> {};

@@ -25,8 +25,10 @@
 #include "schema/limits.h"
 #include "schema/links.h"
 #include "schema/many_partitions.h"
+#include "schema/mqtt_rules.h"
 #include "schema/operations.h"
 #include "schema/origin_cursors.h"
+#include "schema/origin_history.h"
 #include "schema/revocations.h"
 #include "schema/status.h"
 #include "schema/transactions.h"
@@ -210,7 +212,8 @@ using RequestBody =
                  ProduceManyRequest, FetchManyRequest, CompactRequest, InitTransactionsRequest, AddToTransactionRequest,
                  EndTransactionRequest, ListTransactionsRequest, AbortTransactionRequest, JoinGroupRequest, SyncGroupRequest,
                  ClassicHeartbeatRequest, LeaveGroupRequest, DeleteOffsetsRequest, CreateLinkRequest, AlterLinkRequest,
-                 DeleteLinkRequest, ListLinksRequest, OriginCursorsRequest, RevokeUserRequest, ListRevocationsRequest>;
+                 DeleteLinkRequest, ListLinksRequest, OriginCursorsRequest, RevokeUserRequest, ListRevocationsRequest,
+                 OriginHistoryRequest, AddMqttRuleRequest, RemoveMqttRuleRequest, ListMqttRulesRequest>;
 
 struct Request {
     std::uint64_t correlation_id = 0;

@@ -1,4 +1,4 @@
-// What the Kafka gateway tells the core about a request, beside its frames. It is no part of the native protocol, so no
+// What a gateway tells the core about a request, beside its frames. It is no part of the native protocol, so no
 // client can forge it. node/core/requests/sender_order.h says what the core does with it.
 #pragma once
 
@@ -13,9 +13,12 @@ struct RequestStamp {
     std::uint64_t sent_after_ms = 0;
     std::uint32_t client = 0;   // a hash of the client's id and host, which tells senders without a name apart
     bool raises_epoch = false;  // of end_transaction: a producer that kept its epoch goes on in the next one (KIP-890)
-    // The core sets these two itself, for a request that names a group's member; see node/core/access/member_owner.h.
+    // The node rejects a request that reaches its core after this time, as after a pause. 0: never.
+    std::uint64_t expires_ms = 0;
+    // The core sets these two itself, for a request that names a group's member or uses a cursor of copies. See
+    // node/core/access/member_owner.h.
     std::uint64_t user = 0;
-    bool manages_group = false;
+    bool manages = false;  // the group, or the topic
 
     bool is_ordered() const { return connection != 0; }
     bool operator==(const RequestStamp&) const = default;

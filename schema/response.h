@@ -19,8 +19,10 @@
 #include "schema/ids.h"
 #include "schema/links.h"
 #include "schema/many_partitions.h"
+#include "schema/mqtt_rules.h"
 #include "schema/operations.h"
 #include "schema/origin_cursors.h"
+#include "schema/origin_history.h"
 #include "schema/revocations.h"
 #include "schema/status.h"
 #include "schema/transactions.h"
@@ -231,7 +233,7 @@ using ResponseBody = std::variant<HelloResponse, MetadataResponse, TopicResponse
                                   RemoveUserResponse, ListUsersResponse, MovesResponse, ForceQuorumResponse, DiagnosticsResponse,
                                   ProduceManyResponse, FetchManyResponse, CompactResponse, TransactionResponse, ListTransactionsResponse,
                                   JoinGroupResponse, SyncGroupResponse, LinkResponse, ListLinksResponse, OriginCursorsResponse,
-                                  RevocationsResponse>;
+                                  RevocationsResponse, OriginHistoryResponse, MqttRulesResponse>;
 
 struct Response {
     std::uint64_t correlation_id = 0;

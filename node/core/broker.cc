@@ -231,7 +231,7 @@ bool Broker::allows(const Principal& principal, Operation operation, ResourceKin
     return parts_->users.allows(principal, operation, resource, name);
 }
 
-std::uint64_t Broker::access_version() const { return parts_->users.version(); }
+std::uint64_t Broker::access_version() const { return parts_->users.version() + parts_->mqtt_rules.version(); }
 
 // --- For tests ---
 

@@ -47,7 +47,7 @@ struct Broker::Parts {
         compactor.connect(links.holds());
         reporter.connect({&integrity, &reclaimer, &compactor, &retention, &shell_problems, &topics, &voters, &fencing,
                           &incarnations, &replicas.elections(), &member_health, &replicas, &partition_health, &balancer,
-                          &groups, &links, &stream, &limits});
+                          &groups, &links, &mqtt_rules, &stream, &limits});
     }
     // The parts refer to each other.
     Parts(const Parts&) = delete;
@@ -96,10 +96,11 @@ struct Broker::Parts {
     RecordClock clock{context, cluster, writes};
     LogAppender appender{context, writes, clock};
     CompactedCopies copies{catalogue};
+    SentOffsets sent{catalogue, writes};
 
     // --- Startup ---
-    Checkpointer checkpointer{catalogue, writes, acceptor, members, clock, appender, disks};
-    JournalReplay replay{options, catalogue, cluster, acceptor, members, clock, appender, disks};
+    Checkpointer checkpointer{catalogue, writes, acceptor, members, clock, appender, disks, sent};
+    JournalReplay replay{options, catalogue, cluster, acceptor, members, clock, appender, disks, sent};
     Incarnations incarnations{cluster, disks};
     DiskRenewal renewal{context, writes, acceptor, appender};
     StartupFencing fencing{context, cluster, peers, writes, acceptor, disks, incarnations, renewal};
@@ -120,7 +121,8 @@ struct Broker::Parts {
     StaleTopics stale_topics{context, cluster, reads, writes, applier};
     TopicDescriber describer{options, cluster, directory};
     TopicProposer proposer{responder, cluster, voters};
-    TopicManager topics{context, responder, writes, cluster, directory, describer, proposer, events};
+    MqttRules mqtt_rules{context, responder, writes, cluster, voters};
+    TopicManager topics{context, responder, writes, cluster, directory, describer, proposer, mqtt_rules, events};
     MoveReporter move_reporter{catalogue, replicas.counters(), effects.remarks};
     RetentionEnforcer retention{options, catalogue, writes, clock, appender};
     SpaceReclaimer reclaimer{context, writes, appender};
@@ -157,11 +159,11 @@ struct Broker::Parts {
     Balancer balancer{context, cluster, peers, responder, voters, directory, recovery, proposer};
 
     // --- Links to other meshes ---
-    Links links{context, responder, writes, cluster, voters, users, forwarder};
+    Links links{context, responder, writes, cluster, voters, users, forwarder, sent};
 
     // --- Health ---
     Monitor monitor{context, peers, cluster, members, appender, directory, group_log, integrity, events};
-    MemberHealth member_health{options, cluster, notes};
+    MemberHealth member_health{options, cluster, notes, balancer};
     PartitionHealth partition_health{options, catalogue, cluster, directory, describer};
     LimitWatch limits{options, catalogue, cluster, responder, users, appender, topics, group_log, links, events};
     ShellProblems shell_problems;
@@ -171,14 +173,16 @@ struct Broker::Parts {
     DiagnosticsService diagnostics{options, responder, cluster, forwarder};
 
     // --- Dispatch ---
-    RegisterDispatcher register_updates{cluster,     fencing,  replicas,     applier, user_applier,
-                                        revocations, balancer, stale_topics, quorum,  links};
-    RequestDispatcher requests{context,
-                               responder,
-                               authorizer,
-                               router,
-                               {recovery, topics, moves, produce, fetch, metadata, groups, health, user_service,
-                                diagnostics, balancer, quorum, purges, compactions, produce_many, fetch_many, links}};
+    RegisterDispatcher register_updates{
+        cluster,
+        {fencing, replicas, applier, user_applier, revocations, balancer, stale_topics, quorum, links, mqtt_rules}};
+    RequestDispatcher requests{
+        context,
+        responder,
+        authorizer,
+        router,
+        {recovery, topics, moves, produce, fetch, metadata, groups, health, user_service, diagnostics, balancer, quorum,
+         purges, compactions, produce_many, fetch_many, links, mqtt_rules}};
     PeerDispatcher peer_messages{context,
                                  notes,
                                  cluster,
@@ -193,7 +197,7 @@ struct Broker::Parts {
         &stream,      &replicas,      &fencing,    &forwarder,   &proposer,  &topics,       &user_applier,
         &revocations, &user_proposer, &access_log, &recovery,    &group_log, &transactions, &balancer,
         &links,       &health,        &integrity,  &monitor,     &limits,    &fetch,        &fetch_many,
-        &retention,   &purges,        &compactor,  &compactions, &reclaimer};
+        &retention,   &purges,        &compactor,  &compactions, &reclaimer, &mqtt_rules};
 };
 
 }  // namespace sedge::node

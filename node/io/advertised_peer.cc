@@ -1,6 +1,7 @@
 #include "node/io/advertised_peer.h"
 
 #include <fcntl.h>
+#include <algorithm>
 
 #include <vector>
 
@@ -9,10 +10,8 @@
 #include "node/io/storage/segment_scan.h"
 
 namespace sedge::node {
-namespace {
 
-// The node's own address in the newest stored member list. Empty if the node never had a peer.
-std::string stored_peer_address(const std::string& journal_directory, std::uint64_t node_id) {
+std::vector<Member> stored_members(const std::string& journal_directory, std::uint64_t node_id) {
     const std::vector<std::string> names = names_in(journal_directory);
     for (auto name = names.rbegin(); name != names.rend(); ++name) {
         const auto id = segment_id_of(*name);
@@ -22,14 +21,10 @@ std::string stored_peer_address(const std::string& journal_directory, std::uint6
         if (values.empty() || (values.front().header.owner != 0 && values.front().header.owner != node_id)) continue;
         const std::vector<Buffer> lists = entry_payloads(file, values, EntryType::members);
         if (lists.empty()) return {};  // every segment repeats the list
-        for (const Member& member : decode_members(lists.back()).value_or(std::vector<Member>{})) {
-            if (member.id == NodeId{node_id}) return member.facts.peer_address;
-        }
+        if (auto members = decode_members(lists.back())) return std::move(*members);
     }
     return {};
 }
-
-}  // namespace
 
 std::string choose_peer_address(const NodeConfig& config, const HostPort& clients, const HostPort& peers,
                                 const std::string& journal_directory, std::uint64_t node_id) {
@@ -37,7 +32,9 @@ std::string choose_peer_address(const NodeConfig& config, const HostPort& client
     std::string address = "tcp://" + to_string(wanted);
     if (config.advertise_peer || wanted.port == peers.port) return address;
     std::string unmapped = "tcp://" + to_string(HostPort{wanted.host, peers.port});
-    if (stored_peer_address(journal_directory, node_id) != unmapped) return address;
+    const std::vector<Member> members = stored_members(journal_directory, node_id);
+    const auto self = std::ranges::find(members, NodeId{node_id}, &Member::id);
+    if (self == members.end() || self->facts.peer_address != unmapped) return address;
     log_warning("peer_address_kept", {{"address", unmapped},
                                       {"hint",
                                        "the mesh knows this node by that address; if the peer port is mapped too, set "

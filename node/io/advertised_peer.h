@@ -3,10 +3,15 @@
 
 #include <cstdint>
 #include <string>
+#include <vector>
 
+#include "node/core/base/member.h"
 #include "node/io/config/config.h"
 
 namespace sedge::node {
+
+// The newest list in the node's journal. Empty if the node never had a peer.
+std::vector<Member> stored_members(const std::string& journal_directory, std::uint64_t node_id);
 
 // Returns "tcp://host:port". `clients` and `peers` are the bound addresses.
 //

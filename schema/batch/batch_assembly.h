@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "schema/bytes.h"
-#include "schema/origin_cursors.h"
+#include "schema/origin_history.h"
 #include "schema/record_batch.h"
 #include "schema/record_origin.h"
 
@@ -20,6 +20,9 @@ struct BatchOrigin {
     std::string_view topic;
     PartitionIndex partition{};
     Offset base_offset{};  // a record's offset there is this plus its offset delta
+    // That partition's source_tag() and the epoch of these records there. 0: the first link has not named them.
+    std::uint64_t source = 0;
+    Epoch epoch{};
     bool operator==(const BatchOrigin&) const = default;
 };
 
@@ -32,9 +35,12 @@ struct BatchExtension {
     // The ids of the meshes that the records have left, other than the origin's and the step's.
     std::vector<std::string_view> via{};
     std::optional<CursorStep> step{};
+    std::uint64_t owner = 0;  // a hash of the user who has made the step; the receiver sets it
 
     // True if the records were stored in this mesh before they came here. A receiver rejects such an echo.
     bool has_been_in(std::string_view mesh_id) const;
+    // The `count` offsets of the batch at its origin; with the source 0 if that is not named.
+    CopiedRange range_at_origin(std::uint32_t count) const;
     bool operator==(const BatchExtension&) const = default;
 };
 

@@ -13,7 +13,7 @@
 namespace sedge {
 namespace {
 
-constexpr std::uint32_t kBatchOriginFields = 4, kOriginCursorFields = 3, kCursorStepFields = 6;
+constexpr std::uint32_t kBatchOriginFields = 4, kNamedOriginFields = 6, kOriginCursorFields = 3, kCursorStepFields = 6;
 
 bool read_extension_u32(MsgpackReader& reader, std::uint32_t& out) {
     std::uint64_t value = 0;
@@ -24,9 +24,17 @@ bool read_extension_u32(MsgpackReader& reader, std::uint32_t& out) {
 
 bool read_batch_origin(MsgpackReader& reader, BatchOrigin& origin) {
     std::uint32_t size = 0;
-    return reader.read_array(size) && size >= kBatchOriginFields && reader.read_str(origin.mesh_id) &&
-           reader.read_str(origin.topic) && read_extension_u32(reader, origin.partition.value) &&
-           reader.read_uint(origin.base_offset.value) && reader.skip(size - kBatchOriginFields);
+    if (!reader.read_array(size) || size < kBatchOriginFields || !reader.read_str(origin.mesh_id) ||
+        !reader.read_str(origin.topic) || !read_extension_u32(reader, origin.partition.value) ||
+        !reader.read_uint(origin.base_offset.value))
+        return false;
+    // Release 0.2 stored whatever a client had appended.
+    if (MsgpackReader ahead = reader; size >= kNamedOriginFields && ahead.read_uint(origin.source) &&
+                                      origin.source != 0 && read_extension_u32(ahead, origin.epoch.value))
+        return reader.skip(size - kBatchOriginFields);
+    origin.source = 0;
+    origin.epoch = {};
+    return reader.skip(size - kBatchOriginFields);
 }
 
 bool read_via(MsgpackReader& reader, std::vector<std::string_view>& via) {
@@ -61,6 +69,7 @@ bool read_extension_field(MsgpackReader& reader, BatchExtension& extension) {
     if (name == "origin") return read_batch_origin(reader, extension.origin.emplace());
     if (name == "via") return read_via(reader, extension.via);
     if (name == "step") return read_cursor_step(reader, extension.step.emplace());
+    if (name == "owner") extension.owner = MsgpackReader(reader).uint().value_or(0);
     return reader.skip();
 }
 
@@ -111,6 +120,11 @@ bool BatchExtension::has_been_in(std::string_view mesh_id) const {
            std::ranges::find(via, mesh_id) != via.end();
 }
 
+CopiedRange BatchExtension::range_at_origin(std::uint32_t count) const {
+    if (!origin || origin->base_offset.value > UINT64_MAX - count) return {};
+    return {origin->source, origin->epoch, origin->base_offset, origin->base_offset + count};
+}
+
 BatchExtension extension_of_copy(const BatchExtension& stored, Offset stored_base, Offset first,
                                  const CursorStep& step) {
     if (!stored.origin) return {BatchOrigin{step.mesh_id, step.topic, step.partition, first}, {}, step};
@@ -123,18 +137,23 @@ BatchExtension extension_of_copy(const BatchExtension& stored, Offset stored_bas
 
 Buffer encode_extension(const BatchExtension& extension) {
     Buffer bytes;
-    const auto& [origin, via, step] = extension;
-    const std::uint32_t fields = (origin ? 1U : 0U) + (via.empty() ? 0U : 1U) + (step ? 1U : 0U);
+    const auto& [origin, via, step, owner] = extension;
+    const std::uint32_t fields =
+        (origin ? 1U : 0U) + (via.empty() ? 0U : 1U) + (step ? 1U : 0U) + (owner != 0 ? 1U : 0U);
     if (fields == 0) return bytes;
     MsgpackWriter writer(bytes);
     writer.map(fields);
     if (origin) {
         writer.str("origin");
-        writer.array(kBatchOriginFields);
+        writer.array(origin->source == 0 ? kBatchOriginFields : kNamedOriginFields);
         writer.str(origin->mesh_id);
         writer.str(origin->topic);
         writer.uint(origin->partition.value);
         writer.uint(origin->base_offset.value);
+        if (origin->source != 0) {
+            writer.uint(origin->source);
+            writer.uint(origin->epoch.value);
+        }
     }
     if (!via.empty()) {
         writer.str("via");
@@ -145,11 +164,15 @@ Buffer encode_extension(const BatchExtension& extension) {
         writer.str("step");
         write_cursor_step(writer, *step, origin.value_or(BatchOrigin{}));
     }
+    if (owner != 0) {
+        writer.str("owner");
+        writer.uint(owner);
+    }
     return bytes;
 }
 
 Status check_extension(const BatchExtension& extension) {
-    const auto& [origin, via, step] = extension;
+    const auto& [origin, via, step, owner] = extension;
     if (via.size() + 2 > limits::kMaxCopyHops)
         return bad_extension("a record can be copied through at most " + std::to_string(limits::kMaxCopyHops) +
                              " meshes");
@@ -183,8 +206,8 @@ std::optional<RecordOrigins> read_origins(const BatchHeader& header, ByteView ba
     if (header.extension_bytes == 0) return std::nullopt;
     const auto extension = read_extension(header, batch);
     if (!extension.ok() || !extension->origin) return std::nullopt;
-    const auto& [mesh_id, topic, partition, base_offset] = *extension->origin;
-    return RecordOrigins({mesh_id, topic, partition, base_offset}, header.base_offset);
+    const BatchOrigin& origin = *extension->origin;
+    return RecordOrigins({origin.mesh_id, origin.topic, origin.partition, origin.base_offset}, header.base_offset);
 }
 
 }  // namespace sedge

@@ -4,6 +4,7 @@
 #include "schema/codec/group_messages.h"
 #include "schema/codec/link_messages.h"
 #include "schema/codec/mesh_messages.h"
+#include "schema/codec/mqtt_messages.h"
 #include "schema/codec/record_messages.h"
 #include "schema/codec/topic_messages.h"
 #include "schema/codec/transaction_messages.h"
@@ -25,7 +26,7 @@ constexpr ApiTable joined_apis(const std::array<Api, Sizes>&... families) {
 
 // In the order of RequestBody.
 inline constexpr ApiTable kApis =
-    joined_apis(kGroupApis, kLinkApis, kMeshApis, kRecordApis, kTopicApis, kTransactionApis, kUserApis);
+    joined_apis(kGroupApis, kLinkApis, kMeshApis, kMqttApis, kRecordApis, kTopicApis, kTransactionApis, kUserApis);
 static_assert(std::ranges::count(kApis, std::string_view(), &Api::name) == 0, "every request needs one row");
 
 inline void write_message(MsgpackWriter& writer, const ErrorResponse& error) {

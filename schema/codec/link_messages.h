@@ -12,6 +12,7 @@ inline constexpr std::array kLinkApis{
     api<DeleteLinkRequest, LinkResponse>("delete_link").since(2),
     api<ListLinksRequest, ListLinksResponse>("list_links").since(2).read_only(),
     api<OriginCursorsRequest, OriginCursorsResponse>("origin_cursors").since(2).at_leader().read_only(),
+    api<OriginHistoryRequest, OriginHistoryResponse>("origin_history").since(2).at_leader().read_only(),
 };
 
 template <>
@@ -34,7 +35,9 @@ inline constexpr auto kFields<LinkDefinition> = Table{required("name", &LinkDefi
                                                       optional("remote_mesh_key", &LinkDefinition::remote_mesh_key),
                                                       optional("public_key", &LinkDefinition::public_key),
                                                       optional("id", &LinkDefinition::id),
-                                                      optional("created_ms", &LinkDefinition::created_ms)};
+                                                      optional("created_ms", &LinkDefinition::created_ms),
+                                                      optional("from_end", &LinkDefinition::from_end),
+                                                      optional("from_ms", &LinkDefinition::from_ms)};
 
 template <>
 inline constexpr auto kFields<LinkStall> =
@@ -124,5 +127,30 @@ inline constexpr auto kFields<OriginInfo> =
 template <>
 inline constexpr auto kFields<OriginCursorsResponse> =
     Table{required("topic_id", &OriginCursorsResponse::topic_id), required("origins", &OriginCursorsResponse::origins)};
+
+template <>
+inline constexpr auto kFields<OriginHistoryRequest> =
+    Table{required("topic", &OriginHistoryRequest::topic), required("partition", &OriginHistoryRequest::partition),
+          required("sources", &OriginHistoryRequest::sources)
+              .must_be("at most 16 numbers", has_at_most<limits::kMaxHistorySources, std::vector<std::uint64_t>>)};
+
+template <>
+inline constexpr auto kColumns<EpochEnd> = Table{&EpochEnd::epoch, &EpochEnd::end};
+
+template <>
+inline constexpr auto kColumns<CopiedRange> =
+    Table{&CopiedRange::source, &CopiedRange::epoch, &CopiedRange::first, &CopiedRange::end};
+
+template <>
+inline constexpr auto kFields<CursorHistory> =
+    Table{required("mesh_id", &CursorHistory::mesh_id),     required("topic_id", &CursorHistory::topic_id),
+          required("partition", &CursorHistory::partition), required("cursor", &CursorHistory::cursor),
+          optional("gap_ms", &CursorHistory::gap_ms),       optional("past", &CursorHistory::past),
+          optional("whole", &CursorHistory::is_whole)};
+
+template <>
+inline constexpr auto kFields<OriginHistoryResponse> =
+    Table{required("cursors", &OriginHistoryResponse::cursors), optional("relayed", &OriginHistoryResponse::relayed),
+          optional("has_copies", &OriginHistoryResponse::has_copies)};
 
 }  // namespace sedge::codec

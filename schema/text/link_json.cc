@@ -30,6 +30,8 @@ Json definition_view(const LinkDefinition& link) {
             {"topic_priorities", std::move(priorities)},
             {"keep_until_sent", link.keep_until_sent},
             {"compression", link.compression},
+            {"from_end", link.from_end},
+            {"from_ms", time_or_null(link.from_ms)},
             {"paused", link.paused},
             {"remote_mesh_key", or_null(link.remote_mesh_key)},
             {"public_key", or_null(link.public_key)},

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <array>
+#include <cstdint>
 #include <string_view>
 #include <utility>
 
@@ -12,6 +13,10 @@ namespace sedge {
 
 inline constexpr std::string_view kMqttSessionsTopic = "__mqtt_sessions";
 inline constexpr std::string_view kMqttRetainedTopic = "__mqtt_retained";
+// Of these and of the rules' topics, if the mesh has as many nodes.
+inline constexpr std::uint32_t kMqttReplicas = 3;
+// A node with an MQTT port advertises it. The value is a hash of the rules in its file.
+inline constexpr std::string_view kMqttLabel = "sedge.mqtt";
 
 static_assert(limits::kMaxBatchBytes == 4U << 20);
 inline constexpr std::array<std::pair<std::string_view, std::string_view>, 3> kMqttTopicSettings{

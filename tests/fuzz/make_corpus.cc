@@ -266,7 +266,7 @@ void add_cursors(const Corpus& corpus) {
     corpus.add("batch", "extension", encode_extension({BatchOrigin{"m", "s", {}, Offset{5}}, {"a"}, step}));
     node::Catalogue catalogue;
     node::Partition& log = *catalogue.add({TopicId{{1}}, "topic", 1, 1, {}}).partitions[0];
-    for (const Offset at : {Offset{0}, Offset{4}}) log.on_cursor_moved(node::OriginTable().change_by(step, at, 1));
+    for (const Offset at : {Offset{0}, Offset{4}}) log.on_cursor_moved(node::OriginTable().change_by({.step = step}, at, 1, 1));
     corpus.add("checkpoint", "cursors", node::encode_checkpoint(catalogue));
     corpus.add("checkpoint", "origin_table", log.origins->encode());
     corpus.add("checkpoint", "inheritance", node::encode_inheritance(log, Offset{2}));

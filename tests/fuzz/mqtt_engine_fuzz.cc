@@ -7,7 +7,7 @@
 #include <string>
 
 #include "node/gateway/mqtt/base/engine_limits.h"
-#include "node/gateway/mqtt/store/session_state.h"
+#include "schema/mqtt/session_record.h"
 #include "schema/record_batch.h"
 #include "tests/fuzz/fuzz_input.h"
 #include "tests/sim/mqtt/mqtt_world.h"

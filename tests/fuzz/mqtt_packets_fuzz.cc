@@ -4,7 +4,7 @@
 
 #include "node/gateway/mqtt/codec/packet_decoder.h"
 #include "node/gateway/mqtt/codec/packet_encoder.h"
-#include "node/gateway/mqtt/codec/topic_names.h"
+#include "schema/mqtt/topic_names.h"
 #include "tests/fuzz/fuzz_input.h"
 
 using namespace sedge;

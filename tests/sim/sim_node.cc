@@ -51,6 +51,7 @@ const char* name_of(node::EntryType type) {
         case node::EntryType::acceptor_made: return "acceptor_made";
         case node::EntryType::acceptor_record: return "acceptor_record";
         case node::EntryType::acceptor_fence: return "acceptor_fence";
+        case node::EntryType::links_sent: return "links_sent";
         case node::EntryType::members: return "members";
         case node::EntryType::disk_marks: return "disk_marks";
         case node::EntryType::machine_boot: return "machine_boot";

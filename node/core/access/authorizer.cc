@@ -47,8 +47,11 @@ class MissingPermission {
     Missing operator()(const OriginCursorsRequest& request) const {
         return on_topic(request.mesh_id.empty() ? Operation::read : Operation::write, request.topic);
     }
-    // A link's status names topics, and its patterns may match any.
-    Missing operator()(const ListLinksRequest& /*request*/) const { return on_topic(std::nullopt, kEveryTopic); }
+    Missing operator()(const OriginHistoryRequest& request) const { return on_topic(Operation::write, request.topic); }
+    // A link's status and a rule name topics, and a link's patterns may match any.
+    Missing operator()(const OneOf<ListLinksRequest, ListMqttRulesRequest> auto& /*request*/) const {
+        return on_topic(std::nullopt, kEveryTopic);
+    }
 
     Missing operator()(const GroupHeartbeatRequest& request) const {
         if (const Missing missing = on_group(Operation::read, request.group)) return missing;
@@ -138,7 +141,8 @@ bool Authorizer::admit_by_rule(const ConnectionId& from, const Request& request)
             if constexpr (ManagesUsers<Body>) {
                 return refuse(from, request, needs_admin(principal));
             } else if constexpr (OneOf<Body, ForceQuorumRequest, DiagnosticsRequest, CreateLinkRequest,
-                                       AlterLinkRequest, DeleteLinkRequest>) {
+                                       AlterLinkRequest, DeleteLinkRequest, AddMqttRuleRequest,
+                                       RemoveMqttRuleRequest>) {
                 // The node that forwards a request for diagnostics has authorized it.
                 if (std::is_same_v<Body, DiagnosticsRequest> && !from.is_client()) return true;
                 return refuse(from, request, needs_admin_for(api_name(request.body)));
@@ -162,9 +166,17 @@ std::optional<ConnectionId> Authorizer::with_member_owner(const ConnectionId& fr
     if (members.empty()) return std::nullopt;
     ConnectionId stamped = from;
     stamped.stamp.user = owner_hash(users_.name_of(from.principal));
-    stamped.stamp.manages_group = std::ranges::all_of(members, [&](const NamedMember& each) {
+    stamped.stamp.manages = std::ranges::all_of(members, [&](const NamedMember& each) {
         return allows(from, {Operation::manage, ResourceKind::group, each.group});
     });
+    return stamped;
+}
+
+std::optional<ConnectionId> Authorizer::with_cursor_owner(const ConnectionId& from, std::string_view topic) const {
+    if (!from.is_client() || from.principal.kind == Principal::Kind::anonymous) return std::nullopt;
+    ConnectionId stamped = from;
+    stamped.stamp.user = owner_hash(users_.name_of(from.principal));
+    stamped.stamp.manages = allows(from, {Operation::manage, ResourceKind::topic, topic});
     return stamped;
 }
 

@@ -27,6 +27,8 @@ class Authorizer {
 
     // The sender with its user in the stamp; nullopt unless a client with a user names a group's member.
     std::optional<ConnectionId> with_member_owner(const ConnectionId& from, const RequestBody& request) const;
+    // The same for a request that reads or moves a cursor of this topic.
+    std::optional<ConnectionId> with_cursor_owner(const ConnectionId& from, std::string_view topic) const;
 
     // True if permissions limit what the sender may do with topics and groups.
     bool is_restricted(const ConnectionId& from) const {

@@ -64,6 +64,8 @@ void UserService::on_edit(Now now, const ConnectionId& from, std::uint64_t corre
             {ErrorCode::invalid_config, "this is the key of the mesh or of its admin; a user needs a key of its own"});
     }
     Status status = check_mesh(now);
+    if (status.ok() && edit->user.find(':') != std::string::npos)
+        status = cluster_.check_level_3("store a user name with ':'");
     if (status.ok()) status = check_capacity(now, *edit);
     if (status.ok()) status = time_revocation(now, *edit);
     if (!status.ok()) return responder_.reject(from, correlation_id, std::move(status));

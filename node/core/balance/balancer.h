@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <string>
 #include <vector>
 
 #include "node/core/balance/balance_service.h"
@@ -30,6 +31,19 @@ class Balancer final : public Part, public ProblemSource {
     RetirementKeeper& retirements() { return retirements_; }
     LoadSurvey& survey() { return survey_; }
     BalanceService& requests() { return requests_; }
+
+    // What `sedge node remove` needs beside the name of this dead node.
+    struct RemovalNeeds {
+        bool another_node = false;
+        bool accepted_loss = false;
+    };
+    RemovalNeeds needs_to_remove(const std::string& node) const {
+        Vacancies vacancies = vacancies_of(retirements_.value());
+        vacancies[node] = {Vacancy::Kind::removal, 0, true};
+        const Evacuation plan = planner_.plan(vacancies);
+        return {plan.obstacles.contains(node),
+                !plan.recoveries.empty() || std::ranges::any_of(plan.moves, &PlannedMove::abandons)};
+    }
 
     void on_tick(Now now) override {
         requests_.on_tick(now);

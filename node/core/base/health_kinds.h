@@ -79,6 +79,7 @@ inline constexpr std::array kRows{
     HealthRow{"replicas_differ", Severity::problem, Witness::node, Names::subject_topic},
     HealthRow{"records_damaged", Severity::problem, Witness::mesh, Names::subject_topic, true},
     HealthRow{"records_lost", Severity::notice, Witness::several, Names::subject_topic},
+    HealthRow{"restore_unfinished", Severity::problem, Witness::node, Names::subject_topic},
     HealthRow{"groups_on_one_node", Severity::notice, Witness::mesh, Names::any_topic},
     // Storage
     HealthRow{"compaction_lacks_space", Severity::problem, Witness::node, Names::subject_topic},
@@ -101,10 +102,15 @@ inline constexpr std::array kRows{
     HealthRow{"certificate_expiring", Severity::notice, Witness::node, Names::nothing, false, kFeatureLevel3},
     HealthRow{"certificate_unusable", Severity::problem, Witness::node, Names::nothing},
     HealthRow{"zmq_stuck", Severity::problem, Witness::node, Names::any_topic},
+    HealthRow{"zmq_dropping", Severity::notice, Witness::node, Names::any_topic, false, kFeatureLevel3},
+    HealthRow{"mqtt_rules_differ", Severity::problem, Witness::mesh, Names::nothing},
+    HealthRow{"mqtt_not_stored", Severity::problem, Witness::node, Names::nothing},
+    HealthRow{"mqtt_gap", Severity::notice, Witness::node, Names::nothing, false, kFeatureLevel3},
     // Links
     HealthRow{"link_stalled", Severity::problem, Witness::mesh, Names::any_topic},
     HealthRow{"link_gap", Severity::notice, Witness::mesh, Names::any_topic},
     HealthRow{"copy_gap", Severity::notice, Witness::node, Names::subject_topic},
+    HealthRow{"copy_cloned", Severity::problem, Witness::node, Names::subject_topic},
     HealthRow{"link_secret_unsealed", Severity::notice, Witness::mesh, Names::any_topic},
     // The list itself
     HealthRow{"more_problems", Severity::notice, Witness::node, Names::nothing},

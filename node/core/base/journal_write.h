@@ -54,6 +54,7 @@ enum class EntryType : std::uint8_t {
         17,  // payload: during which start of the machine what follows is written; 0: the process has ended cleanly
     running_time = 18,  // payload: the node's running time in ms, which dates the batches behind it; see
                         // running_clock.h. Feature level 2
+    links_sent = 23,    // payload: how far links have sent the logs, see sent_offsets.h; repeated after each checkpoint
 };
 
 struct JournalEntry {

@@ -12,6 +12,7 @@
 #include "node/core/base/membership_options.h"
 #include "schema/access.h"
 #include "schema/ids.h"
+#include "schema/mqtt_rules.h"
 #include "schema/version.h"
 
 namespace sedge::node {
@@ -61,6 +62,7 @@ struct BrokerOptions {
     std::uint64_t replace_voter_ms =
         30'000;  // a voter that is dead for so long gives its vote to another node, if there is one
     std::uint32_t default_replicas = 1;               // of a topic whose creator names no number
+    std::vector<MqttRule> mqtt_file_rules;            // of the configuration file, on a node with an MQTT port
     std::uint64_t move_bytes_per_second = 32u << 20;  // that this node sends for moves, unless a move names a rate
     std::uint64_t rebuild_after_ms =
         UINT64_MAX;                             // the replicas of a node that is dead for so long are rebuilt elsewhere

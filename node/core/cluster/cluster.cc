@@ -5,6 +5,7 @@
 #include <charconv>
 #include <utility>
 
+#include "node/core/base/feature_level.h"
 #include "node/core/base/log_entries.h"
 #include "node/core/base/mesh_limits.h"
 
@@ -247,6 +248,14 @@ void Cluster::raise_feature_level(std::uint64_t level) {
     if (level <= feature_level_) return;
     feature_level_ = static_cast<std::uint32_t>(std::min<std::uint64_t>(level, options_.feature_level));
     if (feature_level_ >= kFeatureLevel2) registers_->send_summaries();
+}
+
+Status Cluster::check_level_3(std::string_view what) const {
+    if (feature_level() >= kFeatureLevel3) return {};
+    if (lowest_feature_level(members()) >= kFeatureLevel3)
+        return {ErrorCode::busy, "the mesh is about to raise its feature level; try again"};
+    return {ErrorCode::invalid_config,
+            "a node of the mesh is too old to " + std::string(what) + "; upgrade all nodes first"};
 }
 
 }  // namespace sedge::node

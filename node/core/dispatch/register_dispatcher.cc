@@ -16,29 +16,33 @@ void RegisterDispatcher::apply_updates(Now now) {
         const RegisterValue value = known->value;  // a copy, because applying it may change the registers
         if (is_topic_key(key)) {
             if (postponed.contains(key)) continue;
-            if (!stale_.may_apply(now, value) || !topics_.on_topic_register(now, key, value)) postponed.insert(key);
+            if (!to_.stale.may_apply(now, value) || !to_.topics.on_topic_register(now, key, value))
+                postponed.insert(key);
         } else if (const auto partition = partition_of_register(key)) {
-            replicas_.on_partition_register(now, *partition, value);
+            to_.replicas.on_partition_register(now, *partition, value);
         } else if (const auto node = node_of_life(key)) {
-            fencing_.on_node_register(now, *node, value);
+            to_.fencing.on_node_register(now, *node, value);
         } else if (user_of_register(key)) {
-            users_.on_user_register(key, value);
+            to_.users.on_user_register(key, value);
         } else if (user_of_revocation(key)) {
-            revocations_.on_register(key, value);
+            to_.revocations.on_register(key, value);
         } else if (key == kFeatureLevelKey) {
             cluster_.on_feature_level(value);
         } else if (key == kRetirementsKey) {
-            balancer_.retirements().on_register(now, value);
+            to_.balancer.retirements().on_register(now, value);
         } else if (key == kLinksKey) {
-            links_.on_register(now, value);
+            to_.links.on_register(now, value);
+        } else if (key == kMqttRulesKey) {
+            to_.mqtt_rules.on_register(value);
         } else if (key == kVotersKey) {
-            stale_.on_voters(now);
-            if (quorum_.on_voters(now)) {  // the stored users and links must be confirmed again
-                users_.load(now);
-                revocations_.load(now);
-                links_.load(now);
+            to_.stale.on_voters(now);
+            if (to_.quorum.on_voters(now)) {  // the stored users, links and rules must be confirmed again
+                to_.users.load(now);
+                to_.revocations.load(now);
+                to_.links.load(now);
+                to_.mqtt_rules.load(now);
             }
-            fencing_.review(now);
+            to_.fencing.review(now);
         }
     }
     for (const RegisterKey& key : postponed) cluster_.retry_update(key);

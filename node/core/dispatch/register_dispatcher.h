@@ -9,41 +9,36 @@
 #include "node/core/replication/replica_manager.h"
 #include "node/core/requests/quorum_service.h"
 #include "node/core/startup/startup_fencing.h"
+#include "node/core/topics/mqtt_rules.h"
 #include "node/core/topics/stale_topics.h"
 #include "node/core/topics/topic_applier.h"
 
 namespace sedge::node {
 
+// The parts that keep registers.
+struct RegisterReceivers {
+    StartupFencing& fencing;
+    ReplicaManager& replicas;
+    TopicApplier& topics;
+    UserApplier& users;
+    RevocationKeeper& revocations;
+    Balancer& balancer;
+    StaleTopics& stale;
+    QuorumService& quorum;
+    Links& links;
+    MqttRules& mqtt_rules;
+};
+
 class RegisterDispatcher {
   public:
-    RegisterDispatcher(Cluster& cluster, StartupFencing& fencing, ReplicaManager& replicas, TopicApplier& topics,
-                       UserApplier& users, RevocationKeeper& revocations, Balancer& balancer, StaleTopics& stale,
-                       QuorumService& quorum, Links& links)
-        : cluster_(cluster),
-          fencing_(fencing),
-          replicas_(replicas),
-          topics_(topics),
-          users_(users),
-          revocations_(revocations),
-          balancer_(balancer),
-          stale_(stale),
-          quorum_(quorum),
-          links_(links) {}
+    RegisterDispatcher(Cluster& cluster, const RegisterReceivers& receivers) : cluster_(cluster), to_(receivers) {}
 
     // Applies the newest known value of each updated register. An update that cannot be applied now stays queued.
     void apply_updates(Now now);
 
   private:
     Cluster& cluster_;
-    StartupFencing& fencing_;
-    ReplicaManager& replicas_;
-    TopicApplier& topics_;
-    UserApplier& users_;
-    RevocationKeeper& revocations_;
-    Balancer& balancer_;
-    StaleTopics& stale_;
-    QuorumService& quorum_;
-    Links& links_;
+    const RegisterReceivers to_;
 };
 
 }  // namespace sedge::node

@@ -15,10 +15,25 @@ void RequestDispatcher::on_request(Now now, const ConnectionId& from, InboundMes
     const auto& request = std::get<Request>(decoded);
     // This comes first, because a forwarded request does not carry the principal.
     if (!authorizer_.admit(from, request)) return;
-    const std::optional<ConnectionId> stamped = authorizer_.with_member_owner(from, request.body);
+    if (from.stamp.expires_ms != 0 && now.monotonic_ms > from.stamp.expires_ms) {
+        return responder_.reject(from, request.correlation_id,
+                                 {ErrorCode::busy, "the request has waited too long for the node; try again"});
+    }
+    const std::optional<ConnectionId> stamped = with_owner(from, request, message);
     const ConnectionId& sender = stamped ? *stamped : from;
     if (router_.route_elsewhere(now, sender, request, message)) return;
     serve(now, sender, request, message);
+}
+
+std::optional<ConnectionId> RequestDispatcher::with_owner(const ConnectionId& from, const Request& request,
+                                                          InboundMessage& message) const {
+    if (const auto* produce = std::get_if<ProduceRequest>(&request.body)) {
+        const ByteView batch = message.frames() > 1 ? message.bytes(1) : message.bytes(0).subspan(request.header_bytes);
+        return may_be_copy(batch) ? authorizer_.with_cursor_owner(from, produce->topic) : std::nullopt;
+    }
+    if (const auto* history = std::get_if<OriginHistoryRequest>(&request.body))
+        return authorizer_.with_cursor_owner(from, history->topic);
+    return authorizer_.with_member_owner(from, request.body);
 }
 
 void RequestDispatcher::reject_undecodable(const ConnectionId& from, const RequestError& error) {
@@ -116,6 +131,17 @@ void RequestDispatcher::serve(Now now, const ConnectionId& from, const Request& 
                 if (!admit_other(from, id)) return;
                 const Result<OriginCursorsResponse> cursors = to_.produce.origin_cursors(body);
                 cursors.ok() ? responder_.respond(from, id, *cursors) : responder_.reject(from, id, cursors.status());
+            },
+            [&](const OriginHistoryRequest& body) {
+                if (!admit_other(from, id)) return;
+                const Result<OriginHistoryResponse> history = to_.produce.origin_history(from.stamp, body);
+                history.ok() ? responder_.respond(from, id, *history) : responder_.reject(from, id, history.status());
+            },
+            [&](const OneOf<AddMqttRuleRequest, RemoveMqttRuleRequest> auto& body) {
+                if (admit_admin(from, id)) to_.mqtt_rules.on_request(now, from, id, body);
+            },
+            [&](const ListMqttRulesRequest& body) {
+                if (admit_other(from, id)) to_.mqtt_rules.on_request(now, from, id, body);
             },
             [&](const OneOf<CreateLinkRequest, AlterLinkRequest, DeleteLinkRequest> auto& body) {
                 if (admit_admin(from, id)) to_.links.edits().on_request(now, from, id, body);

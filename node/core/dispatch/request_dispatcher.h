@@ -47,6 +47,7 @@ struct RequestReceivers {
     ProduceManyService& produce_many;
     FetchManyService& fetch_many;
     Links& links;
+    MqttRules& mqtt_rules;
 };
 
 class RequestDispatcher {
@@ -69,6 +70,9 @@ class RequestDispatcher {
     const Counters& counters() const { return counters_; }
 
   private:
+    // The sender with its user in the stamp, if the request acts on something that belongs to a user.
+    std::optional<ConnectionId> with_owner(const ConnectionId& from, const Request& request,
+                                           InboundMessage& message) const;
     void reject_undecodable(const ConnectionId& from, const RequestError& error);
     void serve(Now now, const ConnectionId& from, const Request& request, InboundMessage& message);
     // Each of these includes the one before it, and rejects the request if it returns false.

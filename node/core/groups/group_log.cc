@@ -220,7 +220,7 @@ void GroupLog::on_request(Now now, Topic& topic, const ConnectionId& from, const
 }
 
 Status GroupLog::check_owners(const RequestStamp& stamp, const RequestBody& request) const {
-    if (stamp.user == 0 || stamp.manages_group) return {};
+    if (stamp.user == 0 || stamp.manages) return {};
     const ConsumerGroups& groups = term_.coordinator->groups();
     for (const NamedMember& each : members_named_by(request)) {
         const auto group = groups.find(each.group);

@@ -21,6 +21,14 @@ void MemberHealth::add_problems(Now now, std::vector<HealthProblem>& all) const 
     add_other_mesh_problems(now, all);
 }
 
+std::string MemberHealth::removal_advice(const std::string& node) const {
+    const auto [another_node, accepted_loss] = balancer_.needs_to_remove(node);
+    const std::string command = "sedge node remove " + node +
+                                (accepted_loss ? " --accept-loss, which gives up the records that only it has" : "");
+    return another_node ? "its replicas need another node, so join one (sedged --join), and then run " + command
+                        : command;
+}
+
 void MemberHealth::add_member_problems(const std::vector<Member>& members, std::vector<HealthProblem>& all) const {
     std::map<std::string, std::vector<std::string>> names_by_version;
     for (const Member& each : members) {
@@ -29,9 +37,8 @@ void MemberHealth::add_member_problems(const std::vector<Member>& members, std::
         if (each.state == MemberState::dead && name_owner.id == each.id)
             all.push_back({HealthKind("node_dead"), facts.name,
                            "it does not answer at " + facts.peer_address +
-                               ": start it again, or join a new node of the same name. If it is gone for good: "
-                               "sedge node remove " +
-                               facts.name +
+                               ": start it again, or join a new node of the same name. If it is gone for good: " +
+                               removal_advice(facts.name) +
                                ". If it runs, make that address reachable, or tell others a better one (--advertise)"});
         if (!each.is_living()) continue;
         if (name_owner.id != each.id)

@@ -3,6 +3,7 @@
 
 #include <vector>
 
+#include "node/core/balance/balancer.h"
 #include "node/core/base/options.h"
 #include "node/core/base/part.h"
 #include "node/core/cluster/cluster.h"
@@ -13,12 +14,13 @@ namespace sedge::node {
 
 class MemberHealth final : public ProblemSource {
   public:
-    MemberHealth(const BrokerOptions& options, const Cluster& cluster, const PeerNotes& notes)
-        : options_(options), cluster_(cluster), notes_(notes) {}
+    MemberHealth(const BrokerOptions& options, const Cluster& cluster, const PeerNotes& notes, const Balancer& balancer)
+        : options_(options), cluster_(cluster), notes_(notes), balancer_(balancer) {}
 
     void add_problems(Now now, std::vector<HealthProblem>& all) const override;
 
   private:
+    std::string removal_advice(const std::string& node) const;
     void add_member_problems(const std::vector<Member>& members, std::vector<HealthProblem>& all) const;
     void add_two_nodes_notice(const std::vector<Member>& members, std::vector<HealthProblem>& all) const;
     void add_clock_problems(const std::vector<Member>& members, std::vector<HealthProblem>& all) const;
@@ -28,6 +30,7 @@ class MemberHealth final : public ProblemSource {
     const BrokerOptions& options_;
     const Cluster& cluster_;
     const PeerNotes& notes_;
+    const Balancer& balancer_;
 };
 
 }  // namespace sedge::node

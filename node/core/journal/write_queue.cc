@@ -21,6 +21,7 @@ bool entry_needs_sync(EntryType type) {
         // A restart works correctly from an older value of these.
         case EntryType::watermark:
         case EntryType::running_time:
+        case EntryType::links_sent:
         case EntryType::disk_marks: return false;
         // The journal reuses the files of released records.
         case EntryType::log_start:

@@ -1,32 +1,28 @@
 // The links as this node knows them. Every node stores the value that it applies, so that after a restart it runs the
 // links and holds their records without reaching a peer.
-//
-// A voter's disk may also hold a value that was accepted but never chosen. So the node asks the voters about a restored
-// value if no peer confirms it.
 #pragma once
 
 #include <cstdint>
 #include <vector>
 
-#include "node/core/cluster/cluster.h"
+#include "node/core/cluster/stored_register.h"
 #include "node/core/links/link_register.h"
 
 namespace sedge::node {
 
 class LinkDirectory {
   public:
-    // Peers usually report the chosen value within this time.
-    static constexpr std::uint64_t kConfirmAfterMs = 5'000;
     // A node that reaches no majority never finishes its startup. After this time it goes by the links that it has.
     static constexpr std::uint64_t kLearnLinksMs = 30'000;
 
-    LinkDirectory(const Lifecycle& lifecycle, Cluster& cluster) : lifecycle_(lifecycle), cluster_(cluster) {}
+    LinkDirectory(const Lifecycle& lifecycle, Cluster& cluster)
+        : lifecycle_(lifecycle), stored_(cluster, kLinksKey, encode_link_register({.revision = 1})) {}
 
     // Restores the links from the acceptor's state. Call it after Cluster::start(), and after a forced quorum.
     void start(Now now);
     void on_register(ByteView value);
     void on_tick(Now now);
-    std::uint64_t next_tick_ms() const { return confirm_at_ms_; }
+    std::uint64_t next_tick_ms() const { return stored_.next_tick_ms(); }
 
     const LinkRegister& value() const { return value_; }
     const std::vector<StoredLink>& all() const { return value_.links; }
@@ -39,10 +35,9 @@ class LinkDirectory {
     void apply(ByteView value);
 
     const Lifecycle& lifecycle_;
-    Cluster& cluster_;
+    StoredRegister stored_;
     LinkRegister value_;
     std::uint64_t version_ = 0;
-    std::uint64_t confirm_at_ms_ = UINT64_MAX;
     bool has_waited_ = false;
 };
 

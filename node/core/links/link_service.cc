@@ -30,6 +30,7 @@ void LinkService::on_request(Now now, const ConnectionId& from, std::uint64_t co
                              const CreateLinkRequest& request) {
     Status status = check_link(request.link);
     if (status.ok()) status = check_remotes(request.link);
+    if (status.ok()) status = check_start(request.link);
     if (status.ok()) status = check_capacity(now);
     if (!status.ok()) return responder_.reject(from, correlation_id, std::move(status));
     Result<std::vector<SealedSecret>> secrets = keyring_.seal(request.link, request.secret_key);
@@ -70,6 +71,11 @@ Status LinkService::check_mesh(Now now) const {
         return {ErrorCode::unconfirmed, "nothing was changed: " + voters_.advice_without_majority()};
     if (cluster_.feature_level() >= kFeatureLevel2) return {};
     return {ErrorCode::busy, "the mesh is about to raise its feature level; try again"};
+}
+
+Status LinkService::check_start(const LinkDefinition& link) const {
+    if (!link.from_end && link.from_ms == 0) return {};
+    return cluster_.check_level_3("start a link at the end or at a time");
 }
 
 // The runner notices other addresses of this mesh by the mesh id, once it has connected.

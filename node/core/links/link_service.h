@@ -21,6 +21,7 @@ class LinkService {
   private:
     void propose(Now now, const ConnectionId& from, std::uint64_t correlation_id, LinkEdit edit);
     Status check_mesh(Now now) const;
+    Status check_start(const LinkDefinition& link) const;
     Status check_remotes(const LinkDefinition& link) const;
     Status check_capacity(Now now);
 

@@ -39,6 +39,20 @@ void LinkStatuses::update(Now now, LinkStatus status, bool has_topics) {
             known.sent[{topic.topic_id, each.partition}] = each.sent;
     }
     known.topics = std::move(topics);
+    if (stored_.may_store(now)) store_sent(now);
+}
+
+void LinkStatuses::store_sent(Now now) {
+    std::map<SentOffsets::Key, Offset> sent = stored_.all();
+    std::vector<std::uint64_t> holding;
+    for (const StoredLink& each : directory_.all()) {
+        if (!each.definition.keep_until_sent) continue;
+        const auto known = known_.find(holding.emplace_back(each.definition.id));
+        if (known == known_.end()) continue;
+        for (const auto& [partition, offset] : known->second.sent) sent[{known->first, partition}] = offset;
+    }
+    std::erase_if(sent, [&](const auto& each) { return std::ranges::count(holding, each.first.first) == 0; });
+    stored_.store(now, sent);
 }
 
 void LinkStatuses::on_new_runner() {
@@ -87,11 +101,12 @@ std::optional<Offset> LinkStatuses::held_from(const Topic& topic, PartitionIndex
     for (const StoredLink& each : directory_.all()) {
         const LinkDefinition& link = each.definition;
         if (!link.keep_until_sent || !link_matches(link.push, name)) continue;
-        const auto known = known_.find(link.id);
-        if (known == known_.end()) return Offset{};
-        const auto sent = known->second.sent.find({topic.description.id, partition});
-        if (sent == known->second.sent.end()) return Offset{};
-        lowest = std::min(lowest.value_or(sent->second), sent->second);
+        Offset sent = stored_.find(link.id, *topic.partitions[partition.value]);
+        if (const auto known = known_.find(link.id); known != known_.end()) {
+            const auto reported = known->second.sent.find({topic.description.id, partition});
+            if (reported != known->second.sent.end()) sent = reported->second;
+        }
+        lowest = std::min(lowest.value_or(sent), sent);
     }
     return lowest;
 }

@@ -1,8 +1,7 @@
 // The newest status of each link that this node has, from its own runner or from the node that runs the links. From
 // them follows what retention must hold.
 //
-// Statuses are not stored. After a restart a node therefore holds all records of a pushed topic until the link has
-// read the far side's cursors again.
+// While a link does not report a partition, as after a restart, the partition is held from its stored offset.
 #pragma once
 
 #include <cstdint>
@@ -11,6 +10,7 @@
 
 #include "node/core/links/link_directory.h"
 #include "node/core/log/log_holds.h"
+#include "node/core/log/sent_offsets.h"
 
 namespace sedge::node {
 
@@ -21,7 +21,7 @@ class LinkStatuses final : public LogHolds {
     // Of one link. Further stalled topics keep only their reason, so that a response fits a frame.
     static constexpr std::size_t kMaxStallMessages = 100;
 
-    explicit LinkStatuses(const LinkDirectory& directory) : directory_(directory) {}
+    LinkStatuses(const LinkDirectory& directory, SentOffsets& stored) : directory_(directory), stored_(stored) {}
 
     // `has_topics`: false if `status.topics` was left out; the known ones then stay.
     void update(Now now, LinkStatus status, bool has_topics);
@@ -44,7 +44,10 @@ class LinkStatuses final : public LogHolds {
         std::uint64_t stalled_ms = 0;          // monotonic; since when the state is `stalled`
     };
 
+    void store_sent(Now now);
+
     const LinkDirectory& directory_;
+    SentOffsets& stored_;
     std::map<std::uint64_t, Known> known_;  // by LinkDefinition::id
 };
 

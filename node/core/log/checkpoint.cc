@@ -289,12 +289,12 @@ std::optional<ProducerTable> decode_producers(ByteView bytes) {
     return table;
 }
 
-Buffer encode_inheritance(const Partition& partition, Offset start) {
+Buffer encode_inheritance(const Partition& partition, Offset start, bool with_history) {
     Buffer producers = encode_producers_below(partition.producers, start);
     const OriginTable origins = partition.origins == nullptr ? OriginTable{} : partition.origins->table_below(start);
     if (origins.empty()) return producers;
     Buffer out;
-    MsgpackWriter(out).bin(origins.encode());
+    MsgpackWriter(out).bin(origins.encode({}, with_history));
     out.insert(out.end(), producers.begin(), producers.end());
     return out;
 }

@@ -43,7 +43,7 @@ struct Inheritance {
     std::optional<OriginTable> origins{};
 };
 // Empty if there is nothing to inherit.
-Buffer encode_inheritance(const Partition& partition, Offset start);
+Buffer encode_inheritance(const Partition& partition, Offset start, bool with_history = true);
 std::optional<Inheritance> decode_inheritance(ByteView bytes);
 
 // Fills an empty catalogue. storage_failed if the bytes are no checkpoint; then the catalogue is empty.

@@ -4,6 +4,8 @@
 //   partitions                  1/4    creating or altering a topic is rejected beyond it
 //   exact aborted ranges        1/32   a checkpoint sums up the ranges that do not fit
 //   cursors of copies           1/32   a new origin is rejected beyond it
+//   what cursors have passed    1/32   a cursor that moves forgets its oldest epochs and ranges
+//   offsets sent by links       1/64   those that do not fit are not stored
 //
 // Producers (log_appender.cc), open transactions (open_transactions.cc) and gaps (offset_gaps.cc) have shares too.
 #pragma once
@@ -26,5 +28,7 @@ constexpr std::uint64_t partition_bytes(std::uint64_t segment_bytes) {
 }
 constexpr std::uint64_t aborted_ranges(std::uint64_t segment_bytes) { return segment_bytes / 32 / kAbortedRangeBytes; }
 constexpr std::uint64_t cursor_bytes(std::uint64_t segment_bytes) { return segment_bytes / 32; }
+constexpr std::uint64_t cursor_past_bytes(std::uint64_t segment_bytes) { return segment_bytes / 32; }
+constexpr std::uint64_t sent_bytes(std::uint64_t segment_bytes) { return segment_bytes / 64; }
 
 }  // namespace sedge::node::checkpoint_budget

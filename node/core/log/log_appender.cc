@@ -54,7 +54,9 @@ std::optional<CursorStep> cursor_step_of(const BatchHeader& header, ByteView bat
 }
 
 std::uint64_t cursor_entry_bytes(const std::optional<CursorStep>& step) {
-    return step ? journal_entry_bytes(OriginTable::stored_bytes(step->mesh_id, step->topic)) : 0;
+    return step
+               ? journal_entry_bytes(OriginTable::stored_bytes(step->mesh_id, step->topic) + OriginTable::kHistoryBytes)
+               : 0;
 }
 
 }  // namespace
@@ -200,13 +202,15 @@ void LogAppender::append_batch(Now now, Topic& topic, Partition& partition, Shar
 
 // In the batch's own write, so that a crash keeps both or neither.
 void LogAppender::store_cursor(Now now, Partition& partition, const BatchHeader& header, ByteView batch) {
-    const auto step = cursor_step_of(header, batch);
+    const auto extension = read_extension(header, batch);
+    const auto step = extension.ok() ? extension->step : std::nullopt;
     if (!step) return;
     const std::uint64_t time_ms = header.append_time_ms == kNoAppendTime ? now.wall_ms : header.append_time_ms;
     const OriginTable none;
     const OriginTable& table = partition.origins == nullptr ? none : *partition.origins;
-    const OriginTable change = table.change_by(*step, header.base_offset, time_ms);
+    const OriginTable change = table.change_by(*extension, header.base_offset, header.count, time_ms);
     partition.on_cursor_moved(change);
+    if (origins_.has_too_much_past(writes_.segment().size_bytes())) partition.origins->shrink_past(*step);
     origins_.update(partition);
     writes_.append({EntryType::cursor_moved, partition.id, header.base_offset, SharedBytes::take(change.encode())});
 }

@@ -96,6 +96,13 @@ Status set_timestamps(TopicConfig& config, std::string_view value) {
     return {};
 }
 
+Status set_ancestors(TopicConfig& config, std::string_view value) {
+    auto ancestors = parse_ancestors(value);
+    if (!ancestors) return wrong(kRestoredFrom, value, "none; sedge restore sets all other values");
+    config.ancestors = std::move(*ancestors);
+    return {};
+}
+
 std::string time_or_unlimited(std::optional<std::uint64_t> time_ms) { return time_ms ? format_duration_ms(*time_ms) : "-1"; }
 
 struct SettingAccess {
@@ -132,6 +139,7 @@ bool is_listed(const TopicConfig& config, std::size_t index) {
 }  // namespace
 
 Status set_config(TopicConfig& config, std::string_view key, std::string_view value) {
+    if (key == kRestoredFrom) return set_ancestors(config, value);
     if (value.size() > limits::kMaxConfigValueBytes)
         return wrong(excerpt(key), value, "at most " + std::to_string(limits::kMaxConfigValueBytes) + " characters");
     for (const SettingAccess& access : kSettingAccess)
@@ -148,6 +156,7 @@ std::vector<std::pair<std::string, std::string>> config_pairs(const TopicConfig&
     std::vector<std::pair<std::string, std::string>> pairs;
     for (std::size_t i = 0; i < kSettingAccess.size(); ++i)
         if (is_listed(config, i)) pairs.emplace_back(kSettingAccess[i].name, kSettingAccess[i].text(config));
+    if (!config.ancestors.empty()) pairs.emplace_back(kRestoredFrom, format_ancestors(config.ancestors));
     std::ranges::sort(pairs);
     return pairs;
 }

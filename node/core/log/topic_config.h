@@ -10,6 +10,7 @@
 
 #include "schema/limits.h"
 #include "schema/status.h"
+#include "schema/topics/topic_ancestors.h"
 
 namespace sedge {
 struct TopicSetting;
@@ -29,6 +30,7 @@ struct TopicConfig {
     std::uint64_t tombstone_retention_ms = 24ull * 3600 * 1000;
     std::uint64_t compaction_lag_ms = 0;                                  // younger records are not compacted
     std::optional<std::uint64_t> max_compaction_lag_ms{};                 // a record gets its pass within this time
+    TopicAncestors ancestors{};                                           // restored_from; feature level 3
     bool operator==(const TopicConfig&) const = default;
 };
 

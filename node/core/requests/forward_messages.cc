@@ -39,7 +39,7 @@ Buffer encode_forward_header(const ForwardHeader& header) {
     writer.array(stamp.user == 0 ? kForwardHeaderFields : kFieldsWithUser);
     write_uints(writer, {header.ticket, header.deadline->nonce, header.deadline->ms, stamp.connection, stamp.sequence,
                          stamp.sent_after_ms, stamp.client, stamp.raises_epoch ? 1U : 0U});
-    if (stamp.user != 0) write_uints(writer, {stamp.user, stamp.manages_group ? 1U : 0U});
+    if (stamp.user != 0) write_uints(writer, {stamp.user, stamp.manages ? 1U : 0U});
     return out;
 }
 
@@ -52,7 +52,7 @@ std::optional<ForwardHeader> decode_forward_header(ByteView bytes) {
     RequestStamp stamp{connection, sequence, sent_after_ms, static_cast<std::uint32_t>(client), raises_epoch != 0};
     if (const auto with_user = read_leading_numbers<kFieldsWithUser>(bytes)) {
         stamp.user = (*with_user)[kForwardHeaderFields];
-        stamp.manages_group = with_user->back() != 0;
+        stamp.manages = with_user->back() != 0;
     }
     return ForwardHeader{ticket, PeerTime{nonce, deadline_ms}, stamp};
 }

@@ -30,8 +30,8 @@ ForwardFence::Deadline deadline_for(const ConnectionId& from, const Request& req
                           },
                           // A stamp travels only with a deadline.
                           [&](const OneOf<FetchRequest, FetchManyRequest, ListOffsetsRequest, OriginCursorsRequest,
-                                          ListGroupsRequest, DescribeGroupRequest, ListTransactionsRequest,
-                                          ClassicHeartbeatRequest, DiagnosticsRequest> auto&) {
+                                          OriginHistoryRequest, ListGroupsRequest, DescribeGroupRequest,
+                                          ListTransactionsRequest, ClassicHeartbeatRequest, DiagnosticsRequest> auto&) {
                               return from.stamp.is_ordered() || from.stamp.user != 0 ? Deadline::patient
                                                                                      : Deadline::none;
                           },

@@ -154,11 +154,13 @@ void MetadataService::on_describe_topic(Now now, const ConnectionId& from, std::
     const Topic* topic = catalogue_.find(request.topic);
     if (topic == nullptr) return responder_.reject(from, correlation_id, no_topic(request.topic));
     const std::vector<NodeId> leaders = from.is_client() ? remote_leaders(*topic) : std::vector<NodeId>();
+    const bool with_ancestors = request.operation == Operation::read || request.operation == Operation::write;
     if (leaders.empty() || !forwarder_.has_capacity_for(leaders.size()))
-        return responder_.respond(from, correlation_id, TopicResponse{describer_.details(*topic)});
+        return responder_.respond(from, correlation_id, TopicResponse{describer_.details(*topic, with_ancestors)});
     const std::uint64_t query =
         forwarder_.query(now.monotonic_ms + cluster_.query_timeout_ms(), leaders, correlation_id, request, *this);
-    pending_.emplace(query, PendingDescription{from, correlation_id, topic->description.id, leaders.size(), {}});
+    pending_.emplace(
+        query, PendingDescription{from, correlation_id, topic->description.id, leaders.size(), {}, with_ancestors});
 }
 
 std::vector<NodeId> MetadataService::remote_leaders(const Topic& topic) const {
@@ -196,7 +198,7 @@ void MetadataService::finish(const PendingDescription& description) {
     if (topic == nullptr) return responder_.reject(description.from, description.correlation_id, topic_deleted());
     if (!responder_.accounts().may_ask(description.from))
         return responder_.reject(description.from, description.correlation_id, unread_answers());
-    TopicInfo info = describer_.details(*topic);
+    TopicInfo info = describer_.details(*topic, description.with_ancestors);
     for (const LeaderLog& log : description.logs) {
         if (log.partition.value >= info.partitions.size()) continue;
         PartitionInfo& partition = info.partitions[log.partition.value];

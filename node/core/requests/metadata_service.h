@@ -46,6 +46,7 @@ class MetadataService final : private QueryListener {
         TopicId topic;
         std::size_t awaited_leaders = 0;
         std::vector<LeaderLog> logs;
+        bool with_ancestors = false;
     };
 
     std::vector<NodeInfo> nodes(const ConnectionId& client) const;

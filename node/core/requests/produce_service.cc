@@ -49,6 +49,13 @@ Status cursor_differs(const OriginCursor& cursor, const OriginCursor& expected) 
                                                   cursor_text(expected) + "; nothing was stored"};
 }
 
+// A record below the end of the restored ones would pass for one of the backup's.
+Status check_restored(const Topic& topic, const Partition& partition) {
+    if (partition.end >= restored_end(topic.description.config.ancestors, partition.id.partition)) return {};
+    return {ErrorCode::busy,
+            "topic '" + topic.description.name + "' takes no records until `sedge restore` has finished with it"};
+}
+
 }  // namespace
 
 ProduceService::ProduceService(const CoreContext& context, Responder& responder, WriteQueue& writes,
@@ -123,6 +130,7 @@ Status ProduceService::produce_record(const Call& call, Topic& topic) {
     if (!writes_.segment().is_storable(batch_bytes)) return too_large_for_segment(options_);
     Partition& partition = *topic.partition(router_.choose_partition(call.from, request, topic));
     if (Status status = replicas_.admit(call.now, topic, partition, request.acks); !status.ok()) return status;
+    if (Status status = check_restored(topic, partition); !status.ok()) return status;
     if (topic.description.config.stamps_time) {
         // The coalescer makes batches of version 1, which cannot say that the leader has set the time.
         if (!request.headers) headers_.clear();
@@ -148,6 +156,8 @@ Status ProduceService::produce_batch(const Call& call, Topic& topic, InboundMess
     }
     Partition& partition = *topic.partition(router_.choose_partition(call.from, call.request, topic));
     if (Status status = replicas_.admit(call.now, topic, partition, call.request.acks); !status.ok()) return status;
+    if (Status status = call.request.at_offset ? Status{} : check_restored(topic, partition); !status.ok())
+        return status;
     if (Status status = abort_fence_.admit(call.now.monotonic_ms, call.from.stamp, partition, header); !status.ok())
         return status;
     if (header.producer_id != ProducerId{}) {
@@ -170,11 +180,17 @@ Status ProduceService::produce_batch(const Call& call, Topic& topic, InboundMess
     if (Status status = appender_.open_transactions().admit(partition, header); !status.ok()) return status;
     if (topic.description.config.stamps_time && !call.request.at_offset && !is_copy)
         return produce_with_time(call, topic, partition, bytes);
-    if (!writes_.segment().is_storable(bytes.size())) return too_large_for_segment(options_);
+    std::optional<Buffer> changed;
+    if (is_copy)
+        changed = with_cursor_owner(partition, *batch, bytes, cursor_user(call.from.stamp),
+                                    call.request.at_offset.has_value());
+    if (!changed && batch->has_wrong_max_timestamp) changed = with_header(header, bytes);
+    if (changed && changed->size() > limits::kMaxBatchBytes) return too_large_for_topic(topic);
+    if (!writes_.segment().is_storable(changed ? changed->size() : bytes.size()))
+        return too_large_for_segment(options_);
     const auto appended =
-        batch->has_wrong_max_timestamp
-            ? appender_.append_own_batch(call.now, topic, partition, with_header(header, bytes), RoomFor::records)
-            : appender_.append_client_batch(call.now, topic, partition, message, frame, at);
+        changed ? appender_.append_own_batch(call.now, topic, partition, std::move(*changed), RoomFor::records)
+                : appender_.append_client_batch(call.now, topic, partition, message, frame, at);
     if (!appended.ok()) return appended.status();
     acknowledge(call, topic, partition, appended->base_offset, appended->end_offset(), false);
     return {};
@@ -185,6 +201,8 @@ std::optional<Status> ProduceService::compare_cursor(const Call& call, const Top
     const CursorStep& step = *batch.extension.step;
     const OriginTable::Position* position = partition.origins == nullptr ? nullptr : partition.origins->find(step);
     const OriginCursor cursor = position == nullptr ? OriginCursor{} : position->cursor;
+    const RequestStamp sender = cursor_user(call.from.stamp);
+    if (Status status = check_cursor_owner(partition, step, sender); !status.ok()) return status;
     if (call.request.at_offset) {
         // A backup may lack batches, and a restore may split one, so any `from` will do. A cursor that went back would
         // make its sender store records twice.
@@ -199,27 +217,48 @@ std::optional<Status> ProduceService::compare_cursor(const Call& call, const Top
             return Status{};
         }
         if (cursor != step.from) return reject_by_log(call, partition, cursor_differs(cursor, step.from));
+        if (Status status = check_not_received(partition, batch, sender); !status.ok())
+            return reject_by_log(call, partition, std::move(status));
     }
     Status status = check_sparse_end(partition.end, batch.header);
     if (status.ok()) status = appender_.origins().admit(partition, step, cluster_.smallest_segment_bytes());
     return status.ok() ? std::nullopt : std::optional(std::move(status));
 }
 
+RequestStamp ProduceService::cursor_user(RequestStamp sender) const {
+    if (cluster_.feature_level() < kFeatureLevel3) sender.user = 0;
+    return sender;
+}
+
 // A replaced leader may report an older cursor. That cursor is committed too, and a batch that continues from it is
 // still compared with the true one.
-Result<OriginCursorsResponse> ProduceService::origin_cursors(const OriginCursorsRequest& request) const {
-    Topic* topic = catalogue_.find(request.topic);
-    if (topic == nullptr) return no_topic(request.topic);
-    const Partition* partition = topic->partition(request.partition);
-    if (partition == nullptr) return no_partition(topic->description.name, topic->partitions.size());
+Result<const Partition*> ProduceService::committed_log(std::string_view topic, PartitionIndex index) const {
+    Topic* found = catalogue_.find(topic);
+    if (found == nullptr) return no_topic(topic);
+    const Partition* partition = found->partition(index);
+    if (partition == nullptr) return no_partition(found->description.name, found->partitions.size());
     if (partition->is_replicated() && (!partition->is_leader() || partition->is_learning_high_watermark())) {
         return Status{ErrorCode::not_leader,
                       node_name(options_) + " has just taken over and does not know yet what is committed; try again"};
     }
-    OriginCursorsResponse response{topic->description.id};
-    if (const OriginTable* table = partition->origins.get())
-        response.origins = table->cursors_below(partition->high_watermark, request.mesh_id, request.source_topic);
+    return partition;
+}
+
+Result<OriginCursorsResponse> ProduceService::origin_cursors(const OriginCursorsRequest& request) const {
+    const auto log = committed_log(request.topic, request.partition);
+    if (!log.ok()) return log.status();
+    const Partition& partition = **log;
+    OriginCursorsResponse response{partition.id.topic};
+    if (const OriginTable* table = partition.origins.get())
+        response.origins = table->cursors_below(partition.high_watermark, request.mesh_id, request.source_topic);
     return response;
+}
+
+Result<OriginHistoryResponse> ProduceService::origin_history(const RequestStamp& sender,
+                                                             const OriginHistoryRequest& request) const {
+    const auto log = committed_log(request.topic, request.partition);
+    if (!log.ok()) return log.status();
+    return history_for(**log, request, cursor_user(sender));
 }
 
 Status ProduceService::produce_with_time(const Call& call, Topic& topic, Partition& partition, ByteView checked_batch) {

@@ -16,7 +16,7 @@
 #include "node/core/log/log_appender.h"
 #include "node/core/replication/replica_manager.h"
 #include "node/core/requests/abort_fence.h"
-#include "node/core/requests/client_batch.h"
+#include "node/core/requests/copy_rules.h"
 #include "node/core/requests/request_router.h"
 
 namespace sedge::node {
@@ -36,6 +36,7 @@ class ProduceService {
     void on_skip_offsets(Now now, const ConnectionId& from, std::uint64_t correlation_id,
                          const SkipOffsetsRequest& request);
     Result<OriginCursorsResponse> origin_cursors(const OriginCursorsRequest& request) const;
+    Result<OriginHistoryResponse> origin_history(const RequestStamp& sender, const OriginHistoryRequest& request) const;
     // Checks whether this node takes any writes from the client now.
     Status admit(const ConnectionId& from) const;
 
@@ -57,6 +58,10 @@ class ProduceService {
     // nullopt if the copied batch is to be appended. Otherwise the request is answered, unless this returns an error.
     std::optional<Status> compare_cursor(const Call& call, const Topic& topic, Partition& partition,
                                          const ClientBatch& batch);
+    // The sender as far as cursors have owners, which needs feature level 3.
+    RequestStamp cursor_user(RequestStamp sender) const;
+    // The partition, once its leader knows what is committed.
+    Result<const Partition*> committed_log(std::string_view topic, PartitionIndex index) const;
     Status skip(const Call& call, const SkipOffsetsRequest& request);
     Status produce_with_time(const Call& call, Topic& topic, Partition& partition, ByteView checked_batch);
     // `what` completes "too old to".

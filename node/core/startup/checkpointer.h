@@ -4,6 +4,7 @@
 #include "node/core/cluster/acceptor_store.h"
 #include "node/core/cluster/member_store.h"
 #include "node/core/log/log_appender.h"
+#include "node/core/log/sent_offsets.h"
 #include "node/core/startup/disk_history.h"
 
 namespace sedge::node {
@@ -11,7 +12,7 @@ namespace sedge::node {
 class Checkpointer final : public CheckpointSource {
   public:
     Checkpointer(const Catalogue& catalogue, WriteQueue& writes, AcceptorStore& acceptor, MemberStore& members,
-                 RecordClock& clock, LogAppender& appender, DiskHistory& disks);
+                 RecordClock& clock, LogAppender& appender, DiskHistory& disks, SentOffsets& sent);
 
     void append_checkpoint(Now now, bool is_first) override;
     std::uint64_t checkpoint_bytes() const override;
@@ -27,6 +28,7 @@ class Checkpointer final : public CheckpointSource {
     RecordClock& clock_;
     LogAppender& appender_;
     DiskHistory& disks_;
+    SentOffsets& sent_;
 };
 
 }  // namespace sedge::node

@@ -21,7 +21,7 @@ Status valid_journal_if(bool is_valid, const char* what) { return is_valid ? Sta
 
 JournalReplay::JournalReplay(const BrokerOptions& options, Catalogue& catalogue, const Cluster& cluster,
                              AcceptorStore& acceptor, MemberStore& members, RecordClock& clock, LogAppender& appender,
-                             DiskHistory& disks)
+                             DiskHistory& disks, SentOffsets& sent)
     : options_(options),
       catalogue_(catalogue),
       cluster_(cluster),
@@ -29,14 +29,16 @@ JournalReplay::JournalReplay(const BrokerOptions& options, Catalogue& catalogue,
       members_(members),
       clock_(clock),
       appender_(appender),
-      disks_(disks) {}
+      disks_(disks),
+      sent_(sent) {}
 
 Status JournalReplay::restore_checkpoint(ByteView checkpoint) {
     catalogue_.clear();
-    // The entries behind the checkpoint restore these three.
+    // The entries behind the checkpoint restore these.
     acceptor_.reset();
     members_.reset();
     disks_.reset();
+    sent_.reset();
     Status status = decode_checkpoint(checkpoint, catalogue_);
     appender_.on_checkpoint_restored();
     if (status.ok()) clock_.reset(has_running_time(checkpoint));
@@ -67,6 +69,7 @@ Status JournalReplay::restore_entry(const JournalEntry& entry, ByteView payload)
         case EntryType::members: return members_.restore(payload) ? Status{} : skip_gap();  // gossip repeats them
         case EntryType::machine_boot:
             return valid_journal_if(disks_.restore_machine_boot(payload), "the start of the machine");
+        case EntryType::links_sent: return sent_.restore(payload) ? Status{} : skip_gap();
         case EntryType::running_time: return restore_running_time(payload);
         case EntryType::disk_marks:
             return valid_journal_if(disks_.restore_marks(payload), "what was heard of other disks");

@@ -10,6 +10,7 @@
 #include "node/core/cluster/acceptor_store.h"
 #include "node/core/cluster/member_store.h"
 #include "node/core/log/log_appender.h"
+#include "node/core/log/sent_offsets.h"
 #include "node/core/startup/disk_history.h"
 
 namespace sedge::node {
@@ -17,7 +18,8 @@ namespace sedge::node {
 class JournalReplay {
   public:
     JournalReplay(const BrokerOptions& options, Catalogue& catalogue, const Cluster& cluster, AcceptorStore& acceptor,
-                  MemberStore& members, RecordClock& clock, LogAppender& appender, DiskHistory& disks);
+                  MemberStore& members, RecordClock& clock, LogAppender& appender, DiskHistory& disks,
+                  SentOffsets& sent);
 
     Status restore_checkpoint(ByteView checkpoint);
     Status restore_entry(const JournalEntry& entry, ByteView payload);
@@ -49,6 +51,7 @@ class JournalReplay {
     RecordClock& clock_;
     LogAppender& appender_;
     DiskHistory& disks_;
+    SentOffsets& sent_;
     std::uint64_t gaps_ = 0;
 };
 

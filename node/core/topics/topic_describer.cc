@@ -37,9 +37,10 @@ TopicInfo TopicDescriber::placement(const Topic& topic) const {
     return info;
 }
 
-TopicInfo TopicDescriber::details(const Topic& topic) const {
+TopicInfo TopicDescriber::details(const Topic& topic, bool with_ancestors) const {
     TopicInfo info = placement(topic);
     info.config = config_pairs(topic.description.config);
+    if (!with_ancestors) std::erase_if(info.config, [](const auto& each) { return each.first == kRestoredFrom; });
     for (PartitionInfo& each : info.partitions) {
         const Partition& partition = *topic.partitions[each.partition.value];
         each.start = partition.start;

@@ -18,7 +18,7 @@ class TopicDescriber {
     PartitionInfo placement(const Topic& topic, const Partition& partition) const;
     TopicInfo placement(const Topic& topic) const;
     // The placement, the configuration, and the offsets and sizes of this node's logs.
-    TopicInfo details(const Topic& topic) const;
+    TopicInfo details(const Topic& topic, bool with_ancestors = false) const;
 
   private:
     const BrokerOptions& options_;

@@ -93,7 +93,7 @@ Status check_internal_change(const AlterTopicRequest& request) {
 
 TopicManager::TopicManager(const CoreContext& context, Responder& responder, WriteQueue& writes, const Cluster& cluster,
                            const PartitionDirectory& directory, const TopicDescriber& describer,
-                           TopicProposer& proposer, LimitListener& limits)
+                           TopicProposer& proposer, const MqttRules& mqtt_rules, LimitListener& limits)
     : options_(context.options),
       catalogue_(context.catalogue),
       random_(context.random),
@@ -103,13 +103,14 @@ TopicManager::TopicManager(const CoreContext& context, Responder& responder, Wri
       directory_(directory),
       describer_(describer),
       proposer_(proposer),
+      mqtt_rules_(mqtt_rules),
       limits_(limits) {}
 
 // --- Create ---
 
 void TopicManager::on_create(Now now, const ConnectionId& from, std::uint64_t correlation_id,
                              CreateTopicRequest request) {
-    if (request.replicas == kDefaultReplicas) request.replicas = default_replicas();
+    if (request.replicas == kDefaultReplicas) request.replicas = default_replicas(request.topic);
     const bool is_internal = is_internal_topic(request.topic);
     if (is_internal && !from.is_internal()) return responder_.reject(from, correlation_id, internal_topic_error());
     if (catalogue_.find(request.topic) != nullptr)
@@ -129,7 +130,8 @@ void TopicManager::on_create(Now now, const ConnectionId& from, std::uint64_t co
     if (status.ok()) status = check_feature_level(topic, topic);
     if (status.ok()) status = check_register_capacity();
     const RoomFor purpose = is_internal ? RoomFor::sharing : RoomFor::records;
-    if (status.ok()) status = writes_.ensure_capacity(now, SegmentBudget::entry_bytes(kMaxDescriptionBytes), purpose);
+    const std::size_t bytes = kMaxDescriptionBytes + (topic.config.ancestors.empty() ? 0 : kMaxAncestorBytes);
+    if (status.ok()) status = writes_.ensure_capacity(now, SegmentBudget::entry_bytes(bytes), purpose);
     if (!status.ok()) return responder_.reject(from, correlation_id, std::move(status));
     propose_creation(now, from, correlation_id, std::move(wanted));
 }
@@ -215,11 +217,12 @@ LimitUse TopicManager::partition_use() const {
 
 // A mesh that has fewer nodes gets by with fewer replicas. Nodes that are only down count, so that an outage cannot
 // leave a topic with fewer copies than the operator expects.
-std::uint32_t TopicManager::default_replicas() const {
+std::uint32_t TopicManager::default_replicas(std::string_view topic) const {
     std::set<std::string> nodes;
     for (const Member& each : staying_members(cluster_.membership()))
         if (stores_records(each)) nodes.insert(each.facts.name);
-    return std::clamp<std::uint32_t>(static_cast<std::uint32_t>(nodes.size()), 1, options_.default_replicas);
+    const std::uint32_t wanted = std::max(options_.default_replicas, mqtt_rules_.stores_in(topic) ? kMqttReplicas : 1);
+    return std::clamp<std::uint32_t>(static_cast<std::uint32_t>(nodes.size()), 1, wanted);
 }
 
 Status TopicManager::check_register_capacity() {
@@ -362,11 +365,14 @@ MeshSnapshot TopicManager::snapshot_for(const Topic& topic) const {
 
 Status TopicManager::check_feature_level(const TopicDescription& before, const TopicDescription& after) const {
     const TopicSetting* const newest = setting_of_level(after.config, kFeatureLevel3);
-    if (newest != nullptr && cluster_.feature_level() < kFeatureLevel3) {
+    if ((newest != nullptr || !after.config.ancestors.empty()) && cluster_.feature_level() < kFeatureLevel3) {
         if (lowest_feature_level(cluster_.members()) >= kFeatureLevel3)
             return {ErrorCode::busy, "the mesh is about to reach feature level 3; try again"};
-        return {ErrorCode::invalid_config, std::string(newest->name) + " (Kafka's " + std::string(newest->kafka_name) +
-                                               ") is available only after every node has been "
+        const std::string name = newest == nullptr
+                                     ? std::string(kRestoredFrom)
+                                     : std::string(newest->name) + " (Kafka's " + std::string(newest->kafka_name) + ")";
+        return {ErrorCode::invalid_config, name +
+                                               " is available only after every node has been "
                                                "upgraded to release 0.3 (see: sedge cluster info)"};
     }
     const bool has_new_keys = setting_of_level(after.config, kFeatureLevel2) != nullptr;
@@ -392,7 +398,9 @@ Status TopicManager::check_capacity_for(Now now, const TopicDescription& before,
         status = check_checkpoint_share(after.partitions - before.partitions,
                                         after.config.compacts ? after.partitions - compacted : 0);
     }
-    if (status.ok() && (grows || after.replicas > before.replicas)) status = check_register_capacity();
+    const bool gains_ancestors = !after.config.ancestors.empty() && after.config.ancestors != before.config.ancestors;
+    if (status.ok() && (grows || after.replicas > before.replicas || gains_ancestors))
+        status = check_register_capacity();
     if (!status.ok()) return status;
     Buffer description;
     encode_topic(after, description);

@@ -13,6 +13,7 @@
 #include "node/core/base/part.h"
 #include "node/core/base/random.h"
 #include "node/core/journal/write_queue.h"
+#include "node/core/topics/mqtt_rules.h"
 #include "node/core/topics/topic_change.h"
 #include "node/core/topics/topic_describer.h"
 #include "node/core/topics/topic_proposer.h"
@@ -27,7 +28,7 @@ class TopicManager final : public Part, public ProblemSource {
   public:
     TopicManager(const CoreContext& context, Responder& responder, WriteQueue& writes, const Cluster& cluster,
                  const PartitionDirectory& directory, const TopicDescriber& describer, TopicProposer& proposer,
-                 LimitListener& limits);
+                 const MqttRules& mqtt_rules, LimitListener& limits);
 
     // Only ConnectionId::internal() may create an internal topic.
     void on_create(Now now, const ConnectionId& from, std::uint64_t correlation_id, CreateTopicRequest request);
@@ -64,7 +65,7 @@ class TopicManager final : public Part, public ProblemSource {
     Status check_register_capacity();
     Status check_feature_level(const TopicDescription& before, const TopicDescription& after) const;
     Status check_capacity_for(Now now, const TopicDescription& before, const TopicDescription& after);
-    std::uint32_t default_replicas() const;
+    std::uint32_t default_replicas(std::string_view topic) const;
     MeshSnapshot snapshot_for(const Topic& topic) const;
     std::uint64_t max_register_bytes() const;
     TopicId draw_topic_id();
@@ -82,6 +83,7 @@ class TopicManager final : public Part, public ProblemSource {
     const PartitionDirectory& directory_;
     const TopicDescriber& describer_;
     TopicProposer& proposer_;
+    const MqttRules& mqtt_rules_;
     LimitListener& limits_;
 
     std::vector<NewTopic> new_topics_;

@@ -9,6 +9,8 @@ namespace sedge::gateway::link {
 namespace {
 
 constexpr std::size_t kMaxTopicRequests = 16;
+constexpr std::size_t kMaxDeletedTopics = 1'000;
+constexpr std::uint64_t kReportDeletedForMs = 3'600'000;
 // The offsets of so many topics are refreshed in one LinkTuning::survey_ms.
 constexpr std::uint64_t kLocalTopicsPerSurvey = 50;
 
@@ -23,6 +25,7 @@ Flow::Flow(const LinkRoute& route)
 
 void Flow::on_disconnect() {
     if (route_.is_pull()) survey_.cancel();
+    was_away_ = route_.is_pull();
     reader_.cancel_all();
     writer_.cancel_all();
     for (auto& [name, topic] : topics_) topic.on_disconnect();
@@ -58,15 +61,31 @@ void Flow::survey(Moment& moment, bool is_connected, std::size_t other_partition
     }
 }
 
+// A pull that was away cannot know what the topic had in the end.
+void Flow::on_deleted(std::uint64_t now_ms, const TopicCopy& topic) {
+    const std::uint64_t records = std::max<std::uint64_t>(topic.lag_records(), was_away_ ? 1 : 0);
+    if (records == 0 || deleted_.size() >= kMaxDeletedTopics) return;
+    Deleted& known = deleted_[topic.pair().source];
+    known = {topic.pair().source_id, known.records + records, now_ms};
+}
+
 void Flow::adopt(std::uint64_t now_ms, const std::vector<ListedTopic>& listed, std::size_t other_partitions) {
-    has_surveyed_ = true;
+    const bool is_later_survey = std::exchange(has_surveyed_, true);
     const auto find = [&](const std::string& name) {
         const auto found = std::ranges::lower_bound(listed, name, {}, &ListedTopic::name);
         return found != listed.end() && found->name == name ? &*found : nullptr;
     };
     std::erase_if(topics_, [&](const auto& entry) {
         const ListedTopic* info = find(entry.first);
-        return info == nullptr || info->id != entry.second.pair().source_id;
+        if (info != nullptr && info->id == entry.second.pair().source_id) return false;
+        on_deleted(now_ms, entry.second);
+        return true;
+    });
+    was_away_ = false;
+    // A topic that is back was only hidden from the link's user.
+    std::erase_if(deleted_, [&](const auto& entry) {
+        const ListedTopic* info = find(entry.first);
+        return (info != nullptr && info->id == entry.second.id) || now_ms >= entry.second.at_ms + kReportDeletedForMs;
     });
     const auto before = std::exchange(left_out_, {});
     const auto leave_out = [&](const std::string& name, const char* reason, std::string message) {
@@ -86,7 +105,7 @@ void Flow::adopt(std::uint64_t now_ms, const std::vector<ListedTopic>& listed, s
         }
         partitions += added;
         if (added != 0) survey_.hurry();
-        topics_.try_emplace(info.name, route_, info).first->second.on_listed(info);
+        topics_.try_emplace(info.name, route_, info, is_later_survey).first->second.on_listed(info);
     }
     // A pushed topic that is missing is simply not there yet. At the far side the cause may be a permission.
     for (const std::string& name : survey_.patterns()) {
@@ -156,6 +175,16 @@ void Flow::add_to(LinkStatus& status, std::uint64_t now_ms, std::uint64_t wall_m
         if (topics_.contains(name)) continue;
         status.topics.push_back({name, route_.target_of(name), route_.is_pull()});
         status.topics.back().stall = stall;
+    }
+    for (const auto& [name, deleted] : deleted_) {
+        const auto is_it = [&, &source = name](const LinkTopicStatus& each) {
+            return each.topic == source && each.is_pull == route_.is_pull();
+        };
+        auto topic = std::ranges::find_if(status.topics, is_it);
+        if (topic == status.topics.end())
+            topic = status.topics.insert(topic, {name, route_.target_of(name), route_.is_pull()});
+        topic->gaps = {topic->gaps.records + deleted.records,
+                       std::max(topic->gaps.last_ms, wall_ms - std::min(wall_ms, now_ms - deleted.at_ms))};
     }
 }
 

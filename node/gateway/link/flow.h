@@ -44,6 +44,13 @@ class Flow {
     void add_to(LinkStatus& status, std::uint64_t now_ms, std::uint64_t wall_ms) const;
 
   private:
+    // A source topic that was deleted with records that the receiver may lack.
+    struct Deleted {
+        TopicId id;
+        std::uint64_t records = 0, at_ms = 0;
+    };
+
+    void on_deleted(std::uint64_t now_ms, const TopicCopy& topic);
     void adopt(std::uint64_t now_ms, const std::vector<ListedTopic>& listed, std::size_t other_partitions);
 
     std::optional<std::uint32_t> find_backlog_priority(Moment& moment) const;
@@ -53,6 +60,8 @@ class Flow {
     FairQueue queue_;
     TopicSurvey survey_;
     bool has_surveyed_ = false;
+    bool was_away_ = false;  // from the far source, since the last survey
+    std::map<std::string, Deleted> deleted_;
     std::map<std::string, TopicCopy> topics_;
     std::map<std::string, LinkStall> left_out_;  // topics that are missing in topics_, or lack new partitions there
     PartitionCopies copies_;                     // of all topics

@@ -75,6 +75,7 @@ void Link::follow_connection() {
     is_connected_ = uplink_.is_ready();
     const bool is_other_mesh = !far_.mesh_id.empty() && far_.mesh_id != uplink_.far_mesh();
     far_.mesh_id = uplink_.far_mesh();
+    far_.is_release_0_2 = uplink_.is_release_0_2();
     for (std::optional<Flow>& flow : flows_) {
         if (!flow) continue;
         if (is_other_mesh) flow->forget_topics();

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "node/gateway/link/unwanted_records.h"
 #include "node/gateway/session/fetching.h"
 #include "schema/util/to_size.h"
 
@@ -25,6 +26,29 @@ bool has_too_many_hops(const BatchPiece& piece, std::string_view source_mesh) {
 
 std::uint64_t offsets_between(Offset from, Offset end) { return end > from ? end - from : 0; }
 
+struct PieceTarget {
+    const LinkRoute& route;
+    const TopicPair& pair;
+    PartitionIndex partition;
+};
+
+// record_too_large if the target's batches cannot hold the next record.
+Result<BatchPiece> cut_for_target(ByteView batches, Offset from, CutRules rules, const PieceTarget& target) {
+    const std::uint64_t limit = target.pair.max_batch_bytes - kVersion2HeaderBytes;
+    rules.max_bytes = std::min(rules.max_bytes, to_size(limit));
+    auto piece = cut_piece(batches, from, rules);
+    if (piece.ok() && piece->body.size() > limit && rules.codec != Codec::zstd) {
+        rules.codec = Codec::zstd;  // the source may hold the record only because it is compressed
+        piece = cut_piece(batches, from, rules);
+    }
+    if (!piece.ok() || kBatchHeaderBytes + piece->body.size() <= target.pair.max_batch_bytes) return piece;
+    return Status{ErrorCode::record_too_large,
+                  "the record at offset " + std::to_string(piece->header.base_offset.value) + " of partition " +
+                      std::to_string(target.partition.value) + " needs " +
+                      std::to_string(kBatchHeaderBytes + piece->body.size()) + " bytes; raise max_batch_bytes of '" +
+                      target.pair.target + "' in " + name_of(target.route.receiver.side)};
+}
+
 }  // namespace
 
 Result<BatchRun> verify_run(ByteView batches, Offset wanted) {
@@ -38,6 +62,8 @@ Result<BatchRun> verify_run(ByteView batches, Offset wanted) {
         if (!is_in_place || header.is_lost)
             return Status{ErrorCode::corrupt_batch, "a fetch has returned other offsets than were requested"};
         if (is_first) run.first = header;
+        if (!run.hole && header.records < header.count && header.marker == Marker::none)
+            run.hole = std::max(header.base_offset, wanted);
         run.end = header.end_offset();
     }
     if (!cursor.status().ok()) return cursor.status();
@@ -51,7 +77,9 @@ PartitionCopy::PartitionCopy(const LinkRoute& route, std::shared_ptr<TopicPair> 
       reading_(route.tuning),
       writing_(route.tuning),
       position_{source.start},
+      leader_epoch_(source.epoch),
       first_offset_(source.start),
+      first_end_(source.stable_end.value_or(source.high_watermark)),
       may_have_early_gap_(source.start > Offset{} && source.start < source.high_watermark) {
     on_described(0, source);
 }
@@ -63,7 +91,8 @@ bool PartitionCopy::may_act(Moment& moment) const {
 }
 
 void PartitionCopy::on_disconnect() {
-    if (pieces_in_flight_ != 0 || stage_ == Stage::probe) start_over();
+    if (pieces_in_flight_ != 0 || stage_ == Stage::probe || stage_ == Stage::start) start_over();
+    has_caught_up_ = false;
     drop_batches();
     read_ahead_.clear();
     is_asking_ = false;
@@ -75,8 +104,15 @@ void PartitionCopy::start_over() {
     stage_ = Stage::cursor;
     is_asking_ = false;
     pieces_in_flight_ = 0;
+    search_.reset();
+    ancestors_history_.reset();
     drop_batches();
     read_ahead_.clear();
+}
+
+void PartitionCopy::lose_position() {
+    is_located_ = false;
+    start_over();
 }
 
 // --- The receiver's cursor ---
@@ -85,70 +121,208 @@ bool PartitionCopy::needs_audit(Moment& moment) const {
     return stage_ == Stage::records && !is_behind() && pieces_in_flight_ == 0 && moment.has_reached(audit_ms_);
 }
 
+RequestBody PartitionCopy::cursor_request() const {
+    // Such a receiver lists a restored topic's ancestors only if asked for their mesh.
+    if (route_.receiver.is_release_0_2 || asks_old_receiver_) {
+        const bool asks_ancestor = !pair_->source_ancestors.empty() && !ancestors_history_;
+        return OriginCursorsRequest{pair_->target, index_,
+                                    asks_ancestor ? pair_->source_ancestors.front().mesh_id : route_.source.mesh_id,
+                                    asks_ancestor ? std::string_view() : pair_->source};
+    }
+    OriginHistoryRequest request{pair_->target, index_, {name().tag()}};
+    for (const TopicAncestor& each : pair_->source_ancestors) request.sources.push_back(source_tag(each.id, index_));
+    request.sources.insert(request.sources.end(), rejected_origins_.begin(), rejected_origins_.end());
+    return request;
+}
+
 void PartitionCopy::on_cursor(const Reply& reply) {
     is_asking_ = false;
-    if (const ErrorResponse* error = reply.error()) return on_receiver_error(reply.now_ms, error->status);
-    OriginCursor cursor;
-    for (const OriginInfo& origin : std::get<OriginCursorsResponse>(reply.body).origins) {
-        if (origin.mesh_id != route_.source.mesh_id || origin.topic_id != pair_->source_id ||
-            origin.partition != index_)
-            continue;
-        cursor = origin.cursor;
-        stored_gap_wall_ms_ = origin.gap_ms;
+    const bool was_old = route_.receiver.is_release_0_2 || asks_old_receiver_;
+    if (const ErrorResponse* error = reply.error()) {
+        asks_old_receiver_ = !was_old && error->status.code == ErrorCode::unknown_api;
+        return asks_old_receiver_ ? void() : on_receiver_error(reply.now_ms, error->status);
     }
-    const bool is_blank = cursor == OriginCursor{};
-    if (is_blank && stored_ && *stored_ != cursor) first_offset_ = start_;  // the target was created anew
-    if (!is_blank) may_have_early_gap_ = false;
-    if (stored_ != cursor) writing_.on_success();  // an earlier piece, or another runner, has got through
-    if (cursor != head_) {
-        position_ = {is_blank ? first_offset_ : cursor.next, cursor.last_epoch};
-        missed_ = cursor.missed;
-        skipped_ = 0;
-        trusted_epoch_ = confirmed_epoch_ = {};
-        dropped_ = {};
+    ReceiverHistory fresh = was_old ? ReceiverHistory(std::get<OriginCursorsResponse>(reply.body))
+                                    : ReceiverHistory(std::get<OriginHistoryResponse>(reply.body));
+    if (was_old && !pair_->source_ancestors.empty() && !ancestors_history_) {
+        ancestors_history_ = std::move(fresh);
+        return;
     }
-    stored_ = head_ = cursor;
+    asks_old_receiver_ = false;
+    const bool is_unchanged = std::exchange(history_, std::move(fresh)) == history_;
+    if (!is_unchanged) writing_.on_success();  // an earlier piece, or another runner, has got through
     audit_ms_ = reply.now_ms + route_.tuning.audit_ms;
-    if (!is_behind() && missed_ == head_.missed) writing_.on_success();
-    stage_ = Stage::records;
-    // Behind the end no batch would show that the source has lost records and given their offsets to others.
-    if (!is_behind() && leader_epoch_ > std::max(position_.last_epoch, trusted_epoch_)) begin_search();
-    // Another runner has read from a leader that no description has shown. A probe finds a batch of its epoch.
-    if (position_.last_epoch > leader_epoch_ && position_.next == end_) begin_search();
+    const CursorHistory* known = track_.id() ? history_.find(name(), *track_.id()) : nullptr;
+    const bool is_trusted = is_located_ && reply.now_ms < located_ms_ + route_.tuning.audit_ms;
+    if (is_trusted && (track_.id() ? known != nullptr && known->cursor == track_.head() : is_unchanged)) {
+        track_.on_stored(track_.head());
+        stage_ = Stage::records;
+        if (is_caught_up()) writing_.on_success();
+    } else if (is_trusted && known != nullptr && known->cursor.last_epoch == position_.last_epoch &&
+               known->cursor.next <= position_.next) {
+        resume_at({known->cursor.next, known->cursor.last_epoch});
+    } else {
+        locate(reply.now_ms);
+    }
 }
 
 void PartitionCopy::on_receiver_error(std::uint64_t now_ms, const Status& error) {
+    // The last two may mean that the target is being restored, or has been.
     if (error.code == ErrorCode::unknown_topic || error.code == ErrorCode::unknown_partition ||
-        error.code == ErrorCode::record_too_large)
+        error.code == ErrorCode::record_too_large || error.code == ErrorCode::busy ||
+        error.code == ErrorCode::out_of_order_sequence)
         pair_->is_target_in_doubt = true;
     writing_.on_error(now_ms, route_.receiver.side, error);
     start_over();
 }
 
+// --- Finding the position ---
+
+void PartitionCopy::locate(std::uint64_t now_ms) {
+    const auto inherited = ancestors_history_.value_or(history_).inherited_end(pair_->source_ancestors, index_);
+    floor_ = inherited.value_or(Offset{});
+    for (const TopicAncestor& each : pair_->target_ancestors) {
+        if (each.id == pair_->source_id) floor_ = std::max(floor_, each.end_of(index_).end);
+    }
+    gap_floor_ = std::max(floor_, inherited ? Offset{} : restored_end(pair_->source_ancestors, index_));
+    std::vector<EpochEnd> known = history_.epochs_of(name().tag());
+    if (known.empty()) return locate_without_cursor(now_ms);
+    using Knowledge = HistorySearch::Knowledge;
+    const Knowledge knowledge = route_.source.is_release_0_2      ? Knowledge::last_epoch
+                                : history_.is_whole(name().tag()) ? Knowledge::whole
+                                                                  : Knowledge::partial;
+    search_.emplace(std::move(known), knowledge);
+    searched_epoch_ = leader_epoch_;
+    is_checking_ = false;
+    stage_ = Stage::probe;
+}
+
+void PartitionCopy::locate_without_cursor(std::uint64_t now_ms) {
+    const LinkDefinition& link = route_.link;
+    const bool has_start = link.from_ms != 0 || (link.from_end && index_.value < pair_->older_partitions);
+    if (has_start && !start_floor_) {
+        stage_ = Stage::start;
+        return;
+    }
+    if (track_.id() && track_.sent() > first_offset_) first_offset_ = start_;  // the target was created anew
+    floor_ = std::max(floor_, start_floor_.value_or(Offset{}));
+    gap_floor_ = std::max(gap_floor_, floor_);
+    // The last record that is not wanted tells the position's epoch.
+    const Offset unwanted_end = std::min(floor_, end_);
+    resume_at({unwanted_end > first_offset_ ? Offset{unwanted_end.value - 1} : first_offset_});
+    located_ms_ = now_ms;
+    must_step_ = start_floor_ > first_offset_;
+    if (floor_ == Offset{} || has_start) deletes_.on_empty_receiver();
+}
+
+void PartitionCopy::on_probe(std::uint64_t now_ms, const FetchedPart& part, const BatchHeader* batch) {
+    if (!search_) return;
+    if (batch == nullptr && search_->probes_known_offset() && search_->next_probe() < part.end) {
+        return reading_.on_error(now_ms, route_.source.side,
+                                 {ErrorCode::not_leader, "the partition's leader does not know yet what is committed"});
+    }
+    reading_.on_success();
+    batch == nullptr ? search_->on_no_batch() : search_->on_batch(*batch, part.end);
+    if (const auto found = search_->found()) on_searched(now_ms, *found);
+}
+
+void PartitionCopy::on_searched(std::uint64_t now_ms, const HistorySearch::Found& found) {
+    using Basis = HistorySearch::Basis;
+    search_.reset();
+    trusted_epoch_ = searched_epoch_;
+    if (is_checking_) {
+        stage_ = Stage::records;
+        if (found.position.next < position_.next) lose_position();
+        return;
+    }
+    ReadPosition position = found.position;
+    const CursorHistory* last = found.basis == Basis::unseen ? history_.cursor_before(name().tag(), position) : nullptr;
+    if (found.basis == Basis::none || found.basis == Basis::unseen)
+        position =
+            last != nullptr ? ReadPosition{last->cursor.next, last->cursor.last_epoch} : ReadPosition{position.next};
+    may_have_early_gap_ = false;
+    resume_at(position);
+    located_ms_ = now_ms;
+    // The step tells the receiver that the cursor of this history's former mesh id has ended.
+    must_step_ = found.basis == Basis::shared && !history_.has_cursor_of(name());
+    if (route_.source.is_release_0_2) {
+        if (!track_.id()) attach(pair_->source_id);
+        return;
+    }
+    const bool keeps_unsent = route_.link.keep_until_sent && !route_.is_pull();
+    if (found.basis != Basis::guessed && (found.basis != Basis::unseen || last != nullptr || keeps_unsent)) return;
+    ++missed_;  // or more, or none
+    gap_ms_ = now_ms;
+}
+
+void PartitionCopy::resume_at(const ReadPosition& position) {
+    const std::uint64_t missed_before = std::exchange(missed_, 0);
+    position_ = position;
+    track_ = CursorTrack(position);
+    if (const CursorHistory* known = history_.cursor_at(name(), position)) attach(known->topic_id);
+    if (missed_before > missed_) deletes_.forget();
+    skipped_ = 0;
+    dropped_ = {};
+    has_caught_up_ = false;
+    is_located_ = was_located_ = true;
+    stage_ = Stage::records;
+    if (is_caught_up()) writing_.on_success();
+}
+
+void PartitionCopy::attach(const TopicId& id) {
+    track_.attach(id, history_.find(name(), id));
+    missed_ += track_.head().missed;
+}
+
 // --- The source ---
 
 void PartitionCopy::on_described(std::uint64_t now_ms, const PartitionInfo& source) {
-    const std::uint64_t missed_before = missed();
     // A node whose leader is silent reports its own offsets, which may be old or 0.
+    if (was_located_ && source.start > std::max({start_, batches_.empty() ? position_.next : batches_end_, gap_floor_}))
+        gap_ms_ = now_ms;
     start_ = std::max(start_, source.start);
     end_ = std::max(end_, source.stable_end.value_or(source.high_watermark));
     if (source.end > source.start)
         bytes_per_offset_ = std::max<std::uint64_t>(source.bytes / (source.end - source.start), 1);
-    if (missed() > missed_before) gap_ms_ = now_ms;
     on_leader_epoch(source.epoch);
 }
 
 void PartitionCopy::on_leader_epoch(Epoch epoch) {
-    if (epoch <= leader_epoch_) return;
-    leader_epoch_ = epoch;
-    if (epoch > position_.last_epoch) audit_ms_ = 0;
+    if (epoch == Epoch{} || std::exchange(leader_epoch_, epoch) == epoch) return;
+    if (epoch != position_.last_epoch) lose_position();
+}
+
+std::optional<RequestBody> PartitionCopy::question() const {
+    if (stage_ == Stage::start) {
+        const std::uint64_t time_ms = route_.link.from_end ? route_.link.created_ms : route_.link.from_ms;
+        return ListOffsetsRequest{pair_->source, index_, ListOffsetsRequest::At::time,
+                                  time_ms,       false,  Isolation::committed};
+    }
+    if (stage_ != Stage::records || !deletes_.needs_horizon()) return std::nullopt;
+    return fetch_of(pair_->source, index_, end_, 1, 0);
+}
+
+void PartitionCopy::on_answer(const Reply& reply) {
+    is_asking_ = false;
+    if (const ErrorResponse* error = reply.error()) {
+        drop_batches();
+        pair_->is_source_in_doubt |= error->status.code == ErrorCode::unknown_topic;
+        return reading_.on_error(reply.now_ms, route_.source.side, error->status);
+    }
+    if (const auto* listed = std::get_if<ListOffsetsResponse>(&reply.body)) {
+        // A runner that has run since the link's creation knows the end whatever the records' timestamps are.
+        start_floor_ = route_.link.from_end ? std::min(listed->offset, first_end_) : listed->offset;
+        reading_.on_success();
+        return locate(reply.now_ms);
+    }
+    if (!deletes_.on_horizon(std::get<FetchResponse>(reply.body).tombstone_horizon)) return;
+    ++missed_;
+    gap_ms_ = reply.now_ms;
 }
 
 Offset PartitionCopy::fetch_offset() const {
-    if (stage_ != Stage::probe) return batches_.empty() ? std::max(position_.next, dropped_.end) : batches_end_;
-    // The last offset that was read settles the usual case: the log is unchanged.
-    if (search_high_ == position_.next) return Offset{search_high_.value - 1};
-    return search_low_ + (search_high_ - search_low_) / 2;
+    if (search_) return search_->next_probe();
+    return batches_.empty() ? std::max(position_.next, dropped_.end) : batches_end_;
 }
 
 void PartitionCopy::on_fetched(std::uint64_t now_ms, const FetchedPart& part, Buffer batches) {
@@ -157,20 +331,20 @@ void PartitionCopy::on_fetched(std::uint64_t now_ms, const FetchedPart& part, Bu
     if (part.topic_id != pair_->source_id) {
         dropped_ = {};
         read_ahead_.clear();
-        if (stage_ == Stage::probe) begin_search();
+        if (search_) lose_position();
         return on_source_error(now_ms, {ErrorCode::unknown_topic, "the topic '" + pair_->source + "' was replaced"});
     }
+    has_caught_up_ = stage_ == Stage::records &&
+                     (!is_behind() || (has_caught_up_ && now_ms < caught_up_ms_ + route_.tuning.patience_ms));
+    if (!is_behind()) caught_up_ms_ = now_ms;
     start_ = part.start;
     end_ = part.stable_end;
     if (stage_ == Stage::records && !confirm_gap(now_ms)) return;
-    if (batches.empty()) {
-        if (stage_ == Stage::probe) return on_probe(now_ms, part, nullptr);
-        return reading_.on_success();
-    }
+    if (batches.empty()) return search_ ? on_probe(now_ms, part, nullptr) : reading_.on_success();
     const auto run = verify_run(batches, fetch_offset());
     if (!run.ok()) return reading_.on_error(now_ms, route_.source.side, run.status());
-    if (stage_ == Stage::probe) return on_probe(now_ms, part, &run->first);
-    on_records(now_ms, run->first, run->end, std::move(batches));
+    if (search_) return on_probe(now_ms, part, &run->first);
+    if (continues_position(now_ms, run->first)) on_records(now_ms, *run, std::move(batches));
 }
 
 void PartitionCopy::on_source_error(std::uint64_t now_ms, const FetchedPart& part) {
@@ -178,14 +352,17 @@ void PartitionCopy::on_source_error(std::uint64_t now_ms, const FetchedPart& par
     // An error does not name the topic's id, so it may be about a topic that was created anew.
     if (is_out_of_range || part.error == ErrorCode::unknown_topic || part.error == ErrorCode::unknown_partition)
         pair_->is_source_in_doubt = true;
-    const Offset asked = fetch_offset();
-    const auto gap_end = end_of_gap(part.error, part.next_offset, asked);
+    const auto gap_end = end_of_gap(part.error, part.next_offset, fetch_offset());
     if (!is_out_of_range && !gap_end) return reading_.on_error(now_ms, route_.source.side, {part.error, part.message});
-    if (stage_ == Stage::probe)
-        return gap_end ? narrow_search(asked + 1, search_high_) : narrow_search(search_low_, asked);
+    if (search_) {
+        !gap_end ? search_->on_no_batch() : is_out_of_range ? search_->on_start(*gap_end) : search_->on_damage();
+        if (const auto found = search_->found()) on_searched(now_ms, *found);
+        return;
+    }
     if (!gap_end) {
-        dropped_ = {};
-        return begin_search();
+        first_offset_ = start_ = end_ = {};
+        reading_.on_error(now_ms, route_.source.side, {ErrorCode::not_leader, part.message});
+        return lose_position();
     }
     dropped_ = {is_out_of_range ? *gap_end : dropped_.start, *gap_end};
     end_ = std::max(end_, dropped_.end + 1);  // so that the next fetch does not wait
@@ -196,122 +373,107 @@ bool PartitionCopy::confirm_gap(std::uint64_t now_ms) {
     const Dropped dropped = std::exchange(dropped_, {});
     if (dropped.end <= position_.next) return true;
     if (start_ < dropped.start) return false;
-    missed_ += dropped.end - position_.next;
+    const std::uint64_t missed = offsets_between(std::max(position_.next, gap_floor_), dropped.end);
     position_.next = dropped.end;
-    gap_ms_ = now_ms;
+    missed_ += missed;
+    if (missed != 0) gap_ms_ = now_ms;
     return true;
 }
 
-void PartitionCopy::on_records(std::uint64_t now_ms, const BatchHeader& first, Offset end, Buffer batches) {
+// A power cut with durability=os, an unclean election or an older disk gives offsets that were read to other records.
+bool PartitionCopy::continues_position(std::uint64_t now_ms, const BatchHeader& first) {
+    const OriginCursor& head = track_.head();
     const bool is_rewound =
-        first.epoch < position_.last_epoch || (first.epoch == head_.last_epoch && position_.next < head_.next);
-    if (is_rewound && first.records != 0) {
+        first.epoch < head.last_epoch || (first.epoch == head.last_epoch && position_.next < head.next);
+    if (route_.source.is_release_0_2 && is_rewound && first.records != 0) {
         start_over();  // the target may have been deleted
-        return reading_.on_stall(now_ms, "source_rewound",
-                                 "partition " + std::to_string(index_.value) + " of '" + pair_->source +
-                                     "' is older than its copy, as if its disk was put back; the link continues if "
-                                     "the source topic is created anew, or the target is deleted");
+        reading_.on_stall(now_ms, "source_rewound",
+                          "partition " + std::to_string(index_.value) + " of '" + pair_->source +
+                              "' is older than its copy, as if its disk was put back; the link continues if the far "
+                              "mesh is upgraded, the source topic is created anew, or the target is deleted");
+        return false;
+    }
+    if (first.epoch < position_.last_epoch && first.records != 0) {
+        reading_.on_error(now_ms, route_.source.side, {ErrorCode::not_leader, "the partition's log has changed"});
+        lose_position();
+        return false;
     }
     reading_.on_success();
-    if (position_.last_epoch != Epoch{} && first.epoch > std::max(position_.last_epoch, trusted_epoch_)) {
-        begin_search();
-        searched_epoch_ = first.epoch;
-        if (stage_ == Stage::probe) return;
-    }
+    const bool is_new =
+        position_.last_epoch != Epoch{} && first.epoch > position_.last_epoch && first.epoch != trusted_epoch_;
+    if (!is_new || position_.next <= start_) return true;
+    read_ahead_.clear();
+    search_.emplace(std::vector<EpochEnd>{{position_.last_epoch, position_.next}}, HistorySearch::Knowledge::whole);
+    searched_epoch_ = first.epoch;
+    is_checking_ = true;
+    stage_ = Stage::probe;
+    return false;
+}
+
+void PartitionCopy::on_records(std::uint64_t now_ms, const BatchRun& run, Buffer batches) {
     // If the oldest record is younger than the link, the records before it may have been due, too.
     const std::uint64_t created_ms = route_.link.created_ms;
-    if (std::exchange(may_have_early_gap_, false) && position_.next == first_offset_ && created_ms != 0 &&
-        first.append_time_ms > created_ms) {
+    if (std::exchange(may_have_early_gap_, false) && position_.next == first_offset_ && gap_floor_ == Offset{} &&
+        created_ms != 0 && run.first.append_time_ms > created_ms) {
         missed_ += std::exchange(first_offset_, {}).value;
         gap_ms_ = now_ms;
     }
-    confirmed_epoch_ = leader_epoch_;
-    read_ahead_.measure(batches.size(), end - position_.next);
+    // A restore may have taken the empty topic since it was described.
+    if (first_end_ == Offset{} && description_wanted_ == 0 && !history_.has_cursor_of(name()) &&
+        !route_.source.is_release_0_2)
+        description_wanted_ = pair_->description_wanted = pair_->descriptions_asked + 1;
+    if (pair_->is_source_compacted && !has_caught_up_ && run.hole && run.end > gap_floor_)
+        deletes_.on_hole(std::max(*run.hole, gap_floor_));
+    read_ahead_.measure(batches.size(), run.end - position_.next);
     batches_ = std::move(batches);
-    batches_end_ = end;
+    batches_end_ = run.end;
 }
 
 void PartitionCopy::drop_batches() {
     batches_ = Buffer();
     spent_bytes_ = 0;
-}
-
-// --- Finding where the source's log differs from what was read ---
-//
-// A power cut with durability=os, or an unclean election, gives offsets that were read to other records. Leader epochs
-// never fall within a log, so those records begin at the first batch whose epoch is above the one that was read last.
-
-void PartitionCopy::begin_search() {
-    read_ahead_.clear();
-    searched_epoch_ = {};
-    search_low_ = {};
-    search_high_ = position_.next;
-    if (search_high_ > search_low_) stage_ = Stage::probe;
-}
-
-void PartitionCopy::on_probe(std::uint64_t now_ms, const FetchedPart& part, const BatchHeader* batch) {
-    const Offset asked = fetch_offset();
-    if (batch == nullptr && asked < part.end) {
-        return reading_.on_error(now_ms, route_.source.side,
-                                 {ErrorCode::not_leader, "the partition's leader does not know yet what is committed"});
-    }
-    reading_.on_success();
-    if (batch == nullptr) return narrow_search(search_low_, asked);
-    if (batch->epoch == position_.last_epoch) leader_epoch_ = std::max(leader_epoch_, batch->epoch);
-    if (batch->epoch > position_.last_epoch) return narrow_search(search_low_, batch->base_offset);
-    narrow_search(batch->end_offset(), search_high_);
-}
-
-void PartitionCopy::narrow_search(Offset low, Offset high) {
-    search_low_ = low;
-    search_high_ = high;
-    if (low < high) return;
-    stage_ = Stage::records;
-    if (high < position_.next) {
-        const bool is_pending = parting_ && stored_ && stored_->last_epoch <= parting_->last_epoch;
-        parting_ = {is_pending ? std::min(high, parting_->next) : high, position_.last_epoch};
-    }
-    position_.next = high;
-    trusted_epoch_ = searched_epoch_;
-    confirmed_epoch_ = leader_epoch_;
+    deletes_.on_hole(std::nullopt);
 }
 
 // --- Pieces ---
 
 bool PartitionCopy::has_piece(Moment& moment) const {
     if (stage_ != Stage::records || (writing_.is_failing() && pieces_in_flight_ != 0)) return false;
+    if (deletes_.needs_horizon() || pair_->description_known < description_wanted_) return false;
     return (!batches_.empty() || owes_step(moment)) && may_act(moment);
 }
 
 bool PartitionCopy::owes_step(Moment& moment) const {
-    if (is_behind() || head_.covers({position_.next, position_.last_epoch})) return false;
-    return missed_ > head_.missed ||
+    const OriginCursor& head = track_.head();
+    if (head.covers({position_.next, position_.last_epoch})) return false;
+    if (must_step_ && position_.next >= floor_) return true;
+    if (is_behind()) return false;
+    return missed_ > head.missed ||
            (skipped_ >= kMinSkippedForStep && moment.has_reached(skipped_since_ms_ + route_.tuning.advance_ms));
-}
-
-Result<BatchPiece> PartitionCopy::cut(std::uint64_t max_bytes) const {
-    const std::uint64_t limit = pair_->max_batch_bytes - kVersion2HeaderBytes;
-    const ByteView unspent = ByteView(batches_).subspan(spent_bytes_);
-    // A far node has cut already, and its holes may stand for records that it has left out.
-    CutRules rules{to_size(std::min({max_bytes, limit, writing_.is_failing() ? kTrialPieceBytes : limit})),
-                   route_.codec(), route_.receiver.mesh_id, ratio_, !route_.is_pull()};
-    auto piece = cut_piece(unspent, position_.next, rules);
-    if (piece.ok() && piece->body.size() > limit && rules.codec != Codec::zstd) {
-        rules.codec = Codec::zstd;  // the source may hold the record only because it is compressed
-        piece = cut_piece(unspent, position_.next, rules);
-    }
-    if (!piece.ok() || kBatchHeaderBytes + piece->body.size() <= pair_->max_batch_bytes) return piece;
-    return Status{ErrorCode::record_too_large,
-                  "the record at offset " + std::to_string(piece->header.base_offset.value) + " of partition " +
-                      std::to_string(index_.value) + " needs " +
-                      std::to_string(kBatchHeaderBytes + piece->body.size()) + " bytes; raise max_batch_bytes of '" +
-                      pair_->target + "' in " + name_of(route_.receiver.side)};
 }
 
 std::optional<Piece> PartitionCopy::take_piece(std::uint64_t now_ms, std::uint64_t max_bytes,
                                                std::uint64_t& work_bytes) {
-    if (batches_.empty()) return seal({});
-    const auto piece = cut(max_bytes);
+    Moment moment(now_ms);
+    if (batches_.empty() || (must_step_ && owes_step(moment))) return seal({});
+    const auto cut = [&](Offset until) {
+        // A far node has cut already, and its holes may stand for records that it has left out.
+        const CutRules rules{
+            to_size(std::min(max_bytes, writing_.is_failing() ? kTrialPieceBytes : pair_->max_batch_bytes)),
+            route_.codec(),
+            route_.receiver.mesh_id,
+            ratio_,
+            !route_.is_pull(),
+            until};
+        return cut_for_target(ByteView(batches_).subspan(spent_bytes_), position_.next, rules,
+                              {route_, *pair_, index_});
+    };
+    auto piece = cut(Offset{UINT64_MAX});
+    PieceVerdict verdict;
+    if (piece.ok() && piece->header.records != 0) {
+        verdict = judge_piece(*piece, *pair_, history_, route_.source.is_release_0_2 ? 0 : name().tag(), floor_);
+        if (verdict.until < piece->next) piece = cut(verdict.until);
+    }
     if (!piece.ok()) {
         pair_->is_limit_too_low = true;
         too_large_for_bytes_ = pair_->max_batch_bytes;
@@ -324,9 +486,15 @@ std::optional<Piece> PartitionCopy::take_piece(std::uint64_t now_ms, std::uint64
     if (skipped_ == 0) skipped_since_ms_ = now_ms;
     skipped_ += piece->next - position_.next;
     position_ = {piece->next, std::max(position_.last_epoch, piece->header.epoch)};
-    leader_epoch_ = std::max(leader_epoch_, piece->header.epoch);
     std::optional<Piece> sealed;
-    if (has_too_many_hops(*piece, route_.source.mesh_id)) {
+    if (!verdict.is_wanted) {
+        const CursorHistory* reached = track_.id() ? nullptr : history_.cursor_at(name(), position_);
+        if (reached != nullptr) {
+            track_ = CursorTrack({reached->cursor.next, reached->cursor.last_epoch});
+            attach(reached->topic_id);
+        }
+        writing_.on_success();
+    } else if (has_too_many_hops(*piece, route_.source.mesh_id)) {
         missed_ += piece->header.records;
         gap_ms_ = now_ms;
     } else if (piece->header.records != 0) {
@@ -341,27 +509,44 @@ std::optional<Piece> PartitionCopy::take_piece(std::uint64_t now_ms, std::uint64
 }
 
 Piece PartitionCopy::seal(const BatchPiece& cut_records) {
+    if (!track_.id()) attach(history_.id_for_fork(name(), track_.fork(), position_.last_epoch));
     const OriginCursor to{position_.next, position_.last_epoch, missed_};
-    const CursorStep step{route_.source.mesh_id, pair_->source, pair_->source_id, index_, head_, to};
+    const CursorStep step{
+        route_.source.mesh_id, pair_->source, track_.id().value_or(TopicId{}), index_, track_.head(), to};
     BatchHeader header = cut_records.header;
     BatchExtension extension{std::nullopt, {}, step};
     if (header.records == 0)
         header.count = 1;
     else
         extension = extension_of_copy(cut_records.extension, header.base_offset, header.base_offset, step);
-    head_ = to;
+    if (extension.origin && !cut_records.extension.origin && !route_.source.is_release_0_2) {
+        extension.origin->source = name().tag();
+        extension.origin->epoch = header.epoch;
+    }
+    track_.on_step(to);
     skipped_ = 0;
+    must_step_ = false;
     ++pieces_in_flight_;
-    return Piece{assemble_batch(header, encode_extension(extension), cut_records.body), to, header.records};
+    return Piece{assemble_batch(header, encode_extension(extension), cut_records.body), to, header.records,
+                 extension.range_at_origin(0).source};
 }
 
-void PartitionCopy::on_piece_reply(const Reply& reply, const OriginCursor& to) {
+void PartitionCopy::on_piece_reply(const Reply& reply, const OriginCursor& to, std::uint64_t origin) {
     --pieces_in_flight_;
-    if (const ErrorResponse* error = reply.error()) return on_receiver_error(reply.now_ms, error->status);
+    if (const ErrorResponse* error = reply.error()) {
+        if (error->status.code == ErrorCode::out_of_order_sequence && origin != 0 && origin != name().tag()) {
+            std::erase(rejected_origins_, origin);
+            rejected_origins_.insert(rejected_origins_.begin(), origin);
+            rejected_origins_.resize(
+                std::min(rejected_origins_.size(), limits::kMaxHistorySources - kMaxAncestors - 1));
+        }
+        return on_receiver_error(reply.now_ms, error->status);
+    }
     writing_.on_success();
-    if (!stored_ || !stored_->covers(to)) stored_ = to;
+    // Another runner is ahead, or a clone has taken the cursor into its own history.
+    if (std::get<ProduceResponse>(reply.body).duplicate) return start_over();
+    track_.on_stored(to);
     audit_ms_ = std::min(audit_ms_, reply.now_ms + route_.tuning.audit_ms);
-    if (std::get<ProduceResponse>(reply.body).duplicate) start_over();  // another runner is ahead
 }
 
 // --- Status ---
@@ -369,21 +554,8 @@ void PartitionCopy::on_piece_reply(const Reply& reply, const OriginCursor& to) {
 std::uint64_t PartitionCopy::unsent_bytes() const { return offsets_between(position_.next, end_) * bytes_per_offset_; }
 
 std::uint64_t PartitionCopy::lag_records() const {
-    const Offset done = stored_ && *stored_ != head_ ? std::min(stored_->next, position_.next) : position_.next;
-    return offsets_between(std::max(done, start_), end_);
-}
-
-std::uint64_t PartitionCopy::missed() const {
-    if (!stored_) return 0;
-    return missed_ + offsets_between(batches_.empty() ? position_.next : batches_end_, start_);
-}
-
-// False while the offsets below the cursor may hold other records than those that were copied.
-bool PartitionCopy::is_confirmed(const OriginCursor& cursor) const {
-    if (cursor == OriginCursor{}) return true;
-    if (cursor.last_epoch >= leader_epoch_)
-        return cursor.last_epoch == leader_epoch_ && cursor.next <= std::min(position_.next, end_);
-    return std::max(position_.last_epoch, confirmed_epoch_) >= leader_epoch_;
+    const Offset done = track_.is_settled() ? position_.next : std::min(track_.sent(), position_.next);
+    return offsets_between(std::max({done, start_, floor_}), end_);
 }
 
 void PartitionCopy::add_to(LinkTopicStatus& status, std::uint64_t now_ms, std::uint64_t wall_ms) const {
@@ -391,14 +563,15 @@ void PartitionCopy::add_to(LinkTopicStatus& status, std::uint64_t now_ms, std::u
     status.lag_bytes += lag_records() * bytes_per_offset_;
     keep_oldest(status.stall, reading_.stall(now_ms));
     keep_oldest(status.stall, writing_.stall(now_ms));
-    if (!stored_) return;
-    Offset sent = *stored_ == OriginCursor{} ? first_offset_ : std::min(stored_->next, position_.next);
-    if (parting_ && stored_->last_epoch <= parting_->last_epoch) sent = std::min(sent, parting_->next);
-    // Retention holds all of a partition that is left out.
-    if (is_confirmed(*stored_)) status.partitions.push_back({index_, sent, std::max(end_, sent)});
-    if (missed() == 0) return;
-    status.gaps.records += missed();
-    const std::uint64_t found_ms = gap_ms_ != 0 ? wall_ms - std::min(wall_ms, now_ms - gap_ms_) : stored_gap_wall_ms_;
+    if (!was_located_) return;
+    const Offset sent = std::min(track_.sent(), position_.next);
+    // Retention goes by what the node has stored for a partition that is left out.
+    if (is_located_) status.partitions.push_back({index_, sent, std::max(end_, sent)});
+    const std::uint64_t missed =
+        missed_ + offsets_between(std::max(batches_.empty() ? position_.next : batches_end_, gap_floor_), start_);
+    if (missed == 0) return;
+    status.gaps.records += missed;
+    const std::uint64_t found_ms = gap_ms_ != 0 ? wall_ms - std::min(wall_ms, now_ms - gap_ms_) : track_.gap_wall_ms();
     status.gaps.last_ms = std::max(status.gaps.last_ms, found_ms);
 }
 

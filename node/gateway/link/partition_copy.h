@@ -1,15 +1,16 @@
 // The state of the copy of one partition: how far the receiver has it, what is sent, and what is read. It makes no
 // requests. Pure.
 //
-//     stored_            head_               position_          fetch_offset()         end_
+//     sent           the cursor's head     position_          fetch_offset()         end_
 //       | pieces in flight | offsets skipped    | batches in memory  | unread at the source |
 //
 // Invariants:
-//  - Each piece continues from head_. Every offset between head_ and position_ holds nothing to copy, or is counted in
-//    missed_.
-//  - After any failure the copy continues from the receiver's cursor. Responses to earlier requests are then ignored:
+//  - Each piece continues from the head. Every offset between the head and position_ holds nothing to copy, or is
+//    counted in missed_.
+//  - After any failure the copy continues from what the receiver has. Responses to earlier requests are then ignored:
 //    they belong to an earlier round.
-//  - A batch of a new leader epoch is used only after a check that the source still has what was read before.
+//  - The copy reads only from a position that it has found in the source's present log. It looks again when the leader
+//    changes, and before it uses a batch of a new epoch.
 #pragma once
 
 #include <cstddef>
@@ -19,30 +20,20 @@
 #include <string>
 #include <vector>
 
+#include "node/gateway/link/cursor_track.h"
+#include "node/gateway/link/history_search.h"
+#include "node/gateway/link/missed_deletes.h"
 #include "node/gateway/link/read_ahead.h"
 #include "node/gateway/link/route.h"
+#include "node/gateway/link/topic_pair.h"
 #include "schema/batch/piece_cutting.h"
 
 namespace sedge::gateway::link {
 
-// A source topic and its target, as the copies of its partitions see them.
-struct TopicPair {
-    std::string source;
-    TopicId source_id;
-    std::string target;
-    std::uint32_t priority = 0;
-    std::uint32_t source_partitions = 0;
-    std::uint32_t target_partitions = 0;  // 0 until the target is known to fit
-    std::uint64_t max_batch_bytes = 0;    // of the target
-    bool is_limit_too_low = false;        // a record does not fit max_batch_bytes
-    // A partition has met an error that suggests a deleted or changed topic.
-    bool is_source_in_doubt = false;
-    bool is_target_in_doubt = false;
-};
-
 struct BatchRun {
     BatchHeader first;
     Offset end;
+    std::optional<Offset> hole{};  // the first batch with offsets that hold no record begins here
 };
 // Fails unless `batches` are intact and contiguous, and the first one holds `wanted`. `batches` is not empty.
 Result<BatchRun> verify_run(ByteView batches, Offset wanted);
@@ -52,12 +43,13 @@ struct Piece {
     Buffer batch;
     OriginCursor to;
     std::uint32_t records = 0;
+    std::uint64_t origin = 0;  // the source_tag() of the records' origin
 };
 
 class PartitionCopy {
   public:
     // What the copy waits for. Pieces may be in flight at any stage but the first.
-    enum class Stage : std::uint8_t { cursor, probe, records };
+    enum class Stage : std::uint8_t { cursor, start, probe, records };
 
     PartitionCopy(const LinkRoute& route, std::shared_ptr<TopicPair> pair, const PartitionInfo& source);
 
@@ -67,7 +59,7 @@ class PartitionCopy {
     std::uint64_t round() const { return round_; }
     // False while the target is not ready, and during the pause after a failure.
     bool may_act(Moment& moment) const;
-    // A copy has one request for its cursor, a probe or records at a time.
+    // A copy has one request for its cursor, a question, a probe or records at a time.
     bool is_asking() const { return is_asking_; }
     void on_ask() { is_asking_ = true; }
     // All its requests were cancelled.
@@ -76,12 +68,19 @@ class PartitionCopy {
     // --- The receiver's cursor ---
     // True if the copy is idle, and its cursor should be read again.
     bool needs_audit(Moment& moment) const;
-    void begin_audit() { start_over(); }
+    // Drops what is under way, and reads the cursor again.
+    void start_over();
+    // The source or the target is not what it was taken for.
+    void lose_position();
+    RequestBody cursor_request() const;
     void on_cursor(const Reply& reply);
 
     // --- The source ---
     void on_described(std::uint64_t now_ms, const PartitionInfo& source);
     void on_leader_epoch(Epoch epoch);
+    // A request to the source that must precede further work; nullopt if there is none.
+    std::optional<RequestBody> question() const;
+    void on_answer(const Reply& reply);
     // Of the next probe or fetch.
     Offset fetch_offset() const;
     // The result of either. `batches` are unverified.
@@ -98,7 +97,7 @@ class PartitionCopy {
     bool has_piece(Moment& moment) const;
     // Empty if the batches held nothing to copy. `work_bytes` rises by what was compressed and decompressed.
     std::optional<Piece> take_piece(std::uint64_t now_ms, std::uint64_t max_bytes, std::uint64_t& work_bytes);
-    void on_piece_reply(const Reply& reply, const OriginCursor& to);
+    void on_piece_reply(const Reply& reply, const OriginCursor& to, std::uint64_t origin);
 
     // Its place in the FairQueue.
     std::uint64_t turn() const { return turn_; }
@@ -107,25 +106,28 @@ class PartitionCopy {
     // An estimate.
     std::uint64_t unsent_bytes() const;
     std::uint64_t lag_records() const;
-    bool knows_cursor() const { return stored_.has_value(); }
+    bool knows_cursor() const { return was_located_; }
     // True once the receiver is known to have all that there is to copy.
-    bool is_caught_up() const { return stored_ == head_ && !is_behind() && missed_ == head_.missed; }
+    bool is_caught_up() const {
+        return is_located_ && track_.is_settled() && !is_behind() && missed_ == track_.head().missed;
+    }
     void add_to(LinkTopicStatus& status, std::uint64_t now_ms, std::uint64_t wall_ms) const;
 
   private:
-    void start_over();
+    SourceName name() const { return {route_.source.mesh_id, pair_->source_id, index_}; }
+    void locate(std::uint64_t now_ms);
+    void locate_without_cursor(std::uint64_t now_ms);
+    void on_searched(std::uint64_t now_ms, const HistorySearch::Found& found);
+    void resume_at(const ReadPosition& position);
+    void attach(const TopicId& id);
     void on_source_error(std::uint64_t now_ms, const FetchedPart& part);
     void on_receiver_error(std::uint64_t now_ms, const Status& error);
     bool confirm_gap(std::uint64_t now_ms);
-    void on_records(std::uint64_t now_ms, const BatchHeader& first, Offset end, Buffer batches);
-    void begin_search();
+    bool continues_position(std::uint64_t now_ms, const BatchHeader& first);
+    void on_records(std::uint64_t now_ms, const BatchRun& run, Buffer batches);
     void on_probe(std::uint64_t now_ms, const FetchedPart& part, const BatchHeader* batch);
-    void narrow_search(Offset low, Offset high);
-    Result<BatchPiece> cut(std::uint64_t max_bytes) const;
     Piece seal(const BatchPiece& cut_records);
     bool owes_step(Moment& moment) const;
-    std::uint64_t missed() const;
-    bool is_confirmed(const OriginCursor& cursor) const;
 
     const LinkRoute& route_;
     const std::shared_ptr<TopicPair> pair_;
@@ -135,8 +137,11 @@ class PartitionCopy {
     bool is_asking_ = false;
     Trouble reading_, writing_;
 
-    std::optional<OriginCursor> stored_;
-    OriginCursor head_;
+    ReceiverHistory history_;
+    std::optional<ReceiverHistory> ancestors_history_;  // only of a receiver of release 0.2
+    bool asks_old_receiver_ = false;                    // the partition's leader has not known origin_history
+    std::vector<std::uint64_t> rejected_origins_;       // the receiver may have their records from elsewhere
+    CursorTrack track_;
     std::uint32_t pieces_in_flight_ = 0;
     std::uint64_t audit_ms_ = 0;
     // A record that is too large is not fetched again before then, unless the target's limit rises.
@@ -144,12 +149,30 @@ class PartitionCopy {
     std::uint64_t too_large_for_bytes_ = 0;
 
     ReadPosition position_;
+    bool is_located_ = false, was_located_ = false;
+    std::uint64_t located_ms_ = 0;
+    std::optional<HistorySearch> search_;
+    bool is_checking_ = false;  // the search only confirms the position
+    Epoch leader_epoch_;        // as last described
+    Epoch searched_epoch_;      // it is trusted if the search succeeds
+    Epoch trusted_epoch_;       // its batches are known to continue what was read
+
     std::uint64_t missed_ = 0;
-    std::uint64_t skipped_ = 0;  // offsets since head_ that held nothing to copy
+    std::uint64_t skipped_ = 0;  // offsets since the head that held nothing to copy
     std::uint64_t skipped_since_ms_ = 0;
-    Offset first_offset_;              // where a copy without a cursor begins
-    bool may_have_early_gap_ = false;  // before first_offset_
-    std::uint64_t gap_ms_ = 0, stored_gap_wall_ms_ = 0;
+    bool must_step_ = false;  // the receiver should learn the position soon, also without records
+    std::uint64_t gap_ms_ = 0;
+    MissedDeletes deletes_;
+    bool has_caught_up_ = false;  // lately, so that fetched records are new
+    std::uint64_t caught_up_ms_ = 0;
+
+    Offset first_offset_;                // where a copy without a cursor begins
+    Offset first_end_;                   // of the source, when the runner first saw it
+    bool may_have_early_gap_ = false;    // before first_offset_
+    std::optional<Offset> start_floor_;  // where the link's definition lets such a copy begin
+    Offset floor_;                       // the records below it are not wanted
+    Offset gap_floor_;                   // and none below this one counts as missed
+    std::uint64_t description_wanted_ = 0;
 
     // According to errors, which may be about another topic of the same name: the log's start, and where reading can
     // go on.
@@ -163,15 +186,6 @@ class PartitionCopy {
     Offset start_, end_;  // of the source, as last seen
     std::uint64_t bytes_per_offset_ = 1;
     std::size_t ratio_ = 4;
-
-    Epoch trusted_epoch_;  // its batches are known to continue what was read
-    Epoch leader_epoch_;   // the newest that has caused a check
-    Epoch searched_epoch_;
-    Epoch confirmed_epoch_;  // under this leader the source had what was read
-    // The source has what was read below the first offset, and not from the second on.
-    Offset search_low_, search_high_;
-    // A cursor of this epoch or an earlier one says nothing about the source's offsets from here on.
-    std::optional<ReadPosition> parting_;
 
     std::uint64_t turn_ = 0;
 };

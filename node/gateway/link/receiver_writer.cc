@@ -58,15 +58,14 @@ void ReceiverWriter::read_cursors(Moment& moment, const PartitionCopies& copies)
         if (cursors_.size() < kMaxCursorReads) read_cursor(copy);
     for (const auto& copy : idle) {
         if (cursors_.size() >= kMaxAudits) return;
-        copy->begin_audit();
+        copy->start_over();
         read_cursor(copy);
     }
 }
 
 void ReceiverWriter::read_cursor(const std::shared_ptr<PartitionCopy>& copy) {
     copy->on_ask();
-    const OriginCursorsRequest request{copy->pair().target, copy->index(), route_.source.mesh_id, copy->pair().source};
-    cursors_.start(request, [copy, round = copy->round()](const Reply& reply) {
+    cursors_.start(copy->cursor_request(), [copy, round = copy->round()](const Reply& reply) {
         if (copy->round() == round) copy->on_cursor(reply);
     });
 }
@@ -94,14 +93,14 @@ void ReceiverWriter::send(std::uint64_t now_ms, const std::shared_ptr<PartitionC
     ProduceRequest request;
     request.topic = copy->pair().target;
     request.partition = copy->index();
-    const auto on_reply = [this, copy, round = copy->round(), to = piece.to, records = piece.records, bytes, oversize,
-                           now_ms](const Reply& reply) {
+    const auto on_reply = [this, copy, round = copy->round(), to = piece.to, records = piece.records,
+                           origin = piece.origin, bytes, oversize, now_ms](const Reply& reply) {
         in_flight_bytes_ -= bytes;
         oversize_bytes_ -= oversize;
         const auto* response = std::get_if<ProduceResponse>(&reply.body);
         if (response != nullptr && !response->duplicate) copied_records_ += records;
         if (!route_.is_pull()) pacer_.on_finish(now_ms, reply.now_ms, bytes, is_window_full_ && response != nullptr);
-        if (copy->round() == round) copy->on_piece_reply(reply, to);
+        if (copy->round() == round) copy->on_piece_reply(reply, to, origin);
     };
     pieces_.start(request, on_reply, std::move(piece.batch));
 }

@@ -19,6 +19,8 @@ struct MeshEnd {
     RequestChannel& channel;
     Side side;
     std::string mesh_id{};  // empty until the mesh has responded
+    // Its partitions do not tell their history, and repeat their epochs after a disk was put back.
+    bool is_release_0_2 = false;
 };
 
 struct LinkRoute {

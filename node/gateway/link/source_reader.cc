@@ -66,6 +66,7 @@ void SourceReader::poll(Moment& moment, const PartitionCopies& copies, std::uint
         ahead_bytes += copy->read_ahead().buffered_bytes();
         const bool may_act = copy->may_act(moment);
         if (!copy->is_behind() || !may_act) queue_.on_idle(*copy);
+        if (may_act && !copy->is_asking() && probes_ < kMaxProbes) ask_question(copy);
         if (copy->buffered_bytes() != 0) {
             buffered_bytes += copy->buffered_bytes();
             loaded.push_back(copy);
@@ -89,6 +90,17 @@ void SourceReader::poll(Moment& moment, const PartitionCopies& copies, std::uint
     watch(moment, idle, copies.size());
 }
 
+void SourceReader::ask_question(const std::shared_ptr<PartitionCopy>& copy) {
+    const std::optional<RequestBody> request = copy->question();
+    if (!request) return;
+    ++probes_;
+    copy->on_ask();
+    calls_.start(*request, [this, copy, round = copy->round()](const Reply& reply) {
+        --probes_;
+        if (copy->round() == round) copy->on_answer(reply);
+    });
+}
+
 void SourceReader::read_local_backlog(Moment& moment, PartitionCopies& behind, PartitionCopies& loaded) {
     const std::uint64_t piece_bytes = pacer_.transfer_bytes(2);
     FairQueue::sort(loaded, piece_bytes);
@@ -108,7 +120,7 @@ void SourceReader::read_local_backlog(Moment& moment, PartitionCopies& behind, P
 
 void SourceReader::take_read_ahead(Moment& moment, PartitionCopy& copy) {
     if (!copy.is_behind()) copy.read_ahead().clear();
-    if (copy.buffered_bytes() != 0) return;
+    if (copy.buffered_bytes() != 0 || copy.is_asking()) return;
     auto fetched = copy.read_ahead().take(copy.fetch_offset());
     if (!fetched) return;
     copy.on_fetched(moment.now_ms(), fetched->part, std::move(fetched->batches));

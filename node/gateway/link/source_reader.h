@@ -42,6 +42,7 @@ class SourceReader {
         std::optional<ReadAhead::Range> range{};  // of its only copy; max_bytes is then the expected size
     };
 
+    void ask_question(const std::shared_ptr<PartitionCopy>& copy);
     void read_local_backlog(Moment& moment, PartitionCopies& behind, PartitionCopies& loaded);
     void take_read_ahead(Moment& moment, PartitionCopy& copy);
     void read_far_backlog(Moment& moment, PartitionCopies& behind, bool may_extend);

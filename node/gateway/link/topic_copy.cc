@@ -18,13 +18,14 @@ bool repeats_template(const LinkRoute& route, const std::string& source) {
 
 }  // namespace
 
-TopicCopy::TopicCopy(const LinkRoute& route, const ListedTopic& source)
+TopicCopy::TopicCopy(const LinkRoute& route, const ListedTopic& source, bool is_new)
     : route_(route),
       pair_(std::make_shared<TopicPair>(TopicPair{source.name, source.id, route.target_of(source.name)})),
       look_(route.source.channel),
       pairing_(route.receiver.channel),
       look_trouble_(route.tuning),
       pairing_trouble_(route.tuning) {
+    pair_->older_partitions = is_new ? 0 : source.partitions;
     on_listed(source);
 }
 
@@ -44,7 +45,7 @@ void TopicCopy::poll(Moment& moment, bool is_connected, std::uint64_t refresh_ms
     pair_->priority = link_priority(route_.link, pair_->source);
     if (!look_.is_pending() && (is_connected || !route_.is_pull()) && moment.has_reached(look_trouble_.due_ms())) {
         const bool is_watched = is_connected && std::ranges::all_of(partitions_, &PartitionCopy::is_caught_up);
-        if (partitions_.size() < pair_->source_partitions ||
+        if (partitions_.size() < pair_->source_partitions || pair_->description_known < pair_->description_wanted ||
             (!is_watched && moment.has_reached(looked_ms_ + refresh_ms)))
             describe_source();
     }
@@ -54,16 +55,19 @@ void TopicCopy::poll(Moment& moment, bool is_connected, std::uint64_t refresh_ms
 // --- The source ---
 
 void TopicCopy::describe_source() {
-    look_.start(DescribeTopicRequest{pair_->source, Operation::read}, [this](const Reply& reply) {
-        looked_ms_ = reply.now_ms;
-        const auto* response = std::get_if<TopicResponse>(&reply.body);
-        if (response != nullptr && response->topic.id == pair_->source_id)
-            return on_source(reply.now_ms, response->topic);
-        pair_->is_source_in_doubt = true;
-        const Status replaced{ErrorCode::unknown_topic, "the topic '" + pair_->source + "' was replaced"};
-        look_trouble_.on_error(reply.now_ms, route_.source.side,
-                               response != nullptr ? replaced : reply.error()->status);
-    });
+    look_.start(DescribeTopicRequest{pair_->source, Operation::read},
+                [this, number = ++pair_->descriptions_asked](const Reply& reply) {
+                    looked_ms_ = reply.now_ms;
+                    const auto* response = std::get_if<TopicResponse>(&reply.body);
+                    if (response != nullptr && response->topic.id == pair_->source_id) {
+                        pair_->description_known = number;
+                        return on_source(reply.now_ms, response->topic);
+                    }
+                    pair_->is_source_in_doubt = true;
+                    const Status replaced{ErrorCode::unknown_topic, "the topic '" + pair_->source + "' was replaced"};
+                    look_trouble_.on_error(reply.now_ms, route_.source.side,
+                                           response != nullptr ? replaced : reply.error()->status);
+                });
 }
 
 void TopicCopy::on_source(std::uint64_t now_ms, const TopicInfo& source) {
@@ -75,6 +79,9 @@ void TopicCopy::on_source(std::uint64_t now_ms, const TopicInfo& source) {
             setting->second.size() <= limits::kMaxConfigValueBytes)
             config_.push_back(*setting);
     }
+    const auto compacts = [](const auto& each) { return each.first == "cleanup" && each.second != "delete"; };
+    pair_->is_source_compacted = std::ranges::any_of(source.config, compacts);
+    set_ancestors(pair_->source_ancestors, source);
     for (const PartitionInfo& info : source.partitions) {
         is_source_empty_ = is_source_empty_ && info.end == Offset{};
         if (info.partition.value < partitions_.size())
@@ -86,6 +93,11 @@ void TopicCopy::on_source(std::uint64_t now_ms, const TopicInfo& source) {
     look_trouble_.on_error(
         now_ms, route_.source.side,
         {ErrorCode::unknown_partition, "the new partitions of '" + pair_->source + "' are not there yet"});
+}
+
+void TopicCopy::set_ancestors(TopicAncestors& known, const TopicInfo& topic) {
+    if (std::exchange(known, ancestors_of(topic)) == known) return;
+    for (const auto& copy : partitions_) copy->lose_position();
 }
 
 // --- The target ---
@@ -110,6 +122,8 @@ bool TopicCopy::waits_for_records() const { return is_source_empty_ && repeats_t
 
 void TopicCopy::describe_target() {
     pairing_.start(DescribeTopicRequest{pair_->target, Operation::write}, [this](const Reply& reply) {
+        if (const auto* response = std::get_if<TopicResponse>(&reply.body))
+            set_ancestors(pair_->target_ancestors, response->topic);
         if (reply.error() != nullptr && reply.error()->status.code == ErrorCode::unknown_topic) return create_target();
         on_topic_reply(reply);
     });
@@ -117,6 +131,7 @@ void TopicCopy::describe_target() {
 
 void TopicCopy::create_target() {
     pair_->target_partitions = 0;
+    set_ancestors(pair_->target_ancestors, {});
     CreateTopicRequest request{pair_->target, pair_->source_partitions, kDefaultReplicas, {}};
     for (const auto& [key, value] : config_) request.config.emplace_back(key, value);
     pairing_.start(request, [this](const Reply& reply) { on_topic_reply(reply); });
@@ -134,7 +149,7 @@ void TopicCopy::on_target(const TopicInfo& target) {
     if (std::exchange(target_id_, target.id) != target.id) {
         does_target_fit_ = false;
         pair_->target_partitions = 0;
-        for (const auto& copy : partitions_) copy->begin_audit();
+        for (const auto& copy : partitions_) copy->start_over();
     }
     const std::uint64_t limit = max_batch_bytes_of(target);
     if (std::exchange(pair_->max_batch_bytes, limit) != limit) pair_->is_limit_too_low = false;
@@ -144,14 +159,17 @@ void TopicCopy::on_target(const TopicInfo& target) {
 }
 
 void TopicCopy::find_earlier_copy(std::uint32_t partition, std::uint32_t target_partitions) {
-    const OriginCursorsRequest request{pair_->target, PartitionIndex{partition}, route_.source.mesh_id, pair_->source};
+    const PartitionIndex index{partition};
+    RequestBody request = OriginHistoryRequest{pair_->target, index};
+    if (route_.receiver.is_release_0_2)
+        request = OriginCursorsRequest{pair_->target, index, route_.source.mesh_id, pair_->source};
     pairing_.start(request, [this, partition, target_partitions](const Reply& reply) {
         if (reply.error() != nullptr) return on_topic_reply(reply);
-        const auto& origins = std::get<OriginCursorsResponse>(reply.body).origins;
-        if (std::ranges::count(origins, pair_->source_id, &OriginInfo::topic_id) != 0)
+        const auto* cursors = std::get_if<OriginCursorsResponse>(&reply.body);
+        if (cursors != nullptr ? std::ranges::count(cursors->origins, pair_->source_id, &OriginInfo::topic_id) != 0
+                               : std::get<OriginHistoryResponse>(reply.body).has_copies)
             return adopt_target(target_partitions);
-        if (partition + 1 < std::min(target_partitions, pair_->source_partitions))
-            return find_earlier_copy(partition + 1, target_partitions);
+        if (partition + 1 < target_partitions) return find_earlier_copy(partition + 1, target_partitions);
         pairing_trouble_.on_stall(
             reply.now_ms, "partitions_differ",
             "'" + pair_->source + "' has " + std::to_string(pair_->source_partitions) + " partition(s) in " +
@@ -177,6 +195,12 @@ void TopicCopy::adopt_target(std::uint32_t target_partitions) {
 
 bool TopicCopy::is_caught_up() const {
     return std::ranges::all_of(partitions_, &PartitionCopy::is_caught_up) || waits_for_records();
+}
+
+std::uint64_t TopicCopy::lag_records() const {
+    std::uint64_t lag = 0;
+    for (const auto& copy : partitions_) lag += copy->lag_records();
+    return lag;
 }
 
 LinkTopicStatus TopicCopy::status(std::uint64_t now_ms, std::uint64_t wall_ms) const {

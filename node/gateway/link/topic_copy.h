@@ -1,7 +1,7 @@
 // The copy of one source topic: finds, creates or grows its target, and owns the copies of its partitions. Pure.
 //
 // Partition n is copied to partition n. A target with another number of partitions is rejected, unless it has received
-// this topic before: then one of the two has grown, and the target follows the source.
+// copies before: then this source or another one has grown, and the target follows the largest.
 #pragma once
 
 #include <cstdint>
@@ -18,7 +18,8 @@ namespace sedge::gateway::link {
 
 class TopicCopy {
   public:
-    TopicCopy(const LinkRoute& route, const ListedTopic& source);
+    // `is_new`: the runner has listed the source's topics before, without this one.
+    TopicCopy(const LinkRoute& route, const ListedTopic& source, bool is_new);
 
     const TopicPair& pair() const { return *pair_; }
     const PartitionCopies& partitions() const { return partitions_; }
@@ -34,11 +35,13 @@ class TopicCopy {
     void on_disconnect();
 
     bool is_caught_up() const;
+    std::uint64_t lag_records() const;
     LinkTopicStatus status(std::uint64_t now_ms, std::uint64_t wall_ms) const;
 
   private:
     void describe_source();
     void on_source(std::uint64_t now_ms, const TopicInfo& source);
+    void set_ancestors(TopicAncestors& known, const TopicInfo& topic);
     bool waits_for_records() const;
     bool may_pair(Moment& moment);
     void describe_target();

@@ -34,6 +34,7 @@ void Uplink::receive(Moment& moment, const std::string& own_mesh) {
     }
     if (!greeting_) return;
     far_mesh_ = std::get<HelloResponse>(*greeting_).mesh_id;
+    is_release_0_2_ = std::get<HelloResponse>(*greeting_).software.starts_with("sedge 0.2.");
     greeting_.reset();
     is_ready_ = true;
     stall_.reset();

@@ -8,7 +8,9 @@ namespace sedge::gateway::mqtt {
 
 struct MqttParts {
     MqttParts(RequestChannel& channel, MqttEnvironment& environment, const MqttOptions& options, std::uint64_t seed)
-        : services(channel, environment, options, seed) {}
+        : services(channel, environment, options, seed, [this] { return counters(); }) {}
+
+    MqttCounters counters();
 
     // The session of a connection, for an event that happens now; nullptr if it is closed.
     ClientSession* session_of(ConnectionNumber connection) {
@@ -18,18 +20,29 @@ struct MqttParts {
 
     // Each part may make work for those behind it. Only tasks make work for those before.
     void poll_once() {
+        services.layout.poll();
+        if (std::exchange(routes_version, services.mesh.routes().version()) != routes_version) host.wake_all();
         services.context.tasks.run();
         host.poll();
         services.shares.poll();
+        services.figures.poll();
         if (services.context.tasks.has_ready()) return;  // their writes can join the same batches
         services.writer.poll();
+        services.bursts.poll();
         services.queues.poll();
+        services.context.is_storing_down = services.queues.is_any_down();
+        services.relay.poll(services.context.is_storing_down);
         services.retained.poll();
         services.feeds.poll();
         services.rights.poll();
+        services.owners.poll();
         services.mesh.poll();
     }
+    bool has_work() const {
+        return services.context.tasks.has_ready() || routes_version != services.mesh.routes().version();
+    }
 
+    std::uint64_t routes_version = 0;
     SessionServices services;
     SessionHost host{services};
 };
@@ -71,6 +84,8 @@ void MqttBroker::disconnect(ConnectionNumber connection, Reason reason) {
 
 void MqttBroker::on_access_changed() {
     parts_->services.rights.on_access_changed();
+    parts_->services.layout.on_access_changed();
+    parts_->services.owners.on_access_changed();
     parts_->host.on_access_changed();
 }
 
@@ -82,7 +97,7 @@ std::uint64_t MqttBroker::poll() {
     context.tasks.wake_yielded();
     do {
         parts_->poll_once();
-    } while (context.tasks.has_ready());
+    } while (parts_->has_work());
     parts_->services.feeds.trim();
     if (context.tasks.has_yielded()) context.is_due(context.now_ms() + 1);
     return context.take_next_poll_ms();
@@ -111,11 +126,13 @@ bool MqttBroker::is_stopped() const {
            !services.shares.holds_slots();
 }
 
-MqttCounters MqttBroker::counters() const {
-    SessionServices& services = parts_->services;
+MqttCounters MqttBroker::counters() const { return parts_->counters(); }
+
+MqttCounters MqttParts::counters() {
     const MemoryAccounts& memory = services.context.memory;
     MqttCounters result = services.context.counters;
-    result.connections = parts_->host.connections();
+    result.connections = host.connections();
+    result.subscriptions = memory.subscriptions;
     result.sessions = services.writer.table().client_sessions();
     result.retained_messages = services.retained.size();
     result.retained_bytes = services.retained.size_bytes();

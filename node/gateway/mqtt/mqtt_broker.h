@@ -37,7 +37,7 @@ class MqttBroker {
     // Ends a connection, for example because its user was removed. Its will is published if its user still may.
     void disconnect(ConnectionNumber connection, Reason reason);
 
-    // A user or a permission of the mesh has changed.
+    // A user, a permission or an MQTT rule of the mesh has changed.
     void on_access_changed();
 
     // Sends packets and starts requests. Call it after events and responses, best once after many of them, since the

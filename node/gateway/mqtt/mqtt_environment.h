@@ -8,9 +8,9 @@
 #include <string_view>
 #include <vector>
 
-#include "node/gateway/mqtt/codec/mqtt_limits.h"
-#include "node/gateway/mqtt/codec/mqtt_rule.h"
 #include "node/gateway/mqtt/codec/packets.h"
+#include "schema/mqtt/mqtt_limits.h"
+#include "schema/mqtt/mqtt_rule.h"
 
 namespace sedge::gateway::mqtt {
 
@@ -19,8 +19,8 @@ using ConnectionNumber = std::uint64_t;
 
 struct MqttOptions {
     std::string node_name{};
-    std::uint64_t seed = 0;  // random, and different at each start
-    std::vector<MqttRule> rules{};
+    std::uint64_t seed = 0;         // random, and different at each start
+    std::vector<MqttRule> rules{};  // of the file; the mesh's come before them
     std::uint32_t max_packet_bytes = kDefaultMaxPacketBytes;
     // Of the rules' topics that the engine creates. A smaller mesh gets as many replicas as it has nodes.
     std::uint32_t partitions = 1;
@@ -32,6 +32,7 @@ struct MqttOptions {
     std::size_t max_retained_bytes = 32U << 20;
     // Before version 5, a forbidden publish is acknowledged instead of ending the connection.
     bool drops_forbidden_publishes = false;
+    std::string version = "sedge";  // for $SYS/broker/version
 };
 
 struct MqttTime {
@@ -72,9 +73,13 @@ struct MqttCounters {
     std::uint64_t rejected_retained = 0;  // at max_retained_bytes
     std::uint64_t rejected_wills = 0;     // at kMaxTotalWillBytes
     std::uint64_t dropped_publishes = 0;  // see drops_forbidden_publishes
+    std::uint64_t unstored_messages = 0;  // of QoS 0, which were only relayed
+    std::uint64_t gaps = 0;               // that subscribers have skipped
+    std::uint64_t received_bytes = 0, sent_bytes = 0;
     // At present. The sessions and the retained messages are those of the whole mesh.
     std::uint64_t connections = 0;
     std::uint64_t sessions = 0;
+    std::uint64_t subscriptions = 0;  // of this node's connections
     std::uint64_t retained_messages = 0;
     std::uint64_t retained_bytes = 0;
     std::uint64_t buffered_bytes = 0;  // unsent packets, incomplete packets and publishes that are not durable yet

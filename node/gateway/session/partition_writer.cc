@@ -5,7 +5,8 @@
 
 namespace sedge::gateway {
 
-void PartitionWriter::send(std::string_view topic, std::size_t max_batch_bytes, OnOutcome on_outcome) {
+void PartitionWriter::send(std::string_view topic, std::size_t max_batch_bytes, OnOutcome on_outcome,
+                           const RequestStamp& stamp) {
     Buffer batch = queue_.front().bytes;  // the node patches its copy in place
     renumber_batch(batch, epoch_, sequence_);
     ProduceRequest request;
@@ -14,7 +15,7 @@ void PartitionWriter::send(std::string_view topic, std::size_t max_batch_bytes, 
     auto handler = [this, max_batch_bytes, then = std::move(on_outcome)](const Reply& reply) {
         then(on_reply(reply, max_batch_bytes));
     };
-    call_.start(request, std::move(handler), std::move(batch));
+    call_.start(request, std::move(handler), std::move(batch), stamp);
 }
 
 void PartitionWriter::restart() {

@@ -31,12 +31,13 @@ class PartitionWriter {
     PartitionWriter(RequestChannel& channel, PartitionIndex partition, ProducerId producer, std::uint32_t epoch)
         : partition_(partition), queue_(producer), call_(channel), epoch_(epoch) {}
 
-    // Call restart() before changing a batch that was sent.
+    // Call restart() before changing the number of records in a batch that was sent.
     BatchQueue& queue() { return queue_; }
     const BatchQueue& queue() const { return queue_; }
 
     // Sends the oldest batch. Requires one, and !is_sending(). `max_batch_bytes` is the topic's limit as last seen.
-    void send(std::string_view topic, std::size_t max_batch_bytes, OnOutcome on_outcome);
+    void send(std::string_view topic, std::size_t max_batch_bytes, OnOutcome on_outcome,
+              const RequestStamp& stamp = {});
     // A higher epoch starts at sequence 0, and fences late copies of earlier batches.
     void restart();
     // Forgets the queued records, and that they have failed.

@@ -41,6 +41,7 @@ struct CommandLine {
     std::map<std::string_view, std::vector<std::string>> values;
     std::string config_file;
     bool check = false;
+    std::optional<std::string> new_identity;
 };
 
 void declare_options(CLI::App& app, CommandLine& line) {
@@ -64,6 +65,8 @@ void declare_options(CLI::App& app, CommandLine& line) {
         if (option.option == "--join") added->delimiter(',');  // a label's value may have commas
     }
     app.add_flag("--check", line.check, "validate, print what is in force, and end");
+    app.add_option_function<std::string>("--new-identity", [&line](const std::string& id) { line.new_identity = id; })
+        ->expected(0, 1);
     app.set_version_flag("--version", std::string(BrokerOptions{}.software));
     app.formatter_fn([](const CLI::App*, const std::string&, CLI::AppFormatMode) { return daemon_help(); });
 }
@@ -74,7 +77,7 @@ std::string unknown_word(const std::vector<std::string>& words) {
     const auto option =
         std::find_if(words.begin(), words.end(), [](const std::string& word) { return word.starts_with('-'); });
     if (option == words.end()) return "what is '" + words.front() + "'? Options begin with --";
-    std::vector<std::string_view> known{"--config", "--check", "--help", "--version"};
+    std::vector<std::string_view> known{"--config", "--check", "--new-identity", "--help", "--version"};
     for (const auto& each : config_options()) known.push_back(each.option);
     const std::string name = option->substr(0, option->find('='));
     const auto meant = closest_name(name, known);
@@ -200,6 +203,10 @@ Invocation read_invocation(const std::vector<std::string>& arguments, const Envi
 
     Invocation invocation;
     invocation.action = line.check ? Invocation::Action::check : Invocation::Action::run;
+    if (line.new_identity && !line.check) {
+        invocation.action = Invocation::Action::new_identity;
+        invocation.new_mesh_id = *line.new_identity;
+    }
     invocation.config.name = host_name();
     invocation.config_file = choose_file(line, environment);
     ConfigFile file;

@@ -70,10 +70,11 @@ struct NodeConfig {
 
 // What to do with a command line.
 struct Invocation {
-    enum class Action { run, check, exit };
+    enum class Action { run, check, new_identity, exit };
     Action action = Action::run;
     int exit_status = 0;      // of `exit`
     std::string output;       // of `check` and `exit`: for stdout if the exit status is 0, else for stderr
+    std::string new_mesh_id;  // of `new_identity`; empty: a random one
     std::string config_file;  // empty: none was read
     NodeConfig config;
     std::vector<std::string> warnings;  // about settings that are valid but probably a mistake

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "node/gateway/mqtt/codec/mqtt_rule.h"
+#include "schema/mqtt/mqtt_rule.h"
 #include "node/gateway/zmq_plain/entry.h"
 #include "schema/status.h"
 
@@ -20,7 +20,7 @@ struct ConfigValue {
 // By key; a key that is no list has one value.
 struct ConfigFile : std::map<std::string, std::vector<ConfigValue>> {
     std::vector<gateway::ZmqEntry> zmq_entries;
-    std::vector<gateway::mqtt::MqttRule> mqtt_rules;
+    std::vector<MqttRule> mqtt_rules;
 };
 
 // invalid_config with file, line and what would be right: unreadable, not TOML, an unknown key, a value of the wrong

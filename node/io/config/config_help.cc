@@ -73,6 +73,7 @@ std::string daemon_help() {
     out += help_entry("-h, --help", "print this help and exit");
     out += help_entry("--version", "print the version and exit");
     out += help_entry("--check", "validate the configuration, print it and exit");
+    out += help_entry("--new-identity [MESH_ID]", "make a copied data directory a mesh of its own, and exit");
     out += help_entry("--config FILE", "the configuration file", "(default: /etc/sedge/sedge.toml, if it exists)");
     for (const ConfigOption& option : config_options()) {
         const std::string value = option.value_name.empty() ? "" : " " + std::string(option.value_name);

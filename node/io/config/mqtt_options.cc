@@ -209,7 +209,7 @@ Status check_mqtt_options(const NodeConfig& config, std::vector<std::string>& wa
 
 std::string show_mqtt_rules(const NodeConfig& config) {
     std::string out;
-    for (const gateway::mqtt::MqttRule& rule : config.mqtt.engine.rules) {
+    for (const MqttRule& rule : config.mqtt.engine.rules) {
         out += "\n[[mqtt_rule]]\nfilter = " + mqtt_quoted(rule.filter) + "\ntopic = " + mqtt_quoted(rule.topic) + "\n";
     }
     return out;

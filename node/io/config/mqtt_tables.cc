@@ -2,15 +2,13 @@
 
 #include <utility>
 
-#include "node/gateway/mqtt/codec/mqtt_limits.h"
-#include "node/gateway/mqtt/codec/topic_names.h"
 #include "node/io/config/config_options.h"
+#include "schema/mqtt/mqtt_limits.h"
+#include "schema/mqtt/topic_names.h"
 #include "schema/request.h"
 
 namespace sedge::node {
 namespace {
-
-using gateway::mqtt::MqttRule;
 
 // Each *_problem() returns an empty string if there is none.
 

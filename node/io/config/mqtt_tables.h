@@ -5,8 +5,8 @@
 #include <string_view>
 #include <vector>
 
-#include "node/gateway/mqtt/codec/mqtt_rule.h"
 #include "node/io/config/toml_library.h"
+#include "schema/mqtt/mqtt_rule.h"
 #include "schema/status.h"
 
 namespace sedge::node {
@@ -14,6 +14,6 @@ namespace sedge::node {
 inline constexpr std::string_view kMqttRuleKey = "mqtt_rule";
 
 // `node` is the value of that key. invalid_config names file, line, rule and cause.
-Status read_mqtt_tables(const toml::node& node, const std::string& path, std::vector<gateway::mqtt::MqttRule>& rules);
+Status read_mqtt_tables(const toml::node& node, const std::string& path, std::vector<MqttRule>& rules);
 
 }  // namespace sedge::node

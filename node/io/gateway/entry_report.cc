@@ -10,6 +10,7 @@ namespace {
 
 // Longer than a change of leader takes.
 constexpr std::uint64_t kEntryStuckAfterMs = 3'000;
+constexpr std::uint64_t kEntryDroppingForMs = 3'600'000;
 constexpr std::uint64_t kEntryLogIntervalMs = 10'000;
 
 void track_since(std::optional<std::uint64_t>& since_ms, bool holds, std::uint64_t now_ms) {
@@ -26,6 +27,7 @@ EntryReport::EntryReport(const gateway::ZmqEntry& entry)
 
 void EntryReport::update(std::uint64_t now_ms, gateway::BridgeStatus bridge, PlainSocket::Statistics socket) {
     now_ms_ = now_ms;
+    note_drops(bridge);
     bridge_ = std::move(bridge);
     socket_ = std::move(socket);
     track_since(without_peer_since_ms_, socket_.peers == 0, now_ms);
@@ -39,6 +41,17 @@ void EntryReport::update(std::uint64_t now_ms, gateway::BridgeStatus bridge, Pla
     if (gate.is_holding) peer_limit_.reached(now_ms);
     log("zmq_hung_up", {gate.cut_off, gate.last_cut_off_address + ": " + std::string(gate.last_cut_off_reason)},
         cut_off_);
+}
+
+void EntryReport::note_drops(const gateway::BridgeStatus& fresh) {
+    using Status = gateway::BridgeStatus;
+    if (now_ms_ >= dropping_until_ms_) recent_drops_ = 0;
+    for (const auto kind : {&Status::malformed, &Status::oversized, &Status::overflowed, &Status::discontinuities}) {
+        if ((fresh.*kind).count <= (bridge_.*kind).count) continue;
+        recent_drops_ += (fresh.*kind).count - (bridge_.*kind).count;
+        drop_cause_ = (fresh.*kind).last_cause;
+        dropping_until_ms_ = now_ms_ + kEntryDroppingForMs;
+    }
 }
 
 void EntryReport::lift_log_limits() {
@@ -65,6 +78,11 @@ void EntryReport::add_health(std::vector<HealthProblem>& problems, std::vector<H
         problems.push_back({HealthKind("zmq_stuck"), subject(), bridge_.stall->cause});
     } else if (has_lasted(refused_since_ms_)) {
         problems.push_back({HealthKind("zmq_stuck"), subject(), socket_.trouble.cause});
+    }
+    if (recent_drops_ > 0) {
+        problems.push_back({HealthKind("zmq_dropping"), subject(),
+                            "the socket has dropped or skipped messages " + std::to_string(recent_drops_) +
+                                " time(s), last because: " + drop_cause_});
     }
     if (!has_lasted(without_peer_since_ms_) || refused_since_ms_) return;
     if (!entry_.binds) {

@@ -39,6 +39,7 @@ class EntryReport {
     };
 
     void log(std::string_view event, const gateway::Incidents& incidents, LoggedCount& logged) const;
+    void note_drops(const gateway::BridgeStatus& fresh);
     bool has_lasted(std::optional<std::uint64_t> since_ms) const;
 
     const gateway::ZmqEntry& entry_;
@@ -49,6 +50,8 @@ class EntryReport {
     PlainSocket::Statistics socket_;
     std::optional<std::uint64_t> without_peer_since_ms_;
     std::optional<std::uint64_t> refused_since_ms_;
+    std::uint64_t recent_drops_ = 0, dropping_until_ms_ = 0;
+    std::string drop_cause_;
     LoggedCount malformed_, oversized_, overflowed_, stalled_peers_, discontinuities_, cut_off_;
     LimitLog peer_limit_;
 };

@@ -54,6 +54,7 @@ class StreamListener {
     ClientPort* attach(Broker& broker, const std::string& mesh_id);
     virtual void add_metrics(std::vector<Metric>& metrics) const = 0;
     virtual void add_limit_uses(std::vector<LimitUse>& uses) const = 0;
+    virtual void add_problems(std::vector<HealthProblem>& /*problems*/) const {}
     std::uint64_t failed_handshakes() const { return failed_handshakes_.load(std::memory_order_relaxed); }
 
     // --- On the listener's thread ---

@@ -8,6 +8,9 @@
 #include "node/io/config/http_options.h"
 #include "node/io/os/log.h"
 #include "node/io/os/process.h"
+#include "schema/batch/crc32c.h"
+#include "schema/topics/mqtt_topics.h"
+#include "schema/version.h"
 
 namespace sedge::node {
 namespace {
@@ -25,6 +28,7 @@ gateway::mqtt::MqttOptions engine_options_of(const NodeConfig& config, const std
     gateway::mqtt::MqttOptions options = config.mqtt.engine;
     options.node_name = node_name;
     options.seed = random_bits();
+    options.version = kSoftware;
     options.partitions = config.kafka.default_partitions;
     options.replicas = std::max(options.replicas, config.broker.default_replicas);
     return options;
@@ -125,6 +129,13 @@ void MqttListener::on_stop() {
 
 void MqttListener::add_limit_uses(std::vector<LimitUse>& uses) const {
     report_.add_limit_uses(surroundings().config.mqtt.engine, max_clients_, uses);
+}
+
+void MqttListener::add_labels(std::vector<std::pair<std::string, std::string>>& labels) const {
+    std::string rules;
+    for (const MqttRule& rule : surroundings().config.mqtt.engine.rules)
+        rules += rule.filter + '\n' + rule.topic + '\n';
+    labels.emplace_back(kMqttLabel, std::to_string(crc32c(as_bytes(rules))));
 }
 
 // --- The event loop's news ---

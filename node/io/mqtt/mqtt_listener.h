@@ -31,6 +31,10 @@ class MqttListener final : public StreamListener, private gateway::mqtt::MqttEnv
 
     void add_metrics(std::vector<Metric>& metrics) const override { report_.add_metrics(metrics); }
     void add_limit_uses(std::vector<LimitUse>& uses) const override;
+    void add_problems(std::vector<HealthProblem>& problems) const override {
+        report_.add_problems(surroundings().node_name, problems);
+    }
+    void add_labels(std::vector<std::pair<std::string, std::string>>& labels) const override;
 
   private:
     using Number = gateway::mqtt::ConnectionNumber;

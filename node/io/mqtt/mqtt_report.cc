@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <string>
 
+#include "node/core/base/health_kinds.h"
 #include "node/gateway/mqtt/base/engine_limits.h"
 #include "node/io/os/log.h"
 #include "node/io/os/wall_clock.h"
@@ -11,6 +12,8 @@ namespace sedge::node {
 namespace {
 
 constexpr std::size_t kMaxLoggedDetailBytes = 512;
+// For how long health tells of each.
+constexpr std::uint64_t kUnstoredToldMs = 10'000, kMqttGapToldMs = 3'600'000;
 
 }  // namespace
 
@@ -44,6 +47,8 @@ void MqttReport::count(std::size_t reason, std::string_view address, std::string
 
 void MqttReport::set_counters(const gateway::mqtt::MqttCounters& counters, std::size_t sockets, std::size_t logged_in) {
     const std::lock_guard lock(mutex_);
+    if (counters.unstored_messages != counters_.unstored_messages) last_unstored_ms_ = coarse_monotonic_ms();
+    if (counters.gaps != counters_.gaps) last_gap_ms_ = coarse_monotonic_ms();
     counters_ = counters;
     sockets_ = sockets;
     logged_in_ = logged_in;
@@ -65,6 +70,21 @@ void MqttReport::add_limit_uses(const gateway::mqtt::MqttOptions& options, std::
     uses.push_back({LimitId::mqtt_wills, now.will_bytes, kMaxTotalWillBytes, {}, false, now.rejected_wills});
 }
 
+void MqttReport::add_problems(const std::string& node, std::vector<HealthProblem>& problems) const {
+    const std::lock_guard lock(mutex_);
+    const std::uint64_t now_ms = coarse_monotonic_ms();
+    if (last_unstored_ms_ && now_ms < *last_unstored_ms_ + kUnstoredToldMs) {
+        problems.push_back({HealthKind("mqtt_not_stored"), node,
+                            "MQTT messages of QoS 0 reach only this node's subscribers, and are not stored, because "
+                            "their topic cannot be written; the other problems tell why"});
+    }
+    if (last_gap_ms_ && now_ms < *last_gap_ms_ + kMqttGapToldMs) {
+        problems.push_back({HealthKind("mqtt_gap"), node,
+                            "MQTT subscribers have skipped records that had expired or were lost; the node's log names "
+                            "the topic. A longer retention keeps more for absent devices"});
+    }
+}
+
 void MqttReport::add_metrics(std::vector<Metric>& metrics) const {
     const std::lock_guard lock(mutex_);
     const gateway::mqtt::MqttCounters& now = counters_;
@@ -82,6 +102,8 @@ void MqttReport::add_metrics(std::vector<Metric>& metrics) const {
     add_counter(metrics, "sedge_mqtt_wills_total", "Published wills.", now.wills);
     add_counter(metrics, "sedge_mqtt_dropped_publishes_total", "Forbidden publishes that were acknowledged.",
                 now.dropped_publishes);
+    add_counter(metrics, "sedge_mqtt_unstored_messages_total", "Messages of QoS 0 that were relayed and not stored.",
+                now.unstored_messages);
     add_counter(metrics, "sedge_mqtt_expired_sessions_total", "MQTT sessions that expired.", now.expired_sessions);
     for (std::size_t reason = 0; reason < tallies_.size(); ++reason) {
         metrics.push_back({"sedge_mqtt_problems_total",

@@ -1,10 +1,12 @@
-// The MQTT ports' counters and log lines. Only on the MQTT thread, except for add_metrics() and add_limit_uses().
+// The MQTT ports' counters and log lines. Only on the MQTT thread, except for the add_ methods.
 #pragma once
 
 #include <array>
 #include <cstddef>
 #include <cstdint>
 #include <mutex>
+#include <optional>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -12,6 +14,7 @@
 #include "node/core/base/metric.h"
 #include "node/gateway/mqtt/mqtt_environment.h"
 #include "node/io/os/log_pacer.h"
+#include "schema/response.h"
 
 namespace sedge::node {
 
@@ -35,6 +38,7 @@ class MqttReport {
     void add_metrics(std::vector<Metric>& metrics) const;
     void add_limit_uses(const gateway::mqtt::MqttOptions& options, std::size_t max_clients,
                         std::vector<LimitUse>& uses) const;
+    void add_problems(const std::string& node, std::vector<HealthProblem>& problems) const;
 
   private:
     static constexpr std::size_t kRefusals = static_cast<std::size_t>(MqttRefusal::connections) + 1;
@@ -50,6 +54,7 @@ class MqttReport {
     mutable std::mutex mutex_;
     std::array<Tally, kRefusals + gateway::mqtt::kMqttProblems> tallies_{};  // the refusals first
     gateway::mqtt::MqttCounters counters_;
+    std::optional<std::uint64_t> last_unstored_ms_, last_gap_ms_;
     std::size_t sockets_ = 0;
     std::size_t logged_in_ = 0;
 };

@@ -4,11 +4,11 @@
 #include <string>
 #include <vector>
 
-#include "node/gateway/mqtt/codec/mqtt_rule.h"
 #include "node/gateway/mqtt/codec/packet_decoder.h"
 #include "node/gateway/mqtt/codec/packet_encoder.h"
-#include "node/gateway/mqtt/codec/topic_names.h"
 #include "node/gateway/mqtt/codec/websocket_frames.h"
+#include "schema/mqtt/mqtt_rule.h"
+#include "schema/mqtt/topic_names.h"
 
 namespace sedge::gateway::mqtt::codec_test {
 

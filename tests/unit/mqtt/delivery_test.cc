@@ -2,8 +2,8 @@
 #include <algorithm>
 #include <set>
 
-#include "node/gateway/mqtt/codec/topic_names.h"
 #include "node/gateway/mqtt/feed/filter_index.h"
+#include "schema/mqtt/topic_names.h"
 #include "tests/unit/mqtt/scripted_client.h"
 
 namespace sedge::sim {

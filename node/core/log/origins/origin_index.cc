@@ -8,23 +8,25 @@
 namespace sedge::node {
 
 void OriginIndex::update(const Partition& partition) {
-    set(partition.id, partition.origins == nullptr ? 0 : partition.origins->bytes());
+    const OriginTable* table = partition.origins.get();
+    set(partition.id, table == nullptr ? Bytes{} : Bytes{table->bytes(), table->past_bytes()});
 }
 
 void OriginIndex::clear() {
     bytes_.clear();
-    total_bytes_ = 0;
+    total_bytes_ = past_bytes_ = 0;
 }
 
-void OriginIndex::set(const PartitionId& id, std::uint64_t bytes) {
-    const auto found = bytes_.find(id);
-    if (found != bytes_.end()) total_bytes_ -= found->second;
-    total_bytes_ += bytes;
-    if (bytes > 0) {
-        bytes_.insert_or_assign(id, bytes);
-    } else if (found != bytes_.end()) {
-        bytes_.erase(found);
-    }
+void OriginIndex::set(const PartitionId& id, Bytes bytes) {
+    Bytes& known = bytes_[id];
+    total_bytes_ += bytes.cursors - known.cursors;
+    past_bytes_ += bytes.past - known.past;
+    known = bytes;
+    if (bytes.cursors == 0) bytes_.erase(id);
+}
+
+bool OriginIndex::has_too_much_past(std::uint64_t segment_bytes) const {
+    return past_bytes_ > checkpoint_budget::cursor_past_bytes(segment_bytes);
 }
 
 Status OriginIndex::admit(const Partition& partition, const CursorStep& step, std::uint64_t segment_bytes) const {
@@ -55,7 +57,7 @@ std::uint64_t OriginIndex::admitted_bytes(std::uint64_t segment_bytes) {
 std::uint64_t OriginIndex::bytes_of(TopicId topic) const {
     std::uint64_t sum = 0;
     for (auto each = bytes_.lower_bound({topic, {}}); each != bytes_.end() && each->first.topic == topic; ++each)
-        sum += each->second;
+        sum += each->second.cursors;
     return sum;
 }
 

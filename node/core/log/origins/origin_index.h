@@ -14,7 +14,7 @@ class OriginIndex {
   public:
     // Call it after a change of the log that may have added or removed an origin.
     void update(const Partition& partition);
-    void remove(const PartitionId& id) { set(id, 0); }
+    void remove(const PartitionId& id) { set(id, {}); }
     void clear();
 
     // invalid_config if the step would add an origin beyond a limit. Every checkpoint lists all cursors, so small
@@ -24,15 +24,19 @@ class OriginIndex {
     std::uint64_t charged_bytes(TopicId topic) const { return bytes_of(topic) + total_bytes_; }
     // While charged_bytes() are at most this, admit() takes a new origin, however long its names are.
     static std::uint64_t admitted_bytes(std::uint64_t segment_bytes);
-    // Logs that this node leads, and logs that it follows, each with OriginTable::bytes().
-    const std::map<PartitionId, std::uint64_t>& partitions() const { return bytes_; }
+    // True if the cursors' histories take more than their share of a checkpoint.
+    bool has_too_much_past(std::uint64_t segment_bytes) const;
 
   private:
-    void set(const PartitionId& id, std::uint64_t bytes);
+    struct Bytes {
+        std::uint64_t cursors = 0, past = 0;
+    };
+
+    void set(const PartitionId& id, Bytes bytes);
     std::uint64_t bytes_of(TopicId topic) const;
 
-    std::map<PartitionId, std::uint64_t> bytes_;
-    std::uint64_t total_bytes_ = 0;
+    std::map<PartitionId, Bytes> bytes_;
+    std::uint64_t total_bytes_ = 0, past_bytes_ = 0;
 };
 
 }  // namespace sedge::node

@@ -1,7 +1,10 @@
 #include "node/core/log/origins/origin_report.h"
 
+#include <algorithm>
 #include <map>
+#include <optional>
 #include <string>
+#include <tuple>
 
 #include "node/core/base/health_kinds.h"
 
@@ -24,11 +27,51 @@ std::vector<OriginInfo> origins_with_gaps(const Topic& topic) {
     return all;
 }
 
-// A gap that the clock has in the future was dated by another node, or before the clock was set back.
-bool is_recent_gap(Now now, const OriginInfo& origin) {
-    const std::uint64_t apart_ms =
-        now.wall_ms > origin.gap_ms ? now.wall_ms - origin.gap_ms : origin.gap_ms - now.wall_ms;
-    return origin.gap_ms != 0 && apart_ms < kGapProblemMs;
+// A time that the clock has in the future is from another node, or from before the clock was set back.
+bool is_recent_copy(Now now, std::uint64_t time_ms) {
+    return time_ms != 0 && std::max(now.wall_ms, time_ms) - std::min(now.wall_ms, time_ms) < kGapProblemMs;
+}
+
+// A disk that was put back leaves its old cursor where it is. A clone's cursor keeps moving beside the original's,
+// until a cursor under a new mesh id goes on from it.
+std::optional<std::string> clone_problem_text(Now now, const Partition& partition) {
+    const OriginTable* table = led_origins(partition);
+    if (table == nullptr || !table->has_forks()) return std::nullopt;
+    using History = OriginTable::History;
+    const std::vector<History> all =
+        table->histories_below(partition.high_watermark, [](std::uint64_t) { return true; });
+    const auto tag_of = [](const History& each) { return source_tag(each.cursor.topic_id, each.cursor.partition); };
+    std::multimap<std::tuple<std::uint64_t, Epoch, Offset>, std::string_view> meshes_at;
+    for (const History& each : all) {
+        meshes_at.insert({{tag_of(each), each.cursor.cursor.last_epoch, each.cursor.cursor.next}, each.cursor.mesh_id});
+        for (const auto& [epoch, end] : each.cursor.past)
+            meshes_at.insert({{tag_of(each), epoch, end}, each.cursor.mesh_id});
+    }
+    std::map<std::pair<std::string_view, std::uint64_t>, std::vector<const History*>> moving;
+    for (const History& each : all) {
+        const auto [first, last] =
+            meshes_at.equal_range({tag_of(each), each.cursor.cursor.last_epoch, each.cursor.cursor.next});
+        const auto is_heir = [&](const auto& other) { return other.second != each.cursor.mesh_id; };
+        if (is_recent_copy(now, each.position.moved_ms) && std::none_of(first, last, is_heir))
+            moving[{each.cursor.mesh_id, tag_of(each)}].push_back(&each);
+    }
+    for (auto& [source, forks] : moving) {
+        std::ranges::sort(forks, {}, &History::born);
+        const auto outlives = [](const History* older, const History* newer) {
+            return older->position.batch_offset > newer->born;
+        };
+        if (std::ranges::adjacent_find(forks, outlives) == forks.end()) continue;
+        return "topic '" + std::string(forks.front()->topic) + "' of mesh " + std::string(source.first) +
+               " arrives from " + std::to_string(forks.size()) +
+               " copies of one data directory. Their records all arrive here, but none of them "
+               "gets the others' over a link. On all but one, stop the node and run `sedged --data DIR --new-identity`";
+    }
+    return std::nullopt;
+}
+
+bool is_being_restored(const Topic& topic, const Partition& partition) {
+    const bool leads = partition.is_replicated() ? partition.is_leader() : !partition.is_elsewhere;
+    return leads && partition.end < restored_end(topic.description.config.ancestors, partition.id.partition);
 }
 
 std::string gap_problem_text(const std::vector<OriginInfo>& gaps) {
@@ -43,13 +86,28 @@ std::string gap_problem_text(const std::vector<OriginInfo>& gaps) {
 }  // namespace
 
 void add_origin_problems(Now now, const Catalogue& catalogue, std::vector<HealthProblem>& all) {
-    std::size_t problems = 0;
+    std::size_t problems = 0, unfinished = 0, clones = 0;
     for (const auto& [name, topic] : catalogue.topics()) {
         std::vector<OriginInfo> gaps = origins_with_gaps(*topic);
-        std::erase_if(gaps, [now](const OriginInfo& each) { return !is_recent_gap(now, each); });
-        if (gaps.empty()) continue;
-        all.push_back({HealthKind("copy_gap"), name, gap_problem_text(gaps)});
-        if (++problems == kMaxGapProblems) return;
+        std::erase_if(gaps, [now](const OriginInfo& each) { return !is_recent_copy(now, each.gap_ms); });
+        if (!gaps.empty() && ++problems <= kMaxGapProblems)
+            all.push_back({HealthKind("copy_gap"), name, gap_problem_text(gaps)});
+        const auto is_unfinished = [&described = *topic](const auto& each) {
+            return is_being_restored(described, *each);
+        };
+        if (std::ranges::any_of(topic->partitions, is_unfinished) && ++unfinished <= kMaxGapProblems) {
+            all.push_back({HealthKind("restore_unfinished"), name,
+                           "it takes no records until `sedge restore` has finished. If that has stopped, run it again, "
+                           "or keep what is there with `sedge topic alter " +
+                               name + " restored_from=none`"});
+        }
+        for (const auto& partition : topic->partitions) {
+            auto text = clones < kMaxGapProblems ? clone_problem_text(now, *partition) : std::nullopt;
+            if (!text) continue;
+            all.push_back({HealthKind("copy_cloned"), name, std::move(*text)});
+            ++clones;
+            break;
+        }
     }
 }
 

@@ -15,6 +15,7 @@ namespace {
 using OriginPosition = OriginTable::Position;
 
 constexpr std::uint32_t kOriginNameFields = 4, kOriginPositionFields = 5;
+constexpr std::uint32_t kOwnedPositionFields = 7, kRelayedPositionFields = 11;
 
 std::ptrdiff_t count_positions_below(const std::vector<OriginPosition>& positions, Offset end) {
     return std::ranges::lower_bound(positions, end, {}, &OriginPosition::batch_offset) - positions.begin();
@@ -23,10 +24,6 @@ std::ptrdiff_t count_positions_below(const std::vector<OriginPosition>& position
 // Of the settled positions only the newest is needed.
 std::ptrdiff_t count_obsolete_positions(const std::vector<OriginPosition>& positions, Offset settled) {
     return std::max<std::ptrdiff_t>(count_positions_below(positions, settled) - 1, 0);
-}
-
-void drop_obsolete_positions(std::vector<OriginPosition>& positions, Offset settled) {
-    positions.erase(positions.begin(), positions.begin() + count_obsolete_positions(positions, settled));
 }
 
 void drop_positions_from(std::vector<OriginPosition>& positions, Offset from) {
@@ -46,20 +43,60 @@ bool read_origin_key(MsgpackReader& reader, TopicId& topic_id, PartitionIndex& p
     return read_origin_u32(reader, partition.value);
 }
 
+bool read_origin_position(MsgpackReader& reader, OriginPosition& out) {
+    const std::uint32_t fields = reader.array().value_or(0);
+    if (!reader.read_uint(out.cursor.next.value) || !read_origin_u32(reader, out.cursor.last_epoch.value) ||
+        !reader.read_uint(out.cursor.missed) || !reader.read_uint(out.batch_offset.value) ||
+        !reader.read_uint(out.gap_ms))
+        return false;
+    if (fields == kOriginPositionFields) return true;
+    if (!reader.read_uint(out.owner) || !reader.read_uint(out.moved_ms)) return false;
+    CopiedRange& range = out.relayed;
+    return fields == kOwnedPositionFields || (fields == kRelayedPositionFields && reader.read_uint(range.source) &&
+                                              range.source != 0 && read_origin_u32(reader, range.epoch.value) &&
+                                              reader.read_uint(range.first.value) && reader.read_uint(range.end.value));
+}
+
 bool read_origin_positions(MsgpackReader& reader, std::uint32_t count, std::vector<OriginPosition>& positions) {
     for (std::uint32_t i = 0; i < count; ++i) {
         OriginPosition each;
-        const bool is_read = reader.array() == kOriginPositionFields && reader.read_uint(each.cursor.next.value) &&
-                             read_origin_u32(reader, each.cursor.last_epoch.value) &&
-                             reader.read_uint(each.cursor.missed) && reader.read_uint(each.batch_offset.value) &&
-                             reader.read_uint(each.gap_ms);
-        if (!is_read || (i > 0 && each.batch_offset <= positions.back().batch_offset)) return false;
+        if (!read_origin_position(reader, each) || (i > 0 && each.batch_offset <= positions.back().batch_offset))
+            return false;
         positions.push_back(each);
     }
-    return true;
+    return count > 0;
+}
+
+void write_origin_position(MsgpackWriter& writer, const OriginPosition& position, bool with_history) {
+    const auto& [cursor, batch_offset, gap_ms, owner, moved_ms, range] = position;
+    writer.array(!with_history       ? kOriginPositionFields
+                 : range.source == 0 ? kOwnedPositionFields
+                                     : kRelayedPositionFields);
+    write_uints(writer, {cursor.next.value, cursor.last_epoch.value, cursor.missed, batch_offset.value, gap_ms});
+    if (!with_history) return;
+    write_uints(writer, {owner, moved_ms});
+    if (range.source != 0) write_uints(writer, {range.source, range.epoch.value, range.first.value, range.end.value});
 }
 
 }  // namespace
+
+void OriginTable::Origin::settle(Offset to) {
+    const auto kept = positions.begin() + count_obsolete_positions(positions, to);
+    for (auto each = positions.begin(); each != kept; ++each) {
+        const OriginCursor& cursor = each->cursor;
+        if (cursor.last_epoch != std::next(each)->cursor.last_epoch) past.add_epoch({cursor.last_epoch, cursor.next});
+        if (each->relayed.source != 0) past.add_relayed(each->relayed);
+    }
+    positions.erase(positions.begin(), kept);
+}
+
+std::optional<OriginTable::Origin> OriginTable::Origin::below(Offset end) const {
+    if (count_positions_below(positions, end) == 0) return std::nullopt;
+    Origin older = *this;
+    drop_positions_from(older.positions, end);
+    older.settle(end);
+    return older;
+}
 
 std::size_t OriginTable::stored_bytes(std::string_view mesh_id, std::string_view topic) {
     constexpr std::size_t kBytesBesideNames = 80;
@@ -76,28 +113,37 @@ OriginTable::Origin& OriginTable::find_or_add(const Key& key, const std::string&
     if (is_new) {
         origin->second.topic = topic;
         bytes_ += stored_bytes(std::get<std::string>(key), topic);
+        past_bytes_ += kHistoryBytes;
     }
     return origin->second;
 }
 
-OriginTable OriginTable::change_by(const CursorStep& step, Offset batch_offset, std::uint64_t time_ms) const {
-    const Position* before = find(step);
+OriginTable OriginTable::change_by(const BatchExtension& extension, Offset batch_offset, std::uint32_t count,
+                                   std::uint64_t time_ms) const {
+    const CursorStep step = extension.step.value_or(CursorStep{});
     // Compaction may have removed the batch that had the gap, so the previous position counts too.
-    const std::uint64_t missed_before = before == nullptr ? step.from.missed : before->cursor.missed;
-    const std::uint64_t gap_ms = step.to.missed > missed_before ? time_ms : before == nullptr ? 0 : before->gap_ms;
+    const Position* found = find(step);
+    const Position before = found != nullptr ? *found : Position{step.from};
+    Position position{step.to, batch_offset, step.to.missed > before.cursor.missed ? time_ms : before.gap_ms,
+                      extension.owner != 0 ? extension.owner : before.owner, time_ms};
+    const CopiedRange range = extension.range_at_origin(count);
+    if (range.source != 0 && range.source != source_tag(step.topic_id, step.partition)) position.relayed = range;
     OriginTable change;
-    change.find_or_add({std::string(step.mesh_id), step.topic_id, step.partition}, std::string(step.topic))
-        .positions.push_back({step.to, batch_offset, gap_ms});
+    Origin& origin =
+        change.find_or_add({std::string(step.mesh_id), step.topic_id, step.partition}, std::string(step.topic));
+    origin.positions.push_back(position);
+    origin.past = CursorPast(batch_offset, step.from == OriginCursor{});
     return change;
 }
 
 void OriginTable::apply(const OriginTable& change, Offset settled) {
     for (const auto& [key, changed] : change.origins_) {
-        std::vector<Position>& positions = find_or_add(key, changed.topic).positions;
+        Origin& origin = find_or_add(key, changed.topic);
+        if (origin.positions.empty()) origin.past = CursorPast(changed.past.born(), changed.past.is_whole());
         // A damaged journal may lack the truncation that came before this batch.
-        drop_positions_from(positions, changed.positions.back().batch_offset);
-        positions.push_back(changed.positions.back());
-        drop_obsolete_positions(positions, settled);
+        drop_positions_from(origin.positions, changed.positions.back().batch_offset);
+        origin.positions.push_back(changed.positions.back());
+        settle(origin, settled);
     }
 }
 
@@ -105,14 +151,102 @@ void OriginTable::truncate(Offset to) {
     for (auto each = origins_.begin(); each != origins_.end();) {
         Origin& origin = each->second;
         drop_positions_from(origin.positions, to);
-        if (origin.positions.empty()) bytes_ -= stored_bytes(std::get<std::string>(each->first), origin.topic);
-        each = origin.positions.empty() ? origins_.erase(each) : std::next(each);
+        if (!origin.positions.empty()) {
+            ++each;
+            continue;
+        }
+        bytes_ -= stored_bytes(std::get<std::string>(each->first), origin.topic);
+        past_bytes_ -= kHistoryBytes + origin.past.bytes();
+        each = origins_.erase(each);
     }
 }
 
 void OriginTable::settle(Offset to) {
-    for (auto& [key, origin] : origins_) drop_obsolete_positions(origin.positions, to);
+    for (auto& [key, origin] : origins_) settle(origin, to);
 }
+
+void OriginTable::settle(Origin& origin, Offset to) {
+    past_bytes_ -= origin.past.bytes();
+    origin.settle(to);
+    past_bytes_ += origin.past.bytes();
+}
+
+void OriginTable::shrink_past(const CursorStep& step) {
+    CursorPast& past = origins_.at({std::string(step.mesh_id), step.topic_id, step.partition}).past;
+    past_bytes_ -= past.bytes();
+    past.shrink();
+    past_bytes_ += past.bytes();
+}
+
+// --- Histories ---
+
+bool OriginTable::has_received(const CopiedRange& range, const CursorStep& step, std::uint64_t owner) const {
+    const auto overlaps = [&range](const CopiedRange& each) { return each.overlaps(range); };
+    return std::ranges::any_of(origins_, [&](const auto& entry) {
+        const auto& [mesh_id, topic_id, partition] = entry.first;
+        const Origin& origin = entry.second;
+        if (origin.positions.back().owner != owner && origin.positions.back().owner != 0) return false;
+        if (std::ranges::any_of(origin.past.relayed(), overlaps) ||
+            std::ranges::any_of(origin.positions, overlaps, &Position::relayed))
+            return true;
+        if (source_tag(topic_id, partition) != range.source || (topic_id == step.topic_id && mesh_id == step.mesh_id))
+            return false;
+        const auto holds = [&](Epoch epoch, Offset end) { return overlaps({range.source, epoch, {}, end}); };
+        return std::ranges::any_of(origin.past.epochs(),
+                                   [&](const EpochEnd& each) { return holds(each.epoch, each.end); }) ||
+               std::ranges::any_of(origin.positions, [&](const Position& each) {
+                   return holds(each.cursor.last_epoch, each.cursor.next);
+               });
+    });
+}
+
+std::vector<OriginTable::History> OriginTable::histories_below(
+    Offset end, const std::function<bool(std::uint64_t)>& is_wanted) const {
+    std::vector<History> histories;
+    for (const auto& [key, origin] : origins_) {
+        const auto& [mesh_id, topic_id, partition] = key;
+        const auto older = is_wanted(source_tag(topic_id, partition)) ? origin.below(end) : std::nullopt;
+        if (!older) continue;
+        const Position& position = older->positions.back();
+        const CursorPast& past = older->past;
+        histories.push_back(
+            {{mesh_id, topic_id, partition, position.cursor, position.gap_ms, past.epochs(), past.is_whole()},
+             origin.topic,
+             position,
+             past.born()});
+    }
+    return histories;
+}
+
+std::vector<CopiedRange> OriginTable::relayed_below(Offset end, const std::vector<std::uint64_t>& sources,
+                                                    const OwnerFilter& counts) const {
+    const auto is_wanted = [&sources](const CopiedRange& each) {
+        return std::ranges::count(sources, each.source) != 0 && each.source != 0;
+    };
+    std::vector<CopiedRange> ranges;
+    for (const auto& [key, origin] : origins_) {
+        if (std::ranges::none_of(origin.past.relayed(), is_wanted) &&
+            std::ranges::none_of(origin.positions, is_wanted, &Position::relayed))
+            continue;
+        auto older = origin.below(end);
+        if (!older || !counts(older->positions.back().owner)) continue;
+        older->past.add_relayed(older->positions.back().relayed);
+        std::ranges::copy_if(older->past.relayed(), std::back_inserter(ranges), is_wanted);
+    }
+    return ranges;
+}
+
+// The ids of a topic's forks sort together, though with several partitions between them.
+bool OriginTable::has_forks() const {
+    const auto are_forks = [](const auto& one, const auto& next) {
+        const auto& [mesh_id, topic_id, partition] = one.first;
+        const auto& [next_mesh_id, next_id, next_partition] = next.first;
+        return mesh_id == next_mesh_id && topic_id != next_id && source_tag(topic_id, {}) == source_tag(next_id, {});
+    };
+    return std::ranges::adjacent_find(origins_, are_forks) != origins_.end();
+}
+
+// --- Cursors ---
 
 void OriginTable::describe(const Key& key, const Origin& origin, Offset end, std::vector<OriginInfo>& out) {
     const std::ptrdiff_t below = count_positions_below(origin.positions, end);
@@ -156,24 +290,21 @@ std::vector<Offset> OriginTable::batch_offsets() const {
     return offsets;
 }
 
-Buffer OriginTable::encode(Offset settled) const {
+Buffer OriginTable::encode(Offset settled, bool with_history) const {
     Buffer bytes;
     MsgpackWriter writer(bytes);
     writer.array(static_cast<std::uint32_t>(origins_.size()));
-    for (const auto& [key, origin] : origins_) {
+    for (const auto& [key, present] : origins_) {
         const auto& [mesh_id, topic_id, partition] = key;
-        const std::span<const Position> positions(
-            origin.positions.begin() + count_obsolete_positions(origin.positions, settled), origin.positions.end());
-        writer.array(kOriginNameFields + static_cast<std::uint32_t>(positions.size()));
+        Origin origin = present;
+        origin.settle(settled);
+        writer.array(kOriginNameFields + (with_history ? 1 : 0) + static_cast<std::uint32_t>(origin.positions.size()));
         writer.str(mesh_id);
         writer.str(origin.topic);
         writer.bin(std::as_bytes(std::span(topic_id.bytes)));
         writer.uint(partition.value);
-        for (const auto& [cursor, batch_offset, gap_ms] : positions) {
-            writer.array(kOriginPositionFields);
-            write_uints(writer,
-                        {cursor.next.value, cursor.last_epoch.value, cursor.missed, batch_offset.value, gap_ms});
-        }
+        if (with_history) writer.bin(origin.past.encode());
+        for (const Position& each : origin.positions) write_origin_position(writer, each, with_history);
     }
     return bytes;
 }
@@ -192,8 +323,13 @@ std::optional<OriginTable> OriginTable::decode(ByteView bytes) {
             return std::nullopt;
         if (mesh_id.size() > limits::kMaxMeshIdBytes || topic.size() > limits::kMaxTopicNameBytes) return std::nullopt;
         Origin& origin = table.find_or_add({std::string(mesh_id), topic_id, partition}, std::string(topic));
-        if (!origin.positions.empty() || !read_origin_positions(reader, fields - kOriginNameFields, origin.positions))
+        const bool has_past = reader.peek() == MsgpackReader::Type::bin;
+        const auto past = has_past ? CursorPast::decode(reader.bin().value_or(ByteView())) : CursorPast();
+        if (!past || !origin.positions.empty() ||
+            !read_origin_positions(reader, fields - kOriginNameFields - (has_past ? 1 : 0), origin.positions))
             return std::nullopt;
+        origin.past = *past;
+        table.past_bytes_ += past->bytes();
     }
     if (table.empty() || !reader.at_end()) return std::nullopt;
     return table;

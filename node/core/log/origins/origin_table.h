@@ -3,10 +3,12 @@
 // Invariants:
 //  - A cursor is the `to` of its origin's newest batch. It outlives that batch, and never expires.
 //  - An origin keeps its earlier positions until the next one is settled, so a truncation can go back to them.
+//    A position that it drops joins its CursorPast.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
@@ -14,8 +16,8 @@
 #include <tuple>
 #include <vector>
 
-#include "schema/bytes.h"
-#include "schema/origin_cursors.h"
+#include "node/core/log/origins/cursor_past.h"
+#include "schema/batch/batch_assembly.h"
 
 namespace sedge::node {
 
@@ -26,22 +28,50 @@ class OriginTable {
         OriginCursor cursor{};
         Offset batch_offset{};
         std::uint64_t gap_ms = 0;
+        std::uint64_t owner = 0;  // see BatchExtension; 0: nobody
+        std::uint64_t moved_ms = 0;
+        CopiedRange relayed{};  // the batch at its origin, if it has come through another mesh
         bool operator==(const Position&) const = default;
     };
+    // A cursor as some batches have left it.
+    struct History {
+        CursorHistory cursor;
+        std::string_view topic;
+        Position position;
+        Offset born;  // the offset of its first batch; 0 if that is unknown
+    };
+    using OwnerFilter = std::function<bool(std::uint64_t owner)>;
 
-    // The most that one origin takes of a checkpoint, and an entry for one batch of the journal.
+    // The most that a position and an empty past take beyond what release 0.2 stored.
+    static constexpr std::size_t kHistoryBytes = 64;
+
+    // The most that one origin takes of a checkpoint, and an entry for one batch of the journal, without its history.
     static std::size_t stored_bytes(std::string_view mesh_id, std::string_view topic);
 
     // The newest position, committed or not. Null if no batch of the step's origin is known.
     const Position* find(const CursorStep& step) const;
-    // The table that holds only what the batch with this step changes. `time_ms` dates a gap.
-    OriginTable change_by(const CursorStep& step, Offset batch_offset, std::uint64_t time_ms) const;
+    // The table that holds only what a batch of `count` offsets changes. Requires a step.
+    OriginTable change_by(const BatchExtension& extension, Offset batch_offset, std::uint32_t count,
+                          std::uint64_t time_ms) const;
     // Applies such a change. `settled`: as for settle().
     void apply(const OriginTable& change, Offset settled);
     // The batches from `to` on are gone.
     void truncate(Offset to);
     // The batches below `to` are committed, and will never be truncated.
     void settle(Offset to);
+    // The step's cursor forgets most of its past.
+    void shrink_past(const CursorStep& step);
+
+    // Whether a batch of this owner, committed or not, has brought any of these records before. The step's own cursor
+    // counts only with what it has relayed.
+    bool has_received(const CopiedRange& range, const CursorStep& step, std::uint64_t owner) const;
+    // The cursors whose source_tag() `is_wanted`, as the batches below `end` have left them.
+    std::vector<History> histories_below(Offset end, const std::function<bool(std::uint64_t)>& is_wanted) const;
+    // What those batches have relayed of the sources.
+    std::vector<CopiedRange> relayed_below(Offset end, const std::vector<std::uint64_t>& sources,
+                                           const OwnerFilter& counts) const;
+    // Whether two cursors of one mesh have the same source_tag().
+    bool has_forks() const;
 
     // The cursors as the batches below `end` have left them, which are settled or later. An empty name matches all.
     std::vector<OriginInfo> cursors_below(Offset end, std::string_view mesh_id = {}, std::string_view topic = {}) const;
@@ -56,10 +86,14 @@ class OriginTable {
     bool empty() const { return origins_.empty(); }
     // The sum of stored_bytes() over the origins.
     std::uint64_t bytes() const { return bytes_; }
+    // The same for their histories.
+    std::uint64_t past_bytes() const { return past_bytes_; }
 
-    // msgpack [origin...]; origin = [mesh_id, topic, topic_id, partition, position...], the oldest position first;
-    // position = [next, last_epoch, missed, batch_offset, gap_ms]. `settled`: as for settle().
-    Buffer encode(Offset settled = {}) const;
+    // msgpack [origin...]; origin = [mesh_id, topic, topic_id, partition, past, position...], the oldest position
+    // first; past = a bin with a CursorPast; position = [next, last_epoch, missed, batch_offset, gap_ms, owner,
+    // moved_ms], and the four numbers of `relayed` if it has that. `settled`: as for settle(). Release 0.2 reads a
+    // table only without the history: no past, and five numbers for a position.
+    Buffer encode(Offset settled = {}, bool with_history = true) const;
     // nullopt if the bytes are no table, or an empty one.
     static std::optional<OriginTable> decode(ByteView bytes);
     bool operator==(const OriginTable&) const = default;
@@ -69,14 +103,20 @@ class OriginTable {
     struct Origin {
         std::string topic{};
         std::vector<Position> positions{};  // by batch offset; never empty
+        CursorPast past{};
+
+        void settle(Offset to);
+        // nullopt if all its batches are at `end` or later.
+        std::optional<Origin> below(Offset end) const;
         bool operator==(const Origin&) const = default;
     };
 
     static void describe(const Key& key, const Origin& origin, Offset end, std::vector<OriginInfo>& out);
     Origin& find_or_add(const Key& key, const std::string& topic);
+    void settle(Origin& origin, Offset to);
 
     std::map<Key, Origin> origins_;
-    std::uint64_t bytes_ = 0;
+    std::uint64_t bytes_ = 0, past_bytes_ = 0;
 };
 
 }  // namespace sedge::node

@@ -112,7 +112,8 @@ Buffer Leader::producers_for(const Partition& partition, const Follow& follow) c
     // A new mesh takes seconds to agree on the level that all its nodes have.
     if (cluster_.feature_level() < kFeatureLevel2 && lowest_feature_level(cluster_.members()) < kFeatureLevel2)
         return {};
-    return encode_inheritance(partition, partition.start);
+    const std::uint32_t level = std::max(cluster_.feature_level(), lowest_feature_level(cluster_.members()));
+    return encode_inheritance(partition, partition.start, level >= kFeatureLevel3);
 }
 
 void Leader::on_progress(Now now, Partition& partition, NodeId from, const Progress& progress) {

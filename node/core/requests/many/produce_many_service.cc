@@ -48,7 +48,10 @@ void ProduceManyService::on_request(Now now, const ConnectionId& from, const Req
     std::uint64_t kept_here_bytes = 0, kept_for_peers_bytes = 0, accepted_bytes = 0;
     for (std::size_t i = 0; i < parts.size(); ++i) {
         PartMessage batch(message, (*places)[i], sharing_.may_share());
-        const bool is_local = hand_on(now, sender, single_produce({number, i}, parts[i], acks), batch, direct_label);
+        const auto owner =
+            may_be_copy(batch.bytes(0)) ? authorizer_.with_cursor_owner(sender, parts[i].topic) : std::nullopt;
+        const bool is_local =
+            hand_on(now, owner ? *owner : sender, single_produce({number, i}, parts[i], acks), batch, direct_label);
         (is_local ? kept_here_bytes : kept_for_peers_bytes) += batch.shared_bytes();
         accepted_bytes += batch.kept_bytes();
     }

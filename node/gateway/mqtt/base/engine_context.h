@@ -77,7 +77,7 @@ struct MemoryAccounts {
     std::size_t input_bytes = 0;
     std::size_t unsent_bytes = 0;
     std::size_t queued_bytes = 0;
-    std::size_t subscription_bytes = 0;
+    std::size_t subscriptions = 0, subscription_bytes = 0;
     std::size_t will_bytes = 0;
 };
 
@@ -92,6 +92,9 @@ class EngineContext {
     MemoryAccounts memory;
     MqttCounters counters;
     bool is_stopping = false;
+    // All nodes of the mesh read the records that release 0.3 has added to the sessions' topic.
+    bool is_mesh_upgraded = false;
+    bool is_storing_down = false;  // some queue of publishes is
 
     // Call it at each entry into the engine, which includes the handlers of responses.
     void read_clock() { now_ = environment.now(); }

@@ -46,13 +46,21 @@ inline constexpr std::size_t kMeanSessionBytes = 1024;          // times max_ses
 // The retained messages that one session examines before the node serves the others.
 inline constexpr std::size_t kRetainedScanStep = 2'000;
 
+// Seams that the mesh keeps; and the MQTT topics of messages that were relayed before they were stored.
+inline constexpr std::size_t kMaxSeams = 512, kMaxSeamBytes = 8U << 20;
+inline constexpr std::size_t kMaxRelayedNameBytes = 4U << 20;
+
 // --- Times ---
 inline constexpr std::uint64_t kTickMs = 250;
 inline constexpr std::uint64_t kConnectTimeoutMs = 10'000;    // until CONNECT
 inline constexpr std::uint64_t kAcceptTimeoutMs = 30'000;     // from CONNECT until CONNACK
 inline constexpr std::uint64_t kOldWillPatienceMs = 5'000;    // then CONNACK no longer waits for a will's topic
 inline constexpr std::uint64_t kSubscribeTimeoutMs = 15'000;  // until SUBACK
-inline constexpr std::uint64_t kLingerMs = 30'000;            // for packets that a closed connection left behind
+// A change of leader takes less. Then QoS 0 reaches the node's subscribers without being stored first.
+inline constexpr std::uint64_t kOutageMs = 3'000;
+// The same with an abandoned transaction. Then a clean session connects without being stored first.
+inline constexpr std::uint64_t kSessionOutageMs = 6'000;
+inline constexpr std::uint64_t kLingerMs = 30'000;        // for packets that a closed connection left behind
 inline constexpr std::uint64_t kUnsentAtLimitMs = 2'000;  // at kMaxTotalUnsentBytes, before clients are disconnected
 inline constexpr std::uint64_t kCheckpointMs = 1'000;     // how often a session stores what it has delivered
 // A session with more subscription bytes waits as many times longer.

@@ -3,23 +3,22 @@
 #include <algorithm>
 
 #include "node/gateway/mqtt/base/engine_limits.h"
-#include "node/gateway/mqtt/codec/topic_names.h"
 #include "node/gateway/session/node_roles.h"
+#include "schema/mqtt/topic_names.h"
 #include "schema/topics/partitioner.h"
 #include "schema/topics/topic_settings.h"
-#include "schema/util/little_endian.h"
 
 namespace sedge::gateway::mqtt {
 namespace {
 
 constexpr std::uint64_t kMetadataEveryMs = 1'000;
 constexpr std::uint64_t kGrowthRetryMs = 5'000;
-constexpr std::uint32_t kOwnTopicReplicas = 3;
 // A record is larger than its packet, by the names of its headers.
 constexpr std::size_t kRecordOverheadBytes = 32U << 10;
+constexpr std::size_t kRelease02BatchBytes = (1U << 20) + kRecordOverheadBytes;
 
 MappedTopic::Spec own_topic_spec() {
-    return {1, kOwnTopicReplicas, {kMqttTopicSettings.begin(), kMqttTopicSettings.end()}, true};
+    return {1, kMqttReplicas, {kMqttTopicSettings.begin(), kMqttTopicSettings.end()}, true};
 }
 
 MappedTopic::Spec rule_topic_spec(const MqttOptions& options) {
@@ -29,8 +28,6 @@ MappedTopic::Spec rule_topic_spec(const MqttOptions& options) {
 }
 
 }  // namespace
-
-std::uint64_t tag_of(const TopicId& id) { return load_le<std::uint64_t>(std::as_bytes(std::span(id.bytes)), 0); }
 
 // --- One topic ---
 
@@ -46,12 +43,23 @@ bool MappedTopic::need() {
     return is_known();
 }
 
+bool MappedTopic::is_down() const { return !is_known() && is_needed_ && context_.is_due(needed_since_ms_ + kOutageMs); }
+
+bool MappedTopic::raise_batch_limit() {
+    if (max_batch_bytes_ != kRelease02BatchBytes || context_.options.max_packet_bytes <= 1U << 20) return false;
+    if (!std::exchange(has_raised_limit_, true)) {
+        alter_call_.start(AlterTopicRequest{name_, {{spec_.config.front().first, spec_.config.front().second}}},
+                          [this](const Reply&) { on_error(ErrorCode::record_too_large); });
+    }
+    return alter_call_.is_pending() || is_looking_up();
+}
+
 void MappedTopic::on_error(ErrorCode code) {
     if (code != ErrorCode::unknown_topic && code != ErrorCode::unknown_partition &&
         code != ErrorCode::record_too_large) {
         return;
     }
-    is_needed_ = true;
+    if (!std::exchange(is_needed_, true)) needed_since_ms_ = context_.now_ms();
     if (step_ == Step::none) step_ = Step::look_up;
 }
 
@@ -66,7 +74,7 @@ bool MappedTopic::is_current(std::uint32_t& ticket) {
 }
 
 std::uint32_t MappedTopic::partition_of(const RecordView& record) const {
-    return partitions_ == 1 ? 0 : partition_of_key(record.key.value_or(ByteView()), partitions_).value;
+    return written_partitions_ == 1 ? 0 : partition_of_key(record.key.value_or(ByteView()), written_partitions_).value;
 }
 
 ListOffsetsRequest MappedTopic::end_request(std::uint32_t partition, Isolation isolation) const {
@@ -74,15 +82,16 @@ ListOffsetsRequest MappedTopic::end_request(std::uint32_t partition, Isolation i
 }
 
 void MappedTopic::on_metadata(const TopicInfo& info, std::uint32_t storing_nodes) {
-    if (step_ == Step::none && (tag_of(info.id) != tag_ || info.partitions.size() != partitions_)) {
+    seen_id_tag_ = tag_of(info.id);
+    if (step_ == Step::none && (tag_of(info.id) != id_tag_ || info.partitions.size() != partitions_)) {
         step_ = Step::look_up;
     }
-    if (info.partitions.empty() || tag_of(info.id) != tag_) return;
+    if (info.partitions.empty() || tag_of(info.id) != id_tag_) return;
     // A number that has fallen is an operator's decision.
     const std::size_t present = info.partitions.front().replicas.size();
     most_replicas_ = std::max(most_replicas_, present);
     const std::uint32_t wanted = std::min(spec_.replicas, storing_nodes);
-    const bool may_grow = (spec_.is_internal || created_tag_ == tag_) && present == most_replicas_;
+    const bool may_grow = (spec_.is_internal || created_tag_ == id_tag_) && present == most_replicas_;
     if (!may_grow || present >= wanted || context_.now_ms() < next_growth_ms_) return;
     next_growth_ms_ = context_.now_ms() + kGrowthRetryMs;
     const std::string replicas = std::to_string(wanted);
@@ -92,7 +101,7 @@ void MappedTopic::on_metadata(const TopicInfo& info, std::uint32_t storing_nodes
 void MappedTopic::poll() {
     if (step_ == Step::none || call_.is_pending() || !context_.is_due(retry_.due_ms())) return;
     if (step_ == Step::create) return create(spec_.replicas);
-    call_.start(DescribeTopicRequest{name_}, [this](const Reply& reply) { on_reply(reply); });
+    call_.start(DescribeTopicRequest{name_, Operation::read}, [this](const Reply& reply) { on_reply(reply); });
 }
 
 // The node rejects more replicas than it knows living nodes. Its view is newer than the last metadata.
@@ -111,6 +120,8 @@ void MappedTopic::create(std::uint32_t replicas) {
 void MappedTopic::on_reply(const Reply& reply) {
     if (const ErrorResponse* error = reply.error()) {
         if (step_ == Step::look_up && error->status.code == ErrorCode::unknown_topic) {
+            on_missing();
+            is_needed_ = is_needed_ && is_written_;
             step_ = is_needed_ ? Step::create : Step::none;
             return;
         }
@@ -120,9 +131,17 @@ void MappedTopic::on_reply(const Reply& reply) {
     }
     const TopicInfo& info = std::get<TopicResponse>(reply.body).topic;
     max_batch_bytes_ = max_batch_bytes_of(info);
-    if (std::exchange(tag_, tag_of(info.id)) != tag_of(info.id)) most_replicas_ = 0;
-    if (!info.partitions.empty()) most_replicas_ = std::max(most_replicas_, info.partitions.front().replicas.size());
     partitions_ = static_cast<std::uint32_t>(info.partitions.size());
+    if (std::exchange(id_tag_, tag_of(info.id)) != id_tag_) {
+        most_replicas_ = 0;
+        written_partitions_ = std::max(partitions_, 1U);
+    }
+    seen_id_tag_ = id_tag_;
+    ancestors_ = spec_.is_internal ? TopicAncestors() : ancestors_of(info);
+    tag_ = tag_of(info.id, ancestors_);
+    was_empty_ = ancestors_.empty() &&
+                 std::ranges::all_of(info.partitions, [](const auto& each) { return each.start == each.end; });
+    if (!info.partitions.empty()) most_replicas_ = std::max(most_replicas_, info.partitions.front().replicas.size());
     step_ = Step::none;
     is_needed_ = false;
     ++lookups_;
@@ -132,14 +151,15 @@ void MappedTopic::on_reply(const Reply& reply) {
 
 // --- The mesh ---
 
-MeshView::MeshView(EngineContext& context) : context_(context), call_(context.channel) {
-    const auto add = [&](std::string_view name, const MappedTopic::Spec& spec) {
-        return &topics_.try_emplace(std::string(name), context, std::string(name), spec).first->second;
+MeshView::MeshView(EngineContext& context)
+    : context_(context), routes_(context.options.rules), rules_call_(context.channel), call_(context.channel) {
+    const auto add_own = [&](std::string_view name) {
+        return &topics_.try_emplace(std::string(name), context, std::string(name), own_topic_spec()).first->second;
     };
-    sessions_ = add(kSessionsTopic, own_topic_spec());
-    retained_ = add(kRetainedTopic, own_topic_spec());
-    default_ = add(kDefaultTopic, rule_topic_spec(context.options));
-    for (const MqttRule& rule : context.options.rules) add(rule.topic, rule_topic_spec(context.options));
+    sessions_ = add_own(kSessionsTopic);
+    retained_ = add_own(kRetainedTopic);
+    default_ = &follow(kDefaultTopic);
+    follow_routes();
 }
 
 MappedTopic* MeshView::find(std::string_view name) {
@@ -148,30 +168,106 @@ MappedTopic* MeshView::find(std::string_view name) {
     return &found->second;
 }
 
-MappedTopic& MeshView::topic_of(std::string_view mqtt_topic) {
-    if (context_.options.rules.empty()) return *default_;
-    return topics_.find(topic_for(context_.options.rules, mqtt_topic))->second;
+MappedTopic& MeshView::follow(std::string_view name) {
+    if (const auto found = topics_.find(name); found != topics_.end()) return found->second;
+    MappedTopic& added =
+        topics_.try_emplace(std::string(name), context_, std::string(name), rule_topic_spec(context_.options))
+            .first->second;
+    added.set_written(false);
+    next_metadata_ms_ = 0;
+    return added;
 }
 
-std::vector<MappedTopic*> MeshView::topics_of_filter(std::string_view filter) {
-    const std::vector<std::string_view> mapped = topics_for_filter(context_.options.rules, filter);
+std::vector<MappedTopic*> MeshView::topics_of(const Routes::Rules& rules) {
+    std::vector<MappedTopic*> topics{default_};
+    for (const MqttRule& rule : rules) {
+        MappedTopic* topic = &follow(rule.topic);
+        if (std::ranges::count(topics, topic) == 0) topics.push_back(topic);
+    }
+    return topics;
+}
+
+MappedTopic& MeshView::topic_of(std::string_view mqtt_topic) {
+    return routes_.rules().empty() ? *default_ : follow(topic_for(routes_.rules(), mqtt_topic));
+}
+
+std::vector<MappedTopic*> MeshView::own_topics_of_filter(std::string_view filter) {
+    const std::vector<std::string_view> mapped = topics_for_filter(routes_.rules(), filter);
     std::vector<MappedTopic*> result;
     for (auto& [name, topic] : topics_) {
-        if (&topic == sessions_ || &topic == retained_) continue;
+        if (&topic == sessions_ || &topic == retained_ || !topic.is_written()) continue;
         if (std::ranges::count(mapped, name) > 0 || overlaps(filter, name + "/#")) result.push_back(&topic);
     }
     return result;
 }
 
-std::optional<std::string> MeshView::name_of_foreign(const MappedTopic& topic, std::string_view key) const {
-    const std::vector<MqttRule>& rules = context_.options.rules;
+// A topic that only other rules name counts unless it is known to be missing.
+std::vector<MappedTopic*> MeshView::topics_of_filter(std::string_view filter) {
+    std::vector<MappedTopic*> result = own_topics_of_filter(filter);
+    for (const Routes::Rules& rules : routes_.other_rules()) {
+        for (const std::string_view name : topics_for_filter(rules, filter)) {
+            MappedTopic* topic = &follow(name);
+            if (topic->seen_id_tag() != 0U && std::ranges::count(result, topic) == 0) result.push_back(topic);
+        }
+    }
+    return result;
+}
+
+std::optional<std::string> MeshView::name_of_foreign(const MappedTopic& topic, std::string_view key,
+                                                     const Routes::IsBefore& is_before) const {
+    const std::vector<MqttRule>& rules = routes_.rules();
     const bool has_name = is_topic_name(key);
-    if (has_name && topic_for(rules, key) == topic.name()) return std::string();
+    const bool is_reserved = key.starts_with("$SYS") && matches("$SYS/#", key) && !is_open_to_publishers(rules, key);
+    if (has_name && !is_reserved && routes_.has_led_to(topic.name(), key, is_before)) return std::string();
     std::string name = topic.name() + "/" + std::string(has_name ? key : "");
     if (!has_name || !is_topic_name(name)) name = topic.name();
     const auto rule = std::ranges::find_if(rules, [&](const MqttRule& each) { return matches(each.filter, name); });
     if (rule != rules.end() && rule->topic != topic.name()) return std::nullopt;
     return name;
+}
+
+// --- Rules ---
+
+void MeshView::set_rules(Routes::Rules rules) {
+    routes_.set_rules(std::move(rules));
+    follow_routes();
+}
+
+// A topic of other rules that appears or goes changes what subscribers read.
+void MeshView::follow_routes() {
+    for (auto& [name, topic] : topics_) topic.set_written(&topic == sessions_ || &topic == retained_);
+    for (MappedTopic* topic : topics_of(routes_.rules())) topic->set_written(true);
+    std::vector<const MappedTopic*> existing;
+    for (const Routes::Rules& rules : routes_.other_rules()) {
+        for (const MappedTopic* topic : topics_of(rules)) {
+            if (topic->seen_id_tag() != 0U) existing.push_back(topic);
+        }
+    }
+    if (std::exchange(existing_others_, std::move(existing)) != existing_others_) routes_.touch();
+    followed_version_ = routes_.version();
+}
+
+void MeshView::on_access_changed() {
+    are_rules_current_ = false;
+    rules_call_.cancel();
+}
+
+void MeshView::on_rules(const Reply& reply) {
+    if (const ErrorResponse* error = reply.error())
+        return context_.on_failure(rules_retry_, "list the rules", error->status);
+    rules_retry_.on_success();
+    wanted_rules_ = std::get<MqttRulesResponse>(reply.body).rules;
+    wanted_rules_.insert(wanted_rules_.end(), context_.options.rules.begin(), context_.options.rules.end());
+    are_rules_current_ = true;
+    context_.tasks.wake_waiting();
+}
+
+// --- Nodes ---
+
+bool MeshView::is_current(std::uint32_t& ticket) {
+    if (ticket == 0) ticket = listings_ + (call_.is_pending() ? 2 : 1);
+    wanted_listings_ = std::max(wanted_listings_, ticket);
+    return listings_ >= ticket;
 }
 
 bool MeshView::is_alive(std::string_view node) const {
@@ -189,31 +285,51 @@ std::size_t MeshView::rank() const {
 }
 
 void MeshView::poll() {
+    if (followed_version_ != routes_.version()) follow_routes();
     for (auto& [name, topic] : topics_) topic.poll();
-    if (call_.is_pending() || !context_.is_due(next_metadata_ms_)) return;
+    if (!are_rules_current_ && !rules_call_.is_pending() && context_.is_due(rules_retry_.due_ms()))
+        rules_call_.start(ListMqttRulesRequest{}, [this](const Reply& reply) { on_rules(reply); });
+    if (call_.is_pending() || (listings_ >= wanted_listings_ && !context_.is_due(next_metadata_ms_))) return;
     MetadataRequest request;
     for (const auto& [name, topic] : topics_) request.topics.emplace_back(name);
+    next_metadata_ms_ = kNeverMs;
     call_.start(request, [this](const Reply& reply) { on_metadata(reply); });
 }
 
 void MeshView::on_metadata(const Reply& reply) {
     context_.read_clock();
+    if (listings_++ < wanted_listings_) context_.tasks.wake_waiting();
     const auto* metadata = std::get_if<MetadataResponse>(&reply.body);
-    next_metadata_ms_ = context_.now_ms() + (metadata != nullptr ? kMetadataEveryMs : kTickMs);
+    next_metadata_ms_ =
+        std::min(next_metadata_ms_, context_.now_ms() + (metadata != nullptr ? kMetadataEveryMs : kTickMs));
     if (metadata == nullptr) return;
+    on_nodes(metadata->nodes);
+    for (const TopicInfo& info : metadata->topics) {
+        if (const auto found = topics_.find(info.name); found != topics_.end())
+            found->second.on_metadata(info, storing_nodes_);
+    }
+    for (const std::string& name : metadata->unknown) {
+        if (const auto found = topics_.find(name); found != topics_.end()) found->second.on_missing();
+    }
+    follow_routes();
+}
+
+void MeshView::on_nodes(const std::vector<NodeInfo>& nodes) {
     living_.clear();
-    std::uint32_t storing_nodes = 0;
-    for (const NodeInfo& node : metadata->nodes) {
+    storing_nodes_ = 0;
+    context_.is_mesh_upgraded = true;
+    std::set<std::string, std::less<>> writers;
+    for (const NodeInfo& node : nodes) {
+        if (node.version.empty() || node.version.starts_with("sedge 0.2.")) context_.is_mesh_upgraded = false;
+        if (std::ranges::any_of(node.labels, [](const auto& label) { return label.first == kMqttLabel; }))
+            writers.insert(node.name);
         if (node.state != "alive" && node.state != "suspect") continue;
         living_.push_back(node.name);
         dead_since_ms_.erase(node.name);
-        if (takes_replicas(node)) ++storing_nodes;
+        if (takes_replicas(node)) ++storing_nodes_;
     }
     std::ranges::sort(living_);
-    for (const TopicInfo& info : metadata->topics) {
-        const auto found = topics_.find(info.name);
-        if (found != topics_.end()) found->second.on_metadata(info, storing_nodes);
-    }
+    routes_.set_writers(std::move(writers), context_.options.node_name);
 }
 
 }  // namespace sedge::gateway::mqtt

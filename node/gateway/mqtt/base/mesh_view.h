@@ -5,6 +5,7 @@
 // an internal topic through any engine, and a topic of the rules through the one that has created it.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -15,12 +16,11 @@
 #include <vector>
 
 #include "node/gateway/mqtt/base/engine_context.h"
+#include "node/gateway/mqtt/base/routes.h"
+#include "schema/mqtt/topic_tags.h"
 #include "schema/record_batch.h"
 
 namespace sedge::gateway::mqtt {
-
-// Enough of a topic's id to notice that it was deleted and created again.
-std::uint64_t tag_of(const TopicId& id);
 
 class MappedTopic {
   public:
@@ -37,6 +37,17 @@ class MappedTopic {
     bool is_known() const { return partitions_ > 0; }
     // Like is_known(), but looks the topic up or creates it. Waiting tasks are woken when that is done.
     bool need();
+    // It has been needed for a while, and cannot be looked up or created.
+    bool is_down() const;
+    bool is_looking_up() const { return step_ != Step::none; }
+    // Only a topic that this node writes to is created.
+    void set_written(bool is_written) { is_written_ = is_written; }
+    bool is_written() const { return is_written_; }
+    // The tag of its id as last seen: 0 if it is missing, nothing before the first response.
+    std::optional<std::uint64_t> seen_id_tag() const { return seen_id_tag_; }
+    bool exists() const { return seen_id_tag_.value_or(0) != 0; }
+    // Raises the limit that release 0.2 gave the topic. False if the topic has another, or that has failed.
+    bool raise_batch_limit();
     // A request has failed. Looks the topic up again, if the error suggests that it has changed.
     void on_error(ErrorCode code);
     // True once a lookup has ended that began after the first call with this ticket, which is 0 at first and then
@@ -45,13 +56,21 @@ class MappedTopic {
 
     // These require is_known().
     std::uint64_t tag() const { return tag_; }
+    std::uint64_t id_tag() const { return id_tag_; }
+    const TopicAncestors& ancestors() const { return ancestors_; }
+    // As of the last lookup, so a restore may have taken it since.
+    bool was_empty() const { return was_empty_; }
     std::uint32_t partitions() const { return partitions_; }
+    // Those that this node writes to. They follow a topic that has grown only behind a seam.
+    std::uint32_t written_partitions() const { return written_partitions_; }
+    void set_written_partitions(std::uint32_t count) { written_partitions_ = std::clamp(count, 1U, partitions_); }
     std::uint32_t partition_of(const RecordView& record) const;
     std::size_t max_batch_bytes() const { return max_batch_bytes_; }
     bool is_replicated() const { return most_replicas_ > 1; }
     ListOffsetsRequest end_request(std::uint32_t partition, Isolation isolation) const;
 
     void on_metadata(const TopicInfo& info, std::uint32_t storing_nodes);
+    void on_missing() { seen_id_tag_ = 0; }
     void poll();
 
   private:
@@ -69,8 +88,12 @@ class MappedTopic {
     Step step_ = Step::none;
     bool is_needed_ = false;
     std::uint32_t lookups_ = 0;  // that have succeeded
-    std::uint64_t tag_ = 0;
-    std::uint32_t partitions_ = 0;
+    std::uint64_t needed_since_ms_ = 0;
+    bool is_written_ = true, was_empty_ = false, has_raised_limit_ = false;
+    std::optional<std::uint64_t> seen_id_tag_;
+    std::uint64_t tag_ = 0, id_tag_ = 0;
+    TopicAncestors ancestors_;
+    std::uint32_t partitions_ = 0, written_partitions_ = 1;
     std::size_t max_batch_bytes_ = limits::kDefaultBatchBytes;
     std::uint64_t created_tag_ = 0;
     std::size_t most_replicas_ = 0;
@@ -83,16 +106,33 @@ class MeshView {
 
     MappedTopic& sessions_topic() { return *sessions_; }
     MappedTopic& retained_topic() { return *retained_; }
-    // Of the rules; nullptr for any other name.
+    // Of any rules that this node has met; nullptr for any other name.
     MappedTopic* find(std::string_view name);
-    // Where the rules put a message.
+    // The same, but it begins to follow any valid name.
+    MappedTopic& follow(std::string_view name);
+    // Those that the rules name, with the default one.
+    std::vector<MappedTopic*> topics_of(const Routes::Rules& rules);
+    // Where this node puts a message.
     MappedTopic& topic_of(std::string_view mqtt_topic);
-    // The topics that may hold a message for this filter.
+    // The topics that may hold a message for this filter: under this node's rules, and under any.
+    std::vector<MappedTopic*> own_topics_of_filter(std::string_view filter);
     std::vector<MappedTopic*> topics_of_filter(std::string_view filter);
     // The MQTT topic of a record whose key is none, or belongs into another topic; empty if the key is the MQTT topic.
     // Otherwise the right to write one topic would be the right to publish under any name.
     // Nothing if a rule gives that name to another topic, too.
-    std::optional<std::string> name_of_foreign(const MappedTopic& topic, std::string_view key) const;
+    std::optional<std::string> name_of_foreign(const MappedTopic& topic, std::string_view key,
+                                               const Routes::IsBefore& is_before) const;
+
+    Routes& routes() { return routes_; }
+    const Routes& routes() const { return routes_; }
+    void set_rules(Routes::Rules rules);
+    // The mesh's rules and then the file's; nullptr until the node has listed them, and after each change of access.
+    const Routes::Rules* wanted_rules() const { return are_rules_current_ ? &wanted_rules_ : nullptr; }
+    void on_access_changed();
+    // True once the nodes and topics have been listed after the first call with this ticket, which is 0 at first.
+    // Waiting tasks are woken then.
+    bool is_current(std::uint32_t& ticket);
+    bool has_peers() const { return living_.size() > 1; }
 
     // For how long this node has taken another one for dead or gone, counted from `not_before_ms`; 0 if it lives.
     std::uint64_t dead_for_ms(std::string_view node, std::uint64_t not_before_ms);
@@ -104,8 +144,20 @@ class MeshView {
 
   private:
     void on_metadata(const Reply& reply);
+    void on_nodes(const std::vector<NodeInfo>& nodes);
+    void on_rules(const Reply& reply);
+    void follow_routes();
 
     EngineContext& context_;
+    Routes routes_;
+    std::uint64_t followed_version_ = 0;
+    std::vector<const MappedTopic*> existing_others_;  // that only other rules name
+    Routes::Rules wanted_rules_;
+    bool are_rules_current_ = false;
+    RequestChannel::Call rules_call_;
+    Retry rules_retry_;
+    std::uint32_t listings_ = 0, wanted_listings_ = 0;
+    std::uint32_t storing_nodes_ = 0;
     std::map<std::string, MappedTopic, std::less<>> topics_;
     MappedTopic* sessions_;
     MappedTopic* retained_;

@@ -4,9 +4,8 @@
 #include <charconv>
 #include <utility>
 
-#include "node/gateway/mqtt/codec/mqtt_limits.h"
-#include "node/gateway/mqtt/codec/topic_names.h"
-#include "schema/msgpack.h"
+#include "schema/mqtt/mqtt_limits.h"
+#include "schema/mqtt/topic_names.h"
 
 namespace sedge::gateway::mqtt {
 namespace {
@@ -53,7 +52,8 @@ void RecordMaker::add(std::string_view name, std::optional<std::string_view> val
     if (value) record_.headers.push_back({name, as_bytes(*value)});
 }
 
-const RecordView& RecordMaker::make(const Publish& publish, std::uint64_t wall_ms, std::string_view no_local_id) {
+const RecordView& RecordMaker::make(const Publish& publish, std::uint64_t wall_ms, std::string_view no_local_id,
+                                    bool follows_seam) {
     const Properties& properties = publish.properties;
     record_.timestamp_ms = wall_ms;
     record_.key = as_bytes(publish.topic);
@@ -66,6 +66,7 @@ const RecordView& RecordMaker::make(const Publish& publish, std::uint64_t wall_m
     }
     add(kQosHeader, digit_text(static_cast<std::uint8_t>(publish.qos)));
     if (publish.retain) add(kRetainHeader, "1");
+    if (follows_seam) add(kSeamHeader, "1");
     if (!no_local_id.empty()) add(kNoLocalHeader, no_local_id);
     if (properties.message_expiry_s) {
         add(kExpiryHeader, texts_.emplace_back(std::to_string(*properties.message_expiry_s)));
@@ -83,6 +84,11 @@ MqttMessage::MqttMessage(RecordView stored)
         const std::string_view value = as_text(header.value);
         if (header.name == kQosHeader) {
             qos = static_cast<QoS>(std::min(header_number(value).value_or(2), 2U));
+            is_from_mqtt = true;
+        } else if (header.name == kSeamHeader) {
+            follows_seam = true;
+        } else if (header.name == kLateHeader) {
+            is_late = true;
         } else if (header.name == kRetainHeader) {
             retain = value == "1";
         } else if (header.name == kNoLocalHeader) {
@@ -125,35 +131,6 @@ std::size_t batch_bytes_of(const RecordView& record) {
                         record.value.value_or(ByteView()).size();
     for (const RecordHeader& each : record.headers) bytes += kHeaderFramingBytes + each.name.size() + each.value.size();
     return bytes;
-}
-
-Buffer pack_record(const RecordView& record) {
-    Buffer packed;
-    packed.reserve(batch_bytes_of(record) - kVersion2HeaderBytes);
-    MsgpackWriter writer(packed);
-    writer.uint(record.timestamp_ms);
-    writer.bin(record.key.value_or(ByteView()));
-    writer.bin(record.value.value_or(ByteView()));
-    for (const RecordHeader& header : record.headers) {
-        writer.str(header.name);
-        writer.bin(header.value);
-    }
-    return packed;
-}
-
-std::optional<RecordView> unpack_record(ByteView packed) {
-    MsgpackReader reader(packed);
-    RecordView record;
-    reader.read_uint(record.timestamp_ms);
-    record.key = reader.bin();
-    record.value = reader.bin();
-    while (!reader.failed() && !reader.at_end()) {
-        RecordHeader& header = record.headers.emplace_back();
-        reader.read_str(header.name);
-        reader.read_blob(header.value);
-    }
-    if (reader.failed()) return std::nullopt;
-    return record;
 }
 
 }  // namespace sedge::gateway::mqtt

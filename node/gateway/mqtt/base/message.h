@@ -12,16 +12,23 @@
 #include <string_view>
 
 #include "node/gateway/mqtt/codec/packets.h"
+#include "schema/mqtt/packed_record.h"
 #include "schema/record_batch.h"
 
 namespace sedge::gateway::mqtt {
+
+// A subscriber's node must know the seams before it delivers this record.
+inline constexpr std::string_view kSeamHeader = "mqtt.seam";
+// The record was stored after its client had moved on, so subscribers do not get it.
+inline constexpr std::string_view kLateHeader = "mqtt.late";
 
 // Converts publishes one after the other, and reuses its memory.
 class RecordMaker {
   public:
     // The result refers to the arguments, and is valid until the next call. `no_local_id` is the id of a publisher
     // that does not want its own messages, or empty.
-    const RecordView& make(const Publish& publish, std::uint64_t wall_ms, std::string_view no_local_id);
+    const RecordView& make(const Publish& publish, std::uint64_t wall_ms, std::string_view no_local_id,
+                           bool follows_seam = false);
 
   private:
     void add(std::string_view name, std::optional<std::string_view> value);
@@ -45,6 +52,9 @@ struct MqttMessage {
     std::optional<std::uint32_t> expiry_s;  // from the record's timestamp
     QoS qos = QoS::exactly_once;            // so a record from another protocol gets the subscription's QoS
     bool retain = false;
+    bool is_from_mqtt = false;
+    bool follows_seam = false;
+    bool is_late = false;
 };
 
 // The same record for the topic of retained messages, where an empty payload is a tombstone.
@@ -53,10 +63,5 @@ RecordView as_retained(RecordView record);
 inline RecordView as_cleared(const RecordView& record) { return {record.timestamp_ms, record.key, std::nullopt, {}}; }
 // An upper bound for the size of a batch that holds only this record.
 std::size_t batch_bytes_of(const RecordView& record);
-
-// A copy of a record that has a key and a value.
-Buffer pack_record(const RecordView& record);
-// The views refer to `packed`. Nothing if it is malformed.
-std::optional<RecordView> unpack_record(ByteView packed);
 
 }  // namespace sedge::gateway::mqtt

@@ -53,6 +53,7 @@ void RecordChunk::add_batch(const BatchHeader& header, ByteView batch) {
         }
         view_bytes += sizeof(ChunkRecord) + sizeof(std::string_view) + record.headers.size() * sizeof(RecordHeader);
         records_.push_back({offset.value, header.append_time_ms, MqttMessage(record)});
+        if (records_.back().message.is_late) records_.pop_back();
         return true;
     };
     if (body.ok() && !header.is_empty) (void)for_each_record_of(header, *body, add);

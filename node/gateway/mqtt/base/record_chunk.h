@@ -44,12 +44,12 @@ class RecordChunk {
     // Those at `offset` and behind it.
     std::span<const ChunkRecord> records_from(std::uint64_t offset) const;
 
-    // Gives each record the topic that `name_of(key)` returns, unless that is empty. Removes those for which it returns
-    // nothing, and returns their number.
+    // Gives each record the topic that `name_of(record)` returns, unless that is empty. Removes those for which it
+    // returns nothing, and returns their number.
     template <class NameOf>
     std::size_t rename(NameOf name_of) {
         for (ChunkRecord& each : records_) {
-            std::optional<std::string> name = name_of(each.message.topic);
+            std::optional<std::string> name = name_of(each);
             if (!name) each.message.topic = {};
             if (!name || name->empty()) continue;
             bytes_ += name->size() + sizeof name;

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "node/gateway/mqtt/base/engine_limits.h"
-#include "node/gateway/mqtt/codec/topic_names.h"
+#include "schema/mqtt/topic_names.h"
 
 namespace sedge::gateway::mqtt {
 namespace {
@@ -121,7 +121,7 @@ void ClientSession::on_tick() {
         wire.fail(Reason::keep_alive_timeout, MqttProblem::timeout,
                   "the client was silent for 1.5 times its keep-alive");
     }
-    if (!wire.is_open()) return wake();
+    if (!wire.is_open() || phase_ == Phase::claiming) return wake();
     if (phase_ == Phase::online && delivery_) delivery_->on_tick();
 }
 
@@ -145,7 +145,7 @@ Handling ClientSession::on_packet(const Packet& packet) {
     }
     if (const auto* subscribe = std::get_if<Subscribe>(&packet)) {
         // Behind the client's own publishes: it expects those that are retained as such, and the others not at all.
-        if (!intake_.is_idle()) return Handling::later;
+        if (!intake_.is_idle() && !core_.services.queues.is_any_down()) return core_.wait();
         SubscriptionSet& set = delivery().subscriptions();
         const Handling handling =
             is_bridge_ ? set.on_subscribe(with_bridge_options(*subscribe)) : set.on_subscribe(*subscribe);
@@ -228,6 +228,13 @@ StoredSession ClientSession::snapshot() {
             delivery_ ? delivery_->snapshot() : DeliveryState()};
 }
 
+std::optional<SessionDelta> ClientSession::delta() {
+    if (phase_ != Phase::online || !core_.is_persistent() || !delivery_) return std::nullopt;
+    SessionDelta change{{core_.terms, intake_.received(), {}}};
+    if (!delivery_->store_changes_into(change)) return std::nullopt;
+    return change;
+}
+
 void ClientSession::on_staged_done(PacketId id, Reason reason) {
     if (id != 0) return intake_.on_staged_done(id, reason);
     if (reason == Reason::success || !must_yield()) core_.terms.will = Buffer();
@@ -285,7 +292,13 @@ bool ClientSession::check_will() {
         opening_->request ? unpack_record(opening_->request->terms.will) : std::nullopt;
     if (!will || !core_.wire.is_open()) return true;
     if (!core_.rights->is_known) return core_.not_yet();
-    const std::string& topic = core_.services.mesh.topic_of(MqttMessage(*will).topic).name();
+    const std::string_view name = MqttMessage(*will).topic;
+    if (!is_open_to_publishers(core_.services.mesh.routes().rules(), name)) {
+        core_.wire.fail(Reason::not_authorized, MqttProblem::not_authorized,
+                        "the will's topic begins with '$', and no rule names it");
+        return true;
+    }
+    const std::string& topic = core_.services.mesh.topic_of(name).name();
     if (core_.rights->allows(Operation::write, topic)) return true;
     core_.wire.fail(Reason::not_authorized, MqttProblem::not_authorized,
                     "the user may not write the will to the topic '" + topic + "'");
@@ -296,6 +309,7 @@ bool ClientSession::check_will() {
 void ClientSession::claim() {
     const std::optional<ConnectRequest>& request = opening_->request;
     SessionWriter& writer = core_.services.writer;
+    if (!core_.services.layout.has_rules() && (!request || core_.wire.is_open())) return wait();
     if (!core_.lease && !check_will()) return;
     if (request && request->is_id_assigned && core_.wire.is_open() && request->terms.expiry_s == 0 &&
         request->terms.will.empty()) {
@@ -307,20 +321,37 @@ void ClientSession::claim() {
     if (!opening_->claim) return;
     const SessionClaim::Outcome outcome = opening_->claim->advance();
     if (outcome == SessionClaim::Outcome::failed) retire();
+    if (outcome == SessionClaim::Outcome::provisional) {
+        opening_->is_provisional = true;
+        phase_ = Phase::burying;
+    }
     if (outcome != SessionClaim::Outcome::held) return;
-    for (const SessionRow& row : writer.table().rows(core_.lease->id())) {
+    note_ousted_nodes();
+    inherit(std::move(opening_->claim->inherited()).value_or(StoredSession()));
+    phase_ = Phase::burying;
+}
+
+void ClientSession::note_ousted_nodes() {
+    for (const SessionRow& row : core_.services.writer.table().rows(core_.lease->id())) {
         const SessionHeader holder = row.header();
         has_ousted_other_node_ |=
             holder.incarnation != core_.context().incarnation() && holder.kind != SessionHeader::Kind::offline;
     }
-    inherit(std::move(opening_->claim->inherited()).value_or(StoredSession()));
-    phase_ = Phase::burying;
+}
+
+// The will of an earlier connection is dropped, as it would follow this connection's messages.
+void ClientSession::confirm_claim() {
+    if (!opening_->claim || opening_->claim->advance() != SessionClaim::Outcome::held) return;
+    note_ousted_nodes();
+    opening_.reset();
+    core_.lease->write(SessionLease::Content::state);
 }
 
 // The claim has ended the earlier connection, if there was one.
 void ClientSession::inherit(StoredSession state) {
     core_.terms = std::move(state.terms);
     if (std::exchange(core_.terms.is_connected, false)) core_.terms.closed_wall_ms = core_.context().wall_ms();
+    if (core_.services.owners.is_removed(core_.terms.user)) core_.terms.expiry_s = 0;
     core_.rights = core_.services.rights.find(core_.terms.user);
     intake_.set_received(std::move(state.received));
     if (!state.delivery.subscriptions.empty() || !state.delivery.in_flight.empty()) {
@@ -345,23 +376,24 @@ void ClientSession::bury() {
     keep_alive_s_ = request.keep_alive_s;
     window_ = request.window;
     if (delivery_) delivery_->window().set_size(window_);
-    if (core_.lease->was_written()) core_.lease->write(SessionLease::Content::state);
+    if (core_.lease->was_written() && !opening_->is_provisional) core_.lease->write(SessionLease::Content::state);
     phase_ = Phase::resuming;
 }
 
 // Finding the topics' ends overlaps with storing the state.
 void ClientSession::resume() {
-    if ((delivery_ && !delivery_->subscriptions().resume()) || !core_.lease->is_settled()) return;
-    if (!opening_->request) return;
+    if ((delivery_ && !delivery_->subscriptions().resume()) || !opening_->request) return;
+    if (!core_.lease->is_settled() && !opening_->is_provisional) return;
     const ConnectRequest& request = *opening_->request;
     core_.wire.accept(request.connack(opening_->is_session_present, core_.context().options), request.max_packet_bytes);
     ++core_.context().counters.connects;
-    opening_.reset();
+    if (!opening_->is_provisional) opening_.reset();
     phase_ = Phase::online;
 }
 
 void ClientSession::serve() {
     ClientWire& wire = core_.wire;
+    if (opening_) confirm_claim();
     wire.release(*core_.lease);
     intake_.advance();
     if (wire.has_backlog()) {
@@ -392,6 +424,10 @@ void ClientSession::finish_closing() {
     const SessionTerms& terms = core_.terms;
     const std::uint64_t wall_ms = core_.context().wall_ms();
     intake_.advance();
+    if (opening_ && opening_->is_provisional) {
+        if (const auto will = unpack_record(terms.will); will && !is_contended_) intake_.relay_will(*will);
+        return retire();
+    }
     const bool is_will_due = std::min(terms.will_delay_s, terms.expiry_s) == 0 || wall_ms >= terms.will_wall_ms();
     if (!terms.will.empty() && is_will_due && !must_yield() && (!intake_.is_idle() || !publish_will())) return;
     if (!core_.lease->is_settled()) return;
@@ -413,6 +449,7 @@ bool ClientSession::publish_will() {
     std::optional<RecordView> will = unpack_record(core_.terms.will);
     if (!will || is_will_staged_) return !will;
     SessionServices& services = core_.services;
+    if (!services.layout.is_ready()) return core_.not_yet();
     const MqttMessage message(*will);
     MappedTopic& topic = services.mesh.topic_of(message.topic);
     if (!core_.rights->is_known) return core_.not_yet();
@@ -423,7 +460,9 @@ bool ClientSession::publish_will() {
         return true;
     }
     const bool has_topic = topic.need();
-    if ((message.retain && !services.retained.need()) || !has_topic) return core_.not_yet();
+    if ((message.retain && !services.retained.need()) || !has_topic || !services.layout.may_write(topic))
+        return core_.not_yet();
+    if (services.layout.follows_seam()) will->headers.push_back({kSeamHeader, as_bytes("1")});
     will->timestamp_ms = core_.context().wall_ms();
     core_.lease->stage({&topic, pack_record(*will), message.retain, 0, !message.retain || core_.may_retain(*will)});
     is_will_staged_ = true;

@@ -5,6 +5,8 @@
 // `claiming` takes the session from its last holder, at any node. `burying` publishes that holder's will if it is due,
 // so that the will precedes all messages of the new connection. CONNACK leaves when the new state is stored.
 //
+// While the mesh cannot store, a clean session goes online before its claim is stored, and is provisional until then.
+//
 // A session whose node has died, whose will is due or which has expired is finished by the same steps, without a
 // connection: it goes from `claiming` to `closing`.
 #pragma once
@@ -60,15 +62,17 @@ class ClientSession final : public LeaseHolder, private PacketHandler {
         storing,
         retired,
     };
-    // What only the phases before `online` need.
+    // What only the phases before `online` need, and a provisional session.
     struct Opening {
         std::optional<ConnectRequest> request{};
         std::optional<SessionClaim> claim{};
         bool is_session_present = false;
+        bool is_provisional = false;
     };
 
     void advance() override;
     StoredSession snapshot() override;
+    std::optional<SessionDelta> delta() override;
     void on_staged_done(PacketId id, Reason reason) override;
     bool gives_up_staged() override;
     bool on_contender(TaskNumber contender) override;
@@ -84,6 +88,8 @@ class ClientSession final : public LeaseHolder, private PacketHandler {
     void step();
     bool check_will();
     void claim();
+    void note_ousted_nodes();
+    void confirm_claim();
     void inherit(StoredSession state);
     void bury();
     void resume();

@@ -23,6 +23,7 @@ ClientWire::~ClientWire() {
 
 void ClientWire::on_bytes(ByteView bytes, PacketHandler& handler) {
     heard_ms_ = context_.now_ms();
+    context_.counters.received_bytes += bytes.size();
     if (backlog_.empty()) {
         decode(bytes, handler);
     } else {
@@ -107,6 +108,7 @@ void ClientWire::release(const SessionLease& lease) {
 
 void ClientWire::flush() {
     if (output_.empty()) return;
+    context_.counters.sent_bytes += output_.size();
     context_.environment.send(connection_, std::exchange(output_, {}));
 }
 

@@ -50,7 +50,11 @@ Handling PublishIntake::take(const Publish& publish, bool marks_local) {
     }
     // A client that exceeds the Receive Maximum, as MQTT.js does, is only slowed down.
     if (pending_.size() >= kReceiveMaximum) return Handling::later;
-    if (!core_.rights->is_known) return core_.wait();
+    if (!core_.rights->is_known || !services.layout.is_ready()) return core_.wait();
+    if (!is_open_to_publishers(services.mesh.routes().rules(), publish.topic)) {
+        return refuse(publish, Reason::not_authorized, MqttProblem::not_authorized,
+                      "the topic '" + std::string(excerpt(publish.topic)) + "' begins with '$', and no rule names it");
+    }
     MappedTopic& topic = services.mesh.topic_of(publish.topic);
     if (!core_.rights->allows(Operation::write, topic.name())) {
         return refuse(publish, Reason::not_authorized, MqttProblem::not_authorized,
@@ -61,11 +65,18 @@ Handling PublishIntake::take(const Publish& publish, bool marks_local) {
                       "a payload is not the UTF-8 that it claims to be");
     }
     const bool has_topic = topic.need();
-    if ((publish.retain && !services.retained.need()) || !has_topic) return core_.wait();
-    const RecordView& record =
-        services.records.make(publish, core_.context().wall_ms(), marks_local ? core_.client_id() : "");
+    RetainedStore& retained = services.retained;
+    const bool may_retain = !publish.retain || retained.need() || (retained.is_down() && retained.topic().is_known());
+    const RecordView& record = services.records.make(
+        publish, core_.context().wall_ms(), marks_local ? core_.client_id() : "", services.layout.follows_seam());
+    if (!has_topic || !may_retain) {
+        const bool is_down = has_topic ? retained.is_down() : topic.is_down();
+        return is_down && publish.qos == QoS::at_most_once ? relay_only(record) : core_.wait();
+    }
+    if (!services.layout.may_write(topic)) return core_.wait();
     if (batch_bytes_of(record) > topic.max_batch_bytes()) {
-        if (!topic.is_current(lookup_ticket_)) return core_.wait();  // the limit may have been raised
+        if (topic.raise_batch_limit() || !topic.is_current(lookup_ticket_))
+            return core_.wait();  // the limit may have been raised
         return refuse(publish, Reason::quota_exceeded, MqttProblem::too_large,
                       "a message exceeds max_batch_bytes of the topic '" + topic.name() + "'");
     }
@@ -96,21 +107,61 @@ Handling PublishIntake::store(const Publish& publish, MappedTopic& topic, const 
         if (services.context.memory.queued_bytes >= kMaxTotalQueuedBytes / 2) return core_.wait();
         core_.lease->stage(
             {&topic, pack_record(record), publish.retain, publish.id, !publish.retain || core_.may_retain(record)});
-    } else {
-        PartitionQueue& queue = services.queues.queue_for(topic, record);
-        if (!queue.has_capacity()) return core_.wait();
-        if (publish.retain) {
-            PartitionQueue& retained = services.queues.queue_for(services.retained.topic(), record);
-            if (!retained.has_capacity()) return core_.wait();
-            pending.retained = retained.add(core_.may_retain(record) ? as_retained(record) : as_cleared(record),
-                                            core_.task.number(), nullptr);
-        }
-        pending.stored = queue.add(record, core_.task.number(), pending.retained.batch);
+    } else if (const Handling handling = enqueue(publish, topic, record, pending); !pending.stored.batch) {
+        return handling;
     }
     is_staging_ = pending.is_staged;
     ++services.context.counters.received_messages;
     add_pending(std::move(pending));
     return Handling::done;
+}
+
+// Without a ticket in `pending` the publish is not queued. During an outage a queue takes more of QoS 1, since a
+// publish that waits holds up those behind it.
+Handling PublishIntake::enqueue(const Publish& publish, MappedTopic& topic, const RecordView& record,
+                                Pending& pending) {
+    SessionServices& services = core_.services;
+    const bool is_relayable = publish.qos == QoS::at_most_once;
+    const auto has_room = [&](const PartitionQueue& queue) {
+        return queue.has_capacity() ||
+               (queue.is_down() && !is_relayable && services.context.memory.queued_bytes < kMaxTotalQueuedBytes / 2);
+    };
+    PartitionQueue& queue = services.queues.queue_for(topic, record);
+    PartitionQueue* copies = publish.retain ? &services.queues.queue_for(services.retained.topic(), record) : nullptr;
+    if (!has_room(queue) || (copies != nullptr && !has_room(*copies))) {
+        const bool is_down = queue.is_down() || (copies != nullptr && copies->is_down()) ||
+                             (queue.empty() && services.context.is_storing_down);
+        return is_down && is_relayable ? relay_only(record) : core_.wait();
+    }
+    if (queue.is_down() && is_relayable) {
+        if (!services.relay.note(record)) return relay_only(record);
+        services.relay.deliver(record);
+    }
+    if (copies != nullptr) {
+        RecordView copy = core_.may_retain(record) ? as_retained(record) : as_cleared(record);
+        const std::string place = stored_in(topic.name(), topic.id_tag()),
+                          burst = services.bursts.header_for(publish.topic);
+        if (copy.value) copy.headers.push_back({kStoredInHeader, as_bytes(place)});
+        if (!burst.empty()) copy.headers.push_back({kBurstHeader, as_bytes(burst)});
+        pending.retained = copies->add(copy, core_.task.number(), nullptr);
+    }
+    pending.stored = queue.add(record, core_.task.number(), pending.retained.batch);
+    if (copies != nullptr) services.bursts.on_queued(publish.topic, pending.stored.batch);
+    return Handling::done;
+}
+
+Handling PublishIntake::relay_only(const RecordView& record) {
+    core_.services.relay.note(record);
+    core_.services.relay.deliver(record);
+    ++core_.context().counters.received_messages;
+    ++core_.context().counters.unstored_messages;
+    return Handling::done;
+}
+
+void PublishIntake::relay_will(RecordView will) {
+    will.timestamp_ms = core_.context().wall_ms();
+    if (core_.rights->allows(Operation::write, core_.services.mesh.topic_of(MqttMessage(will).topic).name()))
+        relay_only(will);
 }
 
 // MQTT 3.1.1 has no negative acknowledgement, and a positive one would claim that the message is stored. The connection

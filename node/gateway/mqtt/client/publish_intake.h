@@ -3,6 +3,9 @@
 // QoS 2 in a persistent session is staged: the record and the packet id are stored in one transaction. All other
 // publishes go into the shared batches. A publish of one kind waits for the earlier ones of the other kind, so the log
 // has a client's messages in the order of their arrival.
+//
+// While its topic cannot be written, a publish of QoS 0 is relayed to this node's subscribers, and queued if there is
+// room.
 #pragma once
 
 #include <cstddef>
@@ -23,6 +26,8 @@ class PublishIntake {
     Handling on_publish(const Publish& publish, bool marks_local);
     void on_pubrel(const Pubrel& pubrel);
     void on_staged_done(PacketId id, Reason reason);
+    // For a session that the mesh could not store.
+    void relay_will(RecordView will);
     // Sends the acknowledgements that are due.
     void advance();
     bool is_idle() const { return pending_.empty(); }
@@ -45,6 +50,8 @@ class PublishIntake {
     Handling take(const Publish& publish, bool marks_local);
     bool handle_repeat(PacketId id);
     Handling store(const Publish& publish, MappedTopic& topic, const RecordView& record);
+    Handling enqueue(const Publish& publish, MappedTopic& topic, const RecordView& record, Pending& pending);
+    Handling relay_only(const RecordView& record);
     Handling refuse(const Publish& publish, Reason reason, MqttProblem problem, const std::string& cause);
     void add_pending(Pending pending);
     void add_received(PacketId id);

@@ -94,7 +94,14 @@ SessionClaim::Outcome SessionClaim::advance() {
     if (!is_wanted || (request_ != nullptr && !core_.wire.is_open())) return Outcome::failed;
     const Outcome outcome = core_.lease ? confirm() : acquire();
     if (outcome == Outcome::pending && (!core_.lease || core_.lease->is_settled())) core_.task.wait();
-    return outcome;
+    const bool is_waiting = outcome == Outcome::pending && core_.lease && !is_withdrawing_;
+    return is_waiting && may_be_provisional() ? Outcome::provisional : outcome;
+}
+
+// Such a session inherits nothing and leaves nothing, so no later holder depends on it.
+bool SessionClaim::may_be_provisional() {
+    return request_ != nullptr && request_->clean_start && request_->terms.expiry_s == 0 &&
+           core_.services.writer.is_down();
 }
 
 // A session that was made without a user has no owner once its client is gone.
@@ -124,7 +131,7 @@ SessionClaim::Outcome SessionClaim::deny() {
 SessionClaim::Outcome SessionClaim::acquire() {
     SessionWriter& writer = core_.services.writer;
     SessionTable& table = writer.table();
-    if (!table.need()) return Outcome::pending;
+    if (!table.need() && !may_be_provisional()) return Outcome::pending;
     const SessionLease* local = writer.find(id_);
     if (local != nullptr && request_ == nullptr) return Outcome::failed;
     std::optional<SessionHeader> holder;
@@ -141,12 +148,14 @@ SessionClaim::Outcome SessionClaim::acquire() {
         return Outcome::failed;
     }
     if (local != nullptr) {
-        if (local->holder()->on_contender(core_.task.number())) return Outcome::pending;
-        core_.wire.close(Reason::server_busy);
-        return Outcome::failed;
+        if (!local->holder()->on_contender(core_.task.number())) {
+            core_.wire.close(Reason::server_busy);
+            return Outcome::failed;
+        }
+        if (!may_be_provisional()) return Outcome::pending;
+        writer.evict(id_);
     }
-    const bool is_full = table.client_sessions() + writer.unwritten_sessions() >= core_.context().options.max_sessions;
-    if (!holder && request_ != nullptr && (is_full || !table.has_capacity())) {
+    if (!holder && request_ != nullptr && !table.admits(request_->terms.user, writer.unwritten_sessions())) {
         core_.wire.fail(Reason::quota_exceeded, MqttProblem::limit, "the mesh has reached its limit of MQTT sessions");
         return Outcome::failed;
     }

@@ -30,7 +30,12 @@ struct ConnectRequest {
 
 class SessionClaim {
   public:
-    enum class Outcome : std::uint8_t { pending, held, failed };
+    enum class Outcome : std::uint8_t {
+        pending,
+        provisional,  // the mesh cannot store the claim, but a clean session may begin; advance() goes on
+        held,
+        failed,
+    };
 
     // Without a request it is made for no client, and gives up at the first obstacle.
     SessionClaim(SessionCore& core, std::string id, const ConnectRequest* request);
@@ -47,6 +52,7 @@ class SessionClaim {
     Outcome confirm();
     Access access_to(const SessionHeader& holder);
     Outcome deny();
+    bool may_be_provisional();
 
     SessionCore& core_;
     const std::string id_;

@@ -3,30 +3,43 @@
 
 #include <memory>
 #include <string_view>
+#include <utility>
 
 #include "node/gateway/mqtt/base/message.h"
 #include "node/gateway/mqtt/base/user_rights.h"
 #include "node/gateway/mqtt/client/client_wire.h"
+#include "node/gateway/mqtt/feed/layout_keeper.h"
+#include "node/gateway/mqtt/feed/system_topics.h"
 #include "node/gateway/mqtt/share/share_planner.h"
 #include "node/gateway/mqtt/store/publish_queue.h"
+#include "node/gateway/mqtt/store/retained_bursts.h"
 #include "node/gateway/mqtt/store/retained_store.h"
+#include "node/gateway/mqtt/store/session_owners.h"
 
 namespace sedge::gateway::mqtt {
 
 // The parts of the engine that all sessions use. Each holds only those before it.
 struct SessionServices {
     SessionServices(RequestChannel& channel, MqttEnvironment& environment, const MqttOptions& options,
-                    std::uint64_t seed)
-        : context(channel, environment, options, seed) {}
+                    std::uint64_t seed, SystemTopics::Source counters)
+        : context(channel, environment, options, seed), figures(context, feeds, retained, relay, std::move(counters)) {}
 
     EngineContext context;
     MeshView mesh{context};
     RightsDirectory rights{context};
-    RetainedStore retained{context, mesh.retained_topic()};
+    RetainedStore retained{context, mesh};
     SessionWriter writer{context, mesh};
-    PublishQueues queues{context, writer.table().tail()};
-    MqttFeeds feeds{context, mesh};
-    SharePlanner shares{context, mesh, writer, feeds};
+    SessionOwners owners{context, writer.table()};
+    MqttFeeds feeds{context, mesh, writer.table().tail()};
+    LayoutKeeper layout{context, mesh, writer.table(), feeds};
+    LocalRelay relay{context, mesh, feeds, retained};
+    SystemTopics figures;
+    PublishQueues queues{context, writer.table().tail(), [this](const RecordView& record) {
+                             if (MqttMessage(record).qos == QoS::at_most_once && relay.note(record))
+                                 relay.deliver(record);
+                         }};
+    RetainedBursts bursts{context, mesh.retained_topic(), queues};
+    SharePlanner shares{context, mesh, writer, feeds, relay};
     RecordMaker records;
 };
 

@@ -19,7 +19,9 @@ DeliveryTerms terms_of_one(const StoredSubscription& subscription, const MqttMes
 SessionDelivery::SessionDelivery(SessionCore& core, DeliveryState stored)
     : core_(core),
       window_(core, std::move(stored.in_flight), stored.last_id),
-      subscriptions_(core, *this, *this, std::move(stored.subscriptions), std::move(stored.cursors)) {}
+      subscriptions_(core, *this, *this, std::move(stored.subscriptions), std::move(stored.cursors)) {
+    is_cut_open_ = subscriptions_.has_scans();
+}
 
 bool SessionDelivery::may_deliver() {
     if (!core_.wire.is_accepted() || !core_.wire.has_socket() || subscriptions_.is_subscribing()) return false;
@@ -28,13 +30,28 @@ bool SessionDelivery::may_deliver() {
 }
 
 void SessionDelivery::advance() {
+    is_cut_open_ = subscriptions_.has_scans();
     if (!may_deliver()) return;
+    const std::uint64_t routes = core_.services.mesh.routes().version();
+    must_check_shares_ |= std::exchange(checked_routes_, routes) != routes;
     if (std::exchange(must_check_shares_, false)) subscriptions_.drop_forbidden_shares();
-    if (!send_repeats() || !send_retained()) return;
-    if (window_.has_capacity(QoS::at_most_once)) subscriptions_.reader()->catch_up();
+    if (!subscriptions_.resume() || !send_repeats()) return;
+    send_records();
     if (has_refused_shared_ && window_.has_capacity(QoS::at_least_once)) {
         has_refused_shared_ = false;
         core_.context().tasks.wake_waiting();
+    }
+}
+
+void SessionDelivery::send_records() {
+    FeedReader& reader = *subscriptions_.reader();
+    for (std::size_t steps = kRetainedScanStep;;) {
+        const SubscriptionSet::Scan* scan = subscriptions_.next_scan();
+        is_cut_open_ = scan != nullptr && !scan->cut->is_done(core_.task);
+        if (is_cut_open_) return;
+        reader.hold_at(scan != nullptr ? &scan->cut->ends() : nullptr);
+        if (window_.has_capacity(QoS::at_most_once)) reader.catch_up();
+        if (scan == nullptr || !reader.has_reached_hold() || !send_retained(*scan, steps)) return;
     }
 }
 
@@ -44,20 +61,31 @@ void SessionDelivery::advance() {
 bool SessionDelivery::offer(const MqttMessage& message, const RecordPlace& place, bool is_backlog) {
     const std::optional<DeliveryTerms> terms = subscriptions_.terms_for(message, place);
     if (!terms || (is_backlog && terms->qos == QoS::at_most_once)) return true;
-    if (!may_deliver() || window_.next_repeat() != nullptr || subscriptions_.has_retained_scans()) return false;
-    if (message.is_expired(core_.context().wall_ms())) return true;
+    if (!may_deliver() || window_.next_repeat() != nullptr || is_cut_open_) return false;
+    if (message.is_expired(core_.context().wall_ms()) || core_.services.relay.has_overtaken(message)) return true;
     if (!core_.rights->allows(Operation::read, place.feed->name())) return true;
     if (!window_.has_capacity(terms->qos)) return false;
     has_changed_ = window_.send(message, *terms, {0, place}) || has_changed_;
     return true;
 }
 
+void SessionDelivery::offer_relayed(const MqttMessage& message, std::string_view topic) {
+    const std::optional<DeliveryTerms> terms = subscriptions_.terms_for(message, {});
+    if (!terms || !core_.wire.is_accepted() || !core_.rights->allows(Operation::read, topic)) return;
+    if (window_.has_capacity(QoS::at_most_once)) window_.send(message, *terms, {});
+}
+
+// A member is checked for the topics of the present rules. It skips what it may not read of former ones.
 ShareMember::Outcome SessionDelivery::offer_shared(std::string_view share, const MqttMessage& message,
                                                    const ShareReceipt& receipt) {
     const StoredSubscription& subscription = *subscriptions_.find(share);
     const DeliveryTerms terms = terms_of_one(subscription, message, subscription.retain_as_published && message.retain);
-    if (!may_deliver() || window_.next_repeat() != nullptr || !window_.has_capacity(terms.qos) ||
-        !core_.rights->allows(Operation::read, receipt.place.feed->name())) {
+    const std::string_view topic =
+        receipt.place.feed != nullptr ? std::string_view(receipt.place.feed->name()) : receipt.relayed_to;
+    const bool is_ready = may_deliver() && window_.next_repeat() == nullptr && window_.has_capacity(terms.qos);
+    const bool may_read = core_.rights->allows(Operation::read, topic);
+    if (is_ready && !may_read && core_.services.mesh.topic_of(message.topic).name() != topic) return Outcome::done;
+    if (!is_ready || !may_read) {
         has_refused_shared_ = true;
         return Outcome::refused;
     }
@@ -81,17 +109,16 @@ bool SessionDelivery::send_repeats() {
 
 // Returns false if the message must first be loaded.
 bool SessionDelivery::repeat(const InFlightMessage& stored) {
+    if (stored.is_retained && !stored.is_released) return repeat_retained(stored);
     std::optional<MqttMessage> message;
     RecordPlace place;
-    TopicFeed* feed = stored.is_retained ? nullptr : core_.services.feeds.find(stored.topic);
-    if (!stored.is_released && stored.is_retained) {
-        if (!core_.services.retained.need()) return core_.not_yet();
-        message = core_.services.retained.find(stored.topic);
-        if (message && !may_read_retained(*message)) message.reset();
-    } else if (!stored.is_released && feed != nullptr && core_.rights->allows(Operation::read, stored.topic)) {
+    TopicFeed* feed = stored.is_released ? nullptr : core_.services.feeds.find(stored.topic);
+    const bool is_missing = feed != nullptr && !core_.services.mesh.follow(stored.topic).is_written() &&
+                            core_.services.mesh.follow(stored.topic).seen_id_tag() == 0U;
+    if (feed != nullptr && !is_missing && core_.rights->allows(Operation::read, stored.topic)) {
         if (!feed->need()) return core_.not_yet();
         place = {feed, stored.tag, stored.partition, stored.offset};
-        if (stored.tag == feed->tag() && !feed->has_lost(stored.partition, stored.offset)) {
+        if (feed->still_has(stored.tag, stored.partition, stored.offset)) {
             const RecordChunk* chunk = feed->chunk_at(stored.partition, stored.offset, core_.task.number());
             if (chunk == nullptr) return false;
             const auto records = chunk->records_from(stored.offset);
@@ -104,37 +131,49 @@ bool SessionDelivery::repeat(const InFlightMessage& stored) {
     return true;
 }
 
+// A newer retained message must not precede the backlog. That has it too, unless its QoS is 0.
+bool SessionDelivery::repeat_retained(const InFlightMessage& stored) {
+    if (!core_.services.retained.need()) return core_.not_yet();
+    std::optional<MqttMessage> message = core_.services.retained.find(stored.topic);
+    if (message && !may_read_retained(*message)) message.reset();
+    if (message && stored.offset != 0 && message->record.timestamp_ms != stored.offset) {
+        if (message->qos == QoS::at_most_once) subscriptions_.scan_again_from(stored.topic);
+        is_cut_open_ = subscriptions_.has_scans();
+        message.reset();
+    }
+    DeliveryTerms terms{stored.qos};
+    if (message) terms = subscriptions_.terms_for(*message, {}).value_or(terms);
+    terms.retain = true;
+    window_.repeat(message ? &*message : nullptr, terms);
+    return true;
+}
+
 // --- Retained messages ---
 
-// Returns true if none is left. A scan holds only the next topic, however many messages match.
-bool SessionDelivery::send_retained() {
-    RetainedStore& retained = core_.services.retained;
-    std::size_t steps = kRetainedScanStep;
-    while (auto* scan = subscriptions_.next_retained_scan()) {
-        if (!retained.need()) return core_.not_yet();
-        auto& [filter, subscription] = *scan;
-        std::string from = subscription.retained_from.value_or("");
-        while (const std::optional<MqttMessage> message = retained.next(filter, from, steps)) {
-            const DeliveryTerms terms = terms_of_one(subscription, *message, true);
-            const bool is_own = subscription.no_local && message->no_local_id == core_.client_id();
-            if (!is_own && may_read_retained(*message)) {
-                if (!window_.has_capacity(terms.qos) || window_.retained_name_bytes() > kMaxRetainedNameBytesInFlight) {
-                    subscription.retained_from = std::string(message->topic);
-                    return false;
-                }
-                window_.send(*message, terms, {});
-                has_changed_ = true;
+// Returns true if the scan has ended. It holds only the next topic, however many messages match.
+bool SessionDelivery::send_retained(const SubscriptionSet::Scan& scan, std::size_t& steps) {
+    const auto& [filter, subscription] = *scan.subscription;
+    std::string from = subscription.retained_from.value_or("");
+    while (const auto message = core_.services.retained.next(filter, from, steps, scan.cut->retained_end())) {
+        const DeliveryTerms terms = terms_of_one(subscription, *message, true);
+        const bool is_own = subscription.no_local && message->no_local_id == core_.client_id();
+        if (!is_own && may_read_retained(*message)) {
+            if (!window_.has_capacity(terms.qos) || window_.retained_name_bytes() > kMaxRetainedNameBytesInFlight) {
+                subscriptions_.advance_scan(std::string(message->topic));
+                return false;
             }
-            from.assign(message->topic).push_back('\0');
+            window_.send(*message, terms, {});
+            has_changed_ = true;
         }
-        if (steps == 0) {
-            subscription.retained_from = std::move(from);
-            core_.task.yield();
-            return false;
-        }
-        subscription.retained_from.reset();
-        --steps;
+        from.assign(message->topic).push_back('\0');
     }
+    if (steps == 0) {
+        subscriptions_.advance_scan(std::move(from));
+        core_.task.yield();
+        return false;
+    }
+    subscriptions_.advance_scan(std::nullopt);
+    --steps;
     return true;
 }
 
@@ -159,10 +198,20 @@ void SessionDelivery::suspend() {
 DeliveryState SessionDelivery::snapshot() {
     DeliveryState state;
     subscriptions_.store_into(state);
+    note_stored(state);
+    return state;
+}
+
+bool SessionDelivery::store_changes_into(SessionDelta& delta) {
+    if (!subscriptions_.store_changes_into(delta)) return false;
+    note_stored(delta.state.delivery);
+    return true;
+}
+
+void SessionDelivery::note_stored(DeliveryState& state) {
     if (core_.is_persistent()) window_.store_into(state);
     if (FeedReader* reader = subscriptions_.reader()) stored_progress_ = reader->progress();
     has_changed_ = false;
-    return state;
 }
 
 }  // namespace sedge::gateway::mqtt

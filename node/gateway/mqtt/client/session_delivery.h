@@ -1,5 +1,6 @@
-// Delivers one session's messages: first those that an earlier connection left in flight, then the retained ones of new
-// subscriptions, then the records of the feeds. The user's permissions are checked for each message. Pure.
+// Delivers one session's messages: first those that an earlier connection left in flight, then the records of the
+// feeds, and the retained messages of a subscription at their cut. The user's permissions are checked for each message.
+// Pure.
 #pragma once
 
 #include <cstdint>
@@ -26,22 +27,30 @@ class SessionDelivery final : private FeedTarget, private ShareMember {
     // The connection has ended.
     void suspend();
     DeliveryState snapshot();
+    // False if only a snapshot() can tell what has changed since the last one.
+    bool store_changes_into(SessionDelta& delta);
 
   private:
     bool offer(const MqttMessage& message, const RecordPlace& place, bool is_backlog) override;
+    void offer_relayed(const MqttMessage& message, std::string_view topic) override;
     Outcome offer_shared(std::string_view share, const MqttMessage& message, const ShareReceipt& receipt) override;
 
     bool may_deliver();
     bool may_read_retained(const MqttMessage& message) const;
     bool send_repeats();
     bool repeat(const InFlightMessage& stored);
-    bool send_retained();
+    bool repeat_retained(const InFlightMessage& stored);
+    void send_records();
+    bool send_retained(const SubscriptionSet::Scan& scan, std::size_t& steps);
+    void note_stored(DeliveryState& state);
 
     SessionCore& core_;
     SendWindow window_;
     SubscriptionSet subscriptions_;
     std::uint64_t stored_progress_ = 0;
     std::uint64_t next_checkpoint_ms_ = 0;
+    std::uint64_t checked_routes_ = 0;  // their version
+    bool is_cut_open_ = false;          // no record may be sent before the next scan has its place
     bool has_changed_ = false;
     bool has_refused_shared_ = false;
     bool must_check_shares_ = true;

@@ -120,6 +120,7 @@ bool SessionHost::is_due(const std::string& id, const SessionHeader& holder, std
         return is_own || services_.mesh.dead_for_ms(holder.node, in_touch_since_ms) >= grace_ms;
     }
     const std::uint64_t wall_ms = services_.context.wall_ms();
+    if (services_.owners.is_removed(holder.user)) return true;
     return wall_ms >= grace_ms && wall_ms - grace_ms >= holder.due_wall_ms;
 }
 

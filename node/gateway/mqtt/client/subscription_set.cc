@@ -5,10 +5,13 @@
 #include <utility>
 
 #include "node/gateway/mqtt/base/engine_limits.h"
-#include "node/gateway/mqtt/codec/topic_names.h"
+#include "schema/mqtt/topic_names.h"
 
 namespace sedge::gateway::mqtt {
 namespace {
+
+// After so long without the topics' ends, a subscription that has asked for more than QoS 0 is granted QoS 0.
+constexpr std::uint64_t kDowngradeMs = 10'000;
 
 bool is_shared(std::string_view text) { return text.starts_with(kSharePrefix); }
 
@@ -26,24 +29,27 @@ std::size_t subscription_bytes(std::string_view text, const StoredSubscription& 
 SubscriptionSet::SubscriptionSet(SessionCore& core, FeedTarget& target, ShareMember& member, Subscriptions stored,
                                  std::vector<TopicOffsets> cursors)
     : core_(core), target_(target), member_(member), subscriptions_(std::move(stored)), cursors_(std::move(cursors)) {
-    recount();
+    for (Subscriptions::value_type& each : subscriptions_) {
+        count(each, true);
+        if (!is_shared(each.first) && has_wildcard(each.first)) wildcards_.push_back(&each);
+        if (each.second.retained_from) add_scan({&each});
+    }
 }
 
 SubscriptionSet::~SubscriptionSet() {
     suspend();
     core_.context().memory.subscription_bytes -= bytes_;
+    core_.context().memory.subscriptions -= subscriptions_.size();
 }
 
-void SubscriptionSet::recount() {
-    std::size_t bytes = 0;
-    has_no_local_ = false;
-    wildcards_.clear();
-    for (const Subscriptions::value_type& each : subscriptions_) {
-        bytes += subscription_bytes(each.first, each.second);
-        has_no_local_ = has_no_local_ || each.second.no_local;
-        if (!is_shared(each.first) && has_wildcard(each.first)) wildcards_.push_back(&each);
-    }
-    core_.context().memory.subscription_bytes += bytes - std::exchange(bytes_, bytes);
+void SubscriptionSet::count(const Subscriptions::value_type& subscription, bool is_added) {
+    MemoryAccounts& memory = core_.context().memory;
+    const auto change = [is_added](auto& total, auto amount) { total = is_added ? total + amount : total - amount; };
+    const std::size_t bytes = subscription_bytes(subscription.first, subscription.second);
+    change(bytes_, bytes);
+    change(memory.subscription_bytes, bytes);
+    change(memory.subscriptions, 1U);
+    change(no_locals_, subscription.second.no_local ? 1U : 0U);
 }
 
 std::vector<TopicFeed*> SubscriptionSet::feeds_of(std::string_view filter) const {
@@ -54,30 +60,22 @@ std::vector<TopicFeed*> SubscriptionSet::feeds_of(std::string_view filter) const
 
 // --- With and without a connection ---
 
-// A topic for which no cursor is stored has come with a new rule, and is read from its end.
 bool SubscriptionSet::resume() {
-    if (reader_) return true;
-    std::vector<TopicFeed*> feeds;
-    for (const auto& [text, subscription] : subscriptions_) {
-        if (!is_shared(text)) core_.services.feeds.add_feeds_of(text, feeds);
+    if (!reader_) {
+        std::vector<FeedReader::Offsets> starts;
+        if (!subscriptions_.empty()) starts.push_back(cursors_);
+        reader_.emplace(core_.services.feeds, target_, core_.task, std::move(starts));
+        for (const auto& [text, subscription] : subscriptions_) link(text);
     }
-    if (!std::ranges::all_of(feeds, &TopicFeed::need)) return core_.not_yet();
-    if (!positioning_) positioning_ = std::make_unique<Positioning>();
-    if (!positioning_->ends) positioning_->ends.emplace(feeds, core_.task.number());
-    const EndsQuery& query = *positioning_->ends;
-    if (!query.is_done()) return false;
-    FeedReader& reader = reader_.emplace(core_.services.feeds, target_, core_.task);
-    for (const auto& [feed, ends] : query.ends()) reader.attach(*feed, *ends, find_offsets(cursors_, feed->name()));
-    for (const auto& [text, subscription] : subscriptions_) link(text);
-    cursors_ = std::vector<TopicOffsets>();
-    positioning_.reset();
-    return true;
+    const bool may_read = reader_->fit_routes();
+    if (reader_->is_fitted()) cursors_ = std::vector<TopicOffsets>();
+    return may_read;
 }
 
 void SubscriptionSet::suspend() {
-    positioning_.reset();
+    start_.reset();
     if (!reader_) return;
-    cursors_ = reader_->positions();
+    cursors_ = reader_->positions(cursors_);
     reader_.reset();
     for (const auto& [text, subscription] : subscriptions_) {
         if (is_shared(text)) core_.services.shares.directory().leave(text, member_);
@@ -94,6 +92,10 @@ void SubscriptionSet::link(const std::string& text) {
 SubscriptionSet::Subscriptions::iterator SubscriptionSet::remove(Subscriptions::iterator subscription) {
     const std::string& text = subscription->first;
     is_shared(text) ? core_.services.shares.directory().leave(text, member_) : reader()->remove_filter(text);
+    count(*subscription, false);
+    remove_scan(*subscription);
+    if (has_wildcard(text)) std::erase(wildcards_, &*subscription);
+    if (core_.is_persistent()) changed_.insert(text);
     return subscriptions_.erase(subscription);
 }
 
@@ -101,7 +103,23 @@ void SubscriptionSet::store_into(DeliveryState& state) {
     for (const auto& each : subscriptions_) {
         if (core_.is_persistent() || is_shared(each.first)) state.subscriptions.insert(each);
     }
-    if (core_.is_persistent()) state.cursors = reader_ ? reader_->positions() : cursors_;
+    if (core_.is_persistent()) state.cursors = reader_ ? reader_->positions(cursors_) : cursors_;
+    changed_.clear();
+}
+
+// Every node reads the members of shares from whole states.
+bool SubscriptionSet::store_changes_into(SessionDelta& delta) {
+    if (!reader_ || std::ranges::any_of(changed_, is_shared)) return false;
+    for (const std::string& text : changed_) {
+        const auto found = subscriptions_.find(text);
+        if (found == subscriptions_.end()) {
+            delta.removed.push_back(text);
+        } else {
+            delta.state.delivery.subscriptions.insert(*found);
+        }
+    }
+    delta.state.delivery.cursors = reader_->positions(cursors_);
+    return true;
 }
 
 // --- Subscribing ---
@@ -111,7 +129,7 @@ Reason SubscriptionSet::check(std::string_view text) const {
     const auto parsed = parse_subscription(text);
     if (!parsed) return Reason::topic_filter_invalid;
     if (is_shared(text) && text.size() > kMaxSharedFilterBytes) return Reason::quota_exceeded;
-    const std::vector<MappedTopic*> topics = core_.services.mesh.topics_of_filter(parsed->filter);
+    const std::vector<MappedTopic*> topics = core_.services.mesh.own_topics_of_filter(parsed->filter);
     const auto may_read = [&](const MappedTopic* topic) {
         return core_.rights->allows(Operation::read, topic->name());
     };
@@ -120,45 +138,40 @@ Reason SubscriptionSet::check(std::string_view text) const {
     return is_allowed ? Reason::success : Reason::not_authorized;
 }
 
-// Returns whether the topics' ends and the retained messages are known; nothing while that is open. The cursors stand
-// still meanwhile, so that they do not pass the ends.
-std::optional<bool> SubscriptionSet::position(const Subscribe& subscribe) {
-    EngineContext& context = core_.context();
-    std::vector<TopicFeed*> feeds;
-    bool wants_retained = false;
+bool SubscriptionSet::may_be_provisional(const Subscribe& subscribe) const {
+    return !core_.is_persistent() && std::ranges::none_of(subscribe.entries, is_shared, &SubscribeEntry::filter);
+}
+
+// The cursors stand still meanwhile, so that they do not pass the ends.
+SubscriptionStart::Outcome SubscriptionSet::find_start(const Subscribe& subscribe) {
+    std::vector<std::string_view> filters, retaining;
     for (const SubscribeEntry& entry : subscribe.entries) {
         if (check(entry.filter) != Reason::success) continue;
-        core_.services.feeds.add_feeds_of(parse_subscription(entry.filter).value_or(SubscriptionFilter()).filter,
-                                          feeds);
-        wants_retained |= !is_shared(entry.filter) && entry.retain_handling != RetainHandling::do_not_send;
+        filters.push_back(parse_subscription(entry.filter).value_or(SubscriptionFilter()).filter);
+        if (!is_shared(entry.filter) && entry.retain_handling != RetainHandling::do_not_send)
+            retaining.push_back(entry.filter);
     }
-    if (!positioning_) {
-        positioning_ = std::make_unique<Positioning>(Positioning{{}, {}, context.now_ms() + kSubscribeTimeoutMs});
+    const bool may_read = resume();
+    if (!start_) {
+        const bool wants_more =
+            std::ranges::any_of(subscribe.entries, [](const auto& each) { return each.qos != QoS::at_most_once; });
+        const bool is_outage = may_read && !reader()->is_fitted();  // an earlier subscription still waits for its start
+        const std::uint64_t short_ms = is_outage ? kTickMs : wants_more ? kDowngradeMs : kOutageMs;
+        start_ =
+            std::make_unique<SubscriptionStart>(core_, may_be_provisional(subscribe) ? short_ms : kSubscribeTimeoutMs);
         reader()->freeze();
+        if (std::ranges::any_of(filters, [](std::string_view each) { return each.starts_with(kSystemPrefix); }))
+            core_.services.figures.refresh();
     }
-    if (context.now_ms() >= positioning_->deadline_ms) return false;
-    RetainedStore& retained = core_.services.retained;
-    if (wants_retained) retained.need();
-    std::optional<EndsQuery>& query = positioning_->ends;
-    const auto is_queried = [&](const TopicFeed* feed) {
-        return std::ranges::any_of(query->ends(), [&](const auto& each) { return each.first == feed; });
-    };
-    if (!query || (query->is_done() && (!query->is_complete() || !std::ranges::all_of(feeds, is_queried)))) {
-        query.emplace(feeds, core_.task.number());
-        positioning_->retained_sync.reset();
-    }
-    if (!query->is_done()) return std::nullopt;
-    if (!wants_retained) return true;
-    if (!positioning_->retained_sync) positioning_->retained_sync = retained.tail().request_sync();
-    if (retained.tail().is_synced(*positioning_->retained_sync)) return true;
-    return std::nullopt;
+    return start_->advance(filters, retaining);
 }
 
 Handling SubscriptionSet::on_subscribe(const Subscribe& subscribe) {
     if (!core_.rights->is_known) return core_.wait();
-    const std::optional<bool> is_positioned = position(subscribe);
-    if (!is_positioned) return core_.wait();
-    const std::unique_ptr<Positioning> positioning = std::move(positioning_);
+    const SubscriptionStart::Outcome outcome = find_start(subscribe);
+    if (outcome == SubscriptionStart::Outcome::pending) return core_.wait();
+    const std::unique_ptr<SubscriptionStart> start = std::move(start_);
+    const bool is_late = outcome == SubscriptionStart::Outcome::late;
     const auto& identifiers = subscribe.properties.subscription_ids;
     Suback suback{subscribe.id};
     bool must_store = false;
@@ -172,58 +185,76 @@ Handling SubscriptionSet::on_subscribe(const Subscribe& subscribe) {
         } else if (reason == Reason::not_authorized) {
             core_.wire.report(MqttProblem::not_authorized,
                               "user '" + core_.terms.user + "' may not read the topics of the filter " + filter);
-        } else if (!*is_positioned || !positioning->ends) {
+        } else if (is_late && !may_be_provisional(subscribe)) {
             core_.wire.report(MqttProblem::unavailable, "the topics of the filter " + filter + " cannot be read");
             reason = Reason::unspecified_error;
         } else {
-            reason = add(entry, identifiers.empty() ? 0 : identifiers.front(), *positioning->ends);
+            reason = add(entry, identifiers.empty() ? 0 : identifiers.front(), is_late ? nullptr : start.get());
         }
         must_store = must_store || (!is_failure(reason) && (core_.is_persistent() || is_shared(entry.filter)));
         suback.reasons.push_back(reason);
     }
-    recount();
     if (must_store) core_.store_before_sending();
     core_.wire.send_in_order(suback);
     return Handling::done;
 }
 
+// Returns end() at a limit. Without ends, the subscription starts when the mesh can tell them.
+SubscriptionSet::Subscriptions::iterator SubscriptionSet::insert(std::string_view text, const EndsQuery* ends) {
+    const bool is_share = is_shared(text);
+    const auto feeds = feeds_of(parse_subscription(text).value_or(SubscriptionFilter()).filter);
+    StoredSubscription added;
+    for (const TopicFeed* feed : feeds) {
+        if (ends != nullptr) added.since.push_back(ends->offsets_of(*feed));
+    }
+    if (!is_share && reader()->is_fitted())
+        std::erase_if(added.since, [&](const TopicOffsets& each) { return reader()->has_passed(each); });
+    if (const auto* birth = core_.services.shares.birth_of(text)) added.since = *birth;
+    if (subscriptions_.size() >= kMaxSubscriptions ||
+        bytes_ + subscription_bytes(text, added) > kMaxSubscriptionBytes ||
+        core_.context().memory.subscription_bytes >= kMaxTotalSubscriptionBytes ||
+        (is_share && !core_.services.shares.has_capacity_for(text)) ||
+        ((core_.is_persistent() || is_share) && !core_.services.writer.table().has_capacity())) {
+        core_.wire.report(MqttProblem::limit, "the session, the node or the mesh has too many subscriptions");
+        return subscriptions_.end();
+    }
+    if (ends == nullptr) {
+        reader()->attach_later();
+    } else if (!is_share) {
+        for (const auto& [feed, offsets] : ends->ends()) {
+            if (std::ranges::count(feeds, feed) > 0) reader()->attach(*feed, *offsets);
+        }
+    }
+    const auto found = subscriptions_.emplace(text, std::move(added)).first;
+    count(*found, true);
+    if (!is_share && has_wildcard(text)) wildcards_.push_back(&*found);
+    link(found->first);
+    return found;
+}
+
 // A slot stores no packet ids, and so cannot promise QoS 2.
-Reason SubscriptionSet::add(const SubscribeEntry& entry, std::uint32_t identifier, const EndsQuery& ends) {
+Reason SubscriptionSet::add(const SubscribeEntry& entry, std::uint32_t identifier, const SubscriptionStart* start) {
     const bool is_share = is_shared(entry.filter);
     auto found = subscriptions_.find(entry.filter);
     const bool is_new = found == subscriptions_.end();
-    if (is_new) {
-        const auto feeds = feeds_of(parse_subscription(entry.filter).value_or(SubscriptionFilter()).filter);
-        StoredSubscription added;
-        for (const TopicFeed* feed : feeds) added.since.push_back(ends.offsets_of(*feed));
-        if (!is_share) std::erase_if(added.since, [&](const TopicOffsets& each) { return reader()->has_passed(each); });
-        if (const auto* birth = core_.services.shares.birth_of(entry.filter)) added.since = *birth;
-        const std::size_t bytes = subscription_bytes(entry.filter, added);
-        if (subscriptions_.size() >= kMaxSubscriptions || bytes_ + bytes > kMaxSubscriptionBytes ||
-            core_.context().memory.subscription_bytes >= kMaxTotalSubscriptionBytes ||
-            (is_share && !core_.services.shares.has_capacity_for(entry.filter)) ||
-            ((core_.is_persistent() || is_share) && !core_.services.writer.table().has_capacity())) {
-            core_.wire.report(MqttProblem::limit, "the session, the node or the mesh has too many subscriptions");
-            return Reason::quota_exceeded;
-        }
-        bytes_ += bytes;
-        core_.context().memory.subscription_bytes += bytes;
-        for (const auto& [feed, offsets] : ends.ends()) {
-            if (!is_share && std::ranges::count(feeds, feed) > 0) reader()->attach(*feed, *offsets, nullptr);
-        }
-        found = subscriptions_.emplace(entry.filter, std::move(added)).first;
-        link(found->first);
-    }
+    if (is_new) found = insert(entry.filter, start != nullptr ? start->ends() : nullptr);
+    if (found == subscriptions_.end()) return Reason::quota_exceeded;
     StoredSubscription& subscription = found->second;
-    subscription.qos = is_share ? std::min(entry.qos, QoS::at_least_once) : entry.qos;
+    const QoS most = start == nullptr ? subscription.qos : is_share ? QoS::at_least_once : QoS::exactly_once;
+    count(*found, false);
+    subscription.qos = std::min(entry.qos, most);
     subscription.no_local = entry.no_local;
     subscription.retain_as_published = entry.retain_as_published;
     subscription.identifier = identifier;
+    count(*found, true);
     const RetainHandling handling = entry.retain_handling;
-    if (!is_share && (handling == RetainHandling::send || (handling == RetainHandling::send_if_new && is_new))) {
+    const bool wants_retained = handling == RetainHandling::send || (handling == RetainHandling::send_if_new && is_new);
+    if (!is_share && wants_retained && (start == nullptr || start->cut())) {
         subscription.retained_from.emplace();
+        add_scan({&*found, start != nullptr ? start->cut() : nullptr, is_new && start != nullptr});
     }
-    may_have_scans_ = may_have_starts_ = true;
+    if (core_.is_persistent()) changed_.insert(found->first);
+    may_have_starts_ = true;
     return static_cast<Reason>(subscription.qos);
 }
 
@@ -240,7 +271,6 @@ void SubscriptionSet::on_unsubscribe(const Unsubscribe& unsubscribe) {
         remove(found);
         unsuback.reasons.push_back(Reason::success);
     }
-    recount();
     core_.wire.send_in_order(unsuback);
 }
 
@@ -263,37 +293,98 @@ void SubscriptionSet::drop_forbidden_shares() {
             "user '" + core_.terms.user + "' may no longer be a member of '" + std::string(excerpt(each->first)) + "'");
         each = remove(each);
         core_.lease->write(SessionLease::Content::state);
-        recount();
     }
 }
 
 void SubscriptionSet::forget_passed_starts() {
-    if (!reader_ || reader_->is_behind() || !std::exchange(may_have_starts_, false)) return;
-    for (auto& [text, subscription] : subscriptions_) {
-        if (is_shared(text)) continue;
-        std::erase_if(subscription.since, [&](const TopicOffsets& each) { return reader()->has_passed(each); });
-        subscription.since.shrink_to_fit();
-        may_have_starts_ = may_have_starts_ || !subscription.since.empty();
+    if (!reader_ || reader_->is_behind() || !reader_->is_fitted() || !std::exchange(may_have_starts_, false)) return;
+    for (Subscriptions::value_type& each : subscriptions_) {
+        std::vector<TopicOffsets>& since = each.second.since;
+        if (since.empty() || is_shared(each.first)) continue;
+        count(each, false);
+        std::erase_if(since, [&](const TopicOffsets& start) { return reader()->has_passed(start); });
+        since.shrink_to_fit();
+        count(each, true);
+        may_have_starts_ = may_have_starts_ || !since.empty();
     }
-    recount();
+}
+
+// --- Retained messages ---
+
+void SubscriptionSet::add_scan(Scan scan) {
+    const std::string& text = scan.subscription->first;
+    remove_scan(*scan.subscription);
+    scan_index_.emplace(text, scans_.insert(scans_.end(), std::move(scan)));
+}
+
+void SubscriptionSet::remove_scan(const Subscriptions::value_type& subscription) {
+    const auto found = scan_index_.find(subscription.first);
+    if (found == scan_index_.end()) return;
+    if (reader_ && found->second == scans_.begin()) reader_->hold_at(nullptr);
+    scans_.erase(found->second);
+    scan_index_.erase(found);
+}
+
+// Scans without a cut share one. During an outage it takes the messages that the node has.
+SubscriptionSet::Scan* SubscriptionSet::next_scan() {
+    SessionServices& services = core_.services;
+    if (scans_.empty()) return nullptr;
+    if (scans_.front().cut) return &scans_.front();
+    if (!services.retained.need() && services.retained.is_down()) {
+        core_.task.wait();
+        return nullptr;
+    }
+    std::vector<TopicFeed*> feeds;
+    for (auto each = scans_.begin(); each != scans_.end() && !each->cut; ++each)
+        services.feeds.add_feeds_of(each->subscription->first, feeds);
+    const auto cut = std::make_shared<RetainedCut>(services.context, services.retained, std::move(feeds),
+                                                   std::vector<TopicOffsets>());
+    if (!core_.is_persistent() && services.retained.need() && !reader()->is_fitted()) cut->give_up();
+    for (auto each = scans_.begin(); each != scans_.end() && !each->cut; ++each) each->cut = cut;
+    return &scans_.front();
+}
+
+void SubscriptionSet::advance_scan(std::optional<std::string> from) {
+    Subscriptions::value_type& subscription = *scans_.front().subscription;
+    if (core_.is_persistent()) changed_.insert(subscription.first);
+    if (!from) remove_scan(subscription);
+    subscription.second.retained_from = std::move(from);
+}
+
+void SubscriptionSet::scan_again_from(std::string_view name) {
+    for (Subscriptions::value_type& each : subscriptions_) {
+        if (is_shared(each.first) || !matches(each.first, name)) continue;
+        std::optional<std::string>& from = each.second.retained_from;
+        if (!from) add_scan({&each});
+        if (!from || name < *from) from = std::string(name);
+        changed_.insert(each.first);
+    }
+}
+
+// A message from before SUBACK that is not retained may be newer than the retained one, which would follow it.
+bool SubscriptionSet::is_before_cut(const std::string& text, const RecordPlace& place) const {
+    const auto found = scan_index_.find(text);
+    return found != scan_index_.end() && found->second->is_new && place.is_before(found->second->cut->ends());
 }
 
 // --- Matching ---
 
 std::optional<DeliveryTerms> SubscriptionSet::terms_for(const MqttMessage& message, const RecordPlace& place) const {
     std::optional<DeliveryTerms> terms;
-    const auto add_terms = [&](const StoredSubscription& subscription) {
+    const auto add_terms = [&](const std::string& text, const StoredSubscription& subscription) {
         if (subscription.no_local && message.no_local_id == core_.client_id()) return;
-        if (place.feed != nullptr && place.is_before(subscription.since)) return;
+        if (place.feed != nullptr &&
+            (place.is_before(subscription.since) || (!message.retain && is_before_cut(text, place))))
+            return;
         if (!terms) terms.emplace();
         terms->qos = std::max(terms->qos, std::min(subscription.qos, message.qos));
-        terms->retain = terms->retain || place.feed == nullptr || (subscription.retain_as_published && message.retain);
+        terms->retain = terms->retain || (subscription.retain_as_published && message.retain);
         if (subscription.identifier != 0) terms->identifiers.push_back(subscription.identifier);
     };
-    const StoredSubscription* exact = is_shared(message.topic) ? nullptr : find(message.topic);
-    if (exact != nullptr) add_terms(*exact);
+    const auto exact = is_shared(message.topic) ? subscriptions_.end() : subscriptions_.find(message.topic);
+    if (exact != subscriptions_.end()) add_terms(exact->first, exact->second);
     for (const Subscriptions::value_type* each : wildcards_) {
-        if (matches(each->first, message.topic)) add_terms(each->second);
+        if (matches(each->first, message.topic)) add_terms(each->first, each->second);
     }
     return terms;
 }
@@ -301,14 +392,6 @@ std::optional<DeliveryTerms> SubscriptionSet::terms_for(const MqttMessage& messa
 const StoredSubscription* SubscriptionSet::find(std::string_view text) const {
     const auto found = subscriptions_.find(text);
     return found == subscriptions_.end() ? nullptr : &found->second;
-}
-
-SubscriptionSet::Subscriptions::value_type* SubscriptionSet::next_retained_scan() {
-    for (auto each = subscriptions_.begin(); may_have_scans_ && each != subscriptions_.end(); ++each) {
-        if (each->second.retained_from) return &*each;
-    }
-    may_have_scans_ = false;
-    return nullptr;
 }
 
 }  // namespace sedge::gateway::mqtt

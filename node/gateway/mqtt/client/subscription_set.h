@@ -1,24 +1,34 @@
 // One session's subscriptions: SUBSCRIBE and UNSUBSCRIBE, their place in the feeds and shares, and matching. Pure.
 //
 // A subscription starts at the ends that its topics have after SUBSCRIBE has arrived. It thus gets no message that was
-// acknowledged before, and every message that is published after SUBACK.
+// acknowledged before, and every message that is published after SUBACK. If the mesh cannot tell the ends, a session
+// that ends with its connection is granted QoS 0, and gets the relayed messages until it can.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
+#include <list>
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
 #include "node/gateway/mqtt/client/send_window.h"
+#include "node/gateway/mqtt/client/subscription_start.h"
 
 namespace sedge::gateway::mqtt {
 
 class SubscriptionSet {
   public:
     using Subscriptions = decltype(DeliveryState::subscriptions);
+    // Of a subscription whose retained messages are still to be sent.
+    struct Scan {
+        Subscriptions::value_type* subscription = nullptr;
+        std::shared_ptr<RetainedCut> cut{};  // nullptr if it was not made at SUBSCRIBE
+        bool is_new = false;
+    };
 
     // It holds what is stored, and reads nothing until resume().
     SubscriptionSet(SessionCore& core, FeedTarget& target, ShareMember& member, Subscriptions stored,
@@ -37,51 +47,60 @@ class SubscriptionSet {
     Handling on_subscribe(const Subscribe& subscribe);
     void on_unsubscribe(const Unsubscribe& unsubscribe);
     // No message may be delivered meanwhile.
-    bool is_subscribing() const { return positioning_ != nullptr; }
+    bool is_subscribing() const { return start_ != nullptr; }
     // Ends the shared subscriptions that the user may no longer have. Requires known rights.
     void drop_forbidden_shares();
     // Forgets the starts of subscriptions that the cursors have passed.
     void forget_passed_starts();
 
-    // Nothing if no subscription, other than a shared one, wants the message.
+    // Nothing if no subscription, other than a shared one, wants the message. A relayed message has no place.
     std::optional<DeliveryTerms> terms_for(const MqttMessage& message, const RecordPlace& place) const;
     const StoredSubscription* find(std::string_view text) const;
-    // One whose retained messages are still to be sent; nullptr if there is none.
-    Subscriptions::value_type* next_retained_scan();
-    bool has_retained_scans() const { return may_have_scans_; }
-    bool has_no_local() const { return has_no_local_; }
+    // The oldest, with a cut; nullptr if there is none, or the retained messages cannot be loaded.
+    Scan* next_scan();
+    bool has_scans() const { return !scans_.empty(); }
+    // Notes how far next_scan() has come. Nothing ends it.
+    void advance_scan(std::optional<std::string> from);
+    // The subscriptions that match get the retained messages from this MQTT topic on.
+    void scan_again_from(std::string_view name);
+    bool has_no_local() const { return no_locals_ > 0; }
     bool has_shares() const;
     std::size_t size_bytes() const { return bytes_; }
 
     // Of a session that ends with its connection, only the shared subscriptions are stored.
     void store_into(DeliveryState& state);
+    // What has changed since then. False if only a whole state can tell it.
+    bool store_changes_into(SessionDelta& delta);
 
   private:
-    struct Positioning {
-        std::optional<EndsQuery> ends{};
-        std::optional<LogTail::SyncTicket> retained_sync{};
-        std::uint64_t deadline_ms = 0;
-    };
-
     std::vector<TopicFeed*> feeds_of(std::string_view filter) const;
     Reason check(std::string_view text) const;
-    std::optional<bool> position(const Subscribe& subscribe);
-    Reason add(const SubscribeEntry& entry, std::uint32_t identifier, const EndsQuery& ends);
+    bool may_be_provisional(const Subscribe& subscribe) const;
+    SubscriptionStart::Outcome find_start(const Subscribe& subscribe);
+    Reason add(const SubscribeEntry& entry, std::uint32_t identifier, const SubscriptionStart* start);
+    Subscriptions::iterator insert(std::string_view text, const EndsQuery* ends);
     void link(const std::string& text);
     Subscriptions::iterator remove(Subscriptions::iterator subscription);
-    void recount();
+    void count(const Subscriptions::value_type& subscription, bool is_added);
+    void add_scan(Scan scan);
+    void remove_scan(const Subscriptions::value_type& subscription);
+    bool is_before_cut(const std::string& text, const RecordPlace& place) const;
+
+    using ScanIndex = std::map<std::string_view, std::list<Scan>::iterator>;
 
     SessionCore& core_;
     FeedTarget& target_;
     ShareMember& member_;
     Subscriptions subscriptions_;
-    std::vector<const Subscriptions::value_type*> wildcards_;  // not shared; recount() rebuilds it
-    std::vector<TopicOffsets> cursors_;                        // while there is no reader
+    std::vector<const Subscriptions::value_type*> wildcards_;  // not shared
+    std::vector<TopicOffsets> cursors_;                        // until the reader has taken them over
     std::optional<FeedReader> reader_;
-    std::unique_ptr<Positioning> positioning_;
+    std::unique_ptr<SubscriptionStart> start_;
+    std::list<Scan> scans_;  // in the order of their cuts
+    ScanIndex scan_index_;
+    std::set<std::string, std::less<>> changed_;  // filters, since the last store_into()
     std::size_t bytes_ = 0;
-    bool has_no_local_ = false;
-    bool may_have_scans_ = true;
+    std::uint32_t no_locals_ = 0;
     bool may_have_starts_ = true;
 };
 

@@ -13,8 +13,8 @@
 #include <string_view>
 #include <variant>
 
-#include "node/gateway/mqtt/codec/mqtt_limits.h"
 #include "node/gateway/mqtt/codec/packets.h"
+#include "schema/mqtt/mqtt_limits.h"
 
 namespace sedge::gateway::mqtt {
 

@@ -5,8 +5,8 @@
 #include <iterator>
 #include <type_traits>
 
-#include "node/gateway/mqtt/codec/mqtt_limits.h"
 #include "node/gateway/mqtt/codec/wire_format.h"
+#include "schema/mqtt/mqtt_limits.h"
 
 namespace sedge::gateway::mqtt {
 namespace {

@@ -3,7 +3,7 @@
 #include <type_traits>
 #include <vector>
 
-#include "node/gateway/mqtt/codec/topic_names.h"
+#include "schema/mqtt/topic_names.h"
 
 namespace sedge::gateway::mqtt {
 

@@ -4,7 +4,7 @@
 #include <iterator>
 
 #include "node/gateway/mqtt/codec/packet_field_reader.h"
-#include "node/gateway/mqtt/codec/topic_names.h"
+#include "schema/mqtt/topic_names.h"
 
 namespace sedge::gateway::mqtt {
 namespace {

@@ -11,16 +11,15 @@
 #include <vector>
 
 #include "schema/bytes.h"
+#include "schema/mqtt/qos.h"
 
 namespace sedge::gateway::mqtt {
 
+// What the gateway shares with the core and the command line.
+using namespace sedge::mqtt;
+
 // The values are the protocol levels of CONNECT.
 enum class Version : std::uint8_t { v311 = 4, v5 = 5 };
-
-enum class QoS : std::uint8_t { at_most_once = 0, at_least_once = 1, exactly_once = 2 };
-
-// Not 0, except in a PUBLISH with QoS 0, which has none.
-using PacketId = std::uint16_t;
 
 // Section 2.4 of MQTT 5.0. Values from 0x80 are failures.
 enum class Reason : std::uint8_t {

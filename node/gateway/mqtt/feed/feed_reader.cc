@@ -11,10 +11,15 @@ constexpr std::size_t kMaxLookedUpFilters = 64;
 }  // namespace
 
 bool RecordPlace::is_before(const std::vector<TopicOffsets>& list) const {
-    const TopicOffsets* found = find_offsets(list, feed->name());
-    return found != nullptr && found->tag == tag && partition < found->offsets.size() &&
-           offset < found->offsets[partition];
+    return !list.empty() && offset < feed->offset_in(list, partition).value_or(0);
 }
+
+FeedReader::FeedReader(MqttFeeds& feeds, FeedTarget& target, EngineTask& task, std::vector<Offsets> starts)
+    : feeds_(feeds),
+      target_(target),
+      task_(task),
+      fitting_(std::make_unique<Fitting>(Fitting{0, std::move(starts)})),
+      knew_seams_(feeds.knows_seams()) {}
 
 FeedReader::~FeedReader() {
     for (const std::string_view filter : filters_) feeds_.index().remove(filter, task_.number());
@@ -29,10 +34,20 @@ void FeedReader::add_filter(std::string_view filter) {
 void FeedReader::remove_filter(std::string_view filter) {
     feeds_.index().remove(filter, task_.number());
     std::erase(filters_, filter);
+    if (fitting_) fitting_->version = 0;
+    if (is_fitted()) detach_all_but(needed_feeds(attachments_.size()));
+}
+
+// --- Which feeds ---
+
+std::vector<TopicFeed*> FeedReader::needed_feeds(std::size_t at_most) const {
     std::vector<TopicFeed*> needed;
-    for (auto each = filters_.begin(); each != filters_.end() && needed.size() < attachments_.size(); ++each) {
+    for (auto each = filters_.begin(); each != filters_.end() && needed.size() < at_most; ++each)
         feeds_.add_feeds_of(*each, needed);
-    }
+    return needed;
+}
+
+void FeedReader::detach_all_but(const std::vector<TopicFeed*>& needed) {
     std::erase_if(attachments_, [&](const Attachment& each) {
         if (std::ranges::count(needed, each.feed) > 0) return false;
         each.feed->remove_reader();
@@ -40,24 +55,84 @@ void FeedReader::remove_filter(std::string_view filter) {
     });
 }
 
-void FeedReader::attach(TopicFeed& feed, const FeedEnds& ends, const TopicOffsets* from) {
+void FeedReader::attach_later() {
+    if (!fitting_) fitting_ = std::make_unique<Fitting>();
+    fitting_->version = fitted_version_ = 0;
+    fitting_->has_failed = fitting_->skips_seams = true;
+}
+
+bool FeedReader::fit_routes() {
+    if (is_fitted()) return true;
+    if (!fitting_) fitting_ = std::make_unique<Fitting>();
+    Fitting& fitting = *fitting_;
+    const std::uint64_t version = feeds_.routes().version();
+    if (std::exchange(fitting.version, version) != version) {
+        fitting.skips_seams |= !std::exchange(knew_seams_, feeds_.knows_seams());
+        fitting.missing = needed_feeds(SIZE_MAX);
+        detach_all_but(fitting.missing);
+        fitting.ends.reset();
+    }
+    if (fitting.ends && fitting.ends->is_done()) {
+        for (const auto& [feed, ends] : fitting.ends->ends()) {
+            const bool has_start = feed->need() && start_in(*feed, 0, first_seam_for(*feed));
+            if (has_start || (ends->is_complete() && ends->tag == feed->tag())) attach(*feed, *ends);
+        }
+        fitting.ends.reset();
+        fitting.has_failed = true;
+    }
+    std::erase_if(fitting.missing, [this](const TopicFeed* feed) { return find(feed->name()) != nullptr; });
+    if (fitting.missing.empty()) {
+        fitted_version_ = version;
+        fitting_.reset();
+        return true;
+    }
+    if (!fitting.ends) fitting.ends.emplace(fitting.missing, task_.number());
+    return fitting.has_failed;
+}
+
+// The reader has no cursor for the topic, so it has come with a change of rules.
+const FeedReader::Offsets* FeedReader::first_seam_for(TopicFeed& feed) const {
+    if (!fitting_ || fitting_->skips_seams || std::ranges::count(fitting_->missing, &feed) == 0) return nullptr;
+    return feeds_.routes().first_ends_for(feed.name(), filters_);
+}
+
+// Nothing: at the end.
+std::optional<std::uint64_t> FeedReader::start_in(const TopicFeed& feed, std::uint32_t partition,
+                                                  const Offsets* seam) const {
+    std::optional<std::uint64_t> by_seam, lowest;
+    if (seam != nullptr) by_seam = feed.offset_in(*seam, partition).value_or(feed.own_start(partition));
+    if (!fitting_ || fitting_->starts.empty()) return by_seam;
+    for (const Offsets& each : fitting_->starts) {
+        std::optional<std::uint64_t> start = feed.offset_in(each, partition);
+        if (!start) start = by_seam;
+        if (start) lowest = std::min(lowest.value_or(*start), *start);
+    }
+    return lowest;
+}
+
+// Only a reader that was away has a backlog.
+void FeedReader::attach(TopicFeed& feed, const FeedEnds& ends) {
     if (find(feed.name()) != nullptr) return;
     Attachment attachment{&feed, feed.tag(), feed.generation(), {}};
+    const Offsets* seam = first_seam_for(feed);
+    const bool was_away = fitting_ && !fitting_->starts.empty();
     std::vector<std::uint64_t> starts;
     for (std::uint32_t partition = 0; partition < feed.partitions(); ++partition) {
         const bool has_end = ends.tag == feed.tag() && partition < ends.offsets.size();
         const std::optional<std::uint64_t> end = has_end ? ends.offsets[partition] : std::nullopt;
-        std::uint64_t next = from == nullptr ? end.value_or(0) : 0;
-        if (from != nullptr && from->tag == feed.tag() && partition < from->offsets.size()) {
-            next = std::min(from->offsets[partition], end.value_or(UINT64_MAX));  // the log may have been truncated
-        }
-        attachment.cursors.push_back({next, end.value_or(ends.done_wall_ms), false, !end});
+        // The log may have been truncated.
+        const std::uint64_t next =
+            std::min(start_in(feed, partition, seam).value_or(end.value_or(0)), end.value_or(UINT64_MAX));
+        attachment.cursors.push_back({next, was_away ? end.value_or(ends.done_wall_ms) : 0, false, !end});
         starts.push_back(end.value_or(next));
     }
     feed.add_reader(starts);
     attachments_.push_back(std::move(attachment));
     is_behind_ = true;
+    passed_seam_ = 0;
 }
+
+// --- The cursors ---
 
 FeedReader::Attachment* FeedReader::find(std::string_view topic) {
     for (Attachment& each : attachments_) {
@@ -72,11 +147,16 @@ FeedReader::Attachment* FeedReader::find(std::string_view topic) {
 void FeedReader::fit(Attachment& attachment) {
     const TopicFeed& feed = *attachment.feed;
     if (std::exchange(attachment.generation, feed.generation()) != feed.generation()) {
-        const bool is_recreated = std::exchange(attachment.tag, feed.tag()) != feed.tag();
+        Offsets former{{feed.name(), std::exchange(attachment.tag, feed.tag()), {}}};
+        for (const Cursor& cursor : attachment.cursors)
+            former.front().offsets.push_back(cursor.is_live ? UINT64_MAX : cursor.next);
+        const bool is_recreated = former.front().tag != feed.tag();
+        hold_ = nullptr;
         attachment.cursors.resize(feed.partitions());
         for (std::uint32_t partition = 0; partition < feed.partitions(); ++partition) {
             Cursor& cursor = attachment.cursors[partition];
-            cursor.next = is_recreated ? 0 : std::min(cursor.next, feed.live_position(partition));
+            cursor.next = is_recreated ? feed.offset_in(former, partition).value_or(0)
+                                       : std::min(cursor.next, feed.live_position(partition));
             cursor.backlog_end = 0;
         }
     }
@@ -86,6 +166,38 @@ void FeedReader::fit(Attachment& attachment) {
 std::uint64_t FeedReader::position_of(const Attachment& attachment, std::uint32_t partition) {
     const Cursor& cursor = attachment.cursors[partition];
     return cursor.is_live ? std::max(cursor.next, attachment.feed->live_position(partition)) : cursor.next;
+}
+
+// The first seam that some cursor has not reached.
+const Routes::StoredSeam* FeedReader::open_seam() {
+    const auto& seams = feeds_.routes().seams();
+    if (seams.empty() || seams.back().number <= passed_seam_) return nullptr;
+    for (const Routes::StoredSeam& seam : seams) {
+        if (seam.number <= passed_seam_) continue;
+        for (Attachment& each : attachments_) {
+            fit(each);
+            for (std::uint32_t partition = 0; partition < each.cursors.size(); ++partition) {
+                if (position_of(each, partition) < each.feed->end_at(seam, partition)) return &seam;
+            }
+        }
+        passed_seam_ = seam.number;
+    }
+    return nullptr;
+}
+
+// The offset from which on the cursor may offer nothing yet.
+std::uint64_t FeedReader::limit_of(const Attachment& attachment, std::uint32_t partition) {
+    if (!is_fitted() && !(fitting_ && fitting_->has_failed)) return 0;
+    if (const Routes::StoredSeam* seam = open_seam()) return attachment.feed->end_at(*seam, partition);
+    return hold_ == nullptr ? UINT64_MAX : attachment.feed->offset_in(*hold_, partition).value_or(UINT64_MAX);
+}
+
+bool FeedReader::has_reached_hold() {
+    for (Attachment& each : attachments_) fit(each);
+    if (hold_ == nullptr || std::ranges::all_of(*hold_, [this](const TopicOffsets& each) { return has_passed(each); }))
+        return true;
+    feeds_.wake_at_progress(task_.number());
+    return false;
 }
 
 void FeedReader::freeze() {
@@ -103,19 +215,34 @@ void FeedReader::on_live(TopicFeed& feed, std::uint32_t partition, const ChunkRe
     const auto attachment = std::ranges::find(attachments_, &feed, &Attachment::feed);
     if (attachment == attachments_.end()) return;
     if (attachment->generation != feed.generation() || partition >= attachment->cursors.size()) fit(*attachment);
+    if (!attachment->cursors[partition].is_live || record.offset < attachment->cursors[partition].next) return;
+    attachment->cursors[partition].next = record.offset;
+    const bool is_allowed = record.offset < limit_of(*attachment, partition);
     Cursor& cursor = attachment->cursors[partition];
-    if (!cursor.is_live || record.offset < cursor.next) return;
     const RecordPlace place{&feed, feed.tag(), partition, record.offset};
-    cursor.is_live = target_.offer(record.message, place, cursor.is_backlog(record));
+    cursor.is_live = is_allowed && target_.offer(record.message, place, cursor.is_backlog(record));
     cursor.next = record.offset + (cursor.is_live ? 1 : 0);
     if (cursor.is_live) return;
     is_behind_ = true;
     task_.wake();
 }
 
-// A partition that always has records must not keep the others waiting, so the cursors begin at varying ones.
+// Cursors that stood at a seam go on once the others have reached it.
 void FeedReader::catch_up() {
-    if (!std::exchange(is_behind_, false) || attachments_.empty()) return;
+    if (!fit_routes()) return;
+    while (is_behind_ && !attachments_.empty()) {
+        const Routes::StoredSeam* seam = open_seam();
+        is_behind_ = false;
+        if (!catch_up_once() || seam == nullptr) return;
+        if (open_seam() != seam) continue;
+        task_.wait();  // a log may turn out to end before the seam
+        return feeds_.wake_at_progress(task_.number());
+    }
+    is_behind_ = false;
+}
+
+// A partition that always has records must not keep the others waiting, so the cursors begin at varying ones.
+bool FeedReader::catch_up_once() {
     const std::uint64_t turn = progress();
     for (std::size_t i = 0; i < attachments_.size(); ++i) {
         Attachment& each = attachments_[static_cast<std::size_t>((turn + i) % attachments_.size())];
@@ -124,16 +251,19 @@ void FeedReader::catch_up() {
             if (each.cursors[partition].is_live) continue;
             const bool may_go_on = catch_up(each, partition);
             is_behind_ = is_behind_ || !each.cursors[partition].is_live;
-            if (!may_go_on) return;
+            if (!may_go_on) return false;
         }
     }
+    return true;
 }
 
 // Returns false if the target has refused a record.
 bool FeedReader::catch_up(Attachment& attachment, std::uint32_t partition) {
     TopicFeed& feed = *attachment.feed;
+    const std::uint64_t limit = limit_of(attachment, partition);
     Cursor& cursor = attachment.cursors[partition];
     while (cursor.next < feed.live_position(partition)) {
+        if (cursor.next >= limit) return true;
         const RecordChunk* chunk = feed.chunk_at(partition, cursor.next, task_.number());
         if (chunk == nullptr) return true;
         // With many filters, looking each one up would cost more than offering the records.
@@ -141,6 +271,7 @@ bool FeedReader::catch_up(Attachment& attachment, std::uint32_t partition) {
             std::ranges::any_of(filters_, [&](std::string_view filter) { return chunk->may_match(filter); })) {
             for (const ChunkRecord& record : chunk->records_from(cursor.next)) {
                 cursor.next = record.offset;
+                if (record.offset >= limit) return true;
                 const RecordPlace place{&feed, feed.tag(), partition, record.offset};
                 if (!target_.offer(record.message, place, cursor.is_backlog(record))) return false;
             }
@@ -151,14 +282,20 @@ bool FeedReader::catch_up(Attachment& attachment, std::uint32_t partition) {
     return true;
 }
 
-std::vector<TopicOffsets> FeedReader::positions() {
-    std::vector<TopicOffsets> result;
+// A floor beyond the end that the log had at the reader's start is left from before a truncation.
+FeedReader::Offsets FeedReader::positions(const Offsets& floor) {
+    Offsets result;
     for (Attachment& each : attachments_) {
         fit(each);
         TopicOffsets& topic = result.emplace_back(TopicOffsets{each.feed->name(), each.tag, {}});
         for (std::uint32_t partition = 0; partition < each.cursors.size(); ++partition) {
-            topic.offsets.push_back(position_of(each, partition));
+            const std::uint64_t least =
+                std::min(each.feed->offset_in(floor, partition).value_or(0), each.cursors[partition].backlog_end);
+            topic.offsets.push_back(std::max(position_of(each, partition), least));
         }
+    }
+    for (const TopicOffsets& each : floor) {
+        if (!is_fitted() && find(each.topic) == nullptr) result.push_back(each);
     }
     return result;
 }
@@ -176,11 +313,11 @@ std::uint64_t FeedReader::progress() {
 
 bool FeedReader::has_passed(const TopicOffsets& offsets) {
     const Attachment* attachment = find(offsets.topic);
-    if (attachment == nullptr || attachment->tag != offsets.tag) return true;
+    if (attachment == nullptr) return true;
+    const Offsets list{offsets};
     for (std::uint32_t partition = 0; partition < attachment->cursors.size(); ++partition) {
-        if (partition < offsets.offsets.size() && position_of(*attachment, partition) < offsets.offsets[partition]) {
+        if (position_of(*attachment, partition) < attachment->feed->offset_in(list, partition).value_or(0))
             return false;
-        }
     }
     return true;
 }

@@ -3,9 +3,14 @@
 // A cursor is live or behind. A live cursor moves with its feed without being touched, and hears only of the records
 // that match its filters. It falls behind at the first record that the target does not take, and catch_up() goes on
 // from there.
+//
+// No cursor crosses a seam before all have reached it. The messages of an MQTT topic thus keep their order when they
+// move to another partition or topic.
 #pragma once
 
 #include <cstdint>
+#include <memory>
+#include <optional>
 #include <string_view>
 #include <vector>
 
@@ -29,6 +34,8 @@ class FeedTarget {
     // Returns false if it cannot take the message now; it must then call catch_up() when it can. The message need not
     // match any filter. `is_backlog`: it was stored before the reader was attached.
     virtual bool offer(const MqttMessage& message, const RecordPlace& place, bool is_backlog) = 0;
+    // A message of QoS 0 that has passed no log, and belongs into `topic`. It is not offered again.
+    virtual void offer_relayed(const MqttMessage& message, std::string_view topic) = 0;
 
   protected:
     ~FeedTarget() = default;
@@ -36,8 +43,11 @@ class FeedTarget {
 
 class FeedReader {
   public:
-    // `task` is woken when a cursor falls behind, and when a chunk for catch_up() has been loaded.
-    FeedReader(MqttFeeds& feeds, FeedTarget& target, EngineTask& task) : feeds_(feeds), target_(target), task_(task) {}
+    using Offsets = std::vector<TopicOffsets>;
+
+    // `task` is woken when a cursor falls behind, and when a chunk for catch_up() has been loaded. The cursors start at
+    // the lowest of `starts`.
+    FeedReader(MqttFeeds& feeds, FeedTarget& target, EngineTask& task, std::vector<Offsets> starts);
     ~FeedReader();
     FeedReader(const FeedReader&) = delete;
     FeedReader& operator=(const FeedReader&) = delete;
@@ -47,21 +57,33 @@ class FeedReader {
     // Also detaches the feeds that no other filter needs.
     void remove_filter(std::string_view filter);
 
-    // Does nothing if the feed is attached. The cursors start at `from`; at the ends if that is nullptr.
-    void attach(TopicFeed& feed, const FeedEnds& ends, const TopicOffsets* from);
+    // Attaches the feeds that the filters need under the present routes, and detaches the others. Returns false, and
+    // nothing is offered, until that is done or has failed once. The task is woken to go on.
+    bool fit_routes();
+    bool is_fitted() const { return fitted_version_ == feeds_.routes().version(); }
+    // For a filter that is about to be added. Does nothing if the feed is attached.
+    void attach(TopicFeed& feed, const FeedEnds& ends);
+    // For a filter that was added without that: fit_routes() attaches its feeds at their ends.
+    void attach_later();
+
+    // No cursor of these topics passes the offsets until the next call; nullptr for none. They must stay valid.
+    void hold_at(const Offsets* ends) { hold_ = ends; }
+    // If not, the task is woken when that may have changed.
+    bool has_reached_hold();
     // Makes all cursors stay where they are until the next catch_up().
     void freeze();
     // Offers records until the target refuses one, or each cursor is live or waits for a chunk.
     void catch_up();
     bool is_behind() const { return is_behind_; }
 
-    // Of the next records to offer.
-    std::vector<TopicOffsets> positions();
+    // Of the next records to offer, but not below `floor`, whose other topics count until the reader is fitted.
+    Offsets positions(const Offsets& floor);
     // The sum of those offsets.
     std::uint64_t progress();
     bool has_passed(const TopicOffsets& offsets);
 
     void on_live(TopicFeed& feed, std::uint32_t partition, const ChunkRecord& record);
+    FeedTarget& target() { return target_; }
 
   private:
     struct Cursor {
@@ -81,9 +103,25 @@ class FeedReader {
         std::vector<Cursor> cursors;
     };
 
+    struct Fitting {
+        std::uint64_t version = 0;
+        std::vector<Offsets> starts{};
+        std::vector<TopicFeed*> missing{};
+        std::optional<EndsQuery> ends{};
+        bool has_failed = false;
+        bool skips_seams = false;  // it was not reading by the routes that led up to them
+    };
+
+    std::vector<TopicFeed*> needed_feeds(std::size_t at_most) const;
+    void detach_all_but(const std::vector<TopicFeed*>& needed);
+    std::optional<std::uint64_t> start_in(const TopicFeed& feed, std::uint32_t partition, const Offsets* seam) const;
+    const Offsets* first_seam_for(TopicFeed& feed) const;
     Attachment* find(std::string_view topic);
-    static void fit(Attachment& attachment);
+    void fit(Attachment& attachment);
     static std::uint64_t position_of(const Attachment& attachment, std::uint32_t partition);
+    const Routes::StoredSeam* open_seam();
+    std::uint64_t limit_of(const Attachment& attachment, std::uint32_t partition);
+    bool catch_up_once();
     bool catch_up(Attachment& attachment, std::uint32_t partition);
 
     MqttFeeds& feeds_;
@@ -91,6 +129,11 @@ class FeedReader {
     EngineTask& task_;
     std::vector<std::string_view> filters_;
     std::vector<Attachment> attachments_;
+    std::unique_ptr<Fitting> fitting_;
+    const Offsets* hold_ = nullptr;
+    std::uint64_t fitted_version_ = 0;
+    std::uint64_t passed_seam_ = 0;  // its number
+    bool knew_seams_;
     bool is_behind_ = false;
 };
 

@@ -12,7 +12,7 @@ TopicFeed* MqttFeeds::find(std::string_view topic) {
     const auto on_live = [this](TopicFeed& feed, std::uint32_t partition, const RecordChunk& chunk) {
         dispatch(feed, partition, chunk);
     };
-    return &feeds_.try_emplace(mapped->name(), context_, mesh_, *mapped, cache_, on_live).first->second;
+    return &feeds_.try_emplace(mapped->name(), context_, mesh_, sessions_, *mapped, cache_, on_live).first->second;
 }
 
 void MqttFeeds::add_feeds_of(std::string_view filter, std::vector<TopicFeed*>& list) {
@@ -26,14 +26,15 @@ void MqttFeeds::dispatch(TopicFeed& feed, std::uint32_t partition, const RecordC
     for (const ChunkRecord& record : chunk.records_from(chunk.begin())) {
         for (const auto& [task, reader] : index_.find(record.message.topic)) reader->on_live(feed, partition, record);
     }
+    for (const TaskNumber task : std::exchange(awaiting_progress_, {})) context_.tasks.wake(task);
 }
 
 void MqttFeeds::poll() {
     for (auto& [name, feed] : feeds_) feed.poll();
 }
 
-EndsQuery::EndsQuery(const std::vector<TopicFeed*>& feeds, TaskNumber waiter) {
-    for (TopicFeed* feed : feeds) ends_.emplace_back(feed, feed->request_ends(waiter));
+EndsQuery::EndsQuery(const std::vector<TopicFeed*>& feeds, TaskNumber waiter, Isolation isolation) {
+    for (TopicFeed* feed : feeds) ends_.emplace_back(feed, feed->request_ends(waiter, isolation));
 }
 
 bool EndsQuery::is_done() const {
@@ -51,6 +52,13 @@ TopicOffsets EndsQuery::offsets_of(const TopicFeed& feed) const {
         result.tag = found->tag;
         for (const auto& offset : found->offsets) result.offsets.push_back(offset.value_or(0));
     }
+    return result;
+}
+
+std::vector<TopicOffsets> EndsQuery::offsets() const {
+    std::vector<TopicOffsets> result;
+    result.reserve(ends_.size());
+    for (const auto& [feed, found] : ends_) result.push_back(offsets_of(*feed));
     return result;
 }
 

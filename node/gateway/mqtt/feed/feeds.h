@@ -3,25 +3,32 @@
 
 #include <map>
 #include <memory>
+#include <set>
 #include <string_view>
 #include <utility>
 #include <vector>
 
 #include "node/gateway/mqtt/feed/filter_index.h"
 #include "node/gateway/mqtt/feed/topic_feed.h"
-#include "node/gateway/mqtt/store/session_state.h"
+#include "schema/mqtt/session_record.h"
 
 namespace sedge::gateway::mqtt {
 
 class MqttFeeds {
   public:
-    MqttFeeds(EngineContext& context, MeshView& mesh) : context_(context), mesh_(mesh), cache_(context) {}
+    MqttFeeds(EngineContext& context, MeshView& mesh, LogTail& sessions)
+        : context_(context), mesh_(mesh), sessions_(sessions), cache_(context) {}
 
     FilterIndex& index() { return index_; }
-    // nullptr if no rule names the topic.
+    const Routes& routes() const { return mesh_.routes(); }
+    // Whether the routes have all seams that were stored when the engine started.
+    bool knows_seams() const { return sessions_.is_loaded() || mesh_.sessions_topic().seen_id_tag() == 0U; }
+    // nullptr if no rule has named the topic.
     TopicFeed* find(std::string_view topic);
     // Adds those that may hold a message for the filter, unless the list has them.
     void add_feeds_of(std::string_view filter, std::vector<TopicFeed*>& list);
+    // Wakes the task when any feed has moved on.
+    void wake_at_progress(TaskNumber task) { awaiting_progress_.insert(task); }
 
     void poll();
     void trim() { cache_.trim(); }
@@ -31,6 +38,8 @@ class MqttFeeds {
 
     EngineContext& context_;
     MeshView& mesh_;
+    LogTail& sessions_;
+    std::set<TaskNumber> awaiting_progress_;
     ChunkCache cache_;
     FilterIndex index_;
     std::map<std::string_view, TopicFeed> feeds_;
@@ -39,7 +48,7 @@ class MqttFeeds {
 // Finds out where some topics end now.
 class EndsQuery {
   public:
-    EndsQuery(const std::vector<TopicFeed*>& feeds, TaskNumber waiter);
+    EndsQuery(const std::vector<TopicFeed*>& feeds, TaskNumber waiter, Isolation isolation = Isolation::committed);
 
     bool is_done() const;
     // Whether every partition has responded. Requires is_done(), as do the following.
@@ -47,6 +56,7 @@ class EndsQuery {
     const std::vector<std::pair<TopicFeed*, std::shared_ptr<const FeedEnds>>>& ends() const { return ends_; }
     // Requires that the query has the feed. A partition that has not responded has offset 0.
     TopicOffsets offsets_of(const TopicFeed& feed) const;
+    std::vector<TopicOffsets> offsets() const;
 
   private:
     std::vector<std::pair<TopicFeed*, std::shared_ptr<const FeedEnds>>> ends_;

@@ -25,6 +25,10 @@ class FilterIndex {
         filters_.insert({{filter, task}, reader});
     }
     void remove(std::string_view filter, TaskNumber task) { filters_.erase({filter, task}); }
+    bool has_prefix(std::string_view prefix) const {
+        const auto first = filters_.lower_bound({prefix, 0});
+        return first != filters_.end() && first->first.first.starts_with(prefix);
+    }
     // Each reader once, by its task's number. Valid until the next call.
     const std::vector<Match>& find(std::string_view name);
 

@@ -6,35 +6,73 @@ namespace sedge::gateway::mqtt {
 namespace {
 
 constexpr std::uint32_t kLiveWaitMs = 5'000;
-constexpr std::uint64_t kEndsTimeoutMs = 3'000;
+// How long a chunk waits for the sessions' log: if it follows a seam, and if it only may.
+constexpr std::uint64_t kSeamPatienceMs = 30'000, kHoldMs = 2'000;
 
 }  // namespace
 
-TopicFeed::TopicFeed(EngineContext& context, MeshView& mesh, MappedTopic& topic, ChunkCache& cache, OnLive on_live)
-    : context_(context), mesh_(mesh), topic_(topic), cache_(cache), on_live_(std::move(on_live)) {}
+TopicFeed::TopicFeed(EngineContext& context, MeshView& mesh, LogTail& sessions, MappedTopic& topic, ChunkCache& cache,
+                     OnLive on_live)
+    : context_(context),
+      mesh_(mesh),
+      sessions_(sessions),
+      topic_(topic),
+      cache_(cache),
+      on_live_(std::move(on_live)),
+      stable_ends_(context, topic, Isolation::committed),
+      all_ends_(context, topic, Isolation::uncommitted) {}
 
 bool TopicFeed::need() {
     fit_layout();
     return topic_.need();
 }
 
-// Readers start a new partition, and all of a recreated topic, at offset 0.
+// Readers start a new partition, and all of a recreated topic, at its first record that was not restored.
 void TopicFeed::fit_layout() {
     if (topic_.tag() != tag_) {
         for (Partition& partition : partitions_) wake_wanted(partition, 0, UINT64_MAX);
         partitions_.clear();
         tag_ = topic_.tag();
+        id_tag_ = topic_.id_tag();
+        ancestors_ = topic_.ancestors();
         ++generation_;
     }
     while (partitions_.size() < topic_.partitions()) {
-        partitions_.emplace_back(context_.channel, partitions(), cache_.new_log());
+        Partition& added = partitions_.emplace_back(context_.channel, partitions(), cache_.new_log());
+        added.live_position = own_start(added.index);
     }
+}
+
+std::optional<std::uint64_t> TopicFeed::offset_in(const std::vector<TopicOffsets>& list,
+                                                  std::uint32_t partition) const {
+    std::optional<std::uint64_t> highest;
+    for (const TopicOffsets& each : list) {
+        if (each.topic == name())
+            highest = std::max(highest.value_or(0), sedge::mqtt::offset_in(tag_, ancestors_, each, partition));
+    }
+    return highest;
+}
+
+std::uint64_t TopicFeed::end_at(const Routes::StoredSeam& seam, std::uint32_t partition) const {
+    const std::uint64_t end = offset_in(seam.seam.ends, partition).value_or(0);
+    const Partition& log = partitions_[partition];
+    return log.known_end_version >= seam.number ? std::min(end, log.known_end) : end;
+}
+
+bool TopicFeed::still_has(std::uint64_t tag, std::uint32_t partition, std::uint64_t offset) const {
+    if (has_lost(partition, offset)) return false;
+    for (std::span<const TopicAncestor> rest = ancestors_; !rest.empty(); rest = rest.subspan(1)) {
+        if (tag == tag_of(rest.front().id, rest.subspan(1)))
+            return offset < rest.front().end_of(PartitionIndex{partition}).end.value;
+    }
+    return tag == tag_;
 }
 
 void TopicFeed::add_reader(const std::vector<std::uint64_t>& starts) {
     if (readers_++ > 0) return;
     for (Partition& partition : partitions_) {
-        partition.live_position = partition.index < starts.size() ? starts[partition.index] : 0;
+        partition.live_position =
+            partition.index < starts.size() ? starts[partition.index] : own_start(partition.index);
         partition.is_beyond_end = false;
     }
 }
@@ -42,14 +80,19 @@ void TopicFeed::add_reader(const std::vector<std::uint64_t>& starts) {
 // The next reader may start elsewhere, so the long polls are of no use to it.
 void TopicFeed::remove_reader() {
     if (--readers_ > 0) return;
-    for (Partition& partition : partitions_) partition.live_call.cancel();
+    for (Partition& partition : partitions_) {
+        partition.live_call.cancel();
+        partition.live_chunk.reset();
+    }
 }
 
 void TopicFeed::poll() {
-    if (readers_ == 0 && partitions_.empty() && !next_ends_ && !running_ends_) return;
+    if (readers_ == 0 && partitions_.empty() && stable_ends_.is_idle() && all_ends_.is_idle()) return;
     fit_layout();
-    poll_ends();
+    stable_ends_.poll();
+    all_ends_.poll();
     for (Partition& partition : partitions_) {
+        release_chunks(partition);
         if (readers_ > 0) poll_live(partition);
         if (!partition.wanted.empty()) poll_load(partition);
     }
@@ -60,47 +103,102 @@ void TopicFeed::on_failure(Retry& retry, const Status& status) {
     context_.on_failure(retry, "read the topic '" + name() + "'", status);
 }
 
-Result<RecordChunk> TopicFeed::decode(const Partition& partition, std::uint64_t from, const Reply& reply) {
+// --- From a response to a chunk ---
+
+Result<RecordChunk> TopicFeed::decode(std::uint64_t from, const Reply& reply) {
     context_.read_clock();
     const auto* response = std::get_if<FetchResponse>(&reply.body);
-    if (response != nullptr && tag_of(response->topic_id) != tag_) {
+    if (response != nullptr && tag_of(response->topic_id) != id_tag_) {
         return Status{ErrorCode::unknown_topic, "it was deleted and created again"};
     }
-    Result<RecordChunk> chunk = RecordChunk::decode(reply, from);
-    if (!chunk.ok()) return chunk;
-    if (chunk->rename([this](std::string_view key) { return mesh_.name_of_foreign(topic_, key); }) > 0) {
+    return RecordChunk::decode(reply, from);
+}
+
+// Another node may have written by rules whose seam this node has not read yet. The first records of a topic may come
+// from a restore, which changes the topic's tag.
+std::unique_ptr<TopicFeed::Held> TopicFeed::hold(RecordChunk chunk) {
+    auto held = std::make_unique<Held>(Held{std::move(chunk), context_.now_ms() + kHoldMs});
+    held->needs_lookup = topic_.was_empty();
+    const bool is_in_touch = sessions_.in_touch_since_ms().has_value();
+    has_missed_sync_ = has_missed_sync_ && !is_in_touch;
+    if (!mesh_.has_peers() || has_missed_sync_) return held;
+    for (const ChunkRecord& each : held->chunk.records_from(0)) {
+        const MqttMessage& message = each.message;
+        if (message.follows_seam) held->deadline_ms = context_.now_ms() + kSeamPatienceMs;
+        const bool is_strange = is_in_touch && message.is_from_mqtt && &mesh_.topic_of(message.topic) != &topic_;
+        if (!held->sync && (message.follows_seam || is_strange)) held->sync = sessions_.request_sync();
+    }
+    if (held->sync) sessions_.poll();
+    return held;
+}
+
+bool TopicFeed::may_release(Held& held) {
+    held.needs_lookup = held.needs_lookup && !topic_.is_current(held.lookup);
+    const bool is_synced = !held.sync || sessions_.is_synced(*held.sync);
+    if (is_synced && !held.needs_lookup) return true;
+    if (!context_.is_due(held.deadline_ms)) return false;
+    has_missed_sync_ = !is_synced;
+    return true;
+}
+
+RecordChunk TopicFeed::release(const Partition& partition, std::unique_ptr<Held> held) {
+    RecordChunk chunk = std::move(held->chunk);
+    std::uint64_t offset = 0;
+    const Routes::IsBefore is_before = [&](const std::vector<TopicOffsets>& ends) {
+        return offset < offset_in(ends, partition.index).value_or(0);
+    };
+    const auto name_of = [&](const ChunkRecord& record) {
+        offset = record.offset;
+        return mesh_.name_of_foreign(topic_, record.message.topic, is_before);
+    };
+    if (chunk.rename(name_of) > 0) {
         context_.environment.on_problem(
             MqttProblem::skipped_records, 0,
             "subscribers skip records of the topic '" + name() + "' whose MQTT topic a rule maps to another topic");
     }
-    if (chunk->is_gap()) {
+    if (chunk.is_gap() && chunk.end() > own_start(partition.index)) {
+        ++context_.counters.gaps;
         context_.environment.on_problem(MqttProblem::skipped_records, 0,
-                                        "subscribers skip the offsets " + std::to_string(from) + " to " +
-                                            std::to_string(chunk->end() - 1) + " of " + name() + "/" +
+                                        "subscribers skip the offsets " + std::to_string(chunk.begin()) + " to " +
+                                            std::to_string(chunk.end() - 1) + " of " + name() + "/" +
                                             std::to_string(partition.index) + ", which have expired or are lost");
     }
     return chunk;
 }
 
+void TopicFeed::release_chunks(Partition& partition) {
+    if (partition.live_chunk && may_release(*partition.live_chunk)) {
+        const RecordChunk& chunk = cache_.add(partition.log, release(partition, std::move(partition.live_chunk)));
+        on_live_(*this, partition.index, chunk);
+        partition.live_position = chunk.end();
+    }
+    if (partition.loaded_chunk && may_release(*partition.loaded_chunk)) {
+        const RecordChunk& chunk = cache_.add(partition.log, release(partition, std::move(partition.loaded_chunk)));
+        wake_wanted(partition, chunk.begin(), chunk.end());
+    }
+}
+
 // --- The end of the log ---
 
 void TopicFeed::poll_live(Partition& partition) {
-    if (partition.live_call.is_pending() || !context_.is_due(partition.live_retry.due_ms())) return;
+    if (partition.live_call.is_pending() || partition.live_chunk || !context_.is_due(partition.live_retry.due_ms()))
+        return;
     if (partition.is_beyond_end) {
         return partition.live_call.start(topic_.end_request(partition.index, Isolation::committed),
                                          [this, &partition](const Reply& reply) { on_live_end(partition, reply); });
     }
-    const auto on_reply = [this, &partition](const Reply& reply) {
-        auto chunk = decode(partition, partition.live_position, reply);
+    const auto on_reply = [this, &partition, version = mesh_.routes().version()](const Reply& reply) {
+        auto chunk = decode(partition.live_position, reply);
         if (!chunk.ok()) {
             partition.is_beyond_end = chunk.status().code == ErrorCode::offset_out_of_range;
             return on_failure(partition.live_retry, chunk.status());
         }
         partition.live_retry.on_success();
-        const std::uint64_t end = chunk->end();
-        if (end > partition.live_position)
-            on_live_(*this, partition.index, cache_.add(partition.log, std::move(*chunk)));
-        partition.live_position = end;
+        if (const auto* response = std::get_if<FetchResponse>(&reply.body)) {
+            partition.known_end = std::max(response->end.value, chunk->end());
+            partition.known_end_version = version;
+        }
+        if (chunk->end() > partition.live_position) partition.live_chunk = hold(std::move(*chunk));
     };
     partition.live_call.start(RecordChunk::request(name(), partition.index, partition.live_position, kLiveWaitMs),
                               on_reply);
@@ -111,10 +209,12 @@ void TopicFeed::poll_live(Partition& partition) {
 void TopicFeed::on_live_end(Partition& partition, const Reply& reply) {
     if (const ErrorResponse* error = reply.error()) return on_failure(partition.live_retry, error->status);
     partition.is_beyond_end = false;
-    const std::uint64_t end = std::get<ListOffsetsResponse>(reply.body).offset.value;
+    const std::uint64_t end =
+        std::max(std::get<ListOffsetsResponse>(reply.body).offset.value, own_start(partition.index));
     if (end >= partition.live_position) return;
     partition.live_position = end;
     partition.log = cache_.new_log();
+    partition.loaded_chunk.reset();
     ++generation_;
     wake_wanted(partition, 0, UINT64_MAX);
 }
@@ -134,7 +234,8 @@ bool TopicFeed::has_lost(std::uint32_t partition, std::uint64_t offset) const {
 // Every other load is for the lowest offset. Those readers catch up with the ones ahead, and share their loads from
 // there on. The other loads go round, so that no reader starves.
 void TopicFeed::poll_load(Partition& partition) {
-    if (partition.load_call.is_pending() || !context_.is_due(partition.load_retry.due_ms())) return;
+    if (partition.load_call.is_pending() || partition.loaded_chunk || !context_.is_due(partition.load_retry.due_ms()))
+        return;
     std::uint64_t from = partition.wanted.begin()->first;
     partition.loads_lowest = !partition.loads_lowest;
     if (!partition.loads_lowest) {
@@ -147,7 +248,7 @@ void TopicFeed::poll_load(Partition& partition) {
 }
 
 void TopicFeed::on_loaded(Partition& partition, std::uint64_t from, const Reply& reply) {
-    auto chunk = decode(partition, from, reply);
+    auto chunk = decode(from, reply);
     if (!chunk.ok() || chunk->end() == from) {
         const auto* response = std::get_if<FetchResponse>(&reply.body);
         const bool is_gone = chunk.ok() ? !topic_.is_replicated() && response->end.value <= from
@@ -159,8 +260,7 @@ void TopicFeed::on_loaded(Partition& partition, std::uint64_t from, const Reply&
     }
     partition.load_retry.on_success();
     partition.lost_from = UINT64_MAX;
-    wake_wanted(partition, from, chunk->end());
-    cache_.add(partition.log, std::move(*chunk));
+    partition.loaded_chunk = hold(std::move(*chunk));
 }
 
 void TopicFeed::wake_wanted(Partition& partition, std::uint64_t from, std::uint64_t to) {
@@ -170,48 +270,8 @@ void TopicFeed::wake_wanted(Partition& partition, std::uint64_t from, std::uint6
     }
 }
 
-// --- Ends ---
-
-std::shared_ptr<const FeedEnds> TopicFeed::request_ends(TaskNumber waiter) {
-    if (!next_ends_) next_ends_ = EndsRound();
-    next_ends_->waiters.push_back(waiter);
-    return next_ends_->ends;
-}
-
-void TopicFeed::poll_ends() {
-    if (!running_ends_) {
-        if (!next_ends_) return;
-        running_ends_ = std::exchange(next_ends_, std::nullopt);
-        running_ends_->deadline_ms = context_.now_ms() + kEndsTimeoutMs;
-    }
-    FeedEnds& ends = *running_ends_->ends;
-    if (std::exchange(ends.tag, tag_) != tag_) ends.offsets.clear();
-    ends.offsets.resize(partitions_.size());
-    const bool is_complete = need() && ends.is_complete();
-    if (!is_complete && !context_.is_due(running_ends_->deadline_ms)) {
-        for (Partition& partition : partitions_) {
-            if (!ends.offsets[partition.index]) request_end(partition);
-        }
-        return;
-    }
-    ends.is_done = true;
-    ends.done_wall_ms = context_.wall_ms();
-    for (const TaskNumber waiter : running_ends_->waiters) context_.tasks.wake(waiter);
-    for (Partition& partition : partitions_) partition.end_call.cancel();
-    running_ends_.reset();
-    poll_ends();
-}
-
-void TopicFeed::request_end(Partition& partition) {
-    if (partition.end_call.is_pending() || !context_.is_due(partition.end_retry.due_ms())) return;
-    partition.end_call.start(topic_.end_request(partition.index, Isolation::committed),
-                             [this, &partition, ends = running_ends_->ends](const Reply& reply) {
-                                 if (const ErrorResponse* error = reply.error())
-                                     return on_failure(partition.end_retry, error->status);
-                                 partition.end_retry.on_success();
-                                 ends->offsets[partition.index] =
-                                     std::get<ListOffsetsResponse>(reply.body).offset.value;
-                             });
+std::shared_ptr<const FeedEnds> TopicFeed::request_ends(TaskNumber waiter, Isolation isolation) {
+    return (isolation == Isolation::committed ? stable_ends_ : all_ends_).request(waiter);
 }
 
 }  // namespace sedge::gateway::mqtt

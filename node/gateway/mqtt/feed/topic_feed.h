@@ -18,26 +18,17 @@
 
 #include "node/gateway/mqtt/base/mesh_view.h"
 #include "node/gateway/mqtt/feed/chunk_cache.h"
+#include "node/gateway/mqtt/feed/ends_finder.h"
+#include "node/gateway/mqtt/store/log_tail.h"
 
 namespace sedge::gateway::mqtt {
-
-// The stable ends of a topic's partitions, as of some time after they were requested.
-struct FeedEnds {
-    bool is_done = false;
-    std::uint64_t tag = 0;
-    std::uint64_t done_wall_ms = 0;
-    std::vector<std::optional<std::uint64_t>> offsets{};  // nothing for a partition that did not respond in time
-
-    bool is_complete() const {
-        return !offsets.empty() && std::ranges::all_of(offsets, [](const auto& each) { return each.has_value(); });
-    }
-};
 
 class TopicFeed {
   public:
     using OnLive = std::function<void(TopicFeed&, std::uint32_t partition, const RecordChunk&)>;
 
-    TopicFeed(EngineContext& context, MeshView& mesh, MappedTopic& topic, ChunkCache& cache, OnLive on_live);
+    TopicFeed(EngineContext& context, MeshView& mesh, LogTail& sessions, MappedTopic& topic, ChunkCache& cache,
+              OnLive on_live);
 
     const std::string& name() const { return topic_.name(); }
     // Whether the topic is known, which all that follows requires, except request_ends(). A task may wait() for it.
@@ -48,7 +39,17 @@ class TopicFeed {
     std::uint32_t generation() const { return generation_; }
 
     // Wakes `waiter` when they are done, which takes at most a few seconds. Concurrent callers share the requests.
-    std::shared_ptr<const FeedEnds> request_ends(TaskNumber waiter);
+    std::shared_ptr<const FeedEnds> request_ends(TaskNumber waiter, Isolation isolation);
+    // The highest offset that the list's entries for this topic stand for; nothing if it has none.
+    std::optional<std::uint64_t> offset_in(const std::vector<TopicOffsets>& list, std::uint32_t partition) const;
+    // Where the records begin that no restore has brought.
+    std::uint64_t own_start(std::uint32_t partition) const {
+        return restored_end(ancestors_, PartitionIndex{partition}).value;
+    }
+    // Where the seam crosses a partition, or where the log ends if it has lost the records up to there.
+    std::uint64_t end_at(const Routes::StoredSeam& seam, std::uint32_t partition) const;
+    // Whether the record that lay there in the topic with this tag is this topic's too.
+    bool still_has(std::uint64_t tag, std::uint32_t partition, std::uint64_t offset) const;
 
     // The first reader says where the live reading of each partition starts.
     void add_reader(const std::vector<std::uint64_t>& starts);
@@ -64,9 +65,17 @@ class TopicFeed {
     void poll();
 
   private:
+    // A chunk that waits until the node knows what its records mean.
+    struct Held {
+        RecordChunk chunk;
+        std::uint64_t deadline_ms = 0;
+        std::optional<LogTail::SyncTicket> sync{};
+        std::uint32_t lookup = 0;
+        bool needs_lookup = false;
+    };
     struct Partition {
         Partition(RequestChannel& channel, std::uint32_t number, ChunkCache::LogNumber cached_as)
-            : index(number), log(cached_as), live_call(channel), load_call(channel), end_call(channel) {}
+            : index(number), log(cached_as), live_call(channel), load_call(channel) {}
 
         std::uint32_t index;
         ChunkCache::LogNumber log;
@@ -78,15 +87,12 @@ class TopicFeed {
         std::set<std::pair<std::uint64_t, TaskNumber>> wanted;
         RequestChannel::Call live_call;
         RequestChannel::Call load_call;
-        RequestChannel::Call end_call;
         Retry live_retry;
         Retry load_retry;
-        Retry end_retry;
-    };
-    struct EndsRound {
-        std::shared_ptr<FeedEnds> ends = std::make_shared<FeedEnds>();
-        std::vector<TaskNumber> waiters;
-        std::uint64_t deadline_ms = 0;
+        std::unique_ptr<Held> live_chunk;
+        std::unique_ptr<Held> loaded_chunk;
+        // The log ended here after the routes had reached that version.
+        std::uint64_t known_end = 0, known_end_version = 0;
     };
 
     void fit_layout();
@@ -94,23 +100,28 @@ class TopicFeed {
     void on_live_end(Partition& partition, const Reply& reply);
     void poll_load(Partition& partition);
     void on_loaded(Partition& partition, std::uint64_t from, const Reply& reply);
-    Result<RecordChunk> decode(const Partition& partition, std::uint64_t from, const Reply& reply);
+    Result<RecordChunk> decode(std::uint64_t from, const Reply& reply);
+    std::unique_ptr<Held> hold(RecordChunk chunk);
+    bool may_release(Held& held);
+    RecordChunk release(const Partition& partition, std::unique_ptr<Held> held);
+    void release_chunks(Partition& partition);
     void wake_wanted(Partition& partition, std::uint64_t from, std::uint64_t to);
-    void poll_ends();
-    void request_end(Partition& partition);
     void on_failure(Retry& retry, const Status& status);
 
     EngineContext& context_;
     MeshView& mesh_;
+    LogTail& sessions_;
     MappedTopic& topic_;
     ChunkCache& cache_;
     const OnLive on_live_;
-    std::uint64_t tag_ = 0;
+    std::uint64_t tag_ = 0, id_tag_ = 0;
+    TopicAncestors ancestors_;
+    bool has_missed_sync_ = false;
     std::uint32_t generation_ = 0;
     std::deque<Partition> partitions_;
     std::size_t readers_ = 0;
-    std::optional<EndsRound> running_ends_;
-    std::optional<EndsRound> next_ends_;
+    EndsFinder stable_ends_;
+    EndsFinder all_ends_;
 };
 
 }  // namespace sedge::gateway::mqtt

@@ -11,10 +11,11 @@
 
 namespace sedge::gateway::mqtt {
 
-// What a member owes its slot for a delivery.
+// What a member owes the share's reader for a delivery.
 struct ShareReceipt {
     TaskNumber slot = 0;  // 0: the delivery is not shared
     RecordPlace place{};
+    std::string_view relayed_to{};  // without a place: the topic of a relayed message
 };
 
 class ShareMember {

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "node/gateway/mqtt/base/engine_limits.h"
-#include "node/gateway/mqtt/codec/topic_names.h"
+#include "schema/mqtt/topic_names.h"
 
 namespace sedge::gateway::mqtt {
 namespace {
@@ -15,8 +15,9 @@ constexpr std::size_t kMembersReadPerMs = 10;
 
 }  // namespace
 
-SharePlanner::SharePlanner(EngineContext& context, MeshView& mesh, SessionWriter& writer, MqttFeeds& feeds)
-    : context_(context), mesh_(mesh), writer_(writer), feeds_(feeds) {}
+SharePlanner::SharePlanner(EngineContext& context, MeshView& mesh, SessionWriter& writer, MqttFeeds& feeds,
+                           const LocalRelay& relay)
+    : context_(context), mesh_(mesh), writer_(writer), feeds_(feeds), relay_(relay) {}
 
 const std::vector<TopicOffsets>* SharePlanner::birth_of(std::string_view share) const {
     const auto found = shares_.find(share);
@@ -37,6 +38,7 @@ bool SharePlanner::has_capacity_for(std::string_view share) const {
 void SharePlanner::poll() {
     SessionTable& table = writer_.table();
     bool has_changed = std::erase_if(slots_, [](const auto& each) { return each.second->is_retired(); }) > 0;
+    if (has_changed) std::erase_if(readers_, [](const auto& each) { return each.second.expired(); });
     if (table.tail().is_loaded() && read_version_ != table.share_version() && context_.is_due(next_read_ms_)) {
         read_version_ = table.share_version();
         next_read_ms_ = context_.now_ms() + table.sharing().size() / kMembersReadPerMs;
@@ -99,8 +101,8 @@ void SharePlanner::assign_slots() {
             if (writer_.find(id) != nullptr || !writer_.table().tail().in_touch_since_ms()) continue;
             const std::uint64_t since_ms = awaited_since_ms_.try_emplace(id, context_.now_ms()).first->second;
             if (is_free(id) || context_.now_ms() >= since_ms + kSlotPatienceMs) {
-                slots_[id] =
-                    std::make_unique<ShareSlot>(context_, writer_, feeds_, directory_, text, slot, share.birth);
+                slots_.erase(id);
+                slots_[id] = std::make_unique<ShareSlot>(context_, writer_, reader_of(text), slot, share.birth);
             } else {
                 awaited.emplace(id, since_ms);
             }
@@ -111,6 +113,12 @@ void SharePlanner::assign_slots() {
     for (const auto& [id, slot] : slots_) {
         if (!std::ranges::binary_search(planned, id)) slot->hand_over();
     }
+}
+
+std::shared_ptr<ShareReader> SharePlanner::reader_of(const std::string& share) {
+    std::shared_ptr<ShareReader> reader = readers_[share].lock();
+    if (!reader) readers_[share] = reader = std::make_shared<ShareReader>(context_, feeds_, relay_, directory_, share);
+    return reader;
 }
 
 bool SharePlanner::is_free(const std::string& id) {

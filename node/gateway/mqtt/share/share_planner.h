@@ -17,7 +17,8 @@ namespace sedge::gateway::mqtt {
 
 class SharePlanner {
   public:
-    SharePlanner(EngineContext& context, MeshView& mesh, SessionWriter& writer, MqttFeeds& feeds);
+    SharePlanner(EngineContext& context, MeshView& mesh, SessionWriter& writer, MqttFeeds& feeds,
+                 const LocalRelay& relay);
 
     ShareDirectory& directory() { return directory_; }
     // Where a share began, which a further member inherits; nullptr if no session, connected or not, is its member.
@@ -42,13 +43,16 @@ class SharePlanner {
     void add_member(const std::string& share, const std::vector<TopicOffsets>& since, const SessionHeader& header);
     void assign_slots();
     bool is_planned_here(const Share& share, std::size_t slot) const;
+    std::shared_ptr<ShareReader> reader_of(const std::string& share);
     bool is_free(const std::string& id);
 
     EngineContext& context_;
     MeshView& mesh_;
     SessionWriter& writer_;
     MqttFeeds& feeds_;
+    const LocalRelay& relay_;
     ShareDirectory directory_;
+    std::map<std::string, std::weak_ptr<ShareReader>> readers_;  // by share; the slots own them
     std::map<std::string, Share, std::less<>> shares_;
     std::map<std::string, std::unique_ptr<ShareSlot>> slots_;  // by id
     std::map<std::string, std::uint64_t> awaited_since_ms_;    // the slots that another node should hand over

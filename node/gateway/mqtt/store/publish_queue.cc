@@ -10,14 +10,18 @@ namespace {
 
 constexpr std::size_t kLargestSharedBatchBytes = 512U << 10;
 constexpr std::uint64_t kStuckQueueMs = 1'000;
+// The node takes a batch only so long after it was sent, or as long as the batch has failed already.
+constexpr std::uint64_t kBatchLifeMs = 1'000;
 
 }  // namespace
 
-PartitionQueue::PartitionQueue(EngineContext& context, LogTail& sessions, MappedTopic& topic, std::uint32_t partition)
+PartitionQueue::PartitionQueue(EngineContext& context, LogTail& sessions, MappedTopic& topic, std::uint32_t partition,
+                               const OnStranded& on_stranded)
     : context_(context),
       sessions_(sessions),
       topic_(topic),
-      writer_(context.channel, PartitionIndex{partition}, ProducerId{context.random_number() | 1}, 0) {}
+      writer_(context.channel, PartitionIndex{partition}, ProducerId{context.random_number() | 1}, 0),
+      on_stranded_(on_stranded) {}
 
 bool PartitionQueue::has_capacity() const {
     return queued_bytes_ < kMaxPartitionQueuedBytes && context_.memory.queued_bytes < kMaxTotalQueuedBytes;
@@ -36,13 +40,16 @@ PublishTicket PartitionQueue::add(const RecordView& record, TaskNumber waiter, c
     queued_bytes_ += added;
     context_.memory.queued_bytes += added;
     if (after) batch.after = after;
+    if (is_down_) batch.stranded = position + 1;
     if (batch.runs.empty() || batch.runs.back().waiter != waiter) batch.runs.push_back({waiter, position});
     ++batch.runs.back().records;
     return {batch.outcome, position};
 }
 
 void PartitionQueue::poll() {
-    if (batches_.empty() || writer_.is_sending()) return;
+    if (batches_.empty()) return;
+    watch_for_outage();
+    if (writer_.is_sending()) return;
     Batch& batch = batches_.front();
     // Close the batch also if it must wait: further records could keep it waiting for ever.
     if (!batch.builder.empty()) writer_.queue().push(batch.builder);
@@ -55,7 +62,31 @@ void PartitionQueue::poll() {
         return;
     }
     batch.was_sent = true;
-    writer_.send(topic_.name(), topic_.max_batch_bytes(), [this](const WriteOutcome& outcome) { on_outcome(outcome); });
+    // After a pause of the node, the queue thus looks for takeovers before the batch can be stored.
+    RequestStamp stamp;
+    stamp.expires_ms =
+        context_.now_ms() + std::max(kBatchLifeMs, std::min(context_.now_ms() - batch.begun_ms, kLingerMs));
+    writer_.send(
+        topic_.name(), topic_.max_batch_bytes(), [this](const WriteOutcome& outcome) { on_outcome(outcome); }, stamp);
+}
+
+void PartitionQueue::watch_for_outage() {
+    if (is_down_ || (!is_disk_full_ && !context_.is_due(std::max(batches_.front().begun_ms, finished_ms_) + kOutageMs)))
+        return;
+    is_down_ = true;
+    context_.tasks.wake_waiting();
+    if (topic_.name() == kRetainedTopic) return;
+    for (Batch& batch : batches_) {
+        if (batch.builder.empty() && writer_.queue().empty()) continue;
+        const Buffer bytes =
+            batch.builder.empty() ? writer_.queue().front().bytes : BatchBuilder(batch.builder).finish();
+        std::uint32_t count = 0;
+        (void)for_each_record(bytes, [&](Offset /*offset*/, const RecordView& record) {
+            if (++count > batch.stranded) on_stranded_(record);
+            return true;
+        });
+        batch.stranded = count;
+    }
 }
 
 bool PartitionQueue::is_stuck(std::uint64_t since_ms) const {
@@ -75,32 +106,37 @@ bool PartitionQueue::knows_sessions() {
     return true;
 }
 
-// A queue that moves keeps the records: its client may not repeat those of QoS 0.
 void PartitionQueue::on_ousted(TaskNumber task) {
-    if (is_stuck(0)) ousted_.insert(task);
+    if (!batches_.empty()) ousted_[task] = finished_ + batches_.size();
 }
 
 // If the batch may be stored already, what remains of it would be stored twice. That harms no retained message.
+// A queue that moves keeps the records: their client may not repeat those of QoS 0.
 void PartitionQueue::leave_out_ousted() {
     Batch& batch = batches_.front();
-    const auto is_ousted = [this](const Run& run) { return ousted_.contains(run.waiter); };
-    const bool may_repeat = !batch.was_sent || topic_.name() == kRetainedTopic;
-    if (may_repeat ? std::ranges::none_of(batch.runs, is_ousted) : !std::ranges::all_of(batch.runs, is_ousted)) return;
-    if (batch.was_sent) writer_.restart();
+    const auto is_ousted = [this](const Run& run) { return !run.is_marked && ousted_.contains(run.waiter); };
+    if (std::ranges::none_of(batch.runs, is_ousted)) return;
+    const bool leaves_out = topic_.name() == kRetainedTopic ||
+                            (is_stuck(0) && (!batch.was_sent || std::ranges::all_of(batch.runs, is_ousted)));
+    if (leaves_out && batch.was_sent) writer_.restart();
     auto run = batch.runs.begin();
     std::uint32_t taken = 0;
-    writer_.queue().drain([&](const RecordView& record) {
+    writer_.queue().drain([&](RecordView record) {
         while (taken == run->records) ++run, taken = 0;
         ++taken;
-        if (!is_ousted(*run)) batch.builder.add(record.timestamp_ms, record.key, record.value, record.headers);
+        if (is_ousted(*run) && leaves_out) return;
+        if (is_ousted(*run)) record.headers.push_back({kLateHeader, as_bytes("1")});
+        batch.builder.add(record.timestamp_ms, record.key, record.value, record.headers);
     });
-    std::erase_if(batch.runs, is_ousted);
+    if (leaves_out) std::erase_if(batch.runs, is_ousted);
+    for (Run& each : batch.runs) each.is_marked = each.is_marked || is_ousted(each);
     if (!batch.builder.empty()) writer_.queue().push(batch.builder);
 }
 
 void PartitionQueue::on_outcome(const WriteOutcome& outcome) {
     const Status& status = outcome.status;
     Batch& batch = batches_.front();
+    is_disk_full_ = status.code == ErrorCode::disk_full;
     std::uint32_t left = outcome.records;
     for (auto run = batch.runs.begin(); left != 0; ++run) {
         const std::uint32_t settled = std::min(left, run->records);
@@ -135,17 +171,25 @@ void PartitionQueue::finish(Reason reason) {
     queued_bytes_ -= batch.size_bytes;
     context_.memory.queued_bytes -= batch.size_bytes;
     batches_.pop_front();
-    if (batches_.empty()) ousted_.clear();
+    ++finished_;
+    finished_ms_ = context_.now_ms();
+    is_down_ = false;
+    std::erase_if(ousted_, [this](const auto& each) { return each.second <= finished_; });
     sync_.reset();
 }
 
 PartitionQueue& PublishQueues::queue_for(MappedTopic& topic, const RecordView& record) {
     const std::uint32_t partition = topic.partition_of(record);
-    return queues_.try_emplace({topic.name(), partition}, context_, sessions_, topic, partition).first->second;
+    return queues_.try_emplace({topic.name(), partition}, context_, sessions_, topic, partition, on_stranded_)
+        .first->second;
 }
 
 bool PublishQueues::empty() const {
     return std::ranges::all_of(queues_, [](const auto& each) { return each.second.empty(); });
+}
+
+bool PublishQueues::is_any_down() const {
+    return std::ranges::any_of(queues_, [](const auto& each) { return each.second.is_down(); });
 }
 
 void PublishQueues::on_ousted(TaskNumber task) {

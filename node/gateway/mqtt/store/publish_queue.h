@@ -2,17 +2,18 @@
 //
 // While a queue is stuck, for example on a node that is cut off, a client may move to another node, repeat its
 // unacknowledged publishes there and go on. The old copies must not follow its newer messages, least of all as retained
-// ones. A stuck queue therefore catches up with the sessions' log before it sends, and leaves those records out.
+// ones. A stuck queue therefore catches up with the sessions' log before it sends, and leaves those records out. Where
+// that would store others twice, or the queue moves, it marks them with kLateHeader instead.
 #pragma once
 
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <list>
 #include <map>
 #include <memory>
 #include <optional>
-#include <set>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -41,9 +42,13 @@ struct PublishTicket {
     }
 };
 
+// Gets the records of a queue that is down.
+using OnStranded = std::function<void(const RecordView&)>;
+
 class PartitionQueue {
   public:
-    PartitionQueue(EngineContext& context, LogTail& sessions, MappedTopic& topic, std::uint32_t partition);
+    PartitionQueue(EngineContext& context, LogTail& sessions, MappedTopic& topic, std::uint32_t partition,
+                   const OnStranded& on_stranded);
 
     // A task may wait() for it.
     bool has_capacity() const;
@@ -51,6 +56,8 @@ class PartitionQueue {
     // given; those of all calls must come from one queue.
     PublishTicket add(const RecordView& record, TaskNumber waiter, const OutcomeRef& after);
     bool empty() const { return batches_.empty(); }
+    // The disk is full, or nothing has been stored for kOutageMs. OnStranded has got the records that were queued then.
+    bool is_down() const { return is_down_; }
     // Another node has taken the task's session.
     void on_ousted(TaskNumber task);
     void poll();
@@ -60,6 +67,7 @@ class PartitionQueue {
     struct Run {
         TaskNumber waiter = 0;
         std::uint32_t position = 0, records = 0;
+        bool is_marked = false;
     };
     struct Batch {
         BatchBuilder builder;  // empty once the writer has the records
@@ -68,12 +76,14 @@ class PartitionQueue {
         OutcomeRef after;
         std::vector<Run> runs;
         std::uint64_t begun_ms = 0;
+        std::uint32_t stranded = 0;  // its first records, which OnStranded must not get any more
         bool was_sent = false;
     };
 
     bool is_stuck(std::uint64_t since_ms) const;
     bool knows_sessions();
     void leave_out_ousted();
+    void watch_for_outage();
     void on_outcome(const WriteOutcome& outcome);
     void finish(Reason reason);
 
@@ -83,24 +93,30 @@ class PartitionQueue {
     PartitionWriter writer_;
     std::list<Batch> batches_;
     std::size_t queued_bytes_ = 0;
-    std::set<TaskNumber> ousted_;
+    const OnStranded& on_stranded_;
+    std::map<TaskNumber, std::uint64_t> ousted_;  // until so many batches are finished
+    std::uint64_t finished_ = 0, finished_ms_ = 0;
+    bool is_down_ = false, is_disk_full_ = false;
     std::optional<LogTail::SyncTicket> sync_;
     std::uint64_t synced_ms_ = 0;
 };
 
 class PublishQueues {
   public:
-    PublishQueues(EngineContext& context, LogTail& sessions) : context_(context), sessions_(sessions) {}
+    PublishQueues(EngineContext& context, LogTail& sessions, OnStranded on_stranded)
+        : context_(context), sessions_(sessions), on_stranded_(std::move(on_stranded)) {}
 
     // Requires topic.is_known().
     PartitionQueue& queue_for(MappedTopic& topic, const RecordView& record);
     bool empty() const;
+    bool is_any_down() const;
     void on_ousted(TaskNumber task);
     void poll();
 
   private:
     EngineContext& context_;
     LogTail& sessions_;
+    const OnStranded on_stranded_;
     std::map<std::pair<std::string_view, std::uint32_t>, PartitionQueue> queues_;
 };
 

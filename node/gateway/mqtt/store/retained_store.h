@@ -1,7 +1,11 @@
 // The mesh's retained messages, as a copy in memory of their compacted topic. Pure.
+//
+// A message ends with the topic that has its record. It is hidden at once, and deleted a few seconds later.
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
+#include <deque>
 #include <map>
 #include <optional>
 #include <string>
@@ -13,44 +17,79 @@ namespace sedge::gateway::mqtt {
 
 class RetainedStore {
   public:
-    RetainedStore(EngineContext& context, MappedTopic& topic);
+    RetainedStore(EngineContext& context, MeshView& mesh);
 
     MappedTopic& topic() { return topic_; }
     LogTail& tail() { return tail_; }
     // Whether the messages are loaded. The first call creates the topic and starts loading; a task may wait() for it.
     bool need();
+    // They are needed, and loading has stood still for a while.
+    bool is_down() const;
 
     // Whether a publish may be retained. At the limit it may only replace a message that is no smaller, or delete one.
     // Counts each rejection.
     bool has_capacity_for(const RecordView& record) const;
 
+    // Keeps a message in this node's memory alone, until the topic has a newer one. A null value removes it.
+    void keep_locally(const RecordView& record);
+    // Whether the records of the messages before this offset of the topic are stored, as far as another message of
+    // their MQTT topic precedes them. See RetainedBursts.
+    bool has_settled_below(std::uint64_t offset);
+
     // A result is valid until the next poll or response. Expired messages are never returned.
     std::optional<MqttMessage> find(std::string_view name) const;
     // Looks for the first message that matches the filter and whose topic is not before `from`, and moves `from` there.
     // Each message that it examines costs a step. If the steps run out, it returns nothing and `from` tells where to go
-    // on.
-    std::optional<MqttMessage> next(std::string_view filter, std::string& from, std::size_t& steps) const;
+    // on. It leaves out the messages from the offset `end` of the topic on.
+    std::optional<MqttMessage> next(std::string_view filter, std::string& from, std::size_t& steps,
+                                    std::uint64_t end) const;
 
-    std::size_t size() const { return messages_.size(); }
+    std::size_t size() const { return messages_.size() - own_figures_; }
     std::size_t size_bytes() const { return bytes_; }
 
     void poll();
 
   private:
-    using Messages = std::map<std::string, Buffer, std::less<>>;
+    struct Source {
+        const MappedTopic* topic = nullptr;
+        std::uint64_t tag = 0;
+        std::size_t messages = 0;
+        std::uint64_t gone_since_ms = kNeverMs;
 
-    void apply(const RecordView& record);
-    void delete_expired();
-    std::optional<MqttMessage> unless_expired(const Buffer& packed) const;
+        bool is_gone() const { return topic->seen_id_tag().value_or(tag) != tag; }
+    };
+    using Sources = std::map<std::string, Source, std::less<>>;  // by the value of kStoredInHeader
+    struct Entry {
+        Buffer packed;
+        std::uint64_t offset = 0;
+        Sources::value_type* source = nullptr;  // unknown for a message of release 0.2
+        bool is_local = false;
+    };
+    using Messages = std::map<std::string, Entry, std::less<>>;
+    struct Burst {
+        std::uint64_t number = 0, offset = 0, ends_ms = 0;
+    };
+
+    void apply(const RecordView& stored);
+    void put(const RecordView& record, std::uint64_t offset, Sources::value_type* source, bool is_local);
+    Sources::value_type* source_of(std::string_view text);
+    void on_burst(std::string_view text, std::uint64_t timestamp_ms);
+    bool has_deleted_source();
+    void sweep();
+    std::optional<MqttMessage> unless_ended(const Entry& entry) const;
 
     EngineContext& context_;
+    MeshView& mesh_;
     MappedTopic& topic_;
     LogTail tail_;
     RequestChannel::Call call_;
     Messages messages_;  // also the expired ones, until their tombstones arrive
     std::size_t bytes_ = 0;
-    bool is_needed_ = false;
-    bool has_expiring_ = false;
+    std::size_t own_figures_ = 0;  // of messages_, those below $SYS
+    Sources sources_;
+    std::map<std::string, std::deque<Burst>, std::less<>> bursts_;  // by node
+    std::uint64_t progress_ms_ = kNeverMs;
+    bool needs_sweep_ = false;
     std::uint64_t next_sweep_ms_ = 0;
 };
 

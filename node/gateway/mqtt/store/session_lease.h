@@ -9,10 +9,11 @@
 #include <cstdint>
 #include <list>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "node/gateway/mqtt/base/mesh_view.h"
-#include "node/gateway/mqtt/store/session_state.h"
+#include "schema/mqtt/session_record.h"
 
 namespace sedge::gateway::mqtt {
 
@@ -33,6 +34,8 @@ class LeaseHolder : public EngineTask {
 
     // The state to store now, without the effect of staged messages.
     virtual StoredSession snapshot() = 0;
+    // The same as a delta from the last snapshot(); nothing if the change needs a whole state.
+    virtual std::optional<SessionDelta> delta() { return std::nullopt; }
     // A staged message is committed, or has failed for good. From now on snapshot() must reflect that.
     virtual void on_staged_done(PacketId id, Reason reason) = 0;
     // Asked when the partition of a staged message has failed for seconds while the sessions' topic works.
@@ -83,6 +86,9 @@ class SessionLease : public std::enable_shared_from_this<SessionLease> {
     std::uint32_t wanted_ = 0;  // versions wrap around
     std::uint32_t taken_ = 0;
     std::uint32_t stored_ = 0;
+    std::uint32_t base_bytes_ = 0;   // of the last whole state, unless its write may have failed
+    std::uint32_t delta_bytes_ = 0;  // written since
+    bool may_have_delta_ = false;
     Content content_ = Content::claim;
     bool is_listed_ = false;
     bool was_written_ = false;

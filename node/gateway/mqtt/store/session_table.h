@@ -1,8 +1,4 @@
 // The mesh's sessions, as a copy in memory of their compacted topic. Pure.
-//
-// A session has one record for each ballot under which a node has claimed it. The highest ballot holds the session, and
-// the highest record with a state tells its state. Compaction changes neither, since a late write of a former holder
-// has another key than the present holder's.
 #pragma once
 
 #include <cstddef>
@@ -17,40 +13,38 @@
 #include <vector>
 
 #include "node/gateway/mqtt/store/log_tail.h"
-#include "node/gateway/mqtt/store/session_state.h"
+#include "schema/mqtt/session_rows.h"
 
 namespace sedge::gateway::mqtt {
 
-struct SessionRow {
-    SessionBallot ballot;
-    Buffer value;
-
-    SessionHeader header() const { return decode_session_header(value).value_or(SessionHeader()); }
-};
-
 class SessionTable {
   public:
-    using Sessions = std::map<std::string, std::vector<SessionRow>, std::less<>>;
-    // Called for each record, in the order of the log.
+    using Users = std::map<std::string, std::size_t, std::less<>>;
+    // Called for each claim, state and end of a session, in the order of the log.
     using OnRecord = std::function<void(const SessionKey& key, bool is_tombstone)>;
 
-    SessionTable(EngineContext& context, MappedTopic& topic, OnRecord on_record);
+    // It hands the seams to the mesh's routes.
+    SessionTable(EngineContext& context, MeshView& mesh, OnRecord on_record);
 
     LogTail& tail() { return tail_; }
     // Whether the sessions are loaded. It creates the topic if it is missing; a task may wait() for it.
     bool need() { return topic_.need() && tail_.is_loaded(); }
 
-    const Sessions& sessions() const { return sessions_; }
-    // By rising ballot.
-    std::span<const SessionRow> rows(std::string_view id) const;
-    // The highest row that is no mere claim; nullptr if there is none.
-    const SessionRow* state_row(std::string_view id) const;
-    std::optional<StoredSession> state(std::string_view id) const;
+    // As in SessionRows.
+    const SessionRows::Sessions& sessions() const { return rows_.sessions(); }
+    std::span<const SessionRow> rows(std::string_view id) const { return rows_.rows(id); }
+    const SessionRow* state_row(std::string_view id) const { return rows_.state_row(id); }
+    std::optional<StoredSession> state(std::string_view id) const { return rows_.state(id); }
 
+    // The number of each user's sessions.
+    const Users& users() const { return users_; }
+    // Whether the user may have a further session, beside `unwritten` others. At the limit a little more is kept for
+    // users with far fewer sessions than another, so that one user cannot shut out the rest.
+    bool admits(std::string_view user, std::size_t unwritten) const;
     std::size_t client_sessions() const { return client_sessions_; }
-    std::uint64_t size_bytes() const { return bytes_; }
+    std::uint64_t size_bytes() const { return rows_.size_bytes(); }
     std::uint64_t max_bytes() const;
-    bool has_capacity() const { return bytes_ < max_bytes(); }
+    bool has_capacity() const { return size_bytes() < max_bytes(); }
 
     // The sessions with a shared subscription.
     const std::set<std::string_view>& sharing() const { return sharing_; }
@@ -59,15 +53,17 @@ class SessionTable {
 
   private:
     void apply(const RecordView& record);
+    void count(std::string_view id, bool is_added);
 
     EngineContext& context_;
     MappedTopic& topic_;
     const OnRecord on_record_;
     LogTail tail_;
-    Sessions sessions_;
-    std::set<std::string_view> sharing_;  // keys of sessions_
+    Routes& routes_;
+    SessionRows rows_;
+    Users users_;
+    std::set<std::string_view> sharing_;  // keys of sessions()
     std::size_t client_sessions_ = 0;
-    std::uint64_t bytes_ = 0;
     std::uint64_t share_version_ = 0;
 };
 

@@ -4,6 +4,8 @@
 #include <cassert>
 #include <utility>
 
+#include "node/gateway/mqtt/base/engine_limits.h"
+
 namespace sedge::gateway::mqtt {
 namespace {
 
@@ -38,8 +40,7 @@ void SessionLease::stage(StagedMessage message) {
 SessionWriter::SessionWriter(EngineContext& context, MeshView& mesh)
     : context_(context),
       mesh_(mesh),
-      table_(context, mesh.sessions_topic(),
-             [this](const SessionKey& key, bool is_tombstone) { on_record(key, is_tombstone); }),
+      table_(context, mesh, [this](const SessionKey& key, bool is_tombstone) { on_record(key, is_tombstone); }),
       transactions_(context),
       call_(context.channel) {}
 
@@ -63,9 +64,23 @@ void SessionWriter::release(std::shared_ptr<SessionLease>& lease) {
     if (!lease) return;
     lease->holder_ = nullptr;
     fence(*lease);
-    leases_.erase(lease->id());
+    if (find(lease->id()) == lease.get()) leases_.erase(lease->id());
+    if (lease->is_listed_ && waiting_since_ms_ != kNeverMs && listed_.size() > 2 * leases_.size())
+        std::erase_if(listed_, [](const auto& each) { return each->is_fenced_; });
     lease.reset();
     context_.tasks.wake_waiting();
+}
+
+void SessionWriter::evict(std::string_view id) { fence(*leases_.extract(id).mapped()); }
+
+bool SessionWriter::is_down() {
+    const std::uint64_t now_ms = context_.now_ms();
+    if (now_ms > std::exchange(last_wait_ms_, now_ms) + kAcceptTimeoutMs && !retry_.stall()) {
+        waiting_since_ms_ = kNeverMs;
+        is_disk_full_ = false;
+    }
+    waiting_since_ms_ = std::min(waiting_since_ms_, now_ms);
+    return is_disk_full_ || now_ms >= waiting_since_ms_ + kSessionOutageMs;
 }
 
 std::size_t SessionWriter::unwritten_sessions() const {
@@ -172,6 +187,7 @@ void SessionWriter::on_produced(const Reply& reply) {
 void SessionWriter::on_part_failed(std::size_t part, const Status& status) {
     MappedTopic& topic = round_->topic_of_part(part);
     topic.on_error(status.code);
+    if (part == 0) is_disk_full_ = status.code == ErrorCode::disk_full;
     context_.on_failure(part == 0 ? retry_ : message_retry_, "write to the topic '" + topic.name() + "'", status);
     if (status.code != ErrorCode::record_too_large) return;
     const std::size_t items = part == 0 ? round_->members().size() : round_->messages();
@@ -218,8 +234,9 @@ void SessionWriter::advance_round() {
 }
 
 void SessionWriter::finish_round() {
-    for (const auto& [lease, version, messages] : round_->members()) {
+    for (const auto& [lease, version, messages, is_delta] : round_->members()) {
         if (lease->is_fenced_) continue;
+        lease->may_have_delta_ = is_delta;
         lease->stored_ = version;
         for (std::size_t count = 0; count < messages; ++count) finish_staged(*lease, Reason::success);
         if (!lease->is_settled()) enlist(*lease);
@@ -232,7 +249,8 @@ void SessionWriter::finish_round() {
     }
     round_.reset();
     retry_.on_success();
-    is_plain_round_due_ = false;
+    is_plain_round_due_ = is_disk_full_ = false;
+    waiting_since_ms_ = kNeverMs;
     max_items_ = max_items_ > SIZE_MAX / 2 ? SIZE_MAX : 2 * max_items_;
 }
 
@@ -240,6 +258,7 @@ void SessionWriter::fail_round() {
     ++failures_;
     has_transaction_failed_ = has_transaction_failed_ || round_->is_transactional();
     for (const WriteRound::Member& each : round_->members()) {
+        each.lease->base_bytes_ = 0;
         enlist(*each.lease);
         if (each.lease->holder_ != nullptr) each.lease->holder_->wake();
     }

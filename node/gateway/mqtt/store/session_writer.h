@@ -35,6 +35,11 @@ class SessionWriter {
     std::shared_ptr<SessionLease> acquire(LeaseHolder& holder, std::string id, std::string user, bool yields);
     // Drops what the lease has not stored, resets the pointer, and wakes the waiting tasks.
     void release(std::shared_ptr<SessionLease>& lease);
+    // Takes a session from its holder at this node, who finds its lease fenced. Requires find(id).
+    void evict(std::string_view id);
+    // True if the disk is full, or no session has been stored for so long that a failover does not explain it.
+    // Each call says that a session waits.
+    bool is_down();
     // The sessions whose writes are waiting or under way.
     std::size_t unwritten_sessions() const;
     // Rises with each round that fails.
@@ -76,6 +81,8 @@ class SessionWriter {
     Retry retry_;
     Retry message_retry_;
     std::uint64_t failures_ = 0;
+    std::uint64_t waiting_since_ms_ = kNeverMs, last_wait_ms_ = 0;
+    bool is_disk_full_ = false;
 };
 
 }  // namespace sedge::gateway::mqtt

@@ -8,6 +8,8 @@ namespace {
 // Each may be exceeded by one session or one message.
 constexpr std::size_t kRoundSessionBytes = 256U << 10;
 constexpr std::size_t kRoundMessageBytes = 512U << 10;
+// A smaller state is always written whole.
+constexpr std::uint32_t kLeastDeltaBaseBytes = 2U << 10;
 
 }  // namespace
 
@@ -41,10 +43,12 @@ void WriteRound::add(const std::shared_ptr<SessionLease>& lease, bool with_messa
     if (content == Content::claim) {
         value = encode_session(context_.options.node_name, context_.incarnation(), lease->user(), nullptr);
     }
-    add_session_record(*lease, lease->ballot(), value.empty() ? nullptr : &value);
+    add_session_record(*lease, lease->ballot(), value.empty() ? nullptr : &value, member.is_delta);
+    if (!member.is_delta && lease->may_have_delta_) add_session_record(*lease, lease->ballot(), nullptr, true);
     for (const SessionRow& row : table_.rows(lease->id())) {
-        const bool replaces = content == Content::state || content == Content::end;
-        if (replaces && row.ballot < lease->ballot()) add_session_record(*lease, row.ballot, nullptr);
+        if ((content != Content::state && content != Content::end) || row.ballot >= lease->ballot()) continue;
+        add_session_record(*lease, row.ballot, nullptr);
+        if (!row.delta.empty()) add_session_record(*lease, row.ballot, nullptr, true);
     }
     members_.push_back(std::move(member));
 }
@@ -57,7 +61,9 @@ bool WriteRound::add_message(const StagedMessage& message) {
     if (!builder.empty() && builder.size_bytes() + bytes > message.topic->max_batch_bytes()) return false;
     builder.add(record.timestamp_ms, record.key, record.value, record.headers);
     if (message.retain) {
-        const RecordView retained = message.is_kept ? as_retained(record) : as_cleared(record);
+        RecordView retained = message.is_kept ? as_retained(record) : as_cleared(record);
+        const std::string place = stored_in(message.topic->name(), message.topic->id_tag());
+        if (retained.value) retained.headers.push_back({kStoredInHeader, as_bytes(place)});
         part_for(mesh_.retained_topic(), 0)
             .builder.add(retained.timestamp_ms, retained.key, retained.value, retained.headers);
     }
@@ -66,17 +72,31 @@ bool WriteRound::add_message(const StagedMessage& message) {
     return true;
 }
 
-Buffer WriteRound::state_after_messages(const Member& member) const {
-    StoredSession state = member.lease->holder()->snapshot();
-    auto message = member.lease->staged_.begin();
+// The deltas since a whole state may take as many bytes as that did, so a large session is seldom written whole.
+Buffer WriteRound::state_after_messages(Member& member) const {
+    SessionLease& lease = *member.lease;
+    const bool may_be_delta = context_.is_mesh_upgraded && lease.base_bytes_ >= kLeastDeltaBaseBytes &&
+                              lease.delta_bytes_ < lease.base_bytes_;
+    std::optional<SessionDelta> delta = may_be_delta ? lease.holder()->delta() : std::nullopt;
+    member.is_delta = delta.has_value();
+    SessionDelta change = delta ? std::move(*delta) : SessionDelta{lease.holder()->snapshot()};
+    auto message = lease.staged_.begin();
     for (std::size_t count = 0; count < member.messages; ++count, ++message) {
-        message->id == 0 ? state.terms.will.clear() : state.received.push_back(message->id);
+        message->id == 0 ? change.state.terms.will.clear() : change.state.received.push_back(message->id);
     }
-    return encode_session(context_.options.node_name, context_.incarnation(), {}, &state);
+    const std::string& node = context_.options.node_name;
+    Buffer value = member.is_delta ? encode_session_delta(node, context_.incarnation(), change)
+                                   : encode_session(node, context_.incarnation(), {}, &change.state);
+    const auto bytes = static_cast<std::uint32_t>(value.size());
+    lease.may_have_delta_ = lease.may_have_delta_ || member.is_delta;
+    lease.delta_bytes_ = member.is_delta ? lease.delta_bytes_ + bytes : 0;
+    if (!member.is_delta) lease.base_bytes_ = bytes;
+    return value;
 }
 
-void WriteRound::add_session_record(const SessionLease& lease, const SessionBallot& ballot, const Buffer* value) {
-    const std::string key = encode_session_key({lease.id(), ballot});
+void WriteRound::add_session_record(const SessionLease& lease, const SessionBallot& ballot, const Buffer* value,
+                                    bool is_delta) {
+    const std::string key = encode_session_key({lease.id(), ballot, is_delta});
     parts_.front().builder.add(context_.wall_ms(), as_bytes(key),
                                value != nullptr ? std::optional<ByteView>(*value) : std::nullopt);
     ++session_records_;

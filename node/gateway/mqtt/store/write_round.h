@@ -20,6 +20,7 @@ class WriteRound {
         std::shared_ptr<SessionLease> lease;
         std::uint32_t version = 0;
         std::size_t messages = 0;  // the first of its staged ones
+        bool is_delta = false;
     };
 
     // It takes at most `max_items` sessions, and as many messages.
@@ -50,8 +51,9 @@ class WriteRound {
 
     Part& part_for(MappedTopic& topic, std::uint32_t partition);
     bool add_message(const StagedMessage& message);
-    void add_session_record(const SessionLease& lease, const SessionBallot& ballot, const Buffer* value);
-    Buffer state_after_messages(const Member& member) const;
+    void add_session_record(const SessionLease& lease, const SessionBallot& ballot, const Buffer* value,
+                            bool is_delta = false);
+    Buffer state_after_messages(Member& member) const;
 
     EngineContext& context_;
     MeshView& mesh_;

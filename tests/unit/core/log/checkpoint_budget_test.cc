@@ -77,7 +77,7 @@ TEST_CASE("the cursors that a node admits fit their share, of which one topic ge
     CursorStep step{mesh_id, topic, {}, {UINT32_MAX}, {}, {{UINT64_MAX}, {UINT32_MAX}, UINT64_MAX}};
     OriginIndex index;
     for (std::size_t i = 0; index.admit(*logs[i % 3], step, kSegmentBytes).ok(); ++i, --step.partition.value) {
-        const OriginTable change = OriginTable().change_by(step, Offset{UINT64_MAX - 1}, UINT64_MAX);
+        const OriginTable change = OriginTable().change_by({.step = step}, Offset{UINT64_MAX - 1}, 1, UINT64_MAX);
         REQUIRE(change.encode().size() <= OriginTable::stored_bytes(mesh_id, topic));
         logs[i % 3]->on_cursor_moved(change);
         index.update(*logs[i % 3]);

@@ -1,12 +1,12 @@
-#include "node/gateway/mqtt/codec/topic_names.h"
+#include "schema/mqtt/topic_names.h"
 
 #include <algorithm>
 #include <cstdint>
 
-#include "node/gateway/mqtt/codec/mqtt_limits.h"
+#include "schema/mqtt/mqtt_limits.h"
 #include "schema/util/utf8.h"
 
-namespace sedge::gateway::mqtt {
+namespace sedge::mqtt {
 namespace {
 
 // U+0001 to U+001F, U+007F to U+009F, U+FDD0 to U+FDEF, and the last two code points of each plane. `text` is UTF-8.
@@ -114,4 +114,4 @@ bool covers(std::string_view wide, std::string_view narrow) {
     return inner.is_done();
 }
 
-}  // namespace sedge::gateway::mqtt
+}  // namespace sedge::mqtt

@@ -4,7 +4,7 @@
 #include <optional>
 #include <string_view>
 
-namespace sedge::gateway::mqtt {
+namespace sedge::mqtt {
 
 // Well-formed UTF-8 of at most 65,535 bytes, without U+0000.
 bool is_mqtt_string(std::string_view text);
@@ -58,4 +58,4 @@ class TopicLevels {
     bool is_done_ = false;
 };
 
-}  // namespace sedge::gateway::mqtt
+}  // namespace sedge::mqtt

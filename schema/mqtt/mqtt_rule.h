@@ -6,17 +6,13 @@
 #include <string_view>
 #include <vector>
 
-namespace sedge::gateway::mqtt {
+#include "schema/mqtt_rules.h"
+#include "schema/status.h"
+
+namespace sedge::mqtt {
 
 // Takes every message that no rule matches.
 inline constexpr std::string_view kDefaultTopic = "mqtt";
-
-struct MqttRule {
-    std::string filter;  // a valid topic filter, not shared
-    std::string topic;   // a valid name of a Sedge topic, not internal; several rules may name the same
-
-    bool operator==(const MqttRule&) const = default;
-};
 
 // The topic of the first rule that matches `name`, or kDefaultTopic. The view refers to `rules`.
 std::string_view topic_for(std::span<const MqttRule> rules, std::string_view name);
@@ -26,4 +22,13 @@ std::string_view topic_for(std::span<const MqttRule> rules, std::string_view nam
 // subscribes to "plant/1/temperature" needs no permission on kDefaultTopic.
 std::vector<std::string_view> topics_for_filter(std::span<const MqttRule> rules, std::string_view filter);
 
-}  // namespace sedge::gateway::mqtt
+// invalid_config, with the cause, unless the mesh can have this rule.
+Status check_rule(const MqttRule& rule);
+// As AddMqttRuleRequest says. Fails beyond the limits, and then changes nothing.
+Status add_rule(std::vector<MqttRule>& rules, const MqttRule& rule);
+
+// Whether clients may publish under this name. One that begins with '$' needs a rule for it; "$SYS" is the node's own,
+// except for the state that a bridge reports.
+bool is_open_to_publishers(std::span<const MqttRule> rules, std::string_view name);
+
+}  // namespace sedge::mqtt

@@ -1,4 +1,4 @@
-// What the mesh stores of an MQTT session, and its form as a record. Pure. docs/mqtt-design.md describes the record.
+// The records of the topic of MQTT sessions, and what they hold. docs/mqtt-design.md describes them.
 #pragma once
 
 #include <compare>
@@ -9,9 +9,11 @@
 #include <string_view>
 #include <vector>
 
-#include "node/gateway/mqtt/codec/packets.h"
+#include "schema/bytes.h"
+#include "schema/mqtt/qos.h"
+#include "schema/mqtt_rules.h"
 
-namespace sedge::gateway::mqtt {
+namespace sedge::mqtt {
 
 // A session's id is one of these, followed by the client id or by "SLOT/$share/NAME/FILTER".
 inline constexpr std::string_view kClientIdPrefix = "c/";
@@ -47,7 +49,7 @@ struct InFlightMessage {
     std::string topic{};
     std::uint64_t tag = 0;
     std::uint32_t partition = 0;
-    std::uint64_t offset = 0;
+    std::uint64_t offset = 0;  // of a retained message: its timestamp
     bool operator==(const InFlightMessage&) const = default;
 };
 
@@ -91,6 +93,7 @@ struct SessionBallot {
 struct SessionKey {
     std::string_view id;
     SessionBallot ballot;
+    bool is_delta = false;  // the record holds what has changed since the state under the same ballot
 };
 std::string encode_session_key(const SessionKey& key);
 std::optional<SessionKey> decode_session_key(std::string_view text);
@@ -111,6 +114,28 @@ Buffer encode_session(std::string_view node, std::uint64_t incarnation, std::str
                       const StoredSession* state);
 // Each returns nothing for a malformed value; the second also for a claim.
 std::optional<SessionHeader> decode_session_header(ByteView value);
-std::optional<StoredSession> decode_session_state(ByteView value);
+// `delta` is empty if the state has none.
+std::optional<StoredSession> decode_session_state(ByteView value, ByteView delta = {});
 
-}  // namespace sedge::gateway::mqtt
+// A whole state, except that it lacks the subscriptions that are unchanged. Release 0.2 ignores it.
+struct SessionDelta {
+    StoredSession state;
+    std::vector<std::string> removed{};  // filters
+};
+Buffer encode_session_delta(std::string_view node, std::uint64_t incarnation, const SessionDelta& delta);
+
+// A node has changed where it writes messages: its rules, or the number of a topic's partitions. What it wrote before
+// lies below the ends, and what it writes afterwards behind them.
+struct Seam {
+    std::uint64_t wall_ms = 0;
+    std::vector<MqttRule> former_rules{};
+    std::vector<MqttRule> rules{};
+    std::vector<TopicOffsets> ends{};  // of the topics that existed
+    bool operator==(const Seam&) const = default;
+};
+// The id in its key is this, followed by the node's name. The ballot orders the seams of a node.
+inline constexpr std::string_view kSeamIdPrefix = "w/";
+Buffer encode_seam(const Seam& seam);
+std::optional<Seam> decode_seam(ByteView value);
+
+}  // namespace sedge::mqtt

@@ -1,18 +1,20 @@
-#include "node/gateway/mqtt/store/session_state.h"
+#include "schema/mqtt/session_record.h"
 
 #include <algorithm>
 #include <charconv>
 #include <limits>
 #include <utility>
 
-#include "node/gateway/mqtt/base/message.h"
-#include "node/gateway/mqtt/codec/topic_names.h"
+#include "schema/mqtt/mqtt_rule.h"
+#include "schema/mqtt/packed_record.h"
+#include "schema/mqtt/topic_names.h"
 #include "schema/msgpack.h"
 
-namespace sedge::gateway::mqtt {
+namespace sedge::mqtt {
 namespace {
 
 constexpr std::uint64_t kSessionFormat = 1;
+constexpr std::string_view kDeltaKeyPrefix = "d/";
 constexpr std::uint32_t kMaxSubscriptionIdentifier = 268'435'455;
 // An ended session is stored for so long if another node may still write an older state of it.
 constexpr std::uint64_t kEndedSessionKeptMs = 60'000;
@@ -131,6 +133,18 @@ void state_fields(auto& archive, auto& state) {
     archive.number(state.delivery.last_id);
 }
 
+void seam_fields(auto& archive, auto& format, auto& seam) {
+    archive.number(format, kSessionFormat);
+    archive.number(seam.wall_ms);
+    for (auto* rules : {&seam.former_rules, &seam.rules}) {
+        archive.list(*rules, [&](auto& each) {
+            archive.text(each.filter);
+            archive.text(each.topic);
+        });
+    }
+    offsets_fields(archive, seam.ends);
+}
+
 std::uint64_t due_wall_ms_of(const SessionTerms& terms) {
     if (terms.is_connected) return 0;
     if (!terms.will.empty()) return terms.will_wall_ms();
@@ -142,9 +156,24 @@ bool is_usable_state(const StoredSession& state) {
     const auto will = unpack_record(state.terms.will);
     const auto is_filter = [](const auto& each) { return parse_subscription(each.first).has_value(); };
     const auto has_id = [](const InFlightMessage& each) { return each.id != 0 && each.qos != QoS::at_most_once; };
-    return (state.terms.will.empty() || (will && is_topic_name(MqttMessage(*will).topic))) &&
+    return (state.terms.will.empty() || (will && is_topic_name(as_text(will->key.value_or(ByteView()))))) &&
            std::ranges::all_of(state.delivery.subscriptions, is_filter) &&
            std::ranges::all_of(state.delivery.in_flight, has_id);
+}
+
+// Leaves the state as it is if the delta is malformed.
+void apply_delta(ByteView value, StoredSession& state) {
+    SessionIn in(value);
+    SessionHeader header;
+    SessionDelta delta;
+    std::uint64_t format = 0;
+    header_fields(in, format, header);
+    state_fields(in, delta.state);
+    in.list(delta.removed, [&](std::string& filter) { in.text(filter); });
+    if (!in.ok()) return;
+    for (const std::string& filter : delta.removed) state.delivery.subscriptions.erase(filter);
+    delta.state.delivery.subscriptions.merge(state.delivery.subscriptions);
+    state = std::move(delta.state);
 }
 
 bool take_key_number(std::string_view& text, std::uint64_t& number) {
@@ -168,13 +197,19 @@ std::uint64_t SessionTerms::will_wall_ms() const {
 }
 
 std::string encode_session_key(const SessionKey& key) {
-    return std::string(key.id) + "@" + std::to_string(key.ballot.position) + "@" + std::to_string(key.ballot.tie);
+    return std::string(key.is_delta ? kDeltaKeyPrefix : "") + std::string(key.id) + "@" +
+           std::to_string(key.ballot.position) + "@" + std::to_string(key.ballot.tie);
 }
 
 std::optional<SessionKey> decode_session_key(std::string_view text) {
     SessionBallot ballot;
     if (!take_key_number(text, ballot.tie) || !take_key_number(text, ballot.position)) return std::nullopt;
-    if (!text.starts_with(kClientIdPrefix) && !text.starts_with(kSlotIdPrefix)) return std::nullopt;
+    if (text.starts_with(kDeltaKeyPrefix)) {
+        text.remove_prefix(kDeltaKeyPrefix.size());
+        return text.starts_with(kClientIdPrefix) ? std::optional(SessionKey{text, ballot, true}) : std::nullopt;
+    }
+    if (!text.starts_with(kClientIdPrefix) && !text.starts_with(kSlotIdPrefix) && !text.starts_with(kSeamIdPrefix))
+        return std::nullopt;
     return SessionKey{text, ballot};
 }
 
@@ -203,17 +238,43 @@ std::optional<SessionHeader> decode_session_header(ByteView value) {
     return in.ok() ? std::optional(header) : std::nullopt;
 }
 
-std::optional<StoredSession> decode_session_state(ByteView value) {
+std::optional<StoredSession> decode_session_state(ByteView value, ByteView delta) {
     SessionIn in(value);
     SessionHeader header;
     StoredSession state;
     std::uint64_t format = 0;
     header_fields(in, format, header);
     state_fields(in, state);
+    if (!delta.empty()) apply_delta(delta, state);
     if (!in.ok() || header.kind == SessionHeader::Kind::claim || !is_usable_state(state)) return std::nullopt;
     state.terms.user = header.user;
     state.terms.is_connected = header.kind == SessionHeader::Kind::connected;
     return state;
 }
 
-}  // namespace sedge::gateway::mqtt
+Buffer encode_session_delta(std::string_view node, std::uint64_t incarnation, const SessionDelta& delta) {
+    Buffer value = encode_session(node, incarnation, {}, &delta.state);
+    SessionOut out(value);
+    out.list(delta.removed, [&](const std::string& filter) { out.text(filter); });
+    return value;
+}
+
+Buffer encode_seam(const Seam& seam) {
+    Buffer value;
+    SessionOut out(value);
+    seam_fields(out, kSessionFormat, seam);
+    return value;
+}
+
+std::optional<Seam> decode_seam(ByteView value) {
+    SessionIn in(value);
+    Seam seam;
+    std::uint64_t format = 0;
+    seam_fields(in, format, seam);
+    const auto is_valid = [](const MqttRule& rule) { return check_rule(rule).ok(); };
+    if (!in.ok() || !std::ranges::all_of(seam.former_rules, is_valid) || !std::ranges::all_of(seam.rules, is_valid))
+        return std::nullopt;
+    return seam;
+}
+
+}  // namespace sedge::mqtt

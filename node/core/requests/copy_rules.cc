@@ -1,0 +1,89 @@
+#include "node/core/requests/copy_rules.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "schema/batch/batch_layout.h"
+#include "schema/util/little_endian.h"
+
+namespace sedge::node {
+namespace {
+
+// A response stays below limits::kMaxListedElements.
+constexpr std::size_t kMaxListedEpochs = 5'000, kMaxListedRanges = 2'000;
+
+std::uint64_t cursor_owner_of(const Partition& partition, const CursorStep& step) {
+    const OriginTable::Position* position = partition.origins == nullptr ? nullptr : partition.origins->find(step);
+    return position == nullptr ? 0 : position->owner;
+}
+
+}  // namespace
+
+bool may_be_copy(ByteView batch) {
+    return batch.size() >= kVersion2HeaderBytes && load_le<std::uint8_t>(batch, batch_layout::kVersionAt) == 2 &&
+           load_le<std::uint32_t>(batch, batch_layout::kExtensionSizeAt) != 0;
+}
+
+Status check_cursor_owner(const Partition& partition, const CursorStep& step, const RequestStamp& sender) {
+    const std::uint64_t owner = cursor_owner_of(partition, step);
+    if (owner == 0 || sender.user == 0 || owner == sender.user || sender.manages) return {};
+    return {ErrorCode::not_authorized,
+            "another user has copied this source into the topic, and owns its cursor; a user with manage on the topic "
+            "can take the cursor over"};
+}
+
+Status check_not_received(const Partition& partition, const ClientBatch& batch, const RequestStamp& sender) {
+    const CopiedRange range = batch.extension.range_at_origin(batch.header.count);
+    if (range.source == 0 || partition.origins == nullptr ||
+        !partition.origins->has_received(range, batch.extension.step.value_or(CursorStep{}), sender.user))
+        return {};
+    return {ErrorCode::out_of_order_sequence, "the partition has these records from another copy; nothing was stored"};
+}
+
+std::optional<Buffer> with_cursor_owner(const Partition& partition, const ClientBatch& batch, ByteView bytes,
+                                        const RequestStamp& sender, bool is_restored) {
+    BatchExtension extension = batch.extension;
+    if (!extension.step || sender.user == 0 || (is_restored && sender.manages)) return std::nullopt;
+    const std::uint64_t owner = extension.owner != 0 ? extension.owner : cursor_owner_of(partition, *extension.step);
+    if (owner == sender.user) return std::nullopt;
+    const bool is_claimed = std::exchange(extension.owner, sender.user) != 0;
+    Buffer owned = assemble_batch(batch.header, encode_extension(extension), bytes.subspan(batch.header.body_at()));
+    // The next batch that has room for it names the owner.
+    if (owned.size() > limits::kMaxBatchBytes && !is_claimed) return std::nullopt;
+    return owned;
+}
+
+OriginHistoryResponse history_for(const Partition& partition, const OriginHistoryRequest& request,
+                                  const RequestStamp& sender) {
+    OriginHistoryResponse response;
+    const OriginTable* table = partition.origins.get();
+    if (table == nullptr) return response;
+    response.has_copies = true;
+    const auto is_wanted = [&request](std::uint64_t tag) { return std::ranges::count(request.sources, tag) != 0; };
+    const auto is_own = [&sender](std::uint64_t owner) {
+        return sender.user == 0 || owner == 0 || owner == sender.user;
+    };
+    std::vector<OriginTable::History> all = table->histories_below(partition.high_watermark, is_wanted);
+    std::vector<std::uint64_t> owned;
+    for (const OriginTable::History& each : all) {
+        if (each.position.owner == sender.user)
+            owned.push_back(source_tag(each.cursor.topic_id, each.cursor.partition));
+    }
+    std::size_t epochs = 0;
+    for (OriginTable::History& each : all) {
+        CursorHistory& cursor = each.cursor;
+        const bool takes_over =
+            sender.manages && std::ranges::count(owned, source_tag(cursor.topic_id, cursor.partition)) == 0;
+        if (!is_own(each.position.owner) && !takes_over) continue;
+        if ((epochs += cursor.past.size()) > kMaxListedEpochs) {
+            cursor.past.clear();
+            cursor.is_whole = false;
+        }
+        response.cursors.push_back(std::move(cursor));
+    }
+    response.relayed = table->relayed_below(partition.high_watermark, request.sources, is_own);
+    response.relayed.resize(std::min(response.relayed.size(), kMaxListedRanges));
+    return response;
+}
+
+}  // namespace sedge::node

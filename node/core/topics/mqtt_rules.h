@@ -1,0 +1,85 @@
+// The MQTT rules of the mesh: their register (docs/storage.md), and the requests that change it. It needs feature
+// level 3. The MQTT gateways list the rules whenever Broker::access_version() changes.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string_view>
+#include <vector>
+
+#include "node/core/base/core_context.h"
+#include "node/core/base/part.h"
+#include "node/core/cluster/stored_register.h"
+#include "node/core/cluster/voter_manager.h"
+#include "node/core/journal/write_queue.h"
+#include "schema/mqtt_rules.h"
+
+namespace sedge::node {
+
+inline constexpr std::string_view kMqttRulesKey = "mqtt_rules";
+
+Buffer encode_mqtt_rules(const std::vector<MqttRule>& rules);
+// No bytes at all are no rules. nullopt if the bytes or a rule are malformed.
+std::optional<std::vector<MqttRule>> decode_mqtt_rules(ByteView bytes);
+
+class MqttRules final : public Part, public ProblemSource {
+  public:
+    static constexpr std::size_t kMaxProposals = 128;
+
+    MqttRules(const CoreContext& context, Responder& responder, WriteQueue& writes, Cluster& cluster,
+              const VoterManager& voters);
+
+    void on_start(const Startup& startup) override { load(startup.now); }
+    // Again after a forced quorum.
+    void load(Now now);
+    void on_register(ByteView value);
+    void on_tick(Now now) override;
+    std::uint64_t next_tick_ms() const override;
+    // mqtt_rules_differ
+    void add_problems(Now now, std::vector<HealthProblem>& all) const override;
+
+    void on_request(Now now, const ConnectionId& from, std::uint64_t correlation_id, const AddMqttRuleRequest& request);
+    void on_request(Now now, const ConnectionId& from, std::uint64_t correlation_id,
+                    const RemoveMqttRuleRequest& request);
+    void on_request(Now now, const ConnectionId& from, std::uint64_t correlation_id,
+                    const ListMqttRulesRequest& request);
+
+    // Rises with each change of the rules.
+    std::uint64_t version() const { return version_; }
+    // True if MQTT messages go to a topic of this name, as far as this node can tell.
+    bool stores_in(std::string_view topic) const;
+
+  private:
+    using Edit = std::function<Status(std::vector<MqttRule>&)>;
+    struct Proposal {
+        ConnectionId from;
+        std::uint64_t correlation_id = 0;
+        std::uint64_t deadline_ms = 0;
+        Edit edit;
+        Status status{};
+        bool has_changed = false;  // in any attempt, since a later one may find that attempt's value
+        bool is_over = false;
+    };
+
+    void apply(ByteView value);
+    void propose(Now now, const ConnectionId& from, std::uint64_t correlation_id, Edit edit);
+    static std::optional<RegisterValue> change(Proposal& proposal, const RegisterValue& current);
+    void finish(const std::shared_ptr<Proposal>& proposal);
+
+    const BrokerOptions& options_;
+    std::vector<Remark>& remarks_;
+    Responder& responder_;
+    WriteQueue& writes_;
+    Cluster& cluster_;
+    const VoterManager& voters_;
+    StoredRegister stored_;
+    std::vector<MqttRule> rules_;
+    std::uint64_t version_ = 0;
+    std::deque<std::shared_ptr<Proposal>> proposals_;  // oldest first
+};
+
+}  // namespace sedge::node

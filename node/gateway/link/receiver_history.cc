@@ -1,0 +1,121 @@
+#include "node/gateway/link/receiver_history.h"
+
+#include <algorithm>
+#include <map>
+
+namespace sedge::gateway::link {
+namespace {
+
+bool is_cursor_of(const CursorHistory& each, std::uint64_t source) {
+    return source_tag(each.topic_id, each.partition) == source;
+}
+
+bool is_cursor_of(const CursorHistory& each, const SourceName& source) {
+    return is_cursor_of(each, source.tag()) && each.mesh_id == source.mesh_id && each.partition == source.partition;
+}
+
+}  // namespace
+
+ReceiverHistory::ReceiverHistory(const OriginCursorsResponse& response) : keeps_past_(false) {
+    for (const OriginInfo& each : response.origins)
+        response_.cursors.push_back({each.mesh_id, each.topic_id, each.partition, each.cursor, each.gap_ms});
+}
+
+std::vector<EpochEnd> ReceiverHistory::epochs_of(std::uint64_t source) const {
+    std::map<Epoch, Offset> ends;
+    const auto add = [&ends](Epoch epoch, Offset end) { ends[epoch] = std::max(ends[epoch], end); };
+    for (const CursorHistory& each : response_.cursors) {
+        if (!is_cursor_of(each, source)) continue;
+        add(each.cursor.last_epoch, each.cursor.next);
+        for (const auto& [epoch, end] : each.past) add(epoch, end);
+    }
+    std::vector<EpochEnd> epochs;
+    epochs.reserve(ends.size());
+    for (const auto& [epoch, end] : ends) epochs.push_back({epoch, end});
+    return epochs;
+}
+
+bool ReceiverHistory::is_whole(std::uint64_t source) const {
+    return std::ranges::all_of(response_.cursors,
+                               [source](const auto& each) { return each.is_whole || !is_cursor_of(each, source); });
+}
+
+bool ReceiverHistory::has_cursor_of(const SourceName& source) const {
+    return std::ranges::any_of(response_.cursors, [&](const auto& each) { return is_cursor_of(each, source); });
+}
+
+std::optional<CopiedRange> ReceiverHistory::first_overlap(const CopiedRange& range) const {
+    std::optional<CopiedRange> first;
+    const auto consider = [&](const CopiedRange& known) {
+        if (known.overlaps(range) && (!first || known.first < first->first)) first = known;
+    };
+    std::ranges::for_each(response_.relayed, consider);
+    for (const CursorHistory& each : response_.cursors) {
+        if (!is_cursor_of(each, range.source)) continue;
+        consider({range.source, each.cursor.last_epoch, {}, each.cursor.next});
+        for (const auto& [epoch, end] : each.past) consider({range.source, epoch, {}, end});
+    }
+    return first;
+}
+
+// The backup ends in a known epoch, and is taken to hold the receiver's earlier ones.
+std::optional<Offset> ReceiverHistory::inherited_end(const TopicAncestors& ancestors, PartitionIndex partition) const {
+    std::optional<Offset> furthest;
+    for (const TopicAncestor& ancestor : ancestors) {
+        const std::uint64_t source = source_tag(ancestor.id, partition);
+        const std::vector<EpochEnd> known = epochs_of(source);
+        if (known.empty()) continue;
+        const EpochEnd last = ancestor.end_of(partition);
+        const auto later = std::ranges::upper_bound(known, last.epoch, {}, &EpochEnd::epoch);
+        const Offset end = later != known.begin() ? std::prev(later)->end : is_whole(source) ? Offset{} : later->end;
+        furthest = std::max(furthest.value_or(Offset{}), std::min(end, last.end));
+    }
+    return furthest;
+}
+
+const CursorHistory* ReceiverHistory::find(const SourceName& source, const TopicId& id) const {
+    const auto has_id = [&](const CursorHistory& each) { return each.topic_id == id && is_cursor_of(each, source); };
+    const auto found = std::ranges::find_if(response_.cursors, has_id);
+    return found == response_.cursors.end() ? nullptr : &*found;
+}
+
+const CursorHistory* ReceiverHistory::cursor_at(const SourceName& source, const ReadPosition& position) const {
+    const CursorHistory* best = nullptr;
+    for (const CursorHistory& each : response_.cursors) {
+        if (!is_cursor_of(each, source) || each.cursor.last_epoch != position.last_epoch ||
+            each.cursor.next > position.next)
+            continue;
+        if (best == nullptr || each.cursor.next > best->cursor.next) best = &each;
+    }
+    return best;
+}
+
+const CursorHistory* ReceiverHistory::cursor_before(std::uint64_t source, const ReadPosition& last) const {
+    const CursorHistory* best = nullptr;
+    for (const CursorHistory& each : response_.cursors) {
+        if (!is_cursor_of(each, source) || each.cursor.last_epoch > last.last_epoch || each.cursor.next > last.next)
+            continue;
+        if (best == nullptr || each.cursor.next > best->cursor.next) best = &each;
+    }
+    return best;
+}
+
+TopicId ReceiverHistory::id_for_fork(const SourceName& source, const ReadPosition& fork, Epoch epoch) const {
+    const auto can_move = [&](const CursorHistory& each) { return keeps_past_ && each.cursor.last_epoch < epoch; };
+    for (const CursorHistory& each : response_.cursors) {
+        const bool has_fork = each.cursor.last_epoch == fork.last_epoch ||
+                              std::ranges::count(each.past, fork.last_epoch, &EpochEnd::epoch) != 0;
+        if (is_cursor_of(each, source) && has_fork && can_move(each)) return each.topic_id;
+    }
+    const CursorHistory* first = find(source, source.topic_id);
+    if (first == nullptr || can_move(*first)) return source.topic_id;
+    // Two runners that see the same fork draw the same id.
+    for (std::uint32_t bits = epoch.value;; ++bits) {
+        TopicId id = source.topic_id;
+        for (std::size_t i = 0; i < sizeof bits; ++i)
+            id.bytes[id.bytes.size() - 1 - i] ^= static_cast<std::uint8_t>(bits >> 8 * i);
+        if (find(source, id) == nullptr) return id;
+    }
+}
+
+}  // namespace sedge::gateway::link

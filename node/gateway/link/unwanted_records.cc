@@ -1,0 +1,46 @@
+#include "node/gateway/link/unwanted_records.h"
+
+#include <algorithm>
+
+namespace sedge::gateway::link {
+namespace {
+
+// A restored target is another mesh than the one that it replaces, but has that one's records. The number of the
+// piece's offsets that are such echoes.
+std::uint64_t count_restored_echoes(const BatchPiece& piece, const TopicPair& pair) {
+    const auto& origin = piece.extension.origin;
+    if (!origin) return 0;
+    const BatchHeader& header = piece.header;
+    const std::uint64_t stored_ms = header.append_time_ms != 0 ? header.append_time_ms : header.max_timestamp_ms;
+    for (const TopicAncestor& ancestor : pair.target_ancestors) {
+        const bool is_its_own = origin->source != 0
+                                    ? origin->source == source_tag(ancestor.id, origin->partition)
+                                    : origin->mesh_id == ancestor.mesh_id && origin->topic == pair.target;
+        const Offset end = ancestor.end_of(origin->partition).end;
+        if (is_its_own && origin->base_offset < end) return end - origin->base_offset;
+        // What it had from others is in its backup, or their links send it again.
+        if (origin->mesh_id != ancestor.mesh_id && piece.extension.has_been_in(ancestor.mesh_id) &&
+            stored_ms < ancestor.restored_ms)
+            return header.count;
+    }
+    return 0;
+}
+
+}  // namespace
+
+PieceVerdict judge_piece(const BatchPiece& piece, const TopicPair& pair, const ReceiverHistory& history,
+                         std::uint64_t source, Offset floor) {
+    const Offset base = piece.header.base_offset;
+    std::uint64_t unwanted = std::max(floor > base ? floor - base : 0, count_restored_echoes(piece, pair));
+    std::uint64_t wanted = piece.header.count;
+    const CopiedRange here{source, piece.header.epoch, base, piece.header.end_offset()};
+    for (const CopiedRange& range : {here, piece.extension.range_at_origin(piece.header.count)}) {
+        const auto known = range.source == 0 ? std::nullopt : history.first_overlap(range);
+        if (known && known->first <= range.first) unwanted = std::max(unwanted, known->end - range.first);
+        if (known && known->first > range.first) wanted = std::min(wanted, known->first - range.first);
+    }
+    const std::uint64_t count = unwanted != 0 ? unwanted : wanted;
+    return {count < piece.header.count ? base + count : piece.next, unwanted == 0};
+}
+
+}  // namespace sedge::gateway::link

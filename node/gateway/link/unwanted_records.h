@@ -1,0 +1,22 @@
+// Decides which records of a piece its receiver must not get: it has them already, or they are older than the link's
+// start. Pure.
+#pragma once
+
+#include "node/gateway/link/receiver_history.h"
+#include "node/gateway/link/topic_pair.h"
+#include "schema/batch/piece_cutting.h"
+
+namespace sedge::gateway::link {
+
+// Of the piece's offsets below `until`.
+struct PieceVerdict {
+    Offset until;
+    bool is_wanted = true;
+};
+
+// `source` is 0 if epochs do not name the source's records. The source's offsets below `floor` are not wanted.
+// Requires a piece with records.
+PieceVerdict judge_piece(const BatchPiece& piece, const TopicPair& pair, const ReceiverHistory& history,
+                         std::uint64_t source, Offset floor);
+
+}  // namespace sedge::gateway::link

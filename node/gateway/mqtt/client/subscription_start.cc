@@ -1,0 +1,50 @@
+#include "node/gateway/mqtt/client/subscription_start.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+namespace sedge::gateway::mqtt {
+
+SubscriptionStart::Outcome SubscriptionStart::advance(const std::vector<std::string_view>& filters,
+                                                      const std::vector<std::string_view>& retaining) {
+    SessionServices& services = core_.services;
+    const Outcome open = !has_matches_ && services.context.now_ms() >= deadline_ms_ ? Outcome::late : Outcome::pending;
+    if (!retaining.empty()) services.retained.need();
+    std::vector<TopicFeed*> feeds;
+    for (const std::string_view filter : filters) services.feeds.add_feeds_of(filter, feeds);
+    if (!services.layout.is_ready() || !has_ends(feeds) || !ends_) return open;
+    if (retaining.empty()) return Outcome::found;
+    if (!cut_)
+        cut_ = std::make_shared<RetainedCut>(services.context, services.retained, std::move(feeds), ends_->offsets());
+    if (!cut_->has_synced(core_.task)) return open;
+    has_matches_ = has_matches_ || std::ranges::any_of(retaining, [this](std::string_view filter) {
+                       return may_have_retained(filter);
+                   });
+    if (!has_matches_) cut_.reset();
+    return !cut_ || cut_->is_done(core_.task) ? Outcome::found : Outcome::pending;
+}
+
+bool SubscriptionStart::has_ends(const std::vector<TopicFeed*>& feeds) {
+    const std::uint64_t version = core_.services.mesh.routes().version();
+    const auto is_queried = [this](const TopicFeed* feed) {
+        return ends_ && std::ranges::any_of(ends_->ends(), [&](const auto& each) { return each.first == feed; });
+    };
+    const bool is_outdated =
+        std::exchange(routes_version_, version) != version || !std::ranges::all_of(feeds, is_queried);
+    if (!ends_ || is_outdated || (ends_->is_done() && !ends_->is_complete())) {
+        ends_.emplace(feeds, core_.task.number());
+        cut_.reset();
+        has_matches_ = false;
+    }
+    return ends_->is_done();
+}
+
+bool SubscriptionStart::may_have_retained(std::string_view filter) const {
+    constexpr std::size_t kProbeSteps = 64;
+    std::string from;
+    std::size_t steps = kProbeSteps;
+    return core_.services.retained.next(filter, from, steps, UINT64_MAX) || steps == 0;
+}
+
+}  // namespace sedge::gateway::mqtt

@@ -1,0 +1,68 @@
+#include "node/gateway/mqtt/feed/ends_finder.h"
+
+#include <utility>
+
+namespace sedge::gateway::mqtt {
+namespace {
+
+constexpr std::uint64_t kEndsTimeoutMs = 3'000;
+
+}  // namespace
+
+std::shared_ptr<const FeedEnds> EndsFinder::request(TaskNumber waiter) {
+    if (!next_) next_ = std::make_unique<Round>();
+    next_->waiters.push_back(waiter);
+    return next_->ends;
+}
+
+void EndsFinder::poll() {
+    while (!is_idle()) {
+        if (!running_) {
+            running_ = std::move(next_);
+            running_->deadline_ms = context_.now_ms() + kEndsTimeoutMs;
+        }
+        if (!finish_round()) return;
+    }
+}
+
+bool EndsFinder::finish_round() {
+    FeedEnds& ends = *running_->ends;
+    if (std::exchange(ends.tag, topic_.tag()) != topic_.tag()) {
+        ends.offsets.clear();
+        for (Asker& each : askers_) each.call.cancel();
+    }
+    ends.offsets.resize(topic_.partitions());
+    while (askers_.size() < topic_.partitions()) askers_.emplace_back(context_.channel);
+    const bool is_complete = topic_.need() && ends.is_complete();
+    if (!is_complete && !context_.is_due(running_->deadline_ms)) {
+        for (std::uint32_t partition = 0; partition < topic_.partitions(); ++partition) {
+            if (!ends.offsets[partition]) ask(partition);
+        }
+        return false;
+    }
+    ends.is_done = true;
+    ends.done_wall_ms = context_.wall_ms();
+    for (const TaskNumber waiter : running_->waiters) context_.tasks.wake(waiter);
+    for (Asker& each : askers_) each.call.cancel();
+    running_.reset();
+    return true;
+}
+
+// The records of a restore that is under way are old, so they lie before the end.
+void EndsFinder::ask(std::uint32_t partition) {
+    Asker& asker = askers_[partition];
+    if (asker.call.is_pending() || !context_.is_due(asker.retry.due_ms())) return;
+    const auto on_reply = [this, &asker, partition, ends = running_->ends](const Reply& reply) {
+        if (const ErrorResponse* error = reply.error()) {
+            topic_.on_error(error->status.code);
+            return context_.on_failure(asker.retry, "read the topic '" + topic_.name() + "'", error->status);
+        }
+        asker.retry.on_success();
+        ends->offsets[partition] = std::max(std::get<ListOffsetsResponse>(reply.body).offset,
+                                            restored_end(topic_.ancestors(), PartitionIndex{partition}))
+                                       .value;
+    };
+    asker.call.start(topic_.end_request(partition, isolation_), on_reply);
+}
+
+}  // namespace sedge::gateway::mqtt

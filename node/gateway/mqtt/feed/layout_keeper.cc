@@ -1,0 +1,218 @@
+#include "node/gateway/mqtt/feed/layout_keeper.h"
+
+#include <algorithm>
+
+#include "node/gateway/mqtt/base/engine_limits.h"
+
+namespace sedge::gateway::mqtt {
+namespace {
+
+constexpr std::uint64_t kSwitchMs = 2'500, kSwitchAgainMs = 2'000;
+constexpr std::uint64_t kForeignSeamMs = 2'000, kSeamMarksMs = 5'000, kSeamExpiryEveryMs = 60'000;
+
+bool has_records(const TopicOffsets& ends) {
+    return std::ranges::any_of(ends.offsets, [](std::uint64_t end) { return end > 0; });
+}
+
+}  // namespace
+
+LayoutKeeper::LayoutKeeper(EngineContext& context, MeshView& mesh, SessionTable& table, MqttFeeds& feeds)
+    : EngineTask(context.tasks), context_(context), mesh_(mesh), table_(table), feeds_(feeds), call_(context.channel) {}
+
+bool LayoutKeeper::is_ready() {
+    if (needed_ms_ == kNeverMs) {
+        needed_ms_ = context_.now_ms();
+        advance();
+    }
+    return !is_paused_;
+}
+
+bool LayoutKeeper::may_write(const MappedTopic& topic) {
+    if (!is_ready() || (topic.partitions() > 1 && !checked_.contains({topic.tag(), topic.partitions()}))) return false;
+    return has_written_ = true;
+}
+
+void LayoutKeeper::on_access_changed() {
+    mesh_.on_access_changed();
+    is_paused_ = true;
+}
+
+void LayoutKeeper::advance() {
+    const bool is_paused = must_pause();
+    if (std::exchange(is_paused_, is_paused) && !is_paused) context_.tasks.wake_waiting();
+}
+
+bool LayoutKeeper::must_pause() {
+    const Routes::Rules* wanted = mesh_.wanted_rules();
+    if (wanted == nullptr) return true;
+    // Nothing is stored that a seam could separate, and a node without clients creates no topics.
+    const bool is_unused = needed_ms_ == kNeverMs && !table_.tail().is_loaded();
+    if (!std::exchange(has_rules_, true) || is_unused) mesh_.set_rules(*wanted);
+    if (is_unused) return false;
+    if (!feeds_.knows_seams() && !context_.is_due(needed_ms_ + kOutageMs)) return true;
+    if (read_version_ != mesh_.routes().version() || context_.now_ms() >= next_expiry_ms_) read_seams();
+    if (needs_seam(*wanted) || step_ != Step::idle) take_steps(*wanted);
+    if (foreign_ && (!lags_behind(*foreign_, *wanted) || context_.is_due(foreign_until_ms_))) foreign_.reset();
+    return foreign_ || (step_ != Step::idle && !is_rehearsal_);
+}
+
+// --- What is recorded ---
+
+void LayoutKeeper::read_seams() {
+    Routes& routes = mesh_.routes();
+    const std::uint64_t life_ms = std::uint64_t{context_.options.max_session_expiry_s} * 1000 + kSeamExpiryEveryMs;
+    routes.expire_before(context_.wall_ms() - std::min(context_.wall_ms(), life_ms));
+    next_expiry_ms_ = context_.now_ms() + kSeamExpiryEveryMs;
+    const Routes::StoredSeam* own = routes.last_seam_of(context_.options.node_name);
+    own_ = own != nullptr ? std::optional(*own) : std::nullopt;
+    const Routes::StoredSeam* last = routes.seams().empty() ? nullptr : &routes.seams().back();
+    if (last != nullptr && last != own && read_version_ != 0 && last->number > read_version_) {
+        foreign_ = last->seam;
+        foreign_until_ms_ = context_.now_ms() + kForeignSeamMs;
+    }
+    read_version_ = routes.version();
+}
+
+// A client that comes from the other node must not write in the old way here.
+bool LayoutKeeper::lags_behind(const Seam& foreign, const Routes::Rules& wanted) {
+    for (const TopicOffsets& ends : foreign.ends) {
+        MappedTopic* topic = mesh_.find(ends.topic);
+        if (topic == nullptr || !topic->is_known() || topic->tag() != ends.tag ||
+            topic->partitions() >= ends.offsets.size())
+            continue;
+        topic->on_error(ErrorCode::unknown_partition);
+        return true;
+    }
+    return foreign.former_rules == wanted && foreign.rules != wanted;
+}
+
+// 0 if the node's last seam does not have the topic.
+std::uint32_t LayoutKeeper::recorded_partitions(const MappedTopic& topic) const {
+    const TopicOffsets* ends = own_ ? find_offsets(own_->seam.ends, topic.name()) : nullptr;
+    return ends != nullptr && ends->tag == topic.tag() ? static_cast<std::uint32_t>(ends->offsets.size()) : 0;
+}
+
+bool LayoutKeeper::needs_seam(const Routes::Rules& wanted) {
+    const Routes::Rules& used = mesh_.routes().rules();
+    bool is_needed =
+        used != wanted || (own_ ? own_->seam.rules != used : !used.empty() || !mesh_.routes().seams().empty());
+    for (MappedTopic* topic : mesh_.topics_of(used)) {
+        if (topic->partitions() <= 1) continue;
+        const std::uint32_t recorded = recorded_partitions(*topic);
+        if (checked_.emplace(topic->tag(), topic->partitions()).second) {
+            if (recorded != 0) topic->set_written_partitions(std::min(recorded, topic->written_partitions()));
+            context_.tasks.wake_waiting();
+        }
+        is_needed = is_needed || recorded != topic->partitions() || topic->written_partitions() != recorded;
+    }
+    return is_needed;
+}
+
+// --- A switch ---
+
+void LayoutKeeper::take_steps(const Routes::Rules& wanted) {
+    if (step_ == Step::idle) {
+        if (!context_.is_due(deadline_ms_)) return;
+        step_ = Step::draining;
+        deadline_ms_ = context_.now_ms() + kSwitchMs;
+    }
+    const bool is_in_touch = table_.need() && table_.tail().in_touch_since_ms();
+    if (step_ == Step::draining && is_in_touch &&
+        (is_rehearsal_ ? !context_.is_storing_down : context_.memory.queued_bytes == 0)) {
+        step_ = Step::finding_ends;
+        listing_ = 0;
+        ends_.reset();
+    }
+    if (step_ == Step::finding_ends && find_ends(wanted)) {
+        if (!std::exchange(is_rehearsal_, false)) return write(wanted);
+        step_ = Step::draining;
+        deadline_ms_ = context_.now_ms() + kSwitchMs;
+        return wake();
+    }
+    if (step_ == Step::writing && own_ && own_->ballot == ballot_) return finish();
+    if (context_.is_due(deadline_ms_)) fail();
+}
+
+bool LayoutKeeper::find_ends(const Routes::Rules& wanted) {
+    if (ends_) return ends_->is_done() && ends_->is_complete();
+    Routes::Rules all = wanted;
+    all.insert(all.end(), mesh_.routes().rules().begin(), mesh_.routes().rules().end());
+    if (own_) all.insert(all.end(), own_->seam.rules.begin(), own_->seam.rules.end());
+    const std::vector<MappedTopic*> topics = mesh_.topics_of(all);
+    if (!mesh_.is_current(listing_)) return false;
+    std::vector<TopicFeed*> existing;
+    for (const MappedTopic* topic : topics) {
+        if (topic->exists()) existing.push_back(feeds_.find(topic->name()));
+    }
+    return ends_.emplace(existing, number(), Isolation::uncommitted).is_done();
+}
+
+// Rules that the node has used without a seam are recorded first. The batch also deletes the seams that have expired,
+// and the oldest ones beyond the limits.
+void LayoutKeeper::write(const Routes::Rules& wanted) {
+    const Routes& routes = mesh_.routes();
+    const Routes::Rules recorded = own_ ? own_->seam.rules : Routes::Rules();
+    Seam seam{context_.wall_ms(), recorded, routes.rules() != recorded ? routes.rules() : wanted,
+              ends_ ? ends_->offsets() : std::vector<TopicOffsets>()};
+    const TopicOffsets* of_default = find_offsets(seam.ends, kDefaultTopic);
+    if (!own_ && (!routes.seams().empty() || of_default == nullptr || !has_records(*of_default)))
+        seam.former_rules = routes.rules();
+    const Buffer value = encode_seam(seam);
+    BatchBuilder batch;
+    const auto add = [&](const std::string& node, const SessionBallot& ballot, std::optional<ByteView> bytes) {
+        batch.add(context_.wall_ms(), as_bytes(encode_session_key({std::string(kSeamIdPrefix) + node, ballot})), bytes);
+    };
+    ballot_ = {table_.tail().position(), ballot_.tie + 1};
+    add(context_.options.node_name, ballot_, value);
+    std::size_t count = 1, bytes = value.size();
+    for (auto each = routes.seams().rbegin(); each != routes.seams().rend(); ++each) {
+        bytes += each->bytes;
+        const bool is_spare = ++count > kMaxSeams || bytes > kMaxSeamBytes || each->has_expired;
+        const bool is_in_use = routes.has_mqtt_port(each->node) && routes.last_seam_of(each->node) == &*each;
+        if (is_spare && !is_in_use) add(each->node, each->ballot, std::nullopt);
+    }
+    ProduceRequest request;
+    request.topic = kSessionsTopic;
+    request.partition = PartitionIndex{};
+    step_ = Step::writing;
+    context_.is_due(deadline_ms_);
+    call_.start(
+        request,
+        [this](const Reply& reply) {
+            if (reply.error() != nullptr && step_ == Step::writing) deadline_ms_ = 0;
+        },
+        batch.finish());
+}
+
+void LayoutKeeper::finish() {
+    if (!own_) return;
+    const Seam& seam = own_->seam;
+    bool has_moved = seam.former_rules != seam.rules;
+    for (const TopicOffsets& ends : seam.ends) {
+        MappedTopic& topic = mesh_.follow(ends.topic);
+        has_moved = has_moved || ends.offsets.size() > 1;
+        if (topic.is_known() && topic.tag() == ends.tag)
+            topic.set_written_partitions(static_cast<std::uint32_t>(ends.offsets.size()));
+    }
+    if (has_moved && mesh_.has_peers() && std::ranges::any_of(seam.ends, has_records))
+        marks_until_ms_ = context_.now_ms() + kSeamMarksMs;
+    mesh_.set_rules(seam.rules);
+    step_ = Step::idle;
+    deadline_ms_ = 0;
+    if (const Routes::Rules* wanted = mesh_.wanted_rules(); wanted != nullptr && needs_seam(*wanted))
+        take_steps(*wanted);
+}
+
+void LayoutKeeper::fail() {
+    if (!has_written_ && own_) mesh_.set_rules(own_->seam.rules);
+    if (std::exchange(is_rehearsal_, true)) {
+        context_.environment.on_problem(
+            MqttProblem::unavailable, 0,
+            "cannot move to new rules or partitions while a topic cannot be read or written");
+    }
+    call_.cancel();
+    step_ = Step::idle;
+    context_.is_due(deadline_ms_ = context_.now_ms() + kSwitchAgainMs);
+}
+
+}  // namespace sedge::gateway::mqtt

@@ -1,0 +1,68 @@
+// Moves this node's publishes to new rules or further partitions, and stores a seam between the old and the new. Pure.
+//
+//   idle -> draining -> finding_ends -> writing -> idle
+//
+// Publishes pause meanwhile. If the mesh does not respond, they go on in the old way, and the keeper tries again.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "node/gateway/mqtt/feed/feeds.h"
+#include "node/gateway/mqtt/store/session_table.h"
+
+namespace sedge::gateway::mqtt {
+
+class LayoutKeeper final : private EngineTask {
+  public:
+    LayoutKeeper(EngineContext& context, MeshView& mesh, SessionTable& table, MqttFeeds& feeds);
+
+    // Whether the routes have the mesh's rules. A task may wait() for it, and for the following two.
+    bool has_rules() const { return has_rules_; }
+    // False while the node must not choose a topic for a message. That lasts a few seconds at most.
+    bool is_ready();
+    // The same for the partition, in a topic that is known. True says that the caller writes a message.
+    bool may_write(const MappedTopic& topic);
+    // Whether other nodes may not have read this node's last seam yet.
+    bool follows_seam() const { return context_.now_ms() < marks_until_ms_; }
+
+    void on_access_changed();
+    void poll() { advance(); }
+
+  private:
+    enum class Step : std::uint8_t { idle, draining, finding_ends, writing };
+
+    void advance() override;
+    bool must_pause();
+    void read_seams();
+    bool lags_behind(const Seam& foreign, const Routes::Rules& wanted);
+    std::uint32_t recorded_partitions(const MappedTopic& topic) const;
+    bool needs_seam(const Routes::Rules& wanted);
+    void take_steps(const Routes::Rules& wanted);
+    bool find_ends(const Routes::Rules& wanted);
+    void write(const Routes::Rules& wanted);
+    void finish();
+    void fail();
+
+    EngineContext& context_;
+    MeshView& mesh_;
+    SessionTable& table_;
+    MqttFeeds& feeds_;
+    RequestChannel::Call call_;
+    std::optional<Routes::StoredSeam> own_;  // the last one
+    std::optional<Seam> foreign_;            // a new one, while this node may not have heard of its cause
+    std::set<std::pair<std::uint64_t, std::uint32_t>> checked_;  // tags and numbers of partitions
+    std::optional<EndsQuery> ends_;
+    SessionBallot ballot_;
+    std::uint64_t read_version_ = 0, next_expiry_ms_ = 0;
+    std::uint64_t needed_ms_ = kNeverMs, deadline_ms_ = 0, foreign_until_ms_ = 0, marks_until_ms_ = 0;
+    std::uint32_t listing_ = 0;
+    Step step_ = Step::idle;
+    bool has_rules_ = false, is_paused_ = true, has_written_ = false;
+    bool is_rehearsal_ = false;  // after a failure, the steps are first tried without a pause
+};
+
+}  // namespace sedge::gateway::mqtt

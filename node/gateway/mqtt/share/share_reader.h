@@ -1,0 +1,85 @@
+// Reads a shared subscription for the slots that this node holds, and hands the records to the members here. Pure.
+//
+// Each record belongs to one of kShareSlots slots, by its offset. One reader serves them all, so that a member gets its
+// part of a partition in order.
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "node/gateway/mqtt/feed/local_relay.h"
+#include "node/gateway/mqtt/share/share_directory.h"
+
+namespace sedge::gateway::mqtt {
+
+inline constexpr std::size_t kShareSlots = 8;
+
+class ShareReader final : public EngineTask, private FeedTarget, private ShareSource {
+  public:
+    ShareReader(EngineContext& context, MqttFeeds& feeds, const LocalRelay& relay, ShareDirectory& directory,
+                std::string share);
+    ~ShareReader() override;
+
+    const std::string& share() const { return share_; }
+
+    // The slot is being claimed. Its records may be older than the others', which therefore wait a moment.
+    // `task` is woken when one of its messages is settled after stop().
+    void expect(std::size_t slot, TaskNumber task);
+    // Delivers the slot's records from the highest of these offsets on.
+    void start(std::size_t slot, std::vector<TopicOffsets> floor);
+    void stop(std::size_t slot);
+    void remove(std::size_t slot);
+
+    // Whether a member still has to acknowledge one of its messages.
+    bool is_owed(std::size_t slot) const;
+    // Whether it has moved so far since the last cursors_of() that they should be stored again.
+    bool has_moved(std::size_t slot);
+    // At its oldest unacknowledged record.
+    std::vector<TopicOffsets> cursors_of(std::size_t slot);
+
+  private:
+    enum class State : std::uint8_t { absent, expected, starting, reading, stopped };
+    struct Slot {
+        State state = State::absent;
+        TaskNumber task = 0;
+        std::vector<TopicOffsets> floor{};
+        std::uint64_t stored_progress = 0;
+        bool has_changed = false;
+    };
+    struct Unsettled {
+        RecordPlace place;
+        bool is_returned = false;
+    };
+
+    void advance() override;
+    bool offer(const MqttMessage& message, const RecordPlace& place, bool is_backlog) override;
+    void offer_relayed(const MqttMessage& message, std::string_view topic) override;
+    void on_settled(const RecordPlace& place, bool is_acknowledged) override;
+
+    bool has(State state) const;
+    bool is_holding() const;
+    void raise_floor(Slot& slot);
+    void restart();
+    bool deliver_returned();
+
+    EngineContext& context_;
+    MqttFeeds& feeds_;
+    const LocalRelay& relay_;
+    ShareDirectory& directory_;
+    const std::string share_;
+    const std::string_view filter_;  // the end of share_
+    std::array<Slot, kShareSlots> slots_;
+    std::optional<FeedReader> reader_;
+    std::deque<Unsettled> unsettled_;  // in the order of delivery
+    std::size_t returned_ = 0;
+    std::uint64_t holds_until_ms_ = 0;
+    bool has_new_floors_ = false;
+};
+
+}  // namespace sedge::gateway::mqtt

@@ -1,0 +1,44 @@
+// How stored sessions and retained messages name the topic that they refer to.
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <span>
+#include <string>
+#include <string_view>
+
+#include "schema/mqtt/session_record.h"
+#include "schema/topics/topic_ancestors.h"
+#include "schema/util/little_endian.h"
+
+namespace sedge::mqtt {
+
+// A retained message's header: "TOPIC/TAG", of the topic that has its record.
+inline constexpr std::string_view kStoredInHeader = "mqtt.stored_in";
+
+// Enough of a topic's id to notice that it was deleted and created again.
+inline std::uint64_t tag_of(const TopicId& id) { return load_le<std::uint64_t>(std::as_bytes(std::span(id.bytes)), 0); }
+
+inline std::string stored_in(std::string_view topic, std::uint64_t tag) {
+    return std::string(topic) + "/" + std::to_string(tag);
+}
+
+// The tag for offsets. It also changes when a restore fills an empty topic.
+inline std::uint64_t tag_of(const TopicId& id, std::span<const TopicAncestor> ancestors) {
+    return tag_of(id) ^ (ancestors.empty() ? 0 : tag_of(ancestors.front().id));
+}
+
+// The offset of a topic with this tag that `stored` stands for. An offset of an ancestor holds as far as the restored
+// records go. One of any other topic of that name precedes all records but the restored ones.
+inline std::uint64_t offset_in(std::uint64_t tag, const TopicAncestors& ancestors, const TopicOffsets& stored,
+                               std::uint32_t partition) {
+    const std::uint64_t offset = partition < stored.offsets.size() ? stored.offsets[partition] : 0;
+    if (stored.tag == tag) return offset;
+    for (std::span<const TopicAncestor> rest = ancestors; !rest.empty(); rest = rest.subspan(1)) {
+        if (stored.tag == tag_of(rest.front().id, rest.subspan(1)))
+            return std::min(offset, rest.front().end_of(PartitionIndex{partition}).end.value);
+    }
+    return restored_end(ancestors, PartitionIndex{partition}).value;
+}
+
+}  // namespace sedge::mqtt
