@@ -8,6 +8,7 @@
 #include "client/cli/backup/partition_backup.h"
 #include "client/cli/backup/patterns.h"
 #include "client/cli/clocks.h"
+#include "schema/topics/topic_ancestors.h"
 #include "schema/util/quantity.h"
 
 namespace sedge::cli::backup {
@@ -81,6 +82,7 @@ class BackupRun {
 
     void mark_deleted(const std::string& name);
     void read_users();
+    void read_mqtt_rules();
     std::optional<Groups> read_groups();
     std::size_t copy_for(const TopicInfo& topic);
     // Returns the topics that need another round. Both map a name to the id that the topic had before the round.
@@ -115,6 +117,7 @@ int BackupRun::run(const std::vector<TopicInfo>& topics) {
         if (copy.state == CopyState::current && matches_any(arguments_.topics, name)) wanted.emplace(name, copy.id);
     }
     if (arguments_.includes_users()) read_users();
+    if (arguments_.topics.empty()) read_mqtt_rules();
     for (int round = 0; round < kMaxBackupRounds && !wanted.empty(); ++round) wanted = copy_round(wanted);
     for (const auto& [name, id] : wanted) report_.problem("topic '" + name + "' kept changing while it was copied");
     save();
@@ -148,6 +151,14 @@ void BackupRun::read_users() {
     } else {
         report_.problem("the users are not backed up", revocations.status());
     }
+}
+
+void BackupRun::read_mqtt_rules() {
+    const auto rules = mesh_.mqtt_rules();
+    if (!rules.ok() && rules.status().code == ErrorCode::not_authorized) return;
+    if (!rules.ok()) return report_.problem("the MQTT rules are not backed up", rules.status());
+    manifest_.mqtt_rules.clear();
+    for (const MqttRule& rule : *rules) manifest_.mqtt_rules.emplace_back(rule.filter, rule.topic);
 }
 
 std::optional<BackupRun::Groups> BackupRun::read_groups() {
@@ -187,6 +198,10 @@ std::size_t BackupRun::copy_for(const TopicInfo& topic) {
     const std::size_t replicas = (first.moving_to.empty() ? first.replicas : first.moving_to).size();
     copy.replicas = static_cast<std::uint32_t>(std::clamp<std::size_t>(replicas, 1, limits::kMaxReplicas));
     copy.config = topic.config;
+    if (const auto readable = admin_.describe_topic_for(Operation::read, topic.name); readable.ok()) {
+        const TopicAncestors ancestors = ancestors_of(*readable);
+        copy.restored_from = ancestors.empty() ? "" : format_ancestors(ancestors);
+    }
     copy.state = CopyState::current;
     copy.partitions.resize(std::max(copy.partitions.size(), topic.partitions.size()));
     return newest->second;

@@ -93,6 +93,8 @@ BatchExtension advanced_by(BatchExtension extension, std::uint64_t offsets) {
 bool continues_run(const BatchRun& run, const BatchHeader& header, const BatchExtension& extension) {
     BatchExtension expected = advanced_by(run.extension, header.base_offset - run.base);
     if (expected.step && extension.step) {
+        if (expected.step->to.last_epoch != extension.step->to.last_epoch)
+            return false;  // the cursor's past needs each epoch's end
         expected.step->from = expected.step->to;
         expected.step->to = extension.step->to;
     }

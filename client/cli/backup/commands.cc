@@ -13,7 +13,8 @@ constexpr const char* kBackupNotes =
 
 constexpr const char* kRestoreNotes =
     "The topics must be missing or empty. The whole backup is verified before anything changes. To finish an "
-    "interrupted restore, run the same command again. Start producers and consumers only when it has finished.";
+    "interrupted restore, run the same command again. MQTT devices may be connected; other writers wait until their "
+    "topic is restored.";
 
 void add_selection_options(CLI::App& command, Arguments& arguments) {
     command.add_option("directory", arguments.directory, "The backup's directory")->type_name("DIR")->required();
@@ -61,6 +62,10 @@ void add_backup_commands(CLI::App& app, Context& context) {
         ->type_name("KEY=VALUE");
     load->add_flag("--unfinished", arguments->accepts_unfinished,
                    "Also restore topics that no backup run has finished, as far as they were copied");
+    load->add_option("--as", arguments->as,
+                     "Restore under other names, such as 'old.{topic}', and without groups, users and MQTT's state")
+        ->type_name("TEMPLATE");
+    load->add_flag("--skip-occupied", arguments->skips_occupied, "Leave out the topics that have records already");
     run(load, context, arguments, restore);
 }
 

@@ -30,12 +30,14 @@ struct Arguments {
     std::optional<std::uint32_t> replicas{};
     std::vector<std::string> config{};  // "key=value"
     bool accepts_unfinished = false;
+    std::optional<std::string> as{};  // a template with "{topic}"
+    bool skips_occupied = false;
 
-    bool includes_users() const { return wants_users || (!skips_users && topics.empty() && copies.empty()); }
+    bool includes_users() const { return wants_users || (!skips_users && !as && topics.empty() && copies.empty()); }
 };
 
 int back_up(const Context& context, const Arguments& arguments);
 int verify(const Context& context, const Arguments& arguments);
-int restore(const Context& context, const Arguments& arguments);
+int restore(const Context& context, const Arguments& given);
 
 }  // namespace sedge::cli::backup

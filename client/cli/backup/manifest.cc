@@ -90,13 +90,13 @@ bool is_sound_manifest(const Manifest& manifest) {
     std::set<std::string_view> names;
     const auto is_sound_copy = [&](const TopicCopy& copy) {
         return check_topic_name(copy.name).ok() && copy.name != kGroupsTopic &&
-               copy.config.size() <= kMaxCopyConfigKeys && has_utf8_texts(copy.config) && copy.replicas >= 1 &&
-               copy.replicas <= limits::kMaxReplicas && !copy.partitions.empty() &&
-               copy.partitions.size() <= limits::kMaxPartitionsPerTopic &&
+               copy.config.size() <= kMaxCopyConfigKeys && has_utf8_texts(copy.config) &&
+               is_utf8(as_bytes(copy.restored_from)) && copy.replicas >= 1 && copy.replicas <= limits::kMaxReplicas &&
+               !copy.partitions.empty() && copy.partitions.size() <= limits::kMaxPartitionsPerTopic &&
                std::ranges::all_of(copy.partitions, is_sound_partition) &&
                (copy.state == CopyState::replaced || names.insert(copy.name).second);
     };
-    return !manifest.mesh_id.empty() && is_utf8(as_bytes(manifest.mesh_id)) &&
+    return !manifest.mesh_id.empty() && is_utf8(as_bytes(manifest.mesh_id)) && has_utf8_texts(manifest.mqtt_rules) &&
            std::ranges::all_of(manifest.copies, is_sound_copy) && manifest.users.size() <= limits::kMaxUsers &&
            std::ranges::all_of(manifest.users, is_sound_user);
 }
@@ -122,6 +122,8 @@ bool read_copy_state(codec::FieldReader& reader, TopicCopy& copy) {
     return found != kCopyStateNames.end();
 }
 
+bool was_restored(const TopicCopy& copy) { return !copy.restored_from.empty(); }
+bool has_mqtt_rules(const Manifest& manifest) { return !manifest.mqtt_rules.empty(); }
 bool has_revocations(const Manifest& manifest) { return !manifest.revocations.empty(); }
 void write_revocations(MsgpackWriter& writer, const Manifest& manifest) {
     writer.array(static_cast<std::uint32_t>(manifest.revocations.size()));
@@ -173,6 +175,7 @@ constexpr auto kFields<backup::TopicCopy> =
           always("config", &backup::TopicCopy::config),
           ComputedField<backup::TopicCopy>{"state", backup::write_copy_state, backup::read_copy_state},
           always("finished_ms", &backup::TopicCopy::finished_ms),
+          always("restored_from", &backup::TopicCopy::restored_from).only_if(backup::was_restored),
           required("partitions", &backup::TopicCopy::partitions)};
 
 template <>
@@ -180,7 +183,8 @@ constexpr auto kFields<backup::Manifest> =
     Table{always("mesh_id", &backup::Manifest::mesh_id), always("copies", &backup::Manifest::copies),
           always("users", &backup::Manifest::users),
           ComputedField<backup::Manifest>{"revocations", backup::write_revocations, backup::read_revocations,
-                                          backup::has_revocations}};
+                                          backup::has_revocations},
+          always("mqtt_rules", &backup::Manifest::mqtt_rules).only_if(backup::has_mqtt_rules)};
 
 }  // namespace sedge::codec
 

@@ -76,6 +76,7 @@ struct TopicCopy {
     CopyState state = CopyState::current;
     std::uint64_t finished_ms = 0;  // the start of the last run that copied all partitions; 0: none has
     std::vector<PartitionCopy> partitions{};
+    std::string restored_from{};  // see topic_ancestors.h
     bool operator==(const TopicCopy&) const = default;
 
     std::uint64_t records() const;
@@ -86,7 +87,8 @@ struct Manifest {
     std::string mesh_id;
     std::vector<TopicCopy> copies{};  // only grows; people and file names count them from 1
     std::vector<UserInfo> users{};
-    std::vector<Revocation> revocations{};  // of client certificates
+    std::vector<Revocation> revocations{};                          // of client certificates
+    std::vector<std::pair<std::string, std::string>> mqtt_rules{};  // filters and topics
     bool operator==(const Manifest&) const = default;
 };
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <thread>
 
+#include "client/cli/backup/batches.h"
 #include "client/cli/clocks.h"
 
 namespace sedge::cli::backup {
@@ -139,6 +140,38 @@ Result<std::vector<Revocation>> MeshCalls::revocations() {
         std::ranges::move(page.revocations, std::back_inserter(all));
     }
     return all;
+}
+
+Result<std::vector<MqttRule>> MeshCalls::mqtt_rules() {
+    Reply reply = call({}, ListMqttRulesRequest{});
+    if (reply.status.code == ErrorCode::unknown_api || reply.status.code == ErrorCode::unsupported_version)
+        return std::vector<MqttRule>();
+    if (!reply.status.ok()) return reply.status;
+    return std::move(std::get<MqttRulesResponse>(reply.body).rules);
+}
+
+Status MeshCalls::read_to_end(const PartitionAddress& to, Offset& position,
+                              const std::function<void(const RecordView&)>& on_record) {
+    const auto end = offset_of(to, ListOffsetsRequest::At::end);
+    if (!end.ok()) return end.status();
+    while (position < *end) {
+        const Reply reply = fetch(to, position, limits::kDefaultBatchBytes, kLongestRetryPauseMs);
+        if (const auto next = next_offset_of(reply); next && *next > position) {
+            position = *next;
+            continue;
+        }
+        const auto batches = reply.status.ok() ? batches_in(reply.frames) : reply.status;
+        if (!batches.ok()) return batches.status();
+        for (const FetchedBatch& batch : *batches) {
+            Status status = for_each_record(batch.bytes, [&](Offset offset, const RecordView& record) {
+                if (offset >= position) on_record(record);
+                return true;
+            });
+            if (!status.ok()) return status;
+            position = std::max(position, batch.header.end_offset());
+        }
+    }
+    return {};
 }
 
 }  // namespace sedge::cli::backup

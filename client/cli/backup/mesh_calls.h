@@ -2,11 +2,13 @@
 #pragma once
 
 #include <atomic>
+#include <functional>
 #include <mutex>
 #include <vector>
 
 #include "client/cli/context.h"
 #include "client/net/connection.h"
+#include "schema/record_batch.h"
 
 namespace sedge::cli::backup {
 
@@ -44,6 +46,11 @@ class MeshCalls final : private Connection::Worker {
     Result<std::vector<UserInfo>> users_with_passwords();
     // Likewise the revocations of client certificates.
     Result<std::vector<Revocation>> revocations();
+    // Likewise the mesh's MQTT rules.
+    Result<std::vector<MqttRule>> mqtt_rules();
+    // Reads the committed records from `position` to the partition's end, and moves `position` there.
+    Status read_to_end(const PartitionAddress& to, Offset& position,
+                       const std::function<void(const RecordView&)>& on_record);
 
   private:
     struct Attempt {

@@ -1,12 +1,14 @@
-// `sedge restore`: checks everything, then restores topics, records, groups and users, in this order.
+// `sedge restore`: checks everything, then restores topics, records, groups, users and MQTT's state, in this order.
 //
 // The topics get their own settings last. Until then restoring_config() marks them, so a later run can continue.
 #include <algorithm>
 
+#include "client/cli/backup/mqtt_restore.h"
 #include "client/cli/backup/partition_restore.h"
 #include "client/cli/backup/restore_plan.h"
 #include "client/cli/backup/verification.h"
 #include "client/consume/commit_size.h"
+#include "schema/topics/topic_ancestors.h"
 #include "schema/util/quantity.h"
 
 namespace sedge::cli::backup {
@@ -45,6 +47,7 @@ class RestoreRun {
     void restore_groups();
     void restore_revocations();
     void restore_users();
+    void restore_mqtt(bool with_rules);
     void finish_topics();
 
   private:
@@ -85,7 +88,9 @@ Status RestoreRun::prepare(TopicPlan& topic) {
                           : admin_.alter_topic(copy.name, topic.config);
     if (!made.ok()) return made.status();
     topic.id = made->id;
-    const auto marked = admin_.alter_topic(copy.name, restoring_config(manifest_, topic.copy));
+    TopicConfig config = restoring_config(manifest_, topic.copy);
+    if (!topic.restored_from.empty()) config.emplace_back(kRestoredFrom, topic.restored_from);
+    const auto marked = admin_.alter_topic(copy.name, config);
     return marked.ok() ? Status{} : marked.status();
 }
 
@@ -193,6 +198,16 @@ Status RestoreRun::restore_user(const UserInfo& user) {
     return result.ok() ? Status{} : result.status();
 }
 
+void RestoreRun::restore_mqtt(bool with_rules) {
+    MqttRestore mqtt(directory_, manifest_, admin_, mesh_);
+    if (const Status status = with_rules ? mqtt.restore_rules() : Status{}; !status.ok())
+        return report_.problem("the MQTT rules are not restored", status);
+    for (const TopicPlan& topic : plan_.mqtt_state) {
+        const Status status = mqtt.restore_state(topic.copy, topic.replicas);
+        if (!status.ok()) report_.problem("topic '" + manifest_.copies[topic.copy].name + "' is not restored", status);
+    }
+}
+
 void RestoreRun::finish_topics() {
     ParallelWork work(context_, "configuring", "topics");
     work.run(plan_.topics.size(), [&](std::size_t i) {
@@ -214,13 +229,18 @@ int refuse_restore(const Context& context, const Admin& admin, const Status& sta
 
 }  // namespace
 
-int restore(const Context& context, const Arguments& arguments) {
+int restore(const Context& context, const Arguments& given) {
+    Arguments arguments = given;
+    arguments.skips_groups = given.skips_groups || given.as;
     Directory directory;
-    const auto manifest = directory.open(arguments.directory, Directory::Access::read);
+    auto manifest = directory.open(arguments.directory, Directory::Access::read);
     if (!manifest.ok()) return refuse("restore", manifest.status());
     Report report;
-    const auto copies = select_copies(*manifest, arguments, report);
+    auto copies = select_copies(*manifest, arguments, report);
     if (!copies.ok()) return refuse("restore", copies.status());
+    if (const Status status = given.as ? rename_copies(manifest.value(), copies.value(), *given.as) : Status{};
+        !status.ok())
+        return refuse("restore", status);
 
     const auto cluster = first_contact(context);
     if (!cluster.ok()) return report_failure(context, "cannot restore", cluster.status());
@@ -229,6 +249,9 @@ int restore(const Context& context, const Arguments& arguments) {
     RestorePlanner planner(arguments, directory, *manifest, admin, mesh, report);
     auto plan = planner.plan(*copies, *cluster);
     if (!plan.ok()) return refuse_restore(context, admin, plan.status());
+    std::erase_if(copies.value(), [&](std::size_t copy) {
+        return !is_mqtt_state(manifest->copies[copy]) && std::ranges::count(plan->topics, copy, &TopicPlan::copy) == 0;
+    });
     const Verification verified = verify_copies(context, directory, *manifest, *copies);
     for (const std::string& line : verified.damage) refuse("restore", {ErrorCode::damaged, line});
     if (!verified.damage.empty()) return kRefused;
@@ -246,6 +269,7 @@ int restore(const Context& context, const Arguments& arguments) {
     // No user must exist before its old certificates are void.
     if (!report.has_problems() && arguments.includes_users()) run.restore_revocations();
     if (!report.has_problems()) run.restore_users();
+    if (!report.has_problems()) run.restore_mqtt(!given.as && given.topics.empty() && given.copies.empty());
     if (!report.has_problems()) run.finish_topics();
     if (report.has_problems()) report.problem("the restore is unfinished; run the same command again to continue it");
     Manifest shown = *manifest;

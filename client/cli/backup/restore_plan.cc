@@ -3,10 +3,13 @@
 #include <algorithm>
 #include <set>
 
+#include "client/cli/backup/mqtt_restore.h"
 #include "client/cli/backup/partition_restore.h"
 #include "client/cli/backup/patterns.h"
+#include "client/cli/clocks.h"
 #include "client/cli/parse.h"
 #include "schema/batch/crc32c.h"
+#include "schema/topics/topic_ancestors.h"
 #include "schema/topics/topic_settings.h"
 #include "schema/util/quantity.h"
 
@@ -104,6 +107,21 @@ Result<std::vector<std::size_t>> select_copies(const Manifest& manifest, const A
     return copies;
 }
 
+Status rename_copies(Manifest& manifest, std::vector<std::size_t>& copies, std::string_view as) {
+    constexpr std::string_view kPlaceholder = "{topic}";
+    std::erase_if(copies, [&](std::size_t copy) { return is_mqtt_state(manifest.copies[copy]); });
+    const std::size_t at = as.find(kPlaceholder);
+    if (at == std::string_view::npos && copies.size() > 1)
+        return conflict("--as needs {topic} for more than one topic, such as 'old.{topic}'");
+    for (const std::size_t copy : copies) {
+        std::string& name = manifest.copies[copy].name;
+        name = at == std::string_view::npos ? std::string(as) : std::string(as).replace(at, kPlaceholder.size(), name);
+        if (const Status status = check_topic_name(name); !status.ok()) return conflict("--as: " + status.message);
+        if (name.starts_with("__")) return conflict("--as: names that begin with '__' are the mesh's own");
+    }
+    return {};
+}
+
 Result<RestorePlan> RestorePlanner::plan(const std::vector<std::size_t>& copies, const ClusterInfoResponse& cluster) {
     for (const NodeInfo& node : cluster.nodes) {
         // Release 0.1 would ignore the offset that a produce request names.
@@ -111,12 +129,27 @@ Result<RestorePlan> RestorePlanner::plan(const std::vector<std::size_t>& copies,
             return conflict("node '" + node.name + "' is too old for a restore; upgrade all nodes first");
     }
     const auto nodes = static_cast<std::uint32_t>(std::ranges::count_if(cluster.nodes, takes_replicas));
-    auto topics = plan_topics(copies, nodes);
+    std::vector<std::size_t> plain;
+    std::vector<TopicPlan> mqtt_state;
+    for (const std::size_t copy : copies) {
+        if (!is_mqtt_state(manifest_.copies[copy])) {
+            plain.push_back(copy);
+        } else if (Status status = choose_replicas(mqtt_state.emplace_back(TopicPlan{copy}), nodes); !status.ok()) {
+            return status;
+        }
+    }
+    auto topics = plan_topics(plain, nodes);
     if (!topics.ok()) return topics.status();
+    const bool has_old_node = std::ranges::any_of(cluster.nodes, [](const NodeInfo& node) {
+        return node.state != "left" && (node.version.empty() || node.version.starts_with("sedge 0.2."));
+    });
+    for (TopicPlan& topic : topics.value()) {
+        if (!has_old_node && !arguments_.as) name_ancestors(topic);
+    }
     if (Status status = arguments_.skips_groups ? Status{} : check_groups(*topics); !status.ok()) return status;
     auto users = plan_users();
     if (!users.ok()) return users.status();
-    return RestorePlan{std::move(topics).value(), std::move(users).value()};
+    return RestorePlan{std::move(topics).value(), std::move(mqtt_state), std::move(users).value()};
 }
 
 // --- Topics ---
@@ -133,9 +166,15 @@ Result<std::vector<TopicPlan>> RestorePlanner::plan_topics(const std::vector<std
         existing.push_back(described.ok() ? std::optional(std::move(described).value()) : std::nullopt);
     }
     std::vector<TopicPlan> topics;
-    for (const std::optional<TopicInfo>& there : existing) {
-        TopicPlan& topic = topics.emplace_back(TopicPlan{copies[topics.size()]});
+    for (std::size_t i = 0; i < copies.size(); ++i) {
+        const std::optional<TopicInfo>& there = existing[i];
+        TopicPlan& topic = topics.emplace_back(TopicPlan{copies[i]});
         Status status = there ? find_stage(topic, *there, is_resumed) : choose_replicas(topic, nodes);
+        if (arguments_.skips_occupied && status.code == ErrorCode::topic_exists) {
+            report_.note(topic_text(manifest_.copies[topic.copy]) + " is occupied, and is left out");
+            topics.pop_back();
+            continue;
+        }
         if (status.ok()) status = choose_config(topic);
         if (!status.ok()) return status;
     }
@@ -144,7 +183,9 @@ Result<std::vector<TopicPlan>> RestorePlanner::plan_topics(const std::vector<std
 
 Status RestorePlanner::find_stage(TopicPlan& topic, const TopicInfo& existing, bool is_resumed) {
     const TopicCopy& copy = manifest_.copies[topic.copy];
-    const std::string advice = "; delete it with `sedge topic delete " + copy.name + "`, or choose others with --topic";
+    const std::string advice =
+        "; delete it with `sedge topic delete " + copy.name +
+        "`, or choose others with --topic. --as 'old.{topic}' restores beside it, and --skip-occupied leaves it out";
     const auto has_records = [](const PartitionInfo& partition) { return partition.start < partition.end; };
     Status occupied{ErrorCode::topic_exists, topic_text(copy) + " already has records" + advice};
     topic.stage = is_marked(existing, manifest_, topic.copy)              ? Stage::begun
@@ -220,6 +261,21 @@ Status RestorePlanner::choose_config(TopicPlan& topic) {
     }
     topic.config.assign(config.begin(), config.end());
     return {};
+}
+
+// The oldest ancestors go first if the list is too long.
+void RestorePlanner::name_ancestors(TopicPlan& topic) {
+    const TopicCopy& copy = manifest_.copies[topic.copy];
+    TopicAncestors ancestors{{manifest_.mesh_id, copy.id, unix_time_ms()}};
+    for (const PartitionCopy& partition : copy.partitions)
+        ancestors.front().ends.push_back({partition.last_epoch, partition.end});
+    const TopicAncestors older = parse_ancestors(copy.restored_from).value_or(TopicAncestors());
+    ancestors.insert(ancestors.end(), older.begin(), older.end());
+    while (!ancestors.empty() && !parse_ancestors(format_ancestors(ancestors))) ancestors.pop_back();
+    if (ancestors.empty())
+        return report_.note(topic_text(copy) +
+                            " has too many partitions to remember its past, so a link copies it anew");
+    topic.restored_from = format_ancestors(ancestors);
 }
 
 Status RestorePlanner::check_retention(const TopicPlan& topic, std::uint64_t largest_batch_bytes) const {

@@ -24,12 +24,14 @@ struct TopicPlan {
     Stage stage = Stage::missing;
     TopicId id{};  // in the mesh, once the topic exists
     std::uint32_t replicas = 1;
-    TopicConfig config{};  // for when the topic is restored
+    TopicConfig config{};         // for when the topic is restored
+    std::string restored_from{};  // empty: links and MQTT sessions take it for a new topic
 };
 
 struct RestorePlan {
     std::vector<TopicPlan> topics;
-    std::vector<UserInfo> users;  // as they are to become; without the permissions that the mesh has already
+    std::vector<TopicPlan> mqtt_state;  // merged into what the mesh has
+    std::vector<UserInfo> users;        // as they are to become; without the permissions that the mesh has already
 };
 
 // The settings of a topic while it is restored: nothing expires or is compacted, every batch fits, and an
@@ -45,6 +47,9 @@ std::map<std::string, std::vector<CommittedOffset>> group_offsets_of(const Topic
 
 // The copies that the arguments name, by index and in the order of their topics' names.
 Result<std::vector<std::size_t>> select_copies(const Manifest& manifest, const Arguments& arguments, Report& report);
+
+// Gives the selected copies the names that `as` makes of theirs, and leaves out MQTT's state.
+Status rename_copies(Manifest& manifest, std::vector<std::size_t>& copies, std::string_view as);
 
 class RestorePlanner {
   public:
@@ -66,6 +71,7 @@ class RestorePlanner {
     Status find_stage(TopicPlan& topic, const TopicInfo& existing, bool is_resumed);
     Status choose_replicas(TopicPlan& topic, std::uint32_t nodes);
     Status choose_config(TopicPlan& topic);
+    void name_ancestors(TopicPlan& topic);
     Status check_groups(const std::vector<TopicPlan>& topics);
     Result<std::vector<UserInfo>> plan_users();
 

@@ -1,0 +1,127 @@
+#include "client/cli/backup/mqtt_restore.h"
+
+#include <algorithm>
+
+#include "client/cli/backup/record_files.h"
+#include "schema/mqtt/packed_record.h"
+#include "schema/mqtt/session_rows.h"
+#include "schema/mqtt/topic_names.h"
+#include "schema/mqtt/topic_tags.h"
+#include "schema/topics/mqtt_topics.h"
+
+namespace sedge::cli::backup {
+namespace {
+
+constexpr std::size_t kMqttMergeBatchBytes = 256U << 10U;
+constexpr int kMaxMqttMergeRaces = 200;
+
+}  // namespace
+
+bool is_mqtt_state(const TopicCopy& copy) { return copy.name == kMqttSessionsTopic || copy.name == kMqttRetainedTopic; }
+
+Status MqttRestore::restore_rules() {
+    if (manifest_.mqtt_rules.empty()) return {};
+    const auto present = mesh_.mqtt_rules();
+    if (!present.ok()) return present.status();
+    for (const auto& [filter, topic] : manifest_.mqtt_rules) {
+        if (std::ranges::count(*present, filter, &MqttRule::filter) > 0) continue;
+        if (Status status = mesh_.call({}, AddMqttRuleRequest{filter, topic}).status; !status.ok()) return status;
+    }
+    return {};
+}
+
+Status MqttRestore::restore_state(std::size_t copy, std::uint32_t replicas) {
+    const PartitionAddress to{manifest_.copies[copy].name, {}};
+    if (!admin_.describe_topic(to.topic).ok()) {
+        const auto made =
+            admin_.create_topic({to.topic, 1, replicas, {kMqttTopicSettings.begin(), kMqttTopicSettings.end()}});
+        if (!made.ok() && made.status().code != ErrorCode::topic_exists) return made.status();
+    }
+    return to.topic == kMqttSessionsTopic ? restore_sessions(copy, to) : restore_retained(copy, to);
+}
+
+Status MqttRestore::read(std::size_t copy, const std::function<void(const RecordView&)>& on_record) const {
+    const PartitionCopy& partition = manifest_.copies[copy].partitions.front();
+    RecordReader reader(directory_, {copy, {}}, partition, partition.start);
+    for (;;) {
+        const auto batch = reader.next();
+        if (!batch.ok()) return batch.status();
+        if (batch->empty()) return {};
+        Status status = for_each_record(*batch, [&](Offset /*offset*/, const RecordView& record) {
+            on_record(record);
+            return true;
+        });
+        if (!status.ok()) return status;
+    }
+}
+
+Status MqttRestore::append(const PartitionAddress& to, BatchBuilder& batch, std::optional<Offset> at) {
+    if (batch.empty()) return {};
+    ProduceRequest request;
+    request.topic = to.topic;
+    request.partition = to.partition;
+    request.at_offset = at;
+    return mesh_.call(to, request, SharedBytes::take(batch.finish())).status;
+}
+
+// Each session gets the lowest ballot, so a device that has connected meanwhile keeps its present one.
+Status MqttRestore::restore_sessions(std::size_t copy, const PartitionAddress& to) {
+    mqtt::SessionRows rows;
+    Status status = read(copy, [&](const RecordView& record) {
+        const auto key = mqtt::decode_session_key(as_text(record.key.value_or(ByteView())));
+        if (key && !key->id.starts_with(mqtt::kSeamIdPrefix)) rows.apply(*key, record.value);
+    });
+    BatchBuilder batch;
+    for (auto each = rows.sessions().begin(); status.ok() && each != rows.sessions().end(); ++each) {
+        const auto state = rows.state(each->first);
+        if (!state) continue;
+        const mqtt::SessionHeader header = rows.state_row(each->first)->header();
+        const Buffer value = mqtt::encode_session(header.node, header.incarnation, header.user, &*state);
+        if (batch.size_bytes() + value.size() > kMqttMergeBatchBytes) status = append(to, batch, std::nullopt);
+        batch.add(manifest_.copies[copy].finished_ms, as_bytes(mqtt::encode_session_key({each->first, {}})),
+                  ByteView(value));
+    }
+    return status.ok() ? append(to, batch, std::nullopt) : status;
+}
+
+// A message ends with the topic that it names, and the restore has given that another id.
+void MqttRestore::name_new_topic(RecordView& record) {
+    const auto header = std::ranges::find(record.headers, mqtt::kStoredInHeader, &RecordHeader::name);
+    if (header == record.headers.end()) return;
+    const std::string topic(as_text(header->value).substr(0, as_text(header->value).find('/')));
+    const auto [place, is_new] = places_.try_emplace(topic);
+    if (is_new) {
+        if (const auto found = admin_.describe_topic(topic); found.ok())
+            place->second = mqtt::stored_in(topic, mqtt::tag_of(found->id));
+    }
+    header->value = as_bytes(place->second);
+    if (place->second.empty()) record.headers.erase(header);
+}
+
+// Each batch is appended only where the topic was read to, so it replaces no newer message.
+Status MqttRestore::restore_retained(std::size_t copy, const PartitionAddress& to) {
+    std::map<std::string, Buffer, std::less<>> messages;
+    const auto name_of = [](const RecordView& record) { return std::string(as_text(record.key.value_or(ByteView()))); };
+    const auto forget = [&](const RecordView& record) { messages.erase(name_of(record)); };
+    Status status = read(copy, [&](const RecordView& record) {
+        forget(record);
+        if (record.value && mqtt::is_topic_name(name_of(record)))
+            messages.emplace(name_of(record), mqtt::pack_record(record));
+    });
+    Offset position;
+    for (int races = 0; status.ok() && !messages.empty();) {
+        status = mesh_.read_to_end(to, position, forget);
+        BatchBuilder batch;
+        for (const auto& [name, packed] : messages) {
+            if (!batch.empty() && batch.size_bytes() + packed.size() > kMqttMergeBatchBytes) break;
+            RecordView record = mqtt::unpack_record(packed).value_or(RecordView());
+            name_new_topic(record);
+            batch.add(record.timestamp_ms, as_bytes(name), record.value, record.headers);
+        }
+        if (status.ok()) status = append(to, batch, position);
+        if (status.code == ErrorCode::offset_out_of_range && ++races < kMaxMqttMergeRaces) status = {};
+    }
+    return status;
+}
+
+}  // namespace sedge::cli::backup

@@ -1,0 +1,37 @@
+// Merges a backup's MQTT sessions, retained messages and rules into a mesh, whose devices may be connected already.
+// What the mesh has is newer, and stays.
+#pragma once
+
+#include <cstddef>
+
+#include "client/cli/backup/directory.h"
+#include "client/cli/backup/mesh_calls.h"
+
+namespace sedge::cli::backup {
+
+bool is_mqtt_state(const TopicCopy& copy);
+
+class MqttRestore {
+  public:
+    MqttRestore(const Directory& directory, const Manifest& manifest, Admin& admin, MeshCalls& mesh)
+        : directory_(directory), manifest_(manifest), admin_(admin), mesh_(mesh) {}
+
+    Status restore_rules();
+    // Requires is_mqtt_state(), and that the topics of the messages are restored. `replicas` is for a missing topic.
+    Status restore_state(std::size_t copy, std::uint32_t replicas);
+
+  private:
+    Status read(std::size_t copy, const std::function<void(const RecordView&)>& on_record) const;
+    Status append(const PartitionAddress& to, BatchBuilder& batch, std::optional<Offset> at);
+    Status restore_sessions(std::size_t copy, const PartitionAddress& to);
+    Status restore_retained(std::size_t copy, const PartitionAddress& to);
+    void name_new_topic(RecordView& record);
+
+    const Directory& directory_;
+    const Manifest& manifest_;
+    Admin& admin_;
+    MeshCalls& mesh_;
+    std::map<std::string, std::string, std::less<>> places_;  // by topic; see kStoredInHeader
+};
+
+}  // namespace sedge::cli::backup
