@@ -11,6 +11,7 @@
 #include "client/bench/bench.h"
 #include "client/cli/backup/commands.h"
 #include "client/cli/commands.h"
+#include "client/cli/mqtt/commands.h"
 #include "client/cli/output/complaint.h"
 #include "client/cli/completion/command.h"
 #include "client/cli/context.h"
@@ -113,6 +114,7 @@ int run(int argc, char** argv) {
     add_group_commands(app, context);
     add_transaction_commands(app, context);
     add_link_commands(app, context);
+    add_mqtt_commands(app, context);
     add_cluster_commands(app, context);
     add_scaling_commands(app, context);
     add_security_commands(app, context);

@@ -34,6 +34,9 @@ void add_link_create_options(CLI::App& command, LinkArguments& arguments) {
                     "A topic's name at the receiver, with {topic}, {link} and {mesh}, such as 'oslo.{topic}' "
                     "(default: the same name)")
         ->type_name("TEMPLATE");
+    command.add_option("--from", arguments.from, "Where to begin in a partition that the receiver has nothing of")
+        ->type_name("beginning|end|TIME")
+        ->capture_default_str();
     add_link_rate(command, arguments);
     add_list("--priority", arguments.priorities, "N",
              "0 to 1000; higher ones go first, also across links (default: 0). PATTERN=N sets it for some topics");

@@ -24,6 +24,7 @@ struct LinkArguments {
     std::vector<std::string> push;
     std::vector<std::string> pull;
     std::optional<std::string> as;
+    std::string from = "beginning";
     std::vector<std::string> priorities;  // "N" or "PATTERN=N"
     bool keep_until_sent = false;
     std::string compression = "zstd";

@@ -1,3 +1,4 @@
+#include <algorithm>
 #include <chrono>
 #include <thread>
 #include <utility>
@@ -9,6 +10,7 @@
 #include "client/cli/output/output.h"
 #include "client/cli/parse.h"
 #include "schema/text/link_json.h"
+#include "schema/text/parse_time.h"
 #include "schema/util/quantity.h"
 
 namespace sedge::cli {
@@ -48,6 +50,16 @@ Status read_link_priorities(const std::vector<std::string>& given, LinkDefinitio
     return {};
 }
 
+Status read_link_start(std::string_view from, LinkDefinition& link) {
+    link.from_end = from == "end" || from == "latest";
+    if (link.from_end || from == "beginning" || from == "earliest") return {};
+    const auto time_ms = parse_time(from.substr(from.starts_with('@') ? 1 : 0), unix_time_ms());
+    if (!time_ms.ok())
+        return {ErrorCode::invalid_config, "--from takes beginning, end or a time: " + time_ms.status().message};
+    link.from_ms = std::max<std::uint64_t>(*time_ms, 1);
+    return {};
+}
+
 Result<LinkDefinition> link_of(const LinkArguments& arguments) {
     if (arguments.push.empty() && arguments.pull.empty())
         return Status{ErrorCode::invalid_config, "say what to copy: --push PATTERN, --pull PATTERN, or both"};
@@ -67,6 +79,7 @@ Result<LinkDefinition> link_of(const LinkArguments& arguments) {
         if (remote.starts_with(kScheme)) remote.erase(0, kScheme.size());
     }
     Status status = read_link_priorities(arguments.priorities, link);
+    if (status.ok()) status = read_link_start(arguments.from, link);
     if (status.ok()) status = check_link(link);
     if (!status.ok()) return status;
     return link;

@@ -83,6 +83,8 @@ void add_link_definition_lines(const LinkInfo& info, LinkLines& lines) {
     if (!link.push.empty()) lines.emplace_back("push", join(link.push));
     if (!link.pull.empty()) lines.emplace_back("pull", join(link.pull));
     if (!link.as.empty()) lines.emplace_back("as", link.as);
+    if (link.from_end || link.from_ms != 0)
+        lines.emplace_back("from", link.from_end ? "end" : "@" + std::to_string(link.from_ms));
     lines.emplace_back("rate limit", link.rate == 0 ? "-" : format_size_bytes(link.rate) + "/s");
     lines.emplace_back("priority", link_priority_text(link));
     lines.emplace_back("keep until sent", link.keep_until_sent ? "yes" : "no");

@@ -1,0 +1,55 @@
+// `sedge mqtt rule ...`: the work.
+#include "client/cli/backup/mesh_calls.h"
+#include "client/cli/mqtt/commands.h"
+#include "client/cli/output/output.h"
+#include "client/cli/output/table.h"
+#include "schema/text/json_views.h"
+#include "schema/util/printable.h"
+
+namespace sedge::cli {
+namespace {
+
+// Without `done` it prints the table of rules.
+int request_mqtt_rules(const Context& context, const RequestBody& request, const std::string& what,
+                       const std::string& done, const std::string& unchanged) {
+    if (const auto cluster = backup::first_contact(context); !cluster.ok())
+        return report_failure(context, what, cluster.status());
+    Context patient = context;
+    patient.timeout_given = true;
+    const Reply reply = backup::MeshCalls(patient).call({}, request);
+    if (!reply.status.ok()) return report_failure(context, what, reply.status);
+    const auto& response = std::get<MqttRulesResponse>(reply.body);
+    Table table({"FILTER", "TOPIC", "FROM"});
+    auto rules = json_views::Json::array();
+    for (const auto& [list, source] : {std::pair(&response.rules, "mesh"), std::pair(&response.file_rules, "file")}) {
+        for (const MqttRule& rule : *list) {
+            table.row({rule.filter, rule.topic, source});
+            rules.push_back({{"filter", rule.filter}, {"topic", rule.topic}, {"from", source}});
+        }
+    }
+    std::string text =
+        done.empty() ? table.text(context.display) : printable(response.changed ? done : unchanged) + "\n";
+    if (context.json)
+        text = json_views::document({{"rules", std::move(rules)}, {"changed", response.changed}}, JsonStyle::indented);
+    return print(text) ? kDone : kLeftUndone;
+}
+
+}  // namespace
+
+int mqtt_rule_add(const Context& context, const MqttArguments& arguments) {
+    const std::string rule = "rule '" + arguments.filter + "' -> " + arguments.topic;
+    return request_mqtt_rules(context, AddMqttRuleRequest{arguments.filter, arguments.topic}, "add the rule",
+                              rule + " added", rule + " exists already");
+}
+
+int mqtt_rule_list(const Context& context, const MqttArguments& /*arguments*/) {
+    return request_mqtt_rules(context, ListMqttRulesRequest{}, "list the rules", {}, {});
+}
+
+int mqtt_rule_remove(const Context& context, const MqttArguments& arguments) {
+    const std::string rule = "rule '" + arguments.filter + "'";
+    return request_mqtt_rules(context, RemoveMqttRuleRequest{arguments.filter}, "remove the rule", rule + " removed",
+                              "the mesh has no " + rule + "; one in a node's file is removed there");
+}
+
+}  // namespace sedge::cli
