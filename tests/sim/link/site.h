@@ -52,6 +52,8 @@ class Site {
     const std::string& name() const { return name_; }
     const std::string& mesh_id() const { return settings_.mesh_id; }
     std::size_t size() const { return nodes_.size(); }
+    // Before the nodes start.
+    void open_mqtt_ports() { settings_.has_mqtt_ports = true; }
     MeshNode& node(std::size_t index) { return *nodes_[index]; }
     // The mesh's, as far as the node knows; 0 before its first turn.
     std::uint32_t feature_level(std::size_t index) { return feature_levels_[index]; }

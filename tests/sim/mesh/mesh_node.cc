@@ -11,6 +11,7 @@
 #include "node/core/log/placement.h"
 #include "node/core/replication/repair/scrubber.h"
 #include "schema/record_batch.h"
+#include "schema/topics/mqtt_topics.h"
 #include "tests/sim/mesh/compaction/mesh_compaction.h"
 #include "tests/sim/violation.h"
 #include "tests/sim/virtual_clock.h"
@@ -132,6 +133,7 @@ void MeshNode::start(node::Now now, const std::vector<node::Member>& known, cons
     options.replica_lag_ms = 1'000;
     options.isr_wait_ms = bug_ == MeshBug::lead_without_comparing ? 0 : settings.isr_wait_ms;
     options.feature_level = feature_level;
+    if (settings.has_mqtt_ports) options.labels.emplace_back(kMqttLabel, "0");
     options.forgets_eagerly = settings.forgets_eagerly;
     options.restore_leader_ms = 1'500;
     options.replace_voter_ms = 3'000;

@@ -38,6 +38,7 @@ struct MeshSettings {
     std::uint64_t isr_wait_ms = UINT64_MAX;
     std::uint64_t tombstone_ms = 24ull * 3600 * 1000;
     bool forgets_eagerly = false;
+    bool has_mqtt_ports = false;
     std::uint64_t rebuild_after_ms = UINT64_MAX;
     bool replaces_nodes = false;      // the founder may have to join again, too
     bool has_default_timing = false;  // otherwise it is shortened, so that more happens in a run

@@ -135,6 +135,14 @@ void EngineHost::reset_connections() {
     for (const auto& [number, connection] : connections_) connection.socket->deliver_close();
 }
 
+void EngineHost::follow_access() {
+    MeshNode& node = around_.site.node(node_);
+    if (!node.running()) return;
+    const std::uint64_t version = node.broker().access_version();
+    if (std::exchange(access_version_, version) != version)
+        post([](mq::MqttBroker& broker) { broker.on_access_changed(); });
+}
+
 mq::MqttTime EngineHost::now() { return {around_.time.clock.now_ms(), around_.time.clock.wall_ms()}; }
 
 void EngineHost::authenticate(mq::ConnectionNumber connection, std::optional<std::string_view> user,
@@ -190,6 +198,12 @@ bool EngineHost::lists_users(const gateway::EncodedRequest& request) {
     if (const auto found = around_.users.find(list->user); found != around_.users.end()) {
         body = ListUsersResponse{{UserInfo{.name = found->first, .permissions = found->second}}};
     }
+    if (list->user.empty()) {
+        ListUsersResponse all;
+        for (const auto& [name, permissions] : around_.users)
+            all.users.push_back({.name = name, .permissions = permissions});
+        body = std::move(all);
+    }
     Buffer header;
     encode_response(decoded.correlation_id, body, header);
     on_response(std::move(header), {});
@@ -223,7 +237,8 @@ void EngineHost::poll() {
         gateway::EncodedRequest request = channel_.take_request();
         planter_.plant(request);
         if (lists_users(request)) continue;
-        around_.site.send(node_, node.nonce(), link_to_node_, std::move(request.header), std::move(request.body));
+        around_.site.send(node_, node.nonce(), link_to_node_, std::move(request.header), std::move(request.body),
+                          request.stamp);
     }
 }
 

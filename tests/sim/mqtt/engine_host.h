@@ -83,6 +83,8 @@ class EngineHost final : public std::enable_shared_from_this<EngineHost>, privat
     void on_arrived(mq::ConnectionNumber connection, Buffer bytes);
     // The process has ended, and its kernel closes the connections.
     void reset_connections();
+    // Call it after each turn of the node.
+    void follow_access();
     const mq::MqttBroker& broker() const { return broker_; }
 
   private:
@@ -117,6 +119,7 @@ class EngineHost final : public std::enable_shared_from_this<EngineHost>, privat
     std::vector<Event> events_;
     mq::ConnectionNumber last_connection_ = 0;
     std::uint64_t wake_us_ = kNever;
+    std::uint64_t access_version_ = 0;
 };
 
 }  // namespace sedge::sim

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "node/gateway/mqtt/base/engine_limits.h"
-#include "node/gateway/mqtt/store/session_state.h"
+#include "schema/mqtt/session_record.h"
 #include "schema/record_batch.h"
 
 namespace sedge::sim {

@@ -25,7 +25,8 @@ class MqttRun {
   public:
     MqttRun(std::uint64_t seed, MqttBug bug, bool is_verbose)
         : world_(seed, seed % 7 == 0 ? 1 : 3, options_of_seed(seed), bug, is_verbose),
-          random_(world_.time.random.fork()) {}
+          random_(world_.time.random.fork()),
+          moves_messages_(seed % 5 < 2) {}
 
     void run();
     Timeline& time() { return world_.time; }
@@ -37,6 +38,7 @@ class MqttRun {
     void inject();
     void crash(std::size_t node);
     void compact();
+    void move_messages(std::size_t node);
     std::string missing_delivery() const;
     void settle();
     void audit_stream(const std::string& topic, const DeviceStream& stream, const std::vector<std::string>& logged);
@@ -45,6 +47,7 @@ class MqttRun {
 
     MqttWorld world_;
     Random random_;
+    const bool moves_messages_;  // rules change, and topics grow
     DeviceStreams streams_;
     std::list<ModelDevice> devices_;
     bool is_calm_ = false;
@@ -61,7 +64,7 @@ void MqttRun::run() {
     world_.pass(kMqttFaultsMs);
     settle();
     Log log;
-    for (const char* topic : {"mqtt", "exact", "status"}) {
+    for (const char* topic : {"mqtt", "exact", "status", "moved"}) {
         for (LoggedRecord& record : world_.read_all(topic)) log[record.key].push_back(std::move(record.value));
     }
     for (const auto& [topic, stream] : streams_) audit_stream(topic, stream, log[topic]);
@@ -76,6 +79,7 @@ void MqttRun::inject() {
     time().later(random_.magnitude(100'000, 1'500'000), [this] { inject(); });
     const auto node = static_cast<std::size_t>(random_.below(world_.site.size()));
     const std::uint64_t duration_us = random_.magnitude(300'000, 7'000'000);
+    if (moves_messages_ && random_.one_in(3)) return move_messages(node);
     switch (random_.below(12)) {
         case 0:
         case 1:
@@ -111,6 +115,20 @@ void MqttRun::compact() {
         world_.site.send(node, world_.site.node(node).nonce(), "compactor", std::move(header), {});
     }
     time().mark("compactions requested");
+}
+
+void MqttRun::move_messages(std::size_t node) {
+    const std::string partitions = std::to_string(random_.between(2, 5));
+    const std::string_view filter = random_.one_in(2) ? "t/#" : "t/+/1";
+    const std::array<RequestBody, 3> requests{
+        AddMqttRuleRequest{filter, "moved"}, RemoveMqttRuleRequest{filter},
+        AlterTopicRequest{random_.one_in(2) ? "moved" : "exact", {{"partitions", partitions}}}};
+    const RequestBody& request = requests.at(static_cast<std::size_t>(random_.below(requests.size())));
+    Buffer header;
+    encode_request(1, request, header);
+    world_.site.send(node, world_.site.node(node).nonce(), "operator", std::move(header), {});
+    time().note(std::string(api_name(request)) + " at n" + std::to_string(node + 1));
+    time().mark("rules or partitions change");
 }
 
 // --- After the faults ---
@@ -170,7 +188,8 @@ void MqttRun::audit_stream(const std::string& topic, const DeviceStream& stream,
         const bool is_new = seen.insert(number).second;
         if (!is_new && !topic.ends_with('1')) violated("the log has " + topic + " " + payload + " twice");
         if (!is_new) time().mark("QoS 1 stored twice");
-        if (is_new && !topic.ends_with('0') && number != seen.size()) {
+        // Across partitions only the subscribers can check the order.
+        if (is_new && !moves_messages_ && !topic.ends_with('0') && number != seen.size()) {
             violated("the log has " + topic + " " + payload + " in place of " + std::to_string(seen.size()));
         }
     }
@@ -240,7 +259,8 @@ MeshResult run_mqtt(std::uint64_t seed, MqttBug bug, bool is_verbose) {
 }
 
 std::span<const std::string_view> mqtt_marks() {
-    static constexpr std::array<std::string_view, 10> kAll{"sessions resumed",
+    static constexpr std::array<std::string_view, 11> kAll{"rules or partitions change",
+                                                           "sessions resumed",
                                                            "publishes repeated by devices",
                                                            "PUBRELs repeated by devices",
                                                            "deliveries repeated",

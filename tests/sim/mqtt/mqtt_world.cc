@@ -8,10 +8,14 @@ MqttWorld::MqttWorld(std::uint64_t seed, std::size_t nodes, mq::MqttOptions opti
                      hosts_[node] = std::make_shared<EngineHost>(around, node);
                      hosts_[node]->post([](mq::MqttBroker&) {});
                  },
-                 [this](std::size_t node) { hosts_[node].reset(); }, [](std::size_t) {}},
+                 [this](std::size_t node) { hosts_[node].reset(); },
+                 [this](std::size_t node) {
+                     if (hosts_[node]) hosts_[node]->follow_access();
+                 }},
                 is_verbose),
       around{time, site, std::move(options), bug},
       hosts_(nodes) {
+    site.open_mqtt_ports();
     for (std::size_t node = 0; node < nodes; ++node) site.start(node);
     if (nodes > 1) pass(2'500);
 }
