@@ -1,0 +1,80 @@
+"""Links whose source is a clone, an older disk or a restored backup."""
+
+import shutil
+
+from harness import Sedge, wait_until
+from link_support import create_link, expect, numbered, values_of, wait_caught_up, wait_stored, write
+
+
+def linked(new_node):
+    hub, site = new_node(name="hub").start(), new_node(name="site").start()
+    first = write(site, "t", numbered(0, 20))
+    create_link(site, "up", hub, "--push", "t")
+    expect(hub, "t", first)
+    return hub, site, first
+
+
+def kinds(node):
+    return {each["kind"] for each in Sedge(node).health()["problems"]}
+
+
+def test_both_branches_of_a_clone_arrive_and_health_names_it_until_it_has_an_identity(new_node):
+    hub, site, first = linked(new_node)
+    site.stop()
+    clone = new_node(name="clone")
+    shutil.copytree(site.data, clone.data)
+    sent = list(first)
+    for node in (site, clone):
+        node.start()
+    for start, node in enumerate((site, clone, site, clone), start=1):
+        sent += write(node, "t", numbered(start * 100, start * 100 + 10))
+        expect(hub, "t", sent)
+    assert "--new-identity" in wait_until(lambda: Sedge(hub).advice("copy_cloned"), "the clone is reported")
+    clone.stop()
+    assert clone.run_to_end("--new-identity").returncode == 0
+    clone.start()
+    sent += write(clone, "t", numbered(900, 910))
+    expect(hub, "t", sent)
+    wait_until(lambda: "copy_cloned" not in kinds(hub), "the report ends")
+
+
+def test_an_older_disk_skips_nothing(new_node, tmp_path):
+    hub, site, sent = linked(new_node)
+    site.stop()
+    shutil.copytree(site.data, tmp_path / "older")
+    sent += write(site.start(), "t", numbered(100, 150))
+    expect(hub, "t", sent)
+    site.stop()
+    shutil.rmtree(site.data)
+    shutil.copytree(tmp_path / "older", site.data)
+    hub.stop()
+    sent += write(site.start(), "t", numbered(200, 280))
+    expect(hub.start(), "t", sent)
+    assert "copy_cloned" not in kinds(hub)
+
+
+def test_a_restored_site_sends_only_what_the_hub_lacks(new_node, tmp_path):
+    hub, site, sent = linked(new_node)
+    Sedge(site).run("link", "pause", "up")
+    sent += write(site, "t", numbered(100, 110))
+    Sedge(site).run("backup", tmp_path / "backup")
+    site.kill()
+    successor = new_node(name="successor").start()
+    Sedge(successor).run("restore", tmp_path / "backup")
+    sent += write(successor, "t", numbered(200, 210))
+    create_link(successor, "up", hub, "--push", "t")
+    wait_caught_up(successor, "up")
+    expect(hub, "t", sent)
+
+
+def test_a_link_starts_at_the_end_if_asked(new_node):
+    hub, site = new_node(name="hub").start(), new_node(name="site").start()
+    write(hub, "commands", numbered(0, 20))
+    create_link(site, "down", hub, "--pull", "commands", "--from", "end")
+    wait_caught_up(site, "down")
+    later = write(hub, "commands", numbered(100, 105))
+    wait_stored(site, "commands", 5)
+    wait_caught_up(site, "down")
+    assert values_of(site, "commands") == later
+    refused = Sedge(site).run("link", "create", "x", "--remote", hub.address, "--push", "t", "--from", "soon", ok=False)
+    assert b"--from" in refused.stderr

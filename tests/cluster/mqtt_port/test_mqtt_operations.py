@@ -1,0 +1,189 @@
+"""What an operator does at a site whose devices stay on: rules, partitions, users, restores and outages."""
+
+import pytest
+
+import mqtt_wire as wire
+from harness import Mesh, Sedge, wait_until
+from mqtt_support import Device, mosquitto, stored, with_mqtt
+from mqtt_wire import Wire
+
+
+def mqtt_mesh(new_node):
+    mesh = Mesh(new_node, 3)
+    for node in mesh.nodes:
+        with_mqtt(node)
+    return mesh.start()
+
+
+def absent_subscriber(node, topic_filter, name="panel"):
+    device = Device(name, expiry_s=3_600).connect(node).subscribe(topic_filter)
+    device.disconnect()
+    return device
+
+
+def clients(node):
+    return {each["id"]: each for each in Sedge(node).json("mqtt", "client", "list")["clients"]}
+
+
+def test_an_absent_subscriber_gets_each_topic_in_order_through_new_rules_and_partitions(new_node):
+    first, second, third = mqtt_mesh(new_node).nodes
+    panel = absent_subscriber(first, "plant/#")
+    sensor, sedge = Device("sensor").connect(second), Sedge(second)
+    changes = [
+        ("mqtt", "rule", "add", "plant/#", "plant"),
+        ("topic", "alter", "plant", "partitions=4"),
+        ("mqtt", "rule", "remove", "plant/#"),
+        ("mqtt", "rule", "list"),
+    ]
+    topics = [f"plant/{number}" for number in range(5)]
+    for step, change in enumerate(changes):
+        for number in range(step * 10, step * 10 + 10):
+            for topic in topics:
+                sensor.publish(topic, str(number))
+        sedge.run(*change)
+    assert len(stored(first, "plant")) == 100
+    got = {topic: [] for topic in topics}
+    panel.connect(third)
+    for _ in range(200):
+        message = panel.next()
+        got[message.topic].append(int(message.payload))
+    assert got == {topic: list(range(40)) for topic in topics}
+
+
+def test_a_rule_is_checked_listed_and_kept_across_a_restart(new_node):
+    node = with_mqtt(new_node()).start()
+    sedge = Sedge(node)
+    assert b"'#'" in sedge.run("mqtt", "rule", "add", "a/#/b", "t", ok=False).stderr
+    sedge.run("mqtt", "rule", "add", "a/#", "wide")
+    sedge.run("mqtt", "rule", "add", "a/b", "narrow")
+    node.restart()
+    assert [each["topic"] for each in sedge.json("mqtt", "rule", "list")["rules"]] == ["narrow", "wide"]
+    mosquitto("pub", node, "-q", "1", "-t", "a/b", "-m", "1")
+    assert stored(node, "narrow") == [("a/b", "1")]
+
+
+def test_the_only_member_of_a_share_gets_its_backlog_in_order(new_node):
+    node = with_mqtt(new_node()).start()
+    worker = absent_subscriber(node, "$share/workers/orders")
+    mosquitto("pub", node, "-q", "1", "-t", "orders", "-l", stdin=b"".join(b"%d\n" % n for n in range(200)))
+    assert worker.connect(node).payloads(200) == [b"%d" % n for n in range(200)]
+
+
+def test_a_topic_with_one_partition_keeps_the_order_of_a_sparkplug_node(new_node):
+    node = with_mqtt(new_node(), "--default-partitions", "4").start()
+    Sedge(node).run("topic", "create", "sparkplug", "-p", "1")
+    Sedge(node).run("mqtt", "rule", "add", "spBv1.0/#", "sparkplug")
+    host, edge = absent_subscriber(node, "spBv1.0/#"), Device("edge").connect(node)
+    for number in range(60):
+        edge.publish(f"spBv1.0/plant/DDATA/edge/device-{number % 7}", str(number))
+    assert host.connect(node).payloads(60) == [b"%d" % n for n in range(60)]
+
+
+def test_a_retained_message_follows_the_backlog_at_a_resubscribe(new_node):
+    node = with_mqtt(new_node()).start()
+    absent_subscriber(node, "plug")
+    plug = Device("plug-1").connect(node)
+    for state in ("old", "new"):
+        plug.publish("plug", state, retain=True)
+    line = Wire(node).send(wire.connect("panel", persistent=True), wire.subscribe("plug", qos=1))
+    states = []
+    while len(states) < 3:
+        packet = line.receive()
+        if packet.kind == wire.PUBLISH:
+            states.append(packet.body[-3:])
+    assert states == [b"old", b"new", b"new"]
+
+
+def test_retained_messages_end_with_their_topic(new_node):
+    node = with_mqtt(new_node()).start()
+    mosquitto("pub", node, "-q", "1", "-r", "-t", "door", "-m", "4711")
+    wait_until(lambda: node.metric("sedge_mqtt_retained_messages") == 1, "the message is retained")
+    Sedge(node).run("topic", "delete", "mqtt")
+    wait_until(lambda: node.metric("sedge_mqtt_retained_messages") == 0, "the message is deleted")
+
+
+def test_clean_sessions_switch_the_lights_without_a_majority(new_node):
+    alone, *others = mqtt_mesh(new_node).nodes
+    lamp = Device("lamp").connect(alone).subscribe("lamp/set", 0)
+    lamp.publish("lamp/set", "off")
+    assert lamp.payloads(1) == [b"off"]
+    for node in others:
+        node.kill()
+    wait_until(lambda: not Sedge(alone).health()["healthy"], "the node misses the others")
+    switch = Device("switch").connect(alone).subscribe("lamp/set", 0)
+    switch.publish("lamp/set", "on", qos=0)
+    assert lamp.payloads(1) == switch.payloads(1) == [b"on"]
+    for node in others:
+        node.start()
+    switch.publish("lamp/set", "end")
+    assert list(lamp.until()) == []
+
+
+def test_the_system_topics_have_figures_and_take_no_publishes(new_node):
+    node = with_mqtt(new_node()).start()
+    assert mosquitto("sub", node, "-t", "$SYS/broker/clients/connected", "-C", "1") == "1\n"
+    assert mosquitto("sub", node, "-t", "$SYS/broker/version", "-C", "1").startswith("sedge ")
+    forger = Wire(node).connected().send(wire.publish("$SYS/broker/uptime", b"0", qos=1))
+    assert forger.outcome(wire.PUBACK) == 0x87
+
+
+def test_a_device_list_of_more_than_a_megabyte_is_retained(new_node):
+    node = with_mqtt(new_node()).start()
+    payload = b"x" * 1_200_000
+    Device("bridge").connect(node).publish("zigbee2mqtt/bridge/devices", payload, retain=True)
+    assert Device("panel").connect(node).subscribe("zigbee2mqtt/#").payloads(1) == [payload]
+
+
+def test_an_operator_lists_disconnects_and_deletes_devices(new_node):
+    node = with_mqtt(new_node()).start()
+    sedge = Sedge(node)
+    assert clients(node) == {}
+    panel = absent_subscriber(node, "plant/#")
+    boiler = Wire(node).connected("boiler", persistent=True)
+    for number in range(3):
+        mosquitto("pub", node, "-q", "1", "-t", "plant/boiler", "-m", str(number))
+    wait_until(lambda: clients(node)["panel"]["state"] == "absent", "the panel is stored as absent")
+    shown = sedge.json("mqtt", "client", "describe", "panel")
+    assert (shown["backlog"], shown["subscriptions"]) == (3, [{"filter": "plant/#", "qos": 1}])
+    sedge.run("mqtt", "client", "disconnect", "boiler")
+    assert boiler.disconnected() == 0x8E
+    wait_until(lambda: clients(node)["boiler"]["state"] == "absent", "the boiler is stored as absent")
+    sedge.run("mqtt", "client", "delete", "panel")
+    assert not panel.connect(node).has_session
+    assert b"no such session" in sedge.run("mqtt", "client", "describe", "nobody", ok=False).stderr
+
+
+@pytest.fixture
+def lost_site(new_node, tmp_path):
+    """The backup of a site with a rule, retained messages and an absent panel, and a new node."""
+    old = with_mqtt(new_node(name="old")).start()
+    Sedge(old).run("mqtt", "rule", "add", "plant/#", "plant")
+    sensor = Device("sensor").connect(old)
+    sensor.publish("plant/boiler", "before the panel")
+    panel = absent_subscriber(old, "plant/#")
+    sensor.publish("plant/boiler", "queued", retain=True)
+    sensor.publish("lamp", "old", retain=True)
+    wait_until(lambda: clients(old)["panel"]["state"] == "absent", "the panel is stored as absent")
+    Sedge(old).run("backup", tmp_path / "backup")
+    old.kill()
+    return tmp_path / "backup", panel, with_mqtt(new_node(name="new")).start()
+
+
+def test_a_restore_merges_with_what_connected_devices_have_written(lost_site):
+    backup, panel, new = lost_site
+    lamp = Device("lamp", expiry_s=3_600).connect(new).subscribe("lamp/set")
+    lamp.publish("lamp", "new", retain=True)
+    assert b"--skip-occupied" in Sedge(new).run("restore", backup, ok=False).stderr
+    Sedge(new).run("restore", backup, "--skip-occupied")
+    lamp.publish("plant/boiler", "end")
+    assert panel.connect(new).has_session
+    assert [message.payload for message in panel.until()] == [b"queued"]
+    assert Device("viewer").connect(new).subscribe("#").payloads(2) == [b"new", b"queued"]
+
+
+def test_a_restore_under_other_names_leaves_the_site_alone(lost_site):
+    backup, _, new = lost_site
+    Sedge(new).run("restore", backup, "--as", "old.{topic}")
+    assert stored(new, "old.mqtt") == [("lamp", "old")]
+    assert clients(new) == {}
+    assert Sedge(new).json("mqtt", "rule", "list")["rules"] == []
