@@ -236,6 +236,15 @@ void PartitionCopy::on_searched(std::uint64_t now_ms, const HistorySearch::Found
         return;
     }
     ReadPosition position = found.position;
+    // A leader never serves less than before in one epoch, unless its machine was resumed from a snapshot.
+    const auto is_ahead = [&](const EpochEnd& each) { return each.epoch == leader_epoch_ && each.end > end_; };
+    if (position.last_epoch == leader_epoch_ && std::ranges::any_of(history_.epochs_of(name().tag()), is_ahead)) {
+        lose_position();
+        return reading_.on_stall(now_ms, "source_rewound",
+                                 "partition " + std::to_string(index_.value) + " of '" + pair_->source +
+                                     "' is older than its copy, as if its machine was resumed from a snapshot; restart "
+                                     "the node that leads it");
+    }
     const CursorHistory* last = found.basis == Basis::unseen ? history_.cursor_before(name().tag(), position) : nullptr;
     if (found.basis == Basis::none || found.basis == Basis::unseen)
         position =

@@ -168,6 +168,10 @@ def test_a_restore_stops_at_another_writers_record(secured: Mesh, large: tuple[P
     with throttled(secured, "restore", backup) as process:
         wait_partly_restored(admin)
         process.send_signal(signal.SIGSTOP)
+        held_off = Sedge(*secured.nodes, timeout="2s").run("produce", "large", stdin=b"intruder\n", ok=False)
+        assert b"until `sedge restore` has finished" in held_off.stderr
+        assert "restored_from=none" in wait_until(lambda: admin.advice("restore_unfinished"), "health tells of it")
+        admin.run("topic", "alter", "large", "restored_from=none")
         admin.run("produce", "large", stdin=b"intruder\n")
         process.send_signal(signal.SIGCONT)
         code, errors = finish(process)

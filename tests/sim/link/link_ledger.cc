@@ -95,7 +95,8 @@ void LinkLedger::add_copy(const LogName& name, Log& log, const BatchHeader& head
     std::uint64_t dropped = 0;
     const auto pass_to = [&](std::size_t end) {
         for (; done.entries < end; ++done.entries) {
-            if (!needs_copy(source, done.entries, name.first)) continue;
+            if (!needs_copy(source, done.entries, name.first) || has_copy_of(log, source.entries[done.entries]))
+                continue;
             const Entry& entry = source.entries[done.entries];
             if (entry.offset >= source.start) violated(where + " passes over " + entry.origin);
             if (holding_.contains(source_name.first)) violated(entry.origin + " was dropped before it was sent");
@@ -153,6 +154,13 @@ bool LinkLedger::needs_copy(const Log& source, std::size_t index, const std::str
                                                 source.entries.end(), supersedes);
 }
 
+// It may have come through a topic in the middle that was deleted since.
+bool LinkLedger::has_copy_of(const Log& target, const Entry& entry) {
+    return std::ranges::any_of(target.entries, [&](const Entry& each) {
+        return each.digest == entry.digest && each.origin == entry.origin && each.fate != Fate::lost;
+    });
+}
+
 void LinkLedger::on_rollback(const std::string& mesh_id, MeshNode& node) {
     for (auto& [name, log] : logs_) {
         if (name.first != mesh_id) continue;
@@ -180,7 +188,8 @@ std::string LinkLedger::lacking(const LogName& source, const LogName& target) co
     for (std::size_t i = done.entries; i < log.entries.size(); ++i) {
         const bool was_before_link =
             done.entries == 0 && log.entries[i].offset < log.start && !holding_.contains(source.first);
-        if (!was_before_link && needs_copy(log, i, target.first))
+        const bool has_arrived = logs_.contains(target) && has_copy_of(logs_.at(target), log.entries[i]);
+        if (!was_before_link && !has_arrived && needs_copy(log, i, target.first))
             return target.first.substr(0, 4) + " lacks " + log.entries[i].origin + ", or a report of its loss";
     }
     return {};
@@ -188,6 +197,12 @@ std::string LinkLedger::lacking(const LogName& source, const LogName& target) co
 
 std::uint64_t LinkLedger::missed(const LogName& source, const LogName& target) const {
     return progress(source, target).missed;
+}
+
+std::uint64_t LinkLedger::offsets(const std::string& mesh_id, const std::string& topic) const {
+    std::uint64_t count = 0;
+    for (const auto& [name, log] : logs_) count += name.first == mesh_id && log.topic == topic ? log.end.value : 0;
+    return count;
 }
 
 std::uint64_t LinkLedger::records(const std::string& mesh_id, const std::string& topic) const {

@@ -4,7 +4,8 @@
 //  - Each record equals its source, tells its first origin, and was committed there.
 //  - The records of a source partition arrive in order, and once.
 //  - No record returns to a mesh that it has been in.
-//  - A record is passed over only if it is aborted, an echo, superseded in a compacted topic, or dropped at the source.
+//  - A record is passed over only if it is aborted, an echo, there already, superseded in a compacted topic, or dropped
+//  at the source.
 //    A dropped one is counted in the cursor, and nothing else is.
 #pragma once
 
@@ -41,6 +42,7 @@ class LinkLedger {
     std::uint64_t missed(const LogName& source, const LogName& target) const;
     // In all logs of a topic of that name.
     std::uint64_t records(const std::string& mesh_id, const std::string& topic) const;
+    std::uint64_t offsets(const std::string& mesh_id, const std::string& topic) const;
     // Of all logs.
     std::uint64_t batches() const { return batches_; }
 
@@ -74,6 +76,7 @@ class LinkLedger {
     void add_copy(const LogName& name, Log& log, const BatchHeader& header, ByteView batch,
                   const BatchExtension& extension);
     static bool needs_copy(const Log& source, std::size_t index, const std::string& target_mesh);
+    static bool has_copy_of(const Log& target, const Entry& entry);
     Progress progress(const LogName& source, const LogName& target) const;
 
     Timeline& time_;

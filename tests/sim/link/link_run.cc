@@ -311,7 +311,10 @@ std::string LinkRun::unfinished(const LinkTopicStatus& status, Site& from, Site&
         if (std::string why = world_.ledger().lacking(source_log, target_log); !why.empty()) return why;
         missed += world_.ledger().missed(source_log, target_log);
     }
-    if (status.gaps.records == missed) return {};
+    // Only the link knows of the unsent records of a source that was deleted.
+    const std::uint64_t deleted =
+        theme_ == Theme::changing_topics ? world_.ledger().offsets(from.mesh_id(), status.topic) : 0;
+    if (status.gaps.records >= missed && status.gaps.records <= missed + deleted) return {};
     return "it reports a gap of " + std::to_string(status.gaps.records) + " in " + status.topic +
            ", and the receiver one of " + std::to_string(missed);
 }

@@ -161,8 +161,8 @@ void MqttRun::settle() {
     world_.site.heal();
     for (ModelDevice& device : devices_) device.wind_down();
     if (random_.one_in(2)) devices_.front().die();
-    // Long enough for a keep-alive to end, and for a transaction to time out.
-    constexpr std::uint64_t kQuietMs = 8'000, kLookEveryMs = 500;
+    // Long enough for a keep-alive to end, and for a transaction or a request to a killed node to time out.
+    constexpr std::uint64_t kQuietMs = 13'000, kLookEveryMs = 500;
     constexpr std::uint64_t kPingBytes = 30;  // less than any record that waits to be stored
     std::string why;
     for (std::uint64_t passed_ms = 0, quiet_ms = 0; quiet_ms < kQuietMs; passed_ms += kLookEveryMs) {

@@ -234,10 +234,10 @@ TEST_CASE("A cursor beyond the source's end does not count as sent", "[link_stat
     rig.write("t", 3, 10);
     rig.create(rig.link_of({"t"}));
     CHECK(rig.await(LinkState::caught_up).topics.at(0).partitions.at(0).sent == Offset{3});
-    replace_responses(rig, OriginCursorsRequest{}, [](ResponseBody& body) {
-        auto* cursors = std::get_if<OriginCursorsResponse>(&body);
-        if (cursors == nullptr || cursors->origins.empty()) return false;
-        cursors->origins.front().cursor.next = Offset{1'000};
+    replace_responses(rig, OriginHistoryRequest{}, [](ResponseBody& body) {
+        auto* history = std::get_if<OriginHistoryResponse>(&body);
+        if (history == nullptr || history->cursors.empty()) return false;
+        history->cursors.front().cursor.next = Offset{1'000};
         return true;
     });
     rig.line.reset_connections();

@@ -55,7 +55,7 @@ TEST_CASE("a message keeps its properties, in the log and for subscribers", "[de
     REQUIRE(subscriber.take(2) == Texts{"first", ""});
     const GotMessage& got = subscriber.messages.back();
     CHECK((got.topic == "a/b" && got.qos == kQos1));
-    CHECK(got.subscription_ids == std::vector<std::uint32_t>{9, 7});
+    CHECK(got.subscription_ids == std::vector<std::uint32_t>{7, 9});
     CHECK(got.properties == Texts{"unit=C", "mqtt.qos=0", "unit=F", "response:back", "correlation:id"});
     const LoggedRecord record = world.read_all("mqtt").at(1);
     CHECK((record.key == "a/b" && record.value == "first"));

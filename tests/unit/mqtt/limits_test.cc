@@ -177,9 +177,10 @@ TEST_CASE("a long search of the retained messages lets other clients pass", "[li
     }
     other.publish("z/wanted", "found", kQos1, true);
     Texts filters(100);
-    mq::Subscribe packet{1, {{"+/wanted"}}};
+    mq::Subscribe packet{1, {}};
     for (std::string& each : filters)
         packet.entries.push_back({each = "+/none" + std::to_string(packet.entries.size())});
+    packet.entries.push_back({"+/wanted"});
     REQUIRE(searcher.request(packet, 1) == Reason::success);
     CHECK(other.publish("live", "x") == Reason::success);
     CHECK(searcher.messages.empty());

@@ -101,6 +101,10 @@ inline Named<RequestBody> version_2_requests() {
         {"origin_cursors", OriginCursorsRequest{"t", third, "5eed5eed", "plant.line-1"}},
         {"revoke_user", RevokeUserRequest{"press-2", 1'700'000'000'000, true}},
         {"list_revocations", ListRevocationsRequest{"press-1"}},
+        {"origin_history", OriginHistoryRequest{"t", third, {7, 9}}},
+        {"add_mqtt_rule", AddMqttRuleRequest{"plant/#", "plant"}},
+        {"remove_mqtt_rule", RemoveMqttRuleRequest{"plant/#"}},
+        {"list_mqtt_rules", ListMqttRulesRequest{}},
     };
 }
 
@@ -156,6 +160,14 @@ inline Named<SampleResponse> version_2_responses() {
             OriginCursorsResponse{
                 id, {{"5eed5eed", "t", id, third, {Offset{77}, Epoch{5}, 12}, Offset{40}, 1'700'000'002'000}}})},
         {"list_revocations", to(ListRevocationsRequest{}, RevocationsResponse{{{"press-2", 1'700'000'000'000}}, true})},
+        {"origin_history",
+         to(OriginHistoryRequest{},
+            OriginHistoryResponse{
+                {{"5eed5eed", id, third, {Offset{77}, Epoch{5}, 12}, 0, {{Epoch{4}, Offset{30}}}, true}},
+                {{7, Epoch{2}, Offset{10}, Offset{20}}},
+                true})},
+        {"list_mqtt_rules",
+         to(ListMqttRulesRequest{}, MqttRulesResponse{{{"plant/#", "plant"}}, {{"#", "rest"}}, true})},
         {"error, fenced",
          to(EndTransactionRequest{}, ErrorResponse{{ErrorCode::fenced, "another producer has the id"}, {}, {}, {}})},
     };

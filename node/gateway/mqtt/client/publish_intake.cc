@@ -7,6 +7,11 @@
 #include "schema/util/utf8.h"
 
 namespace sedge::gateway::mqtt {
+namespace {
+
+constexpr std::size_t kSmallPublishBytes = 4U << 10;
+
+}  // namespace
 
 void PublishIntake::set_received(std::vector<PacketId> ids) {
     received_ = std::move(ids);
@@ -116,15 +121,16 @@ Handling PublishIntake::store(const Publish& publish, MappedTopic& topic, const 
     return Handling::done;
 }
 
-// Without a ticket in `pending` the publish is not queued. During an outage a queue takes more of QoS 1, since a
-// publish that waits holds up those behind it.
+// Without a ticket in `pending` the publish is not queued. During an outage a queue takes more small ones of QoS 1,
+// since a publish that waits holds up those behind it.
 Handling PublishIntake::enqueue(const Publish& publish, MappedTopic& topic, const RecordView& record,
                                 Pending& pending) {
     SessionServices& services = core_.services;
     const bool is_relayable = publish.qos == QoS::at_most_once;
     const auto has_room = [&](const PartitionQueue& queue) {
         return queue.has_capacity() ||
-               (queue.is_down() && !is_relayable && services.context.memory.queued_bytes < kMaxTotalQueuedBytes / 2);
+               (queue.is_down() && !is_relayable && publish.payload.size() <= kSmallPublishBytes &&
+                services.context.memory.queued_bytes < kMaxTotalQueuedBytes / 2);
     };
     PartitionQueue& queue = services.queues.queue_for(topic, record);
     PartitionQueue* copies = publish.retain ? &services.queues.queue_for(services.retained.topic(), record) : nullptr;

@@ -98,6 +98,11 @@ std::vector<PermissionRow> permission_rows() {
         {AlterLinkRequest{"hub", true}, "a", unknown_link},
         {DeleteLinkRequest{"hub"}, "a", unknown_link},
         {ListLinksRequest{}, "apnM"},
+        {OriginHistoryRequest{"plant.t"}, "apnwmM", ok, true},
+        // MQTT's rules.
+        {AddMqttRuleRequest{"a/#/b", "t"}, "a", invalid_config},
+        {RemoveMqttRuleRequest{"a"}, "a"},
+        {ListMqttRulesRequest{}, "apnM"},
         {OriginCursorsRequest{"plant.t", {}, "5eed"}, "apnwmM", ok, true},
         {OriginCursorsRequest{"plant.t"}, "apnrmcCM", ok, true},
         // The groups' own topic.
