@@ -4,6 +4,14 @@
 #include "node/core/base/overloaded.h"
 
 namespace sedge::node {
+namespace {
+
+template <class Body>
+void respond_or_reject(Responder& responder, const ConnectionId& from, std::uint64_t id, const Result<Body>& result) {
+    result.ok() ? responder.respond(from, id, *result) : responder.reject(from, id, result.status());
+}
+
+}  // namespace
 
 void RequestDispatcher::on_request(Now now, const ConnectionId& from, InboundMessage& message) {
     if (message.frames() == 0) {
@@ -128,14 +136,11 @@ void RequestDispatcher::serve(Now now, const ConnectionId& from, const Request& 
                 if (admit_admin(from, id)) to_.compactions.on_compact(now, from, id, body);
             },
             [&](const OriginCursorsRequest& body) {
-                if (!admit_other(from, id)) return;
-                const Result<OriginCursorsResponse> cursors = to_.produce.origin_cursors(body);
-                cursors.ok() ? responder_.respond(from, id, *cursors) : responder_.reject(from, id, cursors.status());
+                if (admit_other(from, id)) respond_or_reject(responder_, from, id, to_.produce.origin_cursors(body));
             },
             [&](const OriginHistoryRequest& body) {
-                if (!admit_other(from, id)) return;
-                const Result<OriginHistoryResponse> history = to_.produce.origin_history(from.stamp, body);
-                history.ok() ? responder_.respond(from, id, *history) : responder_.reject(from, id, history.status());
+                if (admit_other(from, id))
+                    respond_or_reject(responder_, from, id, to_.produce.origin_history(from.stamp, body));
             },
             [&](const OneOf<AddMqttRuleRequest, RemoveMqttRuleRequest> auto& body) {
                 if (admit_admin(from, id)) to_.mqtt_rules.on_request(now, from, id, body);
