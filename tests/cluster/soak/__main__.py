@@ -11,10 +11,10 @@ from pathlib import Path
 from end_cleanly import end_cleanly
 from harness import Keys, Nodes
 
-from . import churned, compacted, distant, failover, growth, refill, scaled, secured, semantics
+from . import churned, compacted, distant, failover, growth, refill, scaled, secured, semantics, site_year
 
 WORK = {**failover.WORK, **secured.WORK, **refill.WORK, **growth.WORK, **scaled.WORK, **distant.WORK, **churned.WORK,
-        **compacted.WORK, **semantics.WORK}
+        **compacted.WORK, **semantics.WORK, **site_year.WORK}
 
 
 def parse_size(text):
@@ -56,7 +56,9 @@ def main():
     parser.add_argument("--size", type=parse_size, default="10GB", help="what a follower is refilled with, and what `compacted` writes (10GB)")
     parser.add_argument("--nodes", type=int, default=30, help="how far the mesh grows (30)")
     parser.add_argument("--minutes", type=float, default=10, help="how long `distant` works over long links (10)")
-    parser.add_argument("--seconds", type=float, default=300, help="how long `semantics` kills processors and nodes (300)")
+    parser.add_argument("--seconds", type=float, default=300, help="how long `semantics` and `site` run (300)")
+    parser.add_argument("--seed", type=int, default=1, help="of the procedures that `site` draws (1)")
+    parser.add_argument("--plant", choices=["doubled", "lost", "repeated_command"], help="a fault that `site` must find")
     parser.add_argument("--topics", type=int, default=100_000, help="how many topics `churned` creates and deletes (100000)")
     parser.add_argument("--old", help="an older build's sedged, for `upgraded` (default: scripts/build_release builds the released commit)")
     parser.add_argument("--keys", action="store_true", help="secure the nodes and their clients with CURVE; leaves out `upgraded`")
