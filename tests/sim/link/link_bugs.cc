@@ -54,7 +54,9 @@ void plant_in_request(LinkBug bug, Buffer& header, Buffer& body) {
 void plant_in_response(LinkBug bug, Buffer& header, Buffer& body) {
     if (body.empty() || (bug != LinkBug::skip_batch && bug != LinkBug::forget_origin && bug != LinkBug::ignore_epochs))
         return;
-    Response response = decode_response(header, RequestBody(FetchManyRequest{}).index()).value();
+    auto decoded = decode_response(header, RequestBody(FetchManyRequest{}).index());
+    if (!decoded.ok()) return;  // a plain fetch, for the tombstone horizon
+    Response response = std::move(decoded).value();
     Buffer changed;
     ByteView rest = body;
     for (FetchedPart& part : std::get<FetchManyResponse>(response.body).partitions) {

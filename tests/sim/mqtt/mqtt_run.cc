@@ -65,7 +65,11 @@ void MqttRun::run() {
     settle();
     Log log;
     for (const char* topic : {"mqtt", "exact", "status", "moved"}) {
-        for (LoggedRecord& record : world_.read_all(topic)) log[record.key].push_back(std::move(record.value));
+        for (LoggedRecord& record : world_.read_all(topic)) {
+            // Such a record was never acknowledged, and reaches nobody.
+            const auto is_late = [](const auto& header) { return header.first == "mqtt.late"; };
+            if (std::ranges::none_of(record.headers, is_late)) log[record.key].push_back(std::move(record.value));
+        }
     }
     for (const auto& [topic, stream] : streams_) audit_stream(topic, stream, log[topic]);
     for (const ModelDevice& device : devices_) audit_wills(device, log["w/" + device.name()]);
@@ -160,9 +164,10 @@ void MqttRun::settle() {
     is_calm_ = true;
     world_.site.heal();
     for (ModelDevice& device : devices_) device.wind_down();
-    if (random_.one_in(2)) devices_.front().die();
-    // Long enough for a keep-alive to end, and for a transaction or a request to a killed node to time out.
-    constexpr std::uint64_t kQuietMs = 13'000, kLookEveryMs = 500;
+    const bool has_death = random_.one_in(2);
+    if (has_death) devices_.front().die();
+    // Long enough for a keep-alive to end, and for a transaction to time out.
+    constexpr std::uint64_t kQuietMs = 8'000, kLookEveryMs = 500;
     constexpr std::uint64_t kPingBytes = 30;  // less than any record that waits to be stored
     std::string why;
     for (std::uint64_t passed_ms = 0, quiet_ms = 0; quiet_ms < kQuietMs; passed_ms += kLookEveryMs) {
@@ -170,11 +175,14 @@ void MqttRun::settle() {
         world_.pass(kLookEveryMs);
         const auto busy = std::ranges::find(devices_, false, &ModelDevice::is_idle);
         std::string problem = busy != devices_.end() ? busy->state() : missing_delivery();
+        std::uint64_t connections = 0;
         for (std::size_t node = 0; node < world_.site.size(); ++node) {
             const EngineHost* host = world_.host(node);
             if (host == nullptr || host->broker().counters().buffered_bytes > kPingBytes)
                 problem = "a node is not idle";
+            if (host != nullptr) connections += host->broker().counters().connections;
         }
+        if (connections > devices_.size() - (has_death ? 1 : 0)) problem = "a dead connection is still open";
         quiet_ms = problem.empty() ? quiet_ms + kLookEveryMs : 0;
         if (!problem.empty()) why = problem;
     }

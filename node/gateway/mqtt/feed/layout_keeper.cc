@@ -154,9 +154,9 @@ void LayoutKeeper::write(const Routes::Rules& wanted) {
     const Routes::Rules recorded = own_ ? own_->seam.rules : Routes::Rules();
     Seam seam{context_.wall_ms(), recorded, routes.rules() != recorded ? routes.rules() : wanted,
               ends_ ? ends_->offsets() : std::vector<TopicOffsets>()};
+    // Without a seam of its own, the node may have written without rules in an earlier run.
     const TopicOffsets* of_default = find_offsets(seam.ends, kDefaultTopic);
-    if (!own_ && (!routes.seams().empty() || of_default == nullptr || !has_records(*of_default)))
-        seam.former_rules = routes.rules();
+    if (!own_ && (of_default == nullptr || !has_records(*of_default))) seam.former_rules = routes.rules();
     const Buffer value = encode_seam(seam);
     BatchBuilder batch;
     const auto add = [&](const std::string& node, const SessionBallot& ballot, std::optional<ByteView> bytes) {
