@@ -23,21 +23,22 @@ bool is_idempotent_batch(const Request& request, const std::vector<SharedBytes>&
 ForwardFence::Deadline deadline_for(const ConnectionId& from, const Request& request,
                                     const std::vector<SharedBytes>& frames) {
     using Deadline = ForwardFence::Deadline;
-    return std::visit(Overloaded{
-                          [&](const ProduceRequest& produce) {
-                              if (produce.acks == Acks::none) return Deadline::none;
-                              return is_idempotent_batch(request, frames) ? Deadline::patient : Deadline::soon;
-                          },
-                          // A stamp travels only with a deadline.
-                          [&](const OneOf<FetchRequest, FetchManyRequest, ListOffsetsRequest, OriginCursorsRequest,
-                                          OriginHistoryRequest, ListGroupsRequest, DescribeGroupRequest,
-                                          ListTransactionsRequest, ClassicHeartbeatRequest, DiagnosticsRequest> auto&) {
-                              return from.stamp.is_ordered() || from.stamp.user != 0 ? Deadline::patient
-                                                                                     : Deadline::none;
-                          },
-                          [](const auto&) { return Deadline::soon; },
-                      },
-                      request.body);
+    return std::visit(
+        Overloaded{
+            [&](const ProduceRequest& produce) {
+                if (produce.acks == Acks::none) return Deadline::none;
+                const bool may_be_late = from.stamp.expires_ms == 0 && is_idempotent_batch(request, frames);
+                return may_be_late ? Deadline::patient : Deadline::soon;
+            },
+            // A stamp travels only with a deadline.
+            [&](const OneOf<FetchRequest, FetchManyRequest, ListOffsetsRequest, OriginCursorsRequest,
+                            OriginHistoryRequest, ListGroupsRequest, DescribeGroupRequest, ListTransactionsRequest,
+                            ClassicHeartbeatRequest, DiagnosticsRequest> auto&) {
+                return from.stamp.is_ordered() || from.stamp.user != 0 ? Deadline::patient : Deadline::none;
+            },
+            [](const auto&) { return Deadline::soon; },
+        },
+        request.body);
 }
 
 }  // namespace
