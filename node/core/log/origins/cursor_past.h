@@ -17,7 +17,7 @@ class CursorPast {
 
     // Of a cursor that release 0.2 has stored.
     CursorPast() = default;
-    // `is_whole`: the cursor's first batch, at `born`, has continued from nothing.
+    // Its present epoch begins at the batch `born`. `is_whole`: its first batch has continued from nothing.
     CursorPast(Offset born, bool is_whole) : born_(born), is_whole_(is_whole) {}
 
     void add_epoch(EpochEnd epoch);

@@ -78,13 +78,23 @@ void write_origin_position(MsgpackWriter& writer, const OriginPosition& position
     if (range.source != 0) write_uints(writer, {range.source, range.epoch.value, range.first.value, range.end.value});
 }
 
+// Another history may take a cursor over, so its age counts from its present epoch.
+CursorPast past_with_epoch(const CursorPast& past, EpochEnd ended, Offset next_batch) {
+    CursorPast longer(next_batch, past.is_whole());
+    for (const EpochEnd& each : past.epochs()) longer.add_epoch(each);
+    for (const CopiedRange& each : past.relayed()) longer.add_relayed(each);
+    longer.add_epoch(ended);
+    return longer;
+}
+
 }  // namespace
 
 void OriginTable::Origin::settle(Offset to) {
     const auto kept = positions.begin() + count_obsolete_positions(positions, to);
     for (auto each = positions.begin(); each != kept; ++each) {
         const OriginCursor& cursor = each->cursor;
-        if (cursor.last_epoch != std::next(each)->cursor.last_epoch) past.add_epoch({cursor.last_epoch, cursor.next});
+        if (cursor.last_epoch != std::next(each)->cursor.last_epoch)
+            past = past_with_epoch(past, {cursor.last_epoch, cursor.next}, std::next(each)->batch_offset);
         if (each->relayed.source != 0) past.add_relayed(each->relayed);
     }
     positions.erase(positions.begin(), kept);

@@ -38,7 +38,7 @@ class OriginTable {
         CursorHistory cursor;
         std::string_view topic;
         Position position;
-        Offset born;  // the offset of its first batch; 0 if that is unknown
+        Offset born;  // the offset of its first batch in its present epoch; 0 if that is unknown
     };
     using OwnerFilter = std::function<bool(std::uint64_t owner)>;
 
