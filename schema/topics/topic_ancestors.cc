@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <utility>
 
 namespace sedge {
 namespace {
@@ -31,24 +32,72 @@ std::optional<TopicAncestor> parse_ancestor(std::string_view text) {
     }
     if (!read_ancestor_number(take_ancestor_field(text, ':'), ancestor.restored_ms)) return std::nullopt;
     while (!text.empty()) {
-        EpochEnd& each = ancestor.ends.emplace_back();
-        if (!read_ancestor_number(take_ancestor_field(text, '.'), each.end.value) ||
-            !read_ancestor_number(take_ancestor_field(text, ','), each.epoch.value))
-            return std::nullopt;
+        PastEpochs epochs;
+        std::string_view partition = take_ancestor_field(text, ',');
+        do {
+            EpochEnd& each = epochs.emplace_back();
+            if (!read_ancestor_number(take_ancestor_field(partition, '.'), each.end.value) ||
+                !read_ancestor_number(take_ancestor_field(partition, '/'), each.epoch.value))
+                return std::nullopt;
+        } while (!partition.empty());
+        ancestor.ends.push_back(epochs.back());
+        epochs.pop_back();
+        ancestor.pasts.push_back(std::move(epochs));
     }
+    while (!ancestor.pasts.empty() && ancestor.pasts.back().empty()) ancestor.pasts.pop_back();
     return ancestor;
 }
 
 }  // namespace
+
+void note_epoch(PastEpochs& past, EpochEnd reached, Epoch next) {
+    if (next == Epoch{} || (next == reached.epoch && !past.empty())) return;
+    const bool is_first = reached.epoch == Epoch{};
+    past.push_back({is_first ? Epoch{next.value - 1} : reached.epoch, reached.end});
+    if (past.size() > limits::kMaxPastEpochs) past.erase(past.begin());
+}
+
+std::vector<EpochEnd> TopicAncestor::epochs_of(PartitionIndex partition) const {
+    std::vector<EpochEnd> epochs = partition.value < pasts.size() ? pasts[partition.value] : PastEpochs();
+    epochs.push_back(end_of(partition));
+    return epochs;
+}
+
+CopiedRange inherited_range(const TopicAncestors& ancestors, PartitionIndex partition, Offset offset) {
+    Offset limit{UINT64_MAX};
+    CopiedRange range;
+    for (const TopicAncestor& ancestor : ancestors) {
+        const std::vector<EpochEnd> epochs = ancestor.epochs_of(partition);
+        const auto found = std::ranges::find_if(epochs, [&](const EpochEnd& each) { return offset < each.end; });
+        if (found == epochs.end()) break;
+        limit = std::min(limit, found->end);
+        range = {found == epochs.begin() ? 0 : source_tag(ancestor.id, partition), found->epoch, offset, limit};
+    }
+    return range;
+}
+
+std::string format_ancestors_to_fit(TopicAncestors ancestors) {
+    if (ancestors.size() > kMaxAncestors) ancestors.resize(kMaxAncestors);
+    for (std::size_t most = limits::kMaxPastEpochs; format_ancestors(ancestors).size() > kMaxAncestorBytes;) {
+        if (most == 0) ancestors.pop_back();
+        most /= 2;
+        for (TopicAncestor& ancestor : ancestors) {
+            for (PastEpochs& past : ancestor.pasts)
+                past.erase(past.begin(), past.end() - static_cast<std::ptrdiff_t>(std::min(most, past.size())));
+        }
+    }
+    return format_ancestors(ancestors);
+}
 
 std::string format_ancestors(const TopicAncestors& ancestors) {
     std::string text;
     for (const TopicAncestor& ancestor : ancestors) {
         if (!text.empty()) text += ';';
         text += ancestor.mesh_id + ":" + to_string(ancestor.id) + ":" + std::to_string(ancestor.restored_ms) + ":";
-        for (const EpochEnd& each : ancestor.ends) {
-            if (&each != ancestor.ends.data()) text += ',';
-            text += std::to_string(each.end.value) + "." + std::to_string(each.epoch.value);
+        for (std::uint32_t partition = 0; partition < ancestor.ends.size(); ++partition) {
+            const char* separator = partition == 0 ? "" : ",";
+            for (const auto& [epoch, end] : ancestor.epochs_of(PartitionIndex{partition}))
+                text += std::exchange(separator, "/") + std::to_string(end.value) + "." + std::to_string(epoch.value);
         }
     }
     return text.empty() ? std::string(kNoAncestors) : text;

@@ -5,6 +5,7 @@
 #include <set>
 
 #include "schema/batch/crc32c.h"
+#include "schema/codec/link_messages.h"
 #include "schema/codec/user_messages.h"
 #include "schema/util/little_endian.h"
 #include "schema/util/quantity.h"
@@ -122,6 +123,7 @@ bool read_copy_state(codec::FieldReader& reader, TopicCopy& copy) {
     return found != kCopyStateNames.end();
 }
 
+bool has_past_epochs(const PartitionCopy& partition) { return !partition.past_epochs.empty(); }
 bool was_restored(const TopicCopy& copy) { return !copy.restored_from.empty(); }
 bool has_mqtt_rules(const Manifest& manifest) { return !manifest.mqtt_rules.empty(); }
 bool has_revocations(const Manifest& manifest) { return !manifest.revocations.empty(); }
@@ -162,6 +164,7 @@ constexpr auto kFields<backup::PartitionCopy> =
           always("start", &backup::PartitionCopy::start),
           required("end", &backup::PartitionCopy::end),
           always("last_epoch", &backup::PartitionCopy::last_epoch),
+          always("past_epochs", &backup::PartitionCopy::past_epochs).only_if(backup::has_past_epochs),
           always("last_crc", &backup::PartitionCopy::last_crc),
           always("files", &backup::PartitionCopy::files),
           always("gaps", &backup::PartitionCopy::gaps),

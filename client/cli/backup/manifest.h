@@ -12,6 +12,7 @@
 #include "schema/access.h"
 #include "schema/ids.h"
 #include "schema/revocations.h"
+#include "schema/topics/topic_ancestors.h"
 
 namespace sedge::cli::backup {
 
@@ -50,6 +51,7 @@ struct PartitionCopy {
     std::uint64_t holes = 0;                              // offsets in the batches that hold no record
     bool has_version_2_batches = false;
     Offset tombstone_horizon{};  // the mesh's, at the last fetch; see FetchResponse
+    PastEpochs past_epochs{};    // before last_epoch
     bool operator==(const PartitionCopy&) const = default;
 
     std::uint64_t records() const;

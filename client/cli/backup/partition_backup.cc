@@ -96,6 +96,7 @@ PartitionBackup::Stop PartitionBackup::store(const FetchedBatch& batch) {
     const BatchHeader& header = batch.header;
     if (header.is_lost || header.base_offset > copy_.end || header.end_offset() <= copy_.end)
         return fail({ErrorCode::corrupt_batch, "the node sent a batch for other offsets than the requested ones"});
+    const EpochEnd reached{copy_.last_epoch, copy_.end};
     Status status;
     if (header.base_offset == copy_.end) {
         status = writer_.append(batch.bytes);
@@ -107,6 +108,7 @@ PartitionBackup::Stop PartitionBackup::store(const FetchedBatch& batch) {
         for (auto each = rest->begin(); each != rest->end() && status.ok(); ++each) status = writer_.append(*each);
     }
     if (!status.ok()) return fail_on_disk(status);
+    note_epoch(copy_.past_epochs, reached, header.epoch);
     copy_.last_epoch = header.epoch;
     copy_.last_crc = header.crc;
     with_.work.add_done(batch.bytes.size());

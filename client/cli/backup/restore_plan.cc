@@ -191,7 +191,18 @@ Status RestorePlanner::find_stage(TopicPlan& topic, const TopicInfo& existing, b
     topic.stage = is_marked(existing, manifest_, topic.copy)              ? Stage::begun
                   : std::ranges::any_of(existing.partitions, has_records) ? Stage::finished
                                                                           : Stage::empty;
-    if (topic.stage == Stage::finished && !is_resumed) return occupied;
+    if (topic.stage == Stage::finished && !is_resumed) {
+        for (const PartitionInfo& each : existing.partitions) {
+            if (each.start == each.end) continue;
+            const Reply reply =
+                mesh_.call({copy.name, each.partition}, OriginCursorsRequest{copy.name, each.partition});
+            if (reply.status.ok() && !std::get<OriginCursorsResponse>(reply.body).origins.empty())
+                occupied.message +=
+                    ". Links fill this topic: run `sedge link pause` at their meshes before you delete it";
+            break;
+        }
+        return occupied;
+    }
     if (existing.partitions.size() != copy.partitions.size()) {
         return conflict(topic_text(copy) + " exists with " + counted(existing.partitions.size(), "partition") +
                         ", but has " + std::to_string(copy.partitions.size()) + " in the backup" + advice);
@@ -263,19 +274,20 @@ Status RestorePlanner::choose_config(TopicPlan& topic) {
     return {};
 }
 
-// The oldest ancestors go first if the list is too long.
 void RestorePlanner::name_ancestors(TopicPlan& topic) {
     const TopicCopy& copy = manifest_.copies[topic.copy];
     TopicAncestors ancestors{{manifest_.mesh_id, copy.id, unix_time_ms()}};
-    for (const PartitionCopy& partition : copy.partitions)
+    for (const PartitionCopy& partition : copy.partitions) {
         ancestors.front().ends.push_back({partition.last_epoch, partition.end});
+        ancestors.front().pasts.push_back(partition.past_epochs);
+    }
     const TopicAncestors older = parse_ancestors(copy.restored_from).value_or(TopicAncestors());
     ancestors.insert(ancestors.end(), older.begin(), older.end());
-    while (!ancestors.empty() && !parse_ancestors(format_ancestors(ancestors))) ancestors.pop_back();
-    if (ancestors.empty())
+    std::string text = format_ancestors_to_fit(std::move(ancestors));
+    if (text == kNoAncestors || !parse_ancestors(text))
         return report_.note(topic_text(copy) +
                             " has too many partitions to remember its past, so a link copies it anew");
-    topic.restored_from = format_ancestors(ancestors);
+    topic.restored_from = std::move(text);
 }
 
 Status RestorePlanner::check_retention(const TopicPlan& topic, std::uint64_t largest_batch_bytes) const {

@@ -59,11 +59,12 @@ void Flow::survey(Moment& moment, bool is_connected, std::size_t other_partition
         requests += topic.pending_requests() - before;
         copies_.insert(copies_.end(), topic.partitions().begin(), topic.partitions().end());
     }
+    if (!route_.is_pull()) end_watch_.poll(moment, copies_, is_connected);
 }
 
 // A pull that was away cannot know what the topic had in the end.
 void Flow::on_deleted(std::uint64_t now_ms, const TopicCopy& topic) {
-    const std::uint64_t records = std::max<std::uint64_t>(topic.lag_records(), was_away_ ? 1 : 0);
+    const std::uint64_t records = std::max<std::uint64_t>(topic.unsent_records(), was_away_ ? 1 : 0);
     if (records == 0 || deleted_.size() >= kMaxDeletedTopics) return;
     Deleted& known = deleted_[topic.pair().source];
     known = {topic.pair().source_id, known.records + records, now_ms};

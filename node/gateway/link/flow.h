@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "node/gateway/link/end_watch.h"
 #include "node/gateway/link/receiver_writer.h"
 #include "node/gateway/link/source_reader.h"
 #include "node/gateway/link/topic_copy.h"
@@ -65,6 +66,7 @@ class Flow {
     std::map<std::string, TopicCopy> topics_;
     std::map<std::string, LinkStall> left_out_;  // topics that are missing in topics_, or lack new partitions there
     PartitionCopies copies_;                     // of all topics
+    EndWatch end_watch_{route_};
     SourceReader reader_;
     ReceiverWriter writer_;
     std::optional<std::uint32_t> backlog_priority_;

@@ -348,6 +348,7 @@ void PartitionCopy::on_fetched(std::uint64_t now_ms, const FetchedPart& part, Bu
     if (!is_behind()) caught_up_ms_ = now_ms;
     start_ = part.start;
     end_ = part.stable_end;
+    lag_before_doubt_ = 0;
     if (stage_ == Stage::records && !confirm_gap(now_ms)) return;
     if (batches.empty()) return search_ ? on_probe(now_ms, part, nullptr) : reading_.on_success();
     const auto run = verify_run(batches, fetch_offset());
@@ -369,6 +370,7 @@ void PartitionCopy::on_source_error(std::uint64_t now_ms, const FetchedPart& par
         return;
     }
     if (!gap_end) {
+        lag_before_doubt_ = unsent_records();
         first_offset_ = start_ = end_ = {};
         reading_.on_error(now_ms, route_.source.side, {ErrorCode::not_leader, part.message});
         return lose_position();
@@ -480,7 +482,8 @@ std::optional<Piece> PartitionCopy::take_piece(std::uint64_t now_ms, std::uint64
     auto piece = cut(Offset{UINT64_MAX});
     PieceVerdict verdict;
     if (piece.ok() && piece->header.records != 0) {
-        verdict = judge_piece(*piece, *pair_, history_, route_.source.is_release_0_2 ? 0 : name().tag(), floor_);
+        verdict = judge_piece(*piece, *pair_, history_, route_.source.is_release_0_2 ? 0 : name().tag(),
+                              inherited_range(pair_->source_ancestors, index_, piece->header.base_offset), floor_);
         if (verdict.until < piece->next) piece = cut(verdict.until);
     }
     if (!piece.ok()) {
@@ -529,8 +532,10 @@ Piece PartitionCopy::seal(const BatchPiece& cut_records) {
     else
         extension = extension_of_copy(cut_records.extension, header.base_offset, header.base_offset, step);
     if (extension.origin && !cut_records.extension.origin && !route_.source.is_release_0_2) {
-        extension.origin->source = name().tag();
-        extension.origin->epoch = header.epoch;
+        // A restored record keeps its name, since another copy of its mesh may send it too.
+        const CopiedRange inherited = inherited_range(pair_->source_ancestors, index_, header.base_offset);
+        extension.origin->source = inherited.source != 0 ? inherited.source : name().tag();
+        extension.origin->epoch = inherited.source != 0 ? inherited.epoch : header.epoch;
     }
     track_.on_step(to);
     skipped_ = 0;

@@ -14,6 +14,18 @@ bool is_cursor_of(const CursorHistory& each, const SourceName& source) {
     return is_cursor_of(each, source.tag()) && each.mesh_id == source.mesh_id && each.partition == source.partition;
 }
 
+// Where a log with these epochs leaves what the receiver has. Its first entry, and epochs that the receiver has
+// forgotten, are taken to agree.
+Offset shared_end(const std::vector<EpochEnd>& log, const std::vector<EpochEnd>& known, bool is_whole) {
+    for (auto each = log.rbegin(); each != log.rend(); ++each) {
+        const auto later = std::ranges::upper_bound(known, each->epoch, {}, &EpochEnd::epoch);
+        if (later == known.begin()) return is_whole ? Offset{} : std::min(later->end, each->end);
+        if (std::prev(later)->epoch == each->epoch || std::next(each) == log.rend())
+            return std::min(std::prev(later)->end, each->end);
+    }
+    return {};
+}
+
 }  // namespace
 
 ReceiverHistory::ReceiverHistory(const OriginCursorsResponse& response) : keeps_past_(false) {
@@ -58,17 +70,14 @@ std::optional<CopiedRange> ReceiverHistory::first_overlap(const CopiedRange& ran
     return first;
 }
 
-// The backup ends in a known epoch, and is taken to hold the receiver's earlier ones.
 std::optional<Offset> ReceiverHistory::inherited_end(const TopicAncestors& ancestors, PartitionIndex partition) const {
     std::optional<Offset> furthest;
     for (const TopicAncestor& ancestor : ancestors) {
         const std::uint64_t source = source_tag(ancestor.id, partition);
         const std::vector<EpochEnd> known = epochs_of(source);
         if (known.empty()) continue;
-        const EpochEnd last = ancestor.end_of(partition);
-        const auto later = std::ranges::upper_bound(known, last.epoch, {}, &EpochEnd::epoch);
-        const Offset end = later != known.begin() ? std::prev(later)->end : is_whole(source) ? Offset{} : later->end;
-        furthest = std::max(furthest.value_or(Offset{}), std::min(end, last.end));
+        furthest =
+            std::max(furthest.value_or(Offset{}), shared_end(ancestor.epochs_of(partition), known, is_whole(source)));
     }
     return furthest;
 }

@@ -197,9 +197,9 @@ bool TopicCopy::is_caught_up() const {
     return std::ranges::all_of(partitions_, &PartitionCopy::is_caught_up) || waits_for_records();
 }
 
-std::uint64_t TopicCopy::lag_records() const {
+std::uint64_t TopicCopy::unsent_records() const {
     std::uint64_t lag = 0;
-    for (const auto& copy : partitions_) lag += copy->lag_records();
+    for (const auto& copy : partitions_) lag += copy->unsent_records();
     return lag;
 }
 

@@ -35,7 +35,7 @@ class TopicCopy {
     void on_disconnect();
 
     bool is_caught_up() const;
-    std::uint64_t lag_records() const;
+    std::uint64_t unsent_records() const;
     LinkTopicStatus status(std::uint64_t now_ms, std::uint64_t wall_ms) const;
 
   private:

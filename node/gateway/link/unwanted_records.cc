@@ -29,14 +29,16 @@ std::uint64_t count_restored_echoes(const BatchPiece& piece, const TopicPair& pa
 }  // namespace
 
 PieceVerdict judge_piece(const BatchPiece& piece, const TopicPair& pair, const ReceiverHistory& history,
-                         std::uint64_t source, Offset floor) {
+                         std::uint64_t source, const CopiedRange& inherited, Offset floor) {
     const Offset base = piece.header.base_offset;
     std::uint64_t unwanted = std::max(floor > base ? floor - base : 0, count_restored_echoes(piece, pair));
     std::uint64_t wanted = piece.header.count;
+    if (inherited.end > base) wanted = std::min(wanted, inherited.end - base);
     const CopiedRange here{source, piece.header.epoch, base, piece.header.end_offset()};
-    for (const CopiedRange& range : {here, piece.extension.range_at_origin(piece.header.count)}) {
+    for (const CopiedRange& range : {here, inherited, piece.extension.range_at_origin(piece.header.count)}) {
         const auto known = range.source == 0 ? std::nullopt : history.first_overlap(range);
-        if (known && known->first <= range.first) unwanted = std::max(unwanted, known->end - range.first);
+        if (known && known->first <= range.first)
+            unwanted = std::max(unwanted, std::min(known->end, range.end) - range.first);
         if (known && known->first > range.first) wanted = std::min(wanted, known->first - range.first);
     }
     const std::uint64_t count = unwanted != 0 ? unwanted : wanted;

@@ -15,8 +15,8 @@ struct PieceVerdict {
 };
 
 // `source` is 0 if epochs do not name the source's records. The source's offsets below `floor` are not wanted.
-// Requires a piece with records.
+// `inherited` is the inherited_range() at its first offset. Requires a piece with records.
 PieceVerdict judge_piece(const BatchPiece& piece, const TopicPair& pair, const ReceiverHistory& history,
-                         std::uint64_t source, Offset floor);
+                         std::uint64_t source, const CopiedRange& inherited, Offset floor);
 
 }  // namespace sedge::gateway::link

@@ -3,7 +3,7 @@
 import shutil
 
 from harness import Sedge, wait_until
-from link_support import create_link, expect, numbered, values_of, wait_caught_up, wait_stored, write
+from link_support import create_link, expect, numbered, values_of, wait_caught_up, wait_for_link, wait_stored, write
 
 
 def linked(new_node):
@@ -53,6 +53,19 @@ def test_an_older_disk_skips_nothing(new_node, tmp_path):
     assert "copy_cloned" not in kinds(hub)
 
 
+def test_a_disk_that_is_put_back_again_and_again_is_no_clone(new_node, tmp_path):
+    hub, site, sent = linked(new_node)
+    site.stop()
+    shutil.copytree(site.data, tmp_path / "older")
+    for start in range(100, 1_000, 100):
+        sent += write(site.start(), "t", numbered(start, start + 5))
+        expect(hub, "t", sent)
+        assert "copy_cloned" not in kinds(hub)
+        site.stop()
+        shutil.rmtree(site.data)
+        shutil.copytree(tmp_path / "older", site.data)
+
+
 def test_a_restored_site_sends_only_what_the_hub_lacks(new_node, tmp_path):
     hub, site, sent = linked(new_node)
     Sedge(site).run("link", "pause", "up")
@@ -65,6 +78,62 @@ def test_a_restored_site_sends_only_what_the_hub_lacks(new_node, tmp_path):
     create_link(successor, "up", hub, "--push", "t")
     wait_caught_up(successor, "up")
     expect(hub, "t", sent)
+
+
+def restored(new_node, name, backup, hub):
+    node = new_node(name=name).start()
+    Sedge(node).run("restore", backup)
+    create_link(node, "up", hub, "--push", "t")
+    wait_caught_up(node, "up")
+    return node
+
+
+def test_two_restores_of_one_backup_send_its_records_once(new_node, tmp_path):
+    hub, site, sent = linked(new_node)
+    Sedge(site).run("link", "pause", "up")
+    sent += write(site.restart(), "t", numbered(100, 110))
+    Sedge(site).run("backup", tmp_path / "backup")
+    for start, name in ((200, "first"), (300, "second")):
+        sent += write(restored(new_node, name, tmp_path / "backup", hub), "t", numbered(start, start + 10))
+        expect(hub, "t", sent)
+    Sedge(site).run("link", "resume", "up")
+    expect(hub, "t", sent + write(site, "t", numbered(400, 410)))
+
+
+def test_the_backup_of_an_older_disk_skips_nothing(new_node, tmp_path):
+    hub, site, sent = linked(new_node)
+    site.stop()
+    shutil.copytree(site.data, tmp_path / "older")
+    sent += write(site.start(), "t", numbered(100, 150))
+    expect(hub, "t", sent)
+    site.stop()
+    hub.stop()
+    shutil.rmtree(site.data)
+    shutil.copytree(tmp_path / "older", site.data)
+    sent += write(site.start(), "t", numbered(200, 280))
+    Sedge(site).run("backup", tmp_path / "backup")
+    site.kill()
+    restored(new_node, "successor", tmp_path / "backup", hub.start())
+    expect(hub, "t", sent)
+
+
+def test_the_gap_of_a_deleted_source_outlasts_a_restart(new_node):
+    hub, site, _ = linked(new_node)
+    wait_caught_up(site, "up")
+    hub.stop()
+    write(site, "t", numbered(100, 103))
+    Sedge(site).run("topic", "delete", "t")
+    wait_until(lambda: "link_gap" in kinds(site), "the gap is reported")
+    site.stop()
+    hub.start()
+    wait_for_link(site.start(), "up", lambda link: link["state"] == "caught_up", "it has caught up")
+    assert "dropped 3 records" in Sedge(site).advice("link_gap")
+
+
+def test_a_restore_names_the_links_that_fill_its_topic(new_node, tmp_path):
+    hub, _, _ = linked(new_node)
+    Sedge(hub).run("backup", tmp_path / "backup")
+    assert b"sedge link pause" in Sedge(hub).run("restore", tmp_path / "backup", ok=False).stderr
 
 
 def test_a_link_starts_at_the_end_if_asked(new_node):

@@ -91,6 +91,23 @@ TEST_CASE("The lag and a gap are known while the line is down", "[link_status]")
     CHECK(cursors.origins.at(0).cursor.missed == 7);
 }
 
+TEST_CASE("A topic that is deleted right after a write reports what was unsent", "[link_status]") {
+    LinkRig rig(Way::push);
+    const std::uint64_t unsent = GENERATE(0U, 2U);
+    rig.create_topic(rig.site, "t");
+    rig.write("t", 5, 100);
+    rig.create(rig.link_of({"t"}));
+    rig.seconds_until("t", 5);
+    rig.await(LinkState::caught_up);
+    rig.line.go_down(100 * kSecondUs);
+    if (GENERATE(false, true)) await_stall(rig);
+    if (unsent != 0) rig.write("t", unsent, 100);
+    rig.world.ask(rig.site, DeleteTopicRequest{"t"});
+    rig.create_topic(rig.site, "t");
+    rig.world.pass(5 * kSecondUs);
+    CHECK(rig.status().gaps.records == unsent);
+}
+
 TEST_CASE("Records that are dropped before the first contact are a gap, older ones are not", "[link_status]") {
     LinkRig rig(Way::push);
     const bool is_link_older = GENERATE(false, true);
