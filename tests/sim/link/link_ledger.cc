@@ -82,7 +82,12 @@ void LinkLedger::add_original(const LogName& name, Log& log, const BatchHeader& 
 void LinkLedger::add_copy(const LogName& name, Log& log, const BatchHeader& header, ByteView batch,
                           const BatchExtension& extension) {
     const CursorStep step = extension.step.value_or(CursorStep{});
-    const LogName source_name{std::string(step.mesh_id), {step.topic_id, step.partition}};
+    LogName source_name{std::string(step.mesh_id), {step.topic_id, step.partition}};
+    // The cursor of a fork has an id of its own, with the topic's tag.
+    for (const auto& [each, ignored] : logs_) {
+        if (each.first == step.mesh_id && source_tag(each.second.topic, {}) == source_tag(step.topic_id, {}))
+            source_name.second.topic = each.second.topic;
+    }
     const std::string where = place_text(name.first, log.topic, name.second.partition, header.base_offset);
     const auto found = logs_.find(source_name);
     if (found == logs_.end() || step.partition != name.second.partition) violated(where + " has no source");

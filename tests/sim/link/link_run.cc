@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "schema/util/to_size.h"
+#include "tests/sim/link/fork_run.h"
 #include "tests/sim/link/link_writer.h"
 #include "tests/sim/violation.h"
 
@@ -325,7 +326,12 @@ MeshResult run_links(std::uint64_t seed, LinkBug bug, bool is_verbose) {
     Timeline time(seed, is_verbose);
     MeshResult result;
     try {
-        LinkRun(time, bug).run();
+        if (seed % 4 == 3) {
+            LinkedSites world(time, kShortTuning, bug);
+            run_forks(time, world);
+        } else {
+            LinkRun(time, bug).run();
+        }
     } catch (const Violation& violation) {
         result.ok = false;
         result.violation = violation.what;
@@ -339,7 +345,8 @@ std::span<const std::string_view> link_marks() {
     static constexpr auto kAll = std::to_array<std::string_view>(
         {"records copied", "records copied over two hops", "sparse copies", "empty copies", "gaps", "abort markers",
          "compactions", "topics that grow", "topics deleted", "logs that lose their end", "links that fail over",
-         "second runners", "silent lines", "power cuts", "pieces that arrive after their connection is closed"});
+         "second runners", "clones", "old disks", "restores", "silent lines", "power cuts",
+         "pieces that arrive after their connection is closed"});
     return kAll;
 }
 

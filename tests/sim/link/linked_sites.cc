@@ -20,7 +20,7 @@ LinkedSites::~LinkedSites() {
     }
 }
 
-Site& LinkedSites::add(const std::string& name, std::size_t nodes) {
+Site& LinkedSites::add(const std::string& name, std::size_t nodes, const MeshBackup* image) {
     Place& place = places_[name];
     place.line = std::make_unique<Line>(time_, bug_);
     place.hosts.resize(nodes);
@@ -35,6 +35,7 @@ Site& LinkedSites::add(const std::string& name, std::size_t nodes) {
     place.site = std::make_unique<Site>(time_, name, nodes, std::move(hooks));
     for (std::size_t i = 0; i < nodes; ++i) {
         place.site->node(i).forgets_cursors = bug_ == LinkBug::forget_cursors;
+        if (image != nullptr) place.site->node(i).put_back(*image);
         place.site->start(i);
     }
     return *place.site;

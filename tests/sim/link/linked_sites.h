@@ -24,8 +24,9 @@ class LinkedSites {
         : time_(time), tuning_(tuning), bug_(bug), ledger_(time) {}
     ~LinkedSites();
 
-    // Starts its nodes. The first letter of `name` is a hexadecimal digit of its own.
-    Site& add(const std::string& name, std::size_t nodes);
+    // Starts its nodes. The first letter of `name` is a hexadecimal digit of its own, unless the site is
+    // one node that starts from `image`.
+    Site& add(const std::string& name, std::size_t nodes, const MeshBackup* image = nullptr);
     Line& line(const Site& site) { return *places_.at(site.name()).line; }
     LinkLedger& ledger() { return ledger_; }
     // The runner of the first node, which must be running.

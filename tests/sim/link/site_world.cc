@@ -62,6 +62,8 @@ std::vector<LoggedRecord> SiteWorld::read_all(std::string_view topic) {
             for (const PlainRecord& each : fetched.records) {
                 records.push_back({std::string(as_text(each.key.value_or(Buffer()))),
                                    std::string(as_text(each.value.value_or(Buffer())))});
+                records.back().partition = partition.partition.value;
+                records.back().offset = each.offset.value;
                 for (const auto& [name, value] : each.headers)
                     records.back().headers.emplace_back(name, as_text(value));
             }

@@ -16,6 +16,8 @@ struct LoggedRecord {
     std::string key;
     std::string value;
     std::vector<std::pair<std::string, std::string>> headers{};
+    std::uint32_t partition = 0;
+    std::uint64_t offset = 0;
 };
 
 class SiteWorld {
