@@ -31,3 +31,14 @@ def test_a_link_is_managed_and_described(admin, node, new_node, topic, tmp_path)
     admin.delete_link("hub")
     with pytest.raises(sedge.UnknownLinkError):
         admin.describe_link("hub")
+
+
+def test_a_link_starts_at_a_time(admin, node, new_node, topic):
+    hub = new_node("hub", options=["--segment-bytes", "16MB"]).start()
+    with sedge.Producer(node.address, timeout=PATIENCE_S) as producer:
+        for value, timestamp_ms in ((b"old", 1_700_000_000_000), (b"new", 1_800_000_000_000)):
+            producer.send(topic, value, partition=0, timestamp_ms=timestamp_ms).result()
+    admin.create_link("later", hub.address, push=topic, from_ms=1_750_000_000_000)
+    wait_until(lambda: admin.describe_link("later").state == "caught_up", "the link catches up")
+    assert admin.describe_link("later").copied_records == 1
+    admin.delete_link("later")

@@ -1,28 +1,16 @@
 // `sedge mqtt client ...`: the work. It reads and writes the topic of sessions as a node does.
-#include <algorithm>
-
 #include "client/cli/backup/mesh_calls.h"
 #include "client/cli/clocks.h"
 #include "client/cli/mqtt/commands.h"
 #include "client/cli/output/complaint.h"
 #include "client/cli/output/output.h"
 #include "client/cli/output/table.h"
-#include "schema/mqtt/session_rows.h"
-#include "schema/mqtt/topic_tags.h"
-#include "schema/text/json_views.h"
+#include "schema/text/mqtt_json.h"
 #include "schema/topics/mqtt_topics.h"
 #include "schema/util/printable.h"
 
 namespace sedge::cli {
 namespace {
-
-struct MqttClientView {
-    std::string id, node;
-    mqtt::StoredSession session;
-    std::uint64_t backlog = 0;  // the records behind its cursors, matching or not, and its messages in flight
-
-    const char* state() const { return session.terms.is_connected ? "connected" : "absent"; }
-};
 
 class MqttClients {
   public:
@@ -32,19 +20,18 @@ class MqttClients {
     Status load();
     std::vector<std::string> ids() const;
     // Nothing if the session has ended.
-    std::optional<MqttClientView> find(const std::string& client_id);
+    std::optional<mqtt::StoredClient> find(const std::string& client_id);
     // Outbids the session's holder, whose node then closes the connection and stores the session as absent.
-    Status take(const MqttClientView& client, bool ends_session);
+    Status take(const mqtt::StoredClient& client, bool ends_session);
 
   private:
-    std::uint64_t records_behind(const mqtt::TopicOffsets& cursor);
-
     Admin admin_;
     backup::MeshCalls mesh_;
     const backup::PartitionAddress log_{std::string(kMqttSessionsTopic), {}};
     mqtt::SessionRows rows_;
+    std::vector<mqtt::Seam> seams_;
     Offset position_;
-    std::map<std::string, TopicInfo> topics_;
+    mqtt::TopicsByName topics_;
 };
 
 Status MqttClients::load() {
@@ -53,6 +40,8 @@ Status MqttClients::load() {
     return mesh_.read_to_end(log_, position_, [this](const RecordView& record) {
         const auto key = mqtt::decode_session_key(as_text(record.key.value_or(ByteView())));
         if (key && key->id.starts_with(mqtt::kClientIdPrefix)) rows_.apply(*key, record.value);
+        if (!key || !key->id.starts_with(mqtt::kSeamIdPrefix) || !record.value) return;
+        if (auto seam = mqtt::decode_seam(*record.value)) seams_.push_back(std::move(*seam));
     });
 }
 
@@ -63,66 +52,31 @@ std::vector<std::string> MqttClients::ids() const {
     return all;
 }
 
-std::uint64_t MqttClients::records_behind(const mqtt::TopicOffsets& cursor) {
-    const auto [topic, is_new] = topics_.try_emplace(cursor.topic);
-    if (is_new) {
+std::optional<mqtt::StoredClient> MqttClients::find(const std::string& client_id) {
+    auto client = mqtt::find_client(rows_, client_id);
+    if (!client) return std::nullopt;
+    mqtt::add_new_topics(*client, seams_);
+    for (const mqtt::TopicOffsets& cursor : client->session.delivery.cursors) {
+        const auto [topic, is_new] = topics_.try_emplace(cursor.topic);
+        if (!is_new) continue;
         if (auto described = admin_.describe_topic_for(Operation::read, cursor.topic); described.ok())
             topic->second = std::move(described).value();
     }
-    const TopicAncestors ancestors = ancestors_of(topic->second);
-    std::uint64_t sum = 0;
-    for (const PartitionInfo& each : topic->second.partitions) {
-        const std::uint64_t next =
-            mqtt::offset_in(mqtt::tag_of(topic->second.id, ancestors), ancestors, cursor, each.partition.value);
-        sum += each.end.value - std::clamp(next, each.start.value, each.end.value);
-    }
-    return sum;
+    client->backlog = mqtt::backlog_of(*client, topics_);
+    return client;
 }
 
-std::optional<MqttClientView> MqttClients::find(const std::string& client_id) {
-    const std::string id = std::string(mqtt::kClientIdPrefix) + client_id;
-    auto state = rows_.state(id);
-    if (!state || (!state->terms.is_connected && state->terms.expiry_s == 0)) return std::nullopt;
-    MqttClientView view{client_id, std::string(rows_.state_row(id)->header().node), std::move(*state)};
-    view.backlog = view.session.delivery.in_flight.size();
-    for (const mqtt::TopicOffsets& cursor : view.session.delivery.cursors) view.backlog += records_behind(cursor);
-    return view;
-}
-
-Status MqttClients::take(const MqttClientView& client, bool ends_session) {
-    mqtt::StoredSession ended{client.session.terms};
-    ended.terms.is_connected = false;
-    ended.terms.expiry_s = 0;
-    ended.terms.closed_wall_ms = unix_time_ms();
-    const std::string key =
-        mqtt::encode_session_key({std::string(mqtt::kClientIdPrefix) + client.id, {position_.value, 0}});
-    const Buffer value = mqtt::encode_session(client.node, 0, ended.terms.user, ends_session ? &ended : nullptr);
-    BatchBuilder batch;
-    batch.add(unix_time_ms(), as_bytes(key), ByteView(value));
+Status MqttClients::take(const mqtt::StoredClient& client, bool ends_session) {
+    Buffer batch = mqtt::takeover_batch(client, position_, ends_session, unix_time_ms());
     ProduceRequest request;
     request.topic = log_.topic;
     request.partition = log_.partition;
-    return mesh_.call(log_, request, SharedBytes::take(batch.finish())).status;
+    return mesh_.call(log_, request, SharedBytes::take(std::move(batch))).status;
 }
 
-json_views::Json mqtt_client_json(const MqttClientView& client) {
-    const mqtt::SessionTerms& terms = client.session.terms;
-    auto subscriptions = json_views::Json::array();
-    for (const auto& [filter, each] : client.session.delivery.subscriptions)
-        subscriptions.push_back({{"filter", filter}, {"qos", static_cast<int>(each.qos)}});
-    return {{"id", client.id},
-            {"state", client.state()},
-            {"user", terms.user},
-            {"node", client.node},
-            {"expiry_s", terms.expiry_s},
-            {"has_will", !terms.will.empty()},
-            {"subscriptions", std::move(subscriptions)},
-            {"backlog", client.backlog}};
-}
-
-std::string mqtt_clients_table(const std::vector<MqttClientView>& clients, Display display) {
+std::string mqtt_clients_table(const std::vector<mqtt::StoredClient>& clients, Display display) {
     Table table({"CLIENT", "STATE", "USER", "NODE", "SESSION", "SUBSCRIPTIONS", "BACKLOG"});
-    for (const MqttClientView& each : clients) {
+    for (const mqtt::StoredClient& each : clients) {
         const mqtt::SessionTerms& terms = each.session.terms;
         const bool is_stored = terms.expiry_s > 0;
         table.row({each.id, each.state(), terms.user.empty() ? "-" : terms.user, each.node,
@@ -138,7 +92,7 @@ int with_mqtt_client(const Context& context, const std::string& id, const std::s
     const std::string what = verb + " client " + std::string(excerpt(id));
     MqttClients clients(context);
     if (const Status status = clients.load(); !status.ok()) return report_failure(context, what, status);
-    const std::optional<MqttClientView> client = clients.find(id);
+    const std::optional<mqtt::StoredClient> client = clients.find(id);
     if (!client) {
         complain("cannot " + printable(what) + ": the mesh has no such session; `sedge mqtt client list` shows them");
         return kRefused;
@@ -149,17 +103,18 @@ int with_mqtt_client(const Context& context, const std::string& id, const std::s
 }
 
 int take_mqtt_client(const Context& context, const std::string& id, bool ends_session) {
-    return with_mqtt_client(
-        context, id, ends_session ? "delete" : "disconnect",
-        [&](MqttClients& clients, const MqttClientView& client) -> Result<std::string> {
-            const bool changes = ends_session || client.session.terms.is_connected;
-            if (Status status = changes ? clients.take(client, ends_session) : Status{}; !status.ok()) return status;
-            if (context.json) return json_views::document({{"id", id}, {"changed", changes}}, JsonStyle::indented);
-            return "client " + printable(id) +
-                   (ends_session ? " deleted\n"
-                    : changes    ? " disconnected\n"
-                                 : " is not connected\n");
-        });
+    return with_mqtt_client(context, id, ends_session ? "delete" : "disconnect",
+                            [&](MqttClients& clients, const mqtt::StoredClient& client) -> Result<std::string> {
+                                const bool changes = ends_session || client.session.terms.is_connected;
+                                if (Status status = changes ? clients.take(client, ends_session) : Status{};
+                                    !status.ok())
+                                    return status;
+                                if (context.json) return mqtt_client_change_json(id, changes, JsonStyle::indented);
+                                return "client " + printable(id) +
+                                       (ends_session ? " deleted\n"
+                                        : changes    ? " disconnected\n"
+                                                     : " is not connected\n");
+                            });
 }
 
 }  // namespace
@@ -168,21 +123,19 @@ int mqtt_client_list(const Context& context, const MqttArguments& /*arguments*/)
     MqttClients clients(context);
     if (const Status status = clients.load(); !status.ok())
         return report_failure(context, "list the MQTT clients", status);
-    std::vector<MqttClientView> views;
+    std::vector<mqtt::StoredClient> views;
     for (const std::string& id : clients.ids()) {
         if (auto view = clients.find(id)) views.push_back(std::move(*view));
     }
     if (!context.json) return print(mqtt_clients_table(views, context.display)) ? kDone : kLeftUndone;
-    auto list = json_views::Json::array();
-    for (const MqttClientView& each : views) list.push_back(mqtt_client_json(each));
-    return print(json_views::document({{"clients", std::move(list)}}, JsonStyle::indented)) ? kDone : kLeftUndone;
+    return print(mqtt_clients_json(views, false, JsonStyle::indented)) ? kDone : kLeftUndone;
 }
 
 int mqtt_client_describe(const Context& context, const MqttArguments& arguments) {
     return with_mqtt_client(
         context, arguments.client_id, "describe",
-        [&](MqttClients& /*clients*/, const MqttClientView& client) -> Result<std::string> {
-            if (context.json) return json_views::document(mqtt_client_json(client), JsonStyle::indented);
+        [&](MqttClients& /*clients*/, const mqtt::StoredClient& client) -> Result<std::string> {
+            if (context.json) return mqtt_client_json(client, JsonStyle::indented);
             Table table({"FILTER", "QOS"});
             for (const auto& [filter, each] : client.session.delivery.subscriptions)
                 table.row({filter, std::to_string(static_cast<int>(each.qos))});

@@ -3,7 +3,7 @@
 #include "client/cli/mqtt/commands.h"
 #include "client/cli/output/output.h"
 #include "client/cli/output/table.h"
-#include "schema/text/json_views.h"
+#include "schema/text/mqtt_json.h"
 #include "schema/util/printable.h"
 
 namespace sedge::cli {
@@ -20,17 +20,12 @@ int request_mqtt_rules(const Context& context, const RequestBody& request, const
     if (!reply.status.ok()) return report_failure(context, what, reply.status);
     const auto& response = std::get<MqttRulesResponse>(reply.body);
     Table table({"FILTER", "TOPIC", "FROM"});
-    auto rules = json_views::Json::array();
     for (const auto& [list, source] : {std::pair(&response.rules, "mesh"), std::pair(&response.file_rules, "file")}) {
-        for (const MqttRule& rule : *list) {
-            table.row({rule.filter, rule.topic, source});
-            rules.push_back({{"filter", rule.filter}, {"topic", rule.topic}, {"from", source}});
-        }
+        for (const MqttRule& rule : *list) table.row({rule.filter, rule.topic, source});
     }
     std::string text =
         done.empty() ? table.text(context.display) : printable(response.changed ? done : unchanged) + "\n";
-    if (context.json)
-        text = json_views::document({{"rules", std::move(rules)}, {"changed", response.changed}}, JsonStyle::indented);
+    if (context.json) text = mqtt_rules_json(response, JsonStyle::indented);
     return print(text) ? kDone : kLeftUndone;
 }
 

@@ -62,6 +62,8 @@ void create_link(ApiCall& call) {
     link.priority = read_link_priority(arguments).value_or(0);
     link.topic_priorities = read_topic_priorities(arguments);
     link.keep_until_sent = arguments.flag("keep_until_sent");
+    link.from_end = arguments.flag("from_end");
+    link.from_ms = arguments.number("from_ms", 1, INT64_MAX).value_or(0);
     link.compression = arguments.choice("compression", {"zstd", "lz4", "none"});
     link.paused = arguments.flag("paused");
     link.remote_mesh_key = arguments.text("remote_mesh_key").value_or("");

@@ -10,6 +10,7 @@ from backup_support import numbered
 from harness import Client, Mesh, Sedge, wait_until
 from harness.browser import Browser, chromium_missing
 from link_support import create_link
+from mqtt_support import Device, with_mqtt
 from open_transaction import open_transaction
 
 MARKUP = '<img src=x onerror="window.broken=1"><script>window.broken=1</script>&amp;'
@@ -204,6 +205,16 @@ def test_an_open_transaction_is_shown_and_holds_the_tail(filled, browser):
     browser.open(filled, "topics")
     browser.open(filled, "topics/t/records")
     wait_until(lambda: values(browser)[:1] == ["249"], "the newest records before the aborted ones")
+
+
+def test_devices_are_listed_with_their_names_as_text(new_node, browser):
+    node = with_mqtt(new_node()).start()
+    device = Device(MARKUP, expiry_s=600).connect(node).subscribe("plant/#")
+    browser.open(node, "devices")
+    for state in ("connected", "absent"):
+        shown = [[MARKUP, state, "plant/#"]]
+        wait_until(lambda shown=shown: [row[:2] + row[4:5] for row in browser.rows("Devices")] == shown, state)
+        device.disconnect()
 
 
 def test_a_link_shows_its_lag_and_why_it_is_stalled(filled, new_node, browser):

@@ -27,6 +27,8 @@ class LinkOperations(AdminBase):
         priority: int = 0,
         topic_priorities: Mapping[str, int] | None = None,
         keep_until_sent: bool = False,
+        from_end: bool = False,
+        from_ms: int | None = None,
         compression: Literal["zstd", "lz4", "none"] = "zstd",
         paused: bool = False,
         remote_mesh_key: KeyPath | None = None,
@@ -36,7 +38,8 @@ class LinkOperations(AdminBase):
         """Stores a link, with the options of `sedge link create`. Repeating the call changes nothing.
 
         `remote` is "host:port", `push` and `pull` are names or patterns, each one or a list. `rate` is in bytes per
-        second. `remote_mesh_key` and `remote_identity` are the paths of key files for the far mesh.
+        second. `remote_mesh_key` and `remote_identity` are the paths of key files for the far mesh. With `from_end`
+        the link copies only what is written from now on, and with `from_ms` from that Unix time on.
         """
         check_choice("compression", compression, ("zstd", "lz4", "none"))
         definition: dict[str, object] = {
@@ -52,6 +55,10 @@ class LinkOperations(AdminBase):
             "compression": compression,
             "paused": paused,
         }
+        if from_end:
+            definition["from_end"] = True
+        if from_ms is not None:
+            definition["from_ms"] = max(check_int("from_ms", from_ms), 1)
         fields: dict[str, object] = {"link": definition, "replace": replace}
         if (remote_mesh_key is None) != (remote_identity is None):
             raise ValueError("give both remote_mesh_key= and remote_identity=, or neither")

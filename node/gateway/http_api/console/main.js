@@ -1,6 +1,7 @@
 // Shows the page that the address names, and refreshes it while it is visible.
 
 import { forgetCredentials, get } from "./api.js";
+import { devicesPage } from "./devices_page.js";
 import { html, update } from "./dom.js";
 import { groupPage, groupsPage } from "./group_pages.js";
 import { History } from "./history.js";
@@ -50,6 +51,7 @@ function pageAt([section, name, part]) {
   if (section === "topics") return name ? topicPage(history, name) : topicsPage(history);
   if (section === "groups") return name ? groupPage(history, name) : groupsPage(history);
   if (section === "transactions") return transactionsPage();
+  if (section === "devices") return devicesPage();
   if (section === "links") return name ? linkPage(history, name) : linksPage(history);
   return meshPage(history);
 }

@@ -1,0 +1,61 @@
+#include "schema/mqtt/stored_client.h"
+
+#include <algorithm>
+
+#include "schema/mqtt/mqtt_rule.h"
+#include "schema/mqtt/topic_names.h"
+#include "schema/mqtt/topic_tags.h"
+#include "schema/record_batch.h"
+
+namespace sedge::mqtt {
+
+std::optional<StoredClient> find_client(const SessionRows& rows, std::string_view client_id) {
+    const std::string id = std::string(kClientIdPrefix).append(client_id);
+    auto state = rows.state(id);
+    if (!state || (!state->terms.is_connected && state->terms.expiry_s == 0)) return std::nullopt;
+    return StoredClient{std::string(client_id), std::string(rows.state_row(id)->header().node), std::move(*state)};
+}
+
+void add_new_topics(StoredClient& client, const std::vector<Seam>& seams) {
+    DeliveryState& delivery = client.session.delivery;
+    for (const Seam& seam : seams) {
+        if (client.session.terms.is_connected || seam.wall_ms < client.session.terms.closed_wall_ms) continue;
+        for (const auto& [filter, subscription] : delivery.subscriptions) {
+            if (filter.starts_with(kSharePrefix)) continue;
+            for (const std::string_view topic : topics_for_filter(seam.rules, filter)) {
+                if (find_offsets(delivery.cursors, topic) != nullptr) continue;
+                const TopicOffsets* ends = find_offsets(seam.ends, topic);
+                delivery.cursors.push_back(ends != nullptr ? *ends : TopicOffsets{std::string(topic)});
+            }
+        }
+    }
+}
+
+std::uint64_t backlog_of(const StoredClient& client, const TopicsByName& topics) {
+    std::uint64_t sum = client.session.delivery.in_flight.size();
+    for (const TopicOffsets& cursor : client.session.delivery.cursors) {
+        const auto topic = topics.find(cursor.topic);
+        if (topic == topics.end()) continue;
+        const TopicAncestors ancestors = ancestors_of(topic->second);
+        for (const PartitionInfo& each : topic->second.partitions) {
+            const std::uint64_t next =
+                offset_in(tag_of(topic->second.id, ancestors), ancestors, cursor, each.partition.value);
+            sum += each.end.value - std::clamp(next, each.start.value, each.end.value);
+        }
+    }
+    return sum;
+}
+
+Buffer takeover_batch(const StoredClient& client, Offset position, bool ends_session, std::uint64_t wall_ms) {
+    StoredSession ended{client.session.terms};
+    ended.terms.is_connected = false;
+    ended.terms.expiry_s = 0;
+    ended.terms.closed_wall_ms = wall_ms;
+    const std::string key = encode_session_key({std::string(kClientIdPrefix) + client.id, {position.value, 0}});
+    const Buffer value = encode_session(client.node, 0, ended.terms.user, ends_session ? &ended : nullptr);
+    BatchBuilder batch;
+    batch.add(wall_ms, as_bytes(key), ByteView(value));
+    return batch.finish();
+}
+
+}  // namespace sedge::mqtt

@@ -1,0 +1,47 @@
+#include "schema/text/mqtt_json.h"
+
+#include "schema/text/json_views.h"
+
+namespace sedge {
+namespace {
+
+json_views::Json mqtt_client_view(const mqtt::StoredClient& client) {
+    const mqtt::SessionTerms& terms = client.session.terms;
+    auto subscriptions = json_views::Json::array();
+    for (const auto& [filter, each] : client.session.delivery.subscriptions)
+        subscriptions.push_back({{"filter", filter}, {"qos", static_cast<int>(each.qos)}});
+    return {{"id", client.id},
+            {"state", client.state()},
+            {"user", terms.user},
+            {"node", client.node},
+            {"expiry_s", terms.expiry_s},
+            {"has_will", !terms.will.empty()},
+            {"subscriptions", std::move(subscriptions)},
+            {"backlog", client.backlog}};
+}
+
+}  // namespace
+
+std::string mqtt_client_json(const mqtt::StoredClient& client, JsonStyle style) {
+    return json_views::document(mqtt_client_view(client), style);
+}
+
+std::string mqtt_clients_json(const std::vector<mqtt::StoredClient>& clients, bool has_more, JsonStyle style) {
+    return json_views::document({{"clients", json_views::array_of(clients, mqtt_client_view)}, {"more", has_more}},
+                                style);
+}
+
+std::string mqtt_client_change_json(std::string_view id, bool changed, JsonStyle style) {
+    return json_views::document({{"id", id}, {"changed", changed}}, style);
+}
+
+std::string mqtt_rules_json(const MqttRulesResponse& response, JsonStyle style) {
+    auto rules = json_views::Json::array();
+    for (const auto& [list, source] : {std::pair(&response.rules, "mesh"), std::pair(&response.file_rules, "file")}) {
+        for (const MqttRule& rule : *list)
+            rules.push_back({{"filter", rule.filter}, {"topic", rule.topic}, {"from", source}});
+    }
+    return json_views::document({{"rules", std::move(rules)}, {"changed", response.changed}}, style);
+}
+
+}  // namespace sedge

@@ -1,0 +1,20 @@
+// MQTT clients and rules as the JSON API returns them and `sedge mqtt --json` prints them.
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "schema/mqtt/stored_client.h"
+#include "schema/mqtt_rules.h"
+#include "schema/text/json_documents.h"
+
+namespace sedge {
+
+std::string mqtt_client_json(const mqtt::StoredClient& client, JsonStyle style = JsonStyle::one_line);
+std::string mqtt_clients_json(const std::vector<mqtt::StoredClient>& clients, bool has_more,
+                              JsonStyle style = JsonStyle::one_line);
+std::string mqtt_client_change_json(std::string_view id, bool changed, JsonStyle style = JsonStyle::one_line);
+std::string mqtt_rules_json(const MqttRulesResponse& response, JsonStyle style = JsonStyle::one_line);
+
+}  // namespace sedge
