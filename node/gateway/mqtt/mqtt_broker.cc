@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "node/gateway/mqtt/base/engine_limits.h"
 #include "node/gateway/mqtt/client/session_host.h"
 
 namespace sedge::gateway::mqtt {
@@ -29,6 +30,7 @@ struct MqttParts {
         if (services.context.tasks.has_ready()) return;  // their writes can join the same batches
         services.writer.poll();
         services.bursts.poll();
+        services.orphans.poll();
         services.queues.poll();
         services.context.is_storing_down = services.queues.is_any_down();
         services.relay.poll(services.context.is_storing_down);
@@ -43,6 +45,7 @@ struct MqttParts {
     }
 
     std::uint64_t routes_version = 0;
+    std::uint64_t due_ms = kNeverMs;  // of the next poll
     SessionServices services;
     SessionHost host{services};
 };
@@ -94,13 +97,15 @@ std::uint64_t MqttBroker::poll() {
     EngineContext& context = parts_->services.context;
     context.read_clock();
     context.take_next_poll_ms();
+    if (parts_->due_ms != kNeverMs && context.now_ms() > parts_->due_ms + kBatchLifeMs / 2)
+        context.resumed_ms = context.now_ms();
     context.tasks.wake_yielded();
     do {
         parts_->poll_once();
     } while (parts_->has_work());
     parts_->services.feeds.trim();
     if (context.tasks.has_yielded()) context.is_due(context.now_ms() + 1);
-    return context.take_next_poll_ms();
+    return parts_->due_ms = context.take_next_poll_ms();
 }
 
 // As after a crash of the node: the clients reconnect, and the new incarnation finishes the old one's sessions.

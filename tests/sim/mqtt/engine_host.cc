@@ -174,6 +174,7 @@ void EngineHost::close(mq::ConnectionNumber connection) {
 
 void EngineHost::on_problem(mq::MqttProblem problem, mq::ConnectionNumber /*connection*/, std::string_view detail) {
     ++around_.problems[problem];
+    if (detail.starts_with("the will of the client")) ++around_.dropped_wills;
     around_.time.note(around_.site.node(node_).name() + " reports: " + std::string(detail));
 }
 

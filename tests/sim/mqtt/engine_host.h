@@ -67,6 +67,7 @@ struct MqttSurroundings {
     std::map<std::string, std::vector<Permission>, std::less<>> users{};
     std::map<mq::MqttProblem, std::uint64_t> problems{};
     std::uint64_t produce_requests = 0;
+    std::uint64_t dropped_wills = 0;  // that a node has reported
 };
 
 class EngineHost final : public std::enable_shared_from_this<EngineHost>, private mq::MqttEnvironment {

@@ -209,7 +209,7 @@ void ModelDevice::on_publish(const mq::Publish& publish) {
     if (!is_new && publish.qos != mq::QoS::at_least_once) violated(what + " twice");
     // A late copy of an older QoS 1 message is new to a device that subscribed in between. QoS 0 may be late too.
     const bool is_promised = subscribed_after_ && number > (*subscribed_after_)[topic] && !topic.ends_with('0');
-    if (is_new && is_promised && role_ == Role::subscriber && number != *numbers.rbegin())
+    if (is_new && is_promised && (role_ == Role::subscriber || demands_order_) && number != *numbers.rbegin())
         violated(what + " out of order");
     world_.time.mark(role_ == Role::subscriber ? "deliveries" : "shared deliveries");
 }

@@ -34,6 +34,8 @@ class ModelDevice {
     Role role() const { return role_; }
     mq::QoS subscription_qos() const { return subscription_qos_; }
 
+    // Of a share's member. A subscriber always does.
+    void demand_order() { demands_order_ = true; }
     // Ends the connection in one of several ways. The device comes back at some node.
     void disturb();
     // It publishes nothing new, and causes no more faults.
@@ -81,7 +83,7 @@ class ModelDevice {
     std::shared_ptr<MqttSocket> socket_;
     std::uint64_t attempt_ = 0;
     std::uint64_t heard_ms_ = 0, pinged_ms_ = 0, away_until_ms_ = 0;
-    bool is_online_ = false, is_winding_down_ = false, is_dead_ = false;
+    bool is_online_ = false, is_winding_down_ = false, is_dead_ = false, demands_order_ = false;
     mq::PacketId last_id_ = 0;
     std::list<Outgoing> outgoing_;
     std::set<mq::PacketId> held_ids_;    // of QoS 2 deliveries, until their PUBREL

@@ -5,6 +5,7 @@
 #include <list>
 
 #include "node/gateway/mqtt/base/engine_limits.h"
+#include "tests/sim/mqtt/log_listing.h"
 #include "tests/sim/mqtt/model_device.h"
 #include "tests/sim/violation.h"
 
@@ -29,6 +30,7 @@ class MqttRun {
           moves_messages_(seed % 5 < 2) {}
 
     void run();
+    void list_logs();
     Timeline& time() { return world_.time; }
 
   private:
@@ -55,16 +57,18 @@ class MqttRun {
 
 void MqttRun::run() {
     for (const Role role : {Role::publisher, Role::subscriber, Role::share_member}) {
-        for (std::uint64_t count = random_.between(1, 3); count > 0; --count) {
+        const std::uint64_t count = random_.between(1, 3);
+        for (std::uint64_t made = 0; made < count; ++made)
             devices_.emplace_back(world_, streams_, devices_.size() + 1, role);
-        }
+        // With more members, one that goes leaves its messages to others that have newer ones.
+        if (role == Role::share_member && count == 1) devices_.back().demand_order();
     }
     world_.pass(random_.magnitude(100, 2'000));
     inject();
     world_.pass(kMqttFaultsMs);
     settle();
     Log log;
-    for (const char* topic : {"mqtt", "exact", "status", "moved"}) {
+    for (const char* topic : kMessageTopics) {
         for (LoggedRecord& record : world_.read_all(topic)) {
             // Such a record was never acknowledged, and reaches nobody.
             const auto is_late = [](const auto& header) { return header.first == "mqtt.late"; };
@@ -76,6 +80,13 @@ void MqttRun::run() {
     audit_retained(log);
 }
 
+void MqttRun::list_logs() {
+    is_calm_ = true;
+    world_.site.heal();
+    for (ModelDevice& device : devices_) device.die();
+    note_mqtt_logs(world_);
+}
+
 // --- Faults ---
 
 void MqttRun::inject() {
@@ -84,7 +95,7 @@ void MqttRun::inject() {
     const auto node = static_cast<std::size_t>(random_.below(world_.site.size()));
     const std::uint64_t duration_us = random_.magnitude(300'000, 7'000'000);
     if (moves_messages_ && random_.one_in(3)) return move_messages(node);
-    switch (random_.below(12)) {
+    switch (random_.below(13)) {
         case 0:
         case 1:
         case 2: return crash(node);
@@ -101,6 +112,7 @@ void MqttRun::inject() {
         case 7: return world_.site.lose_messages(random_.between(10, 100), duration_us / 4);
         case 8: world_.site.node(node).is_slow = random_.one_in(2); return;
         case 9: return compact();
+        case 10: return world_.site.stall_forwarding(node, duration_us);
         default: std::next(devices_.begin(), static_cast<std::ptrdiff_t>(random_.below(devices_.size())))->disturb();
     }
 }
@@ -191,8 +203,13 @@ void MqttRun::settle() {
 void MqttRun::audit_stream(const std::string& topic, const DeviceStream& stream,
                            const std::vector<std::string>& logged) {
     std::set<std::uint64_t> seen;
+    std::uint64_t last = 0;
     for (const std::string& payload : logged) {
         const std::uint64_t number = std::stoull(payload);
+        // A device that repeats a message also repeats those behind it. A late copy stands alone.
+        if (!moves_messages_ && topic.ends_with('1') && number > last + 1)
+            violated("the log has " + topic + " " + std::to_string(last) + " behind newer messages");
+        last = number;
         const bool is_new = seen.insert(number).second;
         if (!is_new && !topic.ends_with('1')) violated("the log has " + topic + " " + payload + " twice");
         if (!is_new) time().mark("QoS 1 stored twice");
@@ -201,6 +218,8 @@ void MqttRun::audit_stream(const std::string& topic, const DeviceStream& stream,
             violated("the log has " + topic + " " + payload + " in place of " + std::to_string(seen.size()));
         }
     }
+    if (!moves_messages_ && topic.ends_with('1') && last < stream.acknowledged && seen.size() >= stream.acknowledged)
+        violated("the log ends with the old message " + topic + " " + std::to_string(last));
     if (seen.size() < stream.acknowledged) violated("the log lacks acknowledged messages of " + topic);
 }
 
@@ -213,7 +232,8 @@ void MqttRun::audit_wills(const ModelDevice& device, const std::vector<std::stri
     for (const auto& [attempt, ending] : device.connections()) {
         const std::string what = "the will of connection " + std::to_string(attempt) + " of " + device.name();
         const auto will = std::ranges::find(logged, "off " + std::to_string(attempt));
-        if (will == logged.end() && ending == ModelDevice::Ending::abnormal) violated(what + " is not published");
+        if (will == logged.end() && ending == ModelDevice::Ending::abnormal && world_.around.dropped_wills-- == 0)
+            violated(what + " is not published, and health does not tell");
         if (will == logged.end()) continue;
         time().mark("wills");
         if (ending == ModelDevice::Ending::none) violated(what + " is published while it lives");
@@ -262,6 +282,8 @@ MeshResult run_mqtt(std::uint64_t seed, MqttBug bug, bool is_verbose) {
         run.run();
     } catch (const Violation& found) {
         violation = found.what;
+        run.time().note(violation);
+        if (is_verbose) run.list_logs();
     }
     return {violation.empty(), violation, run.time().fingerprint.value(), run.time().marks};
 }

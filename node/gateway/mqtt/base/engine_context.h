@@ -94,7 +94,9 @@ class EngineContext {
     bool is_stopping = false;
     // All nodes of the mesh read the records that release 0.3 has added to the sessions' topic.
     bool is_mesh_upgraded = false;
-    bool is_storing_down = false;  // some queue of publishes is
+    bool is_storing_down = false;   // some queue of publishes is
+    bool is_layout_stored = false;  // subscribers can tell where this node puts messages; none is sent until then
+    std::uint64_t resumed_ms = 0;   // the end of the node's last pause, after which its clients may be elsewhere
 
     // Call it at each entry into the engine, which includes the handlers of responses.
     void read_clock() { now_ = environment.now(); }

@@ -56,6 +56,8 @@ inline constexpr std::uint64_t kConnectTimeoutMs = 10'000;    // until CONNECT
 inline constexpr std::uint64_t kAcceptTimeoutMs = 30'000;     // from CONNECT until CONNACK
 inline constexpr std::uint64_t kOldWillPatienceMs = 5'000;    // then CONNACK no longer waits for a will's topic
 inline constexpr std::uint64_t kSubscribeTimeoutMs = 15'000;  // until SUBACK
+// A leader takes a batch of publishes only so long after it was sent, or as long as the batch has failed already.
+inline constexpr std::uint64_t kBatchLifeMs = 1'000;
 // A change of leader takes less. Then QoS 0 reaches the node's subscribers without being stored first.
 inline constexpr std::uint64_t kOutageMs = 3'000;
 // The same with an abandoned transaction. Then a clean session connects without being stored first.

@@ -69,6 +69,10 @@ class MappedTopic {
     bool is_replicated() const { return most_replicas_ > 1; }
     ListOffsetsRequest end_request(std::uint32_t partition, Isolation isolation) const;
 
+    // The highest timestamp of the messages of QoS 0 that this node's subscribers have been offered.
+    std::uint64_t offered_until_ms() const { return offered_until_ms_; }
+    void on_offered(std::uint64_t timestamp_ms) { offered_until_ms_ = std::max(offered_until_ms_, timestamp_ms); }
+
     void on_metadata(const TopicInfo& info, std::uint32_t storing_nodes);
     void on_missing() { seen_id_tag_ = 0; }
     void poll();
@@ -98,6 +102,7 @@ class MappedTopic {
     std::uint64_t created_tag_ = 0;
     std::size_t most_replicas_ = 0;
     std::uint64_t next_growth_ms_ = 0;
+    std::uint64_t offered_until_ms_ = 0;
 };
 
 class MeshView {
@@ -122,6 +127,9 @@ class MeshView {
     // Nothing if a rule gives that name to another topic, too.
     std::optional<std::string> name_of_foreign(const MappedTopic& topic, std::string_view key,
                                                const Routes::IsBefore& is_before) const;
+
+    // Whether a rule that is hidden now, or no longer holds, maps the key to the topic.
+    bool was_mapped(const MappedTopic& topic, std::string_view key) const;
 
     Routes& routes() { return routes_; }
     const Routes& routes() const { return routes_; }

@@ -6,6 +6,7 @@
 
 #include "schema/mqtt/mqtt_limits.h"
 #include "schema/mqtt/topic_names.h"
+#include "schema/util/quantity.h"
 
 namespace sedge::gateway::mqtt {
 namespace {
@@ -89,6 +90,8 @@ MqttMessage::MqttMessage(RecordView stored)
             follows_seam = true;
         } else if (header.name == kLateHeader) {
             is_late = true;
+        } else if (header.name == kRelayedHeader) {
+            relayed_at = parse_whole_number(value);
         } else if (header.name == kRetainHeader) {
             retain = value == "1";
         } else if (header.name == kNoLocalHeader) {

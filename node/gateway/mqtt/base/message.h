@@ -21,6 +21,8 @@ namespace sedge::gateway::mqtt {
 inline constexpr std::string_view kSeamHeader = "mqtt.seam";
 // The record was stored after its client had moved on, so subscribers do not get it.
 inline constexpr std::string_view kLateHeader = "mqtt.late";
+// The message has reached its node's subscribers during an outage, when the sessions' log had this length.
+inline constexpr std::string_view kRelayedHeader = "mqtt.relayed";
 
 // Converts publishes one after the other, and reuses its memory.
 class RecordMaker {
@@ -51,6 +53,7 @@ struct MqttMessage {
     std::string_view no_local_id;
     std::optional<std::uint32_t> expiry_s;  // from the record's timestamp
     QoS qos = QoS::exactly_once;            // so a record from another protocol gets the subscription's QoS
+    std::optional<std::uint64_t> relayed_at;
     bool retain = false;
     bool is_from_mqtt = false;
     bool follows_seam = false;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "schema/mqtt/stored_client.h"
 #include "schema/mqtt/topic_names.h"
 
 namespace sedge::gateway::mqtt {
@@ -40,6 +41,13 @@ void Routes::on_record(const SessionKey& key, std::optional<ByteView> value) {
     if (seam.has_value() == (known != seams_.end())) return;
     if (seam && value) {
         seams_.push_back({std::string(node), key.ballot, version_ + 1, value->size(), std::move(*seam)});
+        const auto is_restored = [](const StoredSeam& each) {
+            return each.node.starts_with(sedge::mqtt::kRestoredSeamMark);
+        };
+        if (!std::ranges::is_partitioned(seams_, is_restored)) {
+            std::ranges::stable_partition(seams_, is_restored);
+            for (StoredSeam& each : seams_) each.number = ++version_;
+        }
     } else {
         seams_.erase(known);
     }

@@ -35,7 +35,7 @@ class Routes {
     explicit Routes(Rules rules) : rules_(std::move(rules)) { rebuild(); }
 
     const Rules& rules() const { return rules_; }
-    // In the order of their log.
+    // In the order of their log, but the restored ones first.
     const std::vector<StoredSeam>& seams() const { return seams_; }
     // nullptr if the node has none. It then writes without rules, and to one partition.
     const StoredSeam* last_seam_of(std::string_view node) const;

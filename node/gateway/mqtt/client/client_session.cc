@@ -247,6 +247,7 @@ bool ClientSession::gives_up_staged() {
     if (is_contended_) return must_yield() && phase_ == Phase::closing;
     const std::uint64_t waited_ms = core_.context().now_ms() + kAcceptTimeoutMs - deadline_ms_;
     if (phase_ != Phase::burying || !core_.wire.is_open() || waited_ms < kOldWillPatienceMs) return false;
+    ++core_.context().counters.gaps;
     core_.wire.report(MqttProblem::unavailable, "the will of the client's last connection cannot be stored");
     return true;
 }
@@ -472,6 +473,8 @@ bool ClientSession::publish_will() {
 void ClientSession::retire() {
     core_.wire.close();
     if (delivery_) delivery_->suspend();
+    if (core_.lease && !intake_.is_idle())
+        core_.services.orphans.add(number(), core_.lease->id(), core_.lease->ballot());
     core_.services.writer.release(core_.lease);
     phase_ = Phase::retired;
     owner_.on_retired(number());

@@ -166,6 +166,16 @@ SessionClaim::Outcome SessionClaim::acquire() {
     return Outcome::pending;
 }
 
+// The client's last publishes may still be on their way from its former node, and must not follow its next ones.
+bool SessionClaim::may_have_late_batch(const SessionHeader& holder) {
+    EngineContext& context = core_.context();
+    MeshView& mesh = core_.services.mesh;
+    const bool is_own = holder.node == context.options.node_name && holder.incarnation == context.incarnation();
+    if (holder.kind != SessionHeader::Kind::connected || is_own || !mesh.has_peers()) return false;
+    if (!settled_ms_) settled_ms_ = context.now_ms();
+    return context.now_ms() < *settled_ms_ + kBatchLifeMs && mesh.dead_for_ms(holder.node, 0) < kBatchLifeMs;
+}
+
 SessionClaim::Outcome SessionClaim::confirm() {
     if (!core_.lease->is_settled()) return Outcome::pending;
     const SessionTable& table = core_.services.writer.table();
@@ -174,6 +184,7 @@ SessionClaim::Outcome SessionClaim::confirm() {
     const Access access = access_to(row->header());
     if (access == Access::pending) return Outcome::pending;
     if (access == Access::denied) return deny();
+    if (may_have_late_batch(row->header())) return Outcome::pending;
     inherited_ = table.state(id_);
     // Another user's session ends here. Its will remains to be published.
     if (inherited_ && access == Access::replaces) inherited_->terms.expiry_s = 0;

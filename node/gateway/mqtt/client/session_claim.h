@@ -50,6 +50,7 @@ class SessionClaim {
 
     Outcome acquire();
     Outcome confirm();
+    bool may_have_late_batch(const SessionHeader& holder);
     Access access_to(const SessionHeader& holder);
     Outcome deny();
     bool may_be_provisional();
@@ -60,6 +61,7 @@ class SessionClaim {
     const std::uint64_t writer_failures_;
     std::shared_ptr<const UserRights> holder_rights_;
     std::optional<StoredSession> inherited_;
+    std::optional<std::uint64_t> settled_ms_;
     int attempts_ = 0;
     bool is_withdrawing_ = false;
 };

@@ -11,6 +11,7 @@
 #include "node/gateway/mqtt/feed/layout_keeper.h"
 #include "node/gateway/mqtt/feed/system_topics.h"
 #include "node/gateway/mqtt/share/share_planner.h"
+#include "node/gateway/mqtt/store/orphan_watch.h"
 #include "node/gateway/mqtt/store/publish_queue.h"
 #include "node/gateway/mqtt/store/retained_bursts.h"
 #include "node/gateway/mqtt/store/retained_store.h"
@@ -38,6 +39,7 @@ struct SessionServices {
                              if (MqttMessage(record).qos == QoS::at_most_once && relay.note(record))
                                  relay.deliver(record);
                          }};
+    OrphanWatch orphans{context, writer.table(), queues};
     RetainedBursts bursts{context, mesh.retained_topic(), queues};
     SharePlanner shares{context, mesh, writer, feeds, relay};
     RecordMaker records;

@@ -57,10 +57,15 @@ void SessionDelivery::send_records() {
 
 // --- From the feeds and the shares ---
 
+// Its session was claimed after the message was relayed, so it may have got that in an earlier connection.
+bool SessionDelivery::may_have_got(const MqttMessage& message) const {
+    return message.relayed_at && core_.is_persistent() && core_.lease->ballot().position >= *message.relayed_at;
+}
+
 // QoS 0 is not kept for a client that is away. That also keeps a successor with older cursors from repeating it.
 bool SessionDelivery::offer(const MqttMessage& message, const RecordPlace& place, bool is_backlog) {
     const std::optional<DeliveryTerms> terms = subscriptions_.terms_for(message, place);
-    if (!terms || (is_backlog && terms->qos == QoS::at_most_once)) return true;
+    if (!terms || (is_backlog && terms->qos == QoS::at_most_once) || may_have_got(message)) return true;
     if (!may_deliver() || window_.next_repeat() != nullptr || is_cut_open_) return false;
     if (message.is_expired(core_.context().wall_ms()) || core_.services.relay.has_overtaken(message)) return true;
     if (!core_.rights->allows(Operation::read, place.feed->name())) return true;
@@ -78,6 +83,7 @@ void SessionDelivery::offer_relayed(const MqttMessage& message, std::string_view
 // A member is checked for the topics of the present rules. It skips what it may not read of former ones.
 ShareMember::Outcome SessionDelivery::offer_shared(std::string_view share, const MqttMessage& message,
                                                    const ShareReceipt& receipt) {
+    if (may_have_got(message)) return Outcome::done;
     const StoredSubscription& subscription = *subscriptions_.find(share);
     const DeliveryTerms terms = terms_of_one(subscription, message, subscription.retain_as_published && message.retain);
     const std::string_view topic =

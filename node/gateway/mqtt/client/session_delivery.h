@@ -37,6 +37,7 @@ class SessionDelivery final : private FeedTarget, private ShareMember {
 
     bool may_deliver();
     bool may_read_retained(const MqttMessage& message) const;
+    bool may_have_got(const MqttMessage& message) const;
     bool send_repeats();
     bool repeat(const InFlightMessage& stored);
     bool repeat_retained(const InFlightMessage& stored);

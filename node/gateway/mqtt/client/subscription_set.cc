@@ -68,7 +68,9 @@ bool SubscriptionSet::resume() {
         for (const auto& [text, subscription] : subscriptions_) link(text);
     }
     const bool may_read = reader_->fit_routes();
-    if (reader_->is_fitted()) cursors_ = std::vector<TopicOffsets>();
+    if (reader_->is_fitted() &&
+        std::erase_if(cursors_, [this](const TopicOffsets& each) { return !reader_->is_dormant(each.topic); }) > 0)
+        cursors_.shrink_to_fit();
     return may_read;
 }
 

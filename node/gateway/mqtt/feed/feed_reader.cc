@@ -56,14 +56,18 @@ void FeedReader::detach_all_but(const std::vector<TopicFeed*>& needed) {
 }
 
 void FeedReader::attach_later() {
-    if (!fitting_) fitting_ = std::make_unique<Fitting>();
+    if (!fitting_) fitting_ = std::make_unique<Fitting>(Fitting{0, std::exchange(dormant_, {})});
     fitting_->version = fitted_version_ = 0;
     fitting_->has_failed = fitting_->skips_seams = true;
 }
 
+bool FeedReader::is_dormant(std::string_view topic) const {
+    return std::ranges::any_of(dormant_, [&](const Offsets& each) { return find_offsets(each, topic) != nullptr; });
+}
+
 bool FeedReader::fit_routes() {
     if (is_fitted()) return true;
-    if (!fitting_) fitting_ = std::make_unique<Fitting>();
+    if (!fitting_) fitting_ = std::make_unique<Fitting>(Fitting{0, std::exchange(dormant_, {})});
     Fitting& fitting = *fitting_;
     const std::uint64_t version = feeds_.routes().version();
     if (std::exchange(fitting.version, version) != version) {
@@ -83,6 +87,9 @@ bool FeedReader::fit_routes() {
     std::erase_if(fitting.missing, [this](const TopicFeed* feed) { return find(feed->name()) != nullptr; });
     if (fitting.missing.empty()) {
         fitted_version_ = version;
+        for (Offsets& each : fitting.starts)
+            std::erase_if(each, [this](const TopicOffsets& start) { return !feeds_.seems_missing(start.topic); });
+        if (!std::ranges::all_of(fitting.starts, &Offsets::empty)) dormant_ = std::move(fitting.starts);
         fitting_.reset();
         return true;
     }
@@ -116,6 +123,7 @@ void FeedReader::attach(TopicFeed& feed, const FeedEnds& ends) {
     Attachment attachment{&feed, feed.tag(), feed.generation(), {}};
     const Offsets* seam = first_seam_for(feed);
     const bool was_away = fitting_ && !fitting_->starts.empty();
+    if (was_away) feed.on_resumed_at(fitting_->starts.front());
     std::vector<std::uint64_t> starts;
     for (std::uint32_t partition = 0; partition < feed.partitions(); ++partition) {
         const bool has_end = ends.tag == feed.tag() && partition < ends.offsets.size();
@@ -295,7 +303,7 @@ FeedReader::Offsets FeedReader::positions(const Offsets& floor) {
         }
     }
     for (const TopicOffsets& each : floor) {
-        if (!is_fitted() && find(each.topic) == nullptr) result.push_back(each);
+        if ((!is_fitted() || is_dormant(each.topic)) && find(each.topic) == nullptr) result.push_back(each);
     }
     return result;
 }

@@ -61,6 +61,8 @@ class FeedReader {
     // nothing is offered, until that is done or has failed once. The task is woken to go on.
     bool fit_routes();
     bool is_fitted() const { return fitted_version_ == feeds_.routes().version(); }
+    // The reader began with a cursor in the topic, but this node has not seen that yet, or it is deleted.
+    bool is_dormant(std::string_view topic) const;
     // For a filter that is about to be added. Does nothing if the feed is attached.
     void attach(TopicFeed& feed, const FeedEnds& ends);
     // For a filter that was added without that: fit_routes() attaches its feeds at their ends.
@@ -130,6 +132,7 @@ class FeedReader {
     std::vector<std::string_view> filters_;
     std::vector<Attachment> attachments_;
     std::unique_ptr<Fitting> fitting_;
+    std::vector<Offsets> dormant_;  // the starts of the next fitting
     const Offsets* hold_ = nullptr;
     std::uint64_t fitted_version_ = 0;
     std::uint64_t passed_seam_ = 0;  // its number

@@ -22,6 +22,15 @@ void MqttFeeds::add_feeds_of(std::string_view filter, std::vector<TopicFeed*>& l
     }
 }
 
+bool MqttFeeds::seems_missing(std::string_view topic) {
+    const MappedTopic* mapped = mesh_.find(topic);
+    const auto names_it = [&](const Routes::Rules& rules) {
+        return std::ranges::count(rules, topic, &MqttRule::topic) > 0;
+    };
+    return mapped != nullptr && mapped->seen_id_tag() == 0U &&
+           std::ranges::any_of(mesh_.routes().other_rules(), names_it);
+}
+
 void MqttFeeds::dispatch(TopicFeed& feed, std::uint32_t partition, const RecordChunk& chunk) {
     for (const ChunkRecord& record : chunk.records_from(chunk.begin())) {
         for (const auto& [task, reader] : index_.find(record.message.topic)) reader->on_live(feed, partition, record);

@@ -21,6 +21,8 @@ class MqttFeeds {
 
     FilterIndex& index() { return index_; }
     const Routes& routes() const { return mesh_.routes(); }
+    // Whether other rules than this node's name the topic, and the node has been told that it does not exist.
+    bool seems_missing(std::string_view topic);
     // Whether the routes have all seams that were stored when the engine started.
     bool knows_seams() const { return sessions_.is_loaded() || mesh_.sessions_topic().seen_id_tag() == 0U; }
     // nullptr if no rule has named the topic.

@@ -92,10 +92,11 @@ std::uint32_t LayoutKeeper::recorded_partitions(const MappedTopic& topic) const 
     return ends != nullptr && ends->tag == topic.tag() ? static_cast<std::uint32_t>(ends->offsets.size()) : 0;
 }
 
-bool LayoutKeeper::needs_seam(const Routes::Rules& wanted) {
+// Sets is_layout_stored. Returns whether the node also uses all partitions.
+bool LayoutKeeper::check_layout() {
     const Routes::Rules& used = mesh_.routes().rules();
-    bool is_needed =
-        used != wanted || (own_ ? own_->seam.rules != used : !used.empty() || !mesh_.routes().seams().empty());
+    bool is_stored = feeds_.knows_seams() && !is_in_doubt_ && (own_ ? own_->seam.rules == used : used.empty());
+    bool uses_all = true;
     for (MappedTopic* topic : mesh_.topics_of(used)) {
         if (topic->partitions() <= 1) continue;
         const std::uint32_t recorded = recorded_partitions(*topic);
@@ -103,9 +104,16 @@ bool LayoutKeeper::needs_seam(const Routes::Rules& wanted) {
             if (recorded != 0) topic->set_written_partitions(std::min(recorded, topic->written_partitions()));
             context_.tasks.wake_waiting();
         }
-        is_needed = is_needed || recorded != topic->partitions() || topic->written_partitions() != recorded;
+        is_stored = is_stored && topic->written_partitions() == std::max(recorded, 1U);
+        uses_all = uses_all && topic->written_partitions() == topic->partitions();
     }
-    return is_needed;
+    context_.is_layout_stored = is_stored;
+    return uses_all;
+}
+
+bool LayoutKeeper::needs_seam(const Routes::Rules& wanted) {
+    return !check_layout() || !context_.is_layout_stored || mesh_.routes().rules() != wanted ||
+           (!own_ && !mesh_.routes().seams().empty());
 }
 
 // --- A switch ---
@@ -118,23 +126,37 @@ void LayoutKeeper::take_steps(const Routes::Rules& wanted) {
     }
     const bool is_in_touch = table_.need() && table_.tail().in_touch_since_ms();
     if (step_ == Step::draining && is_in_touch &&
-        (is_rehearsal_ ? !context_.is_storing_down : context_.memory.queued_bytes == 0)) {
+        (!context_.is_layout_stored ||
+         (is_rehearsal_ ? !context_.is_storing_down : context_.memory.queued_bytes == 0))) {
         step_ = Step::finding_ends;
+        is_covering_ = !context_.is_layout_stored;
         listing_ = 0;
         ends_.reset();
     }
     if (step_ == Step::finding_ends && find_ends(wanted)) {
-        if (!std::exchange(is_rehearsal_, false)) return write(wanted);
+        if (is_covering_ || !std::exchange(is_rehearsal_, false)) return write(wanted);
         step_ = Step::draining;
         deadline_ms_ = context_.now_ms() + kSwitchMs;
         return wake();
     }
     if (step_ == Step::writing && own_ && own_->ballot == ballot_) return finish();
-    if (context_.is_due(deadline_ms_)) fail();
+    // All publishes wait for a covering seam, so it waits for the ends as long as they can take.
+    const bool awaits_ends = step_ == Step::finding_ends && is_covering_ && is_rehearsal_ && ends_ && !ends_->is_done();
+    if (!awaits_ends && context_.is_due(deadline_ms_)) fail();
 }
 
+// A covering seam can do without the end of a topic that no MQTT topic leaves.
 bool LayoutKeeper::find_ends(const Routes::Rules& wanted) {
-    if (ends_) return ends_->is_done() && ends_->is_complete();
+    if (ends_) {
+        const Routes::Rules recorded = own_ ? own_->seam.rules : Routes::Rules();
+        return ends_->is_done() && std::ranges::all_of(ends_->ends(), [&](const auto& each) {
+                   const std::string& name = each.first->name();
+                   const bool may_be_left =
+                       recorded != mesh_.routes().rules() &&
+                       (name == kDefaultTopic || std::ranges::count(recorded, name, &MqttRule::topic) > 0);
+                   return each.second->is_complete() || (is_covering_ && !may_be_left);
+               });
+    }
     Routes::Rules all = wanted;
     all.insert(all.end(), mesh_.routes().rules().begin(), mesh_.routes().rules().end());
     if (own_) all.insert(all.end(), own_->seam.rules.begin(), own_->seam.rules.end());
@@ -147,13 +169,27 @@ bool LayoutKeeper::find_ends(const Routes::Rules& wanted) {
     return ends_.emplace(existing, number(), Isolation::uncommitted).is_done();
 }
 
-// Rules that the node has used without a seam are recorded first. The batch also deletes the seams that have expired,
-// and the oldest ones beyond the limits.
+// An end that was not found is that of the last seam. The number of ends says which partitions the node writes to.
+std::vector<TopicOffsets> LayoutKeeper::seam_ends() const {
+    std::vector<TopicOffsets> all = ends_ ? ends_->offsets() : std::vector<TopicOffsets>();
+    const auto& seams = mesh_.routes().seams();
+    for (TopicOffsets& ends : all) {
+        const TopicOffsets* last = seams.empty() ? nullptr : find_offsets(seams.back().seam.ends, ends.topic);
+        for (std::size_t i = 0; last != nullptr && last->tag == ends.tag && i < ends.offsets.size(); ++i) {
+            if (ends.offsets[i] == 0 && i < last->offsets.size()) ends.offsets[i] = last->offsets[i];
+        }
+        const MappedTopic* topic = mesh_.find(ends.topic);
+        if (is_covering_ && topic->is_known() && topic->is_written() && topic->tag() == ends.tag)
+            ends.offsets.resize(topic->written_partitions());
+    }
+    return all;
+}
+
+// The batch also deletes the seams that have expired, and the oldest ones beyond the limits.
 void LayoutKeeper::write(const Routes::Rules& wanted) {
     const Routes& routes = mesh_.routes();
     const Routes::Rules recorded = own_ ? own_->seam.rules : Routes::Rules();
-    Seam seam{context_.wall_ms(), recorded, routes.rules() != recorded ? routes.rules() : wanted,
-              ends_ ? ends_->offsets() : std::vector<TopicOffsets>()};
+    Seam seam{context_.wall_ms(), recorded, is_covering_ ? routes.rules() : wanted, seam_ends()};
     // Without a seam of its own, the node may have written without rules in an earlier run.
     const TopicOffsets* of_default = find_offsets(seam.ends, kDefaultTopic);
     if (!own_ && (of_default == nullptr || !has_records(*of_default))) seam.former_rules = routes.rules();
@@ -175,6 +211,9 @@ void LayoutKeeper::write(const Routes::Rules& wanted) {
     request.topic = kSessionsTopic;
     request.partition = PartitionIndex{};
     step_ = Step::writing;
+    is_in_doubt_ = true;
+    context_.is_layout_stored = false;
+    if (is_rehearsal_) deadline_ms_ = context_.now_ms() + kSwitchMs;
     context_.is_due(deadline_ms_);
     call_.start(
         request,
@@ -198,6 +237,7 @@ void LayoutKeeper::finish() {
         marks_until_ms_ = context_.now_ms() + kSeamMarksMs;
     mesh_.set_rules(seam.rules);
     step_ = Step::idle;
+    is_in_doubt_ = is_rehearsal_ = false;
     deadline_ms_ = 0;
     if (const Routes::Rules* wanted = mesh_.wanted_rules(); wanted != nullptr && needs_seam(*wanted))
         take_steps(*wanted);
@@ -205,6 +245,7 @@ void LayoutKeeper::finish() {
 
 void LayoutKeeper::fail() {
     if (!has_written_ && own_) mesh_.set_rules(own_->seam.rules);
+    check_layout();
     if (std::exchange(is_rehearsal_, true)) {
         context_.environment.on_problem(
             MqttProblem::unavailable, 0,

@@ -3,6 +3,8 @@
 //   idle -> draining -> finding_ends -> writing -> idle
 //
 // Publishes pause meanwhile. If the mesh does not respond, they go on in the old way, and the keeper tries again.
+// They are stored only while the node's last seam says how it writes. If it does not, or a seam's fate is unknown, the
+// keeper first stores one that covers the present way.
 #pragma once
 
 #include <cstdint>
@@ -27,7 +29,7 @@ class LayoutKeeper final : private EngineTask {
     // The same for the partition, in a topic that is known. True says that the caller writes a message.
     bool may_write(const MappedTopic& topic);
     // Whether other nodes may not have read this node's last seam yet.
-    bool follows_seam() const { return context_.now_ms() < marks_until_ms_; }
+    bool follows_seam() const { return context_.now_ms() < marks_until_ms_ || !context_.is_layout_stored; }
 
     void on_access_changed();
     void poll() { advance(); }
@@ -40,9 +42,11 @@ class LayoutKeeper final : private EngineTask {
     void read_seams();
     bool lags_behind(const Seam& foreign, const Routes::Rules& wanted);
     std::uint32_t recorded_partitions(const MappedTopic& topic) const;
+    bool check_layout();
     bool needs_seam(const Routes::Rules& wanted);
     void take_steps(const Routes::Rules& wanted);
     bool find_ends(const Routes::Rules& wanted);
+    std::vector<TopicOffsets> seam_ends() const;
     void write(const Routes::Rules& wanted);
     void finish();
     void fail();
@@ -63,6 +67,8 @@ class LayoutKeeper final : private EngineTask {
     Step step_ = Step::idle;
     bool has_rules_ = false, is_paused_ = true, has_written_ = false;
     bool is_rehearsal_ = false;  // after a failure, the steps are first tried without a pause
+    bool is_covering_ = false;   // this seam changes nothing, so queued messages may follow it
+    bool is_in_doubt_ = false;   // a seam was sent, and may still be stored
 };
 
 }  // namespace sedge::gateway::mqtt

@@ -144,26 +144,48 @@ bool TopicFeed::may_release(Held& held) {
 RecordChunk TopicFeed::release(const Partition& partition, std::unique_ptr<Held> held) {
     RecordChunk chunk = std::move(held->chunk);
     std::uint64_t offset = 0;
+    std::string hidden;
     const Routes::IsBefore is_before = [&](const std::vector<TopicOffsets>& ends) {
         return offset < offset_in(ends, partition.index).value_or(0);
     };
     const auto name_of = [&](const ChunkRecord& record) {
         offset = record.offset;
-        return mesh_.name_of_foreign(topic_, record.message.topic, is_before);
+        if (record.message.qos == QoS::at_most_once) topic_.on_offered(record.message.record.timestamp_ms);
+        auto renamed = mesh_.name_of_foreign(topic_, record.message.topic, is_before);
+        if (renamed != "" && hidden.empty() && mesh_.was_mapped(topic_, record.message.topic))
+            hidden = record.message.topic;
+        return renamed;
     };
     if (chunk.rename(name_of) > 0) {
         context_.environment.on_problem(
             MqttProblem::skipped_records, 0,
             "subscribers skip records of the topic '" + name() + "' whose MQTT topic a rule maps to another topic");
     }
+    if (!hidden.empty()) {
+        report_gap("subscribers of '" + std::string(excerpt(hidden)) + "' do not get its records in the topic '" +
+                   name() + "', because the rules now map it to '" + mesh_.topic_of(hidden).name() + "'");
+    }
     if (chunk.is_gap() && chunk.end() > own_start(partition.index)) {
-        ++context_.counters.gaps;
-        context_.environment.on_problem(MqttProblem::skipped_records, 0,
-                                        "subscribers skip the offsets " + std::to_string(chunk.begin()) + " to " +
-                                            std::to_string(chunk.end() - 1) + " of " + name() + "/" +
-                                            std::to_string(partition.index) + ", which have expired or are lost");
+        report_gap("subscribers skip the offsets " + std::to_string(chunk.begin()) + " to " +
+                   std::to_string(chunk.end() - 1) + " of " + name() + "/" + std::to_string(partition.index) +
+                   ", which have expired or are lost");
     }
     return chunk;
+}
+
+void TopicFeed::report_gap(const std::string& cause) {
+    ++context_.counters.gaps;
+    context_.environment.on_problem(MqttProblem::skipped_records, 0, cause);
+}
+
+void TopicFeed::on_resumed_at(const std::vector<TopicOffsets>& cursors) {
+    const TopicOffsets* cursor = find_offsets(cursors, name());
+    if (cursor == nullptr || cursor->tag == tag_) return;
+    for (std::span<const TopicAncestor> rest = ancestors_; !rest.empty(); rest = rest.subspan(1)) {
+        if (cursor->tag == tag_of(rest.front().id, rest.subspan(1))) return;
+    }
+    if (cursor->tag != id_tag_)
+        report_gap("a session has lost what the topic '" + name() + "' had for it, if anything, when that was deleted");
 }
 
 void TopicFeed::release_chunks(Partition& partition) {

@@ -51,6 +51,8 @@ class TopicFeed {
     // Whether the record that lay there in the topic with this tag is this topic's too.
     bool still_has(std::uint64_t tag, std::uint32_t partition, std::uint64_t offset) const;
 
+    // A session that was away comes back with these cursors.
+    void on_resumed_at(const std::vector<TopicOffsets>& cursors);
     // The first reader says where the live reading of each partition starts.
     void add_reader(const std::vector<std::uint64_t>& starts);
     void remove_reader();
@@ -104,6 +106,7 @@ class TopicFeed {
     std::unique_ptr<Held> hold(RecordChunk chunk);
     bool may_release(Held& held);
     RecordChunk release(const Partition& partition, std::unique_ptr<Held> held);
+    void report_gap(const std::string& cause);
     void release_chunks(Partition& partition);
     void wake_wanted(Partition& partition, std::uint64_t from, std::uint64_t to);
     void on_failure(Retry& retry, const Status& status);

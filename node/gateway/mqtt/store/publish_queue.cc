@@ -10,8 +10,6 @@ namespace {
 
 constexpr std::size_t kLargestSharedBatchBytes = 512U << 10;
 constexpr std::uint64_t kStuckQueueMs = 1'000;
-// The node takes a batch only so long after it was sent, or as long as the batch has failed already.
-constexpr std::uint64_t kBatchLifeMs = 1'000;
 
 }  // namespace
 
@@ -40,7 +38,10 @@ PublishTicket PartitionQueue::add(const RecordView& record, TaskNumber waiter, c
     queued_bytes_ += added;
     context_.memory.queued_bytes += added;
     if (after) batch.after = after;
-    if (is_down_) batch.stranded = position + 1;
+    if (is_down_) {
+        batch.stranded = position + 1;
+        batch.relayed_at = batch.relayed_at.value_or(sessions_.position());
+    }
     if (batch.runs.empty() || batch.runs.back().waiter != waiter) batch.runs.push_back({waiter, position});
     ++batch.runs.back().records;
     return {batch.outcome, position};
@@ -49,7 +50,7 @@ PublishTicket PartitionQueue::add(const RecordView& record, TaskNumber waiter, c
 void PartitionQueue::poll() {
     if (batches_.empty()) return;
     watch_for_outage();
-    if (writer_.is_sending()) return;
+    if (writer_.is_sending() || (!context_.is_layout_stored && topic_.name() != kRetainedTopic)) return;
     Batch& batch = batches_.front();
     // Close the batch also if it must wait: further records could keep it waiting for ever.
     if (!batch.builder.empty()) writer_.queue().push(batch.builder);
@@ -61,6 +62,7 @@ void PartitionQueue::poll() {
         context_.is_due(context_.now_ms() + 1);
         return;
     }
+    if (batch.relayed_at) mark_relayed();
     batch.was_sent = true;
     // After a pause of the node, the queue thus looks for takeovers before the batch can be stored.
     RequestStamp stamp;
@@ -68,6 +70,19 @@ void PartitionQueue::poll() {
         context_.now_ms() + std::max(kBatchLifeMs, std::min(context_.now_ms() - batch.begun_ms, kLingerMs));
     writer_.send(
         topic_.name(), topic_.max_batch_bytes(), [this](const WriteOutcome& outcome) { on_outcome(outcome); }, stamp);
+}
+
+// A subscriber that has got a relayed message here may be at another node by now.
+void PartitionQueue::mark_relayed() {
+    Batch& batch = batches_.front();
+    const std::string position = std::to_string(std::exchange(batch.relayed_at, {}).value_or(0));
+    if (topic_.name() == kRetainedTopic) return;
+    writer_.queue().drain([&](RecordView record) {
+        if (MqttMessage(record).qos == QoS::at_most_once)
+            record.headers.push_back({kRelayedHeader, as_bytes(position)});
+        batch.builder.add(record.timestamp_ms, record.key, record.value, record.headers);
+    });
+    writer_.queue().push(batch.builder);
 }
 
 void PartitionQueue::watch_for_outage() {
@@ -82,10 +97,12 @@ void PartitionQueue::watch_for_outage() {
             batch.builder.empty() ? writer_.queue().front().bytes : BatchBuilder(batch.builder).finish();
         std::uint32_t count = 0;
         (void)for_each_record(bytes, [&](Offset /*offset*/, const RecordView& record) {
-            if (++count > batch.stranded) on_stranded_(record);
+            // The batch may be stored and delivered, with only its acknowledgement lost.
+            const bool may_be_delivered = batch.was_sent && record.timestamp_ms <= topic_.offered_until_ms();
+            if (++count > batch.stranded && !may_be_delivered) on_stranded_(record);
             return true;
         });
-        batch.stranded = count;
+        if (std::exchange(batch.stranded, count) == 0) batch.relayed_at = sessions_.position();
     }
 }
 
@@ -95,7 +112,7 @@ bool PartitionQueue::is_stuck(std::uint64_t since_ms) const {
 
 // The sessions that the sync fences call on_ousted() before the queues are polled again.
 bool PartitionQueue::knows_sessions() {
-    if (!is_stuck(synced_ms_) || !sessions_.is_loaded()) return true;
+    if ((!is_stuck(synced_ms_) && synced_ms_ >= context_.resumed_ms) || !sessions_.is_loaded()) return true;
     if (!sync_) {
         sync_ = sessions_.request_sync();
         sessions_.poll();
@@ -190,6 +207,12 @@ bool PublishQueues::empty() const {
 
 bool PublishQueues::is_any_down() const {
     return std::ranges::any_of(queues_, [](const auto& each) { return each.second.is_down(); });
+}
+
+std::uint64_t PublishQueues::oldest_batch_ms() const {
+    std::uint64_t oldest_ms = kNeverMs;
+    for (const auto& [place, queue] : queues_) oldest_ms = std::min(oldest_ms, queue.oldest_batch_ms());
+    return oldest_ms;
 }
 
 void PublishQueues::on_ousted(TaskNumber task) {

@@ -56,6 +56,7 @@ class PartitionQueue {
     // given; those of all calls must come from one queue.
     PublishTicket add(const RecordView& record, TaskNumber waiter, const OutcomeRef& after);
     bool empty() const { return batches_.empty(); }
+    std::uint64_t oldest_batch_ms() const { return batches_.empty() ? kNeverMs : batches_.front().begun_ms; }
     // The disk is full, or nothing has been stored for kOutageMs. OnStranded has got the records that were queued then.
     bool is_down() const { return is_down_; }
     // Another node has taken the task's session.
@@ -76,13 +77,15 @@ class PartitionQueue {
         OutcomeRef after;
         std::vector<Run> runs;
         std::uint64_t begun_ms = 0;
-        std::uint32_t stranded = 0;  // its first records, which OnStranded must not get any more
+        std::uint32_t stranded = 0;               // its first records, which OnStranded must not get any more
+        std::optional<std::uint64_t> relayed_at;  // the position in the sessions' log, until its records are marked
         bool was_sent = false;
     };
 
     bool is_stuck(std::uint64_t since_ms) const;
     bool knows_sessions();
     void leave_out_ousted();
+    void mark_relayed();
     void watch_for_outage();
     void on_outcome(const WriteOutcome& outcome);
     void finish(Reason reason);
@@ -110,6 +113,8 @@ class PublishQueues {
     PartitionQueue& queue_for(MappedTopic& topic, const RecordView& record);
     bool empty() const;
     bool is_any_down() const;
+    // When it was begun; kNeverMs if there is none.
+    std::uint64_t oldest_batch_ms() const;
     void on_ousted(TaskNumber task);
     void poll();
 

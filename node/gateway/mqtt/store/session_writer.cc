@@ -130,8 +130,9 @@ void SessionWriter::start_round() {
                                     return !lease->staged_.empty() && lease->staged_pause_ms_ == 0;
                                 });
     const auto has_turn = [&](const SessionLease& lease) {
-        return !is_plain && !lease.staged_.empty() && (!skips_suspects || lease.staged_pause_ms_ == 0) &&
-               context_.is_due(lease.staged_due_ms_) && transactions_.need();
+        return !is_plain && context_.is_layout_stored && !lease.staged_.empty() &&
+               (!skips_suspects || lease.staged_pause_ms_ == 0) && context_.is_due(lease.staged_due_ms_) &&
+               transactions_.need();
     };
     WriteRound& round = round_.emplace(context_, mesh_, table_, max_items_);
     std::erase_if(listed_, [&](const std::shared_ptr<SessionLease>& lease) {
