@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "client/cli/backup/record_files.h"
+#include "client/cli/backup/seam_restore.h"
 #include "schema/mqtt/packed_record.h"
 #include "schema/mqtt/session_rows.h"
 #include "schema/mqtt/topic_names.h"
@@ -67,19 +68,27 @@ Status MqttRestore::append(const PartitionAddress& to, BatchBuilder& batch, std:
 // Each session gets the lowest ballot, so a device that has connected meanwhile keeps its present one.
 Status MqttRestore::restore_sessions(std::size_t copy, const PartitionAddress& to) {
     mqtt::SessionRows rows;
+    SeamRestore seams(manifest_);
     Status status = read(copy, [&](const RecordView& record) {
         const auto key = mqtt::decode_session_key(as_text(record.key.value_or(ByteView())));
-        if (key && !key->id.starts_with(mqtt::kSeamIdPrefix)) rows.apply(*key, record.value);
+        if (key)
+            key->id.starts_with(mqtt::kSeamIdPrefix) ? seams.add(*key, record.value) : rows.apply(*key, record.value);
     });
+    const std::uint64_t backup_ms = manifest_.copies[copy].finished_ms;
     BatchBuilder batch;
+    const auto add = [&](const std::string& key, const Buffer& value) {
+        if (status.ok() && batch.size_bytes() + value.size() > kMqttMergeBatchBytes)
+            status = append(to, batch, std::nullopt);
+        batch.add(backup_ms, as_bytes(key), ByteView(value));
+    };
+    for (const auto& [key, value] : seams.records(backup_ms)) add(key, value);
     for (auto each = rows.sessions().begin(); status.ok() && each != rows.sessions().end(); ++each) {
-        const auto state = rows.state(each->first);
+        auto state = rows.state(each->first);
         if (!state) continue;
+        for (mqtt::TopicOffsets& cursor : state->delivery.cursors) seams.translate(cursor);
         const mqtt::SessionHeader header = rows.state_row(each->first)->header();
-        const Buffer value = mqtt::encode_session(header.node, header.incarnation, header.user, &*state);
-        if (batch.size_bytes() + value.size() > kMqttMergeBatchBytes) status = append(to, batch, std::nullopt);
-        batch.add(manifest_.copies[copy].finished_ms, as_bytes(mqtt::encode_session_key({each->first, {}})),
-                  ByteView(value));
+        add(mqtt::encode_session_key({each->first, {}}),
+            mqtt::encode_session(header.node, header.incarnation, header.user, &*state));
     }
     return status.ok() ? append(to, batch, std::nullopt) : status;
 }

@@ -1,5 +1,7 @@
 """What an operator does at a site whose devices stay on: rules, partitions, users, restores and outages."""
 
+import signal
+
 import pytest
 
 import mqtt_wire as wire
@@ -92,6 +94,56 @@ def test_a_retained_message_follows_the_backlog_at_a_resubscribe(new_node):
         if packet.kind == wire.PUBLISH:
             states.append(packet.body[-3:])
     assert states == [b"old", b"new", b"new"]
+
+
+def test_what_a_paused_node_reads_late_does_not_follow_newer_messages(new_node):
+    first, second, paused = mqtt_mesh(new_node).nodes
+    panel = Device("panel").connect(first).subscribe("plug")
+    line = Wire(paused).send(wire.connect("plug"))
+    assert line.connack() == 0
+    assert line.send(wire.publish("plug", b"1", 1)).outcome(wire.PUBACK) == 0
+    paused.process.send_signal(signal.SIGSTOP)
+    line.send(wire.publish("plug", b"2", 1, 2)).close()
+    Device("plug").connect(second).publish("plug", "3")
+    paused.process.send_signal(signal.SIGCONT)
+    Device().connect(paused).publish("plug", "end")
+    assert [each.payload for each in panel.until()] == [b"1", b"3"]
+
+
+def test_an_absent_subscriber_keeps_its_queue_through_a_new_rule_and_a_restore(new_node, tmp_path):
+    old, new = (with_mqtt(new_node(name)).start() for name in ("old", "new"))
+    panel, sensor = absent_subscriber(old, "plant/#"), Device().connect(old)
+    for number, change in enumerate([("add", "plant/#", "plant"), ("remove", "plant/#"), ("add", "plant/a", "a")]):
+        sensor.publish("plant/a", f"{number} before")
+        Sedge(old).run("mqtt", "rule", *change)
+        sensor.publish("plant/a", f"{number} after")
+    assert clients(old)["panel"]["backlog"] == 6
+    Sedge(old).run("backup", tmp_path / "backup")
+    sensor = Device().connect(new)
+    Sedge(new).run("mqtt", "rule", "add", "plant/a", "a")
+    Sedge(new).run("restore", tmp_path / "backup")
+    sensor.publish("plant/a", "end")
+    got = [each.payload.decode() for each in panel.connect(new).until()]
+    assert got == [f"{number} {when}" for number in range(3) for when in ("before", "after")]
+
+
+def test_health_notes_a_queue_that_went_with_its_topic(new_node):
+    node = with_mqtt(new_node()).start()
+    panel, sensor = absent_subscriber(node, "door"), Device().connect(node)
+    sensor.publish("door", "lost")
+    Sedge(node).run("topic", "delete", "mqtt")
+    sensor.publish("door", "kept")
+    assert panel.connect(node).payloads(1) == [b"kept"]
+    wait_until(lambda: "mqtt_gap" in Sedge(node).run("cluster", "health").stdout.decode(), "the notice")
+
+
+def test_health_notes_records_that_a_new_rule_hides(new_node):
+    node = with_mqtt(new_node()).start()
+    Sedge(node).run("mqtt", "rule", "add", "door/#", "commands")
+    Sedge(node).run("mqtt", "rule", "add", "door/+", "doors")
+    Device().connect(node).subscribe("door/#")
+    Sedge(node).run("produce", "commands", "-K", "=", stdin=b"door/1=open\n")
+    wait_until(lambda: "mqtt_gap" in Sedge(node).run("cluster", "health").stdout.decode(), "the notice")
 
 
 def test_retained_messages_end_with_their_topic(new_node):
