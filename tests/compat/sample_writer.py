@@ -10,6 +10,7 @@ from pathlib import Path
 from zmq.utils import z85
 
 import gateways
+import histories
 import interface
 import streams
 from harness import Client, Mesh, Nodes, Sedge, wait_until
@@ -169,15 +170,32 @@ def write_sample(sample, count, kill, users=False):
             nodes.clean_up(show_logs=False)
 
 
+def node_and_far_node(nodes):
+    node, far = (nodes.make(name, port=WRITER_PORT) for name in ("n1", "n2"))
+    for each in (node, far):
+        each.address = f"{WRITER_HOSTS[each.data.name]}:{WRITER_PORT}"
+        each.options = ["--name", each.data.name, "--segment-bytes", "8MB", *OPTIONS]
+    return node, far.start()
+
+
+def write_history_sample(sample):
+    with tempfile.TemporaryDirectory() as scratch:
+        nodes = Nodes(scratch)
+        try:
+            node, far = node_and_far_node(nodes)
+            histories.write(gateways.with_gateways(node).start(), far, nodes.folder)
+            contents = histories.read(node)
+            node.kill()
+            pack(sample, nodes.folder, [node], contents)
+        finally:
+            nodes.clean_up(show_logs=False)
+
+
 def write_gateway_sample(sample):
     with tempfile.TemporaryDirectory() as scratch:
         nodes = Nodes(scratch)
         try:
-            node, far = (nodes.make(name, port=WRITER_PORT) for name in ("n1", "n2"))
-            for each in (node, far):
-                each.address = f"{WRITER_HOSTS[each.data.name]}:{WRITER_PORT}"
-                each.options = ["--name", each.data.name, "--segment-bytes", "8MB", *OPTIONS]
-            far.start()
+            node, far = node_and_far_node(nodes)
             node.keys = gateways.own_keys(nodes.folder)
             gateways.create_link_with_key(node.start(), "sealed", far, nodes.folder)
             node.keys = None
@@ -214,6 +232,8 @@ def main(folder):
     if folder.name != "v1":
         writers["node-with-users.tar.xz"] = lambda path: write_sample(path, 1, kill=True, users=True)
         writers[gateways.SAMPLE_NAME] = write_gateway_sample
+    if folder.name not in ("v1", "v2"):
+        writers[histories.SAMPLE_NAME] = write_history_sample
     for name, write in writers.items():
         existed = (folder / name).exists()
         if not existed:

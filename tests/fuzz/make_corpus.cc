@@ -21,13 +21,16 @@
 #include "node/core/replication/repair/repair_messages.h"
 #include "node/core/log/replica_messages.h"
 #include "node/core/consensus/voter_set.h"
+#include "node/core/topics/mqtt_rules.h"
 #include "node/io/storage/manifest.h"
 #include "node/io/storage/segment_format.h"
 #include "schema/batch/batch_assembly.h"
 #include "schema/batch/compression.h"
+#include "schema/mqtt/session_record.h"
 #include "schema/record_batch.h"
 #include "schema/request.h"
 #include "schema/response.h"
+#include "schema/topics/topic_ancestors.h"
 #include "tests/unit/schema/version_2_samples.h"
 
 using namespace sedge;
@@ -72,6 +75,19 @@ void add_links(const Corpus& corpus) {
     const node::StoredLink plain{{.name = "plain", .remotes = {"a:1"}, .pull = {"*"}}};
     corpus.add("links", "two_links", node::encode_link_register({7, {5, 9}, {sealed, plain}}));
     corpus.add("links", "no_links", node::encode_link_register({.revision = 1}));
+    const TopicAncestors ancestors{{std::string(32, 'e'), {}, 1000, {{Epoch{3}, Offset{70}}, {}}, {{{Epoch{2}, Offset{9}}}}}};
+    corpus.add("links", "ancestors", as_bytes(format_ancestors(ancestors)));
+}
+
+void add_mqtt_state(const Corpus& corpus) {
+    const std::vector<MqttRule> rules{{"a/+/c", "narrow"}, {"a/#", "wide"}};
+    const std::vector<mqtt::TopicOffsets> ends{{"wide", 7, {3, 300}}};
+    mqtt::StoredSession state{{.user = "u", .expiry_s = 60}, {4}, {{{"b", {.since = ends}}}, ends, {{.id = 9}}}};
+    corpus.add("mqtt_state", "key", as_bytes(mqtt::encode_session_key({"c/x", {5, 6}})));
+    corpus.add("mqtt_state", "state", mqtt::encode_session("n", 1, "u", &state));
+    corpus.add("mqtt_state", "delta", mqtt::encode_session_delta("n", 1, {state, {"a/#"}}));
+    corpus.add("mqtt_state", "seam", mqtt::encode_seam({1000, {}, rules, ends}));
+    corpus.add("mqtt_state", "rules", node::encode_mqtt_rules(rules));
 }
 
 void add_requests(const Corpus& corpus) {
@@ -322,6 +338,7 @@ int main(int argc, char** argv) {
     add_groups(corpus);
     add_users(corpus);
     add_links(corpus);
+    add_mqtt_state(corpus);
     add_version_2(corpus);
     return 0;
 }
