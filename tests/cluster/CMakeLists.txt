@@ -47,3 +47,15 @@ foreach(story ${stories})
 endforeach()
 # This test pauses a leader for a minute, so it starts first.
 set_tests_properties(cluster.fault_10_paused_leader PROPERTIES COST 100)
+
+# `scripts/soak site` begins on release 0.2, so it runs with the long tests.
+function(sedge_site_test name)
+    add_test(NAME soak.${name} COMMAND ${SEDGE_PYTHON} -m soak site --dir ${CMAKE_CURRENT_BINARY_DIR} ${ARGN})
+    set(paths "${CMAKE_CURRENT_SOURCE_DIR}:${PROJECT_SOURCE_DIR}/scripts:${PROJECT_SOURCE_DIR}/client/python")
+    set_tests_properties(soak.${name} PROPERTIES TIMEOUT 900 LABELS long FIXTURES_REQUIRED releases
+                         ENVIRONMENT "${environment};PYTHONPATH=${paths}")
+endfunction()
+sedge_site_test(site --seconds 120)
+foreach(bug old_clone old_disk old_restore lost repeated_command)
+    sedge_site_test(site_finds_${bug} --plant ${bug})
+endforeach()

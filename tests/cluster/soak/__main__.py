@@ -11,10 +11,11 @@ from pathlib import Path
 from end_cleanly import end_cleanly
 from harness import Keys, Nodes
 
-from . import churned, compacted, distant, failover, growth, refill, scaled, secured, semantics, site_year
+from . import churned, compacted, distant, failover, growth, refill, scaled, secured, semantics
+from .site import year
 
 WORK = {**failover.WORK, **secured.WORK, **refill.WORK, **growth.WORK, **scaled.WORK, **distant.WORK, **churned.WORK,
-        **compacted.WORK, **semantics.WORK, **site_year.WORK}
+        **compacted.WORK, **semantics.WORK, **year.WORK}
 
 
 def parse_size(text):
@@ -58,7 +59,9 @@ def main():
     parser.add_argument("--minutes", type=float, default=10, help="how long `distant` works over long links (10)")
     parser.add_argument("--seconds", type=float, default=300, help="how long `semantics` and `site` run (300)")
     parser.add_argument("--seed", type=int, default=1, help="of the procedures that `site` draws (1)")
-    parser.add_argument("--plant", choices=["doubled", "lost", "repeated_command"], help="a fault that `site` must find")
+    parser.add_argument("--plant", choices=year.PLANTS, help="a fault that `site` must find")
+    parser.add_argument("--only", action="append", choices=year.PROCEDURES, help="`site` draws only these procedures")
+    parser.add_argument("--hold", action="store_true", help="after a failure `site` keeps its nodes until you press Enter")
     parser.add_argument("--topics", type=int, default=100_000, help="how many topics `churned` creates and deletes (100000)")
     parser.add_argument("--old", help="an older build's sedged, for `upgraded` (default: scripts/build_release builds the released commit)")
     parser.add_argument("--keys", action="store_true", help="secure the nodes and their clients with CURVE; leaves out `upgraded`")

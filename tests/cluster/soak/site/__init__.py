@@ -1,0 +1,1 @@
+"""`scripts/soak site`: a hub and its sites under load, while an operator goes through the manual."""

@@ -1,0 +1,133 @@
+"""Writers that never stop and never repeat a record, and what each was promised."""
+
+import random
+import socket
+import threading
+
+import confluent_kafka
+
+import mqtt_wire as wire
+from harness import Client, RequestFailed
+from kafka_support import QUICK, kafka_address
+from mqtt_support import mqtt_address
+
+KEYS = 3
+PAUSE_S = 0.15
+PATIENCE_S = 5
+
+
+class Stream:
+    """Its records are NAME-0, NAME-1 and so on. One that is not acknowledged may arrive or not, but never twice."""
+
+    def __init__(self, name):
+        self.name, self.sent = name, 0
+        self.forgiven = set()  # the operator has given them up
+        self._acknowledged = []
+
+    def take(self):
+        self.sent += 1
+        return self.sent - 1
+
+    def acknowledge(self, number):
+        self._acknowledged.append(number)
+
+    def acknowledged(self):
+        return set(self._acknowledged[:])
+
+    def owed(self):
+        return self.acknowledged() - self.forgiven
+
+    def numbers_in(self, values):
+        return [int(number) for name, number in (value.rsplit("-", 1) for value in values) if name == self.name]
+
+
+class MqttSensor:
+    def __init__(self, node, name):
+        self.line = socket.create_connection(mqtt_address(node), PATIENCE_S)
+        self.line.sendall(wire.connect(name))
+        if self._receive()[:3] != b"\x20\x00\x00":
+            self.close()
+            raise ConnectionRefusedError
+
+    def _receive(self):
+        """The first byte and the body of a short packet."""
+        head = self.line.recv(2, socket.MSG_WAITALL)
+        return head[:1] + self.line.recv(head[1], socket.MSG_WAITALL) if len(head) == 2 else b""
+
+    def write(self, key, value):
+        self.line.sendall(wire.publish(f"tele/{key}", value.encode(), qos=1))
+        return self._receive()[:4] in (b"\x40\x00\x01", b"\x40\x00\x01\x00")
+
+    def close(self):
+        self.line.close()
+
+
+class ZmqSensor:
+    def __init__(self, node, _name):
+        self.client = Client(node)
+
+    def write(self, key, value):
+        try:
+            self.client.produce("events", value.encode(), key.encode(), timeout_s=PATIENCE_S)
+        except (RequestFailed, AssertionError):
+            return False
+        return True
+
+    def close(self):
+        self.client.close()
+
+
+class KafkaSensor:
+    """librdkafka repeats a record by itself, as an idempotent producer."""
+
+    def __init__(self, node, _name):
+        settings = {"enable.idempotence": True, "message.timeout.ms": PATIENCE_S * 1000, "log_level": 0}
+        self.producer = confluent_kafka.Producer({"bootstrap.servers": kafka_address(node), **QUICK, **settings})
+
+    def write(self, key, value):
+        errors = []
+        try:
+            self.producer.produce("events", value, key, on_delivery=lambda error, _record: errors.append(error))
+            self.producer.flush(2 * PATIENCE_S)
+        except confluent_kafka.KafkaException:
+            return False
+        return errors == [None]
+
+    def close(self):
+        del self.producer
+
+
+SENSORS = {"mqtt": MqttSensor, "zmq": ZmqSensor, "kafka": KafkaSensor}
+
+
+class Writer(threading.Thread):
+    """After each failure it connects to another of `nodes()`."""
+
+    def __init__(self, protocol, stream, nodes):
+        super().__init__(daemon=True)
+        self.protocol, self.stream, self.nodes = protocol, stream, nodes
+        self.stopping = threading.Event()
+        self.start()
+
+    def run(self):
+        while not self.stopping.wait(PAUSE_S):
+            running = [node for node in self.nodes() if node.running()]
+            try:
+                if running:
+                    self._write_with(SENSORS[self.protocol](random.choice(running), self.stream.name))
+            except OSError:
+                continue
+
+    def _write_with(self, sensor):
+        try:
+            while not self.stopping.wait(PAUSE_S):
+                number = self.stream.take()
+                if not sensor.write(str(number % KEYS), f"{self.stream.name}-{number}"):
+                    return
+                self.stream.acknowledge(number)
+        finally:
+            sensor.close()
+
+    def stop(self):
+        self.stopping.set()
+        self.join()

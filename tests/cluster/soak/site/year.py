@@ -1,0 +1,89 @@
+"""One run: the estate begins on release 0.2, is upgraded, and then goes through the procedures that the seed draws."""
+
+import random
+import re
+import subprocess
+import time
+from pathlib import Path
+
+from ..figures import Row
+from .estate import Estate
+from .procedures import PROCEDURES, Operator
+
+# Release 0.2 has real bugs in these procedures, so leaving out the upgrade plants them.
+BUGS_OF_RELEASE = {"old_clone": "clone_an_image", "old_disk": "put_back_a_site_disk", "old_restore": "restore_a_site"}
+PLANTS = {
+    "old_clone": "the hub lacks",
+    "old_disk": "the hub lacks|twice",
+    "old_restore": "twice",
+    "lost": "the hub lacks 1 ",
+    "repeated_command": "gets command 0 twice",
+}
+PLANTED_PATIENCE_S = 15
+
+
+def released_sedged():
+    command = [Path(__file__).resolve().parents[4] / "scripts/build_release", "0.2"]
+    return Path(subprocess.run(command, stdout=subprocess.PIPE, text=True, check=True).stdout.strip()) / "sedged"
+
+
+def plant(estate, bug):
+    """Returns what the model has found."""
+    estate.patience_s = PLANTED_PATIENCE_S
+    try:
+        if bug in BUGS_OF_RELEASE:
+            getattr(Operator(estate), BUGS_OF_RELEASE[bug])()
+        elif bug == "lost":
+            stream = estate.sites[0].streams[0]
+            stream.acknowledge(stream.take())
+        else:
+            estate.hub.sedge.run("produce", "commands", "-K", "=", stdin=b"cmd/door=0\n")
+        estate.send_down()
+        estate.check()
+    except AssertionError as failure:
+        return str(failure)
+    return "nothing"
+
+
+def operate(estate, options, done):
+    """Each procedure comes once before any comes again."""
+    ends, operator, deck, draw = time.monotonic() + options.seconds, Operator(estate), [], estate.draw
+    for place in draw.sample(estate.places(), len(estate.places())):
+        place.upgrade()
+        estate.send_down()
+    estate.check()
+    while time.monotonic() < ends:
+        deck = deck or draw.sample(options.only or PROCEDURES, len(options.only or PROCEDURES))
+        done.append(deck.pop())
+        print(f"        seed {options.seed}, {time.strftime('%T')}: {done[-1]}", flush=True)
+        getattr(operator, done[-1])()
+        estate.send_down()
+        if draw.random() < 0.4:
+            estate.check()
+
+
+def site(nodes, options):
+    work, limit = f"site, seed {options.seed}", "nothing lost, doubled or reordered, and green again"
+    estate, done = Estate(nodes, released_sedged(), random.Random(options.seed)), []
+    try:
+        estate.send_down()
+        estate.check()
+        if options.plant:
+            found = plant(estate, options.plant)
+            return [Row(f"site, {options.plant}", found, "found", bool(re.search(PLANTS[options.plant], found)))]
+        operate(estate, options, done)
+        estate.send_down()
+        estate.check()
+    except AssertionError as failure:
+        if options.hold:
+            input(
+                f"{failure}\n{[node.command() for node in nodes.made if node.running()]}\nPress Enter to end the nodes"
+            )
+        return [Row(work, str(failure), limit, False)]
+    finally:
+        estate.stop()
+    records = sum(len(stream.acknowledged()) for each in estate.sites for stream in each.streams)
+    return [Row(work, f"{len(done)} procedures, {records} records", limit, True)]
+
+
+WORK = {"site": site}
