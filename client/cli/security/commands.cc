@@ -19,7 +19,8 @@ constexpr const char* kAclNotes =
     "  manage      both; create, alter, delete  both; delete                 both; abort its transaction";
 
 void add_user_options(CLI::App& command, UserArguments& arguments) {
-    command.add_option("name", arguments.name, "The user's name: letters, digits, '.', '_', '-' and '@'")->required();
+    command.add_option("name", arguments.name, "The user's name: letters, digits, '.', '_', '-', '@' and ':'")
+        ->required();
     auto* out = command.add_option("--out", arguments.out,
                                    "Make a key pair, and write NAME.key_secret and NAME.key into this directory");
     out->type_name("DIR");
