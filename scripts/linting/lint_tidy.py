@@ -1,8 +1,8 @@
 """Runs clang-tidy without a build directory.
 
 The build's compile_commands.json names only unity batches, so this module supplies the flags itself. Most of
-clang-tidy's time goes into system headers, so the files of one folder share a translation unit. A unit that
-has passed is remembered by its whole text, headers included, as a compiler cache would do.
+clang-tidy's time goes into system headers, so many files of one part of the tree share a translation unit. A unit
+that has passed is remembered by its whole text, headers included, as a compiler cache would do.
 """
 
 import hashlib
@@ -16,8 +16,8 @@ from functools import cache
 from itertools import groupby
 from pathlib import Path
 
-FILES_PER_BATCH = 12
-ENTRY_POINT = re.compile(rb"\bint (?:main|LLVMFuzzerTestOneInput)\(")
+FILES_PER_BATCH = 64
+ENTRY_POINTS = ("main", "LLVMFuzzerTestOneInput")
 LIBRARIES = ("libzmq", "spdlog", "fuse3")
 PASSED_UNITS = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "sedge/clang-tidy"
 
@@ -34,18 +34,48 @@ def application_flags(root: Path, include_dir: str) -> list[str]:
     return ["-std=c++20", "-isystem", include_dir, "-isystem", f"{include_dir}/sedge/unprefixed"]
 
 
-def batches_of(paths: list[Path]) -> list[list[Path]]:
-    programs = [path for path in paths if ENTRY_POINT.search(path.read_bytes())]
-    batches = [[path] for path in programs]
-    others = set(paths) - set(programs)
-    for _, group in groupby(sorted(others, key=lambda path: (path.parent, path.name)), key=lambda path: path.parent):
+def is_application(path: Path) -> bool:
+    return b"\n#include <sedge/" in b"\n" + path.read_bytes()
+
+
+def batches_of(root: Path, paths: list[Path]) -> list[list[Path]]:
+    def part_of(path: Path) -> tuple[str, ...]:
+        folders = path.relative_to(root).parent.parts
+        return folders[: 2 if folders[0] in ("node", "tests") else 1]
+
+    batches = [[path] for path in paths if is_application(path)]
+    others = sorted((path for path in paths if [path] not in batches), key=lambda path: (part_of(path), path))
+    for _, group in groupby(others, key=part_of):
         files = list(group)
         batches += [files[first : first + FILES_PER_BATCH] for first in range(0, len(files), FILES_PER_BATCH)]
     return batches
 
 
 def unit_of(batch: list[Path]) -> str:
-    return "".join(f'#include "{path}"\n' for path in batch)
+    """Each file's entry point gets a name of its own."""
+    if len(batch) == 1:
+        return f'#include "{batch[0]}"\n'
+    return "".join(
+        "".join(f"#undef {name}\n#define {name} {name}_{number}\n" for name in ENTRY_POINTS) + f'#include "{path}"\n'
+        for number, path in enumerate(batch)
+    )
+
+
+def compatible_parts(flags: list[str], batch: list[Path]) -> list[list[Path]]:
+    """Splits the batch into parts that compile. Two files may define the same name in their anonymous namespaces."""
+    if len(batch) == 1:
+        return [batch]
+    unit = unit_of(batch)
+    command = ["clang++", "-fsyntax-only", "-w", "-ferror-limit=0", "-x", "c++", "-", *flags]
+    done = subprocess.run(command, input=unit, capture_output=True, text=True, errors="replace")
+    if done.returncode == 0:
+        return [batch]
+    lines = unit.splitlines()
+    blamed = {lines[int(number) - 1] for number in re.findall(r"included from <stdin>:(\d+)", done.stderr)}
+    rest = [path for path in batch if f'#include "{path}"' in blamed]
+    if len(rest) in (0, len(batch)):
+        rest = batch[len(batch) // 2 :]
+    return compatible_parts(flags, [path for path in batch if path not in rest]) + compatible_parts(flags, rest)
 
 
 @cache
@@ -68,7 +98,7 @@ def check_batch_unless_passed(root: Path, flags: list[str], batch: list[Path]) -
     mark = mark_of_pass(root, flags, unit_of(batch))
     if mark is not None and mark.exists():
         return ""
-    findings = check_batch(root, flags, batch)
+    findings = "".join(check_batch(root, flags, part) for part in compatible_parts(flags, batch))
     if mark is not None and not findings:
         with suppress(OSError):
             mark.parent.mkdir(parents=True, exist_ok=True)
@@ -86,10 +116,6 @@ def check_batch(root: Path, flags: list[str], batch: list[Path]) -> str:
         done = subprocess.run(["clang-tidy", *options, unit.name, "--", *flags], capture_output=True, text=True)
     if done.returncode == 0:
         return ""
-    if len(batch) > 1 and "clang-diagnostic-error" in done.stdout:
-        # Two files may define the same name in their anonymous namespaces.
-        middle = len(batch) // 2
-        return check_batch(root, flags, batch[:middle]) + check_batch(root, flags, batch[middle:])
     return done.stdout or done.stderr or f"clang-tidy exited with {done.returncode}\n"
 
 
@@ -99,7 +125,6 @@ def run_clang_tidy(root: Path, paths: list[Path], jobs: int) -> str:
         project, application = project_flags(root), application_flags(root, include_dir)
 
         def check(batch: list[Path]) -> str:
-            is_application = b"\n#include <sedge/" in b"\n" + batch[0].read_bytes()
-            return check_batch_unless_passed(root, application if is_application else project, batch)
+            return check_batch_unless_passed(root, application if is_application(batch[0]) else project, batch)
 
-        return "".join(pool.map(check, batches_of(paths)))
+        return "".join(pool.map(check, batches_of(root, paths)))
