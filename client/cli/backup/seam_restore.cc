@@ -45,8 +45,8 @@ void SeamRestore::name_all_topics(mqtt::Seam& seam) {
 // A last seam for each node says that its rules have held up to the end of the restored records.
 std::vector<std::pair<std::string, Buffer>> SeamRestore::records(std::uint64_t backup_ms) const {
     std::vector<Found> all = seams_;
-    std::ranges::stable_partition(all,
-                                  [](const Found& each) { return each.node.starts_with(mqtt::kRestoredSeamMark); });
+    std::stable_partition(all.begin(), all.end(),
+                          [](const Found& each) { return each.node.starts_with(mqtt::kRestoredSeamMark); });
     std::vector<std::pair<std::string, Buffer>> records;
     const auto add_record = [&](const mqtt::Seam& seam) {
         const std::string id = std::string(mqtt::kSeamIdPrefix) + mqtt::kRestoredSeamMark;

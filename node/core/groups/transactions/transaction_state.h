@@ -19,7 +19,7 @@ namespace sedge::node {
 struct ProducerEpoch {
     ProducerId id{};
     std::uint32_t epoch = 0;
-    auto operator<=>(const ProducerEpoch&) const = default;
+    auto operator<=>(const ProducerEpoch&) const = default;  // NOLINT(modernize-use-nullptr)
 };
 
 // Partitions by their topic's name. The coordinator keeps names, not ids, because its node may not have heard yet of

@@ -229,7 +229,7 @@ std::optional<std::string> MeshView::name_of_foreign(const MappedTopic& topic, s
 bool MeshView::was_mapped(const MappedTopic& topic, std::string_view key) const {
     const auto maps = [&](const MqttRule& rule) { return rule.topic == topic.name() && matches(rule.filter, key); };
     const auto leads = [&](const Routes::Rules& rules) {
-        return rules != Routes::Rules() && topic_for(rules, key) == topic.name();
+        return !rules.empty() && topic_for(rules, key) == topic.name();
     };
     return is_topic_name(key) &&
            (std::ranges::any_of(routes_.rules(), maps) || std::ranges::any_of(routes_.other_rules(), leads));

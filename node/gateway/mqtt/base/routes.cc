@@ -45,7 +45,7 @@ void Routes::on_record(const SessionKey& key, std::optional<ByteView> value) {
             return each.node.starts_with(sedge::mqtt::kRestoredSeamMark);
         };
         if (!std::ranges::is_partitioned(seams_, is_restored)) {
-            std::ranges::stable_partition(seams_, is_restored);
+            std::stable_partition(seams_.begin(), seams_.end(), is_restored);
             for (StoredSeam& each : seams_) each.number = ++version_;
         }
     } else {
