@@ -3,7 +3,6 @@
 That is the mesh's rules, seams, a session's delta, `restored_from`, a cursor's history, and how far a link has sent.
 """
 
-import time
 from pathlib import Path
 from typing import Any
 
@@ -57,7 +56,6 @@ def write(node: Node, far: Node, folder: Path) -> None:
     wait_caught_up(node, "push")
     far.kill()
     write_lines(node, "pushed", [b"unsent"])
-    time.sleep(5)  # nothing shows when the node has stored what is sent
 
 
 def ask(node: Node, api: str, **fields: object) -> dict[str, Any]:

@@ -4,7 +4,7 @@
 #include "node/gateway/http_api/api_call.h"
 #include "node/gateway/http_api/http_limits.h"
 #include "node/gateway/http_api/routes.h"
-#include "node/gateway/mqtt/base/record_chunk.h"
+#include "node/gateway/session/fetching.h"
 #include "schema/text/mqtt_json.h"
 #include "schema/topics/mqtt_topics.h"
 
@@ -20,9 +20,22 @@ class SessionPage {
     SessionPage(std::string_view first, std::size_t limit)
         : first_(std::string(sedge::mqtt::kClientIdPrefix).append(first)), limit_(limit) {}
 
-    void add(const mqtt::RecordChunk& chunk) {
-        for (const mqtt::ChunkRecord& each : chunk.records_from(position_.value)) add(each.message.record);
-        position_ = Offset{chunk.end()};
+    // Takes the response to a fetch at position().
+    Status read(const Reply& reply) {
+        if (const ErrorResponse* error = reply.error()) {
+            const auto next = end_of_gap(error->status.code, error->next_offset, position_);
+            position_ = next.value_or(position_);
+            return next ? Status{} : error->status;
+        }
+        BatchCursor batches(reply.frames);
+        while (batches.next()) {
+            (void)for_each_record(batches.bytes(), [this](Offset offset, const RecordView& record) {
+                if (offset >= position_) add(record);
+                return true;
+            });
+            position_ = std::max(position_, batches.header().end_offset());
+        }
+        return batches.status();
     }
     Offset position() const { return position_; }
     // The client id at which the next page begins; nothing if there is none.
@@ -65,18 +78,16 @@ class SessionPage {
 using SessionPageRef = std::shared_ptr<SessionPage>;
 
 void read_sessions(ApiCall& call, const SessionPageRef& page, const ApiCall::Task& then) {
-    const std::uint64_t from = page->position().value;
-    call.send(mqtt::RecordChunk::request(kMqttSessionsTopic, 0, from, 0),
-              [&call, page, then, from](const Reply& reply) {
-                  const auto chunk = mqtt::RecordChunk::decode(reply, from);
-                  if (!chunk.ok())
-                      return chunk.status().code == ErrorCode::unknown_topic ? then() : call.fail(chunk.status());
-                  page->add(*chunk);
-                  const auto* fetched = std::get_if<FetchResponse>(&reply.body);
-                  const bool is_at_end =
-                      fetched != nullptr && page->position() >= fetched->stable_end.value_or(fetched->high_watermark);
-                  is_at_end ? then() : read_sessions(call, page, then);
-              });
+    const auto on_reply = [&call, page, then](const Reply& reply) {
+        if (const Status status = page->read(reply); !status.ok())
+            return status.code == ErrorCode::unknown_topic ? then() : call.fail(status);
+        const auto* fetched = std::get_if<FetchResponse>(&reply.body);
+        const bool is_at_end =
+            fetched != nullptr && page->position() >= fetched->stable_end.value_or(fetched->high_watermark);
+        is_at_end ? then() : read_sessions(call, page, then);
+    };
+    call.send(fetch_of(kMqttSessionsTopic, PartitionIndex{}, page->position(), http_limits::kDefaultReadBytes, 0),
+              on_reply);
 }
 
 // A topic that cannot be described counts as empty.

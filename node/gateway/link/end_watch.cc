@@ -27,7 +27,10 @@ void EndWatch::on_reply(const PartitionCopies& watched, const Reply& reply) {
         PartitionCopy& copy = *watched[i];
         if (part.error != ErrorCode::ok || part.topic_id != copy.pair().source_id || part.stable_end <= copy.end())
             continue;
-        copy.on_source_end(part.stable_end);
+        PartitionInfo seen;
+        seen.start = part.start;
+        seen.stable_end = part.stable_end;
+        copy.on_described(reply.now_ms, seen);
         next_ms_ = 0;
     }
 }

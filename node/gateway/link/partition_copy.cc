@@ -370,7 +370,7 @@ void PartitionCopy::on_source_error(std::uint64_t now_ms, const FetchedPart& par
         return;
     }
     if (!gap_end) {
-        lag_before_doubt_ = unsent_records();
+        lag_before_doubt_ = lag_records();
         first_offset_ = start_ = end_ = {};
         reading_.on_error(now_ms, route_.source.side, {ErrorCode::not_leader, part.message});
         return lose_position();
@@ -569,7 +569,7 @@ std::uint64_t PartitionCopy::unsent_bytes() const { return offsets_between(posit
 
 std::uint64_t PartitionCopy::lag_records() const {
     const Offset done = track_.is_settled() ? position_.next : std::min(track_.sent(), position_.next);
-    return offsets_between(std::max({done, start_, floor_}), end_);
+    return std::max(offsets_between(std::max({done, start_, floor_}), end_), lag_before_doubt_);
 }
 
 void PartitionCopy::add_to(LinkTopicStatus& status, std::uint64_t now_ms, std::uint64_t wall_ms) const {

@@ -13,7 +13,6 @@
 //    changes, and before it uses a batch of a new epoch.
 #pragma once
 
-#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -78,7 +77,6 @@ class PartitionCopy {
 
     // --- The source ---
     void on_described(std::uint64_t now_ms, const PartitionInfo& source);
-    void on_source_end(Offset end) { end_ = end; }
     void on_leader_epoch(Epoch epoch);
     // A request to the source that must precede further work; nullopt if there is none.
     std::optional<RequestBody> question() const;
@@ -108,8 +106,6 @@ class PartitionCopy {
     // An estimate.
     std::uint64_t unsent_bytes() const;
     std::uint64_t lag_records() const;
-    // The same, but as it was before an error that may have come from another topic of this name.
-    std::uint64_t unsent_records() const { return std::max(lag_records(), lag_before_doubt_); }
     bool knows_cursor() const { return was_located_; }
     // True once the receiver is known to have all that there is to copy.
     bool is_caught_up() const {
@@ -187,8 +183,8 @@ class PartitionCopy {
     Buffer batches_;
     std::size_t spent_bytes_ = 0;
     Offset batches_end_;
-    Offset start_, end_;  // of the source, as last seen
-    std::uint64_t lag_before_doubt_ = 0;
+    Offset start_, end_;                  // of the source, as last seen
+    std::uint64_t lag_before_doubt_ = 0;  // an error that has reset the offsets may be about another topic of this name
     std::uint64_t bytes_per_offset_ = 1;
     std::size_t ratio_ = 4;
 

@@ -199,7 +199,7 @@ bool TopicCopy::is_caught_up() const {
 
 std::uint64_t TopicCopy::unsent_records() const {
     std::uint64_t lag = 0;
-    for (const auto& copy : partitions_) lag += copy->unsent_records();
+    for (const auto& copy : partitions_) lag += copy->lag_records();
     return lag;
 }
 

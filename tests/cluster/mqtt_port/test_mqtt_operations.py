@@ -29,7 +29,7 @@ def clients(node):
 
 def test_an_absent_subscriber_gets_each_topic_in_order_through_new_rules_and_partitions(new_node):
     first, second, third = mqtt_mesh(new_node).nodes
-    panel = absent_subscriber(first, "plant/#")
+    panel = absent_subscriber(first, "plant/+")
     sensor, sedge = Device("sensor").connect(second), Sedge(second)
     changes = [
         ("mqtt", "rule", "add", "plant/#", "plant"),
@@ -38,12 +38,18 @@ def test_an_absent_subscriber_gets_each_topic_in_order_through_new_rules_and_par
         ("mqtt", "rule", "list"),
     ]
     topics = [f"plant/{number}" for number in range(5)]
+
+    def arrives_in(topic, payload):
+        sensor.publish("plant/a/probe", payload)
+        return payload.encode() in sedge.run("consume", topic, "-e", ok=False).stdout
+
     for step, change in enumerate(changes):
         for number in range(step * 10, step * 10 + 10):
             for topic in topics:
                 sensor.publish(topic, str(number))
         sedge.run(*change)
-    assert len(stored(first, "plant")) == 100
+        wait_until(lambda step=step: arrives_in("plant" if step < 2 else "mqtt", f"probe {step}"), "the rule holds")
+    assert sum(key in topics for key, _ in stored(first, "plant")) == 100
     got = {topic: [] for topic in topics}
     panel.connect(third)
     for _ in range(200):

@@ -1,11 +1,10 @@
 """A secured hub and its sites, with telemetry going up and commands and settings down, and what must arrive."""
 
 import queue
-import time
 from collections import Counter
 from contextlib import contextmanager
 
-from harness import Keys
+from harness import Keys, wait_until
 from harness.users import add_user
 from link_support import remote_options
 from mqtt_support import V311, Device
@@ -19,10 +18,10 @@ UPWARD = ("telemetry", "telemetry2", "events")
 
 def settle(missing, patience_s):
     """Waits until missing() returns nothing, and otherwise fails with what it returns."""
-    deadline = time.monotonic() + patience_s
-    while what := missing():
-        assert time.monotonic() < deadline, what
-        time.sleep(0.3)
+    try:
+        wait_until(lambda: not missing(), "", patience_s)
+    except AssertionError as failure:
+        raise AssertionError(missing() or failure) from None
 
 
 class Site:

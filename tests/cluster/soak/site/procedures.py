@@ -2,10 +2,9 @@
 
 import shutil
 import signal
-import time
 from contextlib import contextmanager
 
-from harness import Keys, Sedge
+from harness import Keys, Sedge, wait_until
 
 from .estate import settle
 from .streams import Stream, Writer
@@ -31,8 +30,14 @@ class Operator:
     def _folder(self):
         return self.estate.made.folder / self._name("folder")
 
-    def _let_time_pass(self, most_s=2):
-        time.sleep(self.draw.uniform(0.3, most_s))
+    def _let_writers_work(self, most=120):
+        """Together they try about 60 records in a second."""
+
+        def tried():
+            return sum(stream.sent for site in self.estate.sites for stream in site.streams)
+
+        goal = tried() + self.draw.randint(20, most)
+        wait_until(lambda: tried() >= goal, "the writers go on")
 
     def _link_all(self):
         for site in self.estate.sites:
@@ -61,24 +66,24 @@ class Operator:
     def kill_a_node(self):
         node = self.draw.choice(self.draw.choice(self.estate.places()).nodes)
         node.kill()
-        self._let_time_pass(5)
+        self._let_writers_work(250)
         node.start()
 
     def kill_a_whole_mesh(self):
         mesh = self._mesh()
         mesh.kill()
-        self._let_time_pass()
+        self._let_writers_work()
         mesh.start_all()
 
     def pause_a_node(self):
         with self._paused([self.draw.choice(self._mesh().nodes)]):
-            self._let_time_pass(6)
+            self._let_writers_work(300)
 
     def lose_a_majority(self):
         lost = self.draw.sample(self._mesh().nodes, 2)
         for node in lost:
             node.kill()
-        self._let_time_pass(6)
+        self._let_writers_work(300)
         for node in lost:
             node.spawn()
         for node in lost:
@@ -95,7 +100,7 @@ class Operator:
             return not place.sedge.advice("disk_full") and f"the budget of {place.name} is never used up"
 
         settle(has_space, self.estate.patience_s)
-        self._let_time_pass()
+        self._let_writers_work()
         place.sedge.run("topic", "delete", "scratch")
 
     # --- Nodes and keys ---
@@ -167,7 +172,7 @@ class Operator:
         site = self._site()
         for name in ("up", "down"):
             site.place.sedge.run("link", "delete", name)
-        self._let_time_pass()
+        self._let_writers_work()
         site.link()
 
     def compact_the_settings(self):
@@ -178,7 +183,7 @@ class Operator:
         streams = site.streams[1:3]
         site.check_readings()
         with self._paused(self.hub.nodes):
-            self._let_time_pass()
+            self._let_writers_work()
             drop()
         owed = {stream: stream.owed() for stream in streams}
         marks = set()
@@ -206,7 +211,7 @@ class Operator:
         site, backup = self._site(single=True), self._folder()
         with self._losing_the_disks(site):
             site.place.sedge.run("backup", backup)
-            self._let_time_pass()
+            self._let_writers_work()
             site.place.kill()
         with site.writers_stopped():
             site.place.found()
@@ -246,7 +251,7 @@ class Operator:
         copy = shutil.copytree(node.data, self._folder())
         Sedge(node.start()).run("cluster", "wait")
         self.estate.send_down()
-        self._let_time_pass()
+        self._let_writers_work()
         node.kill()
         shutil.rmtree(node.data)
         copy.rename(node.data)
@@ -264,7 +269,7 @@ class Operator:
             writer = Writer("mqtt", stream, lambda: [clone])
             clone.start()
             site.check_flowing([stream])
-            self._let_time_pass()
+            self._let_writers_work()
             site.check_readings()
             if not has_identity:
                 self.hub.wait_for_problem("copy_cloned", self.estate.patience_s)
