@@ -51,7 +51,7 @@ void HistorySearch::on_start(Offset log_start) {
 // Too early a position only makes the copy read records again that it then skips.
 void HistorySearch::on_damage() {
     if (next_probe() + 1 != target_.end || is_guessing_) return narrow(low_, next_probe());
-    found_ = {{target_.end, target_.epoch}};
+    found_ = Found{{target_.end, target_.epoch}};
 }
 
 void HistorySearch::narrow(Offset low, Offset high) {
