@@ -79,6 +79,21 @@ CommitOffsetsRequest classic_commit(std::uint64_t offset, Epoch epoch = {}) {
 
 // --- Forwarding ---
 
+TEST_CASE("a forwarded request fails soon if its target restarts without being taken for dead", "[late_requests]") {
+    LateMesh mesh;
+    const std::size_t target = mesh.solo_at, via = (target + 1) % 3;
+    REQUIRE(mesh.error(mesh.ask(via, plain_record("solo"))) == ErrorCode::ok);
+    mesh.node(target).is_stalled = true;
+    const std::uint64_t request = mesh.send(via, plain_record("solo"));
+    mesh.pass(10);
+    mesh.kill(target, false);
+    mesh.node(target).is_stalled = false;
+    mesh.start(target);
+    std::optional<TestAnswer> answer;
+    REQUIRE(mesh.until([&] { return (answer = mesh.take(request)).has_value(); }, 3'000));
+    CHECK(mesh.error(answer.value()) == ErrorCode::timed_out);
+}
+
 TEST_CASE("a forwarded request has no effect once its client was told to retry", "[late_requests]") {
     LateMesh mesh;
     const std::size_t target = mesh.solo_at, via = (target + 1) % 3;
