@@ -189,15 +189,16 @@ void ReplicaManager::on_follow(Now now, NodeId from, const Follow& follow) {
     Partition* partition = catalogue_.find(follow.partition);
     if (partition == nullptr || partition->role == nullptr) return;
     const Topic& topic = *catalogue_.find(follow.partition.topic);
-    if (!keeps(topic.description, follow.partition.partition, cluster_.name_of(from))) return;
     ReplicaRole& role = *partition->role;
     const bool is_for_this_leader = role.has_leader_role() && follow.epoch == role.epoch();
     if (is_for_this_leader && role.is_epoch_durable()) {
+        if (!keeps(topic.description, follow.partition.partition, cluster_.name_of(from))) return;
         leader_.on_follow(now, *partition, from, outbox_.requesting_incarnation(from), follow);
         publisher_.on_follower(now.monotonic_ms, from);
     } else if (is_for_this_leader || follow.epoch > role.epoch()) {
         // The follower may learn of an epoch before its leader has stored it. The request is kept, because all
-        // producers would wait for its repetition.
+        // producers would wait for its repetition. The sender need not be a replica in this node's description of the
+        // topic: an older disk has an older description, and must still compare its log with the whole ISR.
         role.keep_early_follow(from, follow);
         if (is_comparing_logs(options_, *partition)) election_.review(now, topic, *partition);
     }

@@ -18,6 +18,19 @@ void lose_two_records(RestartedMesh& mesh, std::size_t liar) {
 // With two replicas: the node that keeps neither.
 std::size_t bystander(std::size_t leader, std::size_t follower) { return 3 - leader - follower; }
 
+class MeshWithoutNews : public RestartedMesh {
+  public:
+    MeshWithoutNews() : RestartedMesh(2) {}
+
+    // Only `node` tells the others what was chosen, so it learns only the registers that it reads itself.
+    void keep_news_from(std::size_t node) {
+        on_wire = [id = NodeId{this->node(node).id}](const Buffer& header) {
+            const PeerEnvelope envelope = decode_peer_envelope(header).value();
+            return envelope.kind == PeerKind::register_news && envelope.from != id ? Buffer() : header;
+        };
+    }
+};
+
 }  // namespace
 
 TEST_CASE("the more complete log leads after a power cut", "[broker_compare]") {
@@ -67,6 +80,29 @@ TEST_CASE("a restarted replica waits for another log of the ISR", "[broker_compa
         CHECK(mesh.node(whole).kept_committed);
         CHECK_FALSE(mesh.reports(liar, "unclean_election"));
     }
+}
+
+TEST_CASE("an older disk compares its log with a replica that was added since", "[broker_compare]") {
+    MeshWithoutNews mesh;
+    const std::size_t liar = *mesh.leader("t");
+    const std::size_t dropped = mesh.follower();
+    const std::size_t added = bystander(liar, dropped);
+    mesh.store(3);
+    const MeshShell::Disk older = mesh.copy_disk(liar);
+    const MovePartitionRequest move{"t", {}, {mesh.node(liar).name, mesh.node(added).name}};
+    REQUIRE(MeshShell::error(mesh.ask(liar, move)) == ErrorCode::ok);
+    REQUIRE(mesh.until([&] { return !mesh.view(dropped, "t")->is_kept && mesh.is_in_sync(); }));
+    mesh.store(2);
+    mesh.cut_power();
+    mesh.put_back(liar, older);
+    mesh.isr_wait_ms = 5'000;
+    mesh.keep_news_from(liar);
+    mesh.start(liar);
+    mesh.start(dropped);
+    mesh.pass(2'000);
+    mesh.start(added);
+    REQUIRE(mesh.until([&] { return mesh.leader("t").has_value(); }));
+    CHECK(mesh.log(*mesh.leader("t"), "t").size() == 5);
 }
 
 TEST_CASE("a restarted replica does not wait for a node that was replaced", "[broker_compare]") {
