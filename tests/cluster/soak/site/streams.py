@@ -1,14 +1,15 @@
 """Writers that never stop and never repeat a record, and what each was promised."""
 
 import random
+import select
 import socket
+import subprocess
+import sys
 import threading
-
-import confluent_kafka
 
 import mqtt_wire as wire
 from harness import Client, RequestFailed
-from kafka_support import QUICK, kafka_address
+from kafka_support import kafka_address
 from mqtt_support import mqtt_address
 
 KEYS = 3
@@ -81,20 +82,19 @@ class KafkaSensor:
     """librdkafka repeats a record by itself, as an idempotent producer."""
 
     def __init__(self, node, _name):
-        settings = {"enable.idempotence": True, "message.timeout.ms": PATIENCE_S * 1000, "log_level": 0}
-        self.producer = confluent_kafka.Producer({"bootstrap.servers": kafka_address(node), **QUICK, **settings})
+        command = [sys.executable, "-B", "-m", "soak.site.kafka_sensor", kafka_address(node), str(PATIENCE_S)]
+        self.process = subprocess.Popen(
+            command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, bufsize=0
+        )
 
     def write(self, key, value):
-        errors = []
-        try:
-            self.producer.produce("events", value, key, on_delivery=lambda error, _record: errors.append(error))
-            self.producer.flush(2 * PATIENCE_S)
-        except confluent_kafka.KafkaException:
-            return False
-        return errors == [None]
+        self.process.stdin.write(f"{key} {value}\n".encode())
+        is_answered = select.select([self.process.stdout], [], [], 3 * PATIENCE_S)[0]
+        return bool(is_answered) and self.process.stdout.read(1) == b"\n"
 
     def close(self):
-        del self.producer
+        with self.process:
+            self.process.kill()
 
 
 SENSORS = {"mqtt": MqttSensor, "zmq": ZmqSensor, "kafka": KafkaSensor}

@@ -1,5 +1,6 @@
 """One run: the estate begins on release 0.2, is upgraded, and then goes through the procedures that the seed draws."""
 
+import faulthandler
 import random
 import re
 import subprocess
@@ -20,6 +21,7 @@ PLANTS = {
     "repeated_command": "gets command 0 twice",
 }
 PLANTED_PATIENCE_S = 15
+STUCK_S = 400
 
 
 def released_sedged():
@@ -56,6 +58,8 @@ def operate(estate, options, done):
         deck = deck or draw.sample(options.only or PROCEDURES, len(options.only or PROCEDURES))
         done.append(deck.pop())
         print(f"        seed {options.seed}, {time.strftime('%T')}: {done[-1]}", flush=True)
+        if not options.hold:
+            faulthandler.dump_traceback_later(STUCK_S)  # says where a run hangs
         getattr(operator, done[-1])()
         estate.send_down()
         if draw.random() < 0.4:
@@ -82,6 +86,7 @@ def site(nodes, options):
         return [Row(work, str(failure), limit, False)]
     finally:
         estate.stop()
+        faulthandler.cancel_dump_traceback_later()
     records = sum(len(stream.acknowledged()) for each in estate.sites for stream in each.streams)
     return [Row(work, f"{len(done)} procedures, {records} records", limit, True)]
 
