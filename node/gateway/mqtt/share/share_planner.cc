@@ -11,6 +11,8 @@ namespace {
 
 // A node that lives hands a slot over much sooner, unless it has stopped serving MQTT.
 constexpr std::uint64_t kSlotPatienceMs = 5'000;
+// Two nodes that take each other for dead would otherwise claim the same slots in turn, as fast as they can write.
+constexpr std::uint64_t kFencedPauseMs = 1'000;
 constexpr std::size_t kMembersReadPerMs = 10;
 
 }  // namespace
@@ -37,7 +39,11 @@ bool SharePlanner::has_capacity_for(std::string_view share) const {
 
 void SharePlanner::poll() {
     SessionTable& table = writer_.table();
-    bool has_changed = std::erase_if(slots_, [](const auto& each) { return each.second->is_retired(); }) > 0;
+    const auto is_retired = [this](const auto& each) {
+        if (each.second->is_fenced()) next_claim_ms_ = context_.now_ms() + kFencedPauseMs;
+        return each.second->is_retired();
+    };
+    bool has_changed = std::erase_if(slots_, is_retired) > 0;
     if (has_changed) std::erase_if(readers_, [](const auto& each) { return each.second.expired(); });
     if (table.tail().is_loaded() && read_version_ != table.share_version() && context_.is_due(next_read_ms_)) {
         read_version_ = table.share_version();
@@ -100,7 +106,8 @@ void SharePlanner::assign_slots() {
             const std::string& id = planned.emplace_back(slot_id(text, slot));
             if (writer_.find(id) != nullptr || !writer_.table().tail().in_touch_since_ms()) continue;
             const std::uint64_t since_ms = awaited_since_ms_.try_emplace(id, context_.now_ms()).first->second;
-            if (is_free(id) || context_.now_ms() >= since_ms + kSlotPatienceMs) {
+            const bool may_claim = is_free(id) || context_.now_ms() >= since_ms + kSlotPatienceMs;
+            if (may_claim && context_.now_ms() >= next_claim_ms_) {
                 slots_.erase(id);
                 slots_[id] = std::make_unique<ShareSlot>(context_, writer_, reader_of(text), slot, share.birth);
             } else {

@@ -59,6 +59,7 @@ class SharePlanner {
     std::uint64_t read_version_ = 0;
     std::uint64_t next_read_ms_ = 0;
     std::uint64_t next_tick_ms_ = 0;
+    std::uint64_t next_claim_ms_ = 0;
 };
 
 }  // namespace sedge::gateway::mqtt

@@ -30,6 +30,8 @@ class ShareSlot final : public LeaseHolder {
     // Waits a moment for the acknowledgements that are due, and stores the slot as free.
     void hand_over();
     bool is_retired() const { return phase_ == Phase::retired; }
+    // Another node has claimed the slot.
+    bool is_fenced() const { return lease_->is_fenced(); }
     void on_tick();
 
   private:
