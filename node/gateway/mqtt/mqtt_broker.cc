@@ -21,6 +21,7 @@ struct MqttParts {
 
     // Each part may make work for those behind it. Only tasks make work for those before.
     void poll_once() {
+        services.mesh.follow_seams();
         services.layout.poll();
         if (std::exchange(routes_version, services.mesh.routes().version()) != routes_version) host.wake_all();
         services.context.tasks.run();

@@ -82,6 +82,11 @@ void EngineContext::on_failure(Retry& retry, std::string_view action, const Stat
     report_if_lasting(retry, action, status);
 }
 
+void EngineContext::report_gap(std::string_view cause) {
+    ++counters.gaps;
+    environment.on_problem(MqttProblem::skipped_records, 0, cause);
+}
+
 void EngineContext::report_if_lasting(const Retry& retry, std::string_view action, const Status& status) {
     read_clock();
     const std::optional<Stall>& stall = retry.stall();

@@ -118,6 +118,8 @@ class EngineContext {
     // Schedules the next attempt of a request, and reports a failure that lasts.
     void on_failure(Retry& retry, std::string_view action, const Status& status);
     void report_if_lasting(const Retry& retry, std::string_view action, const Status& status);
+    // Tells health that a subscriber has missed messages, or their order.
+    void report_gap(std::string_view cause);
 
     // What the engine has read from its own topics is no longer valid; it must start again.
     void demand_restart(std::string cause) { restart_cause_ = std::move(cause); }

@@ -13,6 +13,7 @@ namespace {
 
 constexpr std::uint64_t kMetadataEveryMs = 1'000;
 constexpr std::uint64_t kGrowthRetryMs = 5'000;
+constexpr std::uint64_t kLateGossipMs = 10'000;
 // A record is larger than its packet, by the names of its headers.
 constexpr std::size_t kRecordOverheadBytes = 32U << 10;
 constexpr std::size_t kRelease02BatchBytes = (1U << 20) + kRecordOverheadBytes;
@@ -83,6 +84,7 @@ ListOffsetsRequest MappedTopic::end_request(std::uint32_t partition, Isolation i
 
 void MappedTopic::on_metadata(const TopicInfo& info, std::uint32_t storing_nodes) {
     seen_id_tag_ = tag_of(info.id);
+    awaited_until_ms_ = 0;
     if (step_ == Step::none && (tag_of(info.id) != id_tag_ || info.partitions.size() != partitions_)) {
         step_ = Step::look_up;
     }
@@ -96,6 +98,17 @@ void MappedTopic::on_metadata(const TopicInfo& info, std::uint32_t storing_nodes
     next_growth_ms_ = context_.now_ms() + kGrowthRetryMs;
     const std::string replicas = std::to_string(wanted);
     alter_call_.start(AlterTopicRequest{name_, {{"replicas", replicas}}}, [](const Reply&) {});
+}
+
+void MappedTopic::on_missing() {
+    if (context_.now_ms() < awaited_until_ms_) return;
+    if (std::exchange(seen_id_tag_, 0) != 0U && awaited_until_ms_ != 0) context_.tasks.wake_waiting();
+}
+
+void MappedTopic::on_named(std::uint64_t tag) {
+    if (tag == 0 || tag == tag_ || !named_tags_.insert(tag).second || exists()) return;
+    seen_id_tag_.reset();
+    awaited_until_ms_ = context_.now_ms() + kLateGossipMs;
 }
 
 void MappedTopic::poll() {
@@ -121,6 +134,7 @@ void MappedTopic::on_reply(const Reply& reply) {
     if (const ErrorResponse* error = reply.error()) {
         if (step_ == Step::look_up && error->status.code == ErrorCode::unknown_topic) {
             on_missing();
+            seen_id_tag_ ? retry_.on_success() : retry_.on_failure(context_.now_ms(), error->status.message);
             is_needed_ = is_needed_ && is_written_;
             step_ = is_needed_ ? Step::create : Step::none;
             return;
@@ -246,6 +260,10 @@ void MeshView::set_rules(Routes::Rules rules) {
 void MeshView::follow_routes() {
     for (auto& [name, topic] : topics_) topic.set_written(&topic == sessions_ || &topic == retained_);
     for (MappedTopic* topic : topics_of(routes_.rules())) topic->set_written(true);
+    for (const Routes::StoredSeam& each : routes_.seams()) {
+        if (each.number <= followed_version_ || each.has_expired) continue;
+        for (const TopicOffsets& ends : each.seam.ends) follow(ends.topic).on_named(ends.tag);
+    }
     std::vector<const MappedTopic*> existing;
     for (const Routes::Rules& rules : routes_.other_rules()) {
         for (const MappedTopic* topic : topics_of(rules)) {
@@ -293,8 +311,12 @@ std::size_t MeshView::rank() const {
     return static_cast<std::size_t>(std::ranges::lower_bound(living_, context_.options.node_name) - living_.begin());
 }
 
-void MeshView::poll() {
+void MeshView::follow_seams() {
     if (followed_version_ != routes_.version()) follow_routes();
+}
+
+void MeshView::poll() {
+    follow_seams();
     for (auto& [name, topic] : topics_) topic.poll();
     if (!are_rules_current_ && !rules_call_.is_pending() && context_.is_due(rules_retry_.due_ms()))
         rules_call_.start(ListMqttRulesRequest{}, [this](const Reply& reply) { on_rules(reply); });
@@ -326,6 +348,7 @@ void MeshView::on_metadata(const Reply& reply) {
 void MeshView::on_nodes(const std::vector<NodeInfo>& nodes) {
     living_.clear();
     storing_nodes_ = 0;
+    members_ = nodes.size();
     context_.is_mesh_upgraded = true;
     std::set<std::string, std::less<>> writers;
     for (const NodeInfo& node : nodes) {

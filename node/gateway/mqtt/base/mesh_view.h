@@ -10,6 +10,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -74,7 +75,10 @@ class MappedTopic {
     void on_offered(std::uint64_t timestamp_ms) { offered_until_ms_ = std::max(offered_until_ms_, timestamp_ms); }
 
     void on_metadata(const TopicInfo& info, std::uint32_t storing_nodes);
-    void on_missing() { seen_id_tag_ = 0; }
+    void on_missing();
+    // Another node has seen the topic with this tag. If this node has not, gossip may be late, and for a while the
+    // topic does not count as missing.
+    void on_named(std::uint64_t tag);
     void poll();
 
   private:
@@ -95,6 +99,8 @@ class MappedTopic {
     std::uint64_t needed_since_ms_ = 0;
     bool is_written_ = true, was_empty_ = false, has_raised_limit_ = false;
     std::optional<std::uint64_t> seen_id_tag_;
+    std::set<std::uint64_t> named_tags_;
+    std::uint64_t awaited_until_ms_ = 0;
     std::uint64_t tag_ = 0, id_tag_ = 0;
     TopicAncestors ancestors_;
     std::uint32_t partitions_ = 0, written_partitions_ = 1;
@@ -140,7 +146,9 @@ class MeshView {
     // True once the nodes and topics have been listed after the first call with this ticket, which is 0 at first.
     // Waiting tasks are woken then.
     bool is_current(std::uint32_t& ticket);
-    bool has_peers() const { return living_.size() > 1; }
+    bool has_living_peers() const { return living_.size() > 1; }
+    // A node that is taken for dead may be at work all the same.
+    bool is_only_member() const { return members_ == 1; }
 
     // For how long this node has taken another one for dead or gone, counted from `not_before_ms`; 0 if it lives.
     std::uint64_t dead_for_ms(std::string_view node, std::uint64_t not_before_ms);
@@ -148,6 +156,8 @@ class MeshView {
     // This node's place among the living nodes, from 0.
     std::size_t rank() const;
 
+    // Takes note of the topics in new seams. No subscriber may act on those before.
+    void follow_seams();
     void poll();
 
   private:
@@ -166,6 +176,7 @@ class MeshView {
     Retry rules_retry_;
     std::uint32_t listings_ = 0, wanted_listings_ = 0;
     std::uint32_t storing_nodes_ = 0;
+    std::size_t members_ = 0;
     std::map<std::string, MappedTopic, std::less<>> topics_;
     MappedTopic* sessions_;
     MappedTopic* retained_;

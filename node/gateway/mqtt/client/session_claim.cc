@@ -171,7 +171,7 @@ bool SessionClaim::may_have_late_batch(const SessionHeader& holder) {
     EngineContext& context = core_.context();
     MeshView& mesh = core_.services.mesh;
     const bool is_own = holder.node == context.options.node_name && holder.incarnation == context.incarnation();
-    if (holder.kind != SessionHeader::Kind::connected || is_own || !mesh.has_peers()) return false;
+    if (holder.kind != SessionHeader::Kind::connected || is_own || !mesh.has_living_peers()) return false;
     if (!settled_ms_) settled_ms_ = context.now_ms();
     return context.now_ms() < *settled_ms_ + kBatchLifeMs && mesh.dead_for_ms(holder.node, 0) < kBatchLifeMs;
 }

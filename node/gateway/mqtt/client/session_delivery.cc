@@ -119,6 +119,7 @@ bool SessionDelivery::repeat(const InFlightMessage& stored) {
     std::optional<MqttMessage> message;
     RecordPlace place;
     TopicFeed* feed = stored.is_released ? nullptr : core_.services.feeds.find(stored.topic);
+    if (feed != nullptr) core_.services.mesh.follow(stored.topic).on_named(stored.tag);
     const bool is_missing = feed != nullptr && !core_.services.mesh.follow(stored.topic).is_written() &&
                             core_.services.mesh.follow(stored.topic).seen_id_tag() == 0U;
     if (feed != nullptr && !is_missing && core_.rights->allows(Operation::read, stored.topic)) {

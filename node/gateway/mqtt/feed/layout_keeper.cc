@@ -8,6 +8,7 @@ namespace sedge::gateway::mqtt {
 namespace {
 
 constexpr std::uint64_t kSwitchMs = 2'500, kSwitchAgainMs = 2'000;
+constexpr std::uint64_t kOvertakenMs = 15'000;
 constexpr std::uint64_t kForeignSeamMs = 2'000, kSeamMarksMs = 5'000, kSeamExpiryEveryMs = 60'000;
 
 bool has_records(const TopicOffsets& ends) {
@@ -51,9 +52,44 @@ bool LayoutKeeper::must_pause() {
     if (is_unused) return false;
     if (!feeds_.knows_seams() && !context_.is_due(needed_ms_ + kOutageMs)) return true;
     if (read_version_ != mesh_.routes().version() || context_.now_ms() >= next_expiry_ms_) read_seams();
-    if (needs_seam(*wanted) || step_ != Step::idle) take_steps(*wanted);
+    const bool is_switching = needs_seam(*wanted) || step_ != Step::idle;
+    if (is_switching) take_steps(*wanted);
     if (foreign_ && (!lags_behind(*foreign_, *wanted) || context_.is_due(foreign_until_ms_))) foreign_.reset();
-    return foreign_ || (step_ != Step::idle && !is_rehearsal_);
+    const bool waits = waits_while(is_switching && is_overtaken(*wanted));
+    return waits || foreign_ || (step_ != Step::idle && !is_rehearsal_);
+}
+
+// Whether another node writes in the new way already. The messages of a client that moves between the two would have
+// no order.
+bool LayoutKeeper::is_overtaken(const Routes::Rules& wanted) const {
+    const Routes& routes = mesh_.routes();
+    const auto has_grown = [this](const TopicOffsets& ends) {
+        const MappedTopic* topic = mesh_.find(ends.topic);
+        return topic != nullptr && topic->is_known() && topic->is_written() && topic->tag() == ends.tag &&
+               topic->written_partitions() < std::min<std::size_t>(ends.offsets.size(), topic->partitions());
+    };
+    const auto is_ahead = [&](const Routes::StoredSeam& each) {
+        return each.node != context_.options.node_name && routes.has_mqtt_port(each.node) &&
+               ((each.seam.rules == wanted && routes.rules() != wanted) ||
+                std::ranges::any_of(each.seam.ends, has_grown)) &&
+               routes.last_seam_of(each.node) == &each;
+    };
+    return table_.tail().in_touch_since_ms() && std::ranges::any_of(routes.seams(), is_ahead);
+}
+
+bool LayoutKeeper::waits_while(bool is_overtaken) {
+    if (!is_overtaken) {
+        overtaken_until_ms_.reset();
+        return false;
+    }
+    if (!overtaken_until_ms_) overtaken_until_ms_ = context_.now_ms() + kOvertakenMs;
+    if (!context_.is_due(*overtaken_until_ms_)) return true;
+    if (std::exchange(*overtaken_until_ms_, 0) != 0) {
+        context_.report_gap(
+            "subscribers may get the messages of a client that changes its node out of order, because this node "
+            "cannot move to the new rules or partitions");
+    }
+    return false;
 }
 
 // --- What is recorded ---
@@ -233,7 +269,7 @@ void LayoutKeeper::finish() {
         if (topic.is_known() && topic.tag() == ends.tag)
             topic.set_written_partitions(static_cast<std::uint32_t>(ends.offsets.size()));
     }
-    if (has_moved && mesh_.has_peers() && std::ranges::any_of(seam.ends, has_records))
+    if (has_moved && !mesh_.is_only_member() && std::ranges::any_of(seam.ends, has_records))
         marks_until_ms_ = context_.now_ms() + kSeamMarksMs;
     mesh_.set_rules(seam.rules);
     step_ = Step::idle;

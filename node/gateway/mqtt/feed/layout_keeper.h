@@ -2,7 +2,8 @@
 //
 //   idle -> draining -> finding_ends -> writing -> idle
 //
-// Publishes pause meanwhile. If the mesh does not respond, they go on in the old way, and the keeper tries again.
+// Publishes pause meanwhile. If the mesh does not respond, they go on in the old way, and the keeper tries again; they
+// wait longer if another node has moved already.
 // They are stored only while the node's last seam says how it writes. If it does not, or a seam's fate is unknown, the
 // keeper first stores one that covers the present way.
 #pragma once
@@ -24,7 +25,7 @@ class LayoutKeeper final : private EngineTask {
 
     // Whether the routes have the mesh's rules. A task may wait() for it, and for the following two.
     bool has_rules() const { return has_rules_; }
-    // False while the node must not choose a topic for a message. That lasts a few seconds at most.
+    // False while the node must not choose a topic for a message. That lasts some seconds at most.
     bool is_ready();
     // The same for the partition, in a topic that is known. True says that the caller writes a message.
     bool may_write(const MappedTopic& topic);
@@ -39,6 +40,8 @@ class LayoutKeeper final : private EngineTask {
 
     void advance() override;
     bool must_pause();
+    bool is_overtaken(const Routes::Rules& wanted) const;
+    bool waits_while(bool is_overtaken);
     void read_seams();
     bool lags_behind(const Seam& foreign, const Routes::Rules& wanted);
     std::uint32_t recorded_partitions(const MappedTopic& topic) const;
@@ -60,6 +63,7 @@ class LayoutKeeper final : private EngineTask {
     std::optional<Seam> foreign_;            // a new one, while this node may not have heard of its cause
     std::set<std::pair<std::uint64_t, std::uint32_t>> checked_;  // tags and numbers of partitions
     std::optional<EndsQuery> ends_;
+    std::optional<std::uint64_t> overtaken_until_ms_;  // 0 once the wait has ended
     SessionBallot ballot_;
     std::uint64_t read_version_ = 0, next_expiry_ms_ = 0;
     std::uint64_t needed_ms_ = kNeverMs, deadline_ms_ = 0, foreign_until_ms_ = 0, marks_until_ms_ = 0;

@@ -121,23 +121,29 @@ std::unique_ptr<TopicFeed::Held> TopicFeed::hold(RecordChunk chunk) {
     held->needs_lookup = topic_.was_empty();
     const bool is_in_touch = sessions_.in_touch_since_ms().has_value();
     has_missed_sync_ = has_missed_sync_ && !is_in_touch;
-    if (!mesh_.has_peers() || has_missed_sync_) return held;
+    if (mesh_.is_only_member() || has_missed_sync_) return held;
     for (const ChunkRecord& each : held->chunk.records_from(0)) {
         const MqttMessage& message = each.message;
-        if (message.follows_seam) held->deadline_ms = context_.now_ms() + kSeamPatienceMs;
+        held->follows_seam = held->follows_seam || message.follows_seam;
         const bool is_strange = is_in_touch && message.is_from_mqtt && &mesh_.topic_of(message.topic) != &topic_;
         if (!held->sync && (message.follows_seam || is_strange)) held->sync = sessions_.request_sync();
     }
+    if (held->follows_seam) held->deadline_ms = context_.now_ms() + kSeamPatienceMs;
     if (held->sync) sessions_.poll();
     return held;
 }
 
+// The patience is spent once in an outage of the sessions' log, so that live messages flow again.
 bool TopicFeed::may_release(Held& held) {
     held.needs_lookup = held.needs_lookup && !topic_.is_current(held.lookup);
     const bool is_synced = !held.sync || sessions_.is_synced(*held.sync);
     if (is_synced && !held.needs_lookup) return true;
     if (!context_.is_due(held.deadline_ms)) return false;
-    has_missed_sync_ = !is_synced;
+    if (!is_synced && held.follows_seam && !std::exchange(has_missed_sync_, true)) {
+        context_.report_gap("subscribers may miss records of the topic '" + name() +
+                            "' or get them out of order, because its " +
+                            "rules or partitions have changed and this node cannot read how");
+    }
     return true;
 }
 
@@ -162,20 +168,16 @@ RecordChunk TopicFeed::release(const Partition& partition, std::unique_ptr<Held>
             "subscribers skip records of the topic '" + name() + "' whose MQTT topic a rule maps to another topic");
     }
     if (!hidden.empty()) {
-        report_gap("subscribers of '" + std::string(excerpt(hidden)) + "' do not get its records in the topic '" +
-                   name() + "', because the rules now map it to '" + mesh_.topic_of(hidden).name() + "'");
+        context_.report_gap("subscribers of '" + std::string(excerpt(hidden)) +
+                            "' do not get its records in the topic '" + name() +
+                            "', because the rules now map it to '" + mesh_.topic_of(hidden).name() + "'");
     }
     if (chunk.is_gap() && chunk.end() > own_start(partition.index)) {
-        report_gap("subscribers skip the offsets " + std::to_string(chunk.begin()) + " to " +
-                   std::to_string(chunk.end() - 1) + " of " + name() + "/" + std::to_string(partition.index) +
-                   ", which have expired or are lost");
+        context_.report_gap("subscribers skip the offsets " + std::to_string(chunk.begin()) + " to " +
+                            std::to_string(chunk.end() - 1) + " of " + name() + "/" + std::to_string(partition.index) +
+                            ", which have expired or are lost");
     }
     return chunk;
-}
-
-void TopicFeed::report_gap(const std::string& cause) {
-    ++context_.counters.gaps;
-    context_.environment.on_problem(MqttProblem::skipped_records, 0, cause);
 }
 
 void TopicFeed::on_resumed_at(const std::vector<TopicOffsets>& cursors) {
@@ -185,7 +187,8 @@ void TopicFeed::on_resumed_at(const std::vector<TopicOffsets>& cursors) {
         if (cursor->tag == tag_of(rest.front().id, rest.subspan(1))) return;
     }
     if (cursor->tag != id_tag_)
-        report_gap("a session has lost what the topic '" + name() + "' had for it, if anything, when that was deleted");
+        context_.report_gap("a session has lost what the topic '" + name() +
+                            "' had for it, if anything, when that was deleted");
 }
 
 void TopicFeed::release_chunks(Partition& partition) {

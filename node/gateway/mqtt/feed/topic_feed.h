@@ -74,6 +74,7 @@ class TopicFeed {
         std::optional<LogTail::SyncTicket> sync{};
         std::uint32_t lookup = 0;
         bool needs_lookup = false;
+        bool follows_seam = false;
     };
     struct Partition {
         Partition(RequestChannel& channel, std::uint32_t number, ChunkCache::LogNumber cached_as)
@@ -106,7 +107,6 @@ class TopicFeed {
     std::unique_ptr<Held> hold(RecordChunk chunk);
     bool may_release(Held& held);
     RecordChunk release(const Partition& partition, std::unique_ptr<Held> held);
-    void report_gap(const std::string& cause);
     void release_chunks(Partition& partition);
     void wake_wanted(Partition& partition, std::uint64_t from, std::uint64_t to);
     void on_failure(Retry& retry, const Status& status);

@@ -1,0 +1,89 @@
+// Messages that move to another topic while a node is behind. The races are narrow, so each test tries several worlds.
+#include <set>
+
+#include "tests/unit/mqtt/scripted_client.h"
+
+using namespace sedge;
+using namespace sedge::sim;
+
+namespace {
+
+void send_to(MqttWorld& world, std::size_t node, const RequestBody& request) {
+    Buffer header;
+    encode_request(1, request, header);
+    world.site.send(node, world.site.node(node).nonce(), "operator", std::move(header), {});
+    world.pass(100);
+}
+
+void leave_behind(MqttWorld& world, std::size_t node, bool is_paused, std::uint64_t duration_ms) {
+    is_paused ? world.site.node(node).pause(world.time.clock.now_us() + duration_ms * 1000)
+              : world.site.isolate(node, duration_ms * 1000);
+}
+
+}  // namespace
+
+TEST_CASE("a subscriber misses nothing at a node that was away while a rule came and went", "[seams]") {
+    const std::uint64_t seed = GENERATE(range(1U, 41U));
+    CAPTURE(seed);
+    MqttWorld world(seed, 3);
+    ScriptedClient subscriber(world, lasting_connect("s"), seed % 2), publisher(world, lasting_connect("p"), 2);
+    subscriber.subscribe({"t/#", kQos1});
+    publisher.publish("t/a", "1");
+    REQUIRE(subscriber.take(1) == Texts{"1"});
+    leave_behind(world, seed % 2, seed % 4 < 2, 1'000 + seed * 60);
+    send_to(world, 2, AddMqttRuleRequest{"t/#", "moved"});
+    publisher.publish("t/a", "2");
+    send_to(world, 2, RemoveMqttRuleRequest{"t/#"});
+    publisher.publish("t/a", "3");
+    Texts got = subscriber.take(2);
+    if (!subscriber.socket->is_open()) {
+        for (const std::string& each : ScriptedClient(world, lasting_connect("s"), seed % 2).take(2))
+            got.push_back(each);
+    }
+    std::set<std::string> seen{"1"};  // QoS 1 allows repeats
+    std::erase_if(got, [&](const std::string& each) { return !seen.insert(each).second; });
+    CHECK(got == Texts{"2", "3"});
+}
+
+TEST_CASE("a node does not write in the old way once another has moved", "[seams]") {
+    MqttWorld world(5, 3, {.rules = {{"lost/#", "lost"}}});
+    const gateway::Reply created = world.ask(CreateTopicRequest{"lost", 1, 1, {}});
+    const std::string& holder = std::get<TopicResponse>(created.body).topic.partitions.at(0).replicas.at(0);
+    const std::size_t down = std::stoul(holder.substr(1)) - 1, ahead = (down + 1) % 3, behind = (down + 2) % 3;
+    ScriptedClient first(world, lasting_connect("a"), ahead);
+    first.publish("t/a", "old");
+    ScriptedClient(world, lasting_connect("b"), behind).publish("t/a", "old");
+    leave_behind(world, behind, true, 1'500);
+    send_to(world, ahead, AddMqttRuleRequest{"t/#", "moved"});
+    REQUIRE(world.until([&] { return first.publish("t/a", "new") && !world.read_all("moved").empty(); }, 4'000));
+    world.end(down, false);
+    world.pass(5'000);
+    ScriptedClient second(world, lasting_connect("b"), behind);
+    second.socket->send(mq::Publish{"t/a", as_bytes("late"), kQos1, false, false, 77});
+    world.pass(6'000);
+    CHECK_FALSE(second.responses.contains(77));
+
+    SECTION("it moves when it can") {
+        world.site.start(down);
+        REQUIRE(world.until([&] { return second.responses.contains(77); }));
+        CHECK(world.read_all("moved").back().value == "late");
+        CHECK(counters_of(world, behind).gaps == 0);
+    }
+    SECTION("it goes on in the end, and tells health") {
+        REQUIRE(world.until([&] { return second.responses.contains(77); }));
+        CHECK(world.read_all("mqtt").back().value == "late");
+        CHECK(counters_of(world, behind).gaps == 1);
+    }
+}
+
+TEST_CASE("two nodes that take each other for dead do not fight over a share", "[seams]") {
+    const std::uint64_t seed = GENERATE(range(1U, 9U));
+    CAPTURE(seed);
+    MqttWorld world(seed, 3);
+    ScriptedClient one(world, lasting_connect("a"), 1), other(world, lasting_connect("b"), 2);
+    for (ScriptedClient* each : {&one, &other}) each->subscribe({"$share/g/t", kQos1});
+    world.pass(3'000);
+    leave_behind(world, 1, false, 1'500 + seed * 100);
+    world.pass(10'000);
+    CHECK(world.read_all("__mqtt_sessions").back().offset < 300);
+}
