@@ -3,9 +3,8 @@
 #include <algorithm>
 
 #include "client/cli/backup/record_files.h"
-#include "client/cli/backup/seam_restore.h"
+#include "client/cli/backup/sessions_restore.h"
 #include "schema/mqtt/packed_record.h"
-#include "schema/mqtt/session_rows.h"
 #include "schema/mqtt/topic_names.h"
 #include "schema/mqtt/topic_tags.h"
 #include "schema/topics/mqtt_topics.h"
@@ -65,31 +64,16 @@ Status MqttRestore::append(const PartitionAddress& to, BatchBuilder& batch, std:
     return mesh_.call(to, request, SharedBytes::take(batch.finish())).status;
 }
 
-// Each session gets the lowest ballot, so a device that has connected meanwhile keeps its present one.
 Status MqttRestore::restore_sessions(std::size_t copy, const PartitionAddress& to) {
-    mqtt::SessionRows rows;
-    SeamRestore seams(manifest_);
-    Status status = read(copy, [&](const RecordView& record) {
-        const auto key = mqtt::decode_session_key(as_text(record.key.value_or(ByteView())));
-        if (key)
-            key->id.starts_with(mqtt::kSeamIdPrefix) ? seams.add(*key, record.value) : rows.apply(*key, record.value);
-    });
+    SessionsRestore sessions(manifest_);
+    Status status = read(copy, [&](const RecordView& record) { sessions.add(record); });
     const std::uint64_t backup_ms = manifest_.copies[copy].finished_ms;
     BatchBuilder batch;
-    const auto add = [&](const std::string& key, const Buffer& value) {
+    sessions.for_each_record(backup_ms, [&](const std::string& key, const Buffer& value) {
         if (status.ok() && batch.size_bytes() + value.size() > kMqttMergeBatchBytes)
             status = append(to, batch, std::nullopt);
-        batch.add(backup_ms, as_bytes(key), ByteView(value));
-    };
-    for (const auto& [key, value] : seams.records(backup_ms)) add(key, value);
-    for (auto each = rows.sessions().begin(); status.ok() && each != rows.sessions().end(); ++each) {
-        auto state = rows.state(each->first);
-        if (!state) continue;
-        for (mqtt::TopicOffsets& cursor : state->delivery.cursors) seams.translate(cursor);
-        const mqtt::SessionHeader header = rows.state_row(each->first)->header();
-        add(mqtt::encode_session_key({each->first, {}}),
-            mqtt::encode_session(header.node, header.incarnation, header.user, &*state));
-    }
+        if (status.ok()) batch.add(backup_ms, as_bytes(key), ByteView(value));
+    });
     return status.ok() ? append(to, batch, std::nullopt) : status;
 }
 

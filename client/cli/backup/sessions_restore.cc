@@ -1,0 +1,24 @@
+#include "client/cli/backup/sessions_restore.h"
+
+namespace sedge::cli::backup {
+
+void SessionsRestore::add(const RecordView& record) {
+    const auto key = mqtt::decode_session_key(as_text(record.key.value_or(ByteView())));
+    if (!key) return;
+    key->id.starts_with(mqtt::kSeamIdPrefix) ? seams_.add(*key, record.value) : rows_.apply(*key, record.value);
+}
+
+// Each session gets the lowest ballot, so a device that has connected meanwhile keeps its present one.
+void SessionsRestore::for_each_record(std::uint64_t backup_ms, const OnRecord& on_record) const {
+    for (const auto& [key, value] : seams_.records(backup_ms)) on_record(key, value);
+    for (const auto& [id, rows] : rows_.sessions()) {
+        auto state = rows_.state(id);
+        if (!state) continue;
+        for (mqtt::TopicOffsets& cursor : state->delivery.cursors) seams_.translate(cursor);
+        const mqtt::SessionHeader header = rows_.state_row(id)->header();
+        on_record(mqtt::encode_session_key({id, {}}),
+                  mqtt::encode_session(header.node, header.incarnation, header.user, &*state));
+    }
+}
+
+}  // namespace sedge::cli::backup
