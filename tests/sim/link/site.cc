@@ -158,6 +158,11 @@ void Site::stall_forwarding(std::size_t index, std::uint64_t duration_us) {
     stalled_until_us_[index] = std::max(stalled_until_us_[index], time_.clock.now_us() + duration_us);
 }
 
+void Site::wipe() {
+    ++settings_.mesh_id.back();
+    for (std::size_t i = 0; i < nodes_.size(); ++i) nodes_[i] = make_node(i);
+}
+
 void Site::heal() {
     std::ranges::fill(isolated_until_us_, 0);
     lossy_until_us_ = 0;

@@ -80,6 +80,8 @@ class Site {
     // The node's connections for forwarded requests stall, and then deliver all that they have carried.
     void stall_forwarding(std::size_t index, std::uint64_t duration_us);
     void heal();
+    // The nodes get empty disks, and found another mesh when they start. Requires that none runs.
+    void wipe();
     // Sees the first frame of each message between nodes, and may change it.
     void tamper_with_peers(std::function<void(Buffer&)> tamper) { tamper_ = std::move(tamper); }
 

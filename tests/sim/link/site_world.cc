@@ -28,6 +28,7 @@ void SiteWorld::pass(std::uint64_t time_ms) {
 }
 
 gateway::Reply SiteWorld::ask(const RequestBody& request, const Buffer& body) {
+    std::string cause = "silence";
     for (std::size_t attempt = 0; attempt < 200; ++attempt) {
         const std::size_t node = attempt % site.size();
         if (!site.node(node).running()) continue;
@@ -42,9 +43,10 @@ gateway::Reply SiteWorld::ask(const RequestBody& request, const Buffer& body) {
         until([&] { return reply.has_value(); }, 5'000);
         site.disconnect(connection);
         if (reply && (reply->error() == nullptr || !is_retriable(reply->error()->status.code))) return *reply;
+        if (reply) cause = reply->error()->status.message;
         pass(100);
     }
-    violated("the mesh does not respond to " + std::string(api_name(request)));
+    violated("the mesh does not respond to " + std::string(api_name(request)) + ": " + cause);
 }
 
 std::vector<LoggedRecord> SiteWorld::read_all(std::string_view topic) {
@@ -64,6 +66,8 @@ std::vector<LoggedRecord> SiteWorld::read_all(std::string_view topic) {
                                    std::string(as_text(each.value.value_or(Buffer())))});
                 records.back().partition = partition.partition.value;
                 records.back().offset = each.offset.value;
+                records.back().timestamp_ms = each.timestamp_ms;
+                records.back().is_tombstone = !each.value;
                 for (const auto& [name, value] : each.headers)
                     records.back().headers.emplace_back(name, as_text(value));
             }

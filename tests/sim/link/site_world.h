@@ -18,6 +18,8 @@ struct LoggedRecord {
     std::vector<std::pair<std::string, std::string>> headers{};
     std::uint32_t partition = 0;
     std::uint64_t offset = 0;
+    std::uint64_t timestamp_ms = 0;
+    bool is_tombstone = false;
 };
 
 class SiteWorld {

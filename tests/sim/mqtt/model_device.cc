@@ -91,6 +91,12 @@ void ModelDevice::disturb() {
     if (random_.one_in(4)) away_until_ms_ = world_.time.clock.now_ms() + random_.magnitude(100, 6'000);
 }
 
+void ModelDevice::leave() {
+    if (socket_) socket_->close();
+    drop(Ending::abnormal);
+    away_until_ms_ = kNever;
+}
+
 void ModelDevice::die() {
     if (socket_) socket_->vanish();
     drop(Ending::abnormal);

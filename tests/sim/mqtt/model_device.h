@@ -38,6 +38,9 @@ class ModelDevice {
     void demand_order() { demands_order_ = true; }
     // Ends the connection in one of several ways. The device comes back at some node.
     void disturb();
+    // Closes the connection, and makes no other until come_back().
+    void leave();
+    void come_back() { away_until_ms_ = 0; }
     // It publishes nothing new, and causes no more faults.
     void wind_down() { is_winding_down_ = true; }
     // Loses power for good.

@@ -6,6 +6,7 @@
 
 #include "node/gateway/mqtt/base/engine_limits.h"
 #include "tests/sim/mqtt/log_listing.h"
+#include "tests/sim/mqtt/mesh_restore.h"
 #include "tests/sim/mqtt/model_device.h"
 #include "tests/sim/violation.h"
 
@@ -27,7 +28,10 @@ class MqttRun {
     MqttRun(std::uint64_t seed, MqttBug bug, bool is_verbose)
         : world_(seed, seed % 7 == 0 ? 1 : 3, options_of_seed(seed), bug, is_verbose),
           random_(world_.time.random.fork()),
-          moves_messages_(seed % 5 < 2) {}
+          moves_messages_(seed % 5 < 2),
+          restores_(seed % 11 == 0  ? 2
+                    : seed % 11 < 3 ? 1
+                                    : 0) {}
 
     void run();
     void list_logs();
@@ -37,7 +41,9 @@ class MqttRun {
     using Role = ModelDevice::Role;
     using Log = std::map<std::string, std::vector<std::string>>;  // the payloads of each MQTT topic
 
-    void inject();
+    void run_faults(std::uint64_t duration_ms);
+    void inject(std::uint64_t until_ms);
+    void restore();
     void crash(std::size_t node);
     void compact();
     void move_messages(std::size_t node);
@@ -50,6 +56,7 @@ class MqttRun {
     MqttWorld world_;
     Random random_;
     const bool moves_messages_;  // rules change, and topics grow
+    const std::uint64_t restores_;
     DeviceStreams streams_;
     std::list<ModelDevice> devices_;
     bool is_calm_ = false;
@@ -64,8 +71,11 @@ void MqttRun::run() {
         if (role == Role::share_member && count == 1) devices_.back().demand_order();
     }
     world_.pass(random_.magnitude(100, 2'000));
-    inject();
-    world_.pass(kMqttFaultsMs);
+    for (std::uint64_t done = 0; done < restores_; ++done) {
+        run_faults(random_.between(1'000, kMqttFaultsMs));
+        restore();
+    }
+    run_faults(kMqttFaultsMs);
     settle();
     Log log;
     for (const char* topic : kMessageTopics) {
@@ -89,9 +99,14 @@ void MqttRun::list_logs() {
 
 // --- Faults ---
 
-void MqttRun::inject() {
-    if (is_calm_) return;
-    time().later(random_.magnitude(100'000, 1'500'000), [this] { inject(); });
+void MqttRun::run_faults(std::uint64_t duration_ms) {
+    inject(time().clock.now_ms() + duration_ms);
+    world_.pass(duration_ms);
+}
+
+void MqttRun::inject(std::uint64_t until_ms) {
+    if (is_calm_ || time().clock.now_ms() >= until_ms) return;
+    time().later(random_.magnitude(100'000, 1'500'000), [this, until_ms] { inject(until_ms); });
     const auto node = static_cast<std::size_t>(random_.below(world_.site.size()));
     const std::uint64_t duration_us = random_.magnitude(300'000, 7'000'000);
     if (moves_messages_ && random_.one_in(3)) return move_messages(node);
@@ -145,6 +160,19 @@ void MqttRun::move_messages(std::size_t node) {
     world_.site.send(node, world_.site.node(node).nonce(), "operator", std::move(header), {});
     time().note(std::string(api_name(request)) + " at n" + std::to_string(node + 1));
     time().mark("rules or partitions change");
+}
+
+// The devices leave one by one, so the backup has backlogs and unfinished messages. It has all that they were told.
+void MqttRun::restore() {
+    constexpr std::uint64_t kRestMs = 25'000;  // for the faults to end, and the nodes to finish all sessions
+    for (auto device = devices_.rbegin(); device != devices_.rend(); ++device) {
+        device->leave();
+        world_.pass(random_.magnitude(1, 1'000));
+    }
+    world_.site.heal();
+    world_.pass(kRestMs);
+    restore_onto_new_mesh(world_);
+    for (ModelDevice& device : devices_) device.come_back();
 }
 
 // --- After the faults ---
@@ -289,7 +317,8 @@ MeshResult run_mqtt(std::uint64_t seed, MqttBug bug, bool is_verbose) {
 }
 
 std::span<const std::string_view> mqtt_marks() {
-    static constexpr std::array<std::string_view, 11> kAll{"rules or partitions change",
+    static constexpr std::array<std::string_view, 12> kAll{"rules or partitions change",
+                                                           "restores",
                                                            "sessions resumed",
                                                            "publishes repeated by devices",
                                                            "PUBRELs repeated by devices",

@@ -16,8 +16,19 @@ MqttWorld::MqttWorld(std::uint64_t seed, std::size_t nodes, mq::MqttOptions opti
       around{time, site, std::move(options), bug},
       hosts_(nodes) {
     site.open_mqtt_ports();
-    for (std::size_t node = 0; node < nodes; ++node) site.start(node);
-    if (nodes > 1) pass(2'500);
+    form_mesh();
+}
+
+void MqttWorld::form_mesh() {
+    for (std::size_t node = 0; node < site.size(); ++node) site.start(node);
+    if (site.size() > 1) pass(2'500);
+}
+
+void MqttWorld::replace_mesh() {
+    for (std::size_t node = 0; node < site.size(); ++node) end(node, true);
+    pass(100);  // for the old nodes' last messages to get lost
+    site.wipe();
+    form_mesh();
 }
 
 void MqttWorld::end(std::size_t node, bool power_cut) {

@@ -28,10 +28,13 @@ class MqttWorld : public SiteWorld {
     void end(std::size_t node, bool power_cut);
     // Lets the engine finish first, for at most five seconds, and then calls `then`.
     void stop(std::size_t node, std::function<void()> then);
+    // Returns when new nodes of the same names have formed a new mesh.
+    void replace_mesh();
     // An empty list of permissions is a user too; erase it from `around.users` to remove it.
     void on_access_changed();
 
   private:
+    void form_mesh();
     void await_stop(std::size_t node, const std::weak_ptr<EngineHost>& stopping, int tries, std::function<void()> then);
 
     std::vector<std::shared_ptr<EngineHost>> hosts_;
