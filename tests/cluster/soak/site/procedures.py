@@ -102,6 +102,7 @@ class Operator:
         settle(has_space, self.estate.patience_s)
         self._let_writers_work()
         place.sedge.run("topic", "delete", "scratch")
+        settle(lambda: [each for each in place.nodes if Sedge(each).advice("disk_full")], self.estate.patience_s)
 
     # --- Nodes and keys ---
 
