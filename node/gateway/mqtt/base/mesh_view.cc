@@ -111,7 +111,21 @@ void MappedTopic::on_named(std::uint64_t tag) {
     awaited_until_ms_ = context_.now_ms() + kLateGossipMs;
 }
 
+bool MappedTopic::awaits_partitions(std::uint64_t tag, std::size_t count) {
+    if (tag != tag_ || count <= partitions_) return false;
+    if (count > awaited_partitions_) {
+        awaited_partitions_ = count;
+        growth_awaited_until_ms_ = context_.now_ms() + kLateGossipMs;
+        on_error(ErrorCode::unknown_partition);
+    }
+    return growth_awaited_until_ms_.has_value();
+}
+
 void MappedTopic::poll() {
+    if (growth_awaited_until_ms_ && context_.is_due(*growth_awaited_until_ms_)) {
+        growth_awaited_until_ms_.reset();
+        context_.tasks.wake_waiting();
+    }
     if (step_ == Step::none || call_.is_pending() || !context_.is_due(retry_.due_ms())) return;
     if (step_ == Step::create) return create(spec_.replicas);
     call_.start(DescribeTopicRequest{name_, Operation::read}, [this](const Reply& reply) { on_reply(reply); });
@@ -147,7 +161,7 @@ void MappedTopic::on_reply(const Reply& reply) {
     max_batch_bytes_ = max_batch_bytes_of(info);
     partitions_ = static_cast<std::uint32_t>(info.partitions.size());
     if (std::exchange(id_tag_, tag_of(info.id)) != id_tag_) {
-        most_replicas_ = 0;
+        most_replicas_ = awaited_partitions_ = 0;
         written_partitions_ = std::max(partitions_, 1U);
     }
     seen_id_tag_ = id_tag_;
@@ -279,6 +293,11 @@ void MeshView::on_access_changed() {
     rules_call_.cancel();
 }
 
+bool MeshView::expects_seam(const MappedTopic& topic) const {
+    return (are_rules_current_ && wanted_rules_ != routes_.rules()) ||
+           routes_.has_other_layout(topic.name(), topic.is_written() ? topic.partitions() : 1);
+}
+
 void MeshView::on_rules(const Reply& reply) {
     if (const ErrorResponse* error = reply.error())
         return context_.on_failure(rules_retry_, "list the rules", error->status);
@@ -350,18 +369,19 @@ void MeshView::on_nodes(const std::vector<NodeInfo>& nodes) {
     storing_nodes_ = 0;
     members_ = nodes.size();
     context_.is_mesh_upgraded = true;
-    std::set<std::string, std::less<>> writers;
+    Routes::Names writers, unheard;
     for (const NodeInfo& node : nodes) {
         if (node.version.empty() || node.version.starts_with("sedge 0.2.")) context_.is_mesh_upgraded = false;
         if (std::ranges::any_of(node.labels, [](const auto& label) { return label.first == kMqttLabel; }))
             writers.insert(node.name);
+        if (node.version.empty()) unheard.insert(node.name);
         if (node.state != "alive" && node.state != "suspect") continue;
         living_.push_back(node.name);
         dead_since_ms_.erase(node.name);
         if (takes_replicas(node)) ++storing_nodes_;
     }
     std::ranges::sort(living_);
-    routes_.set_writers(std::move(writers), context_.options.node_name);
+    routes_.set_writers(std::move(writers), std::move(unheard), context_.options.node_name);
 }
 
 }  // namespace sedge::gateway::mqtt

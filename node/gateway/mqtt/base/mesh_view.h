@@ -79,6 +79,8 @@ class MappedTopic {
     // Another node has seen the topic with this tag. If this node has not, gossip may be late, and for a while the
     // topic does not count as missing.
     void on_named(std::uint64_t tag);
+    // The same for a number of partitions. Waiting tasks are woken when the result may have become false.
+    bool awaits_partitions(std::uint64_t tag, std::size_t count);
     void poll();
 
   private:
@@ -101,6 +103,8 @@ class MappedTopic {
     std::optional<std::uint64_t> seen_id_tag_;
     std::set<std::uint64_t> named_tags_;
     std::uint64_t awaited_until_ms_ = 0;
+    std::size_t awaited_partitions_ = 0;
+    std::optional<std::uint64_t> growth_awaited_until_ms_;
     std::uint64_t tag_ = 0, id_tag_ = 0;
     TopicAncestors ancestors_;
     std::uint32_t partitions_ = 0, written_partitions_ = 1;
@@ -143,6 +147,8 @@ class MeshView {
     // The mesh's rules and then the file's; nullptr until the node has listed them, and after each change of access.
     const Routes::Rules* wanted_rules() const { return are_rules_current_ ? &wanted_rules_ : nullptr; }
     void on_access_changed();
+    // Whether a seam is to be expected that moves messages to or within the topic.
+    bool expects_seam(const MappedTopic& topic) const;
     // True once the nodes and topics have been listed after the first call with this ticket, which is 0 at first.
     // Waiting tasks are woken then.
     bool is_current(std::uint32_t& ticket);

@@ -27,9 +27,12 @@ void Routes::set_rules(Rules rules) {
     if (std::exchange(rules_, std::move(rules)) != rules_) rebuild();
 }
 
-void Routes::set_writers(std::set<std::string, std::less<>> nodes, std::string_view own) {
+void Routes::set_writers(Names nodes, Names unheard, std::string_view own) {
     own_node_ = own;
-    if (std::exchange(writers_, std::move(nodes)) != writers_ && !seams_.empty()) rebuild();
+    if (nodes == listening_ && unheard == unheard_) return;
+    writers_ = listening_ = std::move(nodes);
+    unheard_ = std::move(unheard);
+    if (!seams_.empty()) rebuild();
 }
 
 // A write that was repeated keeps its first place.
@@ -67,6 +70,10 @@ void Routes::rebuild() {
     const auto add = [this](std::vector<Rules>& lists, const Rules& rules) {
         if (rules != rules_ && std::ranges::count(lists, rules) == 0) lists.push_back(rules);
     };
+    writers_ = listening_;
+    for (const std::string& node : unheard_) {
+        if (last_seam_of(node) != nullptr) writers_.insert(node);
+    }
     in_use_.clear();
     if (seams_.empty()) add(in_use_, Rules());  // the first seam will say so
     for (const std::string& node : writers_) {
@@ -80,6 +87,15 @@ void Routes::rebuild() {
         add(others_, each.seam.rules);
     }
     ++version_;
+}
+
+bool Routes::has_other_layout(std::string_view topic, std::uint32_t partitions) const {
+    const auto has_fewer = [&](const std::string& node) {
+        const StoredSeam* last = last_seam_of(node);
+        const TopicOffsets* ends = last != nullptr ? find_offsets(last->seam.ends, topic) : nullptr;
+        return ends == nullptr || ends->offsets.size() < partitions;
+    };
+    return !in_use_.empty() || (partitions > 1 && std::ranges::any_of(writers_, has_fewer));
 }
 
 // The last rules of a node that has gone count up to the newest seam.

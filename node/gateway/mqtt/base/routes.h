@@ -21,6 +21,7 @@ namespace sedge::gateway::mqtt {
 class Routes {
   public:
     using Rules = std::vector<MqttRule>;
+    using Names = std::set<std::string, std::less<>>;
     struct StoredSeam {
         std::string node;
         SessionBallot ballot;
@@ -44,14 +45,17 @@ class Routes {
     std::uint64_t version() const { return version_; }
 
     void set_rules(Rules rules);
-    // The members with an MQTT port, living or not. `own` is this node.
-    void set_writers(std::set<std::string, std::less<>> nodes, std::string_view own);
+    // The members with an MQTT port, living or not, and those whose ports are unknown, which count if they have a seam.
+    // `own` is this node.
+    void set_writers(Names nodes, Names unheard, std::string_view own);
     void on_record(const SessionKey& key, std::optional<ByteView> value);
     void expire_before(std::uint64_t wall_ms);
     void touch() { ++version_; }
 
     // The rules other than rules() under which a message may lie, each list once.
     const std::vector<Rules>& other_rules() const { return others_; }
+    // Whether some node's last seam has other rules than this node, or fewer partitions of the topic.
+    bool has_other_layout(std::string_view topic, std::uint32_t partitions) const;
     // Whether some node may have put a message with this MQTT topic into `topic`, at the record's offset.
     bool has_led_to(std::string_view topic, std::string_view name, const IsBefore& is_before) const;
     // The ends of the first seam from which on the topic may hold messages for a filter; nullptr if there is none.
@@ -63,7 +67,7 @@ class Routes {
 
     Rules rules_;
     std::vector<StoredSeam> seams_;
-    std::set<std::string, std::less<>> writers_;
+    Names listening_, unheard_, writers_;
     std::string own_node_;
     std::vector<Rules> others_;
     std::vector<Rules> in_use_;  // by other nodes

@@ -123,7 +123,8 @@ bool SessionDelivery::repeat(const InFlightMessage& stored) {
     const bool is_missing = feed != nullptr && !core_.services.mesh.follow(stored.topic).is_written() &&
                             core_.services.mesh.follow(stored.topic).seen_id_tag() == 0U;
     if (feed != nullptr && !is_missing && core_.rights->allows(Operation::read, stored.topic)) {
-        if (!feed->need()) return core_.not_yet();
+        if (!feed->need() || feed->awaits_partitions(stored.tag, std::size_t{stored.partition} + 1))
+            return core_.not_yet();
         place = {feed, stored.tag, stored.partition, stored.offset};
         if (feed->still_has(stored.tag, stored.partition, stored.offset)) {
             const RecordChunk* chunk = feed->chunk_at(stored.partition, stored.offset, core_.task.number());

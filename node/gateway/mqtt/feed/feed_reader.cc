@@ -76,7 +76,11 @@ bool FeedReader::fit_routes() {
         detach_all_but(fitting.missing);
         fitting.ends.reset();
     }
-    if (fitting.ends && fitting.ends->is_done()) {
+    if (fitting.ends && fitting.ends->is_done() && (!fitting.open_ends || fitting.open_ends->is_done())) {
+        if (awaits_partitions(fitting)) {
+            task_.wait();
+            return false;
+        }
         for (const auto& [feed, ends] : fitting.ends->ends()) {
             const bool has_start = feed->need() && start_in(*feed, 0, first_seam_for(*feed));
             if (has_start || (ends->is_complete() && ends->tag == feed->tag())) attach(*feed, *ends);
@@ -93,8 +97,22 @@ bool FeedReader::fit_routes() {
         fitting_.reset();
         return true;
     }
-    if (!fitting.ends) fitting.ends.emplace(fitting.missing, task_.number());
+    if (!fitting.ends) {
+        fitting.ends.emplace(fitting.missing, task_.number());
+        if (!fitting.starts.empty()) fitting.open_ends.emplace(fitting.missing, task_.number(), Isolation::uncommitted);
+    }
     return fitting.has_failed;
+}
+
+// Cursors in partitions that the node does not know would get lost.
+bool FeedReader::awaits_partitions(const Fitting& fitting) {
+    for (TopicFeed* feed : fitting.missing) {
+        for (const Offsets& each : fitting.starts) {
+            const TopicOffsets* start = find_offsets(each, feed->name());
+            if (start != nullptr && feed->awaits_partitions(start->tag, start->offsets.size())) return true;
+        }
+    }
+    return false;
 }
 
 // The reader has no cursor for the topic, so it has come with a change of rules.
@@ -124,6 +142,7 @@ void FeedReader::attach(TopicFeed& feed, const FeedEnds& ends) {
     const Offsets* seam = first_seam_for(feed);
     const bool was_away = fitting_ && !fitting_->starts.empty();
     if (was_away) feed.on_resumed_at(fitting_->starts.front());
+    const Offsets open_ends = was_away && fitting_->open_ends ? fitting_->open_ends->offsets() : Offsets();
     std::vector<std::uint64_t> starts;
     for (std::uint32_t partition = 0; partition < feed.partitions(); ++partition) {
         const bool has_end = ends.tag == feed.tag() && partition < ends.offsets.size();
@@ -131,7 +150,9 @@ void FeedReader::attach(TopicFeed& feed, const FeedEnds& ends) {
         // The log may have been truncated.
         const std::uint64_t next =
             std::min(start_in(feed, partition, seam).value_or(end.value_or(0)), end.value_or(UINT64_MAX));
-        attachment.cursors.push_back({next, was_away ? end.value_or(ends.done_wall_ms) : 0, false, !end});
+        const std::uint64_t backlog_end =
+            end ? std::max(*end, feed.offset_in(open_ends, partition).value_or(0)) : ends.done_wall_ms;
+        attachment.cursors.push_back({next, was_away ? backlog_end : 0, false, !end});
         starts.push_back(end.value_or(next));
     }
     feed.add_reader(starts);

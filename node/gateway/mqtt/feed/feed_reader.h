@@ -110,11 +110,13 @@ class FeedReader {
         std::vector<Offsets> starts{};
         std::vector<TopicFeed*> missing{};
         std::optional<EndsQuery> ends{};
+        std::optional<EndsQuery> open_ends{};  // the backlog includes the records behind an open transaction
         bool has_failed = false;
         bool skips_seams = false;  // it was not reading by the routes that led up to them
     };
 
     std::vector<TopicFeed*> needed_feeds(std::size_t at_most) const;
+    static bool awaits_partitions(const Fitting& fitting);
     void detach_all_but(const std::vector<TopicFeed*>& needed);
     std::optional<std::uint64_t> start_in(const TopicFeed& feed, std::uint32_t partition, const Offsets* seam) const;
     const Offsets* first_seam_for(TopicFeed& feed) const;

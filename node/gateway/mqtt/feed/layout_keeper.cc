@@ -9,7 +9,7 @@ namespace {
 
 constexpr std::uint64_t kSwitchMs = 2'500, kSwitchAgainMs = 2'000;
 constexpr std::uint64_t kOvertakenMs = 15'000;
-constexpr std::uint64_t kForeignSeamMs = 2'000, kSeamMarksMs = 5'000, kSeamExpiryEveryMs = 60'000;
+constexpr std::uint64_t kForeignSeamMs = 2'000, kSeamExpiryEveryMs = 60'000;
 
 bool has_records(const TopicOffsets& ends) {
     return std::ranges::any_of(ends.offsets, [](std::uint64_t end) { return end > 0; });
@@ -54,9 +54,10 @@ bool LayoutKeeper::must_pause() {
     if (read_version_ != mesh_.routes().version() || context_.now_ms() >= next_expiry_ms_) read_seams();
     const bool is_switching = needs_seam(*wanted) || step_ != Step::idle;
     if (is_switching) take_steps(*wanted);
-    if (foreign_ && (!lags_behind(*foreign_, *wanted) || context_.is_due(foreign_until_ms_))) foreign_.reset();
+    std::erase_if(foreign_,
+                  [&](const Seam& each) { return !lags_behind(each, *wanted) || context_.is_due(foreign_until_ms_); });
     const bool waits = waits_while(is_switching && is_overtaken(*wanted));
-    return waits || foreign_ || (step_ != Step::idle && !is_rehearsal_);
+    return waits || !foreign_.empty() || (step_ != Step::idle && !is_rehearsal_);
 }
 
 // Whether another node writes in the new way already. The messages of a client that moves between the two would have
@@ -101,9 +102,10 @@ void LayoutKeeper::read_seams() {
     next_expiry_ms_ = context_.now_ms() + kSeamExpiryEveryMs;
     const Routes::StoredSeam* own = routes.last_seam_of(context_.options.node_name);
     own_ = own != nullptr ? std::optional(*own) : std::nullopt;
-    const Routes::StoredSeam* last = routes.seams().empty() ? nullptr : &routes.seams().back();
-    if (last != nullptr && last != own && read_version_ != 0 && last->number > read_version_) {
-        foreign_ = last->seam;
+    for (const Routes::StoredSeam& each : routes.seams()) {
+        if (read_version_ == 0 || each.number <= read_version_ || (own != nullptr && each.number <= own->number))
+            continue;
+        foreign_.push_back(each.seam);
         foreign_until_ms_ = context_.now_ms() + kForeignSeamMs;
     }
     read_version_ = routes.version();

@@ -60,7 +60,7 @@ class LayoutKeeper final : private EngineTask {
     MqttFeeds& feeds_;
     RequestChannel::Call call_;
     std::optional<Routes::StoredSeam> own_;  // the last one
-    std::optional<Seam> foreign_;            // a new one, while this node may not have heard of its cause
+    std::vector<Seam> foreign_;              // new ones, while this node may not have heard of their cause
     std::set<std::pair<std::uint64_t, std::uint32_t>> checked_;  // tags and numbers of partitions
     std::optional<EndsQuery> ends_;
     std::optional<std::uint64_t> overtaken_until_ms_;  // 0 once the wait has ended

@@ -2,11 +2,13 @@
 
 #include <algorithm>
 
+#include "node/gateway/mqtt/base/engine_limits.h"
+
 namespace sedge::gateway::mqtt {
 namespace {
 
 constexpr std::uint32_t kLiveWaitMs = 5'000;
-// How long a chunk waits for the sessions' log: if it follows a seam, and if it only may.
+// How long a chunk waits for the sessions' log: if a seam is due, and if there only may be one.
 constexpr std::uint64_t kSeamPatienceMs = 30'000, kHoldMs = 2'000;
 
 }  // namespace
@@ -114,35 +116,51 @@ Result<RecordChunk> TopicFeed::decode(std::uint64_t from, const Reply& reply) {
     return RecordChunk::decode(reply, from);
 }
 
+// A record's mark says that it follows a recent seam. It says nothing of older ones.
+bool TopicFeed::may_lack_old_seams() const {
+    constexpr std::uint64_t kMarginMs = 500;
+    const std::optional<std::uint64_t> complete_ms = sessions_.complete_at_ms();
+    return complete_ms ? context_.now_ms() + kMarginMs >= *complete_ms + kSeamMarksMs
+                       : mesh_.sessions_topic().seen_id_tag() != 0U;
+}
+
 // Another node may have written by rules whose seam this node has not read yet. The first records of a topic may come
 // from a restore, which changes the topic's tag.
 std::unique_ptr<TopicFeed::Held> TopicFeed::hold(RecordChunk chunk) {
-    auto held = std::make_unique<Held>(Held{std::move(chunk), context_.now_ms() + kHoldMs});
+    auto held = std::make_unique<Held>(Held{std::move(chunk), context_.now_ms()});
     held->needs_lookup = topic_.was_empty();
-    const bool is_in_touch = sessions_.in_touch_since_ms().has_value();
-    has_missed_sync_ = has_missed_sync_ && !is_in_touch;
-    if (mesh_.is_only_member() || has_missed_sync_) return held;
+    if (mesh_.is_only_member()) return held;
+    const bool is_behind = may_lack_old_seams();
+    if (!is_behind) waited_ = Wait::none;
+    if (waited_ == Wait::long_one) return held;
+    bool is_strange = false;
     for (const ChunkRecord& each : held->chunk.records_from(0)) {
         const MqttMessage& message = each.message;
         held->follows_seam = held->follows_seam || message.follows_seam;
-        const bool is_strange = is_in_touch && message.is_from_mqtt && &mesh_.topic_of(message.topic) != &topic_;
-        if (!held->sync && (message.follows_seam || is_strange)) held->sync = sessions_.request_sync();
+        is_strange = is_strange || (message.is_from_mqtt && &mesh_.topic_of(message.topic) != &topic_);
     }
-    if (held->follows_seam) held->deadline_ms = context_.now_ms() + kSeamPatienceMs;
-    if (held->sync) sessions_.poll();
+    if (held->follows_seam || (is_behind ? waited_ == Wait::none || mesh_.expects_seam(topic_) : is_strange)) {
+        held->sync = sessions_.request_sync();
+        sessions_.poll();
+    }
     return held;
 }
 
-// The patience is spent once in an outage of the sessions' log, so that live messages flow again.
+// Each wait is spent once in an outage of the sessions' log, so that live messages flow again.
 bool TopicFeed::may_release(Held& held) {
     held.needs_lookup = held.needs_lookup && !topic_.is_current(held.lookup);
     const bool is_synced = !held.sync || sessions_.is_synced(*held.sync);
     if (is_synced && !held.needs_lookup) return true;
-    if (!context_.is_due(held.deadline_ms)) return false;
-    if (!is_synced && held.follows_seam && !std::exchange(has_missed_sync_, true)) {
-        context_.report_gap("subscribers may miss records of the topic '" + name() +
-                            "' or get them out of order, because its " +
-                            "rules or partitions have changed and this node cannot read how");
+    if (!context_.is_due(held.since_ms + kHoldMs)) return false;
+    if (is_synced) return true;
+    if (!held.follows_seam && !mesh_.expects_seam(topic_)) {
+        waited_ = std::max(waited_, Wait::short_one);
+        return true;
+    }
+    if (!context_.is_due(held.since_ms + kSeamPatienceMs)) return false;
+    if (std::exchange(waited_, Wait::long_one) != Wait::long_one) {
+        context_.report_gap("subscribers may miss records of the topic '" + name() + "' or get them out of order, " +
+                            "because its rules or partitions have changed and this node cannot read how");
     }
     return true;
 }

@@ -35,6 +35,8 @@ class TopicFeed {
     bool need();
     std::uint64_t tag() const { return tag_; }
     std::uint32_t partitions() const { return static_cast<std::uint32_t>(partitions_.size()); }
+    // Whether a stored cursor names partitions that this node has not heard of yet. A task may wait() for them.
+    bool awaits_partitions(std::uint64_t tag, std::size_t count) { return topic_.awaits_partitions(tag, count); }
     // Rises when the topic is recreated, or a log loses records that were read.
     std::uint32_t generation() const { return generation_; }
 
@@ -67,10 +69,11 @@ class TopicFeed {
     void poll();
 
   private:
+    enum class Wait : std::uint8_t { none, short_one, long_one };
     // A chunk that waits until the node knows what its records mean.
     struct Held {
         RecordChunk chunk;
-        std::uint64_t deadline_ms = 0;
+        std::uint64_t since_ms = 0;
         std::optional<LogTail::SyncTicket> sync{};
         std::uint32_t lookup = 0;
         bool needs_lookup = false;
@@ -104,6 +107,7 @@ class TopicFeed {
     void poll_load(Partition& partition);
     void on_loaded(Partition& partition, std::uint64_t from, const Reply& reply);
     Result<RecordChunk> decode(std::uint64_t from, const Reply& reply);
+    bool may_lack_old_seams() const;
     std::unique_ptr<Held> hold(RecordChunk chunk);
     bool may_release(Held& held);
     RecordChunk release(const Partition& partition, std::unique_ptr<Held> held);
@@ -119,7 +123,7 @@ class TopicFeed {
     const OnLive on_live_;
     std::uint64_t tag_ = 0, id_tag_ = 0;
     TopicAncestors ancestors_;
-    bool has_missed_sync_ = false;
+    Wait waited_ = Wait::none;  // in vain, since the sessions' log was last read to its end
     std::uint32_t generation_ = 0;
     std::deque<Partition> partitions_;
     std::size_t readers_ = 0;

@@ -101,6 +101,7 @@ void SharePlanner::assign_slots() {
     std::map<std::string, std::uint64_t> awaited;
     std::vector<std::string> planned;
     for (const auto& [text, share] : shares_) {
+        const std::size_t awaited_before = awaited.size();
         for (std::size_t slot = 0; slot < kShareSlots; ++slot) {
             if (!is_planned_here(share, slot)) continue;
             const std::string& id = planned.emplace_back(slot_id(text, slot));
@@ -114,6 +115,7 @@ void SharePlanner::assign_slots() {
                 awaited.emplace(id, since_ms);
             }
         }
+        if (awaited.size() > awaited_before && readers_.contains(text)) reader_of(text)->await_other_slots();
     }
     awaited_since_ms_ = std::move(awaited);
     std::ranges::sort(planned);

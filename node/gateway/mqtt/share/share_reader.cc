@@ -39,6 +39,8 @@ void ShareReader::expect(std::size_t slot, TaskNumber task) {
     holds_until_ms_ = context_.now_ms() + kOutageMs;
 }
 
+void ShareReader::await_other_slots() { awaits_until_ms_ = context_.now_ms() + 2 * kTickMs; }
+
 void ShareReader::start(std::size_t slot, std::vector<TopicOffsets> floor) {
     slots_[slot].state = State::starting;
     slots_[slot].floor = std::move(floor);
@@ -61,7 +63,8 @@ void ShareReader::remove(std::size_t slot) {
 bool ShareReader::has(State state) const { return std::ranges::count(slots_, state, &Slot::state) > 0; }
 
 bool ShareReader::is_holding() const {
-    return context_.now_ms() < holds_until_ms_ && (has(State::expected) || has(State::starting));
+    return context_.now_ms() < awaits_until_ms_ ||
+           (context_.now_ms() < holds_until_ms_ && (has(State::expected) || has(State::starting)));
 }
 
 bool ShareReader::is_owed(std::size_t slot) const {

@@ -31,6 +31,8 @@ class ShareReader final : public EngineTask, private FeedTarget, private ShareSo
     // The slot is being claimed. Its records may be older than the others', which therefore wait a moment.
     // `task` is woken when one of its messages is settled after stop().
     void expect(std::size_t slot, TaskNumber task);
+    // Further slots are about to come from another node, and may have older records. Holds until after the next tick.
+    void await_other_slots();
     // Delivers the slot's records from the highest of these offsets on.
     void start(std::size_t slot, std::vector<TopicOffsets> floor);
     void stop(std::size_t slot);
@@ -78,7 +80,7 @@ class ShareReader final : public EngineTask, private FeedTarget, private ShareSo
     std::optional<FeedReader> reader_;
     std::deque<Unsettled> unsettled_;  // in the order of delivery
     std::size_t returned_ = 0;
-    std::uint64_t holds_until_ms_ = 0;
+    std::uint64_t holds_until_ms_ = 0, awaits_until_ms_ = 0;
     bool has_new_floors_ = false;
 };
 

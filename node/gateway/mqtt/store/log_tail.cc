@@ -27,7 +27,7 @@ void LogTail::poll() {
     if (fetch_call_.is_pending() || !context_.is_due(fetch_retry_.due_ms())) return;
     const bool is_at_end = first_touch_ms_ && position_ == confirmed_position_;
     fetch_call_.start(RecordChunk::request(topic_.name(), 0, position_, is_at_end ? kTailWaitMs : 0),
-                      [this](const Reply& reply) { on_fetched(reply); });
+                      [this, asked_ms = context_.now_ms()](const Reply& reply) { on_fetched(reply, asked_ms); });
 }
 
 bool LogTail::is_same_log(const FetchResponse& response) {
@@ -39,7 +39,13 @@ bool LogTail::is_same_log(const FetchResponse& response) {
     return true;
 }
 
-void LogTail::on_fetched(const Reply& reply) {
+void LogTail::on_end(End end) {
+    if (!unreached_end_ || position_ >= end.offset) unreached_end_ = end;
+    if (position_ < unreached_end_->offset) return;
+    complete_at_ms_ = std::exchange(unreached_end_, end)->at_ms;
+}
+
+void LogTail::on_fetched(const Reply& reply, std::uint64_t asked_ms) {
     context_.read_clock();
     const auto* response = std::get_if<FetchResponse>(&reply.body);
     const auto chunk = RecordChunk::decode(reply, position_);
@@ -60,6 +66,7 @@ void LogTail::on_fetched(const Reply& reply) {
     position_ = chunk->end();
     if (response == nullptr || position_ < response->stable_end.value_or(response->high_watermark).value) return;
     confirmed_position_ = position_;
+    on_end({response->high_watermark.value, asked_ms});
     if (!in_touch_since_ms()) first_touch_ms_ = context_.now_ms();
     last_touch_ms_ = context_.now_ms();
     if (!std::exchange(is_loaded_, true)) context_.tasks.wake_waiting();

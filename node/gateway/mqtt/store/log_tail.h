@@ -27,6 +27,8 @@ class LogTail {
     bool is_loaded() const { return is_loaded_; }
     // Since when it has been in touch with the log's leader; nothing if it is not now.
     std::optional<std::uint64_t> in_touch_since_ms() const;
+    // It has read all that was acknowledged before this time; nothing at first. An open transaction holds it back.
+    std::optional<std::uint64_t> complete_at_ms() const { return complete_at_ms_; }
 
     // is_synced() holds once the tail has read all that was acknowledged before this call, and all transactions that
     // were open then. Waiting tasks are woken then.
@@ -36,7 +38,13 @@ class LogTail {
     void poll();
 
   private:
-    void on_fetched(const Reply& reply);
+    struct End {
+        std::uint64_t offset = 0;
+        std::uint64_t at_ms = 0;
+    };
+
+    void on_fetched(const Reply& reply, std::uint64_t asked_ms);
+    void on_end(End end);
     bool is_same_log(const FetchResponse& response);
     void poll_sync();
 
@@ -54,6 +62,8 @@ class LogTail {
     bool is_loaded_ = false;
     std::optional<std::uint64_t> first_touch_ms_;
     std::uint64_t last_touch_ms_ = 0;
+    std::optional<std::uint64_t> complete_at_ms_;
+    std::optional<End> unreached_end_;
     SyncTicket wanted_sync_ = 0;
     SyncTicket started_sync_ = 0;
     SyncTicket finished_sync_ = 0;
