@@ -43,6 +43,7 @@ struct Broker::Parts {
         applier.add_listener(fetch);
         applier.add_listener(fetch_many);
         applier.add_listener(move_reporter);
+        applier.add_listener(links.last_ends());
         retention.connect(links.holds());
         compactor.connect(links.holds());
         reporter.connect({&integrity, &reclaimer, &compactor, &retention, &shell_problems, &topics, &voters, &fencing,
@@ -160,7 +161,7 @@ struct Broker::Parts {
     Balancer balancer{context, cluster, peers, responder, voters, directory, recovery, proposer};
 
     // --- Links to other meshes ---
-    Links links{context, responder, writes, cluster, voters, users, forwarder, sent};
+    Links links{context, responder, writes, cluster, voters, users, peers, forwarder, sent};
 
     // --- Health ---
     Monitor monitor{context, peers, cluster, members, appender, directory, group_log, integrity, events};
@@ -184,13 +185,14 @@ struct Broker::Parts {
         router,
         {recovery, topics, moves, produce, fetch, metadata, groups, health, user_service, diagnostics, balancer, quorum,
          purges, compactions, produce_many, fetch_many, links, mqtt_rules}};
-    PeerDispatcher peer_messages{context,
-                                 notes,
-                                 cluster,
-                                 incarnations,
-                                 fencing,
-                                 {acceptor, gossiper, clock, joins, recovery, replicas, stream, forwarder, integrity,
-                                  monitor, requests, balancer, survey, purges, transactions, compactions}};
+    PeerDispatcher peer_messages{
+        context,
+        notes,
+        cluster,
+        incarnations,
+        fencing,
+        {acceptor, gossiper, clock, joins, recovery, replicas, stream, forwarder, integrity, monitor, requests,
+         balancer, survey, purges, transactions, compactions, links.last_ends()}};
 
     // Every Part, in the order in which they start and tick.
     const std::vector<Part*> in_order{

@@ -22,6 +22,12 @@ struct AssignedLink {
     bool operator==(const AssignedLink&) const = default;
 };
 
+// Where a partition ended when its topic was deleted.
+struct FinalEnd {
+    PartitionId partition;
+    Offset end;
+};
+
 class LinkBoard {
   public:
     virtual ~LinkBoard() = default;
@@ -39,6 +45,8 @@ class LinkBoard {
     // once a second for each link, and as soon as its state changes. The core shows the status in list_links, health
     // and metrics on every node, and lets retention pass the offsets that are `sent`.
     virtual void report(Now now, LinkStatus status) = 0;
+    // Those of pushed topics that have come since the last call. Cheap enough for each loop iteration.
+    virtual std::vector<FinalEnd> take_last_ends() = 0;
 };
 
 }  // namespace sedge::node

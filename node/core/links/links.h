@@ -9,6 +9,7 @@
 #include "node/core/base/core_context.h"
 #include "node/core/base/limit_table.h"
 #include "node/core/base/part.h"
+#include "node/core/links/last_ends.h"
 #include "node/core/links/link_report.h"
 #include "node/core/links/link_service.h"
 #include "node/core/links/link_survey.h"
@@ -19,7 +20,8 @@ namespace sedge::node {
 class Links final : public Part, public ProblemSource {
   public:
     Links(const CoreContext& context, Responder& responder, WriteQueue& writes, Cluster& cluster,
-          const VoterManager& voters, const UserDirectory& users, Forwarder& forwarder, SentOffsets& sent)
+          const VoterManager& voters, const UserDirectory& users, PeerSender& peers, Forwarder& forwarder,
+          SentOffsets& sent)
         : catalogue_(context.catalogue),
           keyring_(context.options.security),
           directory_(context.lifecycle, cluster),
@@ -28,11 +30,13 @@ class Links final : public Part, public ProblemSource {
           statuses_(directory_, sent),
           assignment_(context.options, context.lifecycle, cluster, keyring_, directory_, statuses_, context.remarks),
           survey_(context.options, context.lifecycle, responder, cluster, forwarder, directory_, statuses_,
-                  assignment_) {}
+                  assignment_),
+          last_ends_(cluster, peers, directory_, assignment_) {}
 
     LinkService& edits() { return edits_; }
     LinkSurvey& survey() { return survey_; }
     LinkBoard& board() { return assignment_; }
+    LastEnds& last_ends() { return last_ends_; }
     const LogHolds& holds() const { return statuses_; }
 
     void on_start(const Startup& startup) override { load(startup.now); }
@@ -80,6 +84,7 @@ class Links final : public Part, public ProblemSource {
     LinkStatuses statuses_;
     LinkAssignment assignment_;
     LinkSurvey survey_;
+    LastEnds last_ends_;
 };
 
 }  // namespace sedge::node

@@ -62,6 +62,7 @@ enum class PeerKind : std::uint8_t {
     load_report = 91,         // load_messages.h; feature level 2
     clock_request = 100,      // no payload; feature level 3
     clock_reading = 101,      // forward_messages.h; feature level 3
+    last_ends = 102,          // log_ends.h, see last_ends.h; feature level 3
 };
 
 struct PeerEnvelope {

@@ -9,8 +9,6 @@ namespace sedge::gateway::link {
 namespace {
 
 constexpr std::size_t kMaxTopicRequests = 16;
-constexpr std::size_t kMaxDeletedTopics = 1'000;
-constexpr std::uint64_t kReportDeletedForMs = 3'600'000;
 // The offsets of so many topics are refreshed in one LinkTuning::survey_ms.
 constexpr std::uint64_t kLocalTopicsPerSurvey = 50;
 
@@ -59,15 +57,11 @@ void Flow::survey(Moment& moment, bool is_connected, std::size_t other_partition
         requests += topic.pending_requests() - before;
         copies_.insert(copies_.end(), topic.partitions().begin(), topic.partitions().end());
     }
-    if (!route_.is_pull()) end_watch_.poll(moment, copies_, is_connected);
 }
 
-// A pull that was away cannot know what the topic had in the end.
-void Flow::on_deleted(std::uint64_t now_ms, const TopicCopy& topic) {
-    const std::uint64_t records = std::max<std::uint64_t>(topic.unsent_records(), was_away_ ? 1 : 0);
-    if (records == 0 || deleted_.size() >= kMaxDeletedTopics) return;
-    Deleted& known = deleted_[topic.pair().source];
-    known = {topic.pair().source_id, known.records + records, now_ms};
+void Flow::on_last_end(const PartitionId& partition, Offset end) {
+    const auto is_it = [&](const auto& entry) { return entry.second.pair().source_id == partition.topic; };
+    deleted_.on_last_end(partition, end, std::ranges::any_of(topics_, is_it));
 }
 
 void Flow::adopt(std::uint64_t now_ms, const std::vector<ListedTopic>& listed, std::size_t other_partitions) {
@@ -79,15 +73,11 @@ void Flow::adopt(std::uint64_t now_ms, const std::vector<ListedTopic>& listed, s
     std::erase_if(topics_, [&](const auto& entry) {
         const ListedTopic* info = find(entry.first);
         if (info != nullptr && info->id == entry.second.pair().source_id) return false;
-        on_deleted(now_ms, entry.second);
+        deleted_.add(now_ms, entry.second, was_away_);
         return true;
     });
     was_away_ = false;
-    // A topic that is back was only hidden from the link's user.
-    std::erase_if(deleted_, [&](const auto& entry) {
-        const ListedTopic* info = find(entry.first);
-        return (info != nullptr && info->id == entry.second.id) || now_ms >= entry.second.at_ms + kReportDeletedForMs;
-    });
+    deleted_.review(now_ms, listed);
     const auto before = std::exchange(left_out_, {});
     const auto leave_out = [&](const std::string& name, const char* reason, std::string message) {
         const auto known = before.find(name);
@@ -177,16 +167,7 @@ void Flow::add_to(LinkStatus& status, std::uint64_t now_ms, std::uint64_t wall_m
         status.topics.push_back({name, route_.target_of(name), route_.is_pull()});
         status.topics.back().stall = stall;
     }
-    for (const auto& [name, deleted] : deleted_) {
-        const auto is_it = [&, &source = name](const LinkTopicStatus& each) {
-            return each.topic == source && each.is_pull == route_.is_pull();
-        };
-        auto topic = std::ranges::find_if(status.topics, is_it);
-        if (topic == status.topics.end())
-            topic = status.topics.insert(topic, {name, route_.target_of(name), route_.is_pull()});
-        topic->gaps = {topic->gaps.records + deleted.records,
-                       std::max(topic->gaps.last_ms, wall_ms - std::min(wall_ms, now_ms - deleted.at_ms))};
-    }
+    deleted_.add_to(status, now_ms, wall_ms);
 }
 
 }  // namespace sedge::gateway::link

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "node/gateway/link/end_watch.h"
+#include "node/gateway/link/deleted_sources.h"
 #include "node/gateway/link/receiver_writer.h"
 #include "node/gateway/link/source_reader.h"
 #include "node/gateway/link/topic_copy.h"
@@ -29,6 +29,7 @@ class Flow {
     void on_disconnect();
     // The far side is another mesh than before.
     void forget_topics();
+    void on_last_end(const PartitionId& partition, Offset end);
 
     // The highest priority of the records that wait for the line, as of the last copy().
     std::optional<std::uint32_t> backlog_priority() const { return backlog_priority_; }
@@ -45,13 +46,6 @@ class Flow {
     void add_to(LinkStatus& status, std::uint64_t now_ms, std::uint64_t wall_ms) const;
 
   private:
-    // A source topic that was deleted with records that the receiver may lack.
-    struct Deleted {
-        TopicId id;
-        std::uint64_t records = 0, at_ms = 0;
-    };
-
-    void on_deleted(std::uint64_t now_ms, const TopicCopy& topic);
     void adopt(std::uint64_t now_ms, const std::vector<ListedTopic>& listed, std::size_t other_partitions);
 
     std::optional<std::uint32_t> find_backlog_priority(Moment& moment) const;
@@ -62,11 +56,10 @@ class Flow {
     TopicSurvey survey_;
     bool has_surveyed_ = false;
     bool was_away_ = false;  // from the far source, since the last survey
-    std::map<std::string, Deleted> deleted_;
+    DeletedSources deleted_{route_};
     std::map<std::string, TopicCopy> topics_;
     std::map<std::string, LinkStall> left_out_;  // topics that are missing in topics_, or lack new partitions there
     PartitionCopies copies_;                     // of all topics
-    EndWatch end_watch_{route_};
     SourceReader reader_;
     ReceiverWriter writer_;
     std::optional<std::uint32_t> backlog_priority_;

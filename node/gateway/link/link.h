@@ -23,6 +23,9 @@ class Link {
     std::uint64_t id() const { return definition_.id; }
     // `definition` has the same id.
     void alter(const LinkDefinition& definition) { definition_ = definition; }
+    void on_last_end(const PartitionId& partition, Offset end) {
+        if (flows_[0]) flows_[0]->on_last_end(partition, end);
+    }
     // `rivals`: of the other links.
     void poll(Moment& moment, const Backlogs& rivals);
     Backlogs backlogs() const;

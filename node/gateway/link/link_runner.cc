@@ -24,6 +24,10 @@ void LinkRunner::set_links(const std::vector<LinkDefinition>& links) {
     }
 }
 
+void LinkRunner::on_last_end(const PartitionId& partition, Offset end) {
+    for (const auto& link : links_) link->on_last_end(partition, end);
+}
+
 std::uint64_t LinkRunner::poll(std::uint64_t now_ms) {
     Moment moment(now_ms);
     for (const auto& link : links_) {

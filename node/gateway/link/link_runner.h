@@ -28,6 +28,8 @@ class LinkRunner {
 
     // The links to run from now on, paused ones included. A link whose id stays keeps its connection and its counters.
     void set_links(const std::vector<LinkDefinition>& links);
+    // A partition of a deleted topic of this mesh has ended there.
+    void on_last_end(const PartitionId& partition, Offset end);
 
     // Reads the sockets and starts requests; take those from `local` afterwards. Call it after set_links(), after
     // responses on `local`, when a socket has news, and at the latest at the monotonic time that it returns.

@@ -16,7 +16,8 @@ RunnerHost::RunnerHost(Surroundings around, std::size_t node)
 RunnerHost::~RunnerHost() { around_.site.disconnect(connection_); }
 
 void RunnerHost::follow_board() {
-    const node::LinkBoard& board = around_.site.node(node_).broker().links();
+    node::LinkBoard& board = around_.site.node(node_).broker().links();
+    for (const node::FinalEnd& each : board.take_last_ends()) runner_.on_last_end(each.partition, each.end);
     if (board.version() == version_) return;
     const bool is_first = std::exchange(version_, board.version()) == 0;
     std::vector<LinkDefinition> links;
