@@ -167,10 +167,7 @@ void Broker::Parts::settle_membership(Now now) {
     for (const Membership::Change& change : p.cluster.take_member_changes()) {
         p.monitor.on_member_change(change);
         p.gossiper.on_member_change(now, change);
-        // A node that restarts quickly is never taken for dead, but has forgotten what it was asked.
-        const std::uint64_t life = change.now.facts.start_nonce, before = std::exchange(p.asked_lives[change.now.id], life);
-        if (!change.now.is_living() || (before != 0 && before != life)) p.forwarder.on_node_down(now, change.now.id);
-        if (!change.now.is_living()) p.asked_lives.erase(change.now.id);
+        p.forwarder.on_member_change(now, change.now);
     }
     if (p.cluster.refresh_members()) {
         p.clock.on_members_changed(now);

@@ -131,7 +131,6 @@ struct Broker::Parts {
 
     // --- Requests ---
     Forwarder forwarder{tickets, peers, responder, cluster, authorizer};
-    std::map<NodeId, std::uint64_t> asked_lives;  // the start nonce of each living node that it may have asked
     RequestRouter router{options, catalogue, responder, writes, cluster, directory, forwarder};
     AbortFence abort_fence;
     ProduceService produce{context, responder, writes, appender, replicas, router, cluster, abort_fence};

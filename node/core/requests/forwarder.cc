@@ -186,6 +186,13 @@ bool Forwarder::on_clock_message(Now now, const PeerEnvelope& envelope) {
     return true;
 }
 
+// A node that restarts quickly is never taken for dead, but has forgotten what it was asked.
+void Forwarder::on_member_change(Now now, const Member& member) {
+    const std::uint64_t before = std::exchange(start_nonces_[member.id], member.facts.start_nonce);
+    if (!member.is_living() || (before != 0 && before != member.facts.start_nonce)) on_node_down(now, member.id);
+    if (!member.is_living()) start_nonces_.erase(member.id);
+}
+
 void Forwarder::on_node_down(Now now, NodeId node) {
     fence_.on_node_down(node);
     for (auto& [ticket, request] : in_flight_)

@@ -82,8 +82,8 @@ class Forwarder final : public Part {
     std::optional<ConnectionId> admit(Now now, NodeId from, const ForwardHeader& header);
     // A clock_request or a clock_reading. False if it does not decode.
     bool on_clock_message(Now now, const PeerEnvelope& envelope);
-    // The requests to that node fail as soon as it cannot begin them any more.
-    void on_node_down(Now now, NodeId node);
+    // The requests to a node that has died or restarted fail as soon as it cannot begin them any more.
+    void on_member_change(Now now, const Member& member);
     // Ends the waiting requests that these principals may no longer make.
     void on_revoked(const std::set<Principal>& principals);
     void on_tick(Now now) override;
@@ -112,13 +112,16 @@ class Forwarder final : public Part {
     std::unique_ptr<ForwardedAccess> access_of(const ConnectionId& from, const RequestBody& request) const;
     void send(NodeId to, std::uint64_t ticket, std::vector<SharedBytes> frames);
 
+    void on_node_down(Now now, NodeId node);
+
     Tickets& tickets_;
     Responder& responder_;
     const Cluster& cluster_;
     Authorizer& authorizer_;
 
     ForwardFence fence_;
-    Requests in_flight_;  // by ticket
+    Requests in_flight_;                            // by ticket
+    std::map<NodeId, std::uint64_t> start_nonces_;  // of the living nodes
     std::size_t long_polls_ = 0;
     std::uint64_t sent_ = 0;
 };
