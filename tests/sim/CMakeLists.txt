@@ -147,11 +147,6 @@ add_test(NAME sim.mqtt COMMAND sedge-mqtt-sim --seeds 150 --marks)
 add_test(NAME sim.mqtt_determinism COMMAND sedge-mqtt-sim --repeat --seeds 5)
 add_test(NAME sim.mqtt_planted_bugs COMMAND sedge-mqtt-sim --prove --seeds 300)
 set_tests_properties(sim.mqtt sim.mqtt_determinism sim.mqtt_planted_bugs PROPERTIES TIMEOUT 600 LABELS "sim")
-# Each has found a bug that needs a rare order of events.
-foreach(seed 1145 4105 4140 4472 6633 7740)
-    add_test(NAME sim.mqtt_seed_${seed} COMMAND sedge-mqtt-sim --seed ${seed})
-    set_tests_properties(sim.mqtt_seed_${seed} PROPERTIES LABELS "sim")
-endforeach()
 add_test(NAME sim.mqtt_small COMMAND sedge-mqtt-sim --seeds 12)
 set_tests_properties(sim.mqtt_small PROPERTIES TIMEOUT 900 LABELS "sim-small")
 

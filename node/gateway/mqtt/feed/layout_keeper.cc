@@ -103,8 +103,7 @@ void LayoutKeeper::read_seams() {
     const Routes::StoredSeam* own = routes.last_seam_of(context_.options.node_name);
     own_ = own != nullptr ? std::optional(*own) : std::nullopt;
     for (const Routes::StoredSeam& each : routes.seams()) {
-        if (read_version_ == 0 || each.number <= read_version_ || (own != nullptr && each.number <= own->number))
-            continue;
+        if (each.number <= read_version_ || (own != nullptr && each.number <= own->number)) continue;
         foreign_.push_back(each.seam);
         foreign_until_ms_ = context_.now_ms() + kForeignSeamMs;
     }

@@ -1,0 +1,130 @@
+// A node whose gossip or whose reading of the sessions' log is behind.
+#include "node/gateway/mqtt/base/routes.h"
+#include "schema/topics/mqtt_topics.h"
+#include "tests/unit/mqtt/scripted_client.h"
+
+using namespace sedge;
+using namespace sedge::sim;
+
+namespace {
+
+void append(MqttWorld& world, std::string_view topic, BatchBuilder& batch) {
+    ProduceRequest request;
+    request.topic = topic;
+    request.partition = PartitionIndex{};
+    REQUIRE(world.ask(request, batch.finish()).error() == nullptr);
+}
+
+// Outbids the present holder. Without a state the record is a claim.
+void append_session(MqttWorld& world, std::string_view id, std::string_view node, const mqtt::StoredSession* state) {
+    const std::uint64_t position = world.read_all(kMqttSessionsTopic).back().offset + 1;
+    BatchBuilder batch;
+    batch.add(world.time.clock.wall_ms(), as_bytes(mqtt::encode_session_key({id, {position, 1}})),
+              mqtt::encode_session(node, 1, "", state));
+    append(world, kMqttSessionsTopic, batch);
+}
+
+// It holds up the readers of the topic's first partition until it times out.
+void open_transaction(MqttWorld& world, std::string_view topic, std::uint32_t timeout_ms) {
+    const gateway::Reply reply = world.ask(InitTransactionsRequest{"stuck", 1, timeout_ms});
+    const auto& producer = std::get<TransactionResponse>(reply.body);
+    BatchBuilder batch;
+    batch.set_producer(producer.producer_id, producer.epoch, 0);
+    batch.set_transactional();
+    batch.add(world.time.clock.wall_ms(), as_bytes("x"), as_bytes("x"));
+    append(world, topic, batch);
+}
+
+}  // namespace
+
+TEST_CASE("a session keeps its cursors in partitions that its node has not heard of", "[late_node]") {
+    MqttWorld world(1, 1);
+    const auto stored_session = [&] {
+        mqtt::StoredSession last;
+        for (const LoggedRecord& each : world.read_all(kMqttSessionsTopic)) {
+            if (each.key.starts_with("c/s@")) last = mqtt::decode_session_state(as_bytes(each.value)).value_or(last);
+        }
+        return last;
+    };
+    ScriptedClient(world, lasting_connect("s")).subscribe({"t/#", kQos2});
+    world.pass(1'000);
+    mqtt::StoredSession grown = stored_session();
+    grown.delivery.cursors.at(0).offsets = {0, 3};
+    append_session(world, "c/s", "n2", &grown);
+    {
+        const ScriptedClient subscriber(world, lasting_connect("s"), 0, false);
+        ScriptedClient(world, lasting_connect("p")).publish("t/a", "x", kQos2);
+        world.pass(2'000);
+    }
+    world.pass(1'000);
+    CHECK(stored_session().delivery.cursors.at(0).offsets.size() == 2);
+    CHECK(ScriptedClient(world, lasting_connect("s")).take(1) == Texts{"x"});  // the wait has an end
+}
+
+TEST_CASE("a node waits for the rule that others follow already", "[late_node]") {
+    MqttWorld world(2, 1);
+    ScriptedClient(world, lasting_connect("d")).publish("t/a", "old");
+    const std::vector<MqttRule> rules{{"t/#", "moved"}};
+    BatchBuilder seams;
+    for (const std::uint64_t tie : {1U, 2U}) {
+        const mqtt::Seam seam{world.time.clock.wall_ms(), tie == 1 ? std::vector<MqttRule>() : rules, rules, {}};
+        seams.add(seam.wall_ms, as_bytes(mqtt::encode_session_key({"w/n2", {0, tie}})), mqtt::encode_seam(seam));
+    }
+    append(world, kMqttSessionsTopic, seams);
+    if (GENERATE(false, true)) {
+        world.end(0, false);
+        world.site.start(0);
+    }
+    ScriptedClient device(world, lasting_connect("d"));
+    device.socket->send(mq::Publish{"t/a", as_bytes("new"), kQos1, false, false, 77});
+    world.pass(500);
+    REQUIRE(world.ask(AddMqttRuleRequest{"t/#", "moved"}).error() == nullptr);
+    REQUIRE(world.until([&] { return device.responses.contains(77); }));
+    CHECK(world.read_all("moved").size() == 1);
+}
+
+TEST_CASE("the rules of a member count while its ports are unknown", "[late_node]") {
+    mq::Routes routes({});
+    const Buffer seam = mqtt::encode_seam({1, {}, {{"t/#", "moved"}}, {}});
+    routes.on_record({"w/n2", {}}, seam);
+    const bool is_member = GENERATE(false, true);
+    routes.set_writers({"n1"}, is_member ? mq::Routes::Names{"n2"} : mq::Routes::Names{}, "n1");
+    CHECK(routes.has_led_to("moved", "t/a", [](const auto&) { return false; }) == is_member);
+}
+
+TEST_CASE("records wait for a seam that an open transaction holds back", "[late_node]") {
+    MqttWorld world(3, 3);
+    ScriptedClient subscriber(world, lasting_connect("s"), 2), publisher(world, lasting_connect("p"), 0);
+    subscriber.subscribe({"t/#", kQos1});
+    publisher.publish("t/a", "old");
+    REQUIRE(subscriber.take(1) == Texts{"old"});
+    open_transaction(world, kMqttSessionsTopic, 20'000);
+    REQUIRE(world.ask(AddMqttRuleRequest{"t/#", "moved"}).error() == nullptr);
+    world.pass(6'000);
+    produce_natively(world, "mqtt", "t/a", "unmarked");
+    world.pass(5'000);
+    CHECK(subscriber.messages.size() == 1);
+    CHECK(subscriber.take(1) == Texts{"unmarked"});
+    CHECK(counters_of(world, 2).gaps == 0);
+}
+
+TEST_CASE("QoS 0 behind an open transaction belongs to the backlog", "[late_node]") {
+    MqttWorld world(4, 1);
+    ScriptedClient publisher(world, lasting_connect("p"));
+    ScriptedClient(world, lasting_connect("s")).subscribe({"t/#", kQos1});
+    open_transaction(world, "mqtt", 5'000);
+    publisher.socket->send(mq::Publish{"t/a", as_bytes("relayed already, perhaps")});
+    publisher.publish("t/a", "owed");
+    CHECK(ScriptedClient(world, lasting_connect("s")).take(1) == Texts{"owed"});
+}
+
+TEST_CASE("a share's only member gets nothing while one slot is still another node's", "[late_node]") {
+    MqttWorld world(5, 3);
+    ScriptedClient publisher(world, lasting_connect("p"), 0);
+    ScriptedClient(world, lasting_connect("m"), 2).subscribe({"$share/g/t/a", kQos1});
+    world.pass(5'000);
+    Texts numbers;
+    while (numbers.size() < 20) publisher.publish("t/a", numbers.emplace_back(std::to_string(numbers.size())));
+    append_session(world, "s/0/$share/g/t/a", "n2", nullptr);
+    CHECK(ScriptedClient(world, lasting_connect("m"), 2).take(20) == numbers);
+}
