@@ -10,28 +10,11 @@
 #include <vector>
 
 #include "node/core/log/catalogue.h"
+#include "node/core/log/log_ends_message.h"
 #include "node/core/peer/peer_sender.h"
 #include "node/core/replication/partition_directory.h"
 
 namespace sedge::node {
-
-struct LogEnd {
-    PartitionId partition;
-    Offset start, high_watermark;
-    bool operator==(const LogEnd&) const = default;
-};
-
-// Without any `ends` it is the acknowledgement of the report with that sequence.
-struct LogEndsMessage {
-    static constexpr std::size_t kMaxEnds = 4096;
-    std::uint64_t sequence = 0;
-    std::vector<LogEnd> ends;
-    bool operator==(const LogEndsMessage&) const = default;
-};
-
-void encode_log_ends(const LogEndsMessage& message, Buffer& out);
-// nullopt if the bytes are not such a message.
-std::optional<LogEndsMessage> decode_log_ends(ByteView bytes);
 
 class LogEnds {
   public:

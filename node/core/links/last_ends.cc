@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "node/core/base/feature_level.h"
-#include "node/core/health/log_ends.h"
+#include "node/core/log/log_ends_message.h"
 #include "node/core/log/replica_role.h"
 
 namespace sedge::node {

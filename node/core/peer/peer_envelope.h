@@ -43,7 +43,7 @@ enum class PeerKind : std::uint8_t {
     heartbeat_mismatch = 32,  // replica_heartbeats.h; feature level 2
     repair_request = 50,      // repair_messages.h; feature level 2
     repair_reply = 51,        // repair_messages.h; feature level 2; the batches are the frame behind
-    log_ends = 52,            // log_ends.h; feature level 2
+    log_ends = 52,            // log_ends_message.h; feature level 2
     vote_request = 40,        // vote_copy_messages.h; feature level 2
     vote_page = 41,           // vote_copy_messages.h; feature level 2
     survey_request = 42,      // survey_messages.h; feature level 2
@@ -62,7 +62,7 @@ enum class PeerKind : std::uint8_t {
     load_report = 91,         // load_messages.h; feature level 2
     clock_request = 100,      // no payload; feature level 3
     clock_reading = 101,      // forward_messages.h; feature level 3
-    last_ends = 102,          // log_ends.h, see last_ends.h; feature level 3
+    last_ends = 102,          // log_ends_message.h, see last_ends.h; feature level 3
 };
 
 struct PeerEnvelope {

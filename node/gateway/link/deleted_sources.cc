@@ -10,11 +10,12 @@ constexpr std::uint64_t kReportDeletedForMs = 3'600'000;
 
 }  // namespace
 
+// The two figures may count the same records, since a copy forgets its end when the topic seems shorter.
 std::uint64_t DeletedSources::Deleted::unsent_records() const {
-    std::uint64_t records = lag_records;
+    std::uint64_t records = 0;
     for (std::size_t i = 0; i < last_ends.size(); ++i)
         records += last_ends[i] - std::min(last_ends[i], i < seen_ends.size() ? seen_ends[i] : Offset{});
-    return name.empty() ? 0 : records;
+    return name.empty() ? 0 : std::max(records, lag_records);
 }
 
 // At the limit a topic gives way that has lost nothing.
@@ -35,7 +36,7 @@ void DeletedSources::add(std::uint64_t now_ms, const TopicCopy& topic, bool is_u
     deleted->name = topic.pair().source;
     deleted->at_ms = now_ms;
     deleted->lag_records = std::max<std::uint64_t>(topic.unsent_records(), is_unwatched ? 1 : 0);
-    for (const auto& copy : topic.partitions()) deleted->seen_ends.push_back(copy->seen_end());
+    for (const auto& copy : topic.partitions()) deleted->seen_ends.push_back(copy->end());
 }
 
 void DeletedSources::on_last_end(const PartitionId& partition, Offset end, bool is_copied) {

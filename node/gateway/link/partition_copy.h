@@ -88,9 +88,8 @@ class PartitionCopy {
     bool is_behind() const { return position_.next < end_; }
     std::size_t buffered_bytes() const { return batches_.size(); }
     void drop_batches();
-    Offset end() const { return end_; }
     // The records below are copied, or counted in lag_records().
-    Offset seen_end() const { return std::max({end_, position_.next, start_, floor_}); }
+    Offset end() const { return std::max(end_, position_.next); }
     // Fetches through it do not count as asking. The copy clears it whenever the source's log is in doubt.
     ReadAhead& read_ahead() { return read_ahead_; }
     const ReadAhead& read_ahead() const { return read_ahead_; }
