@@ -109,8 +109,11 @@ void MeshRestore::restore_messages(const TopicCopy& copy) {
     }
     const TopicAncestors older = parse_ancestors(copy.restored_from).value_or(TopicAncestors());
     ancestors.insert(ancestors.end(), older.begin(), older.end());
-    const TopicInfo made =
-        create(copy.name, copy.partitions.size(), {{std::string(kRestoredFrom), format_ancestors_to_fit(ancestors)}});
+    const TopicInfo made = create(copy.name, copy.partitions.size(), {});
+    world_.pass(world_.time.random.magnitude(1, 1'500));  // a node may look at the topic meanwhile
+    const std::string restored_from = format_ancestors_to_fit(ancestors);
+    require(world_.ask(AlterTopicRequest{copy.name, {{kRestoredFrom, restored_from}}}).error() == nullptr,
+            "a restored topic is told its ancestors");
     places_[copy.name] = mqtt::stored_in(copy.name, mqtt::tag_of(made.id));
     for (std::uint32_t partition = 0; partition < copy.partitions.size(); ++partition) {
         BatchBuilder batch;

@@ -1,6 +1,7 @@
 // A node whose gossip or whose reading of the sessions' log is behind.
 #include "node/gateway/mqtt/base/routes.h"
 #include "schema/topics/mqtt_topics.h"
+#include "tests/sim/mqtt/mesh_restore.h"
 #include "tests/unit/mqtt/scripted_client.h"
 
 using namespace sedge;
@@ -127,4 +128,18 @@ TEST_CASE("a share's only member gets nothing while one slot is still another no
     while (numbers.size() < 20) publisher.publish("t/a", numbers.emplace_back(std::to_string(numbers.size())));
     append_session(world, "s/0/$share/g/t/a", "n2", nullptr);
     CHECK(ScriptedClient(world, lasting_connect("m"), 2).take(20) == numbers);
+}
+
+TEST_CASE("a restored session gets its backlog from a topic that the node has seen empty", "[late_node]") {
+    const std::uint64_t seed = GENERATE(range(1U, 13U));
+    CAPTURE(seed);
+    MqttWorld world(seed, 1);
+    ScriptedClient(world, lasting_connect("s")).subscribe({"t/#", kQos1});
+    world.pass(1'000);
+    ScriptedClient(world, lasting_connect("p")).publish("t/a", "before");
+    world.pass(1'000);
+    restore_onto_new_mesh(world);
+    produce_natively(world, "mqtt", "t/a", "after");
+    CHECK(ScriptedClient(world, lasting_connect("s")).take(2) == Texts{"before", "after"});
+    CHECK(counters_of(world).gaps == 0);
 }

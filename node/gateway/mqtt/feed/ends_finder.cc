@@ -20,6 +20,7 @@ void EndsFinder::poll() {
         if (!running_) {
             running_ = std::move(next_);
             running_->deadline_ms = context_.now_ms() + kEndsTimeoutMs;
+            running_->needs_lookup = topic_.was_empty();
         }
         if (!finish_round()) return;
     }
@@ -33,7 +34,8 @@ bool EndsFinder::finish_round() {
     }
     ends.offsets.resize(topic_.partitions());
     while (askers_.size() < topic_.partitions()) askers_.emplace_back(context_.channel);
-    const bool is_complete = topic_.need() && ends.is_complete();
+    running_->needs_lookup = running_->needs_lookup && !topic_.is_current(running_->lookup);
+    const bool is_complete = topic_.need() && ends.is_complete() && !running_->needs_lookup;
     if (!is_complete && !context_.is_due(running_->deadline_ms)) {
         for (std::uint32_t partition = 0; partition < topic_.partitions(); ++partition) {
             if (!ends.offsets[partition]) ask(partition);

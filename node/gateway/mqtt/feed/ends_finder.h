@@ -39,6 +39,8 @@ class EndsFinder {
         std::shared_ptr<FeedEnds> ends = std::make_shared<FeedEnds>();
         std::vector<TaskNumber> waiters;
         std::uint64_t deadline_ms = 0;
+        std::uint32_t lookup = 0;
+        bool needs_lookup = false;  // a restore may have taken the empty topic, and changed its tag
     };
     struct Asker {
         explicit Asker(RequestChannel& channel) : call(channel) {}

@@ -101,7 +101,12 @@ class Site:
                 assert self.may_repeat >= 0, f"the door of {self.name} gets command {command} twice"
             else:
                 self.heard.append(command)
-        assert self.heard == commands, f"the door of {self.name} has missed commands, or their order"
+        if self.heard != commands:
+            stored = [each["value"] for each in self.place.records("commands")]
+            raise AssertionError(
+                f"the door of {self.name} has missed the commands {[n for n in commands if n not in self.heard]}, or "
+                f"their order; the site lacks {[n for n in commands if n not in stored]}, and has {self.place.problems()}"
+            )
         self.door.unsubscribe("nothing")  # the node has handled the acknowledgements before it
         self.door.disconnect()
 
