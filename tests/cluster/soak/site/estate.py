@@ -105,7 +105,7 @@ class Site:
             stored = [each["value"] for each in self.place.records("commands")]
             raise AssertionError(
                 f"the door of {self.name} has missed the commands {[n for n in commands if n not in self.heard]}, or "
-                f"their order; the site lacks {[n for n in commands if n not in stored]}, and has {self.place.problems()}"
+                f"their order; the site lacks {[n for n in commands if n not in stored]}; {self.place.problems()}"
             )
         self.door.unsubscribe("nothing")  # the node has handled the acknowledgements before it
         self.door.disconnect()
