@@ -76,6 +76,44 @@ TEST_CASE("a node does not write in the old way once another has moved", "[seams
     }
 }
 
+TEST_CASE("a client keeps its order when the only node that has used a rule dies", "[seams]") {
+    const std::uint64_t seed = GENERATE(range(1U, 7U));
+    CAPTURE(seed);
+    MqttWorld world(seed, 3);
+    ScriptedClient(world, lasting_connect("s"), 0).subscribe({"t/#", kQos1});
+    world.end(1, false);
+    leave_behind(world, 0, true, 15'000);
+    world.around.options.rules = {{"t/#", "moved"}};
+    world.site.start(1);
+    world.pass(5'000);
+    ScriptedClient(world, lasting_connect("p"), 1).publish("t/a", "1");
+    world.end(1, false);
+    world.pass(15'000);
+    ScriptedClient(world, lasting_connect("p"), 0).publish("t/a", "2");
+    CHECK(ScriptedClient(world, lasting_connect("s"), 2).take(2) == Texts{"1", "2"});
+}
+
+TEST_CASE("a client keeps its order when it comes from a node that has not moved yet", "[seams]") {
+    const std::uint64_t seed = GENERATE(range(1U, 7U));
+    CAPTURE(seed);
+    MqttWorld world(seed, 3);
+    ScriptedClient(world, lasting_connect("s"), 0).subscribe({"t/#", kQos1});
+    ScriptedClient(world, lasting_connect("p"), 0).publish("t/a", "1");
+    world.end(1, false);
+    world.around.options.rules = {{"t/#", "moved"}};
+    world.site.start(1);
+    ScriptedClient(world, lasting_connect("other"), 1).publish("t/b", "other");
+    world.pass(5'000);
+    ScriptedClient(world, lasting_connect("p"), 0).publish("t/a", "2");
+    const auto is_seam = [](const LoggedRecord& each) { return each.key.starts_with("w/n2@"); };
+    const auto seams_before = std::ranges::count_if(world.read_all("__mqtt_sessions"), is_seam);
+    ScriptedClient(world, lasting_connect("p"), 1).publish("t/a", "3");
+    CHECK(std::ranges::count_if(world.read_all("__mqtt_sessions"), is_seam) == seams_before + 1);
+    Texts got = ScriptedClient(world, lasting_connect("s"), 2).take(4);
+    std::erase(got, "other");
+    CHECK(got == Texts{"1", "2", "3"});
+}
+
 TEST_CASE("two nodes that take each other for dead do not fight over a share", "[seams]") {
     const std::uint64_t seed = GENERATE(range(1U, 9U));
     CAPTURE(seed);

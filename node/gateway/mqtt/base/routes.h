@@ -54,6 +54,8 @@ class Routes {
 
     // The rules other than rules() under which a message may lie, each list once.
     const std::vector<Rules>& other_rules() const { return others_; }
+    // Those among them that another node's last seam has.
+    const std::vector<Rules>& rules_in_use() const { return in_use_; }
     // Whether some node's last seam has other rules than this node, or fewer partitions of the topic.
     bool has_other_layout(std::string_view topic, std::uint32_t partitions) const;
     // Whether some node may have put a message with this MQTT topic into `topic`, at the record's offset.

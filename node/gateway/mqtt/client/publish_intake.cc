@@ -55,7 +55,8 @@ Handling PublishIntake::take(const Publish& publish, bool marks_local) {
     }
     // A client that exceeds the Receive Maximum, as MQTT.js does, is only slowed down.
     if (pending_.size() >= kReceiveMaximum) return Handling::later;
-    if (!core_.rights->is_known || !services.layout.is_ready()) return core_.wait();
+    if (!core_.rights->is_known || !services.layout.is_ready() || !services.layout.admits(seam_ticket_))
+        return core_.wait();
     if (!is_open_to_publishers(services.mesh.routes().rules(), publish.topic)) {
         return refuse(publish, Reason::not_authorized, MqttProblem::not_authorized,
                       "the topic '" + std::string(excerpt(publish.topic)) + "' begins with '$', and no rule names it");

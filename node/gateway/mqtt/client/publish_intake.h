@@ -62,8 +62,9 @@ class PublishIntake {
     std::vector<PacketId> received_;
     std::vector<std::string> aliases_;
     std::uint32_t lookup_ticket_ = 0;  // while a publish waits for its topic's present limit
-    bool is_closing_ = false;          // the last of pending_ will close the connection
-    bool is_staging_ = false;          // the kind of those in pending_
+    std::uint32_t seam_ticket_ = 0;
+    bool is_closing_ = false;  // the last of pending_ will close the connection
+    bool is_staging_ = false;  // the kind of those in pending_
 };
 
 }  // namespace sedge::gateway::mqtt

@@ -9,6 +9,9 @@ namespace {
 
 constexpr std::uint64_t kSwitchMs = 2'500, kSwitchAgainMs = 2'000;
 constexpr std::uint64_t kOvertakenMs = 15'000;
+// A node that lags for longer tells health itself.
+constexpr std::uint64_t kLaggardsMs = kOvertakenMs + 5'000, kCoverEveryMs = 500;
+constexpr std::uint32_t kAdmitted = UINT32_MAX;
 constexpr std::uint64_t kForeignSeamMs = 2'000, kSeamExpiryEveryMs = 60'000;
 
 bool has_records(const TopicOffsets& ends) {
@@ -33,6 +36,33 @@ bool LayoutKeeper::may_write(const MappedTopic& topic) {
     return has_written_ = true;
 }
 
+bool LayoutKeeper::admits(std::uint32_t& ticket) {
+    if (ticket == 0 && has_laggards()) {
+        ticket = wanted_seams_ = begun_seams_ + 1;
+        wake();
+    }
+    if (ticket == kAdmitted || ticket <= settled_seams_) ticket = kAdmitted;
+    return ticket == kAdmitted;
+}
+
+bool LayoutKeeper::has_laggards() {
+    if (context_.now_ms() >= laggards_until_ms_) return false;
+    return std::ranges::any_of(mesh_.topics_of(mesh_.routes().rules()), [this](const MappedTopic* topic) {
+        return mesh_.routes().has_other_layout(topic->name(), topic->written_partitions());
+    });
+}
+
+void LayoutKeeper::cover_newcomers() {
+    if (wanted_seams_ <= settled_seams_) return;
+    if (!has_laggards() || !table_.tail().in_touch_since_ms() || context_.is_due(laggards_until_ms_)) {
+        settled_seams_ = begun_seams_ = wanted_seams_;
+        context_.tasks.wake_waiting();
+    } else if (step_ == Step::idle && context_.is_due(next_cover_ms_)) {
+        is_in_doubt_ = true;
+        next_cover_ms_ = context_.now_ms() + kCoverEveryMs;
+    }
+}
+
 void LayoutKeeper::on_access_changed() {
     mesh_.on_access_changed();
     is_paused_ = true;
@@ -52,10 +82,10 @@ bool LayoutKeeper::must_pause() {
     if (is_unused) return false;
     if (!feeds_.knows_seams() && !context_.is_due(needed_ms_ + kOutageMs)) return true;
     if (read_version_ != mesh_.routes().version() || context_.now_ms() >= next_expiry_ms_) read_seams();
+    review_foreign_seams(*wanted);
+    cover_newcomers();
     const bool is_switching = needs_seam(*wanted) || step_ != Step::idle;
     if (is_switching) take_steps(*wanted);
-    std::erase_if(foreign_,
-                  [&](const Seam& each) { return !lags_behind(each, *wanted) || context_.is_due(foreign_until_ms_); });
     const bool waits = waits_while(is_switching && is_overtaken(*wanted));
     return waits || !foreign_.empty() || (step_ != Step::idle && !is_rehearsal_);
 }
@@ -108,6 +138,17 @@ void LayoutKeeper::read_seams() {
         foreign_until_ms_ = context_.now_ms() + kForeignSeamMs;
     }
     read_version_ = routes.version();
+}
+
+// The cause may never come, such as a rule that was removed again. If the other node has died meanwhile, only a seam of
+// this node can put its messages before the next ones.
+void LayoutKeeper::review_foreign_seams(const Routes::Rules& wanted) {
+    std::erase_if(foreign_, [&](const Seam& each) {
+        if (!lags_behind(each, wanted)) return true;
+        if (!context_.is_due(foreign_until_ms_)) return false;
+        is_in_doubt_ = true;
+        return true;
+    });
 }
 
 // A client that comes from the other node must not write in the old way here.
@@ -167,6 +208,7 @@ void LayoutKeeper::take_steps(const Routes::Rules& wanted) {
          (is_rehearsal_ ? !context_.is_storing_down : context_.memory.queued_bytes == 0))) {
         step_ = Step::finding_ends;
         is_covering_ = !context_.is_layout_stored;
+        ++begun_seams_;
         listing_ = 0;
         ends_.reset();
     }
@@ -197,6 +239,7 @@ bool LayoutKeeper::find_ends(const Routes::Rules& wanted) {
     Routes::Rules all = wanted;
     all.insert(all.end(), mesh_.routes().rules().begin(), mesh_.routes().rules().end());
     if (own_) all.insert(all.end(), own_->seam.rules.begin(), own_->seam.rules.end());
+    for (const Routes::Rules& each : mesh_.routes().rules_in_use()) all.insert(all.end(), each.begin(), each.end());
     const std::vector<MappedTopic*> topics = mesh_.topics_of(all);
     if (!mesh_.is_current(listing_)) return false;
     std::vector<TopicFeed*> existing;
@@ -272,6 +315,8 @@ void LayoutKeeper::finish() {
     }
     if (has_moved && !mesh_.is_only_member() && std::ranges::any_of(seam.ends, has_records))
         marks_until_ms_ = context_.now_ms() + kSeamMarksMs;
+    if (has_moved && !is_covering_) laggards_until_ms_ = context_.now_ms() + kLaggardsMs;
+    if (std::exchange(settled_seams_, begun_seams_) < wanted_seams_) context_.tasks.wake_waiting();
     mesh_.set_rules(seam.rules);
     step_ = Step::idle;
     is_in_doubt_ = is_rehearsal_ = false;

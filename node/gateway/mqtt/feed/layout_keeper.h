@@ -29,6 +29,9 @@ class LayoutKeeper final : private EngineTask {
     bool is_ready();
     // The same for the partition, in a topic that is known. True says that the caller writes a message.
     bool may_write(const MappedTopic& topic);
+    // False while a new connection must not publish, because no seam follows what its client may have written at a
+    // node that has not moved yet. `ticket` is 0 at first.
+    bool admits(std::uint32_t& ticket);
     // Whether other nodes may not have read this node's last seam yet.
     bool follows_seam() const { return context_.now_ms() < marks_until_ms_ || !context_.is_layout_stored; }
 
@@ -42,7 +45,10 @@ class LayoutKeeper final : private EngineTask {
     bool must_pause();
     bool is_overtaken(const Routes::Rules& wanted) const;
     bool waits_while(bool is_overtaken);
+    bool has_laggards();
+    void cover_newcomers();
     void read_seams();
+    void review_foreign_seams(const Routes::Rules& wanted);
     bool lags_behind(const Seam& foreign, const Routes::Rules& wanted);
     std::uint32_t recorded_partitions(const MappedTopic& topic) const;
     bool check_layout();
@@ -67,12 +73,14 @@ class LayoutKeeper final : private EngineTask {
     SessionBallot ballot_;
     std::uint64_t read_version_ = 0, next_expiry_ms_ = 0;
     std::uint64_t needed_ms_ = kNeverMs, deadline_ms_ = 0, foreign_until_ms_ = 0, marks_until_ms_ = 0;
+    std::uint64_t laggards_until_ms_ = 0, next_cover_ms_ = 0;
+    std::uint32_t begun_seams_ = 0, wanted_seams_ = 0, settled_seams_ = 0;
     std::uint32_t listing_ = 0;
     Step step_ = Step::idle;
     bool has_rules_ = false, is_paused_ = true, has_written_ = false;
     bool is_rehearsal_ = false;  // after a failure, the steps are first tried without a pause
     bool is_covering_ = false;   // this seam changes nothing, so queued messages may follow it
-    bool is_in_doubt_ = false;   // a seam was sent, and may still be stored
+    bool is_in_doubt_ = false;   // a seam was sent and may still be stored, or another node's needs covering
 };
 
 }  // namespace sedge::gateway::mqtt
