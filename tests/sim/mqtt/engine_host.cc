@@ -187,11 +187,17 @@ void EngineHost::on_response(Buffer header, Buffer body) {
     });
 }
 
-bool EngineHost::lists_users(const gateway::EncodedRequest& request) {
+bool EngineHost::responds_itself(const gateway::EncodedRequest& request) {
     const Request decoded = std::get<Request>(decode_request(request.header));
     if (std::holds_alternative<ProduceRequest>(decoded.body) ||
         std::holds_alternative<ProduceManyRequest>(decoded.body)) {
         ++around_.produce_requests;
+    }
+    if (around_.fails_metadata && std::holds_alternative<MetadataRequest>(decoded.body)) {
+        Buffer header;
+        encode_response(decoded.correlation_id, ErrorResponse{{ErrorCode::timed_out, "not now"}, {}, {}, {}}, header);
+        on_response(std::move(header), {});
+        return true;
     }
     const auto* list = std::get_if<ListUsersRequest>(&decoded.body);
     if (list == nullptr) return false;
@@ -237,7 +243,7 @@ void EngineHost::poll() {
     while (channel_.has_request()) {
         gateway::EncodedRequest request = channel_.take_request();
         planter_.plant(request);
-        if (lists_users(request)) continue;
+        if (responds_itself(request)) continue;
         around_.site.send(node_, node.nonce(), link_to_node_, std::move(request.header), std::move(request.body),
                           request.stamp);
     }

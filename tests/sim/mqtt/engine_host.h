@@ -67,6 +67,7 @@ struct MqttSurroundings {
     std::map<std::string, std::vector<Permission>, std::less<>> users{};
     std::map<mq::MqttProblem, std::uint64_t> problems{};
     std::uint64_t produce_requests = 0;
+    bool fails_metadata = false;
     std::uint64_t dropped_wills = 0;  // that a node has reported
 };
 
@@ -106,7 +107,7 @@ class EngineHost final : public std::enable_shared_from_this<EngineHost>, privat
     Connection& connection_of(mq::ConnectionNumber connection);
     void read(mq::ConnectionNumber connection);
     void on_response(Buffer header, Buffer body);
-    bool lists_users(const gateway::EncodedRequest& request);
+    bool responds_itself(const gateway::EncodedRequest& request);
     void wake_at(std::uint64_t time_us);
     void poll();
 

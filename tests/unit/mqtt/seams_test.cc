@@ -114,6 +114,21 @@ TEST_CASE("a client keeps its order when it comes from a node that has not moved
     CHECK(got == Texts{"1", "2", "3"});
 }
 
+TEST_CASE("a seam waits until the node has listed its topics", "[seams]") {
+    MqttWorld world(1, 1, {.rules = {{"t/#", "moved"}}});
+    ScriptedClient(world, lasting_connect("s")).subscribe({"t/#", kQos1});
+    ScriptedClient(world, lasting_connect("p")).publish("t/a", "1");
+    world.end(0, false);
+    world.around.options.rules.clear();
+    world.around.fails_metadata = true;
+    world.site.start(0);
+    ScriptedClient publisher(world, lasting_connect("p"));
+    publisher.socket->send(mq::Publish{"t/a", as_bytes("2"), kQos1, false, false, 77});
+    world.pass(1'000);
+    world.around.fails_metadata = false;
+    CHECK(ScriptedClient(world, lasting_connect("s")).take(2) == Texts{"1", "2"});
+}
+
 TEST_CASE("two nodes that take each other for dead do not fight over a share", "[seams]") {
     const std::uint64_t seed = GENERATE(range(1U, 9U));
     CAPTURE(seed);

@@ -241,7 +241,9 @@ bool LayoutKeeper::find_ends(const Routes::Rules& wanted) {
     if (own_) all.insert(all.end(), own_->seam.rules.begin(), own_->seam.rules.end());
     for (const Routes::Rules& each : mesh_.routes().rules_in_use()) all.insert(all.end(), each.begin(), each.end());
     const std::vector<MappedTopic*> topics = mesh_.topics_of(all);
-    if (!mesh_.is_current(listing_)) return false;
+    // A listing may have failed.
+    const auto is_unknown = [](const MappedTopic* topic) { return !topic->seen_id_tag(); };
+    if (!mesh_.is_current(listing_) || std::ranges::any_of(topics, is_unknown)) return false;
     std::vector<TopicFeed*> existing;
     for (const MappedTopic* topic : topics) {
         if (topic->exists()) existing.push_back(feeds_.find(topic->name()));
@@ -315,7 +317,8 @@ void LayoutKeeper::finish() {
     }
     if (has_moved && !mesh_.is_only_member() && std::ranges::any_of(seam.ends, has_records))
         marks_until_ms_ = context_.now_ms() + kSeamMarksMs;
-    if (has_moved && !is_covering_) laggards_until_ms_ = context_.now_ms() + kLaggardsMs;
+    if (is_covering_ ? seam.former_rules != seam.rules : has_moved)
+        laggards_until_ms_ = context_.now_ms() + kLaggardsMs;
     if (std::exchange(settled_seams_, begun_seams_) < wanted_seams_) context_.tasks.wake_waiting();
     mesh_.set_rules(seam.rules);
     step_ = Step::idle;
