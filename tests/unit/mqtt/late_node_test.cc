@@ -1,4 +1,5 @@
 // A node whose gossip or whose reading of the sessions' log is behind.
+#include "node/core/peer/peer_envelope.h"
 #include "node/gateway/mqtt/base/routes.h"
 #include "schema/topics/mqtt_topics.h"
 #include "tests/sim/mqtt/mesh_restore.h"
@@ -142,4 +143,21 @@ TEST_CASE("a restored session gets its backlog from a topic that the node has se
     produce_natively(world, "mqtt", "t/a", "after");
     CHECK(ScriptedClient(world, lasting_connect("s")).take(2) == Texts{"before", "after"});
     CHECK(counters_of(world).gaps == 0);
+}
+
+TEST_CASE("a node whose fetch is lost soon learns that its session has gone", "[late_node]") {
+    const std::size_t at = GENERATE(0U, 1U, 2U);
+    MqttWorld world(6, 3);
+    ScriptedClient first(world, lasting_connect("d"), at);
+    world.pass(3'000);
+    bool has_lost = false;
+    world.site.tamper_with_peers([&](Buffer& frame) {
+        const auto envelope = node::decode_peer_envelope(frame);
+        if (envelope && envelope->kind == node::PeerKind::forward_reply &&
+            envelope->to.value == world.site.node(at).id() && !std::exchange(has_lost, true))
+            frame.assign(1, std::byte{});
+    });
+    const ScriptedClient second(world, lasting_connect("d"), (at + 1) % 3);
+    CHECK(world.until([&] { return !first.socket->is_open(); }, 4'000));
+    world.site.tamper_with_peers({});
 }

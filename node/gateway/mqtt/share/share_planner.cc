@@ -1,6 +1,7 @@
 #include "node/gateway/mqtt/share/share_planner.h"
 
 #include <algorithm>
+#include <span>
 #include <utility>
 
 #include "node/gateway/mqtt/base/engine_limits.h"
@@ -101,7 +102,7 @@ void SharePlanner::assign_slots() {
     std::map<std::string, std::uint64_t> awaited;
     std::vector<std::string> planned;
     for (const auto& [text, share] : shares_) {
-        const std::size_t awaited_before = awaited.size();
+        const std::size_t planned_before = planned.size();
         for (std::size_t slot = 0; slot < kShareSlots; ++slot) {
             if (!is_planned_here(share, slot)) continue;
             const std::string& id = planned.emplace_back(slot_id(text, slot));
@@ -115,7 +116,12 @@ void SharePlanner::assign_slots() {
                 awaited.emplace(id, since_ms);
             }
         }
-        if (awaited.size() > awaited_before && readers_.contains(text)) reader_of(text)->await_other_slots();
+        const auto is_held = [this](const std::string& id) {
+            const auto found = slots_.find(id);
+            return found != slots_.end() && !found->second->is_leaving();
+        };
+        if (readers_.contains(text) && !std::ranges::all_of(std::span(planned).subspan(planned_before), is_held))
+            reader_of(text)->await_other_slots();
     }
     awaited_since_ms_ = std::move(awaited);
     std::ranges::sort(planned);

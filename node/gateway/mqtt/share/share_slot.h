@@ -30,6 +30,7 @@ class ShareSlot final : public LeaseHolder {
     // Waits a moment for the acknowledgements that are due, and stores the slot as free.
     void hand_over();
     bool is_retired() const { return phase_ == Phase::retired; }
+    bool is_leaving() const { return phase_ >= Phase::draining; }
     // Another node has claimed the slot.
     bool is_fenced() const { return lease_->is_fenced(); }
     void on_tick();

@@ -24,7 +24,12 @@ std::optional<std::uint64_t> LogTail::in_touch_since_ms() const {
 void LogTail::poll() {
     if (!topic_.is_known()) return;
     poll_sync();
+    // A forwarded fetch may be lost, and its time-out is long. The second one may take its time, as on a slow line.
+    const bool seems_lost = fetch_call_.is_pending() && context_.is_due(lost_at_ms_);
+    if (seems_lost) fetch_call_.cancel();
     if (fetch_call_.is_pending() || !context_.is_due(fetch_retry_.due_ms())) return;
+    lost_at_ms_ = seems_lost ? kNeverMs : context_.now_ms() + kOutOfTouchMs;
+    context_.is_due(lost_at_ms_);
     const bool is_at_end = first_touch_ms_ && position_ == confirmed_position_;
     fetch_call_.start(RecordChunk::request(topic_.name(), 0, position_, is_at_end ? kTailWaitMs : 0),
                       [this, asked_ms = context_.now_ms()](const Reply& reply) { on_fetched(reply, asked_ms); });

@@ -62,6 +62,7 @@ class LogTail {
     bool is_loaded_ = false;
     std::optional<std::uint64_t> first_touch_ms_;
     std::uint64_t last_touch_ms_ = 0;
+    std::uint64_t lost_at_ms_ = kNeverMs;
     std::optional<std::uint64_t> complete_at_ms_;
     std::optional<End> unreached_end_;
     SyncTicket wanted_sync_ = 0;
