@@ -1,4 +1,4 @@
-// The broker's logic as a deterministic, single-threaded state machine: events in, effects out (docs/architecture.md).
+// The broker's logic as a deterministic, single-threaded state machine: events in, effects out (docs/design/architecture.md).
 //
 // Life: construct; restore_checkpoint() and restore_entry() with what the journal holds, in order; start(); then events.
 // After any number of events the shell takes the effects with take_effects() and carries them out, the writes in order.

@@ -1,4 +1,4 @@
-// How a node without a mesh gets into one: it asks the addresses that it was told, in turn, until a member lets it in (docs/replication.md).
+// How a node without a mesh gets into one: it asks the addresses that it was told, in turn, until a member lets it in (docs/design/replication.md).
 #pragma once
 
 #include <atomic>

@@ -1,5 +1,5 @@
-// An inline reader for the two places where msgpack-c's parser costs too much (docs/performance.md has the figures):
-// the records inside a batch, and the usual header of a produce request. Internal to schema/.
+// An inline reader for the two places where msgpack-c's parser costs too much (docs/reference/performance.md has the
+// figures): the records inside a batch, and the usual header of a produce request. Internal to schema/.
 #pragma once
 
 #include <bit>

@@ -1,4 +1,4 @@
-// The records of the topic of MQTT sessions, and what they hold. docs/mqtt-design.md describes them.
+// The records of the topic of MQTT sessions, and what they hold. docs/design/mqtt.md describes them.
 #pragma once
 
 #include <compare>

@@ -63,7 +63,7 @@ def failure(sedge: Sedge, code: int, *words: object) -> str:
 
 
 def read_manifest(backup: Path) -> Any:
-    """An independent reader of the format in docs/backup.md."""
+    """An independent reader of the format in docs/design/backup.md."""
     data = (backup / "manifest").read_bytes()
     assert data.startswith(FIRST_LINE) and struct.pack("<I", crc32c(data[:-4])) == data[-4:]
     return msgpack.unpackb(data[len(FIRST_LINE) : -4])

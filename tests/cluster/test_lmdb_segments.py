@@ -1,4 +1,4 @@
-"""Sealed segments are LMDB files, from which the program in docs/storage.md reads what a consumer reads."""
+"""Sealed segments are LMDB files, from which the program in docs/design/storage.md reads what a consumer reads."""
 
 import pytest
 

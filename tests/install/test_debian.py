@@ -104,7 +104,7 @@ def test_completions_are_where_the_shells_look(system):
 def test_cpp_example_of_the_readme(system):
     system.install("/packages/libsedge-dev_*.deb g++")
     system.write("/home/operator1/main.cc", code_block("README.md", "#include <sedge/sedge.h>"))
-    assert "71.5" in as_user(system, code_block("docs/library.md", "pkg-config --cflags") + "./a.out").splitlines()
+    assert "71.5" in as_user(system, code_block("docs/reference/library.md", "pkg-config --cflags") + "./a.out").splitlines()
 
 
 @pytest.mark.parametrize("owner", ["sedge", "root"])
@@ -189,7 +189,7 @@ def test_package_takes_over_from_a_unit_with_a_dynamic_user(system):
 
 def test_tarball_installs_as_the_manual_says(system):
     erase_installation(system)
-    commands = code_block("docs/install.md", "--strip-components")
+    commands = code_block("docs/guide/install.md", "--strip-components")
     system.sh("cd /packages; " + commands.replace("sudo ", "").replace("-amd64", ""))
     system.sh("systemctl enable --now sedged")
     assert system.sh(f"readlink /proc/{service(system, 'MainPID')}/exe") == "/usr/local/bin/sedged\n"

@@ -1,11 +1,11 @@
-"""docs/health.md explains each kind of node/core/base/health_kinds.h, in the section of its severity."""
+"""docs/reference/health.md explains each kind of node/core/base/health_kinds.h, in the section of its severity."""
 
 import re
 
 from common import ROOT, Complaints
 
 TABLE = ROOT / "node/core/base/health_kinds.h"
-PAGE = ROOT / "docs/health.md"
+PAGE = ROOT / "docs/reference/health.md"
 
 
 def main():

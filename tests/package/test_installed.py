@@ -71,8 +71,8 @@ def test_an_own_header_wins_and_libsedge_never_includes_it(prefix, tmp_path, fla
 
 
 def test_the_manuals_examples_compile(prefix):
-    """Each C++ block of docs/library.md is the body of a main()."""
-    blocks = re.findall(r"^```cpp\n(.*?)^```$", (ROOT / "docs/library.md").read_text(), re.DOTALL | re.MULTILINE)
+    """Each C++ block of docs/reference/library.md is the body of a main()."""
+    blocks = re.findall(r"^```cpp\n(.*?)^```$", (ROOT / "docs/reference/library.md").read_text(), re.DOTALL | re.MULTILINE)
     assert blocks
     source = "#include <sedge/sedge.h>\n#include <iostream>\n"
     source += "".join(f"int example_{number}() {{\n{block}return 0;\n}}\n" for number, block in enumerate(blocks))

@@ -1,4 +1,4 @@
-// What a backup holds, as values and as the bytes of its manifest (docs/backup.md, "Format").
+// What a backup holds, as values and as the bytes of its manifest (docs/design/backup.md, "Format").
 //
 // The manifest names no files. Their names follow from numbers, so no manifest can point outside its directory.
 #pragma once

@@ -1,4 +1,4 @@
-// Keeps the UserDirectory's revocations of client certificates equal to their registers (docs/storage.md).
+// Keeps the UserDirectory's revocations of client certificates equal to their registers (docs/design/storage.md).
 //
 // A name's register holds the time until which its certificates are void. It outlives the user, so that the
 // certificate of a removed user does not return with its name. A node applies what it has stored at once after a start,

@@ -1,4 +1,4 @@
-// The only entry to the parts that decide which replicas move and that retire nodes (docs/placement.md).
+// The only entry to the parts that decide which replicas move and that retire nodes (docs/design/placement.md).
 #pragma once
 
 #include <algorithm>

@@ -1,5 +1,5 @@
 // Does what no client waits for: takes retirements to their end, rebuilds the replicas of long-dead nodes, and gives
-// the internal topics their replicas (docs/placement.md).
+// the internal topics their replicas (docs/design/placement.md).
 //
 // There is no coordinator. Every node looks for work, and acts once the work has waited for a time that grows with the
 // node's rank by id, so normally only the lowest acts. Safety does not depend on that: each step is a compare-and-set.

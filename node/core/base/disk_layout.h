@@ -1,4 +1,5 @@
-// What the journal's files take of a disk beside the records, and so how many records a node can hold (docs/disk.md).
+// What the journal's files take of a disk beside the records, and so how many records a node can hold
+// (docs/design/disk.md).
 #pragma once
 
 #include <algorithm>

@@ -20,7 +20,7 @@ inline constexpr std::uint32_t kFirstFeatureLevel = 1;  // Sedge 0.1
 // messages for repair and for consumer lag.
 // Also the messages of repair_messages.h and log_ends.h.
 inline constexpr std::uint32_t kFeatureLevel2 = 2;
-// Sedge 0.3: docs/replication.md lists what it adds.
+// Sedge 0.3: docs/design/replication.md lists what it adds.
 inline constexpr std::uint32_t kFeatureLevel3 = 3;
 inline constexpr std::uint32_t kNewestFeatureLevel = kFeatureLevel3;
 

@@ -1,4 +1,4 @@
-// Every kind of problem, notice and note that health reports, once. docs/health.md explains them.
+// Every kind of problem, notice and note that health reports, once. docs/reference/health.md explains them.
 #pragma once
 
 #include <algorithm>

@@ -1,5 +1,5 @@
 // What the core asks the journal to store. The journal is one ordered stream of writes; everything that must survive a
-// restart is in it, and a partition's whole state is a function of it (docs/storage.md).
+// restart is in it, and a partition's whole state is a function of it (docs/design/storage.md).
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,5 @@
 // The limits that use can fill. Each has one row here, from which its metric, its notice and its problem are made
-// (health/limit_watch.h). docs/health.md lists the same rows.
+// (health/limit_watch.h). docs/reference/health.md lists the same rows.
 //
 // Budgets for work in progress are not among them, because they drain by themselves within moments. Nor is the disk,
 // which has disk_full.

@@ -1,4 +1,4 @@
-// What the core asks of the sockets of the replication stream (docs/replication.md, "The stream").
+// What the core asks of the sockets of the replication stream (docs/design/replication.md, "The stream").
 #pragma once
 
 #include <string>

@@ -1,4 +1,4 @@
-// Decides which log gets the next pass, and when that pass takes its next step (docs/compaction.md).
+// Decides which log gets the next pass, and when that pass takes its next step (docs/design/compaction.md).
 //
 // One pass runs at a time. Logs that are worth one take turns, behind those that an operator has asked for. The rate
 // limit does not apply while an operator waits or the disk is short of space. On a full disk any new record makes a log

@@ -1,5 +1,5 @@
-// The two ways in which registers lose their values (docs/replication.md). Both raise a floor in the set of voters. A
-// value whose ballot is not above its floor is *void*: every node treats it as absent, wherever it turns up.
+// The two ways in which registers lose their values (docs/design/replication.md). Both raise a floor in the set of
+// voters. A value whose ballot is not above its floor is *void*: every node treats it as absent, wherever it turns up.
 //
 // A round of forgetting is a change of the voters that keeps the voters (voter_change.cc). It announces a floor, has
 // every value that is still needed chosen again above that floor, and then commits the floor. It needs a majority

@@ -1,5 +1,5 @@
 // What is known to be chosen, and telling it: news at once, then digests with one random node at a time, so that whatever was lost on
-// the way comes all the same (docs/replication.md).
+// the way comes all the same (docs/design/replication.md).
 #include <algorithm>
 
 #include "node/core/base/log_entries.h"

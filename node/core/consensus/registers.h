@@ -1,4 +1,4 @@
-// One node's part in all registers: its acceptor, the changes that it proposes, and what it knows of chosen values (docs/replication.md).
+// One node's part in all registers: its acceptor, the changes that it proposes, and what it knows of chosen values (docs/design/replication.md).
 //
 // A pure state machine. What it wants stored and sent it puts into an Output; the broker makes it one journal write with all else of the
 // turn. Invariants: a reply of the acceptor leaves only when all that was stored before it is durable; a value is told to anybody only

@@ -1,4 +1,4 @@
-// Changing who votes (docs/replication.md), in four steps that any node may take up where another left off:
+// Changing who votes (docs/design/replication.md), in four steps that any node may take up where another left off:
 //   1. the register "voters" goes from {n, old} to {n+1, old, next}, chosen by the old ones;
 //   2. acceptors of both sets are fenced by n+1 and name their keys: no value is chosen by the old ones alone any more;
 //   3. every key is read once under n+1, which needs majorities of both sets: so the new ones have every chosen value;

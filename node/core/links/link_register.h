@@ -1,4 +1,4 @@
-// The register that stores all links of a mesh (docs/storage.md). It needs feature level 2.
+// The register that stores all links of a mesh (docs/design/storage.md). It needs feature level 2.
 //
 // One register for all makes the limits exact, and lets a deleted link leave no tombstone.
 #pragma once

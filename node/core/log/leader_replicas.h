@@ -1,4 +1,4 @@
-// What the leader of one partition, in one epoch, knows of its replicas, and the high watermark that follows from it (docs/replication.md).
+// What the leader of one partition, in one epoch, knows of its replicas, and the high watermark that follows from it (docs/design/replication.md).
 //
 // Invariant: the high watermark is the lowest durable end over the *maximal* ISR: the chosen one, plus an addition that may have been
 // chosen, minus nothing until a removal is known to be chosen. It never goes back, and it does not move before the epoch's start is

@@ -1,4 +1,4 @@
-// The register of a partition: who leads it in which epoch, and which logs are in sync (docs/replication.md). Its changes are pure functions
+// The register of a partition: who leads it in which epoch, and which logs are in sync (docs/design/replication.md). Its changes are pure functions
 // from the chosen value to the wanted one, so that every rule of leadership stands here and nowhere else.
 #pragma once
 
@@ -77,7 +77,7 @@ std::optional<PartitionRegister> switch_replicas(const PartitionRegister& curren
 // The leader's log holds something, if only a note of the loss, up to `begins_at`.
 std::optional<PartitionRegister> begun(const PartitionRegister& current, Epoch epoch, std::uint64_t nonce);
 
-// Every log of the ISR is lost, and that is accepted (docs/replication.md): `best` takes its place, and its node takes over. `lost` is the register
+// Every log of the ISR is lost, and that is accepted (docs/design/replication.md): `best` takes its place, and its node takes over. `lost` is the register
 // as it was when that was found out: whoever of the old ISR was there after all has changed it.
 std::optional<PartitionRegister> recover(const PartitionRegister& current, const PartitionRegister& lost, Replica best, Offset begins_at,
                                          bool marks_unclean = false);

@@ -1,6 +1,6 @@
 // Which nodes keep the replicas of which partition. A topic names its nodes once, in a ring; partition i's replicas are `replicas`
 // neighbours from place i on, the first one being the preferred leader. So leaders and data spread evenly, and a thousand partitions take no
-// more to describe than one. A partition that has moved, or is moving, has an exception (topic_placement.h, docs/moves.md).
+// more to describe than one. A partition that has moved, or is moving, has an exception (topic_placement.h, docs/design/moves.md).
 #pragma once
 
 #include <cstddef>

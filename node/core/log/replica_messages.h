@@ -1,4 +1,4 @@
-// What leaders and followers of partitions say to each other (docs/replication.md). One message speaks of many partitions.
+// What leaders and followers of partitions say to each other (docs/design/replication.md). One message speaks of many partitions.
 //
 // A follower asks to follow, with its lineage; the leader answers with its own, and from then on sends what it appends, from the
 // follower's end on, as long as no more than a window is unacknowledged. The follower cuts off what the leader's lineage does not share, makes

@@ -2,7 +2,7 @@
 //
 //   undecided --> follower <--> leader        each new epoch begins the role anew; RoleSwitch makes these changes
 //
-// Invariants (docs/replication.md): nothing is appended, sent or acknowledged in an epoch before that epoch is durable
+// Invariants (docs/design/replication.md): nothing is appended, sent or acknowledged in an epoch before that epoch is durable
 // here. A follower takes records only at its own end, from the leader that the register names.
 #pragma once
 

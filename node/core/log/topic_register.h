@@ -1,5 +1,5 @@
 // The register of a topic's name: what is agreed about the topic of that name. A deleted topic is a value that says so, so that no old
-// rumour brings it back (docs/replication.md).
+// rumour brings it back (docs/design/replication.md).
 #pragma once
 
 #include <optional>

@@ -1,4 +1,4 @@
-// How a node without a mesh asks to be let in (docs/replication.md). The envelope of the request has no mesh id and no receiver.
+// How a node without a mesh asks to be let in (docs/design/replication.md). The envelope of the request has no mesh id and no receiver.
 #pragma once
 
 #include <optional>

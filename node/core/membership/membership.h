@@ -1,5 +1,5 @@
 // Who is in the mesh, and who is alive: SWIM (Das, Gupta, Motivala, 2002) with Lifeguard's suspicion (2018), as a pure state
-// machine. Gossip spreads and triggers; it never decides (docs/replication.md): nothing here may cost an acknowledged record.
+// machine. Gossip spreads and triggers; it never decides (docs/design/replication.md): nothing here may cost an acknowledged record.
 //
 // Invariants:
 //  - only a node itself raises its incarnation; what this node knows of itself is always alive (or left, once it leaves);

@@ -1,4 +1,4 @@
-// The register of the nodes that are drained or removed (docs/placement.md), and the edits of its value.
+// The register of the nodes that are drained or removed (docs/design/placement.md), and the edits of its value.
 //
 // A retirement is by name, as placement is, so it outlasts a change of the node's disk. A finished removal is by id, so
 // that a fresh data directory may take the name again.

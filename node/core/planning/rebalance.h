@@ -1,4 +1,4 @@
-// Evens out a layout with few moves (docs/placement.md).
+// Evens out a layout with few moves (docs/design/placement.md).
 #pragma once
 
 #include "node/core/planning/layout.h"

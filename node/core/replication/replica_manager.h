@@ -1,5 +1,5 @@
-// Replicates the partitions that this node keeps together with other nodes (docs/replication.md). This class is the
-// only entry to replication: it owns the parts below, routes events to them, and fixes the order in which they run.
+// Replicates the partitions that this node keeps together with other nodes (docs/design/replication.md). This class is
+// the only entry to replication: it owns the parts below, routes events to them, and fixes the order in which they run.
 //
 // The state of one partition is its ReplicaRole. The parts hold only what spans partitions.
 #pragma once

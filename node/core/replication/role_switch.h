@@ -1,8 +1,8 @@
 // Changes this node's role in a partition to the one that the chosen register gives it.
 //
 // Invariants: the epoch of a role never decreases, and the node does nothing in an epoch before the epoch is durable
-// (docs/replication.md). If the disk has no capacity for the epoch, the node only steps down, and the next review
-// tries again.
+// (docs/design/replication.md). If the disk has no capacity for the epoch, the node only steps down, and the next
+// review tries again.
 #pragma once
 
 #include "node/core/log/log_appender.h"

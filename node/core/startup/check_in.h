@@ -1,4 +1,4 @@
-// The first thing that a start does in its mesh: it asks everybody whom it knows what they heard of this node and of its disk (docs/replication.md).
+// The first thing that a start does in its mesh: it asks everybody whom it knows what they heard of this node and of its disk (docs/design/replication.md).
 //
 // The answers are facts of the past, so a node that has not checked in itself may give them: a mesh that starts as a whole comes up.
 #pragma once

@@ -213,7 +213,7 @@ void JournalReplay::restore_lost(const PartitionId& id, Offset end) {
     if (placement_version(topic, id.partition) > 0 && !keeps(topic, id.partition, options_.node_name)) return;
     ++gaps_;
     partition->end = partition->high_watermark = end;
-    // Committed records may be missing, so the log no longer counts as in sync (docs/replication.md).
+    // Committed records may be missing, so the log no longer counts as in sync (docs/design/replication.md).
     if (partition->log != nullptr) partition->log->is_damaged = true;
 }
 

@@ -1,4 +1,4 @@
-// A node's lives, and how its newest disk is told from an older one (docs/replication.md).
+// A node's lives, and how its newest disk is told from an older one (docs/design/replication.md).
 //
 // A life is one start of a node's process; the newest one stands in a register of the node's own. A disk is named by the memory on it that may
 // vote, and measured by the commits of its journal, which are numbered on over all starts. So two things give an older disk away, be it a

@@ -1,4 +1,4 @@
-// Keeps a node that starts on an older or a copied disk from acting on stale state (docs/replication.md).
+// Keeps a node that starts on an older or a copied disk from acting on stale state (docs/design/replication.md).
 //
 // A new incarnation first collects what its peers know of its disk, then claims its node's register, and only then
 // votes and replicates. An older disk gets new ids for its logs and its acceptor before that. This class moves the

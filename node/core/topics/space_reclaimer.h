@@ -1,5 +1,5 @@
-// Gives disk space back ahead of retention (docs/disk.md): drops the oldest records when the disk is full, if the
-// operator has chosen that, and ends the open segment after a purge or when a full journal asks for that.
+// Gives disk space back ahead of retention (docs/design/disk.md): drops the oldest records when the disk is full, if
+// the operator has chosen that, and ends the open segment after a purge or when a full journal asks for that.
 //
 // Invariants: only committed records are dropped, only those that the journal names, and never those of an internal
 // topic or of one with cleanup=compact. A node drops from its own logs, whether it leads or follows them. Followers

@@ -1,4 +1,4 @@
-// Every limit of the HTTP port. docs/http-api.md lists them for users.
+// Every limit of the HTTP port. docs/reference/http-api.md lists them for users.
 #pragma once
 
 #include <cstddef>

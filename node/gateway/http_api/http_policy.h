@@ -1,4 +1,4 @@
-// Decides who gets the console and the API, before any user is known (docs/http-api.md, "Access"). Pure.
+// Decides who gets the console and the API, before any user is known (docs/reference/http-api.md, "Access"). Pure.
 #pragma once
 
 #include <cstdint>

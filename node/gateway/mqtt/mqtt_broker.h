@@ -1,5 +1,5 @@
 // A node's MQTT engine: the bytes of all its connections in; bytes, closes and native requests out. Pure, and for one
-// thread. docs/mqtt-design.md explains how it works.
+// thread. docs/design/mqtt.md explains how it works.
 //
 // Publishes of many users share a batch, and subscribers share a fetch. The requests on `channel` must therefore run as
 // the admin, whether or not the node has an admin key. The engine checks each user's permissions itself, and reads them

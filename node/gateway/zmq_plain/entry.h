@@ -1,4 +1,4 @@
-// One [[zmq_in]] or [[zmq_out]] table of the configuration (docs/zmq-sockets.md).
+// One [[zmq_in]] or [[zmq_out]] table of the configuration (docs/reference/zmq-sockets.md).
 #pragma once
 
 #include <cstddef>

@@ -1,4 +1,4 @@
-// Chooses and loads the keys of a [[zmq_in]] or [[zmq_out]] entry (docs/zmq-sockets.md, "CURVE").
+// Chooses and loads the keys of a [[zmq_in]] or [[zmq_out]] entry (docs/reference/zmq-sockets.md, "CURVE").
 #pragma once
 
 #include <optional>

@@ -1,5 +1,5 @@
-// Runs the [[zmq_in]] and [[zmq_out]] entries (docs/zmq-sockets.md). To the event loop, each entry's bridge is a client
-// that sends native requests. Event loop only.
+// Runs the [[zmq_in]] and [[zmq_out]] entries (docs/reference/zmq-sockets.md). To the event loop, each entry's bridge
+// is a client that sends native requests. Event loop only.
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,5 @@
-// Runs the links that the core assigns to this node (docs/links.md). To the event loop, the link engine is a client
-// that sends native requests. The port has no thread or socket until the node gets a link. Event loop only.
+// Runs the links that the core assigns to this node (docs/guide/links.md). To the event loop, the link engine is a
+// client that sends native requests. The port has no thread or socket until the node gets a link. Event loop only.
 #pragma once
 
 #include <cstdint>

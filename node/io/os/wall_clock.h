@@ -1,4 +1,4 @@
-// The two clocks of Now, and whether the wall clock can be believed (docs/storage.md).
+// The two clocks of Now, and whether the wall clock can be believed (docs/design/storage.md).
 #pragma once
 
 #include <cstdint>

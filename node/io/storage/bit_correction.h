@@ -1,4 +1,4 @@
-// Corrects one flipped bit through the CRC-32C that covers it (docs/storage.md, "Damage").
+// Corrects one flipped bit through the CRC-32C that covers it (docs/design/storage.md, "Damage").
 //
 // Every bit of a message changes its checksum in another way, so the difference of the checksums names the bit. Two
 // flipped bits are never taken for one. Worse damage is, with a probability of the message's bits divided by 2^32.

@@ -1,4 +1,4 @@
-// Where records go that are cut off from this node's logs: a file for each cut, for people (docs/replication.md).
+// Where records go that are cut off from this node's logs: a file for each cut, for people (docs/design/replication.md).
 //
 // When a leader dies, what it alone had is not in its successor's log, and is cut off once it is back. Some of it may have been acknowledged
 // with acks=leader. So it is written to a text file first, a record a line, as `sedge consume --json` prints them.

@@ -1,4 +1,4 @@
-// The node's journal on LMDB (docs/storage.md): a series of segment files in one directory, one value per group commit.
+// The node's journal on LMDB (docs/design/storage.md): a series of segment files in one directory, one value per group commit.
 //
 // Threads: open() and recover() on one thread before anything else. Then append(), inline or by the writer thread; reads on the
 // read pool; completions are collected by the event loop. Every method says where it may be called.
@@ -34,7 +34,7 @@ struct JournalOptions {
     std::chrono::milliseconds mark_after{10'000}; // without a commit, see durable_mark.h
     // Called on any thread when something is ready to be collected. Must be cheap and thread-safe.
     std::function<void()> wake;
-    // Called on the thread that met it when a commit or sync failed, perhaps on two at once; must not return (the process exits: docs/storage.md).
+    // Called on the thread that met it when a commit or sync failed, perhaps on two at once; must not return (the process exits: docs/design/storage.md).
     std::function<void(const std::string& what)> fatal;
 };
 

@@ -1,5 +1,5 @@
 // The named LMDB databases of a sealed segment: `index`, `topics` and `meta`. They let other programs read a segment
-// with only an LMDB binding; docs/storage.md defines them. The node never reads them. It uses the index block
+// with only an LMDB binding; docs/design/storage.md defines them. The node never reads them. It uses the index block
 // (segment_index.h), which has checksums and needs no memory map.
 #pragma once
 

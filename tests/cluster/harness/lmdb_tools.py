@@ -1,4 +1,4 @@
-"""Reads a node's segments as another program would: with LMDB's tools, and with the program in docs/storage.md."""
+"""Reads a node's segments as another program would: with LMDB's tools, and with the program in docs/design/storage.md."""
 
 import ast
 import re
@@ -10,7 +10,7 @@ from pathlib import Path
 
 from .node import PATIENCE_S, wait_until
 
-STORAGE_PAGE = Path(__file__).resolve().parents[3] / "docs" / "storage.md"
+STORAGE_PAGE = Path(__file__).resolve().parents[3] / "docs/design/storage.md"
 
 
 def is_rewritten(node):

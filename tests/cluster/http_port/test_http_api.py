@@ -14,7 +14,7 @@ from harness import Mesh, Sedge, wait_until
 from harness.node import PATIENCE_S
 from http_client import OPENAPI, Api, http_address, resolved
 
-MANUAL = Path(__file__).resolve().parents[3] / "docs/http-api.md"
+MANUAL = Path(__file__).resolve().parents[3] / "docs/reference/http-api.md"
 
 
 @pytest.fixture

@@ -14,7 +14,7 @@ from harness.plain import await_subscription, committed, configure, free_endpoin
 
 
 def test_the_example_of_the_manual(new_node, tmp_path):
-    page = (Path(__file__).parents[3] / "docs" / "zmq-sockets.md").read_text()
+    page = (Path(__file__).parents[3] / "docs/reference/zmq-sockets.md").read_text()
     for port in (5555, 5556):
         page = page.replace(f"tcp://127.0.0.1:{port}", free_endpoint())
     entries, program = re.findall(r"```\w+\n(.*?)```", page, re.DOTALL)[:2]

@@ -1,4 +1,4 @@
-"""The commands of docs/security.md, read from the page and run in their order."""
+"""The commands of docs/guide/security.md, read from the page and run in their order."""
 
 import os
 import re
@@ -8,7 +8,7 @@ from pathlib import Path
 from harness import wait_until
 from harness.node import BIN, PATIENCE_S, free_base_port
 
-PAGE = Path(__file__).resolve().parents[3] / "docs/security.md"
+PAGE = Path(__file__).resolve().parents[3] / "docs/guide/security.md"
 
 
 def test_commands_of_the_page(tmp_path):

@@ -1,4 +1,4 @@
-// What one change may make of a register in a mesh of brokers: topics, partitions and voters (docs/replication.md).
+// What one change may make of a register in a mesh of brokers: topics, partitions and voters (docs/design/replication.md).
 #pragma once
 
 #include "node/core/consensus/registers.h"

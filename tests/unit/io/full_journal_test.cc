@@ -1,4 +1,5 @@
-// The rule of docs/disk.md on the real journal: whenever the live records fit the budget, writes resume by themselves.
+// The rule of docs/design/disk.md on the real journal: whenever the live records fit the budget, writes resume by
+// themselves.
 #include <catch2/catch.hpp>
 #include <random>
 

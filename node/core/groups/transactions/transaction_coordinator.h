@@ -1,4 +1,5 @@
-// Decides the transactions of a mesh (docs/transactions.md). It runs beside the GroupCoordinator, on the same log.
+// Decides the transactions of a mesh (docs/design/transactions.md). It runs beside the GroupCoordinator, on the same
+// log.
 //
 // Invariants:
 //  - A transaction commits only through end_transaction, in one record that also holds its groups' offsets.

@@ -1,4 +1,4 @@
-// What compaction has made of one log on this node (docs/compaction.md).
+// What compaction has made of one log on this node (docs/design/compaction.md).
 //
 // Invariant: the records from the log's start to `copy_end` are stored under the topic id `copy`, and all later ones
 // under the topic's own id. The exception is a pass that had to free space before it reached `copy_end`: its records

@@ -1,5 +1,6 @@
-// Decides what this node does for a partition, given the chosen register and the living members (docs/replication.md):
-// lead, follow, propose itself as the first leader, or take over from a leader that is gone.
+// Decides what this node does for a partition, given the chosen register and the living members
+// (docs/design/replication.md): lead, follow, propose itself as the first leader, or take over from a leader that is
+// gone.
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,4 @@
-// What nodes ask each other before a partition goes on without any log that was in sync (docs/replication.md): who has how much of it?
+// What nodes ask each other before a partition goes on without any log that was in sync (docs/design/replication.md): who has how much of it?
 #pragma once
 
 #include <optional>

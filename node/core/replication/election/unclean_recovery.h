@@ -1,4 +1,4 @@
-// Lets a partition go on without any log that was in sync (docs/replication.md).
+// Lets a partition go on without any log that was in sync (docs/design/replication.md).
 //
 // When every disk with all acknowledged records is lost, the partition has no leader and waits, because one of them may
 // return. An operator can accept the loss, and then the most complete log goes on. Topics with durability=os accept it

@@ -1,4 +1,4 @@
-// The follower's side of replication (docs/replication.md): requests records from the leader, truncates what the
+// The follower's side of replication (docs/design/replication.md): requests records from the leader, truncates what the
 // leader's epoch history does not share, stores what it receives, and reports its durable end.
 //
 // Invariants: the follower appends only at its own end, only from the leader that its register names, and only after

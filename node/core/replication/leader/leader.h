@@ -1,5 +1,5 @@
-// The leader's side of replication (docs/replication.md): admits records, accepts followers, and advances the high
-// watermark by their progress. Every call is for a partition that has a LeaderRole.
+// The leader's side of replication (docs/design/replication.md): admits records, accepts followers, and advances the
+// high watermark by their progress. Every call is for a partition that has a LeaderRole.
 #pragma once
 
 #include <cstddef>

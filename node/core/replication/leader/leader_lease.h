@@ -1,5 +1,5 @@
-// Proves that this node still leads a partition (docs/replication.md). A leader that was paused or partitioned does not
-// know that another node has taken over.
+// Proves that this node still leads a partition (docs/design/replication.md). A leader that was paused or partitioned
+// does not know that another node has taken over.
 //
 // A round is a number that goes to the followers with each chunk and returns with their progress. It encodes the time
 // at which it began. A follower that returns a round promises not to take over for a while. The leader has a lease

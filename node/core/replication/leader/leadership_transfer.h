@@ -1,5 +1,5 @@
-// Moves leadership away from a living leader (docs/replication.md): back to the preferred leader, away from a disk that
-// is full or stalled, and away from a node that shuts down.
+// Moves leadership away from a living leader (docs/design/replication.md): back to the preferred leader, away from a
+// disk that is full or stalled, and away from a node that shuts down.
 //
 // The leader first stops taking records, so that its successors get all that it has, and then resigns. A node that
 // cannot store advertises that. It leaves the ISRs that it follows, and later returns like any replica that was behind.

@@ -1,4 +1,4 @@
-// The copy that a move makes on a node that drops its oldest records when it is full (docs/moves.md).
+// The copy that a move makes on a node that drops its oldest records when it is full (docs/design/moves.md).
 //
 // Invariant: such a copy takes only free space, so the node drops no record for it. The copy waits while the node has
 // no further segment. If the node's own producers then need space, the copy is discarded before anything is dropped.

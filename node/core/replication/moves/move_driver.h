@@ -1,5 +1,6 @@
-// Takes the moves of the partitions that this node leads through their steps (docs/moves.md): waits for the copies,
-// hands the partition to a node of the target, switches the ISR, and drops the old replicas from the topic's register.
+// Takes the moves of the partitions that this node leads through their steps (docs/design/moves.md): waits for the
+// copies, hands the partition to a node of the target, switches the ISR, and drops the old replicas from the topic's
+// register.
 //
 // Every step follows from the two registers alone, so any later leader continues where this one stopped.
 #pragma once

@@ -1,4 +1,5 @@
-// The decisions of a move (docs/moves.md), as pure functions of a topic's description and a partition's register.
+// The decisions of a move (docs/design/moves.md), as pure functions of a topic's description and a partition's
+// register.
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,5 @@
 // Tracks the records of replicated logs that fail verification on this disk, and decides what a leader does about them
-// (docs/replication.md).
+// (docs/design/replication.md).
 //
 // While another log may have the records, nothing is lost: LogRepair copies them from there. If this disk cannot store
 // the copy, an in-sync replica takes over and this log is refilled. A replica that is away is waited for. If no living

@@ -1,4 +1,4 @@
-// The messages and the PUB/SUB topics of the replication stream (docs/replication.md, "The stream").
+// The messages and the PUB/SUB topics of the replication stream (docs/design/replication.md, "The stream").
 //
 //   records topic = 0x00, 4 bytes of the leader's nonce, slot / 8, a mask with bit (slot % 8) for each recipient
 //   ticket topic  = 0xff, 8 bytes of the ticket

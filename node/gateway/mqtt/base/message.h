@@ -1,7 +1,7 @@
 // An MQTT message as a record, and back. Pure.
 //
 // The key is the MQTT topic, and the value is the payload. User properties are headers. The headers whose names begin
-// with "mqtt." hold the QoS, the retain flag and the other properties; docs/mqtt-design.md lists them.
+// with "mqtt." hold the QoS, the retain flag and the other properties; docs/design/mqtt.md lists them.
 #pragma once
 
 #include <cstddef>

@@ -39,7 +39,7 @@ ClusterHealthResponse mesh_health_at(MeshShell& mesh, std::size_t at) {
 
 TEST_CASE("the manual lists every limit", "[limit_watch]") {
     std::ostringstream page;
-    page << std::ifstream(test::source_file("docs/health.md")).rdbuf();
+    page << std::ifstream(test::source_file("docs/reference/health.md")).rdbuf();
     for (const LimitRow& row : limit_table()) {
         INFO(row.name);
         CHECK(page.str().find("`" + std::string(row.name) + "`") != std::string::npos);
