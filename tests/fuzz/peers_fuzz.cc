@@ -20,6 +20,7 @@
 #include "node/core/consensus/survey_messages.h"
 #include "node/core/consensus/voter_set.h"
 #include "node/core/consensus/vote_copy_messages.h"
+#include "node/core/startup/bootstrap.h"
 #include "tests/fuzz/fuzz_input.h"
 
 using namespace sedge;
@@ -60,6 +61,7 @@ void messages(ByteView bytes) {
     again(decode_peer_envelope(bytes), encode_peer_envelope, decode_peer_envelope);
     again(decode_join_request(bytes), encode_join_request, decode_join_request);
     again(decode_join_answer(bytes), encode_join_answer, decode_join_answer);
+    again(decode_bootstrap_probe(bytes), encode_bootstrap_probe, decode_bootstrap_probe);
     again(decode_follows(bytes), encode_follows, decode_follows);
     again(decode_chunks(bytes), encode_chunks, decode_chunks);
     again(decode_progress(bytes), encode_progress, decode_progress);

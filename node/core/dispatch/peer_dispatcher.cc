@@ -98,6 +98,7 @@ bool PeerDispatcher::dispatch(Now now, const PeerEnvelope& envelope, InboundMess
         case PeerKind::load_question: return to_.balancer.survey().on_question(now, envelope);
         case PeerKind::load_report: return to_.balancer.survey().on_report(envelope);
 
+        case PeerKind::bootstrap_probe:  // only for nodes without a mesh
         case PeerKind::join_request:
         case PeerKind::join_answer: return true;  // on_envelope() has taken the valid ones
     }

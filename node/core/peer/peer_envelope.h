@@ -35,6 +35,7 @@ enum class PeerKind : std::uint8_t {
     join_request = 11,        // join_message.h: from a node that has no mesh yet
     join_answer = 12,         // join_message.h
     clock = 13,               // the sender's wall clock in ms, see log_entries.h for the number
+    bootstrap_probe = 14,     // bootstrap.h: between nodes that have no mesh yet
     log_question = 20,        // recover_messages.h: what is there of a partition?
     log_state = 21,           // recover_messages.h
     register_summary = 30,    // the SetDigest of all register ballots that the sender knows, as a number, and if there
