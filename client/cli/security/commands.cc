@@ -3,6 +3,7 @@
 
 #include "client/cli/command_builder.h"
 #include "client/cli/parse.h"
+#include "client/cli/security/certificates.h"
 
 namespace sedge::cli {
 namespace {
@@ -56,8 +57,30 @@ void add_permission_options(CLI::App& command, AclArguments& arguments) {
         ->type_name("PATTERN");
 }
 
-void add_init_command(CLI::App& app, Context& context) {
-    auto* security = add(app, "security", "Make the keys that secure a mesh", "sedge security init keys");
+void add_tls_command(CLI::App& security, Context& context) {
+    const auto arguments = std::make_shared<TlsArguments>();
+    auto* tls = add(security, "tls", "Make a CA and certificates for HTTPS, MQTT and Kafka",
+                    "sedge security tls tls --host 10.0.0.1 --host edge1 --client sensor",
+                    "Writes ca.pem and ca.key, or uses those that are there. Then it writes node.pem and node.key for "
+                    "all hosts and localhost, and USER.pem and USER.key for each client. A second run replaces these, "
+                    "with new keys. It needs no running node.");
+    tls->add_option("dir", arguments->directory, "The directory; it is created if necessary")->required();
+    tls->add_option("--host", arguments->hosts, "The names and addresses by which clients reach the nodes")
+        ->type_name("NAME_OR_IP")
+        ->delimiter(',');
+    tls->add_option("--client", arguments->clients, "A user who signs in with a certificate")
+        ->type_name("USER")
+        ->delimiter(',');
+    tls->add_option("--days", arguments->days, "How long the certificates are valid")
+        ->transform(whole_number())
+        ->check(CLI::Range(1, kAuthorityDays))
+        ->capture_default_str();
+    run(tls, context, arguments, security_tls);
+}
+
+void add_key_commands(CLI::App& app, Context& context) {
+    auto* security =
+        add(app, "security", "Make the keys and certificates that secure a mesh", "sedge security init keys");
     security->require_subcommand(1);
     const auto arguments = std::make_shared<InitArguments>();
     auto* init = add(*security, "init", "Write the key pairs of the mesh and of its admin", "sedge security init keys",
@@ -68,6 +91,7 @@ void add_init_command(CLI::App& app, Context& context) {
         ->type_name("mesh|admin")
         ->check(CLI::IsMember({"mesh", "admin"}));
     run(init, context, arguments, security_init);
+    add_tls_command(*security, context);
 }
 
 void add_user_commands(CLI::App& app, Context& context) {
@@ -129,7 +153,7 @@ void add_acl_commands(CLI::App& app, Context& context) {
 }  // namespace
 
 void add_security_commands(CLI::App& app, Context& context) {
-    add_init_command(app, context);
+    add_key_commands(app, context);
     add_user_commands(app, context);
     add_acl_commands(app, context);
 }

@@ -23,6 +23,14 @@ struct InitArguments {
 };
 int security_init(const Context& context, const InitArguments& arguments);
 
+struct TlsArguments {
+    std::string directory;
+    std::vector<std::string> hosts;
+    std::vector<std::string> clients;
+    int days = 825;  // the most that Apple's devices accept of a server
+};
+int security_tls(const Context& context, const TlsArguments& arguments);
+
 struct UserArguments {
     std::string name;
     std::optional<std::string> out;         // the directory for a new key pair

@@ -1,23 +1,13 @@
 // `sedge security init`.
-#include <filesystem>
-
 #include "client/cli/output/complaint.h"
 #include "client/cli/output/output.h"
 #include "client/cli/security/commands.h"
 #include "client/cli/security/json.h"
 #include "client/cli/security/new_key_files.h"
 #include "schema/util/printable.h"
-#include "schema/util/shell_word.h"
 
 namespace sedge::cli {
 namespace {
-
-// The path is absolute, so that a suggested command works in any directory.
-std::string key_path_word(const std::string& path) {
-    std::error_code error;
-    const std::filesystem::path absolute = std::filesystem::canonical(path, error);
-    return shell_word(error ? path : absolute.string());
-}
 
 std::string steps_to_secure(const WrittenKeyPair& mesh, const WrittenKeyPair& admin) {
     return "Start every node with:\n  sedged --mesh-secret " + key_path_word(mesh.secret_file) + " --admin-key " +

@@ -21,6 +21,16 @@ std::string json_of_key_pairs(const std::vector<std::pair<std::string, WrittenKe
     return security_document(json);
 }
 
+std::string json_of_certificates(const std::vector<WrittenCertificate>& written) {
+    const auto view = [](const WrittenCertificate& each) {
+        return Json{{"name", each.name},
+                    {"certificate_file", each.certificate_file},
+                    {"key_file", each.key_file},
+                    {"expires", each.expires}};
+    };
+    return security_document({{"certificates", array_of(written, view)}});
+}
+
 std::string json_of_changed_user(const UserResponse& response, const std::optional<WrittenKeyPair>& files) {
     Json json = user_view(response.user);
     json["changed"] = response.changed;

@@ -9,6 +9,8 @@
 #include <cerrno>
 #include <system_error>
 
+#include "schema/util/shell_word.h"
+
 namespace sedge::cli {
 namespace {
 
@@ -36,7 +38,24 @@ int sync_parent_of(const std::filesystem::path& path) {
     return error;
 }
 
+std::string staging_path(const std::filesystem::path& path) { return path.string() + ".new"; }
+
+// A node that could read a key must also be able to read its successor.
+int take_access_of(const std::filesystem::path& old, const std::string& path) {
+    struct stat facts {};
+    if (::stat(old.c_str(), &facts) != 0) return 0;
+    return ::chown(path.c_str(), facts.st_uid, facts.st_gid) == 0 && ::chmod(path.c_str(), facts.st_mode & 0777) == 0
+               ? 0
+               : errno;
+}
+
 }  // namespace
+
+std::string key_path_word(const std::string& path) {
+    std::error_code error;
+    const std::filesystem::path absolute = std::filesystem::canonical(path, error);
+    return shell_word(error ? path : absolute.string());
+}
 
 Result<Certificate> make_key_pair() {
     std::array<char, kZ85KeyLength + 1> public_text{};
@@ -53,16 +72,37 @@ NewKeyFiles::~NewKeyFiles() {
 }
 
 Result<WrittenKeyPair> NewKeyFiles::write(const std::string& name) {
-    if (directory_.empty()) return Status{ErrorCode::invalid_config, "the directory's name is empty"};
     const Result<Certificate> pair = make_key_pair();
     if (!pair) return pair.status();
     const WrittenKeyPair files{to_z85(pair->public_key), directory_ / (name + ".key"),
                                directory_ / (name + ".key_secret")};
-    Status status = create_directory(directory_.has_filename() ? directory_ : directory_.parent_path(), 0700);
+    Status status = create_own_directory();
     if (status.ok()) status = create_file(files.secret_file, format_certificate(*pair, name), 0600);
     if (status.ok()) status = create_file(files.public_file, format_certificate({pair->public_key}, name), 0644);
     if (!status.ok()) return status;
     return files;
+}
+
+Status NewKeyFiles::stage(const std::string& name, const std::string& text, unsigned mode) {
+    const std::filesystem::path& path = staged_.emplace_back(directory_ / name);
+    Status status = create_own_directory();
+    if (status.ok()) status = create_file(staging_path(path), text, mode);
+    const int error = status.ok() ? take_access_of(path, staging_path(path)) : 0;
+    return error == 0 ? status : key_file_failure("keep the owner and mode of", path, error);
+}
+
+Status NewKeyFiles::install_staged() {
+    for (const std::filesystem::path& path : staged_) {
+        if (::rename(staging_path(path).c_str(), path.c_str()) != 0) return key_file_failure("write", path, errno);
+    }
+    keep();
+    const int error = sync_parent_of(directory_ / ".");
+    return error == 0 ? Status{} : key_file_failure("sync", directory_, error);
+}
+
+Status NewKeyFiles::create_own_directory() {
+    if (directory_.empty()) return {ErrorCode::invalid_config, "the directory's name is empty"};
+    return create_directory(directory_.has_filename() ? directory_ : directory_.parent_path(), 0700);
 }
 
 Status NewKeyFiles::create_directory(const std::filesystem::path& path, unsigned mode) {
