@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "client/net/address_book.h"
+#include "schema/util/default_port.h"
 
 namespace sedge {
 
@@ -11,7 +12,7 @@ std::vector<std::string> split_nodes(std::string_view list) {
     std::vector<std::string> nodes;
     for (std::size_t from = 0; from <= list.size();) {
         const auto comma = std::min(list.find(',', from), list.size());
-        if (auto node = without_scheme(list.substr(from, comma - from)); !node.empty()) nodes.push_back(std::move(node));
+        if (auto node = without_scheme(list.substr(from, comma - from)); !node.empty()) nodes.push_back(with_default_port(node));
         from = comma + 1;
     }
     return nodes;
