@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "node/gateway/http_api/json_views.h"
+#include "node/gateway/http_api/refusal_page.h"
 #include "node/gateway/session/login_policy.h"
 #include "schema/text/ascii.h"
 
@@ -13,7 +14,9 @@ bool consists_of(std::string_view text, std::string_view characters) {
     return text.find_first_not_of(characters) == std::string_view::npos;
 }
 
-HttpResponse forbidden(std::string message) { return error_response({ErrorCode::not_authorized, std::move(message)}); }
+HttpResponse forbidden(const HttpHead& head, std::string message) {
+    return console_refusal(head, {ErrorCode::not_authorized, std::move(message)}, 403);
+}
 
 // A page that rebinds its own DNS name to this node sends that name. An address cannot be rebound.
 bool is_own_host(const HttpPolicy& policy, const HttpPeer& peer, const std::string& host) {
@@ -29,8 +32,9 @@ std::optional<HttpResponse> check_host(const HttpPolicy& policy, const HttpPeer&
     const auto host = host_of_authority(authority.value_or(""));
     if (!host) return error_response({ErrorCode::bad_request, "the Host field is missing or malformed"});
     if (is_own_host(policy, peer, *host)) return std::nullopt;
-    return forbidden("'" + std::string(excerpt(*host)) +
-                     "' is not a name of this node; use its IP address, or give sedged the name with --http-host");
+    return forbidden(head,
+                     "'" + std::string(excerpt(*host)) +
+                         "' is not a name of this node; use its IP address, or give sedged the name with --http-host");
 }
 
 // A proxy may replace Host, and may end TLS.
@@ -49,16 +53,16 @@ std::optional<HttpResponse> check_site(const HttpPolicy& policy, const HttpPeer&
     const bool is_own_site = site == "none" || site == "same-origin" || follows_link;
     if (is_own_site && (!origin || is_own_origin(policy, peer, head, *origin))) return std::nullopt;
     return forbidden(
-        "a page of another site may not use this node; behind a proxy, give sedged its name with --http-host");
+        head, "a page of another site may not use this node; behind a proxy, give sedged its name with --http-host");
 }
 
 // The browser must not show the sign-in form over a connection on which it could not send the password.
 HttpResponse needs_tls(const HttpPolicy& policy, const HttpHead& head) {
     if (!policy.has_tls) {
-        return forbidden(std::string(kNeedsTlsText) + "; give sedged --tls-cert and --tls-key");
+        return forbidden(head, std::string(kNeedsTlsText) + "; give sedged --tls-cert and --tls-key");
     }
     const std::string advice = std::string(kNeedsTlsText) + "; use https:// at the same port";
-    if (head.path != "/" || !head.field("host")) return forbidden(advice);
+    if (head.path != "/" || !head.field("host")) return forbidden(head, advice);
     HttpResponse redirect = error_response({ErrorCode::not_authorized, advice}, 307);
     redirect.fields.emplace_back("Location", "https://" + std::string(*head.field("host")) + "/");
     return redirect;
@@ -69,19 +73,20 @@ HttpResponse needs_tls(const HttpPolicy& policy, const HttpHead& head) {
 std::optional<HttpResponse> check_access(const HttpPolicy& policy, const HttpPeer& peer, const HttpHead& head) {
     using Api = HttpPolicy::Api;
     if (!peer.is_loopback && policy.api == Api::local) {
-        return forbidden("this node serves only its own machine (--http-api local)");
+        return forbidden(head, "this node serves only its own machine (--http-api local)");
     }
     if (!peer.is_loopback && !policy.has_keys && policy.api != Api::open) {
-        return forbidden(
-            "a node without keys serves only its own machine; use an SSH tunnel, give the mesh keys, or "
-            "let everybody in with --http-api open");
+        return forbidden(head,
+                         "a node without keys serves only its own machine; use an SSH tunnel, give the mesh keys, or "
+                         "let everybody in with --http-api open");
     }
     if (auto refusal = check_host(policy, peer, head)) return refusal;
     if (auto refusal = check_site(policy, peer, head)) return refusal;
     const LoginDemand demand =
         login_demand({policy.has_keys, policy.has_client_ca}, peer.is_private(), peer.certificate_name.has_value());
     if (demand == LoginDemand::tls) return needs_tls(policy, head);
-    if (demand == LoginDemand::certificate) return forbidden(std::string(kNeedsCertificateText) + ", over https://");
+    if (demand == LoginDemand::certificate)
+        return forbidden(head, std::string(kNeedsCertificateText) + ", over https://");
     return std::nullopt;
 }
 

@@ -6,6 +6,7 @@
 #include "node/gateway/http_api/embedded_files.h"
 #include "node/gateway/http_api/http_limits.h"
 #include "node/gateway/http_api/json_views.h"
+#include "node/gateway/http_api/refusal_page.h"
 #include "schema/text/ascii.h"
 #include "schema/text/json_record.h"
 
@@ -127,7 +128,7 @@ void HttpSession::dispatch() {
     const bool is_console = path == "/" || path.starts_with("/console/");
     if (!is_monitoring && (is_api || is_console) && policy_.api == HttpPolicy::Api::off) {
         return respond(
-            error_response({ErrorCode::unknown_api, "the console and the API are off (--http-api off)"}, 404));
+            console_refusal(head(), {ErrorCode::unknown_api, "the console and the API are off (--http-api off)"}, 404));
     }
     if (!is_monitoring && !is_api && !is_console) {
         if (is_monitoring_path(path)) return respond(text_response(404, "turned off with --http-monitoring off\n"));
