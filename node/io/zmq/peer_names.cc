@@ -11,6 +11,7 @@
 #include <thread>
 #include <utility>
 
+#include "node/io/os/log.h"
 #include "schema/limits.h"
 
 namespace sedge::node {
@@ -62,9 +63,11 @@ std::optional<std::string> PeerNames::resolve(const std::string& endpoint, std::
     if (needs_no_look(name)) return endpoint;
     Host* const host = host_of(name);
     if (host == nullptr) return std::nullopt;
-    const auto take_answer = [host] {
+    const auto take_answer = [&] {
         if (!host->look.valid() || is_under_way(host->look)) return;
         auto numbers = host->look.get();
+        if (numbers.empty() && host->failures.admit(now_ms))
+            log_warning("name_not_resolved", {{"name", name}, {"hint", "add it to DNS or /etc/hosts, or use an IP address; a node gives its own with --advertise"}});
         if (numbers.empty()) return;
         host->numbers = std::move(numbers);
         // The order may be another one each time.

@@ -11,6 +11,8 @@
 #include <string>
 #include <vector>
 
+#include "node/io/os/log_pacer.h"
+
 namespace sedge::node {
 
 // The addresses of a host, "10.0.0.3" or "[fe80::1%eth0]", the best first; none if it has none. May take long.
@@ -34,6 +36,7 @@ class PeerNames {
         std::string current;                         // one of them; empty: none is known
         std::future<std::vector<std::string>> look;  // valid until its answer is taken
         std::uint64_t look_again_ms = 0;
+        LogPacer failures{600'000};
     };
     Host* host_of(const std::string& name);
     void begin_look(const std::string& name, Host& host);
