@@ -74,6 +74,21 @@ int serve(Node& node) {
     return 0;
 }
 
+// nullopt: the node wants to be started again. A signal waits meanwhile.
+std::optional<int> run_node(const NodeConfig& config, const std::vector<std::string>& arguments) {
+    auto signals = Signals::open();
+    if (!signals.ok()) return fail(signals.status());
+    std::optional<StartExtension> long_start;
+    Node node({config, process_hooks(long_start)});
+    std::optional<SignalThread> signal_thread(std::in_place, std::move(signals).value(), [&](Signals::Event event) {
+        if (event == Signals::Event::stop) node.request_stop();
+        else reload(arguments, node);
+    });
+    const int exit_status = serve(node);
+    signal_thread.reset();
+    return node.wants_restart() ? std::nullopt : std::optional(exit_status);
+}
+
 int run(const std::vector<std::string>& arguments) {
     Invocation invocation = read_invocation(arguments, process_environment);
     if (invocation.action == Invocation::Action::run) write_log_in_background();
@@ -95,15 +110,8 @@ int run(const std::vector<std::string>& arguments) {
     }
     set_log_level(invocation.config.log_level);
     tune_allocator();
-    auto signals = Signals::open();
-    if (!signals.ok()) return fail(signals.status());
-    std::optional<StartExtension> long_start;
-    Node node({std::move(invocation.config), process_hooks(long_start)});
-    const SignalThread signal_thread(std::move(signals).value(), [&](Signals::Event event) {
-        if (event == Signals::Event::stop) node.request_stop();
-        else reload(arguments, node);
-    });
-    return serve(node);
+    while (true)
+        if (const auto exit_status = run_node(invocation.config, arguments)) return *exit_status;
 }
 
 }  // namespace

@@ -25,6 +25,7 @@
 #include "node/io/os/log.h"
 #include "node/io/os/process.h"
 #include "node/io/os/segment_size.h"
+#include "node/io/own_host.h"
 #include "node/io/security_report.h"
 #include "node/io/shell_metrics.h"
 #include "node/io/storage/lmdb_check.h"
@@ -112,6 +113,7 @@ Node::~Node() { passwords_.stop(); }
 // In this order, a second daemon fails before it touches anything, and a taken port before the journal is read.
 Status Node::open() {
     if (auto status = open_directory(); !status.ok()) return status;
+    choose_own_host();
     if (auto status = open_ports(); !status.ok()) return status;
     const NodeIdentity& identity = directory_->identity();
     BrokerOptions broker = broker_options(
@@ -143,6 +145,29 @@ Status Node::open_directory() {
     return {};
 }
 
+void Node::choose_own_host() {
+    if (!config_.needs_own_host()) return;
+    const NodeId self{directory_->identity().node_id};
+    const std::vector<Member> members = stored_members(directory_->journal_path(), self.value);
+    has_peers_ = !config_.join.empty() || members.size() > 1;
+    own_host_ = std::make_unique<OwnHost>(config_, members, self);
+    config_.own_address = own_host_->address();
+    log_info("advertising", {{"host", config_.own_address.empty() ? config_.name : config_.own_address},
+                             {"hint", "if other machines do not reach this host, set --advertise"}});
+}
+
+// An address belongs to an incarnation. A single node is spared the restart, because its clients need no address from
+// it.
+void Node::restart_if_address_changed() {
+    const std::string address = own_host_ && has_peers_ ? own_host_->better_address() : "";
+    if (address.empty()) return;
+    const std::lock_guard lock(loop_mutex_);
+    if (is_stop_requested_.exchange(true)) return;
+    log_warning("address_changed", {{"address", address}, {"hint", "the node restarts, and advertises this address"}});
+    wants_restart_ = true;
+    if (loop_) loop_->request_stop();
+}
+
 Status Node::open_ports() {
     const ConnectionLimits limits = reserve_connections(
         config_.max_connections, max_peers_of(config_.zmq_entries),
@@ -150,6 +175,7 @@ Status Node::open_ports() {
     transport_limits_.set_limits(limits);
     ClientListenerOptions client_options;
     client_options.listen = config_.listen;
+    client_options.serves_loopback = config_.loopback;
     client_options.ipc_path = config_.ipc_listen;
     client_options.max_connections = limits.clients;
     client_options.replies = reply_limits(config_.broker);
@@ -227,7 +253,7 @@ ClientPort* Node::pace_clients() {
     return paced_clients_.get();
 }
 
-// A node without a mesh joins one, or creates one if it was given no address to join.
+// A node without a mesh joins one, or creates one if it has no address to join or the bootstrap chooses it.
 Status Node::find_mesh(BrokerOptions& broker) {
     if (directory_->identity().mesh_id != kNoMesh) return {};
     broker.founds = config_.join.empty();
@@ -235,6 +261,8 @@ Status Node::find_mesh(BrokerOptions& broker) {
     if (!broker.founds) {
         JoinOptions join;
         join.members = config_.join;
+        join.bootstraps = config_.bootstrap_expect != 0;
+        join.keep_waiting = [this] { restart_if_address_changed(); };
         join.start_nonce = broker.start_nonce;
         NodeFacts facts{broker.node_name,    broker.advertised_address,
                         broker.peer_address, broker.stream_address,
@@ -244,7 +272,8 @@ Status Node::find_mesh(BrokerOptions& broker) {
         join.self = {broker.node_id, broker.starts << 32, MemberState::alive, std::move(facts)};
         auto answer = join_mesh(join, *peers_, clock_, is_stop_requested_);
         if (!answer.ok()) return answer.status();
-        broker.mesh_id = answer->mesh_id;
+        broker.founds = answer->mesh_id.empty();
+        if (!broker.founds) broker.mesh_id = answer->mesh_id;
         broker.known_members = std::move(answer->members);
     }
     log_info(broker.founds ? "founded" : "joined", {{"mesh", broker.mesh_id}});
@@ -297,12 +326,13 @@ void Node::create_loop() {
     hooks.stopping = [this] {
         is_stopping_ = true;
         log_info("stopping");
-        hooks_.stopping();
+        if (!wants_restart_) hooks_.stopping();
     };
     hooks.housekeeping = [this](Now now) { housekeeping(now); };
     hooks.look_at_disk = [this] {
         disk_free_bytes_ = free_bytes(File::open(config_.data_directory, O_RDONLY | O_DIRECTORY)).value_or(UINT64_MAX);
         certificates_.look_at_files();
+        restart_if_address_changed();
     };
     hooks.access_changed = [this] { quotas_.refresh(); };
     hooks.remark = [this](const Remark& remark) {
@@ -349,6 +379,7 @@ bool Node::run() {
 void Node::request_stop() {
     const std::lock_guard lock(loop_mutex_);
     is_stop_requested_.store(true);
+    wants_restart_ = false;
     if (loop_) loop_->request_stop();
 }
 
@@ -375,6 +406,7 @@ void Node::housekeeping(Now now) {
     const auto clients = clients_->statistics();
     auto peers = peers_->statistics();
     stream_->count(peers);
+    if (peers.messages_received > 0) has_peers_ = true;
     transport_limits_.update(clients, peers, now.monotonic_ms);
     quotas_.log_reached(now.monotonic_ms);
     journal_->recheck_problems();

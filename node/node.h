@@ -28,6 +28,7 @@
 namespace sedge::node {
 
 class LinkPort;
+class OwnHost;
 class ZmqPlainPort;
 
 // Called on the thread that runs the node, except for `fatal`.
@@ -68,6 +69,8 @@ class Node {
     bool run();
     // Any thread, at any time.
     void request_stop();
+    // True if the node has stopped by itself because its IP address has changed. The caller then makes a new Node.
+    bool wants_restart() const { return wants_restart_; }
     // Any thread, at any time. New connections get this certificate; false if that would turn TLS on or off.
     bool replace_tls(std::shared_ptr<const TlsContext> tls) { return tls_.replace(std::move(tls)); }
 
@@ -77,6 +80,8 @@ class Node {
 
   private:
     Status open_directory();
+    void choose_own_host();
+    void restart_if_address_changed();
     Status open_ports();
     Admission client_admission();
     Status open_listeners(std::size_t kafka_connections, std::size_t mqtt_sockets);
@@ -95,7 +100,7 @@ class Node {
     void report_segment_wait(Now now);
     void trim_if_quiet(std::uint64_t traffic_bytes, std::uint64_t now_ms);
 
-    const NodeConfig config_;
+    NodeConfig config_;  // constant once the ports are open
     const NodeHooks hooks_;
     WallClock clock_;
     Waker waker_;
@@ -108,6 +113,7 @@ class Node {
     TransportLimits transport_limits_;
     SegmentWait segment_wait_;
     std::unique_ptr<DataDirectory> directory_;  // its lock covers everything below
+    std::unique_ptr<OwnHost> own_host_;         // null if the options name the advertised host
     std::unique_ptr<Broker> broker_;
     std::unique_ptr<Journal> journal_;
     NetworkThread network_;
@@ -122,6 +128,8 @@ class Node {
     std::mutex loop_mutex_;                          // orders request_stop() with the creation of the loop
     std::unique_ptr<EventLoop> loop_;
     std::atomic<bool> is_stop_requested_{false};
+    std::atomic<bool> wants_restart_{false};
+    std::atomic<bool> has_peers_{false};
     std::atomic<std::uint64_t> disk_free_bytes_{UINT64_MAX};  // UINT64_MAX: unknown
     bool is_stopping_ = false;
     std::uint64_t next_trim_ms_ = 0;

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "node/core/startup/bootstrap.h"
 #include "node/core/startup/join_refusals.h"
 #include "node/core/peer/peer_envelope.h"
 #include "node/io/os/log.h"
@@ -13,31 +14,12 @@
 namespace sedge::node {
 namespace {
 
-SendPeer request_to(const JoinOptions& options, const HostPort& member) {
-    Buffer payload;
-    encode_join_request({options.self}, payload);
-    SendPeer request{NodeId{}, "tcp://" + to_string(port_above(member, kPeerPortDistance)), {}, {}};
-    encode_peer_envelope({kPeerVersion, {}, options.self.id, options.start_nonce, NodeId{}, PeerKind::join_request, payload}, request.header);
-    return request;
-}
+std::string peer_endpoint_of(const HostPort& member) { return "tcp://" + to_string(port_above(member, kPeerPortDistance)); }
 
 // It goes into the data directory, to stay.
 bool is_mesh_id(std::string_view text) {
     return text.size() == std::string_view(kNoMesh).size() && text != kNoMesh &&
            text.find_first_not_of("0123456789abcdef") == std::string_view::npos;
-}
-
-std::optional<JoinAnswer> answer_in(ZmqInbound& message, NodeId self) {
-    const auto envelope = message.frames() == 0 ? std::nullopt : decode_peer_envelope(message.bytes(0));
-    if (!envelope || envelope->kind != PeerKind::join_answer || envelope->to != self) return std::nullopt;
-    auto answer = decode_join_answer(envelope->payload);
-    if (answer && answer->refused.empty() && !is_mesh_id(answer->mesh_id)) return std::nullopt;
-    return answer;
-}
-
-bool is_join_request(ZmqInbound& message) {
-    const auto envelope = message.frames() == 0 ? std::nullopt : decode_peer_envelope(message.bytes(0));
-    return envelope && envelope->kind == PeerKind::join_request;
 }
 
 std::string listed(const std::vector<HostPort>& members) {
@@ -46,36 +28,104 @@ std::string listed(const std::vector<HostPort>& members) {
     return out;
 }
 
+// The messages of a node without a mesh.
+class Joiner {
+  public:
+    Joiner(const JoinOptions& options, PeerTransport& peers) : options_(options), peers_(peers), refusals_(options.accept_refusal_after_ms) {
+        for (const HostPort& each : options.members) addresses_.push_back(peer_endpoint_of(each));
+        if (options.bootstraps) bootstrap_.emplace(addresses_, options.self.facts.peer_address, options.start_nonce);
+    }
+
+    // Most of a bootstrap list has no mesh to offer, so then all are asked at once.
+    void ask(std::uint64_t now_ms) {
+        Buffer request;
+        encode_join_request({options_.self}, request);
+        for (std::size_t i = 0; i < addresses_.size(); ++i)
+            if (bootstrap_ || i == asked_ % addresses_.size()) send(addresses_[i], PeerKind::join_request, join_nonce(), request, now_ms);
+        if (asked_++ == 0 || !bootstrap_) return;
+        for (const Bootstrap::Outgoing& each : bootstrap_->probes()) send_probe(each, now_ms);
+    }
+
+    // The final answer, if this message brings one.
+    std::optional<JoinAnswer> take(const PeerEnvelope& envelope, std::uint64_t now_ms) {
+        others_wait_ = others_wait_ || envelope.kind == PeerKind::join_request;
+        if (envelope.kind == PeerKind::bootstrap_probe && bootstrap_) {
+            const auto probe = decode_bootstrap_probe(envelope.payload);
+            if (const auto response = probe ? bootstrap_->on_message(envelope.from_nonce, *probe) : std::nullopt) send_probe(*response, now_ms);
+            if (bootstrap_->may_create_mesh()) return JoinAnswer{};
+        }
+        if (envelope.kind != PeerKind::join_answer || envelope.to != options_.self.id) return std::nullopt;
+        auto answer = decode_join_answer(envelope.payload);
+        if (!answer) return std::nullopt;
+        const bool is_current = !bootstrap_ || envelope.asked_by == join_nonce();
+        const bool is_final = answer->refused.empty() ? is_current && is_mesh_id(answer->mesh_id) : refusals_.is_final(now_ms);
+        return is_final ? answer : std::nullopt;
+    }
+
+    // Empty unless a member refuses this node's keys.
+    std::string key_mismatch() const {
+        const auto refusing = peers_.refusing_peers();
+        return refusing.empty() ? "" : key_mismatch_text(refusing.front().address, refusing.front().refusal);
+    }
+
+    // Another member may still take this node's keys, so each is asked twice first.
+    bool is_locked_out() const { return asked_ > 2 * addresses_.size() && peers_.statistics().connected == 0 && !key_mismatch().empty(); }
+
+    std::string hint() const {
+        if (std::string mismatch = key_mismatch(); !mismatch.empty()) return mismatch;
+        if (bootstrap_) return bootstrap_->obstacle();
+        if (others_wait_) return "others only wait to join, too: if there is no mesh yet, start one of them without --join, or all with --bootstrap-expect";
+        return "is one of them running, is that the port of its --listen, and does it reach " + options_.self.facts.peer_address + "?";
+    }
+
+  private:
+    std::uint64_t join_nonce() const { return bootstrap_ ? bootstrap_->join_nonce() : options_.start_nonce; }
+
+    void send(const std::string& address, PeerKind kind, std::uint64_t nonce, ByteView payload, std::uint64_t now_ms) {
+        SendPeer message{NodeId{}, address, {}, {}};
+        encode_peer_envelope({kPeerVersion, {}, options_.self.id, nonce, NodeId{}, kind, payload}, message.header);
+        peers_.send(std::move(message), now_ms);
+    }
+
+    void send_probe(const Bootstrap::Outgoing& outgoing, std::uint64_t now_ms) {
+        Buffer payload;
+        encode_bootstrap_probe(outgoing.probe, payload);
+        send(outgoing.address, PeerKind::bootstrap_probe, options_.start_nonce, payload, now_ms);
+    }
+
+    const JoinOptions& options_;
+    PeerTransport& peers_;
+    JoinRefusals refusals_;
+    std::vector<std::string> addresses_;
+    std::optional<Bootstrap> bootstrap_;
+    std::size_t asked_ = 0;
+    bool others_wait_ = false;  // another node has asked this one to let it in
+};
+
 }  // namespace
 
 Result<JoinAnswer> join_mesh(const JoinOptions& options, PeerTransport& peers, WallClock& clock, const std::atomic<bool>& stop) {
     log_info("joining", {{"members", listed(options.members)}, {"answers_to", options.self.facts.peer_address}});
     ZmqInbound message;
-    std::size_t next = 0;
-    bool others_wait = false;  // somebody asks this node to let it in
+    Joiner joiner(options, peers);
     std::uint64_t ask_ms = 0, tell_ms = clock.now().monotonic_ms + options.tell_every_ms;
-    JoinRefusals refusals(options.accept_refusal_after_ms);
     while (true) {
         const std::uint64_t now_ms = clock.now().monotonic_ms;
         if (now_ms >= ask_ms) {
-            peers.send(request_to(options, options.members[next++ % options.members.size()]), now_ms);
+            options.keep_waiting();
+            joiner.ask(now_ms);
             ask_ms = now_ms + options.ask_again_ms;
         }
         if (now_ms >= tell_ms) {
             tell_ms = now_ms + options.tell_every_ms;
-            log_warning("still_joining", {{"members", listed(options.members)},
-                                          {"hint", others_wait ? "others only wait to join, too: if there is no mesh yet, start one of them without --join" :
-                                                                 "is one of them running, is that the port of its --listen, and does it reach " +
-                                                                     options.self.facts.peer_address + "?"}});
+            log_warning("still_joining", {{"members", listed(options.members)}, {"hint", joiner.hint()}});
         }
         peers.watch_links(now_ms, [](NodeId) {});
-        // Another member may still take this node's keys, so each is asked twice first.
-        if (const auto refusing = peers.refusing_peers(); !refusing.empty() && next > 2 * options.members.size() && peers.statistics().connected == 0)
-            return Status{ErrorCode::invalid_config, "cannot join: " + key_mismatch_text(refusing.front().address, refusing.front().refusal)};
+        if (joiner.is_locked_out()) return Status{ErrorCode::invalid_config, "cannot join: " + joiner.key_mismatch()};
         while (peers.receive(message)) {
-            others_wait = others_wait || is_join_request(message);
-            auto answer = answer_in(message, options.self.id);
-            if (!answer || (!answer->refused.empty() && !refusals.is_final(now_ms))) continue;
+            const auto envelope = message.frames() == 0 ? std::nullopt : decode_peer_envelope(message.bytes(0));
+            auto answer = envelope ? joiner.take(*envelope, now_ms) : std::nullopt;
+            if (!answer) continue;
             if (!answer->refused.empty()) return Status{ErrorCode::invalid_config, "the mesh refuses this node: " + answer->refused};
             return std::move(*answer);
         }

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <atomic>
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -20,10 +21,12 @@ struct JoinOptions {
     std::uint64_t tell_every_ms = 5'000;  // a line of log while nobody answers
     // A refusal before that is asked about again: a node that has died, whose place this one takes, counts as alive for another moment.
     std::uint64_t accept_refusal_after_ms = 3'000;
+    bool bootstraps = false;                    // `members` create a mesh if none of them has one
+    std::function<void()> keep_waiting = [] {};  // called with each request
 };
 
 // Returns once a member has answered. invalid_config: it refused, with its reason, or the members' keys differ from this node's.
-// shutting_down: `stop` became true.
+// shutting_down: `stop` became true. An answer without a mesh id means that this node must create the mesh (bootstrap.h).
 Result<JoinAnswer> join_mesh(const JoinOptions& options, PeerTransport& peers, WallClock& clock, const std::atomic<bool>& stop);
 
 }  // namespace sedge::node

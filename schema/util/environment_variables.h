@@ -24,6 +24,8 @@ inline constexpr auto kDaemonVariables = std::to_array<std::string_view>({
     "SEDGE_HTTP_LISTEN",
     "SEDGE_HTTP",
     "SEDGE_JOIN",
+    "SEDGE_BOOTSTRAP_EXPECT",
+    "SEDGE_LOOPBACK",
     "SEDGE_NAME",
     "SEDGE_LABELS",
     "SEDGE_MESH_SECRET",

@@ -174,6 +174,8 @@ std::string in_force(const Invocation& invocation, const std::map<std::string_vi
         if (origin != origins.end()) line += "  # " + printable(origin->second);
         out += line + "\n";
     }
+    if (invocation.config.needs_own_host())
+        out += "# where the name does not resolve, the node advertises its IP address instead\n";
     return out + show_zmq_entries(invocation.config) + show_mqtt_rules(invocation.config);
 }
 

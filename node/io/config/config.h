@@ -28,6 +28,7 @@ struct NodeConfig {
     std::optional<HostPort> stream_listen;  // the peer address's host, listen's port + 2
     std::optional<HostPort> http_listen;    // port + 79
     std::string ipc_listen;                 // the path of a unix socket for clients; empty: none
+    bool loopback = true;  // clients and HTTP are also served on 127.0.0.1
     bool http = true;
     gateway::HttpPolicy http_policy;  // as configured; see http_policy_of()
     KafkaOptions kafka;
@@ -37,7 +38,9 @@ struct NodeConfig {
     std::optional<HostPort> advertise;         // what others are told; default: where the node listens
     std::optional<HostPort> advertise_peer;    // what other nodes are told; default: see advertised_peer()
     std::optional<HostPort> advertise_stream;  // default: see advertised_stream()
+    std::string own_address;  // found at the start, see OwnHost
     std::vector<HostPort> join;
+    std::size_t bootstrap_expect = 0;
     std::string name;  // default: the host's name
     std::vector<std::pair<std::string, std::string>> labels;
     LogLevel log_level = LogLevel::info;
@@ -56,8 +59,10 @@ struct NodeConfig {
     HostPort http_address() const;
     HostPort peer_address() const;
     HostPort stream_address() const;
+    // True if the options leave open which host is advertised.
+    bool needs_own_host() const;
     // What clients are told, if the node listens for them there. An address that means "every" is none to connect to:
-    // then its host is the node's name.
+    // then its host is `own_address`, or else the node's name.
     HostPort advertised(HostPort listening) const;
     // What other nodes are told, given the bound addresses: `advertise_peer`, or else the advertised host. A peer port
     // that is one above the client port is advertised as one above the advertised port, so that a mapped range of ports

@@ -11,8 +11,10 @@
 #include "node/core/membership/gossip_message.h"
 #include "node/io/config/http_options.h"
 #include "node/io/config/security_options.h"
+#include "node/io/net/interfaces.h"
 #include "node/io/os/segment_size.h"
 #include "schema/util/closest_name.h"
+#include "schema/util/default_port.h"
 #include "schema/util/ipc_address.h"
 #include "schema/limits.h"
 #include "schema/util/printable.h"
@@ -194,6 +196,13 @@ Status set_data(NodeConfig& config, std::string_view value) {
     return {};
 }
 
+// A bare word is more likely a mistake than this machine's name, so only an address may lack its port.
+Status set_listen(NodeConfig& config, std::string_view value) {
+    const auto address = parse_host_port(with_default_port(value));
+    const bool is_address = address.ok() && (is_wildcard(*address) || is_ip_address(address->host));
+    return set_address<&NodeConfig::listen>(config, is_address ? to_string(*address) : std::string(value));
+}
+
 Status set_ipc_listen(NodeConfig& config, std::string_view value) {
     if (is_ipc_address(value)) value.remove_prefix(kIpcScheme.size());
     if (const std::string problem = value.empty() ? "" : ipc_path_problem(value); !problem.empty())
@@ -208,7 +217,7 @@ Status set_name(NodeConfig& config, std::string_view value) {
 }
 
 Status add_join(NodeConfig& config, std::string_view value) {
-    auto address = parse_host_port(value);
+    auto address = parse_host_port(with_default_port(value));
     if (!address.ok()) return address.status();
     // Peers are one port above.
     if (address->port == 0 || address->port == std::numeric_limits<std::uint16_t>::max())
@@ -311,7 +320,10 @@ const std::array kOptions{
                  "the directory that holds everything the node must remember (default: /var/lib/sedge)", set_data,
                  [](const N& c) { return in_quotes(c.data_directory); }},
     ConfigOption{"listen", "--listen", Kind::one, "HOST:PORT", "where clients connect (default: 127.0.0.1:7701)",
-                 set_address<&N::listen>, [](const N& c) { return in_quotes(to_string(c.listen)); }},
+                 set_listen, [](const N& c) { return in_quotes(to_string(c.listen)); }},
+    ConfigOption{"loopback", "--loopback", Kind::one, "true|false",
+                 "whether a node that listens on a network address also serves clients and HTTP on 127.0.0.1",
+                 set_flag<&N::loopback>, show_flag<&N::loopback>},
     ConfigOption{"ipc_listen", "--ipc-listen", Kind::one, "PATH",
                  "a unix socket for clients on this machine, who use ipc://PATH (default: none)", set_ipc_listen,
                  [](const N& c) { return in_quotes(c.ipc_listen); }},
@@ -384,6 +396,9 @@ const std::array kOptions{
     ConfigOption{"join", "--join", Kind::list, "HOST:PORT",
                  "a member of the mesh to join, where its clients connect (repeatable)", add_join, show_join,
                  [](N& c) { c.join.clear(); }},
+    ConfigOption{"bootstrap_expect", "--bootstrap-expect", Kind::one, "N",
+                 "the number of nodes in --join, which create a mesh once all of them run without one; 0: only join",
+                 set_number<&N::bootstrap_expect, 0, limits::kMaxNodes>, show_number<&N::bootstrap_expect>},
     ConfigOption{"name", "--name", Kind::one, "NAME", "the node's name (default: the host's; fixed once it has a mesh)",
                  set_name, [](const N& c) { return in_quotes(c.name); }},
     ConfigOption{"labels", "--label", Kind::list, "KEY=VALUE",
@@ -527,43 +542,11 @@ const std::array kOptions{
                  show_budget_ms<&B::retention_check_interval_ms>},
 };
 
-bool is_wildcard(const HostPort& address) {
-    return address.host == "*" || address.host == "0.0.0.0" || address.host == "::";
-}
-
 bool collide(const HostPort& a, const HostPort& b) {
     return a.port == b.port && a.port != 0 && (a.host == b.host || is_wildcard(a) || is_wildcard(b));
 }
 
 }  // namespace
-
-HostPort NodeConfig::http_address() const { return http_listen.value_or(port_above(listen, kHttpPortDistance)); }
-HostPort NodeConfig::peer_address() const { return peer_listen.value_or(port_above(listen, kPeerPortDistance)); }
-HostPort NodeConfig::stream_address() const {
-    return stream_listen.value_or(HostPort{peer_address().host, port_above(listen, kStreamPortDistance).port});
-}
-HostPort NodeConfig::advertised(HostPort listening) const {
-    HostPort address = advertise.value_or(std::move(listening));
-    if (is_wildcard(address)) address.host = name;
-    return address;
-}
-HostPort NodeConfig::advertised_peer(const HostPort& clients, const HostPort& peers) const {
-    HostPort address = advertise_peer.value_or(HostPort{advertised(peers).host, peers.port});
-    if (is_wildcard(address)) address.host = name;
-    const bool follows_client_port = !advertise_peer && advertise && peers.port == clients.port + kPeerPortDistance;
-    if (follows_client_port) address.port = port_above(*advertise, kPeerPortDistance).port;
-    if (address.port == 0) address.port = peers.port;
-    return address;
-}
-
-HostPort NodeConfig::advertised_stream(const HostPort& told_peer, const HostPort& peers, const HostPort& stream) const {
-    const bool is_mapped = advertise || advertise_peer;
-    HostPort address = advertise_stream.value_or(HostPort{is_mapped ? told_peer.host : stream.host, 0});
-    if (is_wildcard(address)) address.host = told_peer.host;
-    if (!advertise_stream && stream.port == peers.port + 1) address.port = port_above(told_peer, 1).port;
-    if (address.port == 0) address.port = stream.port;
-    return address;
-}
 
 std::span<const ConfigOption> config_options() {
     static const std::vector<ConfigOption> all = with_mqtt_options(kOptions);
@@ -588,6 +571,11 @@ std::optional<ConfigConflict> find_conflict(const NodeConfig& config) {
     if (config.broker.max_reply_bytes_per_connection > config.broker.max_reply_bytes)
         return ConfigConflict{{"max_reply_bytes_per_connection", "max_reply_bytes"},
                               "the first must not be more than the second"};
+    const auto is_repeated = [&](const HostPort& each) { return std::ranges::count(config.join, each) > 1; };
+    if (config.bootstrap_expect != 0 && (config.bootstrap_expect != std::max<std::size_t>(config.join.size(), 1) ||
+                                         std::ranges::any_of(config.join, is_repeated)))
+        return ConfigConflict{{"bootstrap_expect", "join"},
+                              "join must list exactly that many different nodes; give every node the same list"};
     constexpr const char* kOwnPorts = "each needs a port of its own";
     if (collide(config.peer_address(), config.listen)) return ConfigConflict{{"peer_listen", "listen"}, kOwnPorts};
     if (config.http && collide(config.http_address(), config.listen))

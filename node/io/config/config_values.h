@@ -21,6 +21,7 @@ struct HostPort {
 
 // "127.0.0.1:7701", "[::1]:7701", "*:7701" (every address). invalid_config otherwise.
 Result<HostPort> parse_host_port(std::string_view text);
+inline bool is_wildcard(const HostPort& address) { return address.host == "*" || address.host == "0.0.0.0" || address.host == "::"; }
 // With brackets around an IPv6 address.
 std::string to_string(const HostPort& address);
 

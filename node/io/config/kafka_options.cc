@@ -12,10 +12,6 @@ namespace {
 // The Kafka address, and the three labels that every node reserves for itself.
 constexpr std::size_t kOwnLabelsWithKafka = 4;
 
-bool means_every_address(const HostPort& address) {
-    return address.host == "*" || address.host == "0.0.0.0" || address.host == "::";
-}
-
 bool names_this_machine(const HostPort& address) {
     return address.host == "localhost" || address.host == "::1" || address.host.starts_with("127.");
 }
@@ -58,7 +54,7 @@ Status check_kafka_options(const NodeConfig& config) {
         const bool is_configured = kafka.advertise || kafka.is_proxy;
         return is_configured ? invalid_config("--kafka-advertise and --kafka-proxy need --kafka-listen") : Status{};
     }
-    if (kafka.advertise && (means_every_address(*kafka.advertise) || kafka.advertise->port == 0)) {
+    if (kafka.advertise && (is_wildcard(*kafka.advertise) || kafka.advertise->port == 0)) {
         return invalid_config("--kafka-advertise must be an address that clients can connect to, such as edge1:9092");
     }
     if (to_string(advertised_kafka(config, {kafka.listen->host, UINT16_MAX})).size() > gossip_limits::kMaxTextBytes) {
@@ -79,9 +75,13 @@ Status check_kafka_options(const NodeConfig& config) {
 
 HostPort advertised_kafka(const NodeConfig& config, const HostPort& listening) {
     if (config.kafka.advertise) return *config.kafka.advertise;
-    if (!means_every_address(listening)) return listening;
+    if (!is_wildcard(listening)) return listening;
     const HostPort native = config.advertised(config.listen);
-    return {names_this_machine(native) ? config.name : native.host, listening.port};
+    // Kafka's clients have no other address to fall back on. They may verify the name, and a single node does not
+    // follow changes of its IP address.
+    const bool keeps_name =
+        native.host == config.own_address && (config.tls ? config.tls->covers_host(config.name) : config.join.empty());
+    return {keeps_name || names_this_machine(native) ? config.name : native.host, listening.port};
 }
 
 }  // namespace sedge::node

@@ -35,6 +35,7 @@ Result<StreamListener::Handle> HttpListener::open(const ListenerSurroundings& su
     const Status status =
         listener->bind("http", surroundings.config.http_address(), kHttpBacklog, "for HTTP; see --http-listen");
     if (!status.ok()) return status;
+    if (surroundings.config.loopback) listener->bind_loopback(kHttpBacklog);
     listener->thread().call([listener] { listener->start_accepting(); });
     return handle;
 }

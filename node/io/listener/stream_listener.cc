@@ -48,6 +48,11 @@ Status StreamListener::bind(const char* name, const HostPort& address, int backl
     return {};
 }
 
+void StreamListener::bind_loopback(int backlog) {
+    if (auto local = Listener::open_loopback(bound_.back().socket.address(), backlog))
+        bound_.push_back({bound_.back().name, std::move(*local)});
+}
+
 const HostPort* StreamListener::address_of_socket(std::string_view name) const {
     const auto found = std::ranges::find_if(bound_, [name](const Bound& each) { return each.name == name; });
     return found == bound_.end() ? nullptr : &found->socket.address();

@@ -73,6 +73,8 @@ class StreamListener {
 
     // Clients wait until start_accepting(). `hint` ends the message of a failure.
     Status bind(const char* name, const HostPort& address, int backlog, std::string_view hint);
+    // Also serves the port of the last bind() on 127.0.0.1, if it can.
+    void bind_loopback(int backlog);
     // True if other machines reach one of the sockets.
     bool is_exposed() const;
     // On the event loop's thread. It adds the listener's notes to health, and starts what has not started yet.

@@ -12,6 +12,8 @@
 #include <memory>
 #include <utility>
 
+#include "node/io/os/log.h"
+
 namespace sedge::node {
 namespace {
 
@@ -68,6 +70,15 @@ Result<Listener> Listener::open(const HostPort& address, int backlog) {
         return on_v4;
     }
     return cannot_listen(address, reason_of(error));
+}
+
+// A node on 127.0.0.2 shares its machine with others, one of which may want 127.0.0.1 later. Debian maps a machine's name to 127.0.1.1.
+std::optional<Listener> Listener::open_loopback(const HostPort& bound, int backlog) {
+    if (is_wildcard(bound) || bound.host.starts_with("127.") || bound.host == "localhost") return std::nullopt;
+    auto listener = open({"127.0.0.1", bound.port}, backlog);
+    if (listener.ok()) return std::move(listener).value();
+    log_info("loopback_not_served", {{"reason", listener.status().message}});
+    return std::nullopt;
 }
 
 Listener::Listener(Listener&& other) noexcept : fd_(std::exchange(other.fd_, -1)), address_(std::move(other.address_)) {}

@@ -1,6 +1,7 @@
 // A listening TCP socket, made by us so that a taken port is one clear line, and so that new connections can be held off.
 #pragma once
 
+#include <optional>
 #include <string>
 
 #include "node/io/config/config_values.h"
@@ -12,6 +13,8 @@ class Listener {
   public:
     // Host "*" means every address, IPv4 and IPv6. invalid_config with one line that says what to do if it cannot be had.
     static Result<Listener> open(const HostPort& address, int backlog);
+    // The port of `bound` on 127.0.0.1. nullopt if `bound` is a wildcard or loopback, or if the port is taken, which is logged.
+    static std::optional<Listener> open_loopback(const HostPort& bound, int backlog);
     Listener(Listener&& other) noexcept;
     Listener& operator=(Listener&&) = delete;
     ~Listener();

@@ -62,6 +62,8 @@ ClientListener::ClientListener(NetworkThread& network, const ClientListenerOptio
               with_handler(options.admission, zap_)) {
     router_.socket().set(zmq::sockopt::router_mandatory, true);
     router_.listen(std::move(listener));
+    if (!options.serves_loopback) return;
+    if (auto local = Listener::open_loopback(address_, kClientBacklog)) router_.listen(std::move(*local));
 }
 
 Status ClientListener::listen_on_ipc(const std::string& path) {

@@ -19,7 +19,8 @@ namespace sedge::node {
 
 struct ClientListenerOptions {
     HostPort listen;
-    std::string ipc_path;  // a unix socket beside the TCP port; empty: none
+    bool serves_loopback = false;  // see Listener::open_loopback()
+    std::string ipc_path;          // a unix socket beside the TCP port; empty: none
     std::size_t max_connections = 1024;
     ReplyLedger::Limits replies;
     // Three round trips of a slow line whose queue is full. A full port evicts stalled handshakes much sooner.
