@@ -10,6 +10,7 @@
 
 #include "node/io/config/config.h"
 #include "node/io/config/config_environment.h"
+#include "node/io/http/health_probe.h"
 #include "node/io/new_identity.h"
 #include "node/io/os/allocator.h"
 #include "node/io/os/line_writer.h"
@@ -103,6 +104,11 @@ int run(const std::vector<std::string>& arguments) {
         const auto done = give_new_identity(invocation.config.data_directory, invocation.new_mesh_id);
         invocation.output = done.ok() ? *done : "sedged: " + done.status().message + "\n";
         invocation.exit_status = done.ok() ? 0 : kFailure;
+    }
+    if (invocation.action == Invocation::Action::probe) {
+        const Status status = probe_health(invocation.config);
+        invocation.output = status.ok() ? "serving\n" : "sedged: " + status.message + "\n";
+        invocation.exit_status = status.ok() ? 0 : kFailure;
     }
     if (invocation.action != Invocation::Action::run) {
         std::fputs(invocation.output.c_str(), invocation.exit_status == 0 ? stdout : stderr);

@@ -41,6 +41,7 @@ struct CommandLine {
     std::map<std::string_view, std::vector<std::string>> values;
     std::string config_file;
     bool check = false;
+    bool probe = false;
     std::optional<std::string> new_identity;
 };
 
@@ -65,6 +66,7 @@ void declare_options(CLI::App& app, CommandLine& line) {
         if (option.option == "--join") added->delimiter(',');  // a label's value may have commas
     }
     app.add_flag("--check", line.check, "validate, print what is in force, and end");
+    app.add_flag("--probe", line.probe);
     app.add_option_function<std::string>("--new-identity", [&line](const std::string& id) { line.new_identity = id; })
         ->expected(0, 1);
     app.set_version_flag("--version", std::string(BrokerOptions{}.software));
@@ -77,7 +79,7 @@ std::string unknown_word(const std::vector<std::string>& words) {
     const auto option =
         std::find_if(words.begin(), words.end(), [](const std::string& word) { return word.starts_with('-'); });
     if (option == words.end()) return "what is '" + words.front() + "'? Options begin with --";
-    std::vector<std::string_view> known{"--config", "--check", "--new-identity", "--help", "--version"};
+    std::vector<std::string_view> known{"--config", "--check", "--probe", "--new-identity", "--help", "--version"};
     for (const auto& each : config_options()) known.push_back(each.option);
     const std::string name = option->substr(0, option->find('='));
     const auto meant = closest_name(name, known);
@@ -209,6 +211,7 @@ Invocation read_invocation(const std::vector<std::string>& arguments, const Envi
         invocation.action = Invocation::Action::new_identity;
         invocation.new_mesh_id = *line.new_identity;
     }
+    if (line.probe) invocation.action = Invocation::Action::probe;
     invocation.config.name = host_name();
     invocation.config_file = choose_file(line, environment);
     ConfigFile file;
