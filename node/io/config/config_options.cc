@@ -11,7 +11,6 @@
 #include "node/core/membership/gossip_message.h"
 #include "node/io/config/http_options.h"
 #include "node/io/config/security_options.h"
-#include "node/io/net/interfaces.h"
 #include "node/io/os/segment_size.h"
 #include "schema/util/closest_name.h"
 #include "schema/util/default_port.h"
@@ -198,9 +197,9 @@ Status set_data(NodeConfig& config, std::string_view value) {
 
 // A bare word is more likely a mistake than this machine's name, so only an address may lack its port.
 Status set_listen(NodeConfig& config, std::string_view value) {
-    const auto address = parse_host_port(with_default_port(value));
-    const bool is_address = address.ok() && (is_wildcard(*address) || is_ip_address(address->host));
-    return set_address<&NodeConfig::listen>(config, is_address ? to_string(*address) : std::string(value));
+    const bool is_word = value.find(':') == std::string_view::npos &&
+                         value.find_first_not_of("0123456789.*") != std::string_view::npos;
+    return set_address<&NodeConfig::listen>(config, is_word ? std::string(value) : with_default_port(value));
 }
 
 Status set_ipc_listen(NodeConfig& config, std::string_view value) {
