@@ -5,6 +5,7 @@
 
 #include "client/consumer.h"
 #include "client/producer.h"
+#include "tests/unit/client/dropping_port.h"
 #include "tests/unit/client/fake_broker.h"
 
 namespace sedge {
@@ -109,7 +110,8 @@ TEST_CASE("a leader that dies under load costs nothing", "[direct]") {
 
 TEST_CASE("an address that cannot be reached from here changes nothing", "[direct]") {
     Three mesh;
-    const std::string address = GENERATE("tcp://127.0.0.1:1", "tcp://192.0.2.1:7701", "nonsense");
+    const test::DroppingPort silent;
+    const std::string address = std::vector<std::string>{"tcp://127.0.0.1:1", silent.endpoint(), "nonsense"}[GENERATE(0U, 1U, 2U)];
     mesh.given.describe_node("b", [&](NodeInfo& node) { node.address = address; });
     Sending sending(mesh.connect());
     for (int i = 0; i < 20; ++i) {
