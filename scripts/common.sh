@@ -49,6 +49,20 @@ build() {
     }
 }
 
+# configure_programs PRESET: needs none of the tests' packages. A build directory that has the tests keeps them.
+configure_programs() {
+    local dir="$root/build/$1" tests=OFF
+    [ "$1" != release ] || dir="$root/build"
+    [ ! -f "$dir/tests/CTestTestfile.cmake" ] || tests=ON
+    configure "$1" "-DSEDGE_TESTS=$tests"
+}
+
+# debian_sources deb|deb-src: a sources.list of the Debian mirrors that this machine's apt uses.
+debian_sources() {
+    apt-get indextargets --format "$1 \$(REPO_URI) \$(RELEASE) main" 'Origin: Debian' 'Component: main' | sort -u | grep . ||
+        die "apt knows no mirror of Debian: run apt-get update"
+}
+
 # To a person at a terminal, how far ninja is: "[12/70]".
 show_progress() {
     local line
