@@ -1,6 +1,6 @@
 # Debian's catch2 package has its main() only for the machine that builds.
 set(catch_main Catch2::Catch2WithMain)
-if(CMAKE_CROSSCOMPILING)
+if(CMAKE_CROSSCOMPILING AND Catch2_VERSION VERSION_LESS 3)
     set(catch_main catch_main)
     add_library(catch_main STATIC catch_main.cc)
     target_compile_options(catch_main PRIVATE -O0)
@@ -22,7 +22,7 @@ function(sedge_unit_tests part)
         get_filename_component(name ${source} NAME_WE)
         string(REGEX REPLACE "_test$" "" name ${name})
         # With -#, Catch2 tags each test with the name of its file. Tests with the tag [.] are tools, and run only on request.
-        add_test(NAME unit.${part}.${name} COMMAND unit_${part} "-#" "[#${name}_test]~[.]" --warn NoTests)
+        add_test(NAME unit.${part}.${name} COMMAND unit_${part} "-#" "[#${name}_test]~[.]" ${fail_without_tests})
         set_tests_properties(unit.${part}.${name} PROPERTIES TIMEOUT 600 LABELS "unit")
     endforeach()
 endfunction()
