@@ -37,7 +37,7 @@ GOALS = {
     "P5": Goal(0.8, 1.5),
     "P6 killed": Goal(0.5, 0.15, True, " s"),
     "P6 silent": Goal(1.5, 0.75, True, " s"),
-    "P7 idle": Goal(14, 10, True, " MB"),
+    "P7 idle": Goal(14, 8, True, " MB"),
     "P7 load": Goal(64, 48, True, " MB"),
     "P8": Goal(1, 0.1, True, " s"),
     "P9": Goal(1.2, 1.05, True),
@@ -61,4 +61,5 @@ GOALS = {
     "P15 os": Goal(None, 1.05, True),
     "P16": Goal(0.4, 0.8),
     "P16 replicas": Goal(None, 0.8),
+    "P20": Goal(20, 12, True, " MB"),
 }

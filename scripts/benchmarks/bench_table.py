@@ -169,6 +169,12 @@ class Bench:
         self.add("P7 idle", "resident memory, idle", f"{idle:.1f} MB", "", "", idle)
         self.add("P7 load", "anonymous memory at most, under four full loads, in turn and at once", f"{full:.1f} MB", "", "", full)
 
+    def p20(self):
+        with tempfile.NamedTemporaryFile(dir=self.directory) as stripped:
+            subprocess.run(["strip", "-o", stripped.name, self.programs / "sedged"], check=True)
+            size = os.path.getsize(stripped.name) / 2**20
+        self.add("P20", "size of sedged, stripped", f"{size:.1f} MB", "", "", size)
+
     def p8(self):
         log = self.size * LOG_PER_SIZE
         with tempfile.TemporaryDirectory(prefix="sedge-bench-", dir=self.directory, ignore_cleanup_errors=True) as folder:
@@ -290,7 +296,7 @@ def main():
     options = parser.parse_args()
     bench = Bench(options)
     rows = {"P1": bench.p1, "P2": bench.p2, "P3": bench.p3, "P4": bench.p4, "P5": bench.p5, "P6": bench.p6, "P7": bench.p7, "P8": bench.p8, "P9": bench.p9, "P10": bench.p10,
-            "P11": bench.p11, "P12": bench.p12, "P13": bench.p13, "P14": bench.p14, "P15": bench.p15, "P16": bench.p16}
+            "P11": bench.p11, "P12": bench.p12, "P13": bench.p13, "P14": bench.p14, "P15": bench.p15, "P16": bench.p16, "P20": bench.p20}
     wanted = [name.strip().upper() for name in options.only.split(",") if name.strip()] or list(rows)
     unknown = [name for name in wanted if name not in rows]
     if unknown:

@@ -18,36 +18,36 @@ x-node: &node
   ulimits:
     nofile: 32768
 
+x-mesh: &mesh
+  SEDGE_JOIN: sedge1,sedge2,sedge3
+  SEDGE_BOOTSTRAP_EXPECT: "3"
+  SEDGE_HTTP_API: open
+
 services:
   sedge1:
     <<: *node
     environment:
+      <<: *mesh
       SEDGE_NAME: sedge1
       SEDGE_ADVERTISE: sedge1:7701
-      SEDGE_HTTP_API: open
-      # This node creates the mesh. Once the mesh runs, enable the next line, so that the node joins it again if its
-      # volume is lost.
-      # SEDGE_JOIN: sedge2:7701,sedge3:7701
     volumes: ["sedge1:/var/lib/sedge"]
     ports: ["127.0.0.1:7701:7701", "127.0.0.1:7780:7780"]
 
   sedge2:
     <<: *node
     environment:
+      <<: *mesh
       SEDGE_NAME: sedge2
       SEDGE_ADVERTISE: sedge2:7701
-      SEDGE_HTTP_API: open
-      SEDGE_JOIN: sedge1:7701,sedge3:7701
     volumes: ["sedge2:/var/lib/sedge"]
     ports: ["127.0.0.1:7801:7701", "127.0.0.1:7880:7780"]
 
   sedge3:
     <<: *node
     environment:
+      <<: *mesh
       SEDGE_NAME: sedge3
       SEDGE_ADVERTISE: sedge3:7701
-      SEDGE_HTTP_API: open
-      SEDGE_JOIN: sedge1:7701,sedge2:7701
     volumes: ["sedge3:/var/lib/sedge"]
     ports: ["127.0.0.1:7901:7701", "127.0.0.1:7980:7780"]
 

@@ -3,20 +3,29 @@
 import os
 import random
 import subprocess
+from functools import partial
 from pathlib import Path
 
 import pytest
+import zmq
 
-from harness import FollowingLoad, Mesh, Sedge, wait_until
+from harness import FollowingLoad, Keys, Mesh, Sedge, wait_until
 from harness.node import BIN, PATIENCE_S
+from harness.plain import Sockets, configure, free_endpoint
+from http_client import Api, Certificates
+from kafka_support import kcat, with_kafka
+from mqtt_support import Device, with_mqtt
 
 ARCHITECTURE = os.environ["SEDGE_ARM"]
-EMULATOR = {"arm64": "qemu-aarch64", "armhf": "qemu-arm"}[ARCHITECTURE]
-ARM_BIN = Path(__file__).resolve().parents[2] / "build" / ARCHITECTURE / "bin"
+EMULATORS = {"arm64": "qemu-aarch64", "armhf": "qemu-arm"}
 
 
-def on_arm(node):
-    node.prefix, node.program = [EMULATOR], ARM_BIN / "sedged"
+def program_for(architecture, name):
+    return Path(__file__).resolve().parents[2] / "build" / architecture / "static/bin" / name
+
+
+def on_arm(node, architecture=ARCHITECTURE):
+    node.prefix, node.program = [EMULATORS[architecture]], program_for(architecture, "sedged")
     return node
 
 
@@ -53,8 +62,11 @@ def write_some(node, lines, rng):
 @pytest.mark.parametrize("ending", ["stop", "kill"])
 def test_a_data_directory_goes_to_arm_and_back(new_node, ending):
     node = new_node(options=["--segment-bytes", "8MB"])
-    lines, rng = [], random.Random(1)
-    for place in [on_this_machine, on_arm, on_this_machine, on_arm, on_this_machine]:
+    lines, table, rng = [], [], random.Random(1)
+    others = [
+        partial(on_arm, architecture=each) for each in os.environ["SEDGE_ALL_ARM"].split() if each != ARCHITECTURE
+    ]
+    for place in [on_this_machine, on_arm, on_this_machine, on_arm, *others, on_this_machine]:
         place(node).start()
         sedge = Sedge(node)
         sedge.run("topic", "create", "t", "--if-not-exists")
@@ -63,19 +75,61 @@ def test_a_data_directory_goes_to_arm_and_back(new_node, ending):
         write_some(node, lines, rng)
         assert sedge.lines("consume", "t", "-g", "reader", "-e") == lines[read_before:]
         wait_until(lambda: node.metrics()["sedge_journal_non_lmdb_segments"] == 0, "the crashed segment is rewritten")
+        sedge.run("topic", "create", "table", "-c", "cleanup=compact", "--if-not-exists")
+        sedge.run("produce", "table", "-K", "=", stdin=f"{len(table)}=old\n{len(table)}=new\n".encode())
+        sedge.run("topic", "compact", "table")
+        table.append(f"{len(table)}=new")
+        assert sedge.lines("consume", "table", "-e", "-f", "%k=%v\n") == table
         assert sedge.health()["problems"] == []
         getattr(node, ending)()
 
 
 def test_the_command_line_on_arm(new_node, tmp_path):
     def sedge(*words, stdin=b""):
-        command = [EMULATOR, ARM_BIN / "sedge", "-n", node.address, *words]
+        command = [EMULATORS[ARCHITECTURE], program_for(ARCHITECTURE, "sedge"), "-n", node.address, *words]
         return subprocess.run(command, input=stdin, capture_output=True, timeout=PATIENCE_S, check=True).stdout
 
     node = new_node().start()
+    sedge("security", "tls", tmp_path / "tls", "--host", "edge1")
     sedge("topic", "create", "t")
     sedge("produce", "t", "-z", "zstd", stdin=b"one\ntwo\n")
     sedge("backup", tmp_path / "backup")
     sedge("topic", "delete", "t")
     Sedge(node).run("restore", tmp_path / "backup")
     assert sedge("consume", "t", "-e") == b"one\ntwo\n"
+
+
+def test_an_exchange_through_each_listener(new_node, tmp_path, request):
+    certificates, sockets = Certificates(tmp_path / "tls"), Sockets()
+    request.addfinalizer(sockets.close)
+    inlet, outlet = free_endpoint(), free_endpoint()
+    node = with_mqtt(with_kafka(on_arm(new_node(options=certificates.node_options()[:4]))))
+    configure(node, {"socket": "pull", "bind": inlet}, {"socket": "push", "bind": outlet, "group": "out"}).start()
+    sedge, api = Sedge(node), Api(node, tls=certificates.client())
+    sedge.run("topic", "create", "t")
+    sedge.run("produce", "t", stdin=b"native\n")
+    kcat(node, "-P", "-t", "t", "-z", "snappy", stdin=b"kafka\n")
+    api.ok("POST", "/topics/t/records", b"https\n")
+    sockets.open(zmq.PUSH, inlet).send(b"plain")
+    written, pull = ["native", "kafka", "https", "plain"], sockets.open(zmq.PULL, outlet)
+    assert [pull.recv_multipart()[1].decode() for _ in written] == written
+    assert sedge.lines("consume", "t", "-e") == api.values("/topics/t/records") == written
+    assert kcat(node, "-C", "-t", "t", "-e").stdout.decode().split() == written
+    for websocket in (False, True):
+        device = Device(websocket=websocket).connect(node).subscribe("plant/#")
+        device.publish("plant/boiler", b"71.5")
+        assert device.payloads(1) == [b"71.5"]
+        device.disconnect()
+
+
+def test_a_link_between_secured_meshes(new_node, tmp_path):
+    site, hub = (on_arm(new_node(name, keys=Keys(tmp_path / f"{name}-keys"))).start() for name in ("site", "hub"))
+    for node in (site, hub):
+        Sedge(node).run("topic", "create", "t")
+    Sedge(site).run("produce", "t", stdin=b"up\n")
+    far_keys = [
+        word.replace("--", "--remote-", 1) if word.startswith("--") else word
+        for word in map(str, hub.keys.client_options())
+    ]
+    Sedge(site).run("link", "create", "hub", "--remote", hub.address, "--push", "t", *far_keys)
+    wait_until(lambda: Sedge(hub).lines("consume", "t", "-e") == ["up"], "the record reaches the hub")

@@ -1,10 +1,17 @@
 """scripts/test_packages runs these tests as root, and names the packages and the directory for downloads."""
 
 import subprocess
+import sys
 from pathlib import Path
 
 import pytest
 from debian_root import DebianRoot, download, make_base, run
+
+sys.path.append(str(Path(__file__).resolve().parents[1] / "cluster"))
+
+from harness import Net
+
+TOOLS = ["libnss-systemd", "g++", "curl", "openssh-server", "sudo", "mosquitto-clients"]
 
 
 def pytest_addoption(parser):
@@ -15,6 +22,27 @@ def pytest_addoption(parser):
 @pytest.fixture(scope="session")
 def packages(request):
     return request.config.getoption("--packages")
+
+
+@pytest.fixture(scope="session")
+def tarball(packages):
+    [only] = packages.glob("sedge-*-linux-*.tar.gz")
+    return only
+
+
+@pytest.fixture(scope="session")
+def unpacked(tarball, tmp_path_factory):
+    folder = tmp_path_factory.mktemp("unpacked")
+    run("tar", "-C", folder, "--strip-components=1", "-xf", tarball)
+    return folder
+
+
+@pytest.fixture
+def own_network():
+    """The test runs in a network namespace, at 10.77.0.1."""
+    net = Net(0)
+    yield
+    net.clean_up()
 
 
 @pytest.fixture(scope="session", autouse=True)
@@ -43,8 +71,7 @@ def new_root(request, packages, tmp_path_factory):
     if not base.exists():
         make_base(base)
     run("tar", "-C", folder, "-xf", base, "./var/lib/dpkg/status")
-    for wanted in ([*packages.glob("*.deb"), "libnss-systemd", "g++", "curl"], ["systemd-standalone-sysusers"]):
-        download(folder / "var/lib/dpkg/status", wanted, repository)
+    download(folder / "var/lib/dpkg/status", [*packages.glob("*.deb"), *TOOLS], repository)
     (repository / "Packages").write_text(run("apt-ftparchive", "packages", ".", cwd=repository, stderr=None))
     roots = []
 

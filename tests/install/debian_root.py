@@ -1,5 +1,6 @@
 """A fresh Debian 12 system in a directory, run by systemd-nspawn with no network but its own loopback."""
 
+import copy
 import os
 import signal
 import subprocess
@@ -7,6 +8,7 @@ import threading
 import time
 from pathlib import Path
 
+PROJECT = Path(__file__).resolve().parents[2]
 PATIENCE_S = 300
 ENVIRONMENT = {"PATH": "/usr/local/bin:/usr/sbin:/usr/bin", "LANG": "C.UTF-8", "DEBIAN_FRONTEND": "noninteractive"}
 
@@ -68,11 +70,23 @@ class DebianRoot:
     def __init__(self, path, base, repository):
         self.path, self._repository = path, repository
         self._nspawn, self._init, self._cgroups = None, None, []
-        self._console = path.with_suffix(".console")
         path.mkdir()
         run("tar", "--numeric-owner", "-C", path, "-xf", base)
         self.write("/etc/apt/sources.list", "deb [trusted=yes] file:/repository ./\n")
         self.write("/etc/hosts", "127.0.0.1 localhost\n")
+
+    @property
+    def _console(self):
+        return self.path.with_suffix(".console")
+
+    def clone(self, name):
+        """Of a stopped system. The copy shares the files in /usr."""
+        twin = copy.copy(self)
+        twin.path = self.path.with_name(name)
+        twin.path.mkdir()
+        for each in self.path.iterdir():
+            run("cp", "-al" if each.name == "usr" else "-a", each, twin.path)
+        return twin
 
     def file(self, name):
         return self.path / name.lstrip("/")
@@ -81,9 +95,12 @@ class DebianRoot:
         self.file(name).parent.mkdir(parents=True, exist_ok=True)
         self.file(name).write_text(text)
 
-    def start(self, with_systemd):
-        command = ["systemd-nspawn", "--quiet", f"--directory={self.path}", f"--machine=sedge-test-{os.getpid()}"]
-        command += ["--private-network", "--register=no", "--link-journal=no", "--resolv-conf=off", "--timezone=off"]
+    def start(self, with_systemd, network=None):
+        """`network` names a network namespace."""
+        command = ["systemd-nspawn", "--quiet", f"--directory={self.path}"]
+        command += [f"--machine=sedge-test-{os.getpid()}-{self.path.name}"]
+        command += [f"--network-namespace-path=/run/netns/{network}" if network else "--private-network"]
+        command += ["--register=no", "--link-journal=no", "--resolv-conf=off", "--timezone=off"]
         command += ["--console=passive", f"--bind-ro={self._repository}:/repository"]
         if not Path("/run/systemd/system").exists():
             # No systemd on this machine gives the container a control group, so it gets one below ours.

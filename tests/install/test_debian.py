@@ -2,12 +2,10 @@
 
 import re
 import shutil
-from pathlib import Path
 
 import pytest
-from debian_root import run, wait_until
+from debian_root import PROJECT, run, wait_until
 
-PROJECT = Path(__file__).resolve().parents[2]
 USER = 1000
 DAEMON = "/packages/sedged_*.deb /packages/sedge_*.deb"
 CONFIGURATION = "/etc/sedge/sedge.toml"
@@ -104,7 +102,10 @@ def test_completions_are_where_the_shells_look(system):
 def test_cpp_example_of_the_readme(system):
     system.install("/packages/libsedge-dev_*.deb g++")
     system.write("/home/operator1/main.cc", code_block("README.md", "#include <sedge/sedge.h>"))
-    assert "71.5" in as_user(system, code_block("docs/reference/library.md", "pkg-config --cflags") + "./a.out").splitlines()
+    assert (
+        "71.5"
+        in as_user(system, code_block("docs/reference/library.md", "pkg-config --cflags") + "./a.out").splitlines()
+    )
 
 
 @pytest.mark.parametrize("owner", ["sedge", "root"])
@@ -189,9 +190,17 @@ def test_package_takes_over_from_a_unit_with_a_dynamic_user(system):
 
 def test_tarball_installs_as_the_manual_says(system):
     erase_installation(system)
-    commands = code_block("docs/guide/install.md", "--strip-components")
-    system.sh("cd /packages; " + commands.replace("sudo ", "").replace("-amd64", ""))
-    system.sh("systemctl enable --now sedged")
+    commands = code_block("docs/guide/install.md", "tar -xf")
+    system.sh("cd /packages; " + commands.replace("sudoedit", "test -f").replace("sudo ", "").replace("-amd64", ""))
     assert system.sh(f"readlink /proc/{service(system, 'MainPID')}/exe") == "/usr/local/bin/sedged\n"
     write_record(system)
+    assert has_record(system)
+
+
+def test_install_script_upgrades_a_running_node(system):
+    system.sh(f"""echo 'log_level = "debug"' >>{CONFIGURATION}""")
+    pid = service(system, "MainPID")
+    system.sh("/packages/sedge-*/install")
+    assert service(system, "ActiveState") == "active" and service(system, "MainPID") != pid
+    assert 'log_level = "debug"' in system.sh("sedged --check")
     assert has_record(system)

@@ -1,0 +1,31 @@
+# The target static_programs: static/bin/sedged and static/bin/sedge, which need nothing but a Linux kernel.
+# They are linked from the same objects as the programs that the tests run.
+set(static_dir ${CMAKE_BINARY_DIR}/static)
+set(build_libzmq ${CMAKE_CURRENT_LIST_DIR}/build_libzmq)
+add_custom_command(OUTPUT ${static_dir}/libzmq.a DEPENDS ${build_libzmq} ${zmq_LINK_LIBRARIES} VERBATIM
+    COMMAND ${build_libzmq} ${CMAKE_LIBRARY_ARCHITECTURE} ${static_dir})
+add_custom_target(static_libzmq DEPENDS ${static_dir}/libzmq.a)
+add_custom_target(static_programs)
+
+# Naming the archives as files keeps their shared dependencies out.
+function(sedge_static_program program name)
+    set(target ${program}_static)
+    add_executable(${target} EXCLUDE_FROM_ALL $<TARGET_OBJECTS:${program}> ${CMAKE_CURRENT_LIST_DIR}/static_start.cc)
+    set_target_properties(${target} PROPERTIES OUTPUT_NAME ${name} RUNTIME_OUTPUT_DIRECTORY ${static_dir}/bin)
+    set(libraries ${ARGN} sedge_text sedge_scram sedge_schema)
+    add_dependencies(${target} static_libzmq ${program} ${libraries})
+    list(TRANSFORM libraries REPLACE ".+" "$<TARGET_FILE:\\0>")
+    target_link_libraries(${target} PRIVATE sedge_options ${libraries} ${static_dir}/libzmq.a
+        -lsodium -llmdb -lssl -lcrypto -lzstd -llz4 -lz -lsnappy -latomic)
+    target_link_options(${target} PRIVATE LINKER:--gc-sections,-z,relro,-z,now)
+    if(CMAKE_SIZEOF_VOID_P EQUAL 4)
+        # Debian 12 has no static PIE for armhf. A Raspberry Pi 5 runs 32-bit programs with pages of 16 KB.
+        target_link_options(${target} PRIVATE -static LINKER:-z,max-page-size=65536)
+    else()
+        target_link_options(${target} PRIVATE -static-pie)
+    endif()
+    add_dependencies(static_programs ${target})
+endfunction()
+
+sedge_static_program(sedged sedged sedge_io sedge_gateway sedge_core)
+sedge_static_program(sedge_cli sedge sedge_cli_parts sedge_client)
