@@ -62,6 +62,7 @@ BrokerOptions broker_options(const NodeConfig& config, const NodeIdentity& ident
     options.start_nonce = random_bits();
     options.machine_boot = machine_boot();
     options.founds = identity.founded;
+    options.expected_nodes = config.bootstrap_expect;
     options.labels = config.labels;
     if (config.security.keys && !config.tls_files.client_ca.empty())
         options.labels.emplace_back(kClientCaLabel, "true");

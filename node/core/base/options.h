@@ -47,6 +47,7 @@ struct BrokerOptions {
     std::vector<std::string>
         join_addresses;                 // where peers may be, "tcp://host:port"; asked while this node knows nobody
     std::vector<Member> known_members;  // who let this node in; asked for all the others
+    std::size_t expected_nodes = 0;     // bootstrap_expect
     MembershipOptions membership;
     SecurityOptions security;
     // Batches that this node takes, with acks=leader, for partitions where fewer than min_insync replicas are in sync.

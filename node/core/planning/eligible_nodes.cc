@@ -43,6 +43,14 @@ std::vector<Member> staying_members(const Membership& membership) {
     return members;
 }
 
+std::size_t missing_nodes(const Membership& membership, std::size_t expected) {
+    if (expected == 0) return 0;
+    std::set<std::string> names;
+    for (const Member& each : membership.members()) names.insert(each.facts.name);
+    for (const RemovedNode& each : membership.retirements().removed) names.insert(each.name);
+    return expected - std::min(expected, names.size());
+}
+
 Status unknown_node(const Membership& membership, std::string_view node) {
     std::set<std::string> names;
     for (const Member& each : membership.members()) names.insert(each.facts.name);

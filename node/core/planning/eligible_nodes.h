@@ -19,6 +19,9 @@ std::vector<Member> eligible_members(const Membership& membership);
 // All members but the retiring ones. This is the list for choose_ring(), which uses full nodes if it must.
 std::vector<Member> staying_members(const Membership& membership);
 
+// How many of the expected nodes are neither members nor removed, as in the moments after a bootstrap.
+std::size_t missing_nodes(const Membership& membership, std::size_t expected);
+
 // The error for a name that no member has. It lists the members.
 Status unknown_node(const Membership& membership, std::string_view node);
 

@@ -146,7 +146,8 @@ void TopicManager::create_groups_topic(Now now) {
 std::uint32_t possible_internal_replicas(const Cluster& cluster, const Catalogue& catalogue) {
     const auto ring = choose_ring(staying_members(cluster.membership()), kInternalTopicReplicas, loads_of(catalogue));
     const std::set<std::string_view> nodes(ring.begin(), ring.end());
-    return std::clamp<std::uint32_t>(static_cast<std::uint32_t>(nodes.size()), 1, kInternalTopicReplicas);
+    const std::size_t count = nodes.size() + missing_nodes(cluster_.membership(), options_.expected_nodes);
+    return std::clamp<std::uint32_t>(static_cast<std::uint32_t>(count), 1, kInternalTopicReplicas);
 }
 
 void TopicManager::propose_creation(Now now, const ConnectionId& from, std::uint64_t correlation_id,
@@ -216,7 +217,7 @@ LimitUse TopicManager::partition_use() const {
 }
 
 // A mesh that has fewer nodes gets by with fewer replicas. Nodes that are only down count, so that an outage cannot
-// leave a topic with fewer copies than the operator expects.
+// leave a topic with fewer copies than the operator expects. So do those that have yet to join after a bootstrap.
 std::uint32_t TopicManager::default_replicas(std::string_view topic) const {
     std::set<std::string> nodes;
     for (const Member& each : staying_members(cluster_.membership()))

@@ -71,6 +71,22 @@ def test_the_boxes_form_one_mesh_in_any_order(new_box, order):
     assert sum(" founded " in box.log() for box in boxes) == 1
 
 
+def test_a_mesh_that_lacks_a_box_is_not_healthy_and_creates_no_weak_topic(new_box):
+    first, _, twin = boxes = [new_box(place, *BOOTSTRAP, "--default-replicas", "3") for place in (1, 2, 3)]
+    twin.options[1] = "box1"
+    for box in boxes:
+        box.spawn()
+    assert twin.wait_end() == 1 and "another --name" in twin.log()
+    sedge = Sedge(first)
+    assert "of the 3 nodes" in sedge.advice("nodes_missing")
+    assert sedge.run("topic", "create", "t", ok=False).returncode == 1
+    twin.options[1] = "box3"
+    start([twin])
+    sedge.run("node", "remove", "box3")
+    assert twin.wait_end() == 0
+    assert sedge.advice("nodes_missing") is None
+
+
 def test_erased_boxes_wait_for_the_one_that_has_the_mesh(new_box):
     first, second, third = boxes = start([new_box(place, *BOOTSTRAP) for place in (1, 2, 3)])
     for box in boxes:
