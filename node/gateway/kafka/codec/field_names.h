@@ -42,6 +42,16 @@ inline constexpr auto kKnownFields = [] {
     return fields;
 }();
 
+// Outside the constructor, in which g++ 12 for 32-bit ARM cannot evaluate a return statement.
+constexpr bool is_known_field(const char* name, FieldKind kind) {
+    for (const KnownField* known = kKnownFields.data(); known->name != nullptr; ++known) {
+        std::size_t same = 0;
+        while (name[same] == known->name[same]) ++same;
+        if (name[same] == 0 && known->name[same] == ':' && (kind == FieldKind::any || kind == known->kind)) return true;
+    }
+    return false;
+}
+
 // Not constexpr, so that the compiler stops at its call.
 void no_kafka_field_has_this_name_and_kind();
 
@@ -49,12 +59,7 @@ template <FieldKind Kind>
 class FieldName {
   public:
     consteval FieldName(const char* name) : name_(name) {  // NOLINT(google-explicit-constructor): stands for a literal
-        for (const KnownField* known = kKnownFields.data(); known->name != nullptr; ++known) {
-            std::size_t same = 0;
-            while (name[same] == known->name[same]) ++same;
-            if (name[same] == 0 && known->name[same] == ':' && (Kind == FieldKind::any || Kind == known->kind)) return;
-        }
-        no_kafka_field_has_this_name_and_kind();
+        if (!is_known_field(name, Kind)) no_kafka_field_has_this_name_and_kind();
     }
     constexpr explicit FieldName(const FieldLayout& field) : name_(field.name) {}
 
