@@ -146,8 +146,7 @@ void TopicManager::create_groups_topic(Now now) {
 std::uint32_t possible_internal_replicas(const Cluster& cluster, const Catalogue& catalogue) {
     const auto ring = choose_ring(staying_members(cluster.membership()), kInternalTopicReplicas, loads_of(catalogue));
     const std::set<std::string_view> nodes(ring.begin(), ring.end());
-    const std::size_t count = nodes.size() + missing_nodes(cluster_.membership(), options_.expected_nodes);
-    return std::clamp<std::uint32_t>(static_cast<std::uint32_t>(count), 1, kInternalTopicReplicas);
+    return std::clamp<std::uint32_t>(static_cast<std::uint32_t>(nodes.size()), 1, kInternalTopicReplicas);
 }
 
 void TopicManager::propose_creation(Now now, const ConnectionId& from, std::uint64_t correlation_id,
@@ -223,7 +222,8 @@ std::uint32_t TopicManager::default_replicas(std::string_view topic) const {
     for (const Member& each : staying_members(cluster_.membership()))
         if (stores_records(each)) nodes.insert(each.facts.name);
     const std::uint32_t wanted = std::max(options_.default_replicas, mqtt_rules_.stores_in(topic) ? kMqttReplicas : 1);
-    return std::clamp<std::uint32_t>(static_cast<std::uint32_t>(nodes.size()), 1, wanted);
+    const std::size_t count = nodes.size() + missing_nodes(cluster_.membership(), options_.expected_nodes);
+    return std::clamp<std::uint32_t>(static_cast<std::uint32_t>(count), 1, wanted);
 }
 
 Status TopicManager::check_register_capacity() {
