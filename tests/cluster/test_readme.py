@@ -1,34 +1,16 @@
 """The commands of the README's quick start, read from the README and run in a copy of a checkout."""
 
 import os
-import re
 import shutil
 import subprocess
-from pathlib import Path
 
 from harness import wait_until
-from harness.node import BIN, PATIENCE_S, free_base_port
-
-ROOT = Path(__file__).resolve().parents[2]
-
-
-def shell_blocks():
-    return re.findall(r"^```(?:sh|bash|shell)\n(.*?)^```$", (ROOT / "README.md").read_text(), re.DOTALL | re.MULTILINE)
-
-
-def make_checkout(folder):
-    """The real scripts and programs. Installing packages and building do nothing: the test run has done both."""
-    shutil.copytree(ROOT / "scripts", folder / "scripts")
-    (folder / "build").mkdir()
-    (folder / "build/bin").symlink_to(BIN.resolve())
-    (folder / "tools").mkdir()
-    for name in ("scripts/setup", "tools/cmake"):
-        (folder / name).write_text("#!/bin/sh\n")
-        (folder / name).chmod(0o755)
+from harness.examples import ROOT, make_checkout, promised_lines, shell_blocks
+from harness.node import PATIENCE_S, free_base_port
 
 
 def test_quick_start(tmp_path):
-    start_node, *sessions, run_tests = shell_blocks()
+    start_node, *sessions, run_tests = shell_blocks(ROOT / "README.md")
     make_checkout(tmp_path)
     address = f"127.0.0.1:{free_base_port()}"
     environment = {key: value for key, value in os.environ.items() if not key.startswith("SEDGE_")}
@@ -48,7 +30,7 @@ def test_quick_start(tmp_path):
         wait_until(lambda: "\nready node=" in log.read_text() or node.poll() is not None, "the node starts")
         assert node.poll() is None, log.read_text()
         commands = "".join(sessions)
-        promised = re.findall(r'# prints "([^"]+)"', commands)
+        promised = promised_lines(commands)
         assert promised and "sedge produce" in commands and "sedge consume" in commands
         printed = type_in(commands).splitlines()
         assert all(line in printed for line in promised), printed
