@@ -1,4 +1,4 @@
-"""The README is short and lists every page of docs/. Relative links in Markdown files lead to a file and a heading."""
+"""The README and the manual are short, every page is listed, and links and named pages lead somewhere."""
 
 import re
 from collections import Counter
@@ -7,7 +7,13 @@ from urllib.parse import unquote
 from common import ROOT, Complaints, files, name_of
 
 README = ROOT / "README.md"
+CONTENTS = ROOT / "docs/README.md"
 MAX_README_LINES = 120
+WORD_LIMIT = 40_000  # of guide and reference together, as `wc -w` counts
+NAMED_PAGE = re.compile(r"\b(docs/[\w/-]+\.(?:md|png))(?:#([\w-]+))?")
+URL = re.compile(r"https?://\S+")
+# These files name the pages of earlier releases.
+HISTORICAL = ("tests/compat/", "tests/lint/released_files.list")
 LINK = re.compile(r"\]\(([^)\s]+)[^)]*\)")
 
 
@@ -41,21 +47,52 @@ def relative_links(page):
                 yield number, line, (page.parent / name).resolve() if name else page, anchor
 
 
-def main():
-    complaints, pages = Complaints(), list(files(".md", under=None))
+def check_lengths(complaints, pages):
     length = len(README.read_text().splitlines())
     if length > MAX_README_LINES:
         complaints.add(README, length, f"more than {MAX_README_LINES} lines: move details to docs/")
+    for_users = [page for page in pages if name_of(page).startswith(("docs/guide/", "docs/reference/"))]
+    words = sum(len(page.read_text().split()) for page in for_users)
+    if words >= WORD_LIMIT:
+        advice = f"stay under {WORD_LIMIT}, by moving details to docs/design"
+        complaints.add(CONTENTS, 1, f"guide and reference have {words} words: {advice}")
+
+
+def check_links(complaints, pages):
     for page in pages:
         for number, _, target, anchor in relative_links(page):
             if not target.is_relative_to(ROOT) or not target.exists():
                 complaints.add(page, number, f"links to {target.name}, which is not in the project at that path")
             elif anchor and target.suffix == ".md" and anchor not in anchors(target):
                 complaints.add(page, number, f"links to #{anchor}, but {name_of(target)} has no such heading")
-    in_table = {target for _, line, target, _ in relative_links(README) if line.startswith("|")}
+
+
+def check_contents(complaints, pages):
+    in_table = {target for _, line, target, _ in relative_links(CONTENTS) if line.startswith("|")}
     for page in pages:
-        if name_of(page).startswith("docs/") and page not in in_table:
-            complaints.add(page, 1, "is missing from the README's table of pages")
+        if name_of(page).startswith("docs/") and page != CONTENTS and page not in in_table:
+            complaints.add(page, 1, f"is missing from the tables of {name_of(CONTENTS)}")
+
+
+def check_named_pages(complaints):
+    """Comments, messages and scripts name pages by their path from the root."""
+    for path in files(under=None):
+        if name_of(path).startswith(HISTORICAL) or b"docs/" not in path.read_bytes():
+            continue
+        for number, line in enumerate(path.read_text(errors="replace").splitlines(), 1):
+            for name, anchor in NAMED_PAGE.findall(URL.sub("", line)):
+                if not (ROOT / name).exists():
+                    complaints.add(path, number, f"names {name}, which does not exist")
+                elif anchor and anchor not in anchors(ROOT / name):
+                    complaints.add(path, number, f"names #{anchor}, but {name} has no such heading")
+
+
+def main():
+    complaints, pages = Complaints(), list(files(".md", under=None))
+    check_lengths(complaints, pages)
+    check_links(complaints, pages)
+    check_contents(complaints, pages)
+    check_named_pages(complaints)
     complaints.exit(f"{len(pages)} pages")
 
 

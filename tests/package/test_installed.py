@@ -72,7 +72,8 @@ def test_an_own_header_wins_and_libsedge_never_includes_it(prefix, tmp_path, fla
 
 def test_the_manuals_examples_compile(prefix):
     """Each C++ block of docs/reference/library.md is the body of a main()."""
-    blocks = re.findall(r"^```cpp\n(.*?)^```$", (ROOT / "docs/reference/library.md").read_text(), re.DOTALL | re.MULTILINE)
+    page = (ROOT / "docs/reference/library.md").read_text()
+    blocks = re.findall(r"^```cpp\n(.*?)^```$", page, re.DOTALL | re.MULTILINE)
     assert blocks
     source = "#include <sedge/sedge.h>\n#include <iostream>\n"
     source += "".join(f"int example_{number}() {{\n{block}return 0;\n}}\n" for number, block in enumerate(blocks))
@@ -81,8 +82,9 @@ def test_the_manuals_examples_compile(prefix):
 
 def test_the_manual_is_installed_with_working_links(prefix):
     documents = prefix / "share/doc/sedge"
-    pages = [documents / "README.md", *documents.glob("docs/*.md")]
-    assert {page.name for page in pages[1:]} == {page.name for page in ROOT.glob("docs/*.md")}
+    pages = {page.relative_to(documents) for page in documents.glob("docs/**/*.md")}
+    assert pages == {page.relative_to(ROOT) for page in ROOT.glob("docs/**/*.md")}
     assert all((documents / name).exists() for name in ("sedge.toml", "PROTOCOL.md", "prometheus-rules.yml"))
-    for link in re.findall(r"\]\(([^):#]+)[)#]", pages[0].read_text()):
-        assert (documents / link).exists(), link
+    for page in (documents / "README.md", documents / "docs/README.md"):
+        for link in re.findall(r"\]\(([^):#]+)[)#]", page.read_text()):
+            assert (page.parent / link).exists(), link
