@@ -1,4 +1,4 @@
-"""Reads a node's segments as another program would: with LMDB's tools, and with the program in docs/design/storage.md."""
+"""Reads a node's segments as others would: with LMDB's tools, and with the program in docs/design/storage.md."""
 
 import ast
 import re
