@@ -9,5 +9,6 @@
 #include "client/admin.h"
 #include "client/consumer.h"
 #include "client/group_consumer.h"
+#include "client/group_worker.h"
 #include "client/producer.h"
 #include "client/serializer.h"

@@ -29,6 +29,11 @@ constexpr const char* kGroupNotes =
     "(head, grep, awk, Python's sys.stdin) takes more than it has handled: if it stops early, the group skips those records. The shell's "
     "`while read` takes one line at a time. To read a fixed number of records, use -n instead of head.";
 
+constexpr const char* kExecNotes =
+    "With --exec, the command gets each value on its standard input, and the variables SEDGE_RECORD_TOPIC, _PARTITION, _OFFSET, _TIMESTAMP, _KEY, "
+    "_HEADERS and _ATTEMPT. The record is committed after exit code 0. A signal lets the running job finish, and a second one kills it:\n"
+    "  sedge consume jobs -g workers --exec ./resize --dead-letter jobs.failed";
+
 constexpr const char* kProduceNotes =
     "Values are sent byte for byte, including a \\r before the \\n; for a file from Windows, -D '\\r\\n' drops it. With -K or --input json, blank "
     "lines and byte order marks are skipped. UTF-16 text is converted to UTF-8, except with --input raw. A line that is not acknowledged is "
@@ -108,13 +113,15 @@ void add_produce_command(CLI::App& app, Context& context) {
     produce_command->add_option("file", arguments->files, "Files to read, in order; - is standard input (default: standard input)");
     produce_command->add_option("--input", arguments->input,
                                 "lines: each line is a value. json: each line is an object as `consume --json` prints it, with key, value, headers and "
-                                "timestamp_ms. raw: all of standard input, or each file, is one record")
+                                "timestamp_ms; an array of them works too. raw: all of standard input, or each file, is one record")
         ->type_name("lines|json|raw")->transform(CLI::IsMember({"lines", "json", "raw"}, CLI::ignore_case))->capture_default_str();
     produce_command->add_option("-D,--delimiter", arguments->delimiter, "The end of a record; understands \\n, \\r, \\t, \\0 and \\xHH (default: \\n)");
     produce_command->add_flag("-Z,--tombstone", arguments->empty_is_null, "Send an empty value as null (a tombstone)");
     auto* key = produce_command->add_option("-k,--key", arguments->key, "The key of every record (default: none)");
     produce_command->add_option("-K,--key-delimiter", arguments->key_delimiter, "Split each line into key and value at the first such delimiter")->excludes(key);
     produce_command->add_option("-p,--partition", arguments->partition, "The partition (default: chosen by the key's hash)")->transform(whole_number());
+    produce_command->add_option("--partitioner", arguments->partitioner, "Where records without a key go. sticky: a batch to each partition in turn. round-robin: a record to each")
+        ->type_name("sticky|round-robin")->transform(CLI::IsMember({"sticky", "round-robin"}, CLI::ignore_case))->capture_default_str()->excludes("--partition");
     produce_command->add_option("-H,--header", arguments->headers, "A header of every record; may be repeated")
         ->allow_extra_args(false)->type_name("NAME=VALUE");
     produce_command->add_option("-z,--compression", arguments->compression, "Compress batches (default: none)")
@@ -132,7 +139,7 @@ void add_produce_command(CLI::App& app, Context& context) {
 void add_consume_command(CLI::App& app, Context& context) {
     const auto arguments = std::make_shared<ConsumeArguments>();
     auto* consume_command = add(app, "consume", "Print the records of one or more topics", "sedge consume readings -o -10 -e -f '%p %o %k %v\\n'",
-                                std::string(kPositionNotes) + "\n\n" + kGroupNotes);
+                                std::string(kPositionNotes) + "\n\n" + kGroupNotes + "\n\n" + kExecNotes);
     consume_command->add_option("topic", arguments->topics, "The topics, or patterns such as 'plant.*'; a group also reads later matches")->required();
     consume_command->add_option("-p,--partition", arguments->partitions, "Only these partitions, for example 0,2 (default: all)")
         ->delimiter(',')->allow_extra_args(false)->transform(whole_number());
@@ -161,6 +168,13 @@ void add_consume_command(CLI::App& app, Context& context) {
     consume_command->add_option("--if-expired", arguments->if_expired,
                                 "With -g: where to go on if records were removed before the group read them (default: start)")
         ->type_name("start|end|stop")->transform(CLI::IsMember({"start", "end", "stop"}, CLI::ignore_case));
+    auto* exec = consume_command->add_option("--exec", arguments->exec, "With -g: run this shell command for each record, instead of printing it")
+        ->type_name("COMMAND")->needs("--group")->excludes("--until")->excludes("--format");
+    consume_command->add_option("--retries", arguments->retries, "How often a failed command is run again (default: 3)")->transform(whole_number())->needs(exec);
+    consume_command->add_option("--retry-pause", arguments->retry_pause, "The pause before the first retry; it doubles up to 1m (default: 1s)")
+        ->type_name("DURATION")->needs(exec);
+    consume_command->add_option("--dead-letter", arguments->dead_letter, "Store a record here after its last retry, and go on (default: stop at that record)")
+        ->type_name("TOPIC")->needs(exec);
     run(consume_command, context, arguments, consume);
 }
 

@@ -54,6 +54,7 @@ struct ProduceArguments {
     bool verbose = false;
     std::optional<std::string> transactional_id;
     std::optional<std::string> transaction_timeout;  // a duration
+    std::string partitioner = "sticky";              // or "round-robin"
 };
 int produce(const Context& context, const ProduceArguments& arguments);
 
@@ -70,6 +71,9 @@ struct ConsumeArguments {
     std::optional<std::string> instance, session_timeout, if_expired;  // of that member
     std::vector<std::string> labels;       // "k=v": where this consumer is
     std::string isolation = "committed";
+    std::optional<std::string> exec;       // a shell command to run for each record
+    std::optional<std::uint32_t> retries;
+    std::optional<std::string> retry_pause, dead_letter;
 };
 int consume(const Context& context, const ConsumeArguments& arguments);
 

@@ -1,5 +1,6 @@
 #include "client/cli/stop_signal.h"
 
+#include <poll.h>
 #include <sys/eventfd.h>
 #include <unistd.h>
 
@@ -41,5 +42,10 @@ void release_stop_signals() {
 
 int stop_signals() { return signals; }
 int stop_signal_fd() { return event_fd; }
+
+void wait_for_stop_signal(int timeout_ms) {
+    pollfd item{event_fd, POLLIN, 0};
+    poll(&item, 1, timeout_ms);
+}
 
 }  // namespace sedge::cli

@@ -11,5 +11,7 @@ void release_stop_signals();
 int stop_signals();
 // Readable once one has come: to be waited for with poll().
 int stop_signal_fd();
+// Returns after this time, or once one has come.
+void wait_for_stop_signal(int timeout_ms);
 
 }  // namespace sedge::cli

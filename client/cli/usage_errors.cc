@@ -6,6 +6,7 @@
 #include "client/cli/output/complaint.h"
 #include "client/cli/output/table.h"
 #include "client/cli/parse.h"
+#include "client/cli/worker/job_process.h"
 #include "schema/util/environment_variables.h"
 #include "schema/util/printable.h"
 
@@ -74,6 +75,7 @@ std::vector<std::string> variable_warnings(const char* const* environment) {
         const std::string name(entry.substr(0, entry.find('=')));
         if (!lower_case(name).starts_with("sedge_") || std::ranges::find(known, name) != known.end()) continue;
         if (name == "SEDGE_MESH_PORT" || name == "SEDGE_BIN") continue;  // read by the project's scripts
+        if (name.starts_with(kRecordVariablePrefix)) continue;           // a worker's job runs this command
         warnings.push_back("warning: the variable " + name + " is unknown and has no effect" +
                            did_you_mean(name, known));
     }

@@ -50,11 +50,6 @@ Result<OpenFile> with_at_least(Result<RegularFile> opened, std::uint64_t bytes, 
 
 }  // namespace
 
-Status file_error(std::string_view action, const std::string& path) {
-    const std::string cause = std::generic_category().message(errno);
-    return {ErrorCode::storage_failed, "cannot " + std::string(action) + " " + path + ": " + cause};
-}
-
 Directory::~Directory() {
     for (const int fd : {records_fd_, fd_}) {
         if (fd >= 0) ::close(fd);

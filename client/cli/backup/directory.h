@@ -10,6 +10,7 @@
 #include <string>
 
 #include "client/cli/backup/manifest.h"
+#include "client/cli/descriptor.h"
 
 namespace sedge::cli::backup {
 
@@ -17,9 +18,6 @@ struct FileCloser {
     void operator()(std::FILE* file) const { std::fclose(file); }
 };
 using OpenFile = std::unique_ptr<std::FILE, FileCloser>;
-
-// "cannot ACTION PATH: " and the text of errno.
-Status file_error(std::string_view action, const std::string& path);
 
 // The const methods may be called from several threads.
 class Directory {

@@ -18,6 +18,7 @@
 #include "client/cli/output/record_printer.h"
 #include "client/cli/commands/stop_points.h"
 #include "client/cli/stop_signal.h"
+#include "client/cli/worker/worker_command.h"
 
 namespace sedge::cli {
 namespace {
@@ -274,6 +275,7 @@ class ConsumeRun {
 int consume(const Context& context, const ConsumeArguments& arguments) {
     auto plan = plan_consume(arguments, context.json);
     if (!plan.ok()) return refuse_usage(plan.status().message);
+    if (arguments.exec) return consume_as_worker(context, arguments, *plan);
     return ConsumeRun(context, arguments, std::move(*plan)).run();
 }
 

@@ -8,6 +8,7 @@
 #include "client/cli/commands/consume_source.h"
 #include "client/cli/commands/group_plan.h"
 #include "client/cli/commands/stop_points.h"
+#include "client/consume/member_errors.h"
 #include "client/group_consumer.h"
 #include "schema/topics/topic_pattern.h"
 
@@ -20,12 +21,6 @@ constexpr std::uint32_t kAskGroupMs = 1'000;      // no longer: poll() is to be 
 constexpr std::uint64_t kLookForTopicEveryMs = 2'000;
 constexpr std::uint32_t kCommitBesideMs = 1'000;  // where another try follows, or hope is small
 constexpr std::uint32_t kHandOverCommitMs = 2'000;
-
-// Transient failures have other codes, and so has everything that a partition's reader tells as a problem.
-bool is_final(ErrorCode code) {
-    return code == ErrorCode::bad_request || code == ErrorCode::unknown_api || code == ErrorCode::unsupported_version || code == ErrorCode::not_authorized ||
-           code == ErrorCode::inconsistent_protocol || code == ErrorCode::fenced;
-}
 
 Place place_of(const GroupPosition& position) { return {position.topic, position.partition.value}; }
 
@@ -96,7 +91,7 @@ class GroupSource final : public RecordSource {
 
     Trouble trouble(const Ends& ends) const override {
         if (!topic_gone_.ok()) return {topic_gone_, 0, Hope::none};
-        if (trouble_since_ms_) return {trouble_, monotonic_ms() - *trouble_since_ms_, is_final(trouble_.code) ? Hope::none : Hope::for_a_while};
+        if (trouble_since_ms_) return {trouble_, monotonic_ms() - *trouble_since_ms_, ends_membership(trouble_.code) ? Hope::none : Hope::for_a_while};
         if (ends.empty() || has_work_) return {};
         if (!others_unknown_.ok()) return {others_unknown_, monotonic_ms() - others_unknown_ms_, Hope::for_a_while};
         // If it has died, this one is given its partitions when its session has ended.

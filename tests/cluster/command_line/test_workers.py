@@ -1,0 +1,135 @@
+"""`sedge consume --exec`, and with it the group worker of libsedge."""
+
+import json
+import os
+import signal
+
+import pytest
+
+from harness import Sedge, wait_until
+from harness.node import PATIENCE_S
+
+WORKER = ("consume", "jobs", "-g", "g", "--exec")
+GATED = "cat >> begun; cat gate"
+
+
+@pytest.fixture
+def sedge(node, tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    os.mkfifo("gate")
+    (tmp_path / "begun").touch()
+    sedge = Sedge(node)
+    for topic in ("jobs", "failed"):
+        sedge.run("topic", "create", topic)
+    return sedge
+
+
+@pytest.fixture
+def start(sedge):
+    workers = []
+
+    def start(*words):
+        workers.append(sedge.spawn(*WORKER, *words))
+        return workers[-1]
+
+    yield start
+    for worker in workers:
+        worker.kill()
+        worker.wait()
+    os.close(os.open("gate", os.O_RDWR))  # ends a job that still waits
+
+
+def begun(folder, text):
+    wait_until(lambda: (folder / "begun").read_text() == text, f"the jobs {text} have begun")
+
+
+def left(sedge):
+    return sedge.lines("consume", "jobs", "-g", "g", "-e")
+
+
+def test_a_record_is_data_and_never_code(sedge, tmp_path):
+    text = "$(touch ran); `touch ran` '\""
+    records = [{"key": text, "value": text, "headers": {"h": text}}, {"key": "\0", "value": None}]
+    sedge.run("produce", "jobs", "--input", "json", stdin=json.dumps(records).encode())
+    lines = sedge.lines(*WORKER, "cat; echo; env", "-e")
+    headers = json.dumps({"h": text}, separators=(",", ":"))
+    for variable in (f"KEY={text}", f"HEADERS={headers}", "KEY_BASE64=AA==", "TOMBSTONE=1", "OFFSET=1", "TOPIC=jobs"):
+        assert "SEDGE_RECORD_" + variable in lines
+    assert lines[0] == text and not (tmp_path / "ran").exists() and left(sedge) == []
+
+
+def test_a_bad_job_becomes_a_dead_letter(sedge):
+    bad = {"key": "k", "value": "x" * 200_000, "timestamp_ms": 5, "headers": {"h": "1", "dead-letter.group": "old"}}
+    sedge.run("produce", "jobs", "--input", "json", stdin=json.dumps([bad, {"value": "flaky"}]).encode())
+    job = "[ $SEDGE_RECORD_OFFSET$SEDGE_RECORD_ATTEMPT = 12 ] || { cat >&2; echo broken >&2; echo noise; exit 7; }"
+    lines = sedge.lines("--json", *WORKER, job, "--dead-letter", "failed", "--retry-pause", "1ms", "--wait", "300ms")
+    assert [json.loads(line)["outcome"] for line in lines] == [*["retry"] * 3, "dead_letter", "retry", "done"]
+    letter = sedge.json("consume", "failed", "-e")
+    error = letter["headers"].pop("dead-letter.error")
+    assert error.startswith("exit code 7") and error.endswith("broken") and len(error) <= 1024
+    added = {"topic": "jobs", "partition": "0", "offset": "0", "group": "g", "attempts": "4"}
+    bad["headers"] |= {f"dead-letter.{name}": value for name, value in added.items()}
+    assert {name: letter[name] for name in bad} == bad and left(sedge) == []
+
+
+@pytest.mark.parametrize("options", [(), ("--dead-letter", "failed")])
+def test_a_job_that_cannot_be_put_aside_stays_uncommitted(sedge, options):
+    sedge.run("topic", "alter", "failed", "cleanup=compact")  # takes no record without a key
+    sedge.run("produce", "jobs", stdin=b"good\nbad\nlater\n")
+    done = sedge.run(*WORKER, "grep good", "--retries", 0, *options, ok=False)
+    assert done.returncode == 5 and b"'jobs' partition 0 offset 1" in done.stderr
+    assert left(sedge) == ["bad", "later"]
+
+
+def test_mistakes_are_refused_before_any_job(sedge):
+    sedge.run("produce", "jobs", stdin=b"a\n")
+    for words, cause in (
+        ((*WORKER, "true", "--dead-letter", "missing"), b"dead-letter topic 'missing'"),
+        ((*WORKER, "true", "fail*", "--dead-letter", "failed"), b"the worker reads it"),
+        ((*WORKER, " "), b"needs a command"),
+        (("consume", "jobs", "--exec", "true"), b"--group"),
+    ):
+        assert cause in sedge.run(*words, ok=False).stderr
+    assert left(sedge) == ["a"]
+
+
+def test_the_member_stays_through_a_job_longer_than_its_session(sedge, start, tmp_path):
+    sedge.run("produce", "jobs", stdin=b"a\nb\n")
+    worker = start(GATED, "--session-timeout", "2s")
+    begun(tmp_path, "a")
+    assert sedge.lines(*WORKER, "cat", "--wait", "3s") == []
+    worker.terminate()
+    (tmp_path / "gate").write_text("")
+    assert worker.wait(PATIENCE_S) == 0 and left(sedge) == ["b"]
+
+
+def test_a_second_signal_kills_the_job_and_keeps_its_record(sedge, start, tmp_path):
+    sedge.run("produce", "jobs", stdin=b"a\n")
+    worker = start(GATED, "--retries", 0, "--dead-letter", "failed")
+    begun(tmp_path, "a")
+    worker.terminate()
+    worker.send_signal(signal.SIGINT)
+    assert worker.wait(PATIENCE_S) == 0 and left(sedge) == ["a"]
+
+
+def test_outages_at_the_start_and_before_a_dead_letter(node, sedge, start, tmp_path):
+    sedge.run("produce", "jobs", stdin=b"a\n")
+    node.kill()
+    start(GATED + "; false", "--retries", 0, "--dead-letter", "failed")
+    node.start()
+    begun(tmp_path, "a")
+    node.kill()
+    (tmp_path / "gate").write_text("")
+    node.start()
+    sedge.run("produce", "jobs", stdin=b"b\n")
+    begun(tmp_path, "ab")
+    assert sedge.lines("consume", "failed", "-e") == ["a"]
+
+
+def test_workers_that_come_and_go_run_each_job_once(sedge, start, tmp_path):
+    jobs = [str(number) for number in range(200)]
+    sedge.run("topic", "alter", "jobs", "partitions=4")
+    sedge.run("produce", "jobs", "--partitioner", "round-robin", stdin="\n".join(jobs).encode())
+    workers = [start('read -r job; echo "$job" >> begun', "-e", *more) for more in ((), ("-n", 10), ())]
+    assert [worker.wait(PATIENCE_S) for worker in workers] == [0, 0, 0]
+    assert sorted((tmp_path / "begun").read_text().split()) == sorted(jobs)
