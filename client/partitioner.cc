@@ -44,20 +44,22 @@ class KeyHashPartitioner final : public Partitioner {
 
 class RoundRobinPartitioner final : public Partitioner {
   public:
+    explicit RoundRobinPartitioner(std::uint32_t first) : turns_(first) {}
     PartitionIndex choose(std::string_view topic, std::optional<ByteView> key, std::uint32_t partitions) override {
         if (key) return partition_of_key(*key, partitions);
         auto& turn = turns_.of(topic);
-        if (turn >= partitions) turn = 0;
+        turn %= partitions;
         return PartitionIndex{turn++};
     }
 
   private:
-    Turns turns_{0};
+    Turns turns_;
 };
 
 }  // namespace
 
 std::unique_ptr<Partitioner> make_key_hash_partitioner(std::uint32_t first) { return std::make_unique<KeyHashPartitioner>(first); }
-std::unique_ptr<Partitioner> make_round_robin_partitioner() { return std::make_unique<RoundRobinPartitioner>(); }
+std::unique_ptr<Partitioner> make_round_robin_partitioner() { return make_round_robin_partitioner_from(0); }
+std::unique_ptr<Partitioner> make_round_robin_partitioner_from(std::uint32_t first) { return std::make_unique<RoundRobinPartitioner>(first); }
 
 }  // namespace sedge

@@ -28,5 +28,7 @@ class Partitioner {
 std::unique_ptr<Partitioner> make_key_hash_partitioner(std::uint32_t first = 0);
 // With a key: as above. Without: each record to the next partition.
 std::unique_ptr<Partitioner> make_round_robin_partitioner();
+// The same, beginning with partition `first` modulo their number.
+std::unique_ptr<Partitioner> make_round_robin_partitioner_from(std::uint32_t first);
 
 }  // namespace sedge

@@ -134,6 +134,12 @@ Result<JsonRecord> record_from_json(const JsonNode& object, std::uint64_t now_ms
     return record;
 }
 
+std::span<const JsonNode> records_in(const JsonNode& document) {
+    const auto field = std::ranges::find(document.children, "records", &JsonNode::name);
+    const JsonNode& list = field == document.children.end() ? document : *field;
+    return list.kind == JsonKind::array ? std::span(list.children) : std::span(&document, 1);
+}
+
 std::vector<RecordHeader> header_views(const JsonRecord& record) {
     std::vector<RecordHeader> views;
     views.reserve(record.headers.size());

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -26,6 +27,9 @@ struct JsonRecord {
 // string is stored as its JSON text. topic, partition, offset and origin are ignored. Any other field is an error,
 // so that no data is dropped silently; its message ends with `advice`.
 Result<JsonRecord> record_from_json(const JsonNode& object, std::uint64_t now_ms, std::string_view advice);
+
+// The records of a document: itself, the elements of an array, or those of its array `records`, as a read returns it.
+std::span<const JsonNode> records_in(const JsonNode& document);
 
 // The record's headers as views.
 std::vector<RecordHeader> header_views(const JsonRecord& record);

@@ -75,6 +75,11 @@ std::string check(const ProduceArguments& arguments) {
 
 std::uint32_t delivery_timeout_ms(const Context& context) { return context.timeout_given ? context.timeout_ms : kDeliveryTimeoutMs; }
 
+const char* too_long_text(std::string_view input) {
+    if (input == "json") return "the line or array is longer than 32 MB; `jq -c '.[]'` writes an array as lines";
+    return input == "raw" ? "the file is larger than any record may be" : "the line is longer than any record may be";
+}
+
 Codec codec_called(std::string_view name) {
     if (name == "zstd") return Codec::zstd;
     if (name == "lz4") return Codec::lz4;
@@ -89,7 +94,8 @@ ProducerOptions options_for(const Context& context, const ProduceArguments& argu
     options.linger_ms = kLingerMs;
     options.delivery_timeout_ms = delivery_timeout_ms(context);
     options.when_full = ProducerOptions::WhenFull::refuse;  // the waiting is ours: it ends with a signal
-    options.partitioner = make_key_hash_partitioner(std::random_device{}());  // shells run this once for each record
+    const std::uint32_t first = std::random_device{}();  // shells run this once for each record
+    options.partitioner = arguments.partitioner == "round-robin" ? make_round_robin_partitioner_from(first) : make_key_hash_partitioner(first);
     set_transaction_options(arguments, options);
     return options;
 }
@@ -106,7 +112,7 @@ class ProduceRun {
     ProduceRun(const Context& context, const ProduceArguments& arguments)
         : context_(context),
           arguments_(arguments),
-          input_(arguments.files, record_delimiter(arguments), arguments.input == "json" ? kMaxJsonLineBytes : limits::kMaxBatchBytes),
+          input_(arguments.files, record_delimiter(arguments), arguments.input == "json" ? kMaxJsonLineBytes : limits::kMaxBatchBytes, arguments.input == "json"),
           parser_(arguments),
           producer_(impatient(context.connect_options(), arguments), options_for(context, arguments)) {
         outcome_.is_transactional = arguments.transactional_id.has_value();
@@ -139,8 +145,7 @@ class ProduceRun {
             switch (input_.next(line)) {
                 case LineReader::Next::line: send(line); break;
                 case LineReader::Next::too_long:
-                    outcome_.fail(input_.line_number(), {ErrorCode::record_too_large, arguments_.input == "raw" ? "the file is larger than any record may be"
-                                                                                                                 : "the line is longer than any record may be"});
+                    outcome_.fail(input_.line_number(), {ErrorCode::record_too_large, too_long_text(arguments_.input)});
                     break;
                 case LineReader::Next::wait: return;
                 case LineReader::Next::end: ended_ = true; return;

@@ -10,6 +10,7 @@
 #include <cstring>
 #include <utility>
 
+#include "client/cli/input/json_record.h"
 #include "client/cli/output/complaint.h"
 #include "schema/util/to_size.h"
 
@@ -31,10 +32,11 @@ std::string check_input_files(const std::vector<std::string>& files) {
     return {};
 }
 
-InputFiles::InputFiles(std::vector<std::string> files, std::string delimiter, std::size_t max_line_bytes)
+InputFiles::InputFiles(std::vector<std::string> files, std::string delimiter, std::size_t max_line_bytes, bool is_json)
     : files_(files.empty() ? std::vector<std::string>{"-"} : std::move(files)),
       delimiter_(std::move(delimiter)),
-      max_line_bytes_(max_line_bytes) {
+      max_line_bytes_(max_line_bytes),
+      is_json_(is_json) {
     open_next();
 }
 
@@ -47,6 +49,7 @@ void InputFiles::open_next() {
     lines_before_.push_back(line_number_);
     fd_ = file == "-" ? STDIN_FILENO : open(file.c_str(), O_RDONLY | O_CLOEXEC);
     if (fd_ < 0) return fail(std::strerror(errno));
+    is_at_file_start_ = true;
     reader_.emplace(fd_, max_line_bytes_, delimiter_);
 }
 
@@ -66,7 +69,7 @@ void InputFiles::fail(const std::string& why) {
 
 LineReader::Next InputFiles::next(std::string_view& line) {
     while (reader_) {
-        const LineReader::Next next = reader_->next(line);
+        const LineReader::Next next = is_json_ ? next_json(line) : reader_->next(line);
         if (next == LineReader::Next::line || next == LineReader::Next::too_long) ++line_number_;
         if (next != LineReader::Next::end) return next;
         if (reader_->error() == 0)
@@ -78,6 +81,24 @@ LineReader::Next InputFiles::next(std::string_view& line) {
             fail(std::strerror(reader_->error()));
     }
     return LineReader::Next::end;
+}
+
+LineReader::Next InputFiles::next_json(std::string_view& line) {
+    while (listed_.empty()) {
+        const LineReader::Next next = reader_->next(line);
+        if (next != LineReader::Next::line || is_blank_line(without_byte_order_marks(line))) return next;
+        if (std::exchange(is_at_file_start_, false) && opens_json_document(line)) {
+            reader_->join_rest(line);
+            continue;
+        }
+        auto records = split_json_list(line);
+        if (!records) return next;
+        listed_ = std::move(*records);
+        if (!std::exchange(has_noted_list_, true)) complain("note: each record of a JSON array counts as one line");
+    }
+    line = listed_line_ = std::move(listed_.front());
+    listed_.pop_front();
+    return LineReader::Next::line;
 }
 
 void InputFiles::fill() {
@@ -98,7 +119,7 @@ std::string InputFiles::name_of(std::uint64_t line_number) const {
 
 bool InputFiles::has_more() {
     if (!reader_) return false;
-    if (reader_->has_more() || lines_before_.size() < files_.size()) return true;
+    if (!listed_.empty() || reader_->has_more() || lines_before_.size() < files_.size()) return true;
     pollfd input{fd_, POLLIN, 0};
     return poll(&input, 1, 0) > 0 && (input.revents & POLLIN) != 0 && reader_->fill();  // a file is readable at its end
 }

@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -18,8 +19,9 @@ std::string check_input_files(const std::vector<std::string>& files);
 // Numbers the lines through all files, from 1. Used like a LineReader.
 class InputFiles {
   public:
-    // No files, or "-": standard input. An empty `delimiter` makes each file one line.
-    InputFiles(std::vector<std::string> files, std::string delimiter, std::size_t max_line_bytes);
+    // No files, or "-": standard input. An empty `delimiter` makes each file one line. With `is_json`, each record of
+    // a JSON array counts as a line.
+    InputFiles(std::vector<std::string> files, std::string delimiter, std::size_t max_line_bytes, bool is_json);
     ~InputFiles();
     InputFiles(const InputFiles&) = delete;
     InputFiles& operator=(const InputFiles&) = delete;
@@ -43,6 +45,7 @@ class InputFiles {
     bool has_failed() const { return has_failed_; }
 
   private:
+    LineReader::Next next_json(std::string_view& line);
     void open_next();
     void close_file();
     void fail(const std::string& why);
@@ -50,6 +53,11 @@ class InputFiles {
     const std::vector<std::string> files_;
     const std::string delimiter_;
     const std::size_t max_line_bytes_;
+    const bool is_json_;
+    std::deque<std::string> listed_;  // the records of an array that next() has yet to return
+    std::string listed_line_;
+    bool is_at_file_start_ = true;  // only blank lines so far
+    bool has_noted_list_ = false;
     std::vector<std::uint64_t> lines_before_;  // of each file that was opened
     std::optional<LineReader> reader_;         // absent at the end
     int fd_ = -1;

@@ -1,16 +1,13 @@
 #include "client/cli/input/record_parser.h"
 
-#include "client/cli/input/text_encoding.h"
 #include "client/cli/output/complaint.h"
-#include "client/cli/output/record_format.h"
 #include "client/cli/parse.h"
+#include "schema/text/escapes.h"
+#include "schema/text/line_splitter.h"
 #include "schema/util/utf8.h"
 
 namespace sedge::cli {
 namespace {
-
-// Some Windows tools end a text file with Ctrl-Z.
-bool is_blank_line(std::string_view line) { return line.find_first_not_of(" \t\r\n\x1a") == std::string_view::npos; }
 
 // As seconds it lies in 2001 to 2286, or as milliseconds after the year 5000. A device without a clock does write 1970.
 bool looks_like_other_unit(std::uint64_t timestamp_ms) {
@@ -60,8 +57,7 @@ Result<ProducerRecord*> RecordParser::parse(std::string_view line, bool is_whole
     const bool is_structured = is_json_ || !key_delimiter_.empty();
     const bool is_first = std::exchange(is_first_line_, false);
     if (is_structured) {
-        // Files that were joined by `cat` have a mark at the start of each.
-        while (line.starts_with(kUtf8ByteOrderMark)) line.remove_prefix(kUtf8ByteOrderMark.size());
+        line = without_byte_order_marks(line);
         if (is_blank_line(line) && (is_json_ || line.find(key_delimiter_) == std::string_view::npos)) return nullptr;
     }
     if (is_whole_input && !delimiter_.empty())
@@ -82,8 +78,8 @@ Result<ProducerRecord*> RecordParser::parse(std::string_view line, bool is_whole
 // An input without any delimiter may have lines that end in another way.
 Status RecordParser::check_line_ends(std::string_view input) {
     const std::size_t at = input.find_first_of("\r\n");
-    if (at == std::string_view::npos || is_blank_line(input.substr(at))) return {};
-    const std::string end = input.substr(at, 2) == "\r\n" ? "\\r\\n" : input[at] == '\r' ? "\\r" : "\\n";
+    const std::string end = inner_line_end(input);
+    if (end.empty()) return {};
     const std::string advice = "if its lines end in " + end + ", use -D '" + end + "'";
     const std::string found = "the input has no '" + delimiter_ + "', so it is one record; ";
     const bool has_more_keys = !key_delimiter_.empty() && input.find(key_delimiter_, at) != std::string_view::npos;

@@ -38,6 +38,7 @@ inline constexpr std::size_t kMaxReadPartitions = 256;  // their offsets must fi
 inline constexpr std::uint64_t kMaxWaitMs = 60'000;
 // The least wait lets the leaders respond once, so that an error is not taken for progress.
 inline constexpr std::uint64_t kDefaultCompactWaitMs = 20'000, kMinCompactWaitMs = 1'000;
+inline constexpr std::size_t kMaxDelimiterBytes = 64;
 inline constexpr std::size_t kMaxPasswordBytes = 1'024;
 
 }  // namespace sedge::gateway::http_limits

@@ -121,15 +121,18 @@ std::string records_json(const ReadSummary& summary, std::string_view records) {
 }
 
 HttpResponse produced_response(std::string_view topic, std::span<const std::optional<ProduceResponse>> places,
-                               const Status& failure) {
+                               const Status& failure, std::string_view note) {
     const auto view = [](const std::optional<ProduceResponse>& place) {
         if (!place) return Json();
         return Json{{"partition", place->partition.value},
                     {"offset", place->offset.value},
                     {"durable_copies", place->durable_copies}};
     };
-    if (failure.ok())
-        return {200, "application/json", document({{"topic", topic}, {"records", array_of(places, view)}})};
+    if (failure.ok()) {
+        Json stored{{"topic", topic}, {"records", array_of(places, view)}};
+        if (!note.empty()) stored["note"] = note;
+        return {200, "application/json", document(stored)};
+    }
     if (std::ranges::none_of(places, [](const auto& place) { return place.has_value(); }))
         return error_response(failure);
     // Not 503 or 504, upon which clients and proxies send everything again.

@@ -71,7 +71,7 @@ struct ReadSummary {
 std::string records_json(const ReadSummary& summary, std::string_view records);
 // An absent place is a record that was not acknowledged. Then `failure` says why.
 HttpResponse produced_response(std::string_view topic, std::span<const std::optional<ProduceResponse>> places,
-                               const Status& failure);
+                               const Status& failure, std::string_view note);
 
 // --- Groups ---
 struct GroupTotal {

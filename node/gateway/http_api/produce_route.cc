@@ -44,8 +44,12 @@ std::size_t bytes_of(const std::vector<JsonRecord>& records) {
 
 class RecordWrite : public std::enable_shared_from_this<RecordWrite> {
   public:
-    RecordWrite(ApiCall& call, ProduceRequest request, std::vector<JsonRecord> records)
-        : call_(call), request_(request), records_(std::move(records)), places_(records_.size()) {}
+    RecordWrite(ApiCall& call, ProduceRequest request, ParsedRecords parsed)
+        : call_(call),
+          request_(request),
+          records_(std::move(parsed.records)),
+          note_(std::move(parsed.note)),
+          places_(records_.size()) {}
 
     void send_plain();
     void send_batches(const TopicInfo& topic);
@@ -64,11 +68,12 @@ class RecordWrite : public std::enable_shared_from_this<RecordWrite> {
     PartitionIndex partition_without_key(const TopicInfo& topic);
     Status pack(const std::vector<std::size_t>& records, std::size_t max_batch_bytes, Lane& lane);
     void send_next(Lane& lane, const ApiCall::Task& done);
-    void respond() { call_.respond(produced_response(call_.name(), places_, failure_)); }
+    void respond() { call_.respond(produced_response(call_.name(), places_, failure_, note_)); }
 
     ApiCall& call_;
     const ProduceRequest request_;
     std::vector<JsonRecord> records_;
+    const std::string note_;
     std::vector<Lane> lanes_;
     std::vector<std::optional<ProduceResponse>> places_;
     Status failure_;
@@ -172,16 +177,18 @@ void produce(ApiCall& call) {
     if (!call.may_proceed()) return;
     const std::size_t body_bytes = call.request().body.size();
     const bool is_small = body_bytes <= kMaxPlainBodyBytes;
-    auto records = parse_records(input, std::exchange(call.request().body, {}), call.request().wall_ms);
-    if (!records.ok()) return call.fail(records.status());
+    auto parsed = parse_records(input, std::exchange(call.request().body, {}), call.request().wall_ms);
+    if (!parsed.ok()) return call.fail(parsed.status());
+    const std::vector<JsonRecord>& records = parsed->records;
     // A key or header of the query is copied into every record, so the records can be far larger than the body.
-    if (const std::size_t bytes = bytes_of(*records); bytes > std::max(body_bytes, http_limits::kSmallBytes)) {
+    if (const std::size_t bytes = bytes_of(records); bytes > std::max(body_bytes, http_limits::kSmallBytes)) {
         call.hold(bytes - body_bytes);
         if (!call.environment().has_memory()) return call.respond(out_of_memory());
     }
-    const bool is_plain = is_small && records->size() == 1 && (records->front().key || records->front().value) &&
-                          std::ranges::none_of(header_views(records->front()), &RecordHeader::is_nil);
-    const auto write = std::make_shared<RecordWrite>(call, request, std::move(*records));
+    const bool is_plain = is_small && records.size() == 1 && (records.front().key || records.front().value) &&
+                          records.front().headers.size() <= limits::kMaxRecordHeaders &&
+                          std::ranges::none_of(header_views(records.front()), &RecordHeader::is_nil);
+    const auto write = std::make_shared<RecordWrite>(call, request, std::move(*parsed));
     if (is_plain) return write->send_plain();
     choose_partitions(call, request.topic, Operation::write, request.partition,
                       [write](const TopicInfo& topic, const PartitionList&) { write->send_batches(topic); });

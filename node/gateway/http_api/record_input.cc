@@ -1,23 +1,22 @@
 #include "node/gateway/http_api/record_input.h"
 
-#include <algorithm>
-
 #include "node/gateway/http_api/http_limits.h"
 #include "schema/limits.h"
-#include "schema/text/ascii.h"
+#include "schema/text/escapes.h"
+#include "schema/text/line_splitter.h"
 #include "schema/util/quantity.h"
 #include "schema/util/utf8.h"
 
 namespace sedge::gateway {
 namespace {
 
-constexpr std::string_view kByteOrderMark = "\xef\xbb\xbf";
-
-std::string_view take_line(std::string_view& text) {
-    std::string_view line = text.substr(0, text.find('\n'));
-    text.remove_prefix(std::min(line.size() + 1, text.size()));
-    if (line.ends_with('\r')) line.remove_suffix(1);
-    return line;
+Result<JsonNode> parse_as_one_document(LineSplitter lines) {
+    std::string_view text;
+    if (lines.next(text) == LineSplitter::Next::line) {
+        lines.join_rest(text);
+        lines.next(text);
+    }
+    return parse_json(text, http_limits::kMaxJsonValues);
 }
 
 class RecordCollector {
@@ -25,12 +24,14 @@ class RecordCollector {
     RecordCollector(const RecordInput& input, std::uint64_t wall_ms) : input_(input), wall_ms_(wall_ms) {}
 
     Status add_value(std::string value) { return add({std::nullopt, std::move(value), {}, std::nullopt}); }
-    Status add_lines(std::string_view text);
-    Status add_json(std::string_view text);
-    std::vector<JsonRecord> take() { return std::move(records_); }
+    Status add_text(std::string_view body);
+    ParsedRecords take() { return {std::move(records_), std::move(note_)}; }
 
   private:
     Status add(JsonRecord record);
+    Status add_lines(LineSplitter& lines);
+    Status add_json(LineSplitter& lines);
+    void note_line_ends(const LineSplitter& lines, std::string_view line);
     Status add_document(const JsonNode& document);
     Status add_object(const JsonNode& node);
     Status refuse_record(const std::string& why) const {
@@ -40,14 +41,15 @@ class RecordCollector {
     const RecordInput& input_;
     const std::uint64_t wall_ms_;
     std::vector<JsonRecord> records_;
+    std::string note_;
     std::size_t bytes_ = 0;
 };
 
 Status RecordCollector::add(JsonRecord record) {
     if (!record.key) record.key = input_.key;
     record.headers.insert(record.headers.end(), input_.headers.begin(), input_.headers.end());
-    if (record.headers.size() > limits::kMaxRecordHeaders) {
-        return refuse_record("a record has at most " + std::to_string(limits::kMaxRecordHeaders) + " headers");
+    if (record.headers.size() > limits::kMaxVersion2Headers) {
+        return refuse_record("a record has at most " + std::to_string(limits::kMaxVersion2Headers) + " headers");
     }
     // The query's key and headers are copied into every record, so the size of the body is no bound.
     bytes_ += (record.key ? record.key->size() : 0) + (record.value ? record.value->size() : 0);
@@ -62,20 +64,44 @@ Status RecordCollector::add(JsonRecord record) {
     return {};
 }
 
-Status RecordCollector::add_lines(std::string_view text) {
-    if (text.starts_with(kByteOrderMark)) text.remove_prefix(kByteOrderMark.size());
+Status RecordCollector::add_text(std::string_view body) {
+    LineSplitter lines(SIZE_MAX, input_.delimiter.value_or("\n"));
+    lines.append(without_byte_order_marks(body));
+    lines.finish();
+    if (lines.is_misencoded()) {
+        return {ErrorCode::bad_request,
+                "the body begins as " + std::string(lines.encoding()) + ", but is not valid in that encoding"};
+    }
+    Status status = input_.format == RecordInput::Format::lines ? add_lines(lines) : add_json(lines);
+    if (!status.ok() && !note_.empty()) status.message += "; " + note_;
+    return status;
+}
+
+void RecordCollector::note_line_ends(const LineSplitter& lines, std::string_view line) {
+    const std::string end = lines.has_seen_delimiter() ? std::string() : inner_line_end(line);
+    if (!end.empty())
+        note_ = "the body has no delimiter, so it is one record; if its lines end in " + end + ", use delimiter=" + end;
+}
+
+Status RecordCollector::add_lines(LineSplitter& lines) {
     Status status;
-    while (status.ok() && !text.empty()) status = add_value(std::string(take_line(text)));
+    for (std::string_view line; status.ok() && lines.next(line) == LineSplitter::Next::line;) {
+        note_line_ends(lines, line);
+        if (!input_.delimiter && line.ends_with('\r')) line.remove_suffix(1);
+        status = add_value(std::string(line));
+    }
     return status;
 }
 
 // The text is one document, or else one document per line.
-Status RecordCollector::add_json(std::string_view text) {
-    const auto whole = parse_json(text, http_limits::kMaxJsonValues);
+Status RecordCollector::add_json(LineSplitter& lines) {
+    const auto whole = parse_as_one_document(lines);
     if (whole.ok()) return add_document(*whole);
-    for (std::size_t number = 1; !text.empty(); ++number) {
-        const std::string_view line = take_line(text);
-        if (trimmed(line).empty()) continue;
+    std::string_view line;
+    for (std::size_t number = 1; lines.next(line) == LineSplitter::Next::line; ++number) {
+        line = without_byte_order_marks(line);
+        if (is_blank_line(line)) continue;
+        note_line_ends(lines, line);
         const auto document = parse_json(line, http_limits::kMaxJsonValues);
         if (!document.ok() && records_.empty()) break;
         if (!document.ok()) {
@@ -88,12 +114,8 @@ Status RecordCollector::add_json(std::string_view text) {
     return {ErrorCode::bad_request, "the body is not JSON " + whole.status().message};
 }
 
-// A record, an array of records, or an object with such an array in `records`, as a read returns it.
 Status RecordCollector::add_document(const JsonNode& document) {
-    const auto field = std::ranges::find(document.children, "records", &JsonNode::name);
-    const JsonNode& list = field == document.children.end() ? document : *field;
-    if (list.kind != JsonNode::Kind::array) return add_object(document);
-    for (const JsonNode& each : list.children) {
+    for (const JsonNode& each : records_in(document)) {
         if (Status status = add_object(each); !status.ok()) return status;
     }
     return {};
@@ -112,6 +134,13 @@ RecordInput read_record_input(Arguments& arguments) {
     RecordInput input;
     const std::string_view format = arguments.choice("input", {"raw", "lines", "json"});
     if (format != "raw") input.format = format == "lines" ? RecordInput::Format::lines : RecordInput::Format::json;
+    if (const auto delimiter = arguments.text("delimiter")) {
+        input.delimiter = unescaped_delimiter(*delimiter);
+        if (format == "raw") arguments.refuse("delimiter", "needs input=lines or input=json");
+        if (delimiter->empty() || input.delimiter->size() > http_limits::kMaxDelimiterBytes)
+            arguments.refuse("delimiter", "must have 1 to " + std::to_string(http_limits::kMaxDelimiterBytes) +
+                                              " bytes, such as \\r");
+    }
     if (const auto key = arguments.text("key")) input.key = *key;
     for (const std::string_view header : arguments.texts("header")) {
         const std::size_t equals = header.find('=');
@@ -124,14 +153,13 @@ RecordInput read_record_input(Arguments& arguments) {
     return input;
 }
 
-Result<std::vector<JsonRecord>> parse_records(const RecordInput& input, std::string body, std::uint64_t wall_ms) {
+Result<ParsedRecords> parse_records(const RecordInput& input, std::string body, std::uint64_t wall_ms) {
     if (body.empty()) {
         return Status{ErrorCode::bad_request, "the body is empty; an empty or null value needs input=json"};
     }
     RecordCollector collector(input, wall_ms);
-    const Status status = input.format == RecordInput::Format::raw     ? collector.add_value(std::move(body))
-                          : input.format == RecordInput::Format::lines ? collector.add_lines(body)
-                                                                       : collector.add_json(body);
+    const Status status =
+        input.format == RecordInput::Format::raw ? collector.add_value(std::move(body)) : collector.add_text(body);
     if (!status.ok()) return status;
     return collector.take();
 }

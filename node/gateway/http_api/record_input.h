@@ -17,12 +17,18 @@ struct RecordInput {
     Format format = Format::raw;
     std::optional<std::string> key{};                            // for the records that have none
     std::vector<std::pair<std::string, std::string>> headers{};  // added to each record
+    std::optional<std::string> delimiter{};                      // absent: LF or CRLF
 };
 
-// Reads the arguments `input`, `key` and `header`.
+struct ParsedRecords {
+    std::vector<JsonRecord> records;
+    std::string note;  // for the client, if the body may have been misunderstood
+};
+
+// Reads the arguments `input`, `delimiter`, `key` and `header`.
 RecordInput read_record_input(Arguments& arguments);
 
 // An error names the wrong line or record.
-Result<std::vector<JsonRecord>> parse_records(const RecordInput& input, std::string body, std::uint64_t wall_ms);
+Result<ParsedRecords> parse_records(const RecordInput& input, std::string body, std::uint64_t wall_ms);
 
 }  // namespace sedge::gateway

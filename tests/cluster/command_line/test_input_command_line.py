@@ -47,6 +47,28 @@ def test_a_file_gives_the_same_records_however_it_was_saved(sedge, text, options
     assert pairs(sedge) == KEYED_RECORDS * len(forms)
 
 
+def test_json_may_be_one_document(sedge):
+    array = [{"key": key, "value": value} for key, value in KEYED_RECORDS]
+    texts = [json.dumps(whole, indent=indent) for whole in (array, {"records": array}) for indent in (None, 2)]
+    texts.append(json.dumps(array).replace("},", "},\r\n"))
+    for text in (*texts, "[]"):
+        for encoding in ("utf-8-sig", "utf-16"):
+            sedge.run("produce", "t", "--input", "json", stdin=text.encode(encoding))
+    assert pairs(sedge) == KEYED_RECORDS * 2 * len(texts)
+
+
+def test_a_bad_record_in_json_holds_no_other_up(sedge):
+    for data, line in ((b'[{"value": "a"}, 7, {"value": "b"}]', b"line 2"), (b'[INFO] x\n{"value": "c"}', b"line 1")):
+        assert line in sedge.run("produce", "t", "--input", "json", stdin=data, ok=False).stderr
+    assert [value for _, value in pairs(sedge)] == ["a", "b", "c"]
+
+
+def test_round_robin_spreads_records_without_keys(sedge):
+    sedge.run("topic", "create", "jobs", "-p", 4)
+    sedge.run("produce", "jobs", "--partitioner", "round-robin", stdin=b"job\n" * 8)
+    assert sorted(record["partition"] for record in records(sedge, "jobs")) == [0, 0, 1, 1, 2, 2, 3, 3]
+
+
 def test_a_carriage_return_stays_in_the_value_unless_it_is_the_delimiter(sedge):
     windows = b"\xef\xbb\xbfa:1\r\nb:2\r\n\r\n"
     assert sedge.run("produce", "t", "-K", ":", stdin=windows).stderr.count(b"-D '\\r\\n'") == 1
@@ -66,7 +88,7 @@ def test_unreadable_input_is_named_and_not_stored(sedge):
         (("-K", ":"), b"a:1\rb:2\r", b"-D '\\r'"),
         (("-K", ":"), "a:1".encode("utf-16") + b"\x00\xd8x\x00", b"UTF-16"),
         (("--input", "json"), b'{"temperature": 21}\n', b'"temperature" is not a field'),
-        (("--input", "json"), b'{\n  "value": "x"\n}\n', b"jq -c"),
+        (("--input", "json"), b'{\n  "value": "x"\n}\n' * 2, b"jq -c"),
         (("--input", "json"), b'{"value": "k\xfcche"}\n', b"UTF-8"),
     ):
         done = sedge.run("produce", "t", *options, stdin=data, ok=False)

@@ -32,6 +32,12 @@ def test_the_first_commands_of_the_manual_work(node):
     assert done.stdout.endswith("\n71.5\n72.0\n72.5\n")
 
 
+def test_the_manual_commits_a_cursor(node):
+    script = "".join(re.findall(r"```sh\n(.*?)```", MANUAL.read_text(), re.DOTALL)).replace("7780", str(node.port + 79))
+    subprocess.run(["bash", "-ec", script], check=True, cwd=node.data.parent, env={"PATH": os.environ["PATH"]})
+    assert Api(node).values("/topics/meters/records?group=report") == []
+
+
 def test_each_route_takes_the_arguments_that_openapi_describes(api):
     assert api.get("/openapi.json") == OPENAPI
     for pattern, item in OPENAPI["paths"].items():

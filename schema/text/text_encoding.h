@@ -1,18 +1,18 @@
 // Recognises text in UTF-16 or UTF-32, which Windows tools write, and converts it to UTF-8 as it arrives.
 #pragma once
 
-#include <iconv.h>
-
 #include <string>
 #include <string_view>
 
-namespace sedge::cli {
+namespace sedge {
 
 inline constexpr std::string_view kUtf8ByteOrderMark = "\xef\xbb\xbf";
 
 struct WideEncoding {
-    const char* name = nullptr;  // for iconv; null: the input is not wide text
+    const char* name = nullptr;  // null: the input is not wide text
     std::size_t mark_bytes = 0;  // of its byte order mark
+    std::size_t unit_bytes = 0;
+    bool is_big_endian = false;
 };
 
 // Looks at the first bytes of an input. A byte order mark alone is not enough, since binary records may begin with the
@@ -23,10 +23,7 @@ bool may_become_wide_encoding(std::string_view start);
 
 class WideTextDecoder {
   public:
-    explicit WideTextDecoder(const char* encoding);
-    ~WideTextDecoder();
-    WideTextDecoder(const WideTextDecoder&) = delete;
-    WideTextDecoder& operator=(const WideTextDecoder&) = delete;
+    explicit WideTextDecoder(const WideEncoding& encoding) : encoding_(encoding) {}
 
     // Appends the UTF-8 of `bytes` to `out`; an incomplete last character waits for the next call. False if the input
     // is not valid in the encoding.
@@ -34,8 +31,8 @@ class WideTextDecoder {
     bool is_inside_character() const { return !pending_.empty(); }
 
   private:
-    iconv_t converter_;
+    WideEncoding encoding_;
     std::string pending_;
 };
 
-}  // namespace sedge::cli
+}  // namespace sedge

@@ -1,10 +1,9 @@
-#include "client/cli/input/text_encoding.h"
+#include "schema/text/text_encoding.h"
 
 #include <array>
-#include <cerrno>
 #include <cstdint>
 
-namespace sedge::cli {
+namespace sedge {
 namespace {
 
 using namespace std::string_view_literals;
@@ -27,13 +26,18 @@ struct FirstLine {
     bool has_end = false;
 };
 
+std::uint32_t first_code_unit(std::string_view text, std::size_t width, bool is_big_endian) {
+    std::uint32_t unit = 0;
+    for (std::size_t i = 0; i < width; ++i)
+        unit = (unit << 8) | static_cast<unsigned char>(text[is_big_endian ? i : width - 1 - i]);
+    return unit;
+}
+
 FirstLine scan_first_line(std::string_view text, const WideLayout& layout) {
     const std::size_t width = layout.mark.size();
     FirstLine line;
     for (; text.size() >= width && !line.has_end; text.remove_prefix(width)) {
-        std::uint32_t unit = 0;
-        for (std::size_t i = 0; i < width; ++i)
-            unit = (unit << 8) | static_cast<unsigned char>(text[layout.is_big_endian ? i : width - 1 - i]);
+        const std::uint32_t unit = first_code_unit(text, width, layout.is_big_endian);
         line.has_end = unit == '\n';
         line.has_controls = line.has_controls || (unit < ' ' && unit != '\t' && unit != '\r' && unit != '\n');
         line.ascii_units += unit < 0x80 ? 1 : 0;
@@ -42,7 +46,12 @@ FirstLine scan_first_line(std::string_view text, const WideLayout& layout) {
     return line;
 }
 
-bool is_open(iconv_t converter) { return reinterpret_cast<std::intptr_t>(converter) != -1; }
+void append_utf8(std::uint32_t point, std::string& out) {
+    constexpr std::array<std::uint32_t, 4> kLeadBits{0x00, 0xc0, 0xe0, 0xf0};
+    unsigned following = point < 0x80 ? 0 : point < 0x800 ? 1 : point < 0x10000 ? 2 : 3;
+    out += static_cast<char>(kLeadBits[following] | (point >> (6 * following)));
+    while (following-- > 0) out += static_cast<char>(0x80 | ((point >> (6 * following)) & 0x3f));
+}
 
 }  // namespace
 
@@ -50,13 +59,14 @@ WideEncoding detect_wide_encoding(std::string_view start) {
     for (const WideLayout& layout : kWideLayouts) {
         if (!start.starts_with(layout.mark)) continue;
         const FirstLine line = scan_first_line(start.substr(layout.mark.size()), layout);
-        if (!line.has_controls && line.ascii_units > 0) return {layout.name, layout.mark.size()};
+        if (!line.has_controls && line.ascii_units > 0)
+            return {layout.name, layout.mark.size(), layout.mark.size(), layout.is_big_endian};
     }
     // Without a mark: a whole line that is mostly ASCII.
     for (const WideLayout& layout : kWideLayouts) {
         const FirstLine line = scan_first_line(start, layout);
         if (line.has_end && !line.has_controls && line.units >= 4 && 4 * line.ascii_units >= 3 * line.units)
-            return {layout.name, 0};
+            return {layout.name, 0, layout.mark.size(), layout.is_big_endian};
     }
     return {};
 }
@@ -67,25 +77,25 @@ bool may_become_wide_encoding(std::string_view start) {
     return may_have_mark && start.size() < kEnoughBytes && start.find('\n') == std::string_view::npos;
 }
 
-WideTextDecoder::WideTextDecoder(const char* encoding) : converter_(iconv_open("UTF-8", encoding)) {}
-
-WideTextDecoder::~WideTextDecoder() {
-    if (is_open(converter_)) iconv_close(converter_);
-}
-
 bool WideTextDecoder::decode(std::string_view bytes, std::string& out) {
-    if (!is_open(converter_)) return false;
-    pending_.append(bytes);
-    const std::size_t had = out.size();
-    out.resize(had + 2 * pending_.size());  // two bytes of UTF-16 become at most three of UTF-8
-    char* from = pending_.data();
-    char* to = out.data() + had;
-    std::size_t from_left = pending_.size();
-    std::size_t to_left = out.size() - had;
-    const bool is_valid = iconv(converter_, &from, &from_left, &to, &to_left) != SIZE_MAX || errno == EINVAL;
-    out.resize(out.size() - to_left);
-    pending_.erase(0, pending_.size() - from_left);
-    return is_valid;
+    constexpr std::uint32_t kHighSurrogate = 0xd800, kLowSurrogate = 0xdc00, kAfterSurrogates = 0xe000;
+    constexpr std::uint32_t kLastCodePoint = 0x10ffff;
+    const std::size_t width = encoding_.unit_bytes;
+    std::string_view rest = pending_.append(bytes);
+    for (; rest.size() >= width; rest.remove_prefix(width)) {
+        std::uint32_t point = first_code_unit(rest, width, encoding_.is_big_endian);
+        if (width == 2 && point >= kHighSurrogate && point < kLowSurrogate) {
+            if (rest.size() < 2 * width) break;
+            rest.remove_prefix(width);
+            const std::uint32_t low = first_code_unit(rest, width, encoding_.is_big_endian);
+            if (low < kLowSurrogate || low >= kAfterSurrogates) return false;
+            point = 0x10000 + ((point - kHighSurrogate) << 10) + (low - kLowSurrogate);
+        }
+        if (point > kLastCodePoint || (point >= kHighSurrogate && point < kAfterSurrogates)) return false;
+        append_utf8(point, out);
+    }
+    pending_.erase(0, pending_.size() - rest.size());
+    return true;
 }
 
-}  // namespace sedge::cli
+}  // namespace sedge
