@@ -21,6 +21,7 @@
 #include "client/cli/parse.h"
 #include "client/cli/scaling/commands.h"
 #include "client/cli/security/commands.h"
+#include "client/cli/ship/command.h"
 #include "client/cli/transactions/commands.h"
 #include "client/cli/usage_errors.h"
 #include "schema/util/ipc_address.h"
@@ -111,6 +112,7 @@ int run(int argc, char** argv) {
     add_topic_commands(app, context);
     add_produce_command(app, context);
     add_consume_command(app, context);
+    ship::add_ship_command(app, context);
     add_group_commands(app, context);
     add_transaction_commands(app, context);
     add_link_commands(app, context);

@@ -7,6 +7,7 @@
 
 #include "client/produce/producer_impl.h"
 #include "schema/limits.h"
+#include "schema/topics/topic_cleanup.h"
 #include "schema/topics/topic_settings.h"
 #include "schema/util/utf8.h"
 
@@ -45,10 +46,6 @@ std::size_t payload_bytes(const ProducerRecord& record) {
     std::size_t bytes = (record.key ? record.key->size() : 0) + (record.value ? record.value->size() : 0);
     for (const auto& header : record.headers) bytes += header.name.size() + header.value.size() + kRecordFramingBytes;
     return bytes;
-}
-
-bool is_compacted(const TopicInfo& topic) {
-    return std::ranges::any_of(topic.config, [](const auto& each) { return each.first == "cleanup" && each.second.find("compact") != std::string::npos; });
 }
 
 // Not without answers: a refusal would go unnoticed, and everything behind it be refused for the gap.

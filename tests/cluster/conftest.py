@@ -6,7 +6,7 @@ import subprocess
 
 import pytest
 
-from harness import Keys, Nodes, PowerFs, SmallDisk, powerfs_missing
+from harness import CutDisk, Keys, Nodes, PowerFs, SmallDisk, powerfs_missing
 from harness.plain import Sockets
 
 
@@ -52,6 +52,18 @@ def powerfs(tmp_path):
     yield disk
     disk.clean_up()
     shutil.rmtree(tmp_path / "backing", ignore_errors=True)
+
+
+@pytest.fixture
+def cut_disk(tmp_path):
+    if os.geteuid() != 0:
+        pytest.skip("mounting a file system needs root")
+    try:
+        disk = CutDisk(tmp_path / "disk", 400)
+    except (subprocess.CalledProcessError, FileNotFoundError) as failure:
+        pytest.skip(f"cannot mount an ext4 here: {getattr(failure, 'stderr', failure)}")
+    yield disk
+    disk.clean_up()
 
 
 @pytest.fixture

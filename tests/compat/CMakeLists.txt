@@ -24,6 +24,7 @@ sedge_compat_test(gateways cluster)
 sedge_compat_test(histories cluster)
 sedge_compat_test(interface cluster)
 sedge_compat_test(moving_old_topics cluster)
+sedge_compat_test(ship_state cluster)
 sedge_compat_test(vectors compat)
 sedge_compat_test(version_1_readers cluster test_version_1_readers.py -k "not released_command")
 

@@ -16,6 +16,7 @@ foreach(source ${fuzz_sources})
 endforeach()
 target_link_libraries(fuzz_backup PRIVATE sedge_cli_parts)
 target_link_libraries(fuzz_json PRIVATE sedge_cli_parts)
+target_link_libraries(fuzz_ship_state PRIVATE sedge_cli_parts)
 target_link_libraries(fuzz_mqtt_engine PRIVATE sedge_mqtt_world)
 
 if(NOT SEDGE_FUZZ)

@@ -2,26 +2,15 @@
 
 import hashlib
 import itertools
-import pathlib
 import subprocess
 from collections import defaultdict
 
 import pytest
 
 from harness import Sedge
+from harness.real_lines import lines_of_this_machine
 
 LINES = 1_000_000
-SOURCES = pathlib.Path("/usr/include")
-
-
-def lines_of_this_machine():
-    """(file, line) of headers that are installed here, over again if they are few."""
-    files = sorted(path for path in SOURCES.rglob("*.h") if path.is_file())
-    assert files, "no headers to read"
-    for path in itertools.cycle(files):
-        name = str(path.relative_to(SOURCES)).encode()
-        for line in path.read_bytes().splitlines():
-            yield name, line.replace(b"\r", b"").replace(b"\n", b"")
 
 
 @pytest.fixture(scope="module")

@@ -1,23 +1,6 @@
 """FAULTS 1 on a file system of the kernel's own, which keeps back everything that a sync did not ask for: other parts of the same file, too."""
 
-import os
-import subprocess
-
-import pytest
-
-from harness import Client, CutDisk, Load, check_nothing_lost
-
-
-@pytest.fixture
-def cut_disk(tmp_path):
-    if os.geteuid() != 0:
-        pytest.skip("mounting a file system needs root")
-    try:
-        disk = CutDisk(tmp_path / "disk", 400)
-    except (subprocess.CalledProcessError, FileNotFoundError) as failure:
-        pytest.skip(f"cannot mount an ext4 here: {getattr(failure, 'stderr', failure)}")
-    yield disk
-    disk.clean_up()
+from harness import Client, Load, check_nothing_lost
 
 
 def test_power_loss_on_ext4(cut_disk, new_node):

@@ -1,0 +1,125 @@
+#include "client/cli/ship/destination.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "client/cli/clocks.h"
+#include "client/cli/stop_signal.h"
+#include "schema/batch/batch_assembly.h"
+#include "schema/topics/partitioner.h"
+#include "schema/topics/topic_cleanup.h"
+#include "schema/topics/topic_settings.h"
+
+namespace sedge::cli::ship {
+namespace {
+
+constexpr std::size_t kLargestBatchBytes = 256U << 10, kSmallestBatchBytes = 4U << 10;
+// For a batch's header and the header of a piece; for the framing of a record; for that of a header.
+constexpr std::size_t kBatchFrameBytes = 128, kRecordFrameBytes = 16, kHeaderFrameBytes = 12;
+constexpr std::size_t kShortestPieceBytes = 64;
+constexpr std::chrono::milliseconds kWaitSlice{100};
+
+// Stands where a link names its mesh.
+std::string source_id(const Track& track) {
+    std::string id = "ship-";
+    for (const std::uint8_t byte : std::span(track.id.bytes).first(8)) id += fmt::format("{:02x}", byte);
+    return id;
+}
+
+// Stands where a link names its topic.
+std::string source_name(const Track& track) {
+    std::string name(excerpt(std::string_view(track.path).substr(track.path.rfind('/') + 1)));
+    return check_topic_name(name).ok() ? name : "file";
+}
+
+}  // namespace
+
+Destination::Destination(const Context& context, const ShipArguments& arguments, std::function<void()> while_waiting)
+    : arguments_(arguments),
+      while_waiting_(std::move(while_waiting)),
+      batch_bytes_(kLargestBatchBytes),
+      connection_(context.connect_options(), this) {
+    for (const std::string& each : arguments.headers) {
+        const std::string_view text = each;
+        headers_.push_back({text.substr(0, text.find('=')), as_bytes(text.substr(text.find('=') + 1))});
+    }
+    is_constructed_ = true;
+}
+
+// Only a connection that watches a topic leaves a node that is cut off from the others.
+std::uint64_t Destination::work(std::uint64_t /*now_ms*/) {
+    if (is_constructed_) connection_.want(arguments_.topic);
+    return UINT64_MAX;
+}
+
+template <class Response>
+Result<Response> Destination::call(const RequestBody& request, SharedBytes payload) {
+    const auto promise = std::make_shared<std::promise<Reply>>();
+    auto future = promise->get_future();
+    connection_.send(request, std::move(payload), 0, [promise](Reply& got) { promise->set_value(std::move(got)); });
+    while (future.wait_for(kWaitSlice) != std::future_status::ready) {
+        if (stop_signals() != 0) return Status{ErrorCode::unreachable, "stopped by a signal"};
+        while_waiting_();
+    }
+    Reply reply = future.get();
+    if (!reply.status.ok()) return reply.status;
+    if (auto* response = std::get_if<Response>(&reply.body)) return std::move(*response);
+    return Status{ErrorCode::bad_request, "the node's response makes no sense"};
+}
+
+Result<OriginCursor> Destination::read_cursor(Track& track) {
+    const auto described = call<TopicResponse>(DescribeTopicRequest{arguments_.topic, Operation::write});
+    if (!described.ok()) return described.status();
+    const TopicInfo& topic = described->topic;
+    const auto partitions = static_cast<std::uint32_t>(topic.partitions.size());
+    if (partitions == 0) return Status{ErrorCode::unknown_partition, "the topic has no partitions"};
+    if (is_compacted(topic))
+        return Status{ErrorCode::invalid_config,
+                      "the topic is compacted, and would keep only the last line of each file"};
+    max_batch_bytes_ = std::min(max_batch_bytes_of(topic), limits::kMaxBatchBytes - limits::kMaxBatchExtensionBytes);
+    if (limits_for(track).line_bytes < kShortestPieceBytes)
+        return Status{ErrorCode::invalid_config,
+                      "the key and the headers leave no room for a line in the topic's max_batch_bytes"};
+    if (track.topic_id == TopicId{} || (track.topic_id != topic.id && track.partition >= partitions))
+        track.partition = partition_of_key(key_of(track), partitions).value;
+    track.topic_id = topic.id;
+    const std::string source = source_id(track);
+    const auto cursors = call<OriginCursorsResponse>(OriginCursorsRequest{arguments_.topic, {track.partition}, source});
+    if (!cursors.ok()) return cursors.status();
+    const auto own = std::ranges::find(cursors->origins, track.id, &OriginInfo::topic_id);
+    return own == cursors->origins.end() ? OriginCursor{} : own->cursor;
+}
+
+ReadLimits Destination::limits_for(const Track& track) const {
+    std::size_t per_record = kRecordFrameBytes + key_of(track).size();
+    for (const RecordHeader& each : headers_) per_record += kHeaderFrameBytes + each.name.size() + each.value.size();
+    const std::size_t capacity = max_batch_bytes_ - kBatchFrameBytes;
+    return {capacity - std::min(capacity, per_record), std::min(capacity, batch_bytes_), per_record};
+}
+
+Status Destination::append(const Track& track, const Lines& lines, const OriginCursor& from, const OriginCursor& to) {
+    std::vector<RecordHeader> headers = headers_;
+    if (lines.is_piece) headers.push_back({"ship.continues", as_bytes("1")});
+    BatchBuilder builder;
+    const std::uint64_t now_ms = unix_time_ms();
+    for (const std::string& value : lines.values) builder.add(now_ms, key_of(track), as_bytes(value), headers);
+    const Buffer plain = builder.finish();
+    const BatchHeader header = read_batch_header(plain).value();
+
+    const std::string source = source_id(track), name = source_name(track);
+    BatchExtension extension;
+    extension.origin = BatchOrigin{source, name, {lines.generation}, Offset{lines.offset}};
+    extension.step = CursorStep{source, name, track.id, {}, from, to};
+    ProduceRequest request;
+    request.topic = arguments_.topic;
+    request.partition = PartitionIndex{track.partition};
+    Buffer batch = assemble_batch(header, encode_extension(extension), ByteView(plain).subspan(header.body_at()));
+    const auto stored = call<ProduceResponse>(request, SharedBytes::take(std::move(batch)));
+    batch_bytes_ = std::clamp(stored.ok() ? batch_bytes_ + batch_bytes_ / 8 : batch_bytes_ / 2, kSmallestBatchBytes,
+                              kLargestBatchBytes);
+    if (!stored.ok()) return stored.status();
+    return stored->duplicate ? Status{ErrorCode::out_of_order_sequence, "the cursor has moved"} : Status{};
+}
+
+}  // namespace sedge::cli::ship

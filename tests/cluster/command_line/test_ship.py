@@ -1,0 +1,225 @@
+"""`sedge ship` stores each line once, whatever happens to the files, to its state or to the topic."""
+
+import json
+import shutil
+
+import pytest
+
+from harness import Sedge, wait_until
+from harness.users import add_user
+from shipping import Ship, ship_through_kills
+
+
+@pytest.fixture
+def ship(node, tmp_path):
+    with Ship(node, tmp_path) as ship:
+        ship.sedge.run("topic", "create", "logs")
+        yield ship
+
+
+def shipped(ship, text):
+    ship.log.write(text)
+    return ship.once()
+
+
+def refusal(ship, *more):
+    done = ship.once(*more, ok=False)
+    assert done.returncode in (1, 2), done.stderr
+    return done.stderr.decode()
+
+
+def wait_for_save(ship, change):
+    before = ship.state.read_bytes()
+    change()
+    wait_until(lambda: ship.state.read_bytes() != before, "ship has noticed")
+
+
+def test_kills_and_rotations(node, ship):
+    written = ship_through_kills(node, ship, lines=40_000, kills=4, seed=1)
+    assert ship.stored() == written and "lost" not in ship.errors.read_text()
+
+
+def test_a_file_that_comes_later_grows_without_writes_to_the_state(ship):
+    ship.start()
+    wait_until(ship.state.exists, "ship has started")
+    assert "another `sedge ship`" in refusal(ship)
+    ship.log.write(b"a\r\n\nb")
+    ship.expect(b"a\r\n\n")
+    state = ship.state.read_bytes()
+    ship.log.write(b"c\n")
+    ship.expect(b"a\r\n\nbc\n")
+    assert ship.state.read_bytes() == state
+    ship.process.terminate()
+    assert ship.process.wait() == 0
+
+
+@pytest.mark.parametrize("copy", [False, True])
+@pytest.mark.parametrize("compress", [False, True])
+def test_rotations_while_it_is_down_of_files_that_begin_alike(ship, copy, compress):
+    header = b"column," * 60 + b"\n"
+    ship.log.write(header)
+    ship.start()
+    ship.expect(header)
+    ship.log.write(b"a\n")
+    ship.expect(header + b"a\n")
+    ship.kill()
+    texts = [b"b\n", header + b"c\n", header + b"d\n", header + b"e\nf\ng\n"]
+    for text in texts[:-1]:
+        ship.log.write(text)
+        ship.log.rotate(copy, compress)
+    shipped(ship, texts[-1])
+    assert ship.stored() == header + b"a\n" + b"".join(texts)
+
+
+def test_writers_of_the_renamed_and_the_new_file_take_many_turns(ship):
+    shipped(ship, b"first\n")
+    ship.log.path.rename(ship.log.rotated("any-name"))
+    expected = b"first\n"
+    with ship.log.rotated("any-name").open("ab", buffering=0) as old:
+        for turn in range(35):  # more runs than the state keeps
+            old.write(b"old %d\n" % turn)
+            shipped(ship, b"new %d\n" % turn)
+            expected += b"old %d\nnew %d\n" % (turn, turn)
+    assert ship.stored() == expected
+
+
+def test_the_unfinished_line_of_a_rotated_file_keeps_its_place(ship):
+    assert b"3 bytes wait" in shipped(ship, b"a\ncut").stderr
+    ship.log.rotate()
+    shipped(ship, b"b\n")
+    assert ship.stored() == b"a\ncut\nb\n"
+
+
+def test_lines_between_the_copy_and_the_truncation_and_a_hole_after_it(ship):
+    shipped(ship, b"a\n")
+    shutil.copy(ship.log.path, ship.log.rotated(1))
+    shipped(ship, b"b\n")
+    ship.log.path.write_bytes(bytes(4))
+    shipped(ship, b"c\n")
+    assert ship.stored() == b"a\nb\nc\n"
+
+
+@pytest.mark.parametrize("is_killed", [False, True])
+def test_a_file_deleted_in_an_outage_is_shipped_or_reported(node, ship, is_killed):
+    ship.once()
+    node.kill()
+    ship.start()
+    wait_for_save(ship, lambda: ship.log.write(b"early\n"))
+    wait_for_save(ship, ship.log.path.unlink)
+    wait_for_save(ship, lambda: ship.log.write(b"late\n"))
+    if not is_killed:
+        node.start()
+        ship.expect(b"early\nlate\n")
+        return
+    ship.kill()
+    node.start()
+    done = ship.once("--json", ok=False)
+    assert done.returncode == 5 and json.loads(done.stdout.splitlines()[0])["bytes"] == 6
+    wait_until(lambda: ship.sedge.advice("copy_gap"), "health shows the loss")
+    ship.once()
+    assert ship.stored() == b"late\n"
+
+
+def test_other_text_in_the_same_inode(ship):
+    shipped(ship, b"a\n")
+    ship.log.path.write_bytes(b"longer\n")
+    assert b"may have left the disk" in ship.once(ok=False).stderr
+    assert ship.stored() == b"a\nlonger\n"
+
+
+def test_a_long_line_is_stored_in_pieces(ship):
+    ship.sedge.run("topic", "alter", "logs", "max_batch_bytes=2KB")
+    text = "a\n" * 500 + "€" * 3_000 + "\nb\n"
+    assert b"in pieces" in shipped(ship, text.encode()).stderr
+    records = map(json.loads, ship.sedge.lines("--json", "consume", "logs", "-e"))
+    assert "".join(each["value"] + ("" if "ship.continues" in each["headers"] else "\n") for each in records) == text
+
+
+def test_an_older_a_damaged_and_a_lost_state(ship):
+    shipped(ship, b"a\n")
+    older = ship.state.read_bytes()
+    shipped(ship, b"b\n")
+    ship.state.write_bytes(older)
+    ship.log.rotate()
+    shipped(ship, b"c\nd")
+    for content, cause in (
+        (older, "older copy"),
+        (older[:30] + b"?" + older[31:], "damaged"),
+        (older[:8] + b"\x02" + older[9:], "version 2"),
+        (b"", "not a state file"),
+    ):
+        ship.state.write_bytes(content)
+        assert cause in refusal(ship)
+    ship.state.unlink()
+    ship.once("--from", "end")
+    shipped(ship, b"e\n")
+    assert ship.stored() == b"a\nb\nc\nde\n"
+
+
+def test_a_topic_that_grows_is_restored_and_is_created_anew(ship, tmp_path):
+    shipped(ship, b"a\n")
+    ship.sedge.run("backup", tmp_path / "backup")
+    ship.sedge.run("topic", "alter", "logs", "partitions=16")
+    ship.log.write(b"b\n")
+    ship.log.rotate()
+    shipped(ship, b"c\n")
+    assert ship.stored() == b"a\nb\nc\n"
+    for again in (("restore", tmp_path / "backup"), ("topic", "create", "logs")):
+        ship.sedge.run("topic", "delete", "logs")
+        ship.sedge.run(*again)
+        ship.once()
+        assert ship.stored() == b"a\nb\nc\n"
+
+
+def test_a_full_disk_under_the_state(ship, new_small_disk):
+    disk = new_small_disk(1)
+    ship.state = disk.path / "state"
+    shipped(ship, b"a\n")
+    with pytest.raises(OSError):
+        (disk.path / "filler").write_bytes(bytes(2 << 20))
+    ship.log.rotate()
+    shipped(ship, b"b\n")
+    assert ship.stored() == b"a\nb\n"
+
+
+def test_power_cuts_under_the_log_and_the_state(node, cut_disk):
+    with Ship(node, cut_disk.path) as ship:
+        ship.sedge.run("topic", "create", "logs")
+        expected = b""
+        for turn in range(6):
+            ship.start()
+            ship.log.write(b"%d\n" % turn)
+            expected += b"%d\n" % turn
+            ship.expect(expected)
+            if turn % 3 == 2:
+                ship.log.rotate()
+            cut_disk.cut()
+            ship.kill()
+            cut_disk.restore()
+        assert "lost" not in ship.errors.read_text()
+
+
+def test_two_files_with_only_the_permission_to_write(new_node, keys, tmp_path):
+    node = new_node(keys=keys).start()
+    ship, other = Ship(node, tmp_path), tmp_path / "app-1.log"
+    ship.sedge.run("topic", "create", "logs")
+    ship.sedge = Sedge(node, keys=add_user([node], "box", [("write", "topic", "logs")]))
+    ship.log.write(b"a\r\n")
+    other.write_bytes(b"b\r\n")
+    ship.once(other, "-H", "host=pi", "-D", r"\r\n")
+    lines = Sedge(node).lines("consume", "logs", "-e", "-f", r"%v %k %h\n")
+    assert sorted(lines) == [f"a {ship.log.path} host=pi", f"b {other} host=pi"]
+
+
+def test_mistakes_are_named(ship, tmp_path):
+    words = (ship.log.path, "--state", ship.state)
+    assert b"unknown_topic" in ship.sedge.run("ship", "lgos", *words, ok=False).stderr
+    ship.once()
+    assert b"belongs to topic 'logs'" in ship.sedge.run("ship", "other", *words, ok=False).stderr
+    assert "rotated file of" in refusal(ship, ship.log.rotated("2.gz"))
+    assert "not a regular file" in refusal(ship, tmp_path)
+    assert "is a pattern" in refusal(ship, "*.txt")
+    ship.log.write("wide\n".encode("utf-16"))
+    assert "UTF-16" in refusal(ship)
+    ship.sedge.run("topic", "alter", "logs", "cleanup=compact")
+    assert "compacted" in refusal(ship)
