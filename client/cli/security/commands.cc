@@ -73,7 +73,7 @@ void add_tls_command(CLI::App& security, Context& context) {
         ->delimiter(',');
     tls->add_option("--days", arguments->days, "How long the certificates are valid")
         ->transform(whole_number())
-        ->check(CLI::Range(1, kAuthorityDays))
+        ->check(CLI::Range(1, kAuthorityDays).description(""))
         ->capture_default_str();
     run(tls, context, arguments, security_tls);
 }

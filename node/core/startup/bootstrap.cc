@@ -106,7 +106,7 @@ std::string Bootstrap::obstacle() const {
     if (round_ > 0 && std::ranges::none_of(seats_, [](const Seat& each) { return each.present.has_value(); }))
         return "all nodes respond to this one; see the log of the node at " + seats_.front().address;
     return "waiting for " + silent + ": each must run with --bootstrap-expect, listen on that address, and reach " +
-           own_address_;
+           own_address_ + ". If one has a mesh already, see `sedge cluster health` there";
 }
 
 }  // namespace sedge::node

@@ -89,6 +89,7 @@ def test_a_mesh_that_lacks_a_box_is_not_healthy_and_creates_no_weak_topic(new_bo
 
 def test_erased_boxes_wait_for_the_one_that_has_the_mesh(new_box):
     first, second, third = boxes = start([new_box(place, *BOOTSTRAP) for place in (1, 2, 3)])
+    write_to_all(first, b"kept")
     for box in boxes:
         box.kill()
     for box in (first, second):
@@ -96,9 +97,10 @@ def test_erased_boxes_wait_for_the_one_that_has_the_mesh(new_box):
         box.log_path.unlink()
         box.spawn()
     wait_for_line(first, "waiting for tcp://10.77.0.4:7702:")
-    third.spawn()
-    mesh = third.log_path.read_text().split(" joined ")[1].split()[0]
-    wait_until(lambda: any(f" joined {mesh}" in box.log() for box in (first, second)), "a box joins the old mesh")
+    survivor = Sedge(third.start())
+    wait_until(lambda: survivor.run("cluster", "force-quorum", "--accept-loss", ok=False).returncode == 0, "a quorum")
+    for box in (first, second):
+        assert Sedge(box.wait_ready()).lines("consume", "t", "-e") == ["kept"]
     assert " founded " not in first.log() + second.log()
 
 
