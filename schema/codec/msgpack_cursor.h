@@ -1,4 +1,4 @@
-// An inline reader for the two places where msgpack-c's parser costs too much (docs/reference/performance.md has the
+// An inline reader for the two places where msgpack-c's parser costs too much (docs/design/hot-paths.md has the
 // figures): the records inside a batch, and the usual header of a produce request. Internal to schema/.
 #pragma once
 

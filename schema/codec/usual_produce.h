@@ -1,5 +1,5 @@
 // The fast path for produce requests. A client that does not batch sends one header for each record, and msgpack-c's
-// parser would add more than 5 % to the cost of such a request (docs/reference/performance.md). Internal to schema/.
+// parser would add more than 5 % to the cost of such a request (docs/design/hot-paths.md). Internal to schema/.
 #pragma once
 
 #include "schema/bytes.h"

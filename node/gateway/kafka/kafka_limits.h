@@ -1,4 +1,4 @@
-// Every limit of the Kafka port. docs/guide/kafka.md lists them for users.
+// Every limit of the Kafka port. docs/design/kafka.md lists them.
 #pragma once
 
 #include <cstddef>

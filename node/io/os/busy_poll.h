@@ -1,5 +1,5 @@
 // Keeps threads awake for the next request while single records follow each other closely. Beside a fast disk, waking processors takes up to a fifth
-// of such a record's time (docs/reference/performance.md). The idea is that of Linux's halt polling: poll only where the last waits were short.
+// of such a record's time (docs/design/hot-paths.md). The idea is that of Linux's halt polling: poll only where the last waits were short.
 //
 // Invariant: no thread polls later than kWindow after an inline commit. So an idle node, a slow disk and large groups cost nothing. Whoever
 // else wants the processor gets it at once, and if they keep it, polling pauses.

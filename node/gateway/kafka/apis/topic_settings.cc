@@ -38,7 +38,7 @@ struct FixedKey {
     std::string_view name;
     std::string_view value;
     SettingType type;
-    bool takes_any_value;  // without an effect; docs/guide/kafka.md states what happens instead
+    bool takes_any_value;  // without an effect; docs/design/kafka.md states what happens instead
 };
 
 constexpr std::string_view kLongestTime = "9223372036854775807";
