@@ -1,13 +1,12 @@
 #include "node/io/config/config_text.h"
 
-#include <iconv.h>
-
 #include <algorithm>
 #include <array>
 #include <cstdint>
 #include <span>
 
 #include "node/io/config/config_values.h"
+#include "schema/text/text_encoding.h"
 #include "schema/util/utf8.h"
 
 namespace sedge::node {
@@ -37,19 +36,12 @@ const char* wide_encoding_of(std::string_view bytes) {
 Result<std::string> convert_to_utf8(std::string bytes, const std::string& path) {
     const char* encoding = wide_encoding_of(bytes);
     if (encoding == nullptr) return bytes;
-    const Status failure = invalid_config(path + ": cannot be read as " + encoding + " text; save it as UTF-8");
-    iconv_t converter = ::iconv_open("UTF-8", encoding);
-    if (reinterpret_cast<std::intptr_t>(converter) == -1) return failure;
-    std::string text(2 * bytes.size(), '\0');
-    char* input = bytes.data();
-    char* output = text.data();
-    std::size_t input_left = bytes.size();
-    std::size_t output_left = text.size();
-    ::iconv(converter, &input, &input_left, &output, &output_left);
-    ::iconv_close(converter);
-    if (input_left != 0) return failure;
-    text.resize(text.size() - output_left);
-    return text;
+    const std::string_view name(encoding);
+    WideTextDecoder decoder(
+        {.name = encoding, .unit_bytes = name.starts_with("UTF-32") ? 4U : 2U, .is_big_endian = name.ends_with("BE")});
+    std::string text;
+    if (decoder.decode(bytes, text) && !decoder.is_inside_character()) return text;
+    return invalid_config(path + ": cannot be read as " + encoding + " text; save it as UTF-8");
 }
 
 // Accepts "\r\n", "\r", and the "\r\r\n" of a file that was converted twice.
