@@ -156,6 +156,20 @@ def test_an_older_a_damaged_and_a_lost_state(ship):
     assert ship.stored() == b"a\nb\nc\nde\n"
 
 
+def test_a_cloned_machine_skips_no_lines_and_is_noticed(ship):
+    shipped(ship, b"image\n")
+    image = ship.state.read_bytes()
+    shipped(ship, b"one\n")
+    first = ship.state.read_bytes()
+    ship.state.write_bytes(image)
+    ship.log.path.write_bytes(b"image\ntwo\n")
+    ship.once(ok=False)
+    assert ship.stored() == b"image\none\nimage\ntwo\n"
+    ship.state.write_bytes(first)
+    ship.log.path.write_bytes(b"image\none\n")
+    assert "another machine" in refusal(ship)
+
+
 def test_a_topic_that_grows_is_restored_and_is_created_anew(ship, tmp_path):
     shipped(ship, b"a\n")
     ship.sedge.run("backup", tmp_path / "backup")
