@@ -81,13 +81,17 @@ def test_an_application_may_continue_after_any_interrupt(node, topic):
             except KeyboardInterrupt:
                 pass
         last = producer.send(topic, b"last").result().offset
+
+        def read():  # in Python 3.13.0, an interrupt at a loop's jump can escape a `try` of the same function
+            for record in consumer:
+                seen[record.offset] = record.value
+                if record.offset == last:
+                    break
+
         while last not in seen:
             try:
                 is_armed = True
-                for record in consumer:
-                    seen[record.offset] = record.value
-                    if record.offset == last:
-                        break
+                read()
                 is_armed = False
             except KeyboardInterrupt:
                 pass
@@ -159,3 +163,59 @@ def test_dropped_clients_free_their_threads_and_descriptors(node, admin, topic):
         next(sedge.Consumer(node.address, topic))
         sedge.Admin(node.address).list_topics()
     wait_until(lambda: all(now <= then for now, then in zip(in_use(), before, strict=True)), "all are freed")
+
+
+def test_an_exit_handler_from_before_the_import_may_send(node, topic):
+    program = """
+        import atexit, sys
+        atexit.register(lambda: producer.send(sys.argv[2], b"goodbye"))
+        import sedge
+        producer = sedge.Producer(sys.argv[1], linger_ms=100_000)
+    """
+    assert run_python(program, node.address, topic) == (0, "", "")
+    assert values(read_all(node.address, topic)) == [b"goodbye"]
+
+
+def test_a_signal_handler_may_send_within_send(node, topic):
+    program = """
+        import signal, sys, sedge
+        _, address, topic = sys.argv
+        main, handler = [], []
+
+        def on_alarm(*_):
+            handler.append(producer.send(topic, str(len(handler)), "handler"))
+            if len(handler) < 500:
+                signal.setitimer(signal.ITIMER_REAL, 0.0002)
+
+        with sedge.Producer(address, batch_bytes=1000) as producer:
+            producer.send(topic)
+            signal.signal(signal.SIGALRM, on_alarm)
+            on_alarm()
+            while len(handler) < 500:
+                main.append(producer.send(topic, str(len(main)), "main"))
+        for futures in (main, handler):
+            print(*(each.result().offset for each in futures))
+    """
+    code, output, errors = run_python(program, node.address, topic)
+    assert (code, errors) == (0, "")
+    stored = read_all(node.address, topic)
+    for key, line in zip((b"main", b"handler"), output.splitlines(), strict=True):
+        expected = list(enumerate(map(int, line.split())))
+        assert [(int(each.value), each.offset) for each in stored if each.key == key] == expected
+
+
+def test_a_signal_handler_that_waits_within_send_gets_an_error(node, topic):
+    program = """
+        import signal, sys, sedge
+        producer = sedge.Producer(sys.argv[1])
+
+        def on_alarm(*_):
+            producer.send(sys.argv[2]).result()
+            signal.setitimer(signal.ITIMER_REAL, 0.001)
+
+        signal.signal(signal.SIGALRM, on_alarm)
+        on_alarm()
+        while True:
+            producer.send(sys.argv[2])
+    """
+    assert run_python(program, node.address, topic)[2].endswith("in a signal handler during send()\n")

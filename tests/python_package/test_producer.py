@@ -240,3 +240,13 @@ def test_a_callback_may_send_but_not_wait(node, topic, caplog):
         producer.flush()
         assert followers[0].result().offset == 1
     assert "must not wait" in caplog.text
+
+
+def test_a_timestamp_in_seconds_is_stored_with_one_warning(node, topic, caplog):
+    timestamps = [0, 5_000, 1_700_000_000_000, 1_700_000_000, 1_700_000_001]
+    with sedge.Producer(node.address) as producer:
+        for each in timestamps:
+            producer.send(topic, timestamp_ms=each)
+    [warning] = caplog.messages
+    assert warning.startswith(f"timestamp_ms=1700000000 for topic '{topic}' looks like seconds")
+    assert [each.timestamp_ms for each in read_all(node.address, topic)] == timestamps

@@ -5,7 +5,8 @@ from collections.abc import Mapping
 from .._arguments import check_int, check_topic
 from .._net.keys import KeyPath
 from .._net.router import Attempts
-from .._runtime.client import DEFAULT_NODES, DEFAULT_TIMEOUT_S, Client, Nodes
+from .._net.target import Nodes
+from .._runtime.client import DEFAULT_TIMEOUT_S, Client
 from .._wire.fields import Fields
 from ..descriptions import TopicInfo
 from ..errors import SedgeError
@@ -24,7 +25,7 @@ class _NoBackgroundWork:
 class AdminBase(Client):
     def __init__(
         self,
-        nodes: Nodes = DEFAULT_NODES,
+        nodes: Nodes = None,
         *,
         mesh_key: KeyPath | None = None,
         identity: KeyPath | None = None,
@@ -33,7 +34,8 @@ class AdminBase(Client):
         """Returns at once; the first call connects.
 
         Args:
-            nodes: "host:port", several separated by commas, or a list. One reachable node is enough.
+            nodes: "host:port", several separated by commas, or a list. One reachable node is enough. Without it,
+                the client reads SEDGE_NODES (or uses 127.0.0.1:7701), SEDGE_MESH_KEY and SEDGE_IDENTITY.
             mesh_key: The path of the mesh's public key file.
             identity: The path of the user's secret key file.
             timeout: The seconds for which each request is retried.

@@ -5,7 +5,7 @@ from typing import Literal
 
 from .._arguments import check_choice, check_int, check_text, wrong_type
 from .._net.keys import KeyPath, load_keys
-from .._runtime.pacing import log
+from .._runtime.logs import log
 from .._wire.fields import Fields
 from ..descriptions import Link, LinkInfo, LinkStall, LinkTopic
 from ..errors import ProtocolError, UnknownLinkError

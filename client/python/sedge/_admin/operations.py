@@ -10,7 +10,7 @@ from .._arguments import check_choice, check_free_name, check_int, check_seconds
 from .._consuming.offsets import check_partition, check_start, resolve_all, resolve_start
 from .._net.keys import KeyPath, public_key_from
 from .._net.router import Attempts
-from .._runtime.pacing import log
+from .._runtime.logs import log
 from .._wire import limits
 from ..descriptions import (
     ClusterHealth,

@@ -16,7 +16,8 @@ from .._arguments import (
     wrong_type,
 )
 from .._net.keys import KeyPath
-from .._runtime.client import DEFAULT_NODES, DEFAULT_TIMEOUT_S, Client, Nodes
+from .._net.target import Nodes
+from .._runtime.client import DEFAULT_TIMEOUT_S, Client
 from .._runtime.promise import Job
 from .._transactions.work import State, Work
 from .._wire import limits
@@ -43,7 +44,7 @@ DEFAULT_MAX_RECORDS = 500
 class ConsumerBase(Client):
     def __init__(
         self,
-        nodes: Nodes = DEFAULT_NODES,
+        nodes: Nodes = None,
         topics: str | Iterable[str] = (),
         *,
         group: str | None = None,
@@ -70,7 +71,8 @@ class ConsumerBase(Client):
         """The blocking consumer connects and finds its starting offsets here; the asyncio consumer does in start().
 
         Args:
-            nodes: "host:port", several separated by commas, or a list. One reachable node is enough.
+            nodes: "host:port", several separated by commas, or a list. One reachable node is enough. Without it,
+                the client reads SEDGE_NODES (or uses 127.0.0.1:7701), SEDGE_MESH_KEY and SEDGE_IDENTITY.
             topics: Without a group, the consumer reads all their partitions, including those added later. With a
                 group they may be patterns, in which "*" stands for any text.
             group: Share the partitions with this group's members, and continue at its committed offsets.
@@ -97,7 +99,7 @@ class ConsumerBase(Client):
         super().__init__("consumer", nodes, mesh_key, identity, timeout)
         check_callables(on_assign=on_assign, on_revoke=on_revoke, on_gap=on_gap)
         check_callables(key_deserializer=key_deserializer, value_deserializer=value_deserializer)
-        self._topics, self._partitions = _check_topics(topics), _check_partitions(partitions)
+        self._topics, self._partitions = check_topics(topics), _check_partitions(partitions)
         if not self._topics and not self._partitions:
             raise ValueError('a consumer needs something to read, such as topics=["readings"]')
         check_choice("isolation", isolation, ("committed", "uncommitted"))
@@ -373,7 +375,7 @@ def _position_up_to(handed: Position | None, progress: Progress, offset: int) ->
     return handed if offset == handed.offset else Position(offset)
 
 
-def _check_topics(topics: str | Iterable[str]) -> list[str]:
+def check_topics(topics: str | Iterable[str]) -> list[str]:
     if isinstance(topics, bytes) or not isinstance(topics, Iterable):
         raise wrong_type("topics", "a topic name or a list of them", topics)
     return list(dict.fromkeys(map(check_topic_or_pattern, [topics] if isinstance(topics, str) else topics)))

@@ -6,7 +6,7 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 
 from .._net.router import Router
-from .._runtime.pacing import log
+from .._runtime.logs import log
 from .._wire import limits
 from ..records import TopicPartition
 from .progress import Position, Progress

@@ -8,7 +8,8 @@ from datetime import datetime
 from time import monotonic
 
 from .._net.router import Router
-from .._runtime.pacing import Backoff, Signal, log, spawn
+from .._runtime.logs import log
+from .._runtime.pacing import Backoff, Signal, spawn
 from .._wire.batches import split_batches
 from .._wire.messages import Response
 from ..errors import DamagedError, OffsetOutOfRangeError, RetriableError, SedgeError, UnknownTopicError

@@ -7,7 +7,8 @@ from fnmatch import fnmatchcase
 
 from .._admin.decoding import decode_topic
 from .._net.router import Router
-from .._runtime.pacing import Signal, log, spawn
+from .._runtime.logs import log
+from .._runtime.pacing import Signal, spawn
 from .._wire.messages import restate
 from ..errors import FencedError, NotAssignedError, SedgeError, UnknownMemberError, UnknownTopicError
 from ..records import TopicPartition

@@ -11,7 +11,8 @@ from time import monotonic
 from typing import Literal, NamedTuple, Protocol
 
 from .._net.router import NEW_PARTITION_GRACE_S, NEW_TOPIC_GRACE_S
-from .._runtime.pacing import Backoff, log
+from .._runtime.logs import log
+from .._runtime.pacing import Backoff
 from .._wire.batches import Batch
 from ..errors import (
     CorruptBatchError,

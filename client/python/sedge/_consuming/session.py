@@ -12,7 +12,8 @@ from collections.abc import Callable
 from typing import NamedTuple
 
 from .._net.router import Router
-from .._runtime.pacing import Signal, log
+from .._runtime.logs import log
+from .._runtime.pacing import Signal
 from .._wire.fields import Fields
 from ..errors import FencedError, RetriableError, SedgeError, UnknownMemberError
 from ..records import TopicPartition

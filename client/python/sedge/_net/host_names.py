@@ -9,9 +9,9 @@ import asyncio
 import contextlib
 import ipaddress
 import socket
-import threading
 from dataclasses import dataclass, field
 
+from .._runtime.threads import start_native_thread, unpatched
 from ..errors import UnreachableError
 
 _PATIENCE_S = 0.15  # then the numbers of an earlier lookup stand in
@@ -55,7 +55,7 @@ class HostName:
                 loop.call_soon_threadsafe(end, *outcome)
 
         try:
-            threading.Thread(target=look_up, name="sedge-lookup", daemon=True).start()
+            start_native_thread("sedge-lookup", look_up)
         except RuntimeError as error:
             end(None, str(error))
         return lookup
@@ -70,9 +70,10 @@ def _is_number(host: str) -> bool:
 def _numbers_of(host: str) -> tuple[list[str] | None, str]:
     """The numbers, or None if the name server has failed; and the cause if there are none."""
     try:
-        found = socket.getaddrinfo(host.encode(), None, type=socket.SOCK_STREAM)
+        found = unpatched(socket, "getaddrinfo")(host.encode(), None, type=socket.SOCK_STREAM)
         flags = socket.NI_NUMERICHOST | socket.NI_NUMERICSERV
-        texts = [socket.getnameinfo(each[4], flags)[0] for each in found]  # with the zone of a link-local address
+        to_text = unpatched(socket, "getnameinfo")
+        texts = [to_text(each[4], flags)[0] for each in found]  # with the zone of a link-local address
     except OSError as error:
         # A name that no longer exists has no numbers: its old ones may belong to another host by now.
         return [] if error.errno == socket.EAI_NONAME else None, error.strerror

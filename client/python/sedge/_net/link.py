@@ -2,6 +2,7 @@
 
 import asyncio
 import contextlib
+import functools
 import os
 import socket as tcp
 import struct
@@ -9,6 +10,7 @@ from collections.abc import Callable
 
 import zmq
 
+from .._runtime.threads import unpatched
 from .._wire import limits
 from ..errors import AuthenticationError, SedgeError, UnreachableError
 from .keys import Keys
@@ -113,7 +115,8 @@ class Link:
         self._read_events()
         if not hasattr(tcp, "TCP_USER_TIMEOUT"):
             return
-        with contextlib.suppress(OSError), tcp.fromfd(self._tcp_descriptor, tcp.AF_INET, tcp.SOCK_STREAM) as copy:
+        wrap = functools.partial(unpatched(tcp, "socket"), tcp.AF_INET, tcp.SOCK_STREAM, 0)
+        with contextlib.suppress(OSError), wrap(os.dup(self._tcp_descriptor)) as copy:
             if copy.getsockopt(tcp.IPPROTO_TCP, tcp.TCP_USER_TIMEOUT) == _UNACKNOWLEDGED_MS:
                 copy.setsockopt(tcp.IPPROTO_TCP, tcp.TCP_USER_TIMEOUT, 0)
 

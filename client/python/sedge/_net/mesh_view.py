@@ -11,7 +11,8 @@ from collections.abc import Callable
 from time import monotonic
 from typing import NamedTuple
 
-from .._runtime.pacing import Signal, log, spawn
+from .._runtime.logs import log
+from .._runtime.pacing import Signal, spawn
 from .._wire import limits
 from .._wire.fields import Fields
 from .._wire.messages import Outcome

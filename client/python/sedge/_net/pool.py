@@ -11,7 +11,8 @@ from time import monotonic
 
 import zmq
 
-from .._runtime.pacing import Signal, log, spawn
+from .._runtime.logs import log
+from .._runtime.pacing import Signal, spawn
 from .._wire.messages import restate
 from ..errors import AuthenticationError, ProtocolError, SedgeError, UnreachableError
 from .addresses import Address, AddressBook

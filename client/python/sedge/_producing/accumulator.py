@@ -4,19 +4,20 @@ A batch reserves its share of the buffer in growing steps, so that append() usua
 """
 
 import math
+from collections import deque
 from collections.abc import Callable
 from time import monotonic, time_ns
 from typing import Generic
 
 import msgpack
 
-from .._arguments import check_int
+from .._arguments import check_int, check_topic
 from .._runtime.io_thread import IoThread
-from .._runtime.pacing import log
+from .._runtime.logs import log
 from .._runtime.promise import Promise
 from .._wire.batches import Row, encode_rows
 from ..descriptions import TopicInfo
-from ..errors import InvalidRecordError, RecordTooLargeError, SedgeError
+from ..errors import BufferFullError, InvalidRecordError, RecordTooLargeError, SedgeError
 from ..records import TopicPartition
 from .batch import OutgoingBatch, Stored
 from .failures import UnseenFailures, count_records
@@ -27,6 +28,7 @@ from .record_parts import RECORD_FRAMING_BYTES, Headers, to_bytes, to_header_pai
 
 _FIRST_RESERVATION_BYTES = 1024
 _MAX_TIMESTAMP_MS = 2**63 - 1
+_MIN_SECONDS, _MAX_SECONDS = 10**9, 10**10  # the years 2001 to 2286; as milliseconds, early 1970
 _SERIALIZER_HINT = "; Producer({}_serializer=...) converts other types"
 
 
@@ -46,19 +48,21 @@ class Accumulator(Generic[FutureT]):
         self, io: IoThread, options: ProducerOptions, future_type: type[FutureT], wake: Callable[[PartitionQueue], None]
     ) -> None:
         """`wake` is called on the I/O thread when a queue has something new."""
-        self.failures = UnseenFailures()
+        self.failures = UnseenFailures(io)
         self.on_new_batch: Callable[[TopicPartition], None] = lambda _: None
         """Called under the lock. It may raise, and the record is then not accepted."""
         self.on_failure: Callable[[SedgeError], None] = lambda _: None
-        self._io, self._options, self._future_type, self._wake = io, options, future_type, wake
+        self.io, self._options, self._future_type, self._wake = io, options, future_type, wake
         self._partitioner = options.partitioner
-        self._lock = io.lock
+        self._lock, self._is_reentered = io.lock, io.is_locked_by_caller
         self._packer = msgpack.Packer()
         self._topics: dict[str, TopicQueues] = {}
         self._queues: dict[TopicPartition, PartitionQueue] = {}
         self._unfinished: dict[OutgoingBatch, None] = {}
         self._reserved_bytes = 0
         self._space_freed: Promise[None] | None = None
+        self._set_aside: deque[tuple[PartitionQueue, OutgoingBatch]] = deque()
+        self._topics_with_seconds: set[str] = set()
 
     def append(
         self,
@@ -84,8 +88,8 @@ class Accumulator(Generic[FutureT]):
             size += header_bytes
         if timestamp_ms is None:
             timestamp_ms = time_ns() // 1_000_000
-        else:
-            check_int("timestamp_ms", timestamp_ms, 0, _MAX_TIMESTAMP_MS)
+        elif _MIN_SECONDS <= check_int("timestamp_ms", timestamp_ms, 0, _MAX_TIMESTAMP_MS) < _MAX_SECONDS:
+            self._warn_of_seconds(topic, timestamp_ms)
         try:
             queues = self._topics[topic]
         except (KeyError, TypeError):
@@ -103,45 +107,91 @@ class Accumulator(Generic[FutureT]):
             queue = queues.by_key.get(key) or queues.queue_for_key(key)
 
         future = self._future_type()
+        is_reentered = self._is_reentered()
         with self._lock:
             batch = queue.filling
-            if batch is None or batch.free_bytes < size:
+            if is_reentered:
+                batch = self._set_batch_aside(queues, queue, size)
+            elif batch is None or batch.free_bytes < size or self._set_aside:
                 batch = self._make_space(queues, queue, size)
-            batch.free_bytes -= size
-            delta = timestamp_ms - batch.base_timestamp_ms
-            if headers is None:
-                row: Row = (delta, key, value)
-            else:
-                row = (delta, key, value, pairs)
-                batch.needs_version_2 |= needs_version_2
-            future._batch, future._index = batch, len(batch.rows)
-            batch.rows.append(row)
-        return future
+            if batch is not None:
+                batch.free_bytes -= size
+                delta = timestamp_ms - batch.base_timestamp_ms
+                if headers is None:
+                    row: Row = (delta, key, value)
+                else:
+                    row = (delta, key, value, pairs)
+                    batch.needs_version_2 |= needs_version_2
+                future._batch, future._index = batch, len(batch.rows)
+                batch.rows.append(row)
+                return future
+            space_freed = self._space_freed = self._space_freed or Promise()
+            self.hurry_all()
+        # Python 3.10 leaves the lock held if KeyboardInterrupt arrives while another exception ends the block.
+        raise BufferFull(space_freed)
 
-    def _make_space(self, queues: TopicQueues, queue: PartitionQueue, size: int) -> OutgoingBatch:
-        self._io.check_open()
+    def _warn_of_seconds(self, topic: str, timestamp_ms: int) -> None:
+        if check_topic(topic) not in self._topics_with_seconds:
+            self._topics_with_seconds.add(topic)
+            text = "timestamp_ms=%d for topic %r looks like seconds, and dates the record to 1970; multiply it by 1000"
+            log.warning(text, timestamp_ms, topic)
+
+    def _set_batch_aside(self, queues: TopicQueues, queue: PartitionQueue, size: int) -> OutgoingBatch:
+        """For a signal handler or a finalizer that has interrupted the lock's holder, whose queues are half changed.
+
+        Such a caller cannot wait for space, so it may fill the buffer to twice its size.
+        """
+        self._check_record(queues, size)
+        if self._reserved_bytes > 2 * self._options.buffer_bytes:
+            raise BufferFullError(f"the producer's buffer of {self._options.buffer_bytes} bytes is full")
+        self.on_new_batch(queue.partition)
+        batch = OutgoingBatch(self, queue.partition, self._options.linger, self._options.delivery_timeout)
+        batch.reserved_bytes = batch.free_bytes = size
+        self.io.post(self._enqueue_set_aside)
+        self.io.post(self._wake, queue)
+        self._set_aside.append((queue, batch))
+        return batch
+
+    def _enqueue_set_aside(self) -> None:
+        with self._lock:
+            while self._set_aside:
+                queue, batch = self._set_aside[0]
+                if queue.filling is not None:
+                    self._seal(queue, queue.filling)
+                del self._set_aside[0]
+                self._unfinished[batch] = None
+                self._reserved_bytes += batch.reserved_bytes
+                queue.filling = batch
+
+    def _check_record(self, queues: TopicQueues, size: int) -> None:
+        self.io.check_open()
         if size > queues.max_body_bytes:
             raise RecordTooLargeError(
                 f"a record of {size - RECORD_FRAMING_BYTES} bytes is too large for topic {queues.name!r}, which takes "
                 f"{queues.max_body_bytes - RECORD_FRAMING_BYTES}; see the topic's max_batch_bytes"
             )
+
+    def _make_space(self, queues: TopicQueues, queue: PartitionQueue, size: int) -> OutgoingBatch | None:
+        """None if the buffer is full."""
+        self._check_record(queues, size)
+        self._enqueue_set_aside()
         batch = queue.filling
+        if batch is not None and batch.free_bytes >= size:
+            return batch
         if batch is not None and batch.reserved_bytes - batch.free_bytes + size > queues.body_bytes:
             self._seal(queue, batch)
-            self._io.post(self._wake, queue)
+            self.io.post(self._wake, queue)
             batch = None
         reserved, needed = (0, size) if batch is None else (batch.reserved_bytes, size - batch.free_bytes)
         available = self._options.buffer_bytes - self._reserved_bytes
         if needed > available and self._reserved_bytes > 0:
-            self._space_freed = self._space_freed or Promise()
-            self.hurry_all()
-            raise BufferFull(self._space_freed)
+            return None
         if batch is None:
             self.on_new_batch(queue.partition)
             batch = OutgoingBatch(self, queue.partition, self._options.linger, self._options.delivery_timeout)
             self._unfinished[batch] = None
             queue.filling = batch
-            self._io.post(self._wake, queue)
+            self.io.post(self._wake, queue)
         step = max(needed, min(max(reserved, _FIRST_RESERVATION_BYTES), queues.body_bytes - reserved, available))
         batch.reserved_bytes += step
         batch.free_bytes += step
@@ -163,7 +213,7 @@ class Accumulator(Generic[FutureT]):
 
     def learn_topic(self, info: TopicInfo) -> None:
         with self._lock:
-            self._io.check_open()
+            self.io.check_open()
             if len(info.partitions) < self.partition_count(info.name, info.id):
                 self._topics[info.name].described_at = monotonic()
                 return  # a topic only grows, so that node is behind
@@ -186,6 +236,7 @@ class Accumulator(Generic[FutureT]):
     def hurry_all(self) -> list[OutgoingBatch]:
         """Ends the linger of all batches. Returns the unfinished ones."""
         with self._lock:
+            self._enqueue_set_aside()
             batches = list(self._unfinished)
             for batch in batches:
                 self._hurry(batch)
@@ -194,12 +245,12 @@ class Accumulator(Generic[FutureT]):
     def _hurry(self, batch: OutgoingBatch) -> None:
         if not batch.is_hurried:
             batch.send_at = 0.0
-            self._io.post(self._wake, self._queues[batch.partition])
+            self.io.post(self._wake, self._queues[batch.partition])
             batch.is_hurried = True  # last, so that a wake-up lost to KeyboardInterrupt is repeated
 
     def on_awaited(self, batch: OutgoingBatch) -> None:
-        if self._io.is_forked:
-            raise self._io.closed_error()
+        if self.io.is_forked:
+            raise self.io.closed_error()
         self._hurry(batch)
 
     def on_failure_seen(self, batch: OutgoingBatch, index: int) -> None:
@@ -237,7 +288,8 @@ class Accumulator(Generic[FutureT]):
             outcome.outcome_unknown = batch.maybe_stored
             if not is_withdrawn:
                 self.failures.add(batch, outcome)
-                log.error("%s for %s failed: %s", count_records(batch.count), batch.partition, outcome)
+                records = count_records(batch.count)
+                log.error("%s for %s failed: %s", records, batch.partition, outcome, is_echo=batch.is_echo)
                 self.on_failure(outcome)
         batch.outcome.fulfil(outcome)
         if space_freed is not None:
@@ -246,6 +298,7 @@ class Accumulator(Generic[FutureT]):
     def seal_all(self) -> list[OutgoingBatch]:
         """Empties all queues. Returns the unfinished batches, including those that were taken earlier."""
         with self._lock:
+            self._enqueue_set_aside()
             for queue in self._queues.values():
                 while self.take(queue, now=math.inf):
                     pass

@@ -8,7 +8,8 @@ from typing import Any, Generic, Literal
 from .._arguments import check_callables, check_choice, check_free_name, check_int, check_seconds, check_topic
 from .._net.keys import KeyPath
 from .._net.router import Router
-from .._runtime.client import DEFAULT_NODES, DEFAULT_TIMEOUT_S, Client, Nodes
+from .._net.target import Nodes
+from .._runtime.client import DEFAULT_TIMEOUT_S, Client
 from .._transactions.transactor import Transactor
 from .._wire import limits
 from .._wire.compression import CODECS
@@ -32,7 +33,7 @@ class ProducerBase(Client, Generic[FutureT]):
 
     def __init__(
         self,
-        nodes: Nodes = DEFAULT_NODES,
+        nodes: Nodes = None,
         *,
         acks: Literal["all", 1, 0] = "all",
         idempotent: bool = True,
@@ -55,7 +56,8 @@ class ProducerBase(Client, Generic[FutureT]):
         """Returns at once; the first send() connects.
 
         Args:
-            nodes: "host:port", several separated by commas, or a list. One reachable node is enough.
+            nodes: "host:port", several separated by commas, or a list. One reachable node is enough. Without it,
+                the client reads SEDGE_NODES (or uses 127.0.0.1:7701), SEDGE_MESH_KEY and SEDGE_IDENTITY.
             acks: Wait for "all" in-sync replicas, for the leader (1), or only until the node has read the batch (0).
             idempotent: Store each record once despite retries. Ignored with acks=0.
             transactional_id: Send records in transactions. The first one fences the id's earlier producer.
@@ -98,6 +100,7 @@ class ProducerBase(Client, Generic[FutureT]):
         self._transactor: Transactor | None = None
         if transactional_id is not None:
             self._transactor = self._new_transactor(router, transactional_id, transaction_timeout_ms)
+        self._io.flush = self._service.flush
         self._start_io(self._transactor or self._service)
 
     def _new_transactor(self, router: Router, name: str, timeout_ms: int) -> Transactor:
@@ -141,6 +144,7 @@ class ProducerBase(Client, Generic[FutureT]):
 
     async def _flush(self, timeout: float | None) -> None:
         await self._run(self._service.flush(check_seconds("timeout", timeout)))
+        await self._wait_for_relays()
         self._accumulator.failures.raise_and_forget()
 
     async def _close(self, timeout: float | None) -> None:

@@ -4,6 +4,8 @@ import math
 from time import monotonic, time
 from typing import NamedTuple, Protocol
 
+from .._runtime.io_thread import IoThread
+from .._runtime.logs import log_relay
 from .._runtime.promise import Promise
 from .._wire.batches import Body, Row
 from ..errors import SedgeError
@@ -16,6 +18,9 @@ class Stored(NamedTuple):
 
 
 class BatchOwner(Protocol):
+    @property
+    def io(self) -> IoThread: ...
+
     def on_awaited(self, batch: "OutgoingBatch") -> None:
         """The application waits for one of the batch's records."""
 
@@ -34,6 +39,8 @@ class OutgoingBatch:
         self.is_hurried = False
         self.deadline = now + delivery_timeout
         self.outcome: Promise[Stored | SedgeError] = Promise()
+        self.is_echo = log_relay.is_caller()
+        """Its first record is a message of this package, which a log handler has sent."""
 
         # While it fills:
         self.rows: list[Row] = []

@@ -8,7 +8,9 @@ from collections.abc import Callable, Generator
 from typing import Any, TypeVar
 
 from .._arguments import check_callables, check_seconds
-from .._runtime.pacing import log
+from .._runtime.logs import log
+from .._runtime.relay import callback_relay
+from .._runtime.threads import hold_hub, is_in_hub, is_patched
 from .._runtime.waiting import block_on, post_to, suspend_on
 from .._wire.messages import restate
 from ..errors import SedgeError, TimedOutError
@@ -16,6 +18,9 @@ from ..records import Delivery
 from .batch import OutgoingBatch
 
 FutureT = TypeVar("FutureT", bound="BaseDeliveryFuture")
+
+_MAX_RELAYED_CALLBACKS = 10_000
+_CATCH_UP_S = 0.1
 
 
 class BaseDeliveryFuture:
@@ -60,22 +65,39 @@ class DeliveryFuture(BaseDeliveryFuture):
         return self._error()
 
     def add_done_callback(self, callback: Callable[[DeliveryFuture], object]) -> None:
-        """The callback runs on the producer's I/O thread, or at once if the future is done. It must not block."""
+        """The callback runs on the producer's I/O thread, or at once if the future is done. It must not block.
+
+        Under gevent it runs in a greenlet instead of the I/O thread.
+        """
         check_callables(callback=callback)
-        self._batch.outcome.when_done(lambda: self._call(callback))
+        if is_patched("threading") and not self.done():
+            self._relay_when_done(callback)
+        else:
+            self._batch.outcome.when_done(lambda: self._call(callback))
+
+    def _relay_when_done(self, callback: Callable[[DeliveryFuture], object]) -> None:
+        release = hold_hub()
+
+        def call() -> None:
+            self._call(callback)
+            release()
+
+        self._batch.outcome.when_done(lambda: callback_relay.post(call))
+        if callback_relay.backlog > _MAX_RELAYED_CALLBACKS and not is_in_hub():
+            block_on(callback_relay.caught_up(), _CATCH_UP_S)  # a loop of send() never yields to other greenlets
 
     def _call(self, callback: Callable[[DeliveryFuture], object]) -> None:
         try:
             callback(self)
-        except (Exception, SystemExit):  # SystemExit would end the I/O thread
-            log.exception("a delivery callback failed")
+        except (Exception, SystemExit) as error:  # SystemExit would end the I/O thread
+            log.error("a delivery callback failed", cause=error, is_echo=self._batch.is_echo)
 
     def _wait(self, timeout: float | None) -> None:
         if self.done():
             return
         seconds = check_seconds("timeout", timeout)
         self._batch.owner.on_awaited(self._batch)
-        if not block_on(self._batch.outcome, seconds):
+        if not block_on(self._batch.outcome, seconds, self._batch.owner.io):
             error = TimedOutError(f"the record is not acknowledged after {seconds:g} s; the producer keeps trying")
             error.outcome_unknown = True
             raise error

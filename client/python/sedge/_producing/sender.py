@@ -19,7 +19,8 @@ from typing import Any
 
 from .._net.channel import Channel
 from .._net.router import NEW_TOPIC_GRACE_S, REQUEST_TIMEOUT_S, Router
-from .._runtime.pacing import Backoff, Signal, log, spawn
+from .._runtime.logs import log
+from .._runtime.pacing import Backoff, Signal, spawn
 from .._wire import limits
 from .._wire.batches import SEQUENCE_MODULUS, Numbering, encode_batch
 from .._wire.compression import compress
@@ -166,7 +167,8 @@ class PartitionSender:
 
     async def _recover(self, error: SedgeError, is_about_all: bool) -> None:
         """`error` is that of the oldest unacknowledged batch, or with `is_about_all`, that of the connection."""
-        log.debug("producing to %s: %s", self._partition, error)
+        if (failed := self._oldest()) is None or not failed.is_echo:
+            log.debug("producing to %s: %s", self._partition, error)
         self.last_error = error
         self._source.avoid(self._queue, _AVOID_AFTER_FAILURE_S)
         if not is_about_all:

@@ -2,21 +2,24 @@
 
 import math
 import weakref
-from collections.abc import Coroutine, Iterable
+from collections.abc import Coroutine
 from typing import Any, ClassVar, NoReturn, TypeVar
 
 from .._arguments import check_seconds
-from .._net.addresses import parse_nodes
-from .._net.keys import KeyPath, load_keys
+from .._net.keys import KeyPath
 from .._net.router import Router
+from .._net.target import Nodes, find_target
 from .io_thread import IoThread, Service
+from .logs import log, log_relay
+from .process_exit import watch_worker_exit
+from .relay import callback_relay
+from .threads import is_in_hub
 from .waiting import AsyncioWaiter, Waiter
 
 T = TypeVar("T")
 
-Nodes = str | Iterable[str]
-DEFAULT_NODES = "127.0.0.1:7701"
 DEFAULT_TIMEOUT_S = 10.0
+_LOG_PATIENCE_S = 0.5
 
 
 class Client:
@@ -25,14 +28,14 @@ class Client:
     def __init__(
         self, name: str, nodes: Nodes, mesh_key: KeyPath | None, identity: KeyPath | None, timeout: float
     ) -> None:
-        self._endpoints = parse_nodes(nodes)
+        target = find_target(nodes, mesh_key, identity)
+        self._endpoints, self._keys = target.endpoints, target.keys
         if check_seconds("timeout", timeout) == 0:
             raise ValueError("timeout must be more than 0 seconds")
-        self._keys = load_keys(mesh_key, identity)
         self._timeout = check_seconds("timeout", timeout)
         self._routers: list[Router] = []
         self._io = IoThread(name)
-        self._waiter = self._waiter_type()
+        self._waiter = self._waiter_type(self._io)
 
     def __repr__(self) -> str:
         nodes = ",".join(endpoint.removeprefix("tcp://") for endpoint in self._endpoints)
@@ -50,6 +53,7 @@ class Client:
         """`service` must not refer to this object, so that dropping the last reference closes the client."""
         self._io.start(service, [router.close for router in self._routers])
         weakref.finalize(self, self._io.close, math.inf).atexit = False
+        watch_worker_exit(is_producer=self._io.flush is not None)
 
     async def _run(self, work: Coroutine[Any, Any, T]) -> T:
         return await self._waiter.run(self._io, work)
@@ -59,3 +63,12 @@ class Client:
         self._io.close(grace)
         if not self._io.is_forked and not self._io.would_deadlock():
             await self._waiter.wait(self._io.ended)
+            await self._wait_for_relays()
+
+    async def _wait_for_relays(self) -> None:
+        """Lets the callbacks and warnings that the I/O thread has passed on take effect."""
+        if is_in_hub():
+            return  # they cannot run until the caller returns
+        await self._waiter.wait(callback_relay.caught_up(), self._timeout)
+        if log.has_pending_warnings:
+            await self._waiter.wait(log_relay.caught_up(), _LOG_PATIENCE_S)

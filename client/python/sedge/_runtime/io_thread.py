@@ -6,27 +6,24 @@ application's thread, or its own event loop, is busy.
 
 from __future__ import annotations
 
+import _thread
 import asyncio
-import atexit
 import math
 import os
-import selectors
-import threading
 from collections.abc import Callable, Coroutine
 from time import monotonic
 from typing import Any, Protocol, TypeVar
 
 from ..errors import ClosedError
+from .event_loop import new_event_loop
+from .logs import echo_thread_ids, log_relay
 from .pacing import Signal, spawn
 from .promise import Job, Promise
+from .threads import io_thread_ids, is_io_thread, note_application_thread, start_native_thread, thread_id
 
 T = TypeVar("T")
 
-EXIT_GRACE_S = 10.0
-"""How long the interpreter's exit waits for clients that were not closed."""
-
 _running: set[IoThread] = set()
-_local = threading.local()
 
 
 class Service(Protocol):
@@ -42,8 +39,10 @@ class Service(Protocol):
 class IoThread:
     def __init__(self, name: str) -> None:
         self._name = name
-        self.lock = threading.RLock()
-        """Guards what the application shares with this thread. Reentrant for signal handlers and finalizers."""
+        self._make_lock()
+        self.id = 0
+        self.flush: Callable[[float], Coroutine[Any, Any, None]] | None = None
+        """A producer's, for the end of the process."""
         self._is_stopped = False
         self._is_closing = False
         self._close_by = math.inf
@@ -51,14 +50,18 @@ class IoThread:
         self.is_forked = False
         self.ended: Promise[None] = Promise()
 
+    def _make_lock(self) -> None:
+        self.lock = _thread.RLock()  # type: ignore[attr-defined]  # gevent replaces threading.RLock, but not this
+        """Guards what the application shares with this thread. Reentrant for signal handlers and finalizers."""
+        self.is_locked_by_caller: Callable[[], bool] = self.lock._is_owned
+
     def start(self, service: Service, cleanups: list[Callable[[], None]]) -> None:
         """The cleanups run last on the thread, and free the sockets."""
         self._service, self._cleanups = service, cleanups
-        # A forked child would share an epoll instance with its parent, and damage it when it drops the loop.
-        self._loop = asyncio.SelectorEventLoop(getattr(selectors, "PollSelector", selectors.SelectSelector)())
-        self._loop.set_debug(False)  # `python -X dev` would record a stack trace for every callback
-        self._thread = threading.Thread(target=self._run, name=f"sedge-{self._name}", daemon=True)
-        self._thread.start()
+        self._loop = new_event_loop()
+        self._is_echo = log_relay.is_caller()
+        note_application_thread()
+        start_native_thread(f"sedge-{self._name}", self._run)
         _running.add(self)
 
     @property
@@ -67,11 +70,7 @@ class IoThread:
 
     def would_deadlock(self) -> bool:
         """Whether the caller is a callback on an I/O thread, or a signal handler that interrupted the lock's holder."""
-        try:
-            threading.Condition(self.lock).notify()
-        except RuntimeError:  # the caller does not hold the lock
-            return is_io_thread()
-        return True
+        return self.is_locked_by_caller() or is_io_thread()
 
     def check_open(self) -> None:
         if self._is_closing:
@@ -115,12 +114,17 @@ class IoThread:
         self.post(self._changed.notify)
 
     def _run(self) -> None:
-        _local.is_io_thread = True
+        self.id = thread_id()
+        io_thread_ids.add(self.id)
+        if self._is_echo:
+            echo_thread_ids.add(self.id)
         try:
             self._loop.run_until_complete(self._serve())
         finally:
             self._loop.close()
             _running.discard(self)
+            io_thread_ids.discard(self.id)
+            echo_thread_ids.discard(self.id)
             self.ended.fulfil(None)
 
     async def _serve(self) -> None:
@@ -142,22 +146,13 @@ class IoThread:
             cleanup()
 
     def _disown(self) -> None:
-        self.lock = threading.RLock()
+        self._make_lock()
         self.is_forked = self._is_closing = self._is_stopped = True
         self._service.disable()
 
 
-def is_io_thread() -> bool:
-    return hasattr(_local, "is_io_thread")
-
-
-@atexit.register
-def _close_all() -> None:
-    threads = [thread for thread in _running.copy() if not thread.is_forked]
-    for thread in threads:
-        thread.close(EXIT_GRACE_S)
-    for thread in threads:
-        thread._thread.join()
+def running_threads() -> list[IoThread]:
+    return [thread for thread in _running.copy() if not thread.is_forked]
 
 
 def _disown_all() -> None:

@@ -1,14 +1,12 @@
 """Small waiting aids for coroutines on the I/O thread."""
 
 import asyncio
-import logging
 import math
 from collections.abc import Coroutine
 from typing import Any
 
 from ..errors import NotLeaderError, SedgeError, UnconfirmedError
-
-log = logging.getLogger("sedge")
+from .logs import log
 
 _FIRST_PAUSE_S = 0.02
 _LONGEST_PAUSE_S = 1.0
@@ -28,7 +26,7 @@ def spawn(work: Coroutine[Any, Any, None]) -> "asyncio.Task[None]":
 def _on_task_done(task: "asyncio.Task[None]") -> None:
     _tasks.discard(task)
     if not task.cancelled() and task.exception() is not None:
-        log.error("a background task failed", exc_info=task.exception())
+        log.error("a background task failed", cause=task.exception())
 
 
 def resolve(future: "asyncio.Future[None]") -> None:

@@ -9,15 +9,16 @@ import contextlib
 import functools
 import inspect
 import math
-import threading
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Coroutine
 from time import monotonic
 from typing import Any, TypeVar
 
-from .io_thread import IoThread, is_io_thread
+from .io_thread import IoThread
+from .logs import waits_for_callers_handler
 from .pacing import resolve, wait_for_future
 from .promise import Promise
+from .threads import is_io_thread, new_gate
 
 T = TypeVar("T")
 
@@ -26,6 +27,10 @@ _CHECK_SIGNALS_S = 0.5  # a signal that arrives just before a wait begins does n
 
 
 class Waiter(ABC):
+    def __init__(self, io: IoThread | None) -> None:
+        """`io` is the thread that fulfils the promises."""
+        self._io = io
+
     @abstractmethod
     async def wait(self, promise: Promise[Any], timeout: float = math.inf) -> bool:
         """Returns whether the promise is done."""
@@ -54,7 +59,7 @@ class Waiter(ABC):
 
 class BlockingWaiter(Waiter):
     async def wait(self, promise: Promise[Any], timeout: float = math.inf) -> bool:
-        return block_on(promise, timeout)
+        return block_on(promise, timeout, self._io)
 
     async def share_loop(self) -> None:
         pass
@@ -64,8 +69,7 @@ class BlockingWaiter(Waiter):
 
 
 class AsyncioWaiter(Waiter):
-    def __init__(self) -> None:
-        self._share_at = 0.0
+    _share_at = 0.0
 
     async def wait(self, promise: Promise[Any], timeout: float = math.inf) -> bool:
         return await suspend_on(promise, timeout)
@@ -81,19 +85,26 @@ class AsyncioWaiter(Waiter):
             await result
 
 
-def block_on(promise: Promise[Any], timeout: float) -> bool:
+def block_on(promise: Promise[Any], timeout: float, io: IoThread | None = None) -> bool:
+    """Raises RuntimeError if `io` has to fulfil the promise, but itself waits for the caller."""
     if promise.is_done:
         return True
     if is_io_thread():
         raise RuntimeError("a delivery callback must not wait for the mesh, because it runs on the I/O thread")
-    deadline, gate = monotonic() + timeout, threading.Lock()
-    gate.acquire()
-    promise.when_done(gate.release)
+    if io is not None and io.is_locked_by_caller():
+        raise RuntimeError("cannot wait for the mesh in a signal handler during send()")
+    deadline, gate = monotonic() + timeout, new_gate()
+    promise.when_done(gate.open)
     try:
         while not promise.is_done and (remaining := deadline - monotonic()) > 0:
-            gate.acquire(timeout=min(remaining, _CHECK_SIGNALS_S))
+            gate.wait(min(remaining, _CHECK_SIGNALS_S))
+            if not promise.is_done and io is not None and waits_for_callers_handler(io.id):
+                raise RuntimeError(
+                    "a log handler cannot wait for a producer whose delivery callback logs; "
+                    "give the handler a producer of its own"
+                )
     finally:
-        promise.forget(gate.release)
+        promise.forget(gate.open)
     return promise.is_done
 
 

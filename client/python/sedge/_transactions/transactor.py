@@ -17,7 +17,7 @@ from typing import Any
 from .._net.router import Attempts, Router
 from .._producing.service import ProducerService
 from .._runtime.io_thread import IoThread
-from .._runtime.pacing import log
+from .._runtime.logs import log
 from .._wire import limits
 from .._wire.batches import Numbering
 from .._wire.messages import Response, restate
