@@ -43,6 +43,7 @@ from .errors import (
     InvalidConfigError,
     InvalidRecordError,
     InvalidTopicNameError,
+    JobFailedError,
     KeyFileError,
     LinkExistsError,
     NotAssignedError,
@@ -81,6 +82,7 @@ from .errors import (
 from .partitioners import RoundRobinPartitioner, partition_for_key
 from .producer import Producer, Transaction
 from .records import Committed, Delivery, Gap, Origin, Record, Start, TopicPartition
+from .worker import Worker
 
 __version__ = "0.3.0"
 
@@ -112,6 +114,7 @@ __all__ = [
     "InvalidConfigError",
     "InvalidRecordError",
     "InvalidTopicNameError",
+    "JobFailedError",
     "KeyFileError",
     "Link",
     "LinkExistsError",
@@ -168,6 +171,7 @@ __all__ = [
     "UnsupportedVersionError",
     "UserExistsError",
     "UserInfo",
+    "Worker",
     "aio",
     "partition_for_key",
     "serializers",

@@ -1,4 +1,4 @@
-"""Producer, Consumer and Admin for asyncio. They take the same arguments as their blocking forms.
+"""Producer, Consumer, Worker and Admin for asyncio. They take the same arguments as their blocking forms.
 
 Every method can be cancelled. A cancelled send() has not accepted its record, and a cancelled read has consumed none.
 A cancelled commit() or admin request may still take effect; a cancelled seek() or close() completes in the background.
@@ -19,9 +19,10 @@ from ._producing.base import MUST_WAIT, ProducerBase
 from ._producing.futures import AsyncDeliveryFuture
 from ._producing.record_parts import Headers
 from ._transactions.base import TransactionBase
+from ._working.base import Handler, WorkerBase
 from .records import ByPartition, Delivery, Record, Start
 
-__all__ = ["Admin", "AsyncDeliveryFuture", "Consumer", "Producer", "Transaction"]
+__all__ = ["Admin", "AsyncDeliveryFuture", "Consumer", "Producer", "Transaction", "Worker"]
 
 _SENDS_PER_TIME_CHECK = 256
 
@@ -216,6 +217,17 @@ class Consumer(ConsumerBase):
 
     async def __aexit__(self, *_: object) -> None:
         await self.close()
+
+
+class Worker(WorkerBase):
+    """See sedge.Worker. The handler may be a coroutine function.
+
+    await sedge.aio.Worker(topics=["jobs"], group="printers", dead_letter="jobs.failed").run(handle)
+    """
+
+    async def run(self, handler: Handler, *, idle_timeout: float | None = None) -> None:
+        """See sedge.Worker.run. A record whose handler is cancelled stays uncommitted."""
+        await self._run(handler, idle_timeout)
 
 
 class Admin(AdminOperations):

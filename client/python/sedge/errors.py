@@ -240,3 +240,11 @@ class DeserializationError(SedgeError):
     code = "bad_record"
     record: Record
     """The record, with its key and value as bytes."""
+
+
+class JobFailedError(SedgeError):
+    """A worker has given up on a record, which stays uncommitted. `__cause__` is the last exception."""
+
+    code = "job_failed"
+    record: Record
+    """The record, with its key and value as bytes."""
