@@ -7,14 +7,10 @@ Example: python3 exactly_once.py words shouts shouters shouter-1
 """
 
 import argparse
-import os
 import signal
 import sys
 
 import sedge
-
-NODES = os.environ.get("SEDGE_NODES", "127.0.0.1:7701")
-MESH_KEY, IDENTITY = os.environ.get("SEDGE_MESH_KEY"), os.environ.get("SEDGE_IDENTITY")
 
 
 def transform(value: bytes | None) -> bytes | None:
@@ -23,8 +19,8 @@ def transform(value: bytes | None) -> bytes | None:
 
 def main(source: str, target: str, group: str, name: str) -> None:
     with (
-        sedge.Producer(NODES, transactional_id=name, mesh_key=MESH_KEY, identity=IDENTITY) as producer,
-        sedge.Consumer(NODES, source, group=group, auto_commit=False, mesh_key=MESH_KEY, identity=IDENTITY) as consumer,
+        sedge.Producer(transactional_id=name) as producer,
+        sedge.Consumer(topics=source, group=group, auto_commit=False) as consumer,
     ):
         while True:
             try:

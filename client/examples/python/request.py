@@ -4,15 +4,12 @@ Example: python3 request.py requests replies hello
 """
 
 import argparse
-import os
 import sys
 import time
 import uuid
 
 import sedge
 
-NODES = os.environ.get("SEDGE_NODES", "127.0.0.1:7701")
-MESH_KEY, IDENTITY = os.environ.get("SEDGE_MESH_KEY"), os.environ.get("SEDGE_IDENTITY")
 TIMEOUT_S = 10
 
 
@@ -21,8 +18,8 @@ def call(topic: str, reply_topic: str, text: str) -> bytes:
     key = uuid.uuid4().hex.encode()
     with (
         # The consumer finds the end of the reply topic before the request is sent, so it cannot miss a quick reply.
-        sedge.Consumer(NODES, topics=[reply_topic], start="end", mesh_key=MESH_KEY, identity=IDENTITY) as replies,
-        sedge.Producer(NODES, delivery_timeout_ms=TIMEOUT_S * 1000, mesh_key=MESH_KEY, identity=IDENTITY) as producer,
+        sedge.Consumer(topics=[reply_topic], start="end") as replies,
+        sedge.Producer(delivery_timeout_ms=TIMEOUT_S * 1000) as producer,
     ):
         producer.send(topic, text, key=key, headers={"reply-to": reply_topic}).result()
         deadline = time.monotonic() + TIMEOUT_S

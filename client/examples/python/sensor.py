@@ -11,9 +11,6 @@ import time
 
 import sedge
 
-NODES = os.environ.get("SEDGE_NODES", "127.0.0.1:7701")
-MESH_KEY, IDENTITY = os.environ.get("SEDGE_MESH_KEY"), os.environ.get("SEDGE_IDENTITY")
-
 
 def report(delivery: sedge.DeliveryFuture) -> None:
     """Runs on the producer's thread, once for each record."""
@@ -24,7 +21,7 @@ def report(delivery: sedge.DeliveryFuture) -> None:
 def main(topic: str, name: str) -> None:
     # While the mesh is unreachable, the producer buffers the readings and retries for up to two minutes.
     # The end of the block flushes them.
-    with sedge.Producer(NODES, mesh_key=MESH_KEY, identity=IDENTITY) as producer:
+    with sedge.Producer() as producer:
         while True:
             # Records with the same key go to the same partition, so one sensor's readings stay in order.
             producer.send(topic, f"{os.getloadavg()[0]:.2f}", key=name).add_done_callback(report)

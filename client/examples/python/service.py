@@ -6,14 +6,10 @@ Example: python3 service.py requests shouters
 """
 
 import argparse
-import os
 import signal
 import sys
 
 import sedge
-
-NODES = os.environ.get("SEDGE_NODES", "127.0.0.1:7701")
-MESH_KEY, IDENTITY = os.environ.get("SEDGE_MESH_KEY"), os.environ.get("SEDGE_IDENTITY")
 
 
 def serve(request: sedge.Record, producer: sedge.Producer) -> None:
@@ -33,8 +29,8 @@ def serve(request: sedge.Record, producer: sedge.Producer) -> None:
 
 def main(topic: str, group: str) -> None:
     with (
-        sedge.Producer(NODES, mesh_key=MESH_KEY, identity=IDENTITY) as producer,
-        sedge.Consumer(NODES, topics=[topic], group=group, mesh_key=MESH_KEY, identity=IDENTITY) as requests,
+        sedge.Producer() as producer,
+        sedge.Consumer(topics=[topic], group=group) as requests,
     ):
         for request in requests:
             serve(request, producer)

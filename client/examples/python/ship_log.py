@@ -21,8 +21,6 @@ from typing import NamedTuple
 
 import sedge
 
-NODES = os.environ.get("SEDGE_NODES", "127.0.0.1:7701")
-MESH_KEY, IDENTITY = os.environ.get("SEDGE_MESH_KEY"), os.environ.get("SEDGE_IDENTITY")
 CHUNK_BYTES = 256 << 10  # A longer line becomes several records.
 CHECKED_BYTES = 1024
 FORMER_POSITIONS = 16
@@ -119,7 +117,7 @@ def ship(producer: sedge.Producer, topic: str, log: Path, state: Path) -> None:
 def main(topic: str, log: Path, state: Path) -> None:
     while True:
         try:
-            with sedge.Producer(NODES, compression="zstd", mesh_key=MESH_KEY, identity=IDENTITY) as producer:
+            with sedge.Producer(compression="zstd") as producer:
                 ship(producer, topic, log, state)
         except sedge.RetriableError as error:
             print(f"{error}; trying again", file=sys.stderr)

@@ -7,15 +7,11 @@ Example: python3 sqlite_offsets.py words counts.db
 """
 
 import argparse
-import os
 import signal
 import sqlite3
 import sys
 
 import sedge
-
-NODES = os.environ.get("SEDGE_NODES", "127.0.0.1:7701")
-MESH_KEY, IDENTITY = os.environ.get("SEDGE_MESH_KEY"), os.environ.get("SEDGE_IDENTITY")
 
 SCHEMA = """
 CREATE TABLE IF NOT EXISTS counts (key BLOB PRIMARY KEY, count INTEGER);
@@ -32,7 +28,7 @@ def main(topic: str, path: str) -> None:
     database.executescript(SCHEMA)
     rows = database.execute("SELECT partition, next FROM offsets WHERE topic = ?", [topic])
     stored = {(topic, partition): offset for partition, offset in rows}
-    with sedge.Consumer(NODES, topic, partitions=stored, mesh_key=MESH_KEY, identity=IDENTITY) as consumer:
+    with sedge.Consumer(topics=topic, partitions=stored) as consumer:
         while True:
             records = consumer.poll()
             with database:  # one transaction, which commits at the end of the block

@@ -7,15 +7,11 @@ Example: python3 sqlite_upsert.py readings latest.db archivers
 """
 
 import argparse
-import os
 import signal
 import sqlite3
 import sys
 
 import sedge
-
-NODES = os.environ.get("SEDGE_NODES", "127.0.0.1:7701")
-MESH_KEY, IDENTITY = os.environ.get("SEDGE_MESH_KEY"), os.environ.get("SEDGE_IDENTITY")
 
 SCHEMA = "CREATE TABLE IF NOT EXISTS latest (key BLOB PRIMARY KEY, value BLOB, offset INTEGER)"
 UPSERT = """
@@ -28,7 +24,7 @@ def main(topic: str, path: str, group: str) -> None:
     database = sqlite3.connect(path)
     database.execute(SCHEMA)
     # The consumer commits records in the background, once the loop has asked for the next ones.
-    with sedge.Consumer(NODES, topic, group=group, mesh_key=MESH_KEY, identity=IDENTITY) as consumer:
+    with sedge.Consumer(topics=topic, group=group) as consumer:
         while True:
             records = consumer.poll()
             with database:  # one transaction, which commits at the end of the block

@@ -4,14 +4,10 @@ Example: python3 worker.py readings alarms
 """
 
 import argparse
-import os
 import signal
 import sys
 
 import sedge
-
-NODES = os.environ.get("SEDGE_NODES", "127.0.0.1:7701")
-MESH_KEY, IDENTITY = os.environ.get("SEDGE_MESH_KEY"), os.environ.get("SEDGE_IDENTITY")
 
 
 def text(data: bytes | None) -> str:
@@ -23,22 +19,21 @@ def process(record: sedge.Record) -> None:
     print(record.partition, record.offset, text(record.key), text(record.value), flush=True)
 
 
-def main(topic: str, group: str) -> None:
-    # A record counts as processed when the loop asks for the next one. The consumer commits in the background, and
-    # once more at the end of the block.
-    with sedge.Consumer(NODES, topics=[topic], group=group, mesh_key=MESH_KEY, identity=IDENTITY) as consumer:
-        for record in consumer:
-            process(record)
+def main(topic: str, group: str, dead_letter: str | None) -> None:
+    # If process() raises, the worker tries three more times. Then the record goes to the dead-letter topic; without
+    # one, the worker stops.
+    worker = sedge.Worker(topics=[topic], group=group, dead_letter=dead_letter)
+    for number in (signal.SIGINT, signal.SIGTERM):
+        signal.signal(number, lambda *_: worker.stop())  # it finishes and commits the record in hand
+    worker.run(process)
 
 
 if __name__ == "__main__":
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("topic")
     parser.add_argument("group")
-    signal.signal(signal.SIGTERM, signal.default_int_handler)  # raises KeyboardInterrupt, as SIGINT does
+    parser.add_argument("--dead-letter", metavar="TOPIC", help="an existing topic for the records that keep failing")
     try:
         main(**vars(parser.parse_args()))
-    except KeyboardInterrupt:
-        pass
-    except sedge.SedgeError as error:
+    except (sedge.SedgeError, ValueError) as error:
         sys.exit(str(error))
