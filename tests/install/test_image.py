@@ -29,6 +29,7 @@ class Image:
                 _, *owner, source, target = argument.split()
                 shutil.copytree(f"{folder}{source}", f"{self.root}{target}")
                 run("chown", "-R", owner[0].removeprefix("--chown=") if owner else "0", f"{self.root}{target}")
+        (self.root / "proc").mkdir()  # as every engine does
         settings = dict(steps)
         self.user = int(settings["USER"].split(":")[0])
         self.variables = dict(each.split("=") for each in settings["ENV"].split())
@@ -38,7 +39,8 @@ class Image:
 
     def inside(self, words, **variables):
         """The arguments of subprocess.Popen()."""
-        enter = [shutil.which("chroot"), f"--userspec={self.user}:{self.user}", self.root]
+        user = [f"--setuid={self.user}", f"--setgid={self.user}"]
+        enter = [shutil.which("unshare"), "--mount-proc", f"--root={self.root}", *user]
         return {"args": [*enter, *words], "env": self.variables | variables}
 
     def start(self, **variables):
@@ -51,7 +53,9 @@ class Image:
         assert [node.wait(PATIENCE_S) for node in nodes] == [0] * len(nodes)
 
     def sedge(self, words, stdin=""):
-        return subprocess.check_output(**self.inside(["sedge", *words.split()]), input=stdin, text=True)
+        return subprocess.check_output(
+            **self.inside(["sedge", *words.split()]), input=stdin, text=True, timeout=PATIENCE_S
+        )
 
     def succeeds(self, words):
         return subprocess.run(**self.inside(words)).returncode == 0

@@ -8,6 +8,7 @@
 #include <cstring>
 #include <string>
 
+#include "node/io/os/scratch_file.h"
 #include "node/io/storage/segment_scan.h"
 #include "node/io/storage/segment_writer.h"
 
@@ -31,8 +32,9 @@ Status unsuitable_lmdb(const std::string& finding) {
 Status check_hollow_value() {
     constexpr std::uint32_t kPages = 4;
     constexpr std::byte kUntouched{0xa5};
-    const File memory(::memfd_create("sedge-lmdb-check", MFD_CLOEXEC));
-    auto lmdb = LmdbFile::open("/proc/self/fd/" + std::to_string(memory.descriptor()), kSampleFileBytes);
+    ScratchFile scratch;
+    const File& memory = scratch.file();
+    auto lmdb = LmdbFile::open(scratch.path(), kSampleFileBytes);
     if (!lmdb.ok()) return lmdb.status();
     Buffer bytes(4 * kPages * lmdb_page_bytes(), kUntouched);
     if (const int error = memory.write_at((*lmdb)->end_of_pages(), bytes)) {
@@ -50,9 +52,10 @@ Status check_hollow_value() {
 }  // namespace
 
 Result<LmdbSample> write_lmdb_sample() {
-    LmdbSample sample{File(::memfd_create("sedge-lmdb-check", MFD_CLOEXEC)), 0, Buffer(kSamplePayloadBytes)};
+    ScratchFile scratch;
+    LmdbSample sample{std::move(scratch.file()), 0, Buffer(kSamplePayloadBytes)};
     if (const int error = sample.file.is_open() ? sample.file.reserve(kSampleFileBytes) : errno) {
-        return Status{ErrorCode::storage_failed, std::string("cannot make a file in memory: ") + std::strerror(error)};
+        return Status{ErrorCode::storage_failed, std::string("cannot make a temporary file: ") + std::strerror(error)};
     }
     const auto empty_pages = empty_lmdb_pages(kSampleFileBytes);
     if (!empty_pages.ok()) return empty_pages.status();
@@ -61,8 +64,7 @@ Result<LmdbSample> write_lmdb_sample() {
     }
     for (std::size_t i = 0; i < sample.payload.size(); ++i) sample.payload[i] = static_cast<std::byte>(i % 251);
 
-    const std::string path = "/proc/self/fd/" + std::to_string(sample.file.descriptor());
-    auto writer = SegmentWriter::open(path, kSampleId, kSampleNonce, kSampleFileBytes, Blocks::reserved);
+    auto writer = SegmentWriter::open(scratch.path(), kSampleId, kSampleNonce, kSampleFileBytes, Blocks::reserved);
     if (!writer.ok()) return writer.status();
     JournalWrite write;
     write.entries.push_back({EntryType::batch, {}, {}, SharedBytes::copy_of(sample.payload)});
@@ -91,7 +93,8 @@ Status verify_lmdb_sample(const LmdbSample& sample) {
 Status check_lmdb_layout() {
     const auto sample = write_lmdb_sample();
     if (!sample.ok()) {
-        return {ErrorCode::storage_failed, "cannot test the LMDB library (it needs /proc): " + sample.status().message};
+        return {ErrorCode::storage_failed,
+                "cannot test the LMDB library (it needs /proc or /tmp): " + sample.status().message};
     }
     if (Status status = verify_lmdb_sample(*sample); !status.ok()) return status;
     return check_hollow_value();

@@ -11,6 +11,7 @@
 
 #include "schema/record_batch.h"
 #include "schema/util/to_size.h"
+#include "node/io/os/scratch_file.h"
 
 namespace sedge::node {
 namespace {
@@ -92,12 +93,12 @@ ValueHeader with_entries(ValueHeader header, std::span<const JournalWrite> write
 
 // In memory, so that a full disk does not matter.
 Result<Buffer> empty_lmdb_pages(std::uint64_t map_bytes) {
-    const File memory(::memfd_create("sedge-empty", MFD_CLOEXEC));
-    const std::string path = "/proc/self/fd/" + std::to_string(memory.descriptor());
+    ScratchFile scratch;
+    const File& memory = scratch.file();
     MDB_env* env = nullptr;
     int code = mdb_env_create(&env);
     if (code == 0) code = mdb_env_set_mapsize(env, to_size(map_bytes));
-    if (code == 0) code = mdb_env_open(env, path.c_str(), kLmdbFlags, 0640);
+    if (code == 0) code = mdb_env_open(env, scratch.path().c_str(), kLmdbFlags, 0640);
     if (env != nullptr) mdb_env_close(env);
     Buffer pages(kLmdbMetaPages * lmdb_page_bytes());
     if (code == 0 && memory.read_at(0, pages) != static_cast<std::int64_t>(pages.size())) code = EIO;
