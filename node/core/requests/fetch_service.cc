@@ -7,6 +7,7 @@
 #include "node/core/base/errors.h"
 #include "node/core/base/frames.h"
 #include "node/core/log/recent_cache.h"
+#include "schema/util/to_size.h"
 
 namespace sedge::node {
 namespace {
@@ -330,7 +331,7 @@ bool FetchService::start(PendingFetch& fetch) {
         fetch.isolation == Isolation::uncommitted ? disk_.start(read, *this) : committed_.start(read, *this);
     // The bytes are reserved now. Otherwise all of a client's pipelined fetches would be admitted at once.
     // A read returns at least one batch, which in some topics is larger than any read.
-    const std::size_t batch_bytes = catalogue_.find(fetch.partition.topic)->description.config.max_batch_bytes;
+    const std::size_t batch_bytes = to_size(catalogue_.find(fetch.partition.topic)->description.config.max_batch_bytes);
     const std::size_t reserved_bytes = batch_bytes > kMaxDiskReadBytes ? batch_bytes : max_bytes;
     responder_.accounts().on_sent(fetch.from, reserved_bytes);
     running_.emplace(read_id, RunningRead{std::move(fetch), reserved_bytes});

@@ -217,7 +217,7 @@ TEST_CASE("fault 16: a new leader and its follower report no earlier end, and se
     mesh.kill(old);
     int listed = 0;
     REQUIRE(mesh.until([&] {
-        const std::size_t node = (old + 1 + mesh.now.monotonic_ms % 2) % 3;
+        const std::size_t node = (old + 1 + static_cast<std::size_t>(mesh.now.monotonic_ms % 2)) % 3;
         if (!mesh.leader("t")) return false;
         FetchRequest fetch = fetch_with(Isolation::committed, 0);
         fetch.any_replica = true;

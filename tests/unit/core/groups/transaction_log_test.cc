@@ -174,7 +174,8 @@ void take_random_step(TransactionRig& rig, std::mt19937_64& random) {
     const BatchHeader* some =
         rig.headers.empty()
             ? nullptr
-            : &rig.headers[rig.headers.size() - 1 - random() % std::min<std::size_t>(rig.headers.size(), 6)];
+            : &rig.headers[rig.headers.size() - 1 -
+                           static_cast<std::size_t>(random() % std::min<std::size_t>(rig.headers.size(), 6))];
     if (choice < 45) {
         const bool is_next = known != nullptr && producer > 2 && (known->ended_by != Marker::none || choice < 10);
         REQUIRE(rig.produce(producer, known == nullptr ? 0 : known->epoch + (is_next ? 1 : 0)) == ErrorCode::ok);

@@ -60,7 +60,8 @@ Buffer random_keyed_batch(Random& random) {
     BatchHeader kafkas;
     Buffer body;
     for (std::uint64_t n = 1 + random.below(random.chance(10) ? 80 : 4); n > 0; --n) {
-        const std::string key = std::to_string(random.below(60)), value(random.below(90), 'v');
+        const std::string key = std::to_string(random.below(60)),
+                          value(static_cast<std::size_t>(random.below(90)), 'v');
         RecordView record{1'000 + random.below(500), as_bytes(key), as_bytes(value), {}};
         if (random.chance(2)) record.key.reset();
         if (random.chance(20)) record.value.reset();
