@@ -8,6 +8,7 @@
 #include "client/cli/stop_signal.h"
 #include "schema/batch/batch_assembly.h"
 #include "schema/topics/partitioner.h"
+#include "schema/topics/shipped_source.h"
 #include "schema/topics/topic_cleanup.h"
 #include "schema/topics/topic_settings.h"
 
@@ -22,7 +23,7 @@ constexpr std::chrono::milliseconds kWaitSlice{100};
 
 // Stands where a link names its mesh.
 std::string source_id(const Track& track) {
-    std::string id = "ship-";
+    std::string id(kShippedSourcePrefix);
     for (const std::uint8_t byte : std::span(track.id.bytes).first(8)) id += fmt::format("{:02x}", byte);
     return id;
 }

@@ -5,6 +5,7 @@
 
 #include "node/gateway/link/unwanted_records.h"
 #include "node/gateway/session/fetching.h"
+#include "schema/topics/shipped_source.h"
 #include "schema/util/to_size.h"
 
 namespace sedge::gateway::link {
@@ -527,11 +528,15 @@ Piece PartitionCopy::seal(const BatchPiece& cut_records) {
         route_.source.mesh_id, pair_->source, track_.id().value_or(TopicId{}), index_, track_.head(), to};
     BatchHeader header = cut_records.header;
     BatchExtension extension{std::nullopt, {}, step};
+    // A shipped line begins its way in this mesh. Only that origin lets a receiver recognise it on a second route.
+    const auto& origin = cut_records.extension.origin;
+    const bool is_first_copy = !origin || origin->mesh_id.starts_with(kShippedSourcePrefix);
     if (header.records == 0)
         header.count = 1;
     else
-        extension = extension_of_copy(cut_records.extension, header.base_offset, header.base_offset, step);
-    if (extension.origin && !cut_records.extension.origin && !route_.source.is_release_0_2) {
+        extension = extension_of_copy(is_first_copy ? BatchExtension{} : cut_records.extension, header.base_offset,
+                                      header.base_offset, step);
+    if (extension.origin && is_first_copy && !route_.source.is_release_0_2) {
         // A restored record keeps its name, since another copy of its mesh may send it too.
         const CopiedRange inherited = inherited_range(pair_->source_ancestors, index_, header.base_offset);
         extension.origin->source = inherited.source != 0 ? inherited.source : name().tag();

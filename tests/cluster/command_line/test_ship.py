@@ -225,6 +225,19 @@ def test_two_files_with_only_the_permission_to_write(new_node, keys, tmp_path):
     assert sorted(lines) == [f"a {ship.log.path} host=pi", f"b {other} host=pi"]
 
 
+def test_a_hub_with_two_routes_stores_a_line_once(node, ship, new_node):
+    relay, hub = new_node("relay").start(), new_node("hub").start()
+    shipped(ship, b"a\n")
+    shipped(ship, b"b\n")
+    for far in (hub, relay):
+        Sedge(far).run("topic", "create", "logs")
+        ship.sedge.run("link", "create", far.data.name, "--remote", far.address, "--push", "logs")
+        assert Sedge(far).lines("consume", "logs", "-n", 2) == ["a", "b"]
+    Sedge(relay).run("produce", "logs", stdin=b"end")
+    Sedge(relay).run("link", "create", "hub", "--remote", hub.address, "--push", "logs")
+    assert Sedge(hub).lines("consume", "logs", "-n", 3) == ["a", "b", "end"]
+
+
 def test_mistakes_are_named(ship, tmp_path):
     words = (ship.log.path, "--state", ship.state)
     assert b"unknown_topic" in ship.sedge.run("ship", "lgos", *words, ok=False).stderr
