@@ -78,7 +78,7 @@ class Ship:
 
 def ship_through_kills(node, ship, lines, kills, seed):
     """Kills ship and the node `kills` times each while lines are under way. Returns what was written."""
-    draw, source, written = random.Random(seed), lines_of_this_machine(), []
+    draw, source, written = random.Random(seed), lines_of_this_machine(), [b"first line\n"]
 
     def write():
         text = b"".join(line + b"\n" for _, line in itertools.islice(source, lines // kills // 4))
@@ -89,6 +89,7 @@ def ship_through_kills(node, ship, lines, kills, seed):
         if draw.random() < 0.5:
             ship.log.rotate(copy=draw.random() < 0.5, compress=draw.random() < 0.3)
 
+    ship.log.write(written[0])
     ship.once()
     ship.start()
     for _ in range(kills):

@@ -53,6 +53,22 @@ std::string check_arguments(const ShipArguments& arguments, const std::set<std::
     return check_topic_name(arguments.topic).message;
 }
 
+// A path that reaches a known file through a linked directory is the same path. Two arguments may then become one.
+std::set<std::string> as_known(const State& state, const std::set<std::string>& paths) {
+    std::set<std::string> known;
+    for (const std::filesystem::path path : paths) {
+        const auto is_alias = [&](const std::filesystem::path& other) {
+            std::error_code error;
+            return other.filename() == path.filename() &&
+                   std::filesystem::equivalent(other.parent_path(), path.parent_path(), error);
+        };
+        const auto track = std::ranges::find_if(state.tracks, is_alias, &Track::path);
+        if (std::ranges::none_of(known, is_alias))
+            known.insert(track != state.tracks.end() ? track->path : path.string());
+    }
+    return known;
+}
+
 Track& track_of(State& state, const std::string& path, const std::string& from) {
     if (::access(path.c_str(), F_OK) != 0 && errno == ENOENT) complain("note: " + path + " does not exist yet");
     const auto known = std::ranges::find(state.tracks, path, &Track::path);
@@ -173,7 +189,7 @@ int ship_files(const Context& context, const ShipArguments& arguments) {
     raise_open_file_limit();
     catch_stop_signals();
     std::signal(SIGPIPE, SIG_IGN);
-    return ShipRun(context, arguments, state, paths, interval_ms).run();
+    return ShipRun(context, arguments, state, as_known(state.state(), paths), interval_ms).run();
 }
 
 }  // namespace

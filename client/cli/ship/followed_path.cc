@@ -10,6 +10,7 @@ namespace sedge::cli::ship {
 namespace {
 
 constexpr int kLookAttempts = 5;
+constexpr std::uint64_t kAwayMs = 60'000;
 
 // A writer without O_APPEND leaves a hole after a truncation, and a power cut may leave one too.
 std::uint64_t skip_zeros(LogFile& file, std::uint64_t offset, std::uint64_t end) {
@@ -57,7 +58,8 @@ bool FollowedPath::try_look(std::uint64_t now_ms) {
     listed_ = std::move(listed);
     Track next = track_;
     OpenGenerations open = open_;
-    if (!survey(std::move(candidates), next, open)) return false;
+    const bool was_away = next.has_looked && (looked_ms_ == 0 || now_ms > looked_ms_ + kAwayMs);
+    if (!survey(std::move(candidates), next, open, was_away)) return false;
     if (!std::exchange(next.has_looked, true)) skip_history(next, open);
     const auto again = list_files(track_);
     if (!failure_.ok() || !again.ok() || !std::ranges::is_permutation(*files, *again)) return false;
@@ -183,7 +185,7 @@ Lines FollowedPath::read_from(const Generation& generation, std::uint64_t offset
 }
 
 Loss FollowedPath::settle(const OriginCursor& cursor) {
-    Loss loss;
+    Loss loss{.may_be_more = std::exchange(track_.may_have_gap, false)};
     for (Generation& each : track_.generations) {
         std::uint64_t kept = stored_mark(track_, each, cursor).offset();
         if (each.place == Generation::Place::unlisted && kept >= each.seen.offset() && is_finished(each))
@@ -192,7 +194,7 @@ Loss FollowedPath::settle(const OriginCursor& cursor) {
         loss.bytes += std::max(std::exchange(each.lost_end, 0), kept) - kept;
         if (std::exchange(each.is_end_unknown, false)) loss.may_be_more = true;
     }
-    track_.lost_bytes += loss.bytes;
+    track_.lost_bytes += loss.bytes + (loss.may_be_more ? 1 : 0);  // health sees only this number
     return loss;
 }
 

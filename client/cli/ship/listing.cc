@@ -79,6 +79,9 @@ Status add_neighbours(const std::filesystem::path& live, const std::set<std::uin
 
 bool is_rotated_name(std::string_view live, std::string_view name) {
     if (name.ends_with(".gz")) name.remove_suffix(3);
+    for (const std::string_view ending : {".old", ".bak"}) {
+        if (name.ends_with(ending) && is_rotated_name(live, name.substr(0, name.size() - ending.size()))) return true;
+    }
     if (name.size() <= live.size()) return false;
     const std::size_t dot =
         live.find('.', live.rfind('/') + 1) == std::string_view::npos ? live.size() : live.rfind('.');

@@ -19,7 +19,8 @@ struct ListedFile {
     bool operator==(const ListedFile& that) const { return path == that.path && inode == that.inode; }
 };
 
-// For app.log: app.log.1, app.log-20250301, app.log.old, app.1.log, app-2025-03-01.log, and each of them with .gz.
+// For app.log: app.log.1, app.log-20250301, app.log.old, app.1.log, app-2025-03-01.log, each also with .old or .bak,
+// and then .gz.
 bool is_rotated_name(std::string_view live, std::string_view name);
 
 // Oldest first, and the path itself last. A missing directory has no files.

@@ -14,6 +14,13 @@ namespace {
 
 constexpr unsigned kUnpackBytes = 32U << 10;
 
+std::uint64_t file_time_ns(int fd, unsigned which) {
+    struct statx facts = {};
+    if (::statx(fd, "", AT_EMPTY_PATH, which, &facts) != 0 || (facts.stx_mask & which) == 0) return 0;
+    const auto& time = which == STATX_BTIME ? facts.stx_btime : facts.stx_mtime;
+    return static_cast<std::uint64_t>(time.tv_sec) * 1'000'000'000 + time.tv_nsec;
+}
+
 }  // namespace
 
 LogFile::LogFile(std::string path, Status& failure)
@@ -32,6 +39,10 @@ std::uint64_t LogFile::disk_bytes() const {
     if (::fstat(fd_.get(), &facts) != 0) failure_ = file_error("examine", path_);
     return static_cast<std::uint64_t>(facts.st_size);
 }
+
+std::uint64_t LogFile::created_ns() const { return file_time_ns(fd_.get(), STATX_BTIME); }
+
+std::uint64_t LogFile::modified_ns() const { return file_time_ns(fd_.get(), STATX_MTIME); }
 
 std::uint64_t LogFile::size() {
     const std::uint64_t bytes = disk_bytes();

@@ -19,6 +19,9 @@ class LogFile {
     std::uint64_t inode() const { return inode_; }
     // The size on disk of a gzip file; 0 for a plain one.
     std::uint64_t packed_bytes() const { return is_packed_ ? disk_bytes() : 0; }
+    // Unix times in nanoseconds; 0 if the file system does not tell.
+    std::uint64_t created_ns() const;
+    std::uint64_t modified_ns() const;
     // Of a gzip file, the first call unpacks all.
     std::uint64_t size();
     // Returns less at the end of the file.

@@ -7,6 +7,7 @@
 #include "client/cli/output/output.h"
 #include "schema/text/escapes.h"
 #include "schema/text/json_views.h"
+#include "schema/text/line_splitter.h"
 
 namespace sedge::cli::ship {
 namespace {
@@ -19,7 +20,7 @@ auto layout_of(const Track& track) {
     layout.reserve(track.generations.size());
     for (const Generation& each : track.generations)
         layout.emplace_back(each.number, each.place, each.inode, each.head.size() == kHeadBytes);
-    return layout;
+    return std::tuple(layout, track.empty_inode, track.empty_modified_ns);
 }
 
 }  // namespace
@@ -45,6 +46,7 @@ Result<Shipper::Progress> Shipper::step() {
     report(files_.settle(cursor_));
     const auto lines = files_.read(cursor_, destination_.limits_for(track_));
     if (!lines.ok()) return lines.status();
+    if (lines->values.empty()) note_line_ends();
     if (lines->values.empty()) return lines->is_delayed ? Progress::delayed : Progress::caught_up;
     Status status = send(*lines);
     trust_cursor_until_ms_ = status.ok() ? monotonic_ms() + kTrustCursorMs : 0;
@@ -92,6 +94,12 @@ Status Shipper::send(const Lines& lines) {
     return {};
 }
 
+void Shipper::note_line_ends() {
+    if (cursor_ != OriginCursor{} || track_.generations.empty()) return;
+    if (inner_line_end(track_.generations.back().head) == "\\r" && !std::exchange(has_noted_line_ends_, true))
+        complain("note: " + track_.path + " has no complete line; if its lines end in \\r, use -D '\\r'");
+}
+
 void Shipper::report(const Loss& loss) {
     if (loss.bytes == 0 && !loss.may_be_more) return;
     has_lost_lines_ = must_save_ = true;
@@ -99,8 +107,10 @@ void Shipper::report(const Loss& loss) {
         print(json_views::document(
             {{"event", "lost"}, {"file", track_.path}, {"bytes", loss.bytes}, {"may_be_more", loss.may_be_more}}));
     const std::string amount = (loss.may_be_more ? "at least " : "") + std::to_string(loss.bytes) + " bytes of lines";
-    complain(track_.path + " was truncated or removed: " + (loss.bytes == 0 ? "lines may have" : amount) +
-             " left the disk before they were shipped, and are lost; keep more rotated files beside it");
+    complain(track_.path +
+             " was truncated, removed or rotated out of sight: " + (loss.bytes == 0 ? "lines may have" : amount) +
+             " left the disk before they were shipped, and are lost; keep more rotated files beside it, as NAME.1 or "
+             "NAME-DATE");
 }
 
 void Shipper::summarize() const {

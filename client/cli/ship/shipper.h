@@ -28,6 +28,7 @@ class Shipper {
   private:
     Status read_cursor();
     Status send(const Lines& lines);
+    void note_line_ends();
     void report(const Loss& loss);
 
     const Context& context_;
@@ -41,6 +42,7 @@ class Shipper {
     std::uint64_t records_ = 0;
     bool must_save_ = true;
     bool has_lost_lines_ = false;
+    bool has_noted_line_ends_ = false;
     bool has_noted_pieces_ = false;
 };
 

@@ -22,7 +22,7 @@ auto with_fields(Value& v, Visit visit) {
         return visit(v.topic, v.tracks);
     else if constexpr (std::is_same_v<Plain, Track>)
         return visit(v.path, v.id, v.topic_id, v.partition, v.last_generation, v.lost_bytes, v.has_looked,
-                     v.generations, v.runs);
+                     v.generations, v.runs, v.empty_inode, v.empty_modified_ns, v.may_have_gap);
     else if constexpr (std::is_same_v<Plain, Run>)
         return visit(v.epoch, v.generation, v.from_epoch, v.from.value);
     else

@@ -68,6 +68,10 @@ struct Track {
     bool has_looked = false;
     std::vector<Generation> generations{};  // oldest first
     std::vector<Run> runs{};                // by epoch
+    // Of the path's file, if it was empty at the last look and so has no generation:
+    std::uint64_t empty_inode = 0;
+    std::uint64_t empty_modified_ns = 0;
+    bool may_have_gap = false;  // whole files may have come and gone unseen; until that is reported
     bool operator==(const Track&) const = default;
 };
 

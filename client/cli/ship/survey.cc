@@ -34,13 +34,19 @@ bool measure(Generation& generation, LogFile& file) {
 
 class Survey {
   public:
-    Survey(std::vector<Candidate> candidates, Track& track, OpenGenerations& open)
-        : unclaimed_(std::move(candidates)), track_(track), open_(open), was_open_(std::exchange(open, {})) {
+    Survey(std::vector<Candidate> candidates, Track& track, OpenGenerations& open, bool was_away)
+        : unclaimed_(std::move(candidates)),
+          track_(track),
+          open_(open),
+          was_open_(std::exchange(open, {})),
+          was_away_(was_away),
+          last_known_(track.last_generation) {
         if (!unclaimed_.empty() && is_live(unclaimed_.back())) live_inode_ = unclaimed_.back().listed.inode;
     }
 
     bool run() {
         auto& all = track_.generations;
+        const bool had_live = std::ranges::count(all, Where::live, &Generation::place) != 0;
         // The surest evidence comes first, for all generations.
         for (const auto step :
              {&Survey::find_in_place, &Survey::find_moved, &Survey::find_shorter_copy, &Survey::give_up})
@@ -48,6 +54,7 @@ class Survey {
                 if (each.place != Where::gone && !open_.contains(each.number)) (this->*step)(each);
         for (Generation& each : all)
             if (each.place == Where::gone) find_in_place(each);
+        if (was_away_ && !had_live && open_.empty() && may_have_passed_unseen()) track_.may_have_gap = true;
         if (!add_new()) return false;
         forget_long_gone();
         // Newest first: a writer has finished the old file before it begins the new one.
@@ -61,6 +68,9 @@ class Survey {
     bool claim(Generation& generation, Fits fits) {
         const auto found = std::ranges::find_if(unclaimed_, fits);
         if (found == unclaimed_.end()) return false;
+        // The files of further rotations have such names too, and are not listed.
+        if (was_away_ && generation.place == Where::live && found->listed.name == ListedFile::Name::other)
+            track_.may_have_gap = true;
         generation.place = is_live(*found) ? Where::live : Where::rotated;
         generation.is_end_unknown = false;
         open_[generation.number] = found->file;
@@ -113,15 +123,40 @@ class Survey {
         if (generation.inode == live_inode_) generation.inode = 0;  // overwritten, so it cannot come back
     }
 
+    // For a path that was empty or missing, when no older file is left to show that the rotated ones are complete.
+    bool may_have_passed_unseen() const {
+        const auto oldest = std::ranges::find_if(
+            unclaimed_, [](const Candidate& each) { return each.listed.name != ListedFile::Name::other; });
+        if (oldest == unclaimed_.end()) return track_.empty_inode != 0;
+        if (track_.empty_inode == 0) return !is_live(*oldest);
+        LogFile& file = *oldest->file;
+        return file.inode() != track_.empty_inode || file.packed_bytes() != 0 ||
+               file.created_ns() > track_.empty_modified_ns ||
+               (file.size() == 0 && file.modified_ns() != track_.empty_modified_ns);
+    }
+
+    bool is_start_of(const Generation& generation, LogFile& file) {
+        const auto end = file.begins_like(generation.head) ? file.mark_at(file.size()) : std::nullopt;
+        return end && open_.at(generation.number)->holds(*end);
+    }
+
+    // A copy that was taken while a file, since rotated, was still growing.
+    bool is_snapshot(LogFile& file) {
+        return std::ranges::any_of(track_.generations, [&](const Generation& each) {
+            if (each.place != Where::rotated || each.number > last_known_) return false;
+            LogFile& original = *open_.at(each.number);
+            return file.modified_ns() < original.modified_ns() && is_start_of(each, file);
+        });
+    }
+
     // A copy whose original is still read. It takes over when the original is truncated or closed.
     bool is_early_copy(LogFile& file) {
         return std::ranges::any_of(track_.generations, [&](const Generation& each) {
             const bool may_be_original = each.place == Where::rotated
                                              ? file.packed_bytes() != 0 && each.packed_bytes == 0
                                              : each.place != Where::gone;
-            if (!may_be_original || !file.begins_like(each.head)) return false;
-            const auto end = file.mark_at(file.size());
-            return end && open_.at(each.number)->holds(*end);
+            const bool is_older = each.place == Where::live && file.modified_ns() < open_.at(each.number)->created_ns();
+            return may_be_original && !is_older && is_start_of(each, file);
         });
     }
 
@@ -130,13 +165,21 @@ class Survey {
         if (!unclaimed_.empty() && is_live(unclaimed_.back()))
             std::rotate(unclaimed_.begin(), unclaimed_.end() - 1, unclaimed_.end());
         auto& all = track_.generations;
+        track_.empty_inode = track_.empty_modified_ns = 0;
         for (const Candidate& each : unclaimed_) {
+            if (is_live(each) && each.file->size() == 0) {
+                track_.empty_inode = each.listed.inode;
+                track_.empty_modified_ns = each.file->modified_ns();
+            }
             if (each.listed.name == ListedFile::Name::other || each.file->size() == 0) continue;
             if (!is_live(each) && is_early_copy(*each.file)) continue;
             Generation added{++track_.last_generation, is_live(each) ? Where::live : Where::rotated};
             if (!measure(added, *each.file)) return false;
             open_[added.number] = each.file;
-            all.insert(std::ranges::find(all, Where::live, &Generation::place), std::move(added));
+            const bool is_skipped = !is_live(each) && is_snapshot(*each.file);
+            if (is_skipped) added.base = added.seen;
+            all.insert(is_skipped ? all.begin() : std::ranges::find(all, Where::live, &Generation::place),
+                       std::move(added));
         }
         return true;
     }
@@ -157,6 +200,8 @@ class Survey {
     Track& track_;
     OpenGenerations& open_;
     const OpenGenerations was_open_;
+    const bool was_away_;
+    const std::uint32_t last_known_;  // later generations are new in this look
     std::uint64_t live_inode_ = 0;
 };
 
@@ -166,8 +211,8 @@ bool is_intact(const Generation& generation, LogFile& file) {
     return is_same_archive(generation, file) || (file.begins_like(generation.head) && file.holds(generation.seen));
 }
 
-bool survey(std::vector<Candidate> candidates, Track& track, OpenGenerations& open) {
-    return Survey(std::move(candidates), track, open).run();
+bool survey(std::vector<Candidate> candidates, Track& track, OpenGenerations& open, bool was_away) {
+    return Survey(std::move(candidates), track, open, was_away).run();
 }
 
 }  // namespace sedge::cli::ship

@@ -23,6 +23,7 @@ using OpenGenerations = std::map<std::uint32_t, std::shared_ptr<LogFile>>;
 bool is_intact(const Generation& generation, LogFile& file);
 
 // Updates `track` and `open`. False if a file was truncated meanwhile: both are then to be discarded.
-bool survey(std::vector<Candidate> candidates, Track& track, OpenGenerations& open);
+// `was_away`: since the last look there was time for more than one rotation.
+bool survey(std::vector<Candidate> candidates, Track& track, OpenGenerations& open, bool was_away);
 
 }  // namespace sedge::cli::ship

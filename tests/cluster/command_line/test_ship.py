@@ -1,6 +1,7 @@
 """`sedge ship` stores each line once, whatever happens to the files, to its state or to the topic."""
 
 import json
+import os
 import shutil
 
 import pytest
@@ -125,6 +126,59 @@ def test_other_text_in_the_same_inode(ship):
     ship.log.path.write_bytes(b"longer\n")
     assert b"may have left the disk" in ship.once(ok=False).stderr
     assert ship.stored() == b"a\nlonger\n"
+
+
+@pytest.mark.parametrize("name", ["app.log.{}.old", "app.log.2025-03-0{}.bak", "kept{}"])
+def test_rotations_under_other_names_are_shipped_or_reported(ship, name):
+    shipped(ship, b"0\n")
+    for number in (1, 2):
+        ship.log.path.rename(ship.log.path.with_name(name.format(number)))
+        ship.log.write(b"%d\n" % number)
+    expected = (5, b"0\n2\n") if name == "kept{}" else (0, b"0\n1\n2\n")
+    assert (ship.once(ok=False).returncode, ship.stored()) == expected
+
+
+@pytest.mark.parametrize("is_lost", [False, True])
+def test_rotations_of_a_file_that_it_has_only_seen_empty(ship, is_lost):
+    shipped(ship, b"")
+    for line in (b"a\n", b"b\n"):
+        ship.log.write(line)
+        ship.log.rotate()
+    if is_lost:
+        ship.log.rotated(2).unlink()
+    assert (ship.once(ok=False).returncode, ship.stored()) == ((5, b"b\n") if is_lost else (0, b"a\nb\n"))
+    if is_lost:
+        assert "`sedge ship`" in wait_until(lambda: ship.sedge.advice("copy_gap"), "health shows the doubt")
+
+
+def test_a_copy_beside_the_log_is_never_shipped(ship):
+    shipped(ship, b"a\n")
+    shutil.copy(ship.log.path, ship.log.rotated("old"))
+    ship.once()
+    shipped(ship, b"b\n")
+    ship.log.rotate()
+    shipped(ship, b"c\n")
+    ship.log.rotated(1).unlink()
+    shipped(ship, b"d\n")
+    assert ship.stored() == b"a\nb\nc\nd\n"
+
+
+def test_renamed_files_with_the_same_text(ship):
+    shipped(ship, b"ok\n")
+    for day in (1, 2, 3):
+        os.utime(ship.log.path, (0, day * 86_400))
+        ship.log.rotate()
+        ship.log.write(b"ok\n")
+    ship.once()
+    assert ship.stored() == b"ok\n" * 4
+
+
+def test_a_linked_directory_leads_to_the_same_file(ship, tmp_path):
+    assert b"-D '\\r'" in shipped(ship, b"a\rb").stderr
+    shipped(ship, b"\n")
+    (tmp_path / "link").symlink_to(tmp_path)
+    ship.once(tmp_path / "link/app.log")
+    assert ship.stored() == b"a\rb\n"
 
 
 def test_a_long_line_is_stored_in_pieces(ship):

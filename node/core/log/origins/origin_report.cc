@@ -7,6 +7,7 @@
 #include <tuple>
 
 #include "node/core/base/health_kinds.h"
+#include "schema/topics/shipped_source.h"
 
 namespace sedge::node {
 namespace {
@@ -77,6 +78,10 @@ bool is_being_restored(const Topic& topic, const Partition& partition) {
 std::string gap_problem_text(const std::vector<OriginInfo>& gaps) {
     const OriginInfo& first = gaps.front();
     const std::string others = gaps.size() == 1 ? "" : " (and " + std::to_string(gaps.size() - 1) + " more sources)";
+    if (first.mesh_id.starts_with(kShippedSourcePrefix))
+        return "lines of the file '" + first.topic + "'" + others +
+               " have or may have left the disk before `sedge ship` stored them. See its messages, and keep more "
+               "rotated files";
     return "partition " + std::to_string(first.partition.value) + " of topic '" + first.topic + "' in mesh " +
            first.mesh_id + others + " dropped records before its link had copied them, " +
            std::to_string(first.cursor.missed) +
