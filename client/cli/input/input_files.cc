@@ -19,6 +19,13 @@ namespace {
 
 std::string shown_name(const std::string& file) { return file == "-" ? "standard input" : file; }
 
+std::deque<std::string> lines_of(std::string_view text, const std::string& delimiter) {
+    std::deque<std::string> lines;
+    for (std::size_t at = 0; at < text.size(); at += lines.back().size() + delimiter.size())
+        lines.emplace_back(text.substr(at, text.find(delimiter, at) - at));
+    return lines;
+}
+
 }  // namespace
 
 std::string check_input_files(const std::vector<std::string>& files) {
@@ -92,6 +99,11 @@ LineReader::Next InputFiles::next_json(std::string_view& line) {
             continue;
         }
         auto records = split_json_list(line);
+        if (!records && line.find(delimiter_) != std::string_view::npos &&
+            !parse_json(without_byte_order_marks(line)).ok()) {
+            listed_ = lines_of(line, delimiter_);  // they were joined in vain, and some may be valid
+            break;
+        }
         if (!records) return next;
         listed_ = std::move(*records);
         if (!std::exchange(has_noted_list_, true)) complain("note: each record of a JSON array counts as one line");

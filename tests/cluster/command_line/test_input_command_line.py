@@ -178,3 +178,11 @@ def test_tombstones(sedge):
 def test_options_that_contradict_each_other_are_refused(sedge):
     for options in (("-D", ""), ("--input", "raw", "-D", ";"), ("--input", "json", "-K", ":"), ("-K", ";", "-D", ";")):
         assert sedge.run("produce", "t", *options, ok=False).returncode == 2, options
+
+
+def test_valid_json_lines_after_a_broken_first_one_are_sent(node):
+    sedge = Sedge(node)
+    sedge.run("topic", "create", "broken")
+    done = sedge.run("produce", "broken", "--input", "json", stdin=b'{\n{"value":"b"}\n{"value":"c"}\n', ok=False)
+    assert done.returncode != 0 and b"line 1" in done.stderr
+    assert sedge.lines("consume", "broken", "-e") == ["b", "c"]
