@@ -159,9 +159,11 @@ class WorkerLoop {
     }
 
     bool put_aside(const ConsumerRecord& record, const GroupJobReport& report) {
-        const Status status = producer_ ? persist([&] { return send_dead_letter(record, report); })
-                                        : Status{ErrorCode::invalid_record, "there is no dead-letter topic"};
+        Status status = producer_ ? persist([&] { return send_dead_letter(record, report); })
+                                  : Status{ErrorCode::invalid_record, "there is no dead-letter topic"};
         if (status.ok() || is_stopped_) return status.ok();
+        if (status.code == ErrorCode::record_too_large)
+            status.message += "; raise max_batch_bytes of the dead-letter topic";
         fail("the job of " + record_place(record.topic, record.partition, record.offset) + " failed in attempt " +
                  std::to_string(report.attempts) + " (" + report.error + "), and stays uncommitted",
              status);

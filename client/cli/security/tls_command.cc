@@ -27,6 +27,8 @@ Status tls_mistake(std::string message) { return {ErrorCode::invalid_config, std
 Result<CertificateOrders> orders_of(const TlsArguments& arguments) {
     CertificateOrders orders;
     for (const std::string& host : arguments.hosts) {
+        if (host == "0.0.0.0" || host == "::")
+            return tls_mistake("--host " + host + " is for listening; name the addresses that clients connect to");
         if (!is_certificate_host(host))
             return tls_mistake("--host '" + host + "' is no DNS name or IP address; give it without a port or scheme");
     }
@@ -102,11 +104,14 @@ Result<std::vector<WrittenCertificate>> write_certificates(const std::filesystem
 }
 
 std::string describe_certificates(const std::filesystem::path& directory,
-                                  const std::vector<WrittenCertificate>& written) {
-    std::string text, steps;
+                                  const std::vector<WrittenCertificate>& written,
+                                  const std::vector<std::string>& hosts) {
+    std::string text, steps, nodes = "for the nodes at ";
+    for (const std::string& host : hosts) nodes += host + ", ";
+    nodes += "localhost, and no other host";
     for (const WrittenCertificate& each : written) {
         const std::string purpose = each.name == "ca"     ? "the CA; keep its key off the nodes"
-                                    : each.name == "node" ? "for every node"
+                                    : each.name == "node" ? nodes
                                                           : "for the user " + each.name;
         text += printable("wrote " + each.certificate_file + " and " + each.key_file) + " (" + purpose +
                 "; valid until " + each.expires + ")\n";
@@ -130,7 +135,8 @@ int security_tls(const Context& context, const TlsArguments& arguments) {
                                       std::chrono::milliseconds(20));
     const auto written = write_certificates(arguments.directory, *orders);
     if (!written.ok()) return refuse_usage("security tls: " + written.status().message);
-    return print(context.json ? json_of_certificates(*written) : describe_certificates(arguments.directory, *written))
+    return print(context.json ? json_of_certificates(*written)
+                              : describe_certificates(arguments.directory, *written, arguments.hosts))
                ? kDone
                : kLeftUndone;
 }

@@ -134,7 +134,8 @@ def test_a_box_that_its_mesh_knows_by_name_keeps_it(new_box, tmp_path):
 
 
 def test_a_name_that_does_not_resolve_is_named(new_box):
-    member = new_box(1).start()
+    member = new_box(1, "--kafka-listen", "0.0.0.0:9092").start()
+    wait_for_line(member, "--kafka-advertise 10.77.0.2:9092")
     joiner = new_box(2, "--join", "10.77.0.2,shed", "--advertise", "barn:7701").spawn()
     wait_for_line(joiner, "name_not_resolved name=shed")
     wait_for_line(member, "name_not_resolved name=barn")

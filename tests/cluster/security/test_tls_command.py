@@ -78,6 +78,7 @@ def test_a_certificate_ends_with_a_ca_that_was_made_elsewhere(issue, folder):
         ("", ["--host", "10.0.0.256"], "no DNS name"),
         ("", ["--host", "a", "--days", "0"], "--days"),
         ("", ["--client", "../up"], "name"),
+        ("", ["--host", "0.0.0.0"], "is for listening"),
         ("", ["--client", "ca"], "would replace"),
         ("rm ca.key", ["--host", "a"], "ca.key is missing"),
         ("rm ca.*", ["--host", "a"], "without its CA"),
