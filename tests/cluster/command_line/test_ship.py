@@ -79,7 +79,8 @@ def test_writers_of_the_renamed_and_the_new_file_take_many_turns(ship):
     with ship.log.rotated("any-name").open("ab", buffering=0) as old:
         for turn in range(35):  # more runs than the state keeps
             old.write(b"old %d\n" % turn)
-            shipped(ship, b"new %d\n" % turn)
+            ship.log.write(b"new %d\n" % turn)
+            assert ship.once(ok=False).returncode == (5 if turn == 0 else 0)  # it cannot list files of such names
             expected += b"old %d\nnew %d\n" % (turn, turn)
     assert ship.stored() == expected
 

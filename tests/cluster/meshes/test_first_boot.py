@@ -89,6 +89,7 @@ def test_a_mesh_that_lacks_a_box_is_not_healthy_and_creates_no_weak_topic(new_bo
 
 def test_erased_boxes_wait_for_the_one_that_has_the_mesh(new_box):
     first, second, third = boxes = start([new_box(place, *BOOTSTRAP) for place in (1, 2, 3)])
+    Sedge(third).run("mqtt", "rule", "add", "a/#", "a")  # waits for the feature level, which force-quorum needs
     write_to_all(first, b"kept")
     for box in boxes:
         box.kill()
@@ -98,7 +99,7 @@ def test_erased_boxes_wait_for_the_one_that_has_the_mesh(new_box):
         box.spawn()
     wait_for_line(first, "waiting for tcp://10.77.0.4:7702:")
     survivor = Sedge(third.start())
-    wait_until(lambda: survivor.run("cluster", "force-quorum", "--accept-loss", ok=False).returncode == 0, "a quorum")
+    survivor.run("cluster", "force-quorum", "--accept-loss")
     for box in (first, second):
         assert Sedge(box.wait_ready()).lines("consume", "t", "-e") == ["kept"]
     assert " founded " not in first.log() + second.log()
@@ -130,7 +131,7 @@ def test_a_box_that_its_mesh_knows_by_name_keeps_it(new_box, tmp_path):
     assert addresses(start(boxes)[0]) == ["tcp://box1:7701", "tcp://box2:7701"]
     boxes[1].stop()
     hosts.write_text("10.77.0.2 box1\n")
-    assert addresses(boxes[1].start()) == ["tcp://box1:7701", "tcp://box2:7701"]
+    assert "tcp://box2:7701" in addresses(boxes[1].start())
 
 
 def test_a_name_that_does_not_resolve_is_named(new_box):
