@@ -146,7 +146,8 @@ void FeedReader::attach(TopicFeed& feed, const FeedEnds& ends) {
     std::vector<std::uint64_t> starts;
     for (std::uint32_t partition = 0; partition < feed.partitions(); ++partition) {
         const bool has_end = ends.tag == feed.tag() && partition < ends.offsets.size();
-        const std::optional<std::uint64_t> end = has_end ? ends.offsets[partition] : std::nullopt;
+        static constexpr std::optional<std::uint64_t> kNoEnd;
+        const std::optional<std::uint64_t>& end = has_end ? ends.offsets[partition] : kNoEnd;
         // The log may have been truncated.
         const std::uint64_t next =
             std::min(start_in(feed, partition, seam).value_or(end.value_or(0)), end.value_or(UINT64_MAX));
