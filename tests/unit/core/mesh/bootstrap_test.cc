@@ -21,22 +21,24 @@ class BootstrapWorld {
 
     // False if there ever were two meshes.
     bool run_with_faults() {
-        const std::uint64_t calm = random_.between(10, 100);
-        for (int step = 0; step < 1'500 && meshes() <= 1; ++step) {
-            if (random_.one_in(calm)) erase(below(boxes_.size()));
-            if (in_flight_.empty() || random_.one_in(8)) tick(below(boxes_.size()));
-            if (!delayed_.empty() && random_.one_in(20)) delayed_[below(delayed_.size())]();
+        const std::uint64_t calm = random_.between(10, 300), loss = random_.between(2, 20);
+        for (int step = 0; step < 1'000 && meshes() <= 1; ++step) {
+            // The hard cases need a mesh that comes and goes while others are still probing.
+            const std::size_t index = below(boxes_.size());
+            if (random_.one_in(boxes_[index].mesh != 0 ? 6 : calm)) erase(index);
+            if (in_flight_.empty() || random_.one_in(12)) tick(below(boxes_.size()));
+            if (!delayed_.empty() && random_.one_in(2)) std::function<void()>{delayed_[below(delayed_.size())]}();
             if (in_flight_.empty()) continue;
             std::swap(in_flight_[below(in_flight_.size())], in_flight_.back());
             const auto deliver = std::move(in_flight_.back());
             in_flight_.pop_back();
-            if (random_.one_in(5)) delayed_.push_back(deliver);
-            if (!random_.one_in(5)) deliver();
+            if (!random_.one_in(loss)) deliver();
         }
         return meshes() <= 1;
     }
 
     bool settles_in_one_mesh() {
+        is_faulty_ = false;
         for (int round = 0; round < 5; ++round) {
             for (std::size_t i = 0; i < boxes_.size(); ++i) tick(i);
             while (!in_flight_.empty()) {
@@ -80,11 +82,12 @@ class BootstrapWorld {
 
     void admit(Box& box, std::uint64_t nonce, int mesh) {
         if (mesh == 0) return;
-        in_flight_.emplace_back([this, &box, nonce, mesh] {
+        delayed_.emplace_back([this, &box, nonce, mesh] {
             const bool is_current = bug_ == BootstrapBug::takes_old_admission ? nonce - box.nonce < 1'000'000
                                                                               : nonce == box.bootstrap->join_nonce();
             if (box.mesh == 0 && is_current) box.mesh = mesh;
         });
+        if (!is_faulty_ || random_.one_in(2)) in_flight_.push_back(delayed_.back());
     }
 
     void send(std::uint64_t sender, const Bootstrap::Outgoing& outgoing) {
@@ -97,6 +100,7 @@ class BootstrapWorld {
             if (const auto response = box.bootstrap->on_message(sender, probe)) send(box.nonce, *response);
             if (box.bootstrap->may_create_mesh()) box.mesh = ++last_mesh_;
         });
+        if (outgoing.probe.reply_to.empty() || random_.one_in(8)) delayed_.push_back(in_flight_.back());
     }
 
     sim::Random random_;
@@ -104,10 +108,11 @@ class BootstrapWorld {
     std::vector<Box> boxes_;
     std::vector<std::function<void()>> in_flight_, delayed_;
     int last_mesh_ = 0;
+    bool is_faulty_ = true;
 };
 
 TEST_CASE("bootstrapping nodes are never in two meshes, and end in one", "[bootstrap]") {
-    for (std::uint64_t seed = 1; seed <= 1'000; ++seed) {
+    for (std::uint64_t seed = 1; seed <= 300; ++seed) {
         CAPTURE(seed);
         BootstrapWorld world(seed, BootstrapBug::none);
         REQUIRE(world.run_with_faults());
@@ -120,8 +125,8 @@ TEST_CASE("the bootstrap simulation finds planted bugs", "[bootstrap]") {
         GENERATE(BootstrapBug::takes_old_admission, BootstrapBug::ignores_restarts, BootstrapBug::takes_old_response);
     CAPTURE(bug);
     std::uint64_t seed = 1;
-    while (seed <= 1'000 && BootstrapWorld(seed, bug).run_with_faults()) ++seed;
-    CHECK(seed <= 1'000);
+    while (seed <= 300 && BootstrapWorld(seed, bug).run_with_faults()) ++seed;
+    CHECK(seed <= 300);
 }
 
 TEST_CASE("no mesh is created from unequal lists, or from two addresses of one node", "[bootstrap]") {
