@@ -4,9 +4,9 @@ import shutil
 
 import pytest
 from debian_root import PROJECT, run
-from harness.examples import promised_lines, shell_blocks
 
 from harness import Net
+from harness.examples import promised_lines, shell_blocks
 from harness.net import ip
 
 MACHINES = {"laptop": 100, "box1": 1, "box2": 2, "box3": 3, "hub": 9}
