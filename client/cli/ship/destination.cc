@@ -55,10 +55,10 @@ std::uint64_t Destination::work(std::uint64_t /*now_ms*/) {
 }
 
 template <class Response>
-Result<Response> Destination::call(const RequestBody& request, SharedBytes payload) {
+Result<Response> Destination::call(const RequestBody& request, const SharedBytes& payload) {
     const auto promise = std::make_shared<std::promise<Reply>>();
     auto future = promise->get_future();
-    connection_.send(request, std::move(payload), 0, [promise](Reply& got) { promise->set_value(std::move(got)); });
+    connection_.send(request, payload, 0, [promise](Reply& got) { promise->set_value(std::move(got)); });
     while (future.wait_for(kWaitSlice) != std::future_status::ready) {
         if (stop_signals() != 0) return Status{ErrorCode::unreachable, "stopped by a signal"};
         while_waiting_();

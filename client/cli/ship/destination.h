@@ -24,7 +24,7 @@ class Destination final : private Connection::Worker {
   private:
     std::uint64_t work(std::uint64_t now_ms) override;
     template <class Response>
-    Result<Response> call(const RequestBody& request, SharedBytes payload = {});
+    Result<Response> call(const RequestBody& request, const SharedBytes& payload = {});
     ByteView key_of(const Track& track) const { return as_bytes(arguments_.key ? *arguments_.key : track.path); }
 
     const ShipArguments& arguments_;
