@@ -16,7 +16,8 @@ def empty_root(unpacked, tmp_path):
 
 
 @pytest.fixture
-def start_node(empty_root, own_network):
+def start_node(empty_root, own_network, monkeypatch):
+    monkeypatch.delenv("SEDGE_CONFIG", raising=False)  # the scripts name /dev/null, which this root lacks
     nodes = []
 
     def start(*options):
@@ -54,11 +55,12 @@ def test_keys_tls_and_host_names_need_none_of_the_hosts_modules(empty_root, star
     start_node("--data", "a", "--name", "a", "--listen", "edge1:7701", *secured)
     start_node("--data", "b", "--name", "b", "--listen", "edge1:7801", "--join", "edge1", *secured)
     admin = "-n edge1 --mesh-key keys/mesh.key --identity keys/admin.key_secret"
+    wait_until(lambda: sedge(empty_root, f"{admin} cluster info").count("alive") == 2, "both nodes are members")
     sedge(empty_root, f"{admin} topic create t -r 2")
     sedge(empty_root, f"{admin} produce t", input="secret\n")
     tls = ssl.create_default_context(cafile=empty_root / "tls/ca.pem")
     tls.load_cert_chain(empty_root / "tls/admin.pem", empty_root / "tls/admin.key")
-    url = "https://127.0.0.1:7880/api/v1/topics/t/records"
+    url = "https://127.0.0.1:7780/api/v1/topics/t/records"
     wait_until(lambda: b"secret" in urllib.request.urlopen(url, context=tls).read(), "HTTPS serves the record")
 
 
