@@ -71,6 +71,11 @@ if(CMAKE_SIZEOF_VOID_P EQUAL 4)
     # Disks, files and inode numbers exceed 32 bits. The note about an ABI change in g++ 7 does not concern us.
     target_compile_definitions(sedge_options INTERFACE _FILE_OFFSET_BITS=64)
     target_compile_options(sedge_options INTERFACE -Wno-psabi)
+    # Otherwise stat() fails for a file that a wrong clock has dated after 2038. Debian 12's libraries keep the short
+    # time_t, so none may be passed to them. A parent project chooses for itself.
+    if(PROJECT_IS_TOP_LEVEL)
+        target_compile_definitions(sedge_options INTERFACE _TIME_BITS=64)
+    endif()
 endif()
 
 # Precompiles the headers that most files of a target include, and those that are named. Only with g++: the builds with

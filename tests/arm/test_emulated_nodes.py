@@ -18,6 +18,7 @@ from mqtt_support import Device, with_mqtt
 
 ARCHITECTURE = os.environ["SEDGE_ARM"]
 EMULATORS = {"arm64": "qemu-aarch64", "armhf": "qemu-arm"}
+YEAR_2100_S = 4_102_444_800
 
 
 def program_for(architecture, name):
@@ -82,6 +83,18 @@ def test_a_data_directory_goes_to_arm_and_back(new_node, ending):
         assert sedge.lines("consume", "table", "-e", "-f", "%k=%v\n") == table
         assert sedge.health()["problems"] == []
         getattr(node, ending)()
+
+
+def test_files_that_a_wrong_clock_has_dated_after_2038(new_node, tmp_path):
+    node = on_arm(new_node(keys=Keys(tmp_path / "keys"))).start()
+    Sedge(node).run("topic", "create", "t")
+    Sedge(node).run("produce", "t", stdin=b"kept\n")
+    node.stop()
+    for path in tmp_path.rglob("*"):
+        os.utime(path, (YEAR_2100_S, YEAR_2100_S))
+    sedge = Sedge(node.start())
+    assert sedge.lines("consume", "t", "-e") == ["kept"]
+    assert sedge.health()["problems"] == []
 
 
 def test_the_command_line_on_arm(new_node, tmp_path):

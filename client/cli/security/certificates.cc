@@ -6,7 +6,6 @@
 #include <openssl/x509v3.h>
 
 #include <array>
-#include <chrono>
 #include <ctime>
 #include <memory>
 #include <random>
@@ -91,10 +90,11 @@ bool set_identity(X509& certificate, const X509& issuer, const std::string& comm
 }
 
 bool set_validity(X509& certificate, const X509& issuer, const CertificateProfile& profile) {
-    std::time_t now = std::chrono::system_clock::to_time_t(std::chrono::system_clock::now());
+    // OpenSSL reads the clock itself, because on 32-bit machines its time_t is shorter than ours. The end comes first,
+    // so that a new second in between cannot lengthen the validity.
     const long start = -profile.backdated_seconds;
-    if (X509_time_adj_ex(X509_getm_notBefore(&certificate), 0, start, &now) == nullptr ||
-        X509_time_adj_ex(X509_getm_notAfter(&certificate), profile.days, start - 1, &now) == nullptr)
+    if (X509_time_adj_ex(X509_getm_notAfter(&certificate), profile.days, start - 1, nullptr) == nullptr ||
+        X509_time_adj_ex(X509_getm_notBefore(&certificate), 0, start, nullptr) == nullptr)
         return false;
     return ASN1_TIME_compare(X509_get0_notAfter(&certificate), X509_get0_notAfter(&issuer)) <= 0 ||
            X509_set1_notAfter(&certificate, X509_get0_notAfter(&issuer)) == 1;

@@ -116,9 +116,10 @@ std::string TlsFiles::version() const {
     return text;
 }
 
-// Without time_t, which ends in 2038 on 32-bit machines.
+// Without time_t: on 32-bit machines OpenSSL's is shorter than ours.
 std::uint64_t unix_ms_of(const asn1_string_st& time) {
-    const std::unique_ptr<ASN1_TIME, void (*)(ASN1_TIME*)> epoch(ASN1_TIME_set(nullptr, 0), ASN1_TIME_free);
+    const std::unique_ptr<ASN1_TIME, void (*)(ASN1_TIME*)> epoch(ASN1_TIME_new(), ASN1_TIME_free);
+    if (!epoch || ASN1_TIME_set_string(epoch.get(), "19700101000000Z") != 1) return 0;
     int days = 0, seconds = 0;
     if (ASN1_TIME_diff(&days, &seconds, epoch.get(), &time) != 1 || days < 0 || seconds < 0) return 0;
     return (static_cast<std::uint64_t>(days) * 86'400 + static_cast<std::uint64_t>(seconds)) * 1000;
