@@ -39,7 +39,7 @@ sedge_unit_tests(link sedge_link_world)
 sedge_unit_tests(mqtt sedge_mqtt_world)
 sedge_unit_tests(io sedge_io)
 target_sources(unit_io PRIVATE io/refusing_disk.cc)
-target_link_options(unit_io PRIVATE -Wl,--wrap=pread)  # refusing_disk.h
+target_link_options(unit_io PRIVATE -Wl,--wrap=pread,--wrap=pread64)  # refusing_disk.h
 sedge_unit_tests(client sedge_cli_parts sedge_core PkgConfig::zmq)
 
 # The one place that knows where the sources are, so that all else compiles to the same in every clone.

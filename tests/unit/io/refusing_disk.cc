@@ -51,6 +51,12 @@ int RefusingDisk::refusals() const {
 
 }  // namespace sedge::test
 
+// On 32-bit machines the C library's header renames pread.
+#if _FILE_OFFSET_BITS == 64
+#define __real_pread __real_pread64
+#define __wrap_pread __wrap_pread64
+#endif
+
 // The linker's names for "instead of pread" and "pread itself".
 extern "C" ssize_t __real_pread(int file, void* out, std::size_t size, off_t at);
 extern "C" ssize_t __wrap_pread(int file, void* out, std::size_t size, off_t at);
