@@ -155,13 +155,6 @@ void Node::choose_own_host() {
     config_.own_address = own_host_->address();
     log_info("advertising", {{"host", config_.own_address.empty() ? config_.name : config_.own_address},
                              {"hint", "if other machines do not reach this host, set --advertise"}});
-    if (config_.kafka.listen && !config_.kafka.advertise && !config_.own_address.empty() &&
-        advertised_kafka(config_, *config_.kafka.listen).host == config_.name)
-        log_warning(
-            "name_not_resolved",
-            {{"name", config_.name},
-             {"hint", "Kafka's clients are sent to this name; if they cannot resolve it, set --kafka-advertise " +
-                          to_string(HostPort{config_.own_address, config_.kafka.listen->port})}});
 }
 
 // An address belongs to an incarnation. A single node is spared the restart, because its clients need no address from

@@ -123,6 +123,7 @@ inline constexpr std::array kRows{
     HealthRow{"http_open", Severity::note, Witness::node, Names::nothing},
     HealthRow{"kafka_open", Severity::note, Witness::node, Names::nothing},
     HealthRow{"kafka_plaintext", Severity::note, Witness::node, Names::nothing},
+    HealthRow{"kafka_name_unresolved", Severity::note, Witness::node, Names::nothing},
     HealthRow{"mqtt_open", Severity::note, Witness::node, Names::nothing},
     HealthRow{"mqtt_plaintext", Severity::note, Witness::node, Names::nothing},
     HealthRow{"mqtt_drops_refused", Severity::note, Witness::node, Names::nothing},

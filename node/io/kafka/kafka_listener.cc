@@ -63,14 +63,23 @@ void KafkaListener::on_attached(Broker& broker, const std::string& mesh_id) {
     policy_.address = advertised_address();
     policy_.node_name = surroundings().node_name;
     policy_.mesh_id = mesh_id;
+    std::vector<HealthProblem> notes;
     if (is_exposed() && !policy_.has_keys && config.tls_files.client_ca.empty()) {
-        broker.on_notes("kafka", {{HealthKind("kafka_open"), policy_.node_name,
-                                   "--kafka-listen without keys: everybody who reaches the Kafka port can read, write "
-                                   "and delete everything"}});
+        notes.push_back({HealthKind("kafka_open"), policy_.node_name,
+                         "--kafka-listen without keys: everybody who reaches the Kafka port can read, write and delete "
+                         "everything"});
     } else if (is_exposed() && policy_.has_keys && config.kafka.allows_plaintext) {
-        broker.on_notes("kafka", {{HealthKind("kafka_plaintext"), policy_.node_name,
-                                   "--kafka-plaintext: Kafka clients may send passwords and records unencrypted"}});
+        notes.push_back({HealthKind("kafka_plaintext"), policy_.node_name,
+                         "--kafka-plaintext: Kafka clients may send passwords and records unencrypted"});
     }
+    const HostPort advertised = advertised_kafka(config, *address_of_socket("kafka"));
+    if (!config.kafka.advertise && !config.own_address.empty() && advertised.host == config.name) {
+        notes.push_back({HealthKind("kafka_name_unresolved"), policy_.node_name,
+                         "Kafka's clients are sent to the name '" + config.name +
+                             "'; if they cannot resolve it, set --kafka-advertise " +
+                             to_string(HostPort{config.own_address, advertised.port})});
+    }
+    broker.on_notes("kafka", std::move(notes));
     thread().call([this] { start_accepting(); });
 }
 
