@@ -5,7 +5,9 @@
 #include <utility>
 
 #include "node/core/base/errors.h"
+#include "node/core/base/feature_level.h"
 #include "node/core/base/health_text.h"
+#include "node/core/base/log_entries.h"
 #include "node/core/base/mesh_limits.h"
 #include "node/core/log/topic_register.h"
 #include "node/core/topics/forced_registers.h"
@@ -28,6 +30,18 @@ Epoch epoch_in(const RegisterValue& value) {
 std::uint64_t draw_force_id(Random& random, std::size_t survivors) {
     constexpr unsigned kRandomBits = 48;
     return std::uint64_t{survivors} << kRandomBits | random.next() >> (64 - kRandomBits);
+}
+
+// The majority may have been lost before it agreed on the level that all members understand.
+std::uint32_t common_feature_level(const Cluster& cluster) {
+    return std::max(cluster.feature_level(), lowest_feature_level(cluster.members()));
+}
+
+void raise_level_register(std::map<RegisterKey, RegisterValue>& values, std::uint32_t level) {
+    RegisterValue& value = values[RegisterKey(kFeatureLevelKey)];
+    if (decode_number(value).value_or(kFirstFeatureLevel) >= level) return;
+    const SharedBytes raised = encode_number(level);
+    value.assign(raised.view().begin(), raised.view().end());
 }
 
 }  // namespace
@@ -55,7 +69,7 @@ Status QuorumService::check(const ForceQuorumRequest& request) const {
         return {ErrorCode::invalid_config,
                 node_name(options_) + " has not finished joining and knows nothing of the mesh: ask another node"};
     }
-    if (cluster_.feature_level() < kFeatureLevel2) {
+    if (common_feature_level(cluster_) < kFeatureLevel2) {
         return {ErrorCode::invalid_config, "a quorum can be forced only once every node has run Sedge 0.2"};
     }
     if (voters.forces.size() >= kMaxForcedQuorums) {
@@ -108,7 +122,8 @@ void QuorumService::force(Now now) {
     survivors_ = survey_.survivors();
     Survivors survivors{options_.node_id, {}};
     for (const NodeId each : survivors_) survivors.names.emplace(each, cluster_.name_of(each));
-    const ForcedRegisters forced = forced_registers(survey_.values(), survivors, catalogue_, generation_.count + 1);
+    ForcedRegisters forced = forced_registers(survey_.values(), survivors, catalogue_, generation_.count + 1);
+    raise_level_register(forced.values, common_feature_level(cluster_));
     cluster_.registers().force(forced.values, draw_force_id(random_, survivors_.size()));
     to_recover_.clear();
     for (const PartitionId& each : forced.to_recover) {

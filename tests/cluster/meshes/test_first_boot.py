@@ -89,7 +89,6 @@ def test_a_mesh_that_lacks_a_box_is_not_healthy_and_creates_no_weak_topic(new_bo
 
 def test_erased_boxes_wait_for_the_one_that_has_the_mesh(new_box):
     first, second, third = boxes = start([new_box(place, *BOOTSTRAP) for place in (1, 2, 3)])
-    Sedge(third).run("mqtt", "rule", "add", "a/#", "a")  # waits for the feature level, which force-quorum needs
     write_to_all(first, b"kept")
     for box in boxes:
         box.kill()
@@ -136,7 +135,8 @@ def test_a_box_that_its_mesh_knows_by_name_keeps_it(new_box, tmp_path):
 
 def test_a_name_that_does_not_resolve_is_named(new_box):
     member = new_box(1, "--kafka-listen", "0.0.0.0:9092").start()
-    wait_for_line(member, "--kafka-advertise 10.77.0.2:9092")
+    notes = {each["kind"]: each["message"] for each in Sedge(member).health()["notes"]}
+    assert "--kafka-advertise 10.77.0.2:9092" in notes["kafka_name_unresolved"]
     joiner = new_box(2, "--join", "10.77.0.2,shed", "--advertise", "barn:7701").spawn()
     wait_for_line(joiner, "name_not_resolved name=shed")
     wait_for_line(member, "name_not_resolved name=barn")
