@@ -24,6 +24,7 @@ constexpr std::size_t kMaxVariableBytes = 128U << 10;  // Linux takes no more
 constexpr std::size_t kErrorTailBytes = 800;
 constexpr std::size_t kJobPipeBytes = 64U << 10;
 constexpr int kLongestJobCheckMs = 100;
+constexpr std::array kShellCannotRun{126, 127};  // a program is not executable, or not found
 
 std::vector<std::string> job_environment(const ConsumerRecord& record, std::uint32_t attempt) {
     std::vector<std::string> variables;
@@ -54,7 +55,8 @@ std::vector<char*> c_strings(std::vector<std::string>& texts) {
 }
 
 // The job gets a session of its own, so that Ctrl-C reaches only the worker.
-Result<pid_t> spawn_shell(const std::string& command, std::vector<std::string>& variables, std::array<int, 3> streams) {
+Result<pid_t> spawn_shell(std::vector<std::string> words, std::vector<std::string>& variables,
+                          std::array<int, 3> streams) {
     posix_spawn_file_actions_t actions;
     posix_spawn_file_actions_init(&actions);
     for (int target = 0; const int fd : streams) posix_spawn_file_actions_adddup2(&actions, fd, target++);
@@ -65,13 +67,14 @@ Result<pid_t> spawn_shell(const std::string& command, std::vector<std::string>& 
     sigaddset(&defaults, SIGPIPE);
     posix_spawnattr_setsigdefault(&attributes, &defaults);
     posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSID | POSIX_SPAWN_SETSIGDEF);
-    std::vector<std::string> words{"sh", "-c", command};
     pid_t child = 0;
     const int error =
         posix_spawn(&child, "/bin/sh", &actions, &attributes, c_strings(words).data(), c_strings(variables).data());
     posix_spawnattr_destroy(&attributes);
     posix_spawn_file_actions_destroy(&actions);
     if (error == 0) return child;
+    if (error == E2BIG)
+        return Status{ErrorCode::record_too_large, "the key and the headers exceed a job's environment"};
     errno = error;
     return file_error("run", "/bin/sh");
 }
@@ -105,7 +108,21 @@ Status await_job(pid_t child, Descriptor& errors) {
     std::string text = WIFEXITED(status) ? "exit code " + std::to_string(WEXITSTATUS(status))
                                          : "killed by signal " + std::to_string(WTERMSIG(status));
     if (!trimmed(tail).empty()) text.append(": ").append(trimmed(tail));
-    return {ErrorCode::invalid_record, text};
+    const bool has_not_run = WIFEXITED(status) && std::ranges::count(kShellCannotRun, WEXITSTATUS(status)) != 0;
+    return {has_not_run ? ErrorCode::invalid_config : ErrorCode::invalid_record, text};
+}
+
+Status run_shell(std::vector<std::string> words, std::vector<std::string> variables, std::string_view input_text,
+                 int output_fd) {
+    // Unlike a pipe, a file in memory never blocks the worker, and is whole even if the worker dies.
+    const Descriptor input(memfd_create("record", MFD_CLOEXEC));
+    if (!input.is_open() || !input.overwrite(input_text)) return file_error("prepare", "the job's input");
+    std::array<int, 2> ends{};
+    if (pipe2(ends.data(), O_CLOEXEC) != 0) return file_error("create", "a pipe");
+    Descriptor errors(ends[0]);
+    const auto child = spawn_shell(std::move(words), variables, {input.get(), output_fd, ends[1]});
+    close(ends[1]);
+    return child.ok() ? await_job(*child, errors) : child.status();
 }
 
 }  // namespace
@@ -116,16 +133,16 @@ Status run_job_process(const std::string& command, const ConsumerRecord& record,
         if (each.size() >= kMaxVariableBytes)
             return {ErrorCode::record_too_large, each.substr(0, each.find('=')) + " exceeds the 128 KB of a variable"};
     }
-    // Unlike a pipe, a file in memory never blocks the worker, and is whole even if the worker dies.
-    const Descriptor input(memfd_create("record", MFD_CLOEXEC));
-    if (!input.is_open() || !input.overwrite(as_text(record.value.value_or(ByteView{}))))
-        return file_error("prepare", "the job's input");
-    std::array<int, 2> ends{};
-    if (pipe2(ends.data(), O_CLOEXEC) != 0) return file_error("create", "a pipe");
-    Descriptor errors(ends[0]);
-    const auto child = spawn_shell(command, variables, {input.get(), output_fd, ends[1]});
-    close(ends[1]);
-    return child.ok() ? await_job(*child, errors) : child.status();
+    return run_shell({"sh", "-c", command}, std::move(variables), as_text(record.value.value_or(ByteView{})),
+                     output_fd);
+}
+
+Status check_job_syntax(const std::string& command) {
+    return run_shell({"sh", "-n", "-c", command}, {}, {}, STDERR_FILENO);
+}
+
+bool is_fault_of_record(const Status& failure) {
+    return failure.code == ErrorCode::invalid_record || failure.code == ErrorCode::record_too_large;
 }
 
 }  // namespace sedge::cli

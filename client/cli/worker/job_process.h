@@ -14,5 +14,9 @@ inline constexpr std::string_view kRecordVariablePrefix = "SEDGE_RECORD_";
 // standard output goes to `output_fd`. A failure has the exit code and the end of its standard error. A second stop
 // signal kills the job.
 Status run_job_process(const std::string& command, const ConsumerRecord& record, std::uint32_t attempt, int output_fd);
+// Has the shell parse `command`, and runs nothing of it.
+Status check_job_syntax(const std::string& command);
+// False if run_job_process() could not start the command, so that every record would fail alike.
+bool is_fault_of_record(const Status& failure);
 
 }  // namespace sedge::cli

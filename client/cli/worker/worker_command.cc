@@ -39,20 +39,22 @@ class WorkerRun {
         catch_stop_signals();
         std::signal(SIGPIPE, SIG_IGN);
         std::signal(SIGCHLD, SIG_DFL);  // if it is ignored, jobs have no exit codes
+        if (const Status syntax = check_job_syntax(*arguments_.exec); !syntax.ok())
+            return refuse_usage("the command of --exec cannot run: " + syntax.message);
         Status status = find_topics();
         for (; is_retriable(status.code) && !has_end(); status = find_topics()) {
             notice_.update(status);
             wait_for_stop_signal(kWorkerCheckMs);
             if (stop_signals() != 0) return kDone;
         }
-        options.should_stop = [this] { return stop_signals() != 0 || has_stdout_lost_reader() || is_finished(); };
+        options.should_stop = [this] {
+            return stop_signals() != 0 || !cannot_run_.ok() || has_stdout_lost_reader() || is_finished();
+        };
         options.on_report = [this](const auto& record, const auto& report) { on_report(record, report); };
         options.on_problem = [this](const ConsumerProblem& problem) { on_problem(problem); };
         options.on_wait = [this](const Status& cause) { on_wait(cause); };
-        const auto job = [this](const ConsumerRecord& record, std::uint32_t attempt) {
-            notice_.update({});
-            idle_since_ms_ = 0;
-            return run_job_process(*arguments_.exec, record, attempt, context_.json ? STDERR_FILENO : STDOUT_FILENO);
+        const auto job = [&](const ConsumerRecord& record, std::uint32_t attempt) {
+            return run_job(record, attempt, attempt > options.retries);
         };
         if (status.ok())
             status = run_group_worker(context_.connect_options(), *arguments_.group, plan_.topics, job, options);
@@ -61,6 +63,16 @@ class WorkerRun {
 
   private:
     bool has_end() const { return arguments_.stop_at_end || arguments_.count || plan_.wait_ms; }
+
+    // A command that cannot start must not turn the whole queue into dead letters.
+    Status run_job(const ConsumerRecord& record, std::uint32_t attempt, bool is_last_attempt) {
+        notice_.update({});
+        idle_since_ms_ = 0;
+        Status status =
+            run_job_process(*arguments_.exec, record, attempt, context_.json ? STDERR_FILENO : STDOUT_FILENO);
+        if (is_last_attempt && !is_fault_of_record(status)) cannot_run_ = status;
+        return status;
+    }
 
     Status find_topics() {
         const auto topics = expand_patterns(admin_, plan_.topics, !arguments_.stop_at_end);
@@ -130,6 +142,11 @@ class WorkerRun {
     }
 
     int conclude(const Status& status) {
+        if (!cannot_run_.ok()) {
+            complain("the command of --exec cannot run (" + cannot_run_.message +
+                     "), so its job stays uncommitted; if that job is at fault, end the command with `|| exit 1`");
+            return kLeftUndone;
+        }
         if (status.code == ErrorCode::invalid_record) {
             complain(status.message + (arguments_.dead_letter ? "" : "; name one with --dead-letter to go on"));
             return kLeftUndone;
@@ -145,6 +162,7 @@ class WorkerRun {
     const ConsumePlan& plan_;
     Admin admin_;
     WaitNotice notice_;
+    Status cannot_run_;
     Offsets ends_;  // for -e: those that the group has not reached
     std::uint64_t finished_jobs_ = 0;
     std::uint64_t next_check_ms_ = 0;

@@ -87,10 +87,22 @@ def test_mistakes_are_refused_before_any_job(sedge):
         ((*WORKER, "true", "--dead-letter", "missing"), b"dead-letter topic 'missing'"),
         ((*WORKER, "true", "fail*", "--dead-letter", "failed"), b"the worker reads it"),
         ((*WORKER, " "), b"needs a command"),
+        ((*WORKER, "touch ran; echo 'open", "--dead-letter", "failed"), b"cannot run: exit code 2"),
         (("consume", "jobs", "--exec", "true"), b"--group"),
     ):
         assert cause in sedge.run(*words, ok=False).stderr
     assert left(sedge) == ["a"]
+
+
+@pytest.mark.parametrize("command", ["./missing", "./begun"])
+def test_a_command_that_cannot_start_makes_no_dead_letters(sedge, command):
+    sedge.run("produce", "jobs", stdin=b"a\nb\n")
+    options = ("--retries", 1, "--retry-pause", "1ms", "--dead-letter", "failed", "-e")
+    done = sedge.run(*WORKER, command, *options, ok=False)
+    assert done.returncode == 5 and b"cannot run (exit code 12" in done.stderr
+    assert sedge.lines("consume", "failed", "-e") == []
+    sedge.run(*WORKER, command + " || exit 1", *options)
+    assert sedge.lines("consume", "failed", "-e") == ["a", "b"]
 
 
 def test_the_member_stays_through_a_job_longer_than_its_session(sedge, start, tmp_path):
