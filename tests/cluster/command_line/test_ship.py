@@ -6,7 +6,7 @@ import shutil
 
 import pytest
 
-from harness import Sedge, wait_until
+from harness import Mesh, Sedge, wait_until
 from harness.users import add_user
 from shipping import Ship, ship_through_kills
 
@@ -38,6 +38,33 @@ def wait_for_save(ship, change):
 def test_kills_and_rotations(node, ship):
     written = ship_through_kills(node, ship, lines=40_000, kills=4, seed=1)
     assert ship.stored() == written and "lost" not in ship.errors.read_text()
+
+
+def test_failovers_and_moves_of_the_partition(new_node, tmp_path):
+    mesh = Mesh(new_node, 3).start()
+    mesh.create_topic("logs", replicas=2)
+    with Ship(mesh.nodes[0], tmp_path) as ship:
+        ship.sedge, written = Sedge(*mesh.nodes), []
+
+        def write():
+            written.append(b"".join(b"%d.%d\n" % (len(written), line) for line in range(20_000)))
+            ship.log.write(written[-1])
+
+        write()
+        ship.once()
+        ship.start()
+        for replicas in ("n1,n2", "n2,n3", "n3,n1"):
+            write()
+            ship.sedge.run("partition", "move", "logs", 0, "--to", replicas)
+            ship.sedge.run("cluster", "wait")
+            leader = mesh.leader("logs")
+            write()
+            ship.log.rotate()
+            write()
+            leader.kill()
+            ship.expect(b"".join(written))
+            leader.start()
+        assert "lost" not in ship.errors.read_text()
 
 
 def test_a_file_that_comes_later_grows_without_writes_to_the_state(ship):
