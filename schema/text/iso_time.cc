@@ -137,4 +137,9 @@ std::string format_iso_time(std::uint64_t unix_ms) {
            two_digits(of_day / 60 % 60) + ":" + two_digits(of_day % 60) + "Z";
 }
 
+std::string format_iso_time_ms(std::uint64_t unix_ms) {
+    std::string text = format_iso_time(unix_ms);
+    return text.insert(text.size() - 1, "." + std::to_string(1000 + unix_ms % 1000).substr(1));
+}
+
 }  // namespace sedge

@@ -15,5 +15,7 @@ std::optional<std::uint64_t> parse_iso_time(std::string_view text);
 
 // "2025-03-01T12:00:00Z"
 std::string format_iso_time(std::uint64_t unix_ms);
+// "2025-03-01T12:00:00.250Z"
+std::string format_iso_time_ms(std::uint64_t unix_ms);
 
 }  // namespace sedge

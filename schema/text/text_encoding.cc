@@ -77,6 +77,19 @@ bool may_become_wide_encoding(std::string_view start) {
     return may_have_mark && start.size() < kEnoughBytes && start.find('\n') == std::string_view::npos;
 }
 
+std::string utf8_of_windows_1252(std::string_view text) {
+    // Only the bytes 0x80 to 0x9f differ from their code points.
+    constexpr std::u16string_view kFrom0x80 =
+        u"\u20ac\x81\u201a\u0192\u201e\u2026\u2020\u2021\u02c6\u2030\u0160\u2039\u0152\x8d\u017d\x8f"
+        u"\x90\u2018\u2019\u201c\u201d\u2022\u2013\u2014\u02dc\u2122\u0161\u203a\u0153\x9d\u017e\u0178";
+    std::string out;
+    for (const char each : text) {
+        const std::uint32_t byte = static_cast<unsigned char>(each);
+        append_utf8(byte >= 0x80 && byte < 0xa0 ? kFrom0x80[byte - 0x80] : byte, out);
+    }
+    return out;
+}
+
 bool WideTextDecoder::decode(std::string_view bytes, std::string& out) {
     constexpr std::uint32_t kHighSurrogate = 0xd800, kLowSurrogate = 0xdc00, kAfterSurrogates = 0xe000;
     constexpr std::uint32_t kLastCodePoint = 0x10ffff;

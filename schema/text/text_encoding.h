@@ -1,4 +1,4 @@
-// Recognises text in UTF-16 or UTF-32, which Windows tools write, and converts it to UTF-8 as it arrives.
+// Recognises and converts to UTF-8 the encodings that Windows tools write.
 #pragma once
 
 #include <string>
@@ -20,6 +20,9 @@ struct WideEncoding {
 WideEncoding detect_wide_encoding(std::string_view start);
 // True if `start` is too short for detect_wide_encoding() to decide.
 bool may_become_wide_encoding(std::string_view start);
+
+// What Excel saves as "CSV" in Western countries. Every byte is valid.
+std::string utf8_of_windows_1252(std::string_view text);
 
 class WideTextDecoder {
   public:
