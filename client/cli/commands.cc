@@ -9,6 +9,7 @@
 #include "client/cli/commands/force_quorum_command.h"
 #include "client/cli/commands/purge_command.h"
 #include "client/cli/commands/wait_command.h"
+#include "client/cli/csv/csv_input.h"
 #include "schema/limits.h"
 
 namespace sedge::cli {
@@ -113,8 +114,9 @@ void add_produce_command(CLI::App& app, Context& context) {
     produce_command->add_option("file", arguments->files, "Files to read, in order; - is standard input (default: standard input)");
     produce_command->add_option("--input", arguments->input,
                                 "lines: each line is a value. json: each line is an object as `consume --json` prints it, with key, value, headers and "
-                                "timestamp_ms; an array of them works too. raw: all of standard input, or each file, is one record")
-        ->type_name("lines|json|raw")->transform(CLI::IsMember({"lines", "json", "raw"}, CLI::ignore_case))->capture_default_str();
+                                "timestamp_ms; an array of them works too. csv: each row becomes a JSON object named by the header row; a bad row sends "
+                                "nothing. raw: all of standard input, or each file, is one record")
+        ->type_name("lines|json|csv|raw")->transform(CLI::IsMember({"lines", "json", "csv", "raw"}, CLI::ignore_case))->capture_default_str();
     produce_command->add_option("-D,--delimiter", arguments->delimiter, "The end of a record; understands \\n, \\r, \\t, \\0 and \\xHH (default: \\n)");
     produce_command->add_flag("-Z,--tombstone", arguments->empty_is_null, "Send an empty value as null (a tombstone)");
     auto* key = produce_command->add_option("-k,--key", arguments->key, "The key of every record (default: none)");
@@ -133,6 +135,7 @@ void add_produce_command(CLI::App& app, Context& context) {
     produce_command->add_option("--transaction-timeout", arguments->transaction_timeout,
                                 "The mesh aborts the transaction this long after its first record; at most 1h (default: 1m)")->type_name("DURATION")->needs(id);
     produce_command->add_flag("-v,--verbose", arguments->verbose, "Print each acknowledgement");
+    csv::add_input_options(*produce_command, arguments->csv);
     run(produce_command, context, arguments, produce);
 }
 
@@ -152,6 +155,11 @@ void add_consume_command(CLI::App& app, Context& context) {
     consume_command->add_option("-f,--format", arguments->format,
                                 "%t topic, %p partition, %o offset, %T timestamp, %k key, %v value, %h headers, \\n, \\t")
         ->capture_default_str();
+    consume_command->add_option("--output", arguments->output,
+                                "text: as -f says. json: as with --json. csv: the columns time, topic, partition, offset, key and value (default: text)")
+        ->type_name("text|json|csv")->transform(CLI::IsMember({"text", "json", "csv"}, CLI::ignore_case));
+    consume_command->add_option("--fields", arguments->fields, "With --output csv: columns from JSON or msgpack values, such as temp,gps.lat")
+        ->type_name("NAME,...")->delimiter(',')->allow_extra_args(false);
     consume_command->add_option("--isolation", arguments->isolation,
                                 "committed: skip aborted transactions, and wait for open ones. uncommitted: print their records too")
         ->type_name("committed|uncommitted")->transform(CLI::IsMember({"committed", "uncommitted"}, CLI::ignore_case))->capture_default_str();
@@ -169,7 +177,7 @@ void add_consume_command(CLI::App& app, Context& context) {
                                 "With -g: where to go on if records were removed before the group read them (default: start)")
         ->type_name("start|end|stop")->transform(CLI::IsMember({"start", "end", "stop"}, CLI::ignore_case));
     auto* exec = consume_command->add_option("--exec", arguments->exec, "With -g: run this shell command for each record, instead of printing it")
-        ->type_name("COMMAND")->needs("--group")->excludes("--until")->excludes("--format");
+        ->type_name("COMMAND")->needs("--group")->excludes("--until")->excludes("--format")->excludes("--output");
     consume_command->add_option("--retries", arguments->retries, "How often a failed command is run again (default: 3)")->transform(whole_number())->needs(exec);
     consume_command->add_option("--retry-pause", arguments->retry_pause, "The pause before the first retry; it doubles up to 1m (default: 1s)")
         ->type_name("DURATION")->needs(exec);

@@ -39,10 +39,16 @@ int topic_alter(const Context& context, const TopicArguments& arguments);
 int topic_delete(const Context& context, const TopicArguments& arguments);
 int topic_recover(const Context& context, const TopicArguments& arguments);
 
+struct CsvArguments {
+    std::optional<std::string> key_column, time_column, time_zone, separator, decimal, date_order;
+    std::vector<std::string> text_columns;
+    std::optional<std::uint32_t> header_line;
+    bool operator==(const CsvArguments&) const = default;
+};
 struct ProduceArguments {
     std::string topic;
     std::vector<std::string> files;            // none: standard input
-    std::string input = "lines";               // "lines", "json", "raw"
+    std::string input = "lines";               // "lines", "json", "csv", "raw"
     std::optional<std::string> delimiter;      // -D: the end of a record
     bool empty_is_null = false;                // -Z
     std::optional<std::string> key;            // -k: of every record
@@ -55,6 +61,7 @@ struct ProduceArguments {
     std::optional<std::string> transactional_id;
     std::optional<std::string> transaction_timeout;  // a duration
     std::string partitioner = "sticky";              // or "round-robin"
+    CsvArguments csv;
 };
 int produce(const Context& context, const ProduceArguments& arguments);
 
@@ -74,6 +81,8 @@ struct ConsumeArguments {
     std::optional<std::string> exec;       // a shell command to run for each record
     std::optional<std::uint32_t> retries;
     std::optional<std::string> retry_pause, dead_letter;
+    std::optional<std::string> output;     // "text", "json", "csv"
+    std::vector<std::string> fields;       // of the values, as columns of CSV
 };
 int consume(const Context& context, const ConsumeArguments& arguments);
 

@@ -25,6 +25,24 @@ Status check_group_options(const ConsumeArguments& arguments, std::size_t topics
     return {};
 }
 
+Result<OutputFormat> choose_format(const ConsumeArguments& arguments, bool json) {
+    const std::string output = arguments.output.value_or(json ? "json" : "text");
+    auto format = RecordFormat::parse(arguments.format);
+    if (!format.ok()) return format.status();
+    if (json && output != "json") return wrong_option("--json and --output " + output + " exclude each other");
+    if (output != "csv") {
+        if (!arguments.fields.empty()) return wrong_option("--fields needs --output csv");
+        return output == "json" ? OutputFormat(JsonFormat{}) : OutputFormat(std::move(*format));
+    }
+    if (arguments.format != ConsumeArguments().format)
+        return wrong_option("-f formats text; --fields chooses the columns of --output csv");
+    std::vector<std::string> fields;
+    for (const std::string& each : arguments.fields)
+        if (fields.emplace_back(trimmed(each)).empty())
+            return wrong_option("--fields needs names, such as temp,gps.lat");
+    return OutputFormat(csv::CsvFormat(std::move(fields)));
+}
+
 Status plan_stop(const ConsumeArguments& arguments, ConsumePlan& plan) {
     if (arguments.until) {
         const auto until = parse_start(*arguments.until, "stopping");
@@ -65,9 +83,9 @@ Result<ConsumePlan> plan_consume(const ConsumeArguments& arguments, bool json) {
     std::set<std::string_view> seen;
     for (const std::string& topic : arguments.topics)
         if (seen.insert(topic).second) plan.topics.push_back(topic);
-    auto format = RecordFormat::parse(arguments.format);
+    auto format = choose_format(arguments, json);
     if (!format.ok()) return format.status();
-    if (!json) plan.format = std::move(*format);
+    plan.format = std::move(*format);
     const auto start = parse_start(arguments.from);
     if (!start.ok()) return start.status();
     plan.start = *start;

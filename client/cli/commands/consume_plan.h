@@ -8,15 +8,15 @@
 
 #include "client/admin.h"
 #include "client/cli/commands.h"
-#include "client/cli/output/record_format.h"
+#include "client/cli/output/record_printer.h"
 #include "client/cli/place.h"
 #include "client/group_consumer.h"
 
 namespace sedge::cli {
 
 struct ConsumePlan {
-    std::vector<std::string> topics;     // each once
-    std::optional<RecordFormat> format;  // absent: JSON
+    std::vector<std::string> topics;  // each once
+    OutputFormat format;
     StartAt start;
     std::optional<StartAt> until;
     std::optional<std::uint64_t> wait_ms;

@@ -15,6 +15,7 @@
 #include "client/admin.h"
 #include "client/cli/commands.h"
 #include "client/cli/output/complaint.h"
+#include "client/cli/csv/csv_input.h"
 #include "client/cli/input/failed_lines.h"
 #include "client/cli/input/input_files.h"
 #include "client/cli/output/json_output.h"
@@ -38,7 +39,6 @@ constexpr std::uint32_t kFlushSliceMs = 100;            // between looks at the 
 constexpr int kRoomCheckMs = 5;                         // between looks at a full buffer: a small part of it leaves meanwhile
 constexpr std::uint32_t kSendWaitsMs = 1'000;
 constexpr std::uint64_t kProgressEvery = 1u << 16;      // records
-constexpr std::size_t kMaxJsonLineBytes = 8 * limits::kMaxBatchBytes;  // JSON writes a control character as six bytes
 
 // What became of the records. Filled on the producer's thread, read on ours.
 struct Outcome {
@@ -69,16 +69,12 @@ struct Outcome {
 std::string check(const ProduceArguments& arguments) {
     if (arguments.verbose && arguments.acks == "0") return "-v prints acknowledgements, and --acks 0 asks for none";
     if (std::string problem = check_transaction_arguments(arguments); !problem.empty()) return problem;
+    if (std::string problem = csv::check_options(arguments); !problem.empty()) return problem;
     const std::string wrong = check_input_options(arguments);
     return wrong.empty() ? check_input_files(arguments.files) : wrong;
 }
 
 std::uint32_t delivery_timeout_ms(const Context& context) { return context.timeout_given ? context.timeout_ms : kDeliveryTimeoutMs; }
-
-const char* too_long_text(std::string_view input) {
-    if (input == "json") return "the line or array is longer than 32 MB; `jq -c '.[]'` writes an array as lines";
-    return input == "raw" ? "the file is larger than any record may be" : "the line is longer than any record may be";
-}
 
 Codec codec_called(std::string_view name) {
     if (name == "zstd") return Codec::zstd;
@@ -109,11 +105,10 @@ ConnectOptions impatient(ConnectOptions options, const ProduceArguments& argumen
 
 class ProduceRun {
   public:
-    ProduceRun(const Context& context, const ProduceArguments& arguments)
+    ProduceRun(const Context& context, const ProduceArguments& arguments, ProduceInput& input)
         : context_(context),
           arguments_(arguments),
-          input_(arguments.files, record_delimiter(arguments), arguments.input == "json" ? kMaxJsonLineBytes : limits::kMaxBatchBytes, arguments.input == "json"),
-          parser_(arguments),
+          input_(input),
           producer_(impatient(context.connect_options(), arguments), options_for(context, arguments)) {
         outcome_.is_transactional = arguments.transactional_id.has_value();
     }
@@ -140,25 +135,20 @@ class ProduceRun {
 
   private:
     void send_lines() {
-        std::string_view line;
+        Result<ProducerRecord*> record = nullptr;
         while (stop_signals() == 0 && !hopeless_) {
-            switch (input_.next(line)) {
-                case LineReader::Next::line: send(line); break;
-                case LineReader::Next::too_long:
-                    outcome_.fail(input_.line_number(), {ErrorCode::record_too_large, too_long_text(arguments_.input)});
-                    break;
-                case LineReader::Next::wait: return;
-                case LineReader::Next::end: ended_ = true; return;
+            switch (input_.next(record)) {
+                case ProduceInput::Next::record: send(record); break;
+                case ProduceInput::Next::wait: return;
+                case ProduceInput::Next::end: ended_ = true; return;
             }
             if (outcome_.is_transactional && (outcome_.is_refused || input_.has_failed())) hopeless_ = true;
         }
     }
 
-    void send(std::string_view line) {
+    void send(const Result<ProducerRecord*>& record) {
         const std::uint64_t line_number = input_.line_number();
-        const auto record = parser_.parse(line, input_.is_whole_file());
         if (!record.ok()) return outcome_.fail(line_number, record.status());
-        if (*record == nullptr) return;
         (*record)->tag = line_number;
         const auto status = send_when_there_is_room(**record);
         if (is_retriable(status.code) && stop_signals() != 0) {  // stopped meanwhile
@@ -166,7 +156,8 @@ class ProduceRun {
         } else if (!status.ok()) {
             outcome_.fail(line_number, status);
             // One record may be too large, or lack its key; but if there is no topic or no node, the next record fares no better.
-            hopeless_ = status.code != ErrorCode::record_too_large && (status.code != ErrorCode::invalid_record || arguments_.input != "json");
+            const bool has_own_key = arguments_.input == "json" || arguments_.csv.key_column;
+            hopeless_ = status.code != ErrorCode::record_too_large && (status.code != ErrorCode::invalid_record || !has_own_key);
         }
         if (line_number % kProgressEvery == 0) draw_progress();
     }
@@ -235,7 +226,7 @@ class ProduceRun {
 
     // Under the outcome's lock.
     std::string failed_text() const {
-        if (!input_.has_named_files()) return outcome_.failed.text();
+        if (!LineNames(arguments_.files).has_named_files()) return outcome_.failed.text();
         if (arguments_.files.size() == 1 && arguments_.input != "raw") return outcome_.failed.text() + " of " + arguments_.files[0];
         return outcome_.failed.text([this](std::uint64_t line) { return input_.name_of(line); });
     }
@@ -331,8 +322,7 @@ class ProduceRun {
 
     const Context& context_;
     const ProduceArguments& arguments_;
-    InputFiles input_;
-    RecordParser parser_;
+    ProduceInput& input_;
     std::chrono::steady_clock::time_point tell_at_ = std::chrono::steady_clock::now() + kTellAfter;
     bool ended_ = false;
     bool hopeless_ = false;
@@ -358,8 +348,10 @@ int produce(const Context& context, const ProduceArguments& arguments) {
                                   no_such_partition(*arguments.partition, topic->partitions.size()), admin.last_node());
         preferring.prefer_node(admin.last_node());
     }
+    const auto input = arguments.input == "csv" ? csv::read_tables(arguments) : read_lines(arguments);
+    if (!input.ok()) return refuse_usage(input.status().message + "; nothing was sent");
     std::signal(SIGPIPE, SIG_IGN);  // nobody reads what -v prints: the records are to be sent all the same
-    return ProduceRun(preferring, arguments).run();
+    return ProduceRun(preferring, arguments, **input).run();
 }
 
 }  // namespace sedge::cli

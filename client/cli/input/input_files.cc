@@ -17,8 +17,6 @@
 namespace sedge::cli {
 namespace {
 
-std::string shown_name(const std::string& file) { return file == "-" ? "standard input" : file; }
-
 std::deque<std::string> lines_of(std::string_view text, const std::string& delimiter) {
     std::deque<std::string> lines;
     for (std::size_t at = 0; at < text.size(); at += lines.back().size() + delimiter.size())
@@ -40,10 +38,7 @@ std::string check_input_files(const std::vector<std::string>& files) {
 }
 
 InputFiles::InputFiles(std::vector<std::string> files, std::string delimiter, std::size_t max_line_bytes, bool is_json)
-    : files_(files.empty() ? std::vector<std::string>{"-"} : std::move(files)),
-      delimiter_(std::move(delimiter)),
-      max_line_bytes_(max_line_bytes),
-      is_json_(is_json) {
+    : names_(std::move(files)), delimiter_(std::move(delimiter)), max_line_bytes_(max_line_bytes), is_json_(is_json) {
     open_next();
 }
 
@@ -51,9 +46,8 @@ InputFiles::~InputFiles() { close_file(); }
 
 void InputFiles::open_next() {
     close_file();
-    if (lines_before_.size() == files_.size()) return;
-    const std::string& file = files_[lines_before_.size()];
-    lines_before_.push_back(line_number_);
+    if (!names_.has_next_file()) return;
+    const std::string& file = names_.begin_file(line_number_);
     fd_ = file == "-" ? STDIN_FILENO : open(file.c_str(), O_RDONLY | O_CLOEXEC);
     if (fd_ < 0) return fail(std::strerror(errno));
     is_at_file_start_ = true;
@@ -67,9 +61,8 @@ void InputFiles::close_file() {
 }
 
 void InputFiles::fail(const std::string& why) {
-    const bool is_last = lines_before_.size() == files_.size();
-    complain("reading " + shown_name(files_[lines_before_.size() - 1]) + " failed: " + why +
-             (is_last ? "" : "; the files after it were not sent"));
+    complain("reading " + shown_name(names_.files()[names_.begun_files() - 1]) + " failed: " + why +
+             (names_.has_next_file() ? "; the files after it were not sent" : ""));
     has_failed_ = true;
     close_file();
 }
@@ -121,17 +114,14 @@ void InputFiles::fill() {
 }
 
 std::string InputFiles::name_of(std::uint64_t line_number) const {
-    if (delimiter_.empty())
-        return shown_name(files_[std::clamp<std::size_t>(to_size(line_number), 1, files_.size()) - 1]);
-    const auto after = std::ranges::lower_bound(lines_before_, line_number);
-    const auto file = static_cast<std::size_t>(std::max<std::ptrdiff_t>(after - lines_before_.begin(), 1) - 1);
-    const std::string line = "line " + std::to_string(line_number - lines_before_[file]);
-    return has_named_files() ? line + " of " + shown_name(files_[file]) : line;
+    if (!delimiter_.empty()) return names_.name_of(line_number);
+    const std::vector<std::string>& files = names_.files();
+    return shown_name(files[std::clamp<std::size_t>(to_size(line_number), 1, files.size()) - 1]);
 }
 
 bool InputFiles::has_more() {
     if (!reader_) return false;
-    if (!listed_.empty() || reader_->has_more() || lines_before_.size() < files_.size()) return true;
+    if (!listed_.empty() || reader_->has_more() || names_.has_next_file()) return true;
     pollfd input{fd_, POLLIN, 0};
     return poll(&input, 1, 0) > 0 && (input.revents & POLLIN) != 0 && reader_->fill();  // a file is readable at its end
 }

@@ -9,6 +9,7 @@
 #include <string_view>
 #include <vector>
 
+#include "client/cli/input/line_names.h"
 #include "client/cli/input/line_reader.h"
 
 namespace sedge::cli {
@@ -38,7 +39,6 @@ class InputFiles {
     bool is_whole_file() const { return reader_ && !reader_->has_seen_delimiter(); }
     // "line 7", "line 7 of a.txt", or "a.jpg" if each file is one line.
     std::string name_of(std::uint64_t line_number) const;
-    bool has_named_files() const { return files_ != std::vector<std::string>{"-"}; }
 
     // True if there is input that next() has not returned. A terminal or an idle pipe has none.
     bool has_more();
@@ -50,7 +50,7 @@ class InputFiles {
     void close_file();
     void fail(const std::string& why);
 
-    const std::vector<std::string> files_;
+    LineNames names_;
     const std::string delimiter_;
     const std::size_t max_line_bytes_;
     const bool is_json_;
@@ -58,8 +58,7 @@ class InputFiles {
     std::string listed_line_;
     bool is_at_file_start_ = true;  // only blank lines so far
     bool has_noted_list_ = false;
-    std::vector<std::uint64_t> lines_before_;  // of each file that was opened
-    std::optional<LineReader> reader_;         // absent at the end
+    std::optional<LineReader> reader_;  // absent at the end
     int fd_ = -1;
     std::uint64_t line_number_ = 0;
     bool has_failed_ = false;

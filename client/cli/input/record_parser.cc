@@ -118,20 +118,25 @@ void RecordParser::set_line_value(std::string_view value) {
 Status RecordParser::parse_json_line(std::string_view line) {
     auto parsed = parse_json_record(line);
     if (!parsed.ok()) return parsed.status();
-    json_ = std::move(*parsed);
+    if (parsed->timestamp_ms && looks_like_other_unit(*parsed->timestamp_ms))
+        note_once(Note::timestamp_unit, "\"timestamp_ms\": " + std::to_string(*parsed->timestamp_ms) +
+                                            " is stored as milliseconds but looks like another unit; "
+                                            "the field \"timestamp\" takes s, ms, us and ns");
+    adopt(std::move(*parsed));
+    return {};
+}
+
+ProducerRecord* RecordParser::adopt(JsonRecord fields) {
+    json_ = std::move(fields);
     const auto view = [](const std::optional<std::string>& text) {
         return text ? std::optional(as_bytes(*text)) : std::nullopt;
     };
     record_.key = view(arguments_.key ? arguments_.key : json_.key);
     record_.value = view(json_.value);
     record_.timestamp_ms = json_.timestamp_ms;
-    if (json_.timestamp_ms && looks_like_other_unit(*json_.timestamp_ms))
-        note_once(Note::timestamp_unit, "\"timestamp_ms\": " + std::to_string(*json_.timestamp_ms) +
-                                            " is stored as milliseconds but looks like another unit; "
-                                            "the field \"timestamp\" takes s, ms, us and ns");
     record_.headers = header_views(json_);
     for (const auto& [name, value] : fixed_headers_) record_.headers.push_back({name, as_bytes(value)});
-    return {};
+    return &record_;
 }
 
 void RecordParser::note_once(Note note, std::string_view text) {

@@ -28,6 +28,8 @@ class RecordParser {
     // Returns the record, which is valid until the next call and as long as `line`; null for a blank line that stands
     // for no record. `is_whole_input`: the input had no delimiter at all.
     Result<ProducerRecord*> parse(std::string_view line, bool is_whole_input);
+    // The same for a record that has its fields already.
+    ProducerRecord* adopt(JsonRecord fields);
 
   private:
     enum class Note : std::uint8_t { carriage_return, byte_order_mark, key_not_utf8, other_line_ends, timestamp_unit };

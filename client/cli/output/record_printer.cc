@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "client/cli/output/complaint.h"
 #include "client/cli/output/json_output.h"
 
 namespace sedge::cli {
@@ -10,6 +11,23 @@ namespace {
 constexpr std::size_t kLargeWriteBytes = 256u << 10;
 
 }  // namespace
+
+RecordPrinter::RecordPrinter(RecordOutput& output, OutputFormat format, std::optional<std::uint64_t> most)
+    : output_(output), format_(std::move(format)), most_(most.value_or(UINT64_MAX)) {
+    if (const auto* table = std::get_if<csv::CsvFormat>(&format_)) {
+        output_.text() += table->header();
+        output_.end_record({});  // of no partition, so it is neither committed nor discarded
+    }
+}
+
+void RecordPrinter::append(const ConsumerRecord& record) {
+    if (const auto* text = std::get_if<RecordFormat>(&format_)) return text->append(record, output_.text());
+    const auto* table = std::get_if<csv::CsvFormat>(&format_);
+    if (table == nullptr) return append_json(record, output_.text());
+    if (!table->append(record, output_.text()) && !std::exchange(has_noted_no_fields_, true))
+        complain("note: the fields stay empty for values that are neither JSON nor msgpack, first at " + place_.first +
+                 " partition " + std::to_string(place_.second) + " offset " + std::to_string(record.offset.value));
+}
 
 void RecordPrinter::hold(Records records, Place place, Offset limit) {
     records_ = std::move(records);
@@ -28,10 +46,7 @@ bool RecordPrinter::wants_write() const { return output_.unwritten_bytes() >= kL
 void RecordPrinter::format_some() {
     for (; has_records() && !wants_write(); ++next_, ++count_) {
         const ConsumerRecord& record = records_[next_];
-        if (format_)
-            format_->append(record, output_.text());
-        else
-            append_json(record, output_.text());
+        append(record);
         output_.end_record(record.offset + 1);
     }
 }

@@ -6,19 +6,23 @@
 #include <optional>
 #include <set>
 #include <utility>
+#include <variant>
 #include <vector>
 
+#include "client/cli/csv/csv_format.h"
 #include "client/cli/output/record_format.h"
 #include "client/cli/output/record_output.h"
 #include "client/consumer.h"
 
 namespace sedge::cli {
 
+struct JsonFormat {};
+using OutputFormat = std::variant<JsonFormat, RecordFormat, csv::CsvFormat>;
+
 class RecordPrinter {
   public:
-    // Without a `format` it prints JSON. `output` outlives it.
-    RecordPrinter(RecordOutput& output, std::optional<RecordFormat> format, std::optional<std::uint64_t> most)
-        : output_(output), format_(std::move(format)), most_(most.value_or(UINT64_MAX)) {}
+    // `output` outlives it.
+    RecordPrinter(RecordOutput& output, OutputFormat format, std::optional<std::uint64_t> most);
 
     // Takes records of `place`, to print those before `limit`. Requires !has_records().
     void hold(Records records, Place place, Offset limit);
@@ -35,14 +39,17 @@ class RecordPrinter {
     bool has_printed_enough() const { return count_ >= most_; }
 
   private:
+    void append(const ConsumerRecord& record);
+
     RecordOutput& output_;
-    const std::optional<RecordFormat> format_;
+    const OutputFormat format_;
     const std::uint64_t most_;
     std::uint64_t count_ = 0;
     Records records_;
     Place place_;
     Offset limit_;
     std::size_t next_ = 0;  // in records_
+    bool has_noted_no_fields_ = false;
 };
 
 }  // namespace sedge::cli

@@ -1,0 +1,66 @@
+// Decides from all the cells of a column whether they are numbers, dates, booleans or text, and how they are spelt.
+// Pure.
+#pragma once
+
+#include <bitset>
+
+#include "client/cli/csv/csv_rows.h"
+#include "client/cli/csv/spelled_number.h"
+#include "client/cli/csv/spelled_time.h"
+
+namespace sedge::cli::csv {
+
+enum class ColumnKind : std::uint8_t { text, number, boolean, date };
+
+// A cell that a message names.
+struct Witness {
+    std::uint64_t line = 0;
+    std::string cell;
+};
+
+// The decimal marks of the numbers that can be read in only one way.
+struct SeenMarks {
+    bool point = false;
+    bool comma = false;
+};
+
+class ColumnSurvey {
+  public:
+    // `cell` is not blank.
+    void add(std::uint64_t line, std::string_view cell);
+
+    bool is_empty() const { return cells_ == 0; }
+    // Numbers and dates need half of the cells, so that "n/a" or "ERR" does not turn the others into text.
+    ColumnKind kind() const;
+    // The first cell that is not of the column's kind.
+    std::optional<Witness> misfit() const;
+
+    SeenMarks marks() const { return marks_; }
+    // The first number that the decimal mark changes, such as 1,234.
+    const std::optional<Witness>& doubtful_number() const { return doubtful_number_; }
+
+    // The order in which all the dates can be read. An error if several orders give different dates, or if none fits.
+    Result<DateOrder> date_order() const;
+
+  private:
+    bool add_number(std::uint64_t line, std::string_view cell);
+    bool add_date(std::uint64_t line, std::string_view cell);
+
+    std::uint64_t cells_ = 0;
+    std::uint64_t numbers_ = 0;
+    std::uint64_t dates_ = 0;
+    std::uint64_t booleans_ = 0;
+    bool has_codes_ = false;
+    SeenMarks marks_;
+    std::bitset<kDateOrders.size()> excluded_orders_;
+    std::optional<Witness> doubtful_number_;
+    std::optional<Witness> doubtful_date_;  // the first that the order changes
+    std::optional<Witness> stray_date_;     // it has excluded the last order
+    std::optional<Witness> first_no_number_;
+    std::optional<Witness> first_no_date_;
+};
+
+// "true" or "false" for these words in any case.
+std::optional<std::string> json_boolean(std::string_view cell);
+
+}  // namespace sedge::cli::csv

@@ -1,0 +1,141 @@
+#include "client/cli/csv/csv_input.h"
+
+#include <fcntl.h>
+
+#include <CLI/CLI.hpp>
+#include <array>
+#include <deque>
+
+#include "client/cli/command_builder.h"
+#include "client/cli/csv/csv_table.h"
+#include "client/cli/csv/time_zone.h"
+#include "client/cli/descriptor.h"
+#include "client/cli/input/line_names.h"
+#include "client/cli/input/record_parser.h"
+#include "client/cli/output/complaint.h"
+#include "schema/text/escapes.h"
+
+namespace sedge::cli::csv {
+namespace {
+
+Result<TableOptions> table_options(const CsvArguments& arguments) {
+    TableOptions options{arguments.key_column, arguments.time_column, arguments.text_columns};
+    if (arguments.separator) {
+        const std::string separator = *arguments.separator == "tab" ? "\t" : unescaped_delimiter(*arguments.separator);
+        if (separator.size() != 1 || separator.find_first_of("\"\r\n ") == 0)
+            return Status{ErrorCode::bad_request, "--separator is one character but a quote or a space, such as ';'"};
+        options.separator = separator.front();
+    }
+    if (arguments.header_line == 0) return Status{ErrorCode::bad_request, "--header-line counts from 1"};
+    options.header_line = arguments.header_line;
+    if (arguments.decimal)
+        options.decimal_mark = arguments.decimal == "comma" ? DecimalMark::comma : DecimalMark::point;
+    if (const auto& order = arguments.date_order)
+        options.date_order = order == "dmy" ? DateOrder::dmy : order == "mdy" ? DateOrder::mdy : DateOrder::ymd;
+    if (arguments.time_zone) {
+        auto zone = zone_called(*arguments.time_zone);
+        if (!zone.ok()) return Status{ErrorCode::bad_request, "--time-zone: " + zone.status().message};
+        options.zone = std::move(*zone);
+    }
+    return options;
+}
+
+Result<std::string> read_whole_input(const std::string& file, std::size_t most_bytes) {
+    const Descriptor source(file == "-" ? ::dup(STDIN_FILENO) : ::open(file.c_str(), O_RDONLY | O_CLOEXEC));
+    if (!source.is_open()) return file_error("open", "it");
+    std::string bytes;
+    for (std::array<char, 64U << 10> piece; bytes.size() <= most_bytes;) {
+        const auto got = ::read(source.get(), piece.data(), piece.size());
+        if (got == 0) return bytes;
+        if (got < 0 && errno != EINTR) return file_error("read", "it");
+        if (got > 0) bytes.append(piece.data(), static_cast<std::size_t>(got));
+    }
+    return Status{ErrorCode::record_too_large, "one command takes at most 256 MB of CSV; send it in parts"};
+}
+
+class TableInput final : public ProduceInput {
+  public:
+    explicit TableInput(const ProduceArguments& arguments) : names_(arguments.files), parser_(arguments) {}
+
+    Status read_all(const TableOptions& options) {
+        std::size_t bytes_left = kMaxInputBytes;
+        for (std::uint64_t lines = 0; names_.has_next_file(); lines += tables_.back().last_line()) {
+            const std::string& file = names_.begin_file(lines);
+            auto bytes = read_whole_input(file, bytes_left);
+            if (bytes.ok()) bytes_left -= bytes->size();
+            Notes notes;
+            auto table = bytes.ok() ? Table::open(std::move(*bytes), options, notes) : bytes.status();
+            for (const std::string& note : notes) complain("note: " + shown_name(file) + ": " + note);
+            if (!table.ok()) return {table.status().code, shown_name(file) + ": " + table.status().message};
+            tables_.push_back(std::move(*table));
+        }
+        return {};
+    }
+
+    Next next(Result<ProducerRecord*>& record) override {
+        for (; !tables_.empty(); tables_.pop_front()) {
+            if (auto entry = tables_.front().next()) {
+                line_number_ = lines_before_ + entry->line;
+                record = parser_.adopt(std::move(entry->record));
+                return Next::record;
+            }
+            lines_before_ += tables_.front().last_line();
+        }
+        return Next::end;
+    }
+    void fill() override {}
+    int fd() const override { return -1; }
+    std::uint64_t line_number() const override { return line_number_; }
+    std::string name_of(std::uint64_t line_number) const override { return names_.name_of(line_number); }
+    bool has_more() override {
+        return tables_.size() > 1 || (!tables_.empty() && line_number_ < lines_before_ + tables_.front().last_line());
+    }
+    bool has_failed() const override { return false; }
+
+  private:
+    LineNames names_;
+    RecordParser parser_;
+    std::deque<Table> tables_;  // those that have rows left
+    std::uint64_t lines_before_ = 0;
+    std::uint64_t line_number_ = 0;
+};
+
+}  // namespace
+
+void add_input_options(CLI::App& produce_command, CsvArguments& arguments) {
+    const auto add = [&](const char* flag, auto& value, const char* type, const char* help) {
+        return produce_command.add_option(flag, value, help)->type_name(type)->group("With --input csv");
+    };
+    add("--key-column", arguments.key_column, "NAME", "This column is each record's key")->excludes("--key");
+    add("--time-column", arguments.time_column, "NAME", "This column is each record's timestamp");
+    add("--time-zone", arguments.time_zone, "ZONE",
+        "Of times without a zone: Europe/Oslo, +01:00 or local (default: UTC)")
+        ->needs("--time-column");
+    add("--text-column", arguments.text_columns, "NAME", "Keep this column as text; may be repeated")
+        ->allow_extra_args(false);
+    add("--separator", arguments.separator, "CHARACTER", "Between the cells (default: what the file shows)");
+    add("--header-line", arguments.header_line, "N",
+        "The line with the columns' names (default: the first after titles)")
+        ->transform(whole_number());
+    add("--decimal", arguments.decimal, "point|comma", "The decimal mark, if the numbers do not show it")
+        ->transform(CLI::IsMember({"point", "comma"}, CLI::ignore_case));
+    add("--date-order", arguments.date_order, "dmy|mdy|ymd", "Of day, month and year, if the dates do not show it")
+        ->transform(CLI::IsMember({"dmy", "mdy", "ymd"}, CLI::ignore_case));
+}
+
+std::string check_options(const ProduceArguments& arguments) {
+    if (arguments.input != "csv")
+        return arguments.csv == CsvArguments{} ? "" : "the options for columns, numbers and dates need --input csv";
+    if (arguments.delimiter) return "-D ends a record, and CSV has its own line ends; --separator divides the cells";
+    if (arguments.empty_is_null) return "-Z sends empty values as null, and a row of CSV is never empty";
+    const auto options = table_options(arguments.csv);
+    return options.ok() ? "" : options.status().message;
+}
+
+Result<std::unique_ptr<ProduceInput>> read_tables(const ProduceArguments& arguments) {
+    auto input = std::make_unique<TableInput>(arguments);
+    if (Status status = input->read_all(*table_options(arguments.csv)); !status.ok()) return status;
+    return std::unique_ptr<ProduceInput>(std::move(input));
+}
+
+}  // namespace sedge::cli::csv

@@ -1,0 +1,80 @@
+#include "client/cli/csv/row_clock.h"
+
+#include <cstdlib>
+#include <utility>
+
+#include "client/cli/csv/csv_rows.h"
+#include "schema/text/iso_time.h"
+#include "schema/text/parse_time.h"
+
+namespace sedge::cli::csv {
+namespace {
+
+constexpr std::int64_t kMinuteMs = 60'000, kWholeDayMs = 86'400'000;
+
+Status wrong_time(std::string_view cell, const std::string& why) {
+    return {ErrorCode::bad_request, quoted_cell(cell) + " " + why};
+}
+
+std::string zone_text(int minutes) {
+    if (minutes == 0) return "Z";
+    const auto digits = [](int number) { return std::to_string(100 + number).substr(1); };
+    return (minutes < 0 ? "-" : "+") + digits(std::abs(minutes) / 60) + ":" + digits(std::abs(minutes) % 60);
+}
+
+Result<RowTime> read_unix_time(std::string_view cell, const std::string& number) {
+    constexpr std::uint64_t kEarliestUnixMs = 100'000'000'000;  // in 1973
+    if (number.find('e') != std::string::npos)
+        return wrong_time(cell, "has lost digits; format the column as a whole number, and save again");
+    const auto time = number.starts_with('-') ? Result<std::uint64_t>(0) : parse_time(number, 0);
+    if (time.ok() && *time >= kEarliestUnixMs) return RowTime{*time, {}};
+    return wrong_time(cell,
+                      "is no Unix time after 1973; if it counts a spreadsheet's days, format the column as dates");
+}
+
+}  // namespace
+
+Result<RowTime> RowClock::read(std::string_view cell) {
+    if (cell.empty()) return Status{ErrorCode::bad_request, "the time is missing"};
+    if (auto spelled = iso_time_of(cell, order_)) return read_spelled(std::move(*spelled));
+    if (const auto number = json_number(cell, mark_)) return read_unix_time(cell, *number);
+    const bool has_zone = cell.ends_with('Z') || cell.find('+') != std::string_view::npos || cell.ends_with(']');
+    if (const auto rare = parse_iso_time(cell); rare && (has_zone || !zone_)) return RowTime{*rare, std::string(cell)};
+    return wrong_time(cell, "is no valid date and time; write it as 2025-03-01 12:00:00, and a zone as +01:00");
+}
+
+Result<RowTime> RowClock::read_spelled(IsoTime time) {
+    const auto as_written = parse_iso_time(time.text());
+    if (!as_written) return wrong_time(time.text(), "is before 1970");
+    if (!time.zone.empty()) return RowTime{*as_written, time.text()};
+    const auto local_ms = static_cast<std::int64_t>(*as_written);
+    const std::optional<int> offset = zone_ ? offset_at(local_ms) : 0;
+    if (!offset) return wrong_time(time.text(), "is skipped in this zone, as summer time begins");
+    const std::int64_t unix_ms = local_ms - *offset * kMinuteMs;
+    if (unix_ms < 0) return wrong_time(time.text(), "is before 1970");
+    if (unix_ms != last_ms_) {
+        step_ms_ = unix_ms - std::exchange(last_ms_, unix_ms);
+        rows_before_ = std::exchange(rows_at_last_, 0);
+    }
+    ++rows_at_last_;
+    has_assumed_utc_ = has_assumed_utc_ || (!zone_ && !time.time.empty());
+    if (!time.time.empty()) time.zone = zone_text(*offset);
+    return RowTime{static_cast<std::uint64_t>(unix_ms), time.text()};
+}
+
+std::optional<int> RowClock::offset_at(std::int64_t local_ms) {
+    const int before = zone_(local_ms - kWholeDayMs), after = zone_(local_ms + kWholeDayMs);
+    const auto fits = [&](int minutes) { return zone_(local_ms - minutes * kMinuteMs) == minutes; };
+    if (!fits(before)) return fits(after) ? std::optional(after) : std::nullopt;
+    if (before == after || !fits(after)) return before;
+    // The time occurs twice. Take the one that goes on in the rows' direction.
+    const std::int64_t early_ms = local_ms - before * kMinuteMs, late_ms = local_ms - after * kMinuteMs;
+    const bool is_falling = step_ms_ < 0 || (rows_before_ == 0 && last_ms_ > late_ms);
+    const std::int64_t near_ms = is_falling ? late_ms : early_ms;
+    // In an hourly table the clock does not go back: it shows one time for twice the usual rows.
+    const bool is_hour_full = std::abs(step_ms_) == late_ms - early_ms && rows_at_last_ >= rows_before_;
+    const bool is_passed = near_ms == last_ms_ ? is_hour_full : (near_ms < last_ms_) != is_falling;
+    return is_passed == is_falling ? before : after;
+}
+
+}  // namespace sedge::cli::csv

@@ -1,0 +1,45 @@
+// Turns the cells of the time column into timestamps. Pure, given a pure ZoneRule.
+#pragma once
+
+#include <functional>
+
+#include "client/cli/csv/spelled_number.h"
+#include "client/cli/csv/spelled_time.h"
+#include "schema/status.h"
+
+namespace sedge::cli::csv {
+
+// The zone's offset from UTC in minutes, at a Unix time in milliseconds.
+using ZoneRule = std::function<int(std::int64_t unix_ms)>;
+
+struct RowTime {
+    std::uint64_t unix_ms = 0;
+    std::string iso_text;  // with its zone; empty if the cell is a Unix time
+};
+
+// One for each pass over a file.
+class RowClock {
+  public:
+    // An empty `zone` is UTC.
+    RowClock(ZoneRule zone, DateOrder order, DecimalMark mark) : zone_(std::move(zone)), order_(order), mark_(mark) {}
+
+    // A time in the hour that repeats when summer time ends is the earlier one, until the rows' clock has gone back.
+    Result<RowTime> read(std::string_view cell);
+    // A time of day had no zone, and none was given.
+    bool has_assumed_utc() const { return has_assumed_utc_; }
+
+  private:
+    Result<RowTime> read_spelled(IsoTime time);
+    std::optional<int> offset_at(std::int64_t local_ms);
+
+    ZoneRule zone_;
+    DateOrder order_;
+    DecimalMark mark_;
+    std::int64_t last_ms_ = 0;
+    std::int64_t step_ms_ = 0;        // between the last two different times
+    std::uint64_t rows_at_last_ = 0;  // that have the last time
+    std::uint64_t rows_before_ = 0;   // that have the time before it
+    bool has_assumed_utc_ = false;
+};
+
+}  // namespace sedge::cli::csv

@@ -1,0 +1,178 @@
+#include "client/cli/csv/csv_table.h"
+
+#include <catch2/catch.hpp>
+#include <random>
+
+#include "client/cli/csv/csv_format.h"
+
+namespace sedge::cli::csv {
+namespace {
+
+using Values = std::vector<std::string>;
+
+// The records' values, or the error alone.
+Values values_of_file(std::string bytes, const TableOptions& options = {}) {
+    Notes notes;
+    auto table = Table::open(std::move(bytes), options, notes);
+    if (!table.ok()) return {table.status().message};
+    Values values;
+    while (const auto entry = table->next()) values.push_back(*entry->record.value);
+    return values;
+}
+
+std::string notes_on_file(std::string bytes, const TableOptions& options = {}) {
+    Notes notes;
+    REQUIRE(Table::open(std::move(bytes), options, notes).ok());
+    return notes.empty() ? "" : notes.front();
+}
+
+std::vector<std::uint64_t> timestamps_of_file(std::string bytes, ZoneRule zone = {}) {
+    Notes notes;
+    auto table = Table::open(std::move(bytes), {.time_column = "t", .zone = std::move(zone)}, notes);
+    INFO((table.ok() ? "" : table.status().message));
+    REQUIRE(table.ok());
+    std::vector<std::uint64_t> timestamps;
+    while (const auto entry = table->next()) timestamps.push_back(entry->record.timestamp_ms.value_or(0));
+    return timestamps;
+}
+
+TEST_CASE("a table reads alike however it was saved", "[csv_table]") {
+    const std::string file = GENERATE(
+        as<std::string>(), "id,temp,day\nå,71.5,2025-03-01\nb,1200,2025-03-14\n",
+        "\xef\xbb\xbfid,temp,day\r\nå,71.5,2025-03-01\r\nb,1200,2025-03-14",
+        "id,temp,day\rå,71.5,2025-03-01\rb,1200,2025-03-14\r\x1a",
+        "id;temp;day\n\xe5;71,5;01.03.2025\nb;1.200;14.03.2025\n",
+        "sep=;\nid;temp;day\nå;71,5;1/3/2025\nb;1\u00a0200;14/3/2025\n",
+        "id\ttemp\tday\nå\t71.5\t3/1/25\nb\t1,200\t3/14/25\n", "id|temp|day\nå|+71.5|01-Mar-25\nb|1'200|14-Mar-25\n",
+        "\"id\",\"temp\",\"day\"\n\"å\",\"71,5\",\"March 1st, 2025\"\n\"b\",\"1200\",\"Fri, 14 Mar 2025\"\n",
+        " id , temp , day\n å , 71.5 , 2025/3/1\n b , 1200 , 2025.03.14\n",
+        "Boilers,,\n,,\nid,temp,day,\nå,71.5,2025-03-01,\n,,,\n\nb,1200,2025-03-14,\n",
+        "Boilers, all sites\nid,temp,day\nå,71.5,2025-03-01\nb,1200,2025-03-14\n",
+        "# exported, by, hand\nSite:,Oslo,\nSerial,12\n\nid,temp,day\nå,71.5,2025-03-01\nb,1200,2025-03-14\n",
+        "# id,temp,day\nå,71.5,2025-03-01\nb,1200,2025-03-14\n",
+        ",id,temp,day\n,å,71.5,2025-03-01\n,b,1200,2025-03-14\n",
+        "id,temp,day\nå,71.5,2025-03-01\n\xef\xbb\xbfid,temp,day\nb,1200,2025-03-14\n");
+    INFO(file);
+    CHECK(values_of_file(file) ==
+          Values{R"({"id":"å","temp":71.5,"day":"2025-03-01"})", R"({"id":"b","temp":1200,"day":"2025-03-14"})"});
+}
+
+TEST_CASE("a file of one column keeps its decimal commas", "[csv_table]") {
+    const std::string file =
+        GENERATE(as<std::string>(), "t\n71.5\n72.25\n", "t\n71,5\n72,25\n", "Log\n\nt\n71,5\n72,25");
+    CHECK(values_of_file(file) == Values{R"({"t":71.5})", R"({"t":72.25})"});
+}
+
+TEST_CASE("a cell keeps what it says", "[csv_table]") {
+    const auto first_of = [](const std::string& cells) { return values_of_file("a;b\n" + cells).front(); };
+    CHECK(first_of("007;12345678901234567890123\n12;1") == R"({"a":"007","b":12345678901234567890123})");
+    CHECK(first_of("+4712345678;192.168.100.200") == R"({"a":"+4712345678","b":"192.168.100.200"})");
+    CHECK(first_of("1.2.10;12e345") == R"({"a":"1.2.10","b":"12e345"})");
+    CHECK(first_of("TRUE;") == R"({"a":true,"b":null})");
+    CHECK(first_of("\u2212,50;1,5E-03") == R"({"a":-0.50,"b":1.5e-03})");
+    CHECK(first_of("\" x;\"\"\r\ny\";5\" pipe") == R"({"a":" x;\"\ny","b":"5\" pipe"})");
+    CHECK(first_of("1,5;1\nERR;2") == R"({"a":1.5,"b":1})");
+    CHECK(values_of_file("a,b\n1.10,x\n", {.text_columns = {"A"}}) == Values{R"({"a":"1.10","b":"x"})"});
+}
+
+TEST_CASE("a file that cannot be read without a guess names the line and the remedy", "[csv_table]") {
+    const auto [file, cause] = GENERATE(table<std::string, std::string>({
+        {"a,b\n1,2\n3\n4,5\n", "line 3: the row has 1 cell, but the header on line 1 has 2"},
+        {"a,b\n1,2,3\n4,5,6\n", "line 2: the row has 3 cells"},
+        {"a,b\nx,y,z\np,q,r\n", "line 2: the row has 3 cells"},
+        {"a,b,c\n1,2\n3,4\n", "line 2: the row has 2 cells"},
+        {"a,b\n\"x\ny\",1\n\"open,2\n", "line 4: a quote opens a cell and never closes"},
+        {"a,b\n1,2\n\"x\"y,1\n", "line 3: text follows the closing quote"},
+        {"boiler,71.5\npump,3\n", "line 1: the header row is missing"},
+        {"Sales\nname,2024,2025\nx,1,2\n", "--header-line"},
+        {"a,a\n1,2\n", "two columns are named 'a'"},
+        {"a,b\n\"1,234\",x\n", "column 'a', line 2: no number shows whether '1,234'"},
+        {"a;b\n1.234;x\n", "--decimal"},
+        {"a,b\n59.913,\"1,5\"\n", "--decimal"},
+        {"a,b\n1/2/2025,x\n", "--date-order"},
+        {"a,b\n13/2/2025,x\n2/13/2025,x\n", "line 3: '2/13/2025' has its day and month in another order"},
+        {"PK\3\4", "workbook"},
+        {"\n\n", "no header row"},
+    }));
+    INFO(file);
+    CHECK_THAT(values_of_file(file).at(0), Catch::Contains(cause));
+}
+
+TEST_CASE("options settle what a file does not show", "[csv_table]") {
+    const TableOptions options{.header_line = 2, .decimal_mark = DecimalMark::comma, .date_order = DateOrder::mdy};
+    CHECK(values_of_file("x,y\n2024,2025\n\"1,234\",1/2/2025\n", options) ==
+          Values{R"({"2024":1.234,"2025":"2025-01-02"})"});
+    CHECK(values_of_file("a:b\n1,5:2\n", {.separator = ':'}) == Values{R"({"a":1.5,"b":2})"});
+}
+
+TEST_CASE("every assumption is noted", "[csv_table]") {
+    CHECK(notes_on_file("a,b\n1,2\n").empty());
+    CHECK_THAT(notes_on_file("Title\na,b\n1,2\n"), Catch::Contains("the header is line 2"));
+    CHECK_THAT(notes_on_file("a,b\n\x80,2\n"), Catch::Contains("Windows-1252"));
+    CHECK_THAT(notes_on_file("a,b\n1,2\n5 %,2\n"), Catch::Contains("'5 %' on line 3 stays text"));
+    CHECK_THAT(notes_on_file(",b\n1,2\n"), Catch::Contains("column_1"));
+    CHECK_THAT(notes_on_file("t\n2025-03-01 12:00\n", {.time_column = "t"}), Catch::Contains("read as UTC"));
+}
+
+TEST_CASE("a time is the same in every spelling", "[csv_table]") {
+    const std::string cell = GENERATE(as<std::string>(), "2025-03-14T21:05:00Z", "2025-03-14 22:05:00,000 +0100",
+                                      "14.03.2025 21:05", "3/14/25 9:05 PM", "14 March 2025, 16:05 GMT-5", "1741986300",
+                                      "1741986300000", "20250314210500", "20250314T210500Z");
+    INFO(cell);
+    CHECK(timestamps_of_file("t;v\n" + cell + ";1\n") == std::vector<std::uint64_t>{1'741'986'300'000});
+}
+
+TEST_CASE("a cell that is no time is refused", "[csv_table]") {
+    const auto [cell, cause] = GENERATE(table<std::string, std::string>({
+        {"", "the time is missing"},
+        {"45730.87", "spreadsheet's days"},
+        {"1.74199E+12", "has lost digits"},
+        {"21:05", "no valid date"},
+        {"now", "no valid date"},
+        {"31.02.2025", "no valid date"},
+        {"2025-03-14 21:05 CET", "no valid date"},
+        {"1960-01-01", "before 1970"},
+    }));
+    INFO(cell);
+    CHECK_THAT(values_of_file("t,v\n" + cell + ",1\n", {.time_column = "t"}).at(0), Catch::Contains(cause));
+}
+
+TEST_CASE("local times keep their order through the hour that repeats", "[csv_table]") {
+    constexpr std::int64_t kSummerEndsMs = 1'761'440'400'000;  // 2025-10-26T01:00Z, when 03:00 becomes 02:00
+    const ZoneRule oslo = [](std::int64_t unix_ms) { return unix_ms < kSummerEndsMs ? 120 : 60; };
+    const auto [clocks, step_ms] = GENERATE(table<Values, std::uint64_t>({
+        {{"01:30", "02:00", "02:30", "02:00", "02:30", "03:00"}, 1'800'000},
+        {{"01:00", "02:00", "02:00", "03:00"}, 3'600'000},
+    }));
+    const int sensors = GENERATE(1, 2);
+    const bool is_newest_first = GENERATE(false, true);
+    std::string file = "t,sensor\n";
+    for (const std::string& clock : is_newest_first ? Values(clocks.rbegin(), clocks.rend()) : clocks)
+        for (int sensor = 0; sensor < sensors; ++sensor)
+            file += "26.10.2025 " + clock + ",s" + std::to_string(sensor) + "\n";
+    auto timestamps = timestamps_of_file(file, oslo);
+    if (is_newest_first) std::ranges::reverse(timestamps);
+    for (std::size_t i = 0; i < timestamps.size(); ++i)
+        CHECK(timestamps[i] == timestamps.front() + i / static_cast<std::size_t>(sensors) * step_ms);
+}
+
+TEST_CASE("any text survives writing and reading, and is no formula", "[csv_table]") {
+    constexpr std::string_view kAlphabet = "a1 ,;\"\n\t=+-@'";
+    std::mt19937 random(1);
+    for (int round = 0; round < 5'000; ++round) {
+        std::string text(random() % 6, ' '), line;
+        for (char& each : text) each = kAlphabet[random() % kAlphabet.size()];
+        append_cell(text, line);
+        line += ",end";
+        Row row;
+        REQUIRE(RowReader(line, ',').next(row).ok());
+        INFO(line);
+        REQUIRE(row.cells.size() == 2);
+        const std::string_view cell = without_spaces(row.cells[0]);
+        REQUIRE((row.cells[0] == text || row.cells[0] == "'" + text));
+        REQUIRE((cell.find_first_of("=+-@") != 0 || json_number(cell, DecimalMark::point)));
+    }
+}
+
+}  // namespace
+}  // namespace sedge::cli::csv
