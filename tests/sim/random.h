@@ -27,6 +27,8 @@ class Random {
     }
     // 0 .. n-1; 0 for n == 0. The bias is beyond notice for the small n used here.
     std::uint64_t below(std::uint64_t n) { return n == 0 ? 0 : next() % n; }
+    // The same as a position in a container.
+    std::size_t index(std::size_t size) { return static_cast<std::size_t>(below(size)); }
     std::uint64_t between(std::uint64_t least, std::uint64_t most) { return least + below(most - least + 1); }
     // True once in n times; never for 0.
     bool one_in(std::uint64_t n) { return n != 0 && below(n) == 0; }

@@ -38,7 +38,7 @@ class ForcedQuorumWorld {
 
   private:
     void mark(const char* what) { ++marks_[what]; }
-    std::size_t any_of(const std::vector<std::size_t>& nodes) { return nodes[random_.below(nodes.size())]; }
+    std::size_t any_of(const std::vector<std::size_t>& nodes) { return nodes[random_.index(nodes.size())]; }
 
     std::optional<node::Broker::PartitionView> view(std::size_t index, std::string_view topic) {
         if (!mesh_.node(index).running()) return std::nullopt;

@@ -154,14 +154,14 @@ void MeshChecks::make_budgets() {
                              world_.options.bug == MeshBug::drop_newer_records);
     }
     const auto choose = [this](Random& random) -> std::optional<MeshPurger::Target> {
-        const std::size_t index = random.below(world_.nodes.size());
+        const std::size_t index = random.index(world_.nodes.size());
         if (!world_.nodes[index]->running()) return std::nullopt;
         auto views = world_.nodes[index]->broker().partitions();
         std::erase_if(views, [](const auto& view) {
             return view.topic == kGroupsTopic || !(view.leads || (view.is_kept && view.log == 0));
         });
         if (views.empty()) return std::nullopt;
-        return MeshPurger::Target{index, views[random.below(views.size())]};
+        return MeshPurger::Target{index, views[random.index(views.size())]};
     };
     const auto on_purged = [this](const MeshPurger::Target& target, Offset start) { check_purge(target, start); };
     world_.clients.push_back(std::make_unique<MeshPurger>(world_.random.fork(), world_.client_world, *world_.starts,

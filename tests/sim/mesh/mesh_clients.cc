@@ -41,7 +41,7 @@ void MeshClient::on_time(std::uint64_t now_us) {
 }
 
 // Nobody answers: ask somebody else.
-void MeshClient::on_silence(std::uint64_t) { node_ = random_.below(world_.nodes); }
+void MeshClient::on_silence(std::uint64_t) { node_ = random_.index(world_.nodes); }
 
 void MeshClient::on_answer(std::uint64_t now_us, const Buffer& header, ByteView body) {
     body_ = body;
@@ -133,7 +133,7 @@ std::optional<std::pair<std::string, std::uint32_t>> MeshProducer::promised_by(c
 
 void MeshProducer::on_refused(std::uint64_t now_us, const Status& status) {
     if (is_passing(status.code)) {
-        if (random_.one_in(2)) node_ = random_.below(world_.nodes);
+        if (random_.one_in(2)) node_ = random_.index(world_.nodes);
         return again_in(now_us, random_.between(5'000, 60'000));
     }
     // Another topic of that name knows nothing of the one before, and what acks=leader had stored may be gone with its leader: the producer
@@ -216,7 +216,7 @@ void MeshConsumer::on_response(std::uint64_t now_us, const Response& response) {
         if (begins_anew) position_ = 0;
         if (!begins_anew && !is_passing(code) && code != ErrorCode::storage_failed)
             violated("a consumer at " + std::to_string(position_) + " is refused: " + failure->status.message);
-        node_ = random_.below(world_.nodes);
+        node_ = random_.index(world_.nodes);
         return again_in(now_us, random_.between(5'000, 100'000));
     }
     const auto& fetched = std::get<FetchResponse>(response.body);
@@ -318,7 +318,7 @@ void MeshRescuer::on_response(std::uint64_t now_us, const Response& response) {
         for (const HealthProblem& each : health->problems)
             if (each.kind == "records_damaged") damaged_ = each.subject;
     if (!damaged_.empty()) world_.mark("people told of damage");
-    node_ = random_.below(world_.nodes);
+    node_ = random_.index(world_.nodes);
     again_in(now_us, random_.magnitude(10'000, 3'000'000));
 }
 
@@ -339,7 +339,7 @@ void MeshAdmin::ask(std::uint64_t now_us) {
     for (const MeshTopic& each : topics_)
         if (is_wrong(each)) some.push_back(&each);
     if (some.empty()) return again_in(now_us, 50'000);
-    const MeshTopic& topic = *some[random_.below(some.size())];
+    const MeshTopic& topic = *some[random_.index(some.size())];
     if (world_.topics->exists(topic.name))
         send(now_us, DeleteTopicRequest{topic.name});
     else
@@ -363,7 +363,7 @@ void MeshAdmin::on_response(std::uint64_t now_us, const Response& response) {
     const auto* failure = std::get_if<ErrorResponse>(&response.body);
     if (failure != nullptr && failure->status.code != ErrorCode::topic_exists && !is_passing(failure->status.code))
         violated("topics cannot be changed: " + failure->status.message);
-    node_ = random_.below(world_.nodes);
+    node_ = random_.index(world_.nodes);
     const bool all_there = std::all_of(topics_.begin(), topics_.end(), [this](const MeshTopic& each) { return world_.topics->exists(each.name); });
     const bool has_deleted = std::holds_alternative<DeleteTopicResponse>(response.body);
     if (world_.admin_rests && has_deleted && !winding_down && random_.one_in(2)) return again_in(now_us, random_.between(700'000, 4'000'000));

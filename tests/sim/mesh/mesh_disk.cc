@@ -156,7 +156,7 @@ std::uint64_t MeshDisk::sync(std::uint64_t now_us, const OnStored& on_stored) {
 }
 
 void MeshDisk::stop(bool power_cut, Random& random, const OnStored& on_stored) {
-    if (power_cut) writes_.resize(synced_ + random.below(writes_.size() - synced_ + 1));
+    if (power_cut) writes_.resize(synced_ + random.index(writes_.size() - synced_ + 1));
     for (; synced_ < writes_.size(); ++synced_) store(writes_[synced_], on_stored);
     written_ = stored_;
     // A start needs nothing of what came before the newest checkpoint.

@@ -29,7 +29,7 @@ void MeshFaults::inject(Fault fault) {
     // Whoever ends now may lose its place to a copy, whose logs count no more than those of any older disk.
     if (world_.in_peace() || (world_.twin && !losses_.survives_loss_of(world_.twin_of))) return;
     losses_.review_lie();
-    const std::size_t victim = world_.random.below(world_.nodes.size());
+    const std::size_t victim = world_.random.index(world_.nodes.size());
     MeshNode& node = *world_.nodes[victim];
     switch (fault) {
         case Fault::crash: return crash(victim);
@@ -81,7 +81,7 @@ void MeshFaults::start(std::size_t index) {
         if (other->running()) known.push_back(other->member());
     const bool founds = index == 0 && node.id() == 1;
     if (known.empty() && !founds && node.starts() == 0) return restart_later(index);  // nobody is there to join
-    if (known.size() > 1) known = {known[world_.random.below(known.size())]};
+    if (known.size() > 1) known = {known[world_.random.index(known.size())]};
     // A node that joins an upgraded mesh has the new release.
     const bool is_any_upgraded = std::ranges::any_of(world_.nodes, [](const auto& each) { return each->feature_level == node::kNewestFeatureLevel; });
     if (node.feature_level < node::kNewestFeatureLevel && (node.starts() == 0 ? is_any_upgraded : world_.random.one_in(2))) {
@@ -154,9 +154,9 @@ void MeshFaults::cut_power_of_all() {
 
 // Another number is configured, and nodes go by it once they restart.
 void MeshFaults::change_voters() {
-    world_.settings.voters = 1 + 2 * world_.random.below(3);
+    world_.settings.voters = 1 + 2 * world_.random.index(3);
     world_.note("restarting nodes want " + std::to_string(world_.settings.voters) + " voters");
-    crash(world_.random.below(world_.nodes.size()));
+    crash(world_.random.index(world_.nodes.size()));
 }
 
 // --- Links ---
@@ -188,7 +188,7 @@ void MeshFaults::split_three_ways() {
     if (world_.nodes.size() < 3 || world_.clock.now_us() < world_.split_until_us) return;
     std::vector<std::uint64_t> group;
     for (std::size_t i = 0; i < world_.nodes.size(); ++i) group.push_back(i < 3 ? i : world_.random.below(3));
-    for (std::size_t i = group.size(); i > 1; --i) std::swap(group[i - 1], group[world_.random.below(i)]);
+    for (std::size_t i = group.size(); i > 1; --i) std::swap(group[i - 1], group[world_.random.index(i)]);
     std::set<Link> links;
     for (std::size_t a = 0; a < world_.nodes.size(); ++a)
         for (std::size_t b = 0; b < world_.nodes.size(); ++b)

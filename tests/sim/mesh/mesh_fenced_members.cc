@@ -49,7 +49,7 @@ void FencedMember::check_offset(const CommitLedger::Place& place, std::uint64_t 
 }
 
 void FencedMember::retry(std::uint64_t now_us) {
-    if (random_.one_in(2)) node_ = random_.below(world_.nodes);
+    if (random_.one_in(2)) node_ = random_.index(world_.nodes);
     again_in(now_us, random_.between(5'000, 60'000));
 }
 

@@ -93,7 +93,7 @@ void MeshGroupMember::on_response(std::uint64_t now_us, const Response& response
         } else if (!is_passing(code)) {
             violated(name_ + " is refused: " + failure->status.message);
         }
-        if (random_.one_in(2)) node_ = random_.below(world_.nodes);
+        if (random_.one_in(2)) node_ = random_.index(world_.nodes);
         return again_in(now_us, random_.between(5'000, 60'000));
     }
     if (const auto* told = std::get_if<GroupHeartbeatResponse>(&response.body)) {

@@ -83,7 +83,7 @@ void MeshLosses::damage_memory(std::size_t victim) {
 }
 
 void MeshLosses::wipe_somebody() {
-    const std::size_t victim = world_.random.below(world_.nodes.size());
+    const std::size_t victim = world_.random.index(world_.nodes.size());
     // A copy whose original is replaced becomes a second node of that name, which only an operator can end.
     if (world_.twin && victim == world_.twin_of) return;
     if (world_.nodes[victim]->starts() == 0 || !survives_loss_of(victim) || !voters_survive_loss_of(victim)) return;
@@ -98,7 +98,7 @@ void MeshLosses::wipe_somebody() {
 
 // In a batch that another node has too, in a log that is whole and in sync, and that no move under way is about to drop.
 void MeshLosses::flip_bits() {
-    const std::size_t victim = world_.random.below(world_.nodes.size());
+    const std::size_t victim = world_.random.index(world_.nodes.size());
     MeshDisk& disk = world_.nodes[victim]->disk();
     for (const MeshTopic& topic : world_.topics) {
         const auto id = world_.known_topics.id_of(topic.name);

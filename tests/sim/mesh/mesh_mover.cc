@@ -44,7 +44,7 @@ void MeshMover::alter(std::uint64_t now_us, const node::TopicDescription& topic)
 
 void MeshMover::ask(std::uint64_t now_us) {
     if (winding_down) return again_in(now_us, kRequestLifeUs);
-    const auto topic = placement_.description(topics_[random_.below(topics_.size())]);
+    const auto topic = placement_.description(topics_[random_.index(topics_.size())]);
     if (!topic) return again_in(now_us, 200'000);
     if (random_.one_in(6)) return send(now_us, ListMovesRequest{});
     if (alters_topics_ && random_.one_in(2)) return alter(now_us, *topic);
@@ -77,7 +77,7 @@ void MeshMover::on_response(std::uint64_t now_us, const Response& response) {
             if (each.bytes_copied > 0 && each.bytes_copied < each.bytes_total) world_.mark("moves listed in part");
         }
     }
-    node_ = random_.below(world_.nodes);
+    node_ = random_.index(world_.nodes);
     again_in(now_us, random_.magnitude(10'000, 2'000'000));
 }
 

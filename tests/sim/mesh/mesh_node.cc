@@ -180,7 +180,7 @@ void MeshNode::start(node::Now now, const std::vector<node::Member>& known, cons
 void MeshNode::restore() {
     std::size_t promises = 0;
     if (loses_promise) disk_.for_each_since_checkpoint([&](const auto& entry) { promises += entry.type == EntryType::acceptor_record ? 1 : 0; });
-    std::size_t left = promises == 0 ? SIZE_MAX : random_.below(promises);
+    std::size_t left = promises == 0 ? SIZE_MAX : random_.index(promises);
     disk_.for_each_since_checkpoint([&](const node::JournalEntry& entry) {
         const ByteView payload = entry.payload.view();
         if (entry.type == EntryType::acceptor_record && (left == 0 || left-- == 0)) return;

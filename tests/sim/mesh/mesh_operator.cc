@@ -7,7 +7,7 @@
 namespace sedge::sim {
 
 void MeshOperator::ask(std::uint64_t now_us) {
-    node_ = random_.below(world_.nodes);
+    node_ = random_.index(world_.nodes);
     if (winding_down) return wind_down(now_us);
     if (!view_.is_upgraded() || !view_.is_running(node_)) return again_in(now_us, 200'000);
     const std::vector<node::Retirement> retiring = view_.retirements().retiring;
@@ -15,7 +15,7 @@ void MeshOperator::ask(std::uint64_t now_us) {
     const std::uint64_t rate = random_.one_in(4) ? random_.magnitude(20'000, 1'000'000) : 0;
     const std::uint64_t drawn = random_.below(10);
     if (drawn == 0 && !retiring.empty()) {
-        send(now_us, DrainNodeRequest{retiring[random_.below(retiring.size())].name, is_dry_run, true});
+        send(now_us, DrainNodeRequest{retiring[random_.index(retiring.size())].name, is_dry_run, true});
     } else if (drawn < 4) {
         send(now_us, RebalanceRequest{is_dry_run, rate});
     } else if (drawn < 6 || !view_.may_remove()) {
@@ -38,8 +38,8 @@ void MeshOperator::wind_down(std::uint64_t now_us) {
 
 // Nodes that are down come up more often.
 std::string MeshOperator::draw_node() {
-    std::size_t drawn = random_.below(world_.nodes);
-    for (int tries = 0; tries < 3 && view_.is_running(drawn); ++tries) drawn = random_.below(world_.nodes);
+    std::size_t drawn = random_.index(world_.nodes);
+    for (int tries = 0; tries < 3 && view_.is_running(drawn); ++tries) drawn = random_.index(world_.nodes);
     return "n" + std::to_string(drawn + 1);
 }
 

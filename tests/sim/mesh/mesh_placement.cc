@@ -20,7 +20,8 @@ std::optional<node::PartitionRegister> chosen_partition(const RegisterLedger& le
 
 std::size_t old_copies_in(const node::PartitionRegister& value, const node::PartitionPlacement& move) {
     return static_cast<std::size_t>(std::ranges::count_if(value.isr, [&](const auto& each) {
-        return std::ranges::find(move.holders, name_of_replica(each)) < move.holders.begin() + move.before;
+        return std::ranges::find(move.holders, name_of_replica(each)) <
+               move.holders.begin() + static_cast<std::ptrdiff_t>(move.before);
     }));
 }
 

@@ -24,7 +24,7 @@ void MeshRestorer::ask(std::uint64_t now_us) {
     partition_.topic = *id;
     if (next_ == Next::append) return append(now_us);
     if (next_ == Next::locate) return send(now_us, ListOffsetsRequest{topic_.name, partition_.partition});
-    read_ = stored_[random_.one_in(2) ? stored_.size() - 1 : random_.below(stored_.size())];
+    read_ = stored_[random_.one_in(2) ? stored_.size() - 1 : random_.index(stored_.size())];
     read_.from = random_.between(read_.from, read_.to - 1);
     FetchRequest request{topic_.name, partition_.partition, Offset{read_.from}};
     request.plain = random_.one_in(2);
@@ -76,7 +76,7 @@ void MeshRestorer::on_error(const ErrorResponse& error) {
         world_.mark(topic_.replicas == 1 ? "gaps read without replicas" : "gaps read with replicas");
         next_ = Next::append;
     } else if (is_passing(code) || code == ErrorCode::damaged) {  // a replica that is away may repair them
-        node_ = random_.below(world_.nodes);
+        node_ = random_.index(world_.nodes);
     } else {
         violated(name_ + " is refused: " + error.status.message);
     }

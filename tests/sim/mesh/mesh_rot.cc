@@ -42,10 +42,10 @@ bool is_safe_elsewhere(const RotNodes& nodes, const MeshNode& victim, const Part
 // One node keeps a batch that all other replicas lose, and then loses another batch that they have.
 std::string_view rot(const RotNodes& nodes, const std::vector<MeshTopic>& topics, Random& random,
                      const std::function<void(const std::string&)>& note) {
-    MeshNode& keeper = *nodes[random.below(nodes.size())];
+    MeshNode& keeper = *nodes[random.index(nodes.size())];
     const auto views = partitions_to_rot(keeper, topics);
     if (views.empty()) return "nothing to rot";
-    const auto& view = views[random.below(views.size())];
+    const auto& view = views[random.index(views.size())];
     const MeshLog& log = keeper.disk().log(view.id);
     const auto kept = committed_batch(log, view.high_watermark, random);
     const auto lost = committed_batch(log, view.high_watermark, random);

@@ -20,7 +20,7 @@ void MeshNetwork::begin_slow_links() {
     world_.settings.has_default_timing = true;
     if (world_.scenario.wide_partitions != 0) world_.events.schedule(kMeshFormedUs, [this] { create_wide_topic(); });
     world_.events.schedule(world_.scenario.duration_ms * 1000 / 3, [this] {
-        const std::size_t victim = world_.random.below(world_.nodes.size());
+        const std::size_t victim = world_.random.index(world_.nodes.size());
         if (world_.calm || !world_.nodes[victim]->running()) return;
         faults_.end(victim, true);
         world_.links->disconnect(victim);

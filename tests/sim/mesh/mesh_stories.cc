@@ -10,7 +10,7 @@ std::optional<MeshLed> MeshFaults::somebody_who_leads() {
         for (const auto& view : world_.nodes[i]->broker().partitions())
             if (view.leads) some.push_back({i, view.id, view.epoch, view.isr.size()});
     }
-    return some.empty() ? std::nullopt : std::optional(some[world_.random.below(some.size())]);
+    return some.empty() ? std::nullopt : std::optional(some[world_.random.index(some.size())]);
 }
 
 // The leader's followers get nothing until they are out of the ISR; then it loses power, and they are in reach of everybody again.

@@ -223,7 +223,7 @@ void MeshStream::break_something() {
 }
 
 std::set<MeshStream::Link> MeshStream::links_of_one_publisher() {
-    const std::size_t publisher = random_.below(nodes_);
+    const std::size_t publisher = random_.index(nodes_);
     const bool takes_all = random_.one_in(2);
     std::set<Link> links;
     for (std::size_t subscriber = 0; subscriber < nodes_; ++subscriber)
@@ -266,7 +266,7 @@ void MeshStream::lose_publications() {
 
 // A stranger knows every records topic, but has to guess tickets.
 void MeshStream::subscribe_as_stranger() {
-    const std::size_t place = random_.below(nodes_);
+    const std::size_t place = random_.index(nodes_);
     MeshNode* node = world_.running_node(place);
     if (node == nullptr) return;
     node::StreamOffer guess;

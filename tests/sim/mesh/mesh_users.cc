@@ -72,7 +72,7 @@ void MeshWorld::check_revocation() {
     for (const std::string_view name : kUserNames) {
         Buffer header;
         encode_request(1, RemoveUserRequest{name}, header);
-        network_.send_to_node(world_.random.below(world_.nodes.size()), "last admin", std::move(header));
+        network_.send_to_node(world_.random.index(world_.nodes.size()), "last admin", std::move(header));
     }
     run_until(world_.clock.now_us() + kRevokedWithinUs);
     require(std::ranges::none_of(kUserNames, exists), "a healthy mesh does not remove a user");

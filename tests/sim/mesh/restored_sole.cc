@@ -151,7 +151,7 @@ class RestoredSoleWorld {
         if (target_ == std::vector{mesh_.node(host_).name()}) target_.push_back(mesh_.node(peer()).name());
         demand("the partition cannot be moved", [this] {
             const MovePartitionRequest request{"t", {}, {target_.begin(), target_.end()}, 0};
-            return have_three_voters() && status_in(mesh_.call(random_.below(mesh_.size()), request)).ok();
+            return have_three_voters() && status_in(mesh_.call(random_.index(mesh_.size()), request)).ok();
         });
         if (!random_.one_in(3)) demand("the move does not end", [this] { return is_whole(); });
         mesh_.pass(random_.magnitude(1'000, 2'000'000));

@@ -220,7 +220,7 @@ void SplitMesh::set_faults(bool are_on) {
 void SplitMesh::inject_faults() {
     later(random_.magnitude(200'000, 2'000'000), [this] { inject_faults(); });
     if (!has_faults_) return;
-    const std::size_t index = random_.below(nodes_.size());
+    const std::size_t index = random_.index(nodes_.size());
     MeshNode& victim = *nodes_[index];
     switch (random_.below(8)) {
         case 0:

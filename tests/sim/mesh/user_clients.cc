@@ -7,8 +7,8 @@ namespace sedge::sim {
 
 void UserAdmin::ask(std::uint64_t now_us) {
     if (winding_down) return again_in(now_us, 1'000'000);
-    node_ = random_.below(world_.nodes);
-    user_ = kUserNames.at(random_.below(kUserNames.size()));
+    node_ = random_.index(world_.nodes);
+    user_ = kUserNames.at(random_.index(kUserNames.size()));
     // The last user stays removed for long, so that the mesh forgets it while some node still has it.
     const bool is_guest = user_ == kUserNames.back();
     const node::UserRecord record = users_.chosen(user_);
@@ -53,7 +53,7 @@ void UserFetcher::ask(std::uint64_t now_us) {
     if (winding_down || credential == 0) return;
     Buffer header;
     encode_request(++last_id_, FetchRequest{kUsersTopic, {}, log_end_(), 1'000, 1'000, true}, header);
-    world_.send(random_.below(world_.nodes), client_of_user(credential), std::move(header));
+    world_.send(random_.index(world_.nodes), client_of_user(credential), std::move(header));
 }
 
 }  // namespace sedge::sim

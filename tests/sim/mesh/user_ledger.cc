@@ -153,7 +153,7 @@ bool UserLedger::is_up_to_date(const MeshNode& node) const {
 std::uint64_t UserLedger::draw_credential(Random& random) const {
     constexpr std::uint64_t kNewest = 4;
     if (order_.empty()) return 0;
-    return order_[order_.size() - 1 - random.below(std::min<std::uint64_t>(order_.size(), kNewest))];
+    return order_[order_.size() - 1 - random.index(std::min<std::size_t>(order_.size(), kNewest))];
 }
 
 }  // namespace sedge::sim

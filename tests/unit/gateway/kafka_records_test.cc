@@ -53,7 +53,7 @@ struct GappedLog {
             FetchedPart& part = response.partitions.emplace_back();
             part.end = part.high_watermark = part.stable_end = Offset{2 * log.size()};
             if (asked.offset >= part.end) continue;
-            const Kind kind = log[asked.offset.value / 2];
+            const Kind kind = log[static_cast<std::size_t>(asked.offset.value / 2)];
             if (kind == Kind::lost) {
                 part = {ErrorCode::damaged, "lost", asked.offset + 2};
                 continue;

@@ -101,7 +101,7 @@ TEST_CASE("A topic that is deleted right after a write reports what was unsent",
     rig.await(LinkState::caught_up);
     rig.line.go_down(100 * kSecondUs);
     if (GENERATE(false, true)) await_stall(rig);
-    if (unsent != 0) rig.write("t", unsent, 100);
+    if (unsent != 0) rig.write("t", static_cast<std::size_t>(unsent), 100);
     rig.world.ask(rig.site, DeleteTopicRequest{"t"});
     rig.create_topic(rig.site, "t");
     rig.world.pass(5 * kSecondUs);

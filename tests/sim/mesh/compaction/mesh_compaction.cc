@@ -53,7 +53,7 @@ void MeshCompactor::on_response(std::uint64_t now_us, const Response& response) 
     if (progress != nullptr) world_.mark("compactions requested");
     if (progress != nullptr && topic_.expires() && random_.one_in(4))
         purges_below_ = Offset{random_.below(progress->up_to.value + 1)};
-    node_ = random_.below(world_.nodes);
+    node_ = random_.index(world_.nodes);
     again_in(now_us, random_.magnitude(100'000, 3'000'000));
 }
 

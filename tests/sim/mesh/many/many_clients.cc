@@ -60,7 +60,7 @@ class ClientBundle : public MeshClient {
     // False if the whole request has failed.
     bool check_whole(std::uint64_t now_us, const Response& response) {
         again_in(now_us, random_.magnitude(1'000, 100'000));
-        if (random_.one_in(4)) node_ = random_.below(world_.nodes);
+        if (random_.one_in(4)) node_ = random_.index(world_.nodes);
         const auto* failure = std::get_if<ErrorResponse>(&response.body);
         if (failure != nullptr && !is_passing(failure->status.code))
             violated(name_ + " is refused: " + failure->status.message);

@@ -52,7 +52,7 @@ void CommittedReader::on_response(std::uint64_t now_us, const Response& response
             "a committed reader is shown a record beyond the stable end");
     if (stable_end < fetch.high_watermark.value) world_.mark("readers held at the stable end");
     position_ = fetched.next;
-    if (random_.one_in(4)) node_ = random_.below(world_.nodes);
+    if (random_.one_in(4)) node_ = random_.index(world_.nodes);
     again_in(now_us, stage_ == Stage::following ? random_.magnitude(20'000, 600'000) : 1'000);
 }
 

@@ -12,7 +12,7 @@ void TransactionClient::retry(std::uint64_t now_us, const Status& status) {
     const bool passes = is_passing(status.code) || status.code == ErrorCode::transaction_pending ||
                         status.code == ErrorCode::damaged || status.code == ErrorCode::storage_failed;
     if (!passes) violated(name_ + " is refused: " + status.message);
-    if (random_.one_in(2)) node_ = random_.below(world_.nodes);
+    if (random_.one_in(2)) node_ = random_.index(world_.nodes);
     again_in(now_us, random_.between(10'000, 150'000));
 }
 

@@ -55,7 +55,7 @@ void TransactionOperator::on_response(std::uint64_t now_us, const Response& resp
     }
     const bool has_aborted = asked_index_ == RequestBody(AbortTransactionRequest{}).index();
     if (has_aborted && !list->transactions.empty()) world_.mark("transactions aborted by an operator");
-    node_ = random_.below(world_.nodes);
+    node_ = random_.index(world_.nodes);
     again_in(now_us, to_abort_.empty() ? random_.magnitude(200'000, 2'000'000) : 1'000);
 }
 
