@@ -23,6 +23,8 @@ set(SEDGE_SIMULATED_OPTIONS "" CACHE STRING "Extra compiler options for the code
 
 find_package(PkgConfig REQUIRED)
 find_package(Threads REQUIRED)
+# From its cache CMake 3.25 gives libzmq's options in another order, and a new source file would recompile its users.
+unset(__pkg_config_checked_zmq CACHE)
 pkg_check_modules(zmq REQUIRED IMPORTED_TARGET libzmq)
 pkg_check_modules(zstd REQUIRED IMPORTED_TARGET libzstd)
 pkg_check_modules(lz4 REQUIRED IMPORTED_TARGET liblz4)

@@ -27,8 +27,6 @@ configure() {
         export CCACHE_BASEDIR="$root" CCACHE_NOHASHDIR=1
         export CCACHE_SLOPPINESS=include_file_ctime,include_file_mtime,pch_defines,time_macros  # for precompiled headers
     fi
-    # Otherwise a second configuration finds the same libraries with other options, and much is compiled again.
-    options+=(-U "__pkg_config_checked_*")
     (cd "$root" && cmake --preset "$preset" "${options[@]}" "$@" >"$(build_log "$preset" configure)" 2>&1) || {
         cat "$(build_log "$preset" configure)" >&2
         return 1
