@@ -17,7 +17,8 @@ from kafka_support import kcat, with_kafka
 from mqtt_support import Device, with_mqtt
 
 ARCHITECTURE = os.environ["SEDGE_ARM"]
-EMULATORS = {"arm64": "qemu-aarch64", "armhf": "qemu-arm"}
+# The processors of a Raspberry Pi 3 and 2. By default qemu has instructions that few boxes have.
+EMULATORS = {"arm64": ["qemu-aarch64", "-cpu", "cortex-a53"], "armhf": ["qemu-arm", "-cpu", "cortex-a7"]}
 YEAR_2100_S = 4_102_444_800
 
 
@@ -25,8 +26,8 @@ def program_for(architecture, name):
     return Path(__file__).resolve().parents[2] / "build" / architecture / "static/bin" / name
 
 
-def on_arm(node, architecture=ARCHITECTURE):
-    node.prefix, node.program = [EMULATORS[architecture]], program_for(architecture, "sedged")
+def on_arm(node, architecture=ARCHITECTURE, page_bytes=4096):
+    node.prefix, node.program = [*EMULATORS[architecture], "-p", str(page_bytes)], program_for(architecture, "sedged")
     return node
 
 
@@ -67,6 +68,9 @@ def test_a_data_directory_goes_to_arm_and_back(new_node, ending):
     others = [
         partial(on_arm, architecture=each) for each in os.environ["SEDGE_ALL_ARM"].split() if each != ARCHITECTURE
     ]
+    if ending == "stop":
+        # A Raspberry Pi 5 has such pages. With them qemu cannot grow a mapped file, as the rewrite after a kill does.
+        others.append(partial(on_arm, page_bytes=16384))
     for place in [on_this_machine, on_arm, on_this_machine, on_arm, *others, on_this_machine]:
         place(node).start()
         sedge = Sedge(node)
@@ -99,7 +103,7 @@ def test_files_that_a_wrong_clock_has_dated_after_2038(new_node, tmp_path):
 
 def test_the_command_line_on_arm(new_node, tmp_path):
     def sedge(*words, stdin=b""):
-        command = [EMULATORS[ARCHITECTURE], program_for(ARCHITECTURE, "sedge"), "-n", node.address, *words]
+        command = [*EMULATORS[ARCHITECTURE], program_for(ARCHITECTURE, "sedge"), "-n", node.address, *words]
         return subprocess.run(command, input=stdin, capture_output=True, timeout=PATIENCE_S, check=True).stdout
 
     node = new_node().start()
@@ -122,10 +126,10 @@ def test_an_exchange_through_each_listener(new_node, tmp_path, request):
     sedge.run("topic", "create", "t")
     sedge.run("produce", "t", stdin=b"native\n")
     kcat(node, "-P", "-t", "t", "-z", "snappy", stdin=b"kafka\n")
-    api.ok("POST", "/topics/t/records", b"https\n")
+    api.ok("POST", "/topics/t/records", b"https")
     sockets.open(zmq.PUSH, inlet).send(b"plain")
     written, pull = ["native", "kafka", "https", "plain"], sockets.open(zmq.PULL, outlet)
-    assert [pull.recv_multipart()[1].decode() for _ in written] == written
+    assert [pull.recv().decode() for _ in written] == written
     assert sedge.lines("consume", "t", "-e") == api.values("/topics/t/records") == written
     assert kcat(node, "-C", "-t", "t", "-e").stdout.decode().split() == written
     for websocket in (False, True):

@@ -1,5 +1,6 @@
 #include "node/io/os/segment_size.h"
 
+#include <algorithm>
 #include <catch2/catch.hpp>
 
 using namespace sedge::node;
@@ -9,7 +10,7 @@ TEST_CASE("segments follow the size of the disk, within bounds", "[segment_size]
     CHECK(segment_bytes_for(0) == 16 * kMiB);
     CHECK(segment_bytes_for(kGiB) == 16 * kMiB);
     CHECK(segment_bytes_for(8 * kGiB) == 81 * kMiB);
-    CHECK(segment_bytes_for(16 * kGiB) == 163 * kMiB);
-    CHECK(segment_bytes_for(1000 * kGiB) == 256 * kMiB);
+    CHECK(segment_bytes_for(16 * kGiB) == std::min(163 * kMiB, kLargestSegmentBytes));
+    CHECK(segment_bytes_for(1000 * kGiB) == std::min(256 * kMiB, kLargestSegmentBytes));
     CHECK(segment_bytes_in("/") >= 16 * kMiB);
 }
