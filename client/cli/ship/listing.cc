@@ -4,6 +4,7 @@
 #include <sys/stat.h>
 
 #include <algorithm>
+#include <array>
 #include <filesystem>
 #include <memory>
 #include <set>
@@ -90,6 +91,20 @@ bool is_rotated_name(std::string_view live, std::string_view name) {
     const std::string_view added = name.substr(at, name.size() - live.size());
     // worker-1.log is more likely the log of another worker.
     return added == ".old" || (is_number_or_date(added) && (added.front() == '.' || added.size() > kShortestDate));
+}
+
+std::string unreadable_archive_of(const std::string& path) {
+    constexpr std::array<std::string_view, 5> kEndings{".xz", ".zst", ".bz2", ".lz4", ".zip"};
+    const std::filesystem::path live(path);
+    std::error_code error;
+    for (std::filesystem::directory_iterator next(live.parent_path(), error); !error && next != end(next);
+         next.increment(error)) {
+        const std::filesystem::path& each = next->path();
+        if (std::ranges::count(kEndings, each.extension().string()) != 0 &&
+            is_rotated_name(live.filename().string(), each.stem().string()))
+            return each;
+    }
+    return {};
 }
 
 Result<std::vector<ListedFile>> list_files(const Track& track) {

@@ -23,6 +23,9 @@ struct ListedFile {
 // and then .gz.
 bool is_rotated_name(std::string_view live, std::string_view name);
 
+// A rotated file of the path that another program than gzip has compressed; empty if there is none.
+std::string unreadable_archive_of(const std::string& path);
+
 // Oldest first, and the path itself last. A missing directory has no files.
 Result<std::vector<ListedFile>> list_files(const Track& track);
 

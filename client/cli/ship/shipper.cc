@@ -107,10 +107,13 @@ void Shipper::report(const Loss& loss) {
         print(json_views::document(
             {{"event", "lost"}, {"file", track_.path}, {"bytes", loss.bytes}, {"may_be_more", loss.may_be_more}}));
     const std::string amount = (loss.may_be_more ? "at least " : "") + std::to_string(loss.bytes) + " bytes of lines";
+    const std::string archive = unreadable_archive_of(track_.path);
+    const std::string advice =
+        archive.empty() ? "keep more rotated files beside it, as NAME.1 or NAME-DATE"
+                        : "only gzip is read, so look for them in files such as " + archive + ", and rotate with gzip";
     complain(track_.path +
              " was truncated, removed or rotated out of sight: " + (loss.bytes == 0 ? "lines may have" : amount) +
-             " left the disk before they were shipped, and are lost; keep more rotated files beside it, as NAME.1 or "
-             "NAME-DATE");
+             " left the disk before they were shipped, and are lost; " + advice);
 }
 
 void Shipper::summarize() const {

@@ -1,6 +1,7 @@
 """`sedge ship` stores each line once, whatever happens to the files, to its state or to the topic."""
 
 import json
+import lzma
 import os
 import shutil
 
@@ -147,6 +148,15 @@ def test_a_file_deleted_in_an_outage_is_shipped_or_reported(node, ship, is_kille
     wait_until(lambda: ship.sedge.advice("copy_gap"), "health shows the loss")
     ship.once()
     assert ship.stored() == b"late\n"
+
+
+def test_a_rotation_with_xz_is_named(ship):
+    shipped(ship, b"a\n")
+    ship.log.write(b"b\n")
+    ship.log.rotated("1.xz").write_bytes(lzma.compress(ship.log.path.read_bytes()))
+    ship.log.path.write_bytes(b"c\n")
+    done = ship.once(ok=False)
+    assert done.returncode == 5 and b"app.log.1.xz" in done.stderr and ship.stored() == b"a\nc\n"
 
 
 def test_other_text_in_the_same_inode(ship):
