@@ -53,7 +53,9 @@ std::string hint_for(const Context& context, const Status& status) {
         case ErrorCode::user_exists: return "change its key, password or quotas with `sedge user alter`";
         case ErrorCode::unsupported_version:
         case ErrorCode::unknown_api: return "the node is older than this command; see `sedge cluster info`";
-        case ErrorCode::unreachable: return "is sedged running there? choose other nodes with --nodes HOST:PORT or SEDGE_NODES";
+        case ErrorCode::unreachable:
+            return "is sedged running there? a node that still waits for the others of its mesh is silent, and its log names them. "
+                   "choose other nodes with --nodes HOST:PORT or SEDGE_NODES";
         case ErrorCode::timed_out:
             return "see `sedge cluster health`, or give it longer with --timeout. "
                    "If nothing ever answers: is that the port of --listen, not the next?";

@@ -97,6 +97,7 @@ def test_erased_boxes_wait_for_the_one_that_has_the_mesh(new_box):
         box.log_path.unlink()
         box.spawn()
     wait_for_line(first, "waiting for tcp://10.77.0.4:7702:")
+    assert b"waits for the others" in Sedge(first, timeout="1s").run("cluster", "health", ok=False).stderr
     survivor = Sedge(third.start())
     survivor.run("cluster", "force-quorum", "--accept-loss")
     for box in (first, second):
