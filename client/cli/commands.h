@@ -42,7 +42,7 @@ int topic_recover(const Context& context, const TopicArguments& arguments);
 struct CsvArguments {
     std::optional<std::string> key_column, time_column, time_zone, separator, decimal, date_order;
     std::vector<std::string> text_columns;
-    std::optional<std::uint32_t> header_line;
+    std::optional<std::uint32_t> header_line, data_line;
     bool operator==(const CsvArguments&) const = default;
 };
 struct ProduceArguments {

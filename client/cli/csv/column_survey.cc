@@ -1,6 +1,7 @@
 #include "client/cli/csv/column_survey.h"
 
 #include <algorithm>
+#include <array>
 
 #include "schema/text/ascii.h"
 
@@ -11,10 +12,7 @@ void keep_first(std::optional<Witness>& witness, std::uint64_t line, std::string
     if (!witness) witness = Witness{line, std::string(cell)};
 }
 
-// Only with dashes do people write a year of two digits first.
-bool is_customary(DateOrder order, std::string_view cell) {
-    return order != DateOrder::ymd || cell.find('/') == std::string_view::npos || cell.find('/') == 4;
-}
+constexpr auto kYearFirst = static_cast<std::size_t>(DateOrder::ymd);
 
 }  // namespace
 
@@ -22,6 +20,7 @@ void ColumnSurvey::add(std::uint64_t line, std::string_view cell) {
     ++cells_;
     has_codes_ = has_codes_ || has_leading_zero(cell);
     if (json_boolean(cell)) ++booleans_;
+    if (marks_missing_value(cell)) ++missing_;
     const bool is_number = add_number(line, cell);
     if (!is_number) keep_first(first_no_number_, line, cell);
     if (is_number || !add_date(line, cell)) keep_first(first_no_date_, line, cell);
@@ -38,26 +37,34 @@ bool ColumnSurvey::add_number(std::uint64_t line, std::string_view cell) {
 }
 
 bool ColumnSurvey::add_date(std::uint64_t line, std::string_view cell) {
-    std::optional<IsoTime> first;
-    std::bitset<kDateOrders.size()> excluded;
-    for (const DateOrder order : kDateOrders) {
-        const auto time = iso_time_of(cell, order);
-        const bool fits = time && (time == first || is_customary(order, cell));
-        excluded[static_cast<std::size_t>(order)] = !fits;
-        if (fits && first && time != first) keep_first(doubtful_date_, line, cell);
-        if (fits && !first) first = time;
-    }
-    if (!first) return false;
+    const std::array times{iso_time_of(cell, DateOrder::dmy), iso_time_of(cell, DateOrder::mdy),
+                           iso_time_of(cell, DateOrder::ymd)};
+    const auto& [day_first, month_first, year_first] = times;
+    if (!day_first && !month_first && !year_first) return false;
     ++dates_;
-    if ((excluded_orders_ |= excluded).all()) keep_first(stray_date_, line, cell);
+    if (day_first && month_first && day_first != month_first) keep_first(doubtful_date_, line, cell);
+    if (year_first && year_first != day_first) add_year_first(line, cell, *year_first);
+    for (std::size_t order = 0; order < times.size(); ++order)
+        if (!times[order]) excluded_orders_.set(order);
+    if (excluded_orders_.all()) keep_first(stray_date_, line, cell);
     return true;
 }
 
+void ColumnSurvey::add_year_first(std::uint64_t line, std::string_view cell, IsoTime time) {
+    keep_first(doubtful_year_, line, cell);
+    if (last_year_first_) {
+        day_less_year_changes_ += time.date.substr(8) != last_year_first_->date.substr(8) ? 1 : 0;
+        day_less_year_changes_ -= time.date.substr(0, 4) != last_year_first_->date.substr(0, 4) ? 1 : 0;
+    }
+    last_year_first_ = std::move(time);
+}
+
 ColumnKind ColumnSurvey::kind() const {
-    if (cells_ == 0) return ColumnKind::text;
-    if (booleans_ == cells_) return ColumnKind::boolean;
-    if (2 * dates_ >= cells_) return ColumnKind::date;
-    return 2 * numbers_ >= cells_ && !has_codes_ ? ColumnKind::number : ColumnKind::text;
+    const std::uint64_t values = cells_ - missing_;
+    if (values == 0) return ColumnKind::text;
+    if (booleans_ == values) return ColumnKind::boolean;
+    if (2 * dates_ >= values) return ColumnKind::date;
+    return 2 * numbers_ >= values && !has_codes_ ? ColumnKind::number : ColumnKind::text;
 }
 
 std::optional<Witness> ColumnSurvey::misfit() const {
@@ -68,11 +75,30 @@ Result<DateOrder> ColumnSurvey::date_order() const {
     if (stray_date_)
         return error_at(stray_date_->line, quoted_cell(stray_date_->cell) +
                                                " has its day and month in another order than the dates above");
-    if (doubtful_date_ && excluded_orders_.count() + 1 < kDateOrders.size())
+    const bool may_be_day_first = !excluded_orders_[static_cast<std::size_t>(DateOrder::dmy)];
+    const bool may_be_month_first = !excluded_orders_[static_cast<std::size_t>(DateOrder::mdy)];
+    if (!may_be_day_first && !may_be_month_first) return DateOrder::ymd;
+    // A year changes less often than a day.
+    if (doubtful_year_ && !excluded_orders_[kYearFirst] && day_less_year_changes_ > 0)
+        return error_at(doubtful_year_->line, quoted_cell(doubtful_year_->cell) +
+                                                  " may begin with its year; give --date-order ymd, dmy or mdy");
+    if (doubtful_date_ && may_be_day_first && may_be_month_first)
         return error_at(doubtful_date_->line, "no date shows whether " + quoted_cell(doubtful_date_->cell) +
                                                   " begins with the day or the month; give --date-order dmy or mdy");
-    return *std::ranges::find_if(
-        kDateOrders, [this](DateOrder order) { return !excluded_orders_[static_cast<std::size_t>(order)]; });
+    return may_be_day_first ? DateOrder::dmy : DateOrder::mdy;
+}
+
+bool is_number_or_date(std::string_view cell) {
+    return json_number(cell, DecimalMark::point) || json_number(cell, DecimalMark::comma) ||
+           std::ranges::any_of(kDateOrders, [&](DateOrder order) { return iso_time_of(cell, order).has_value(); });
+}
+
+bool marks_missing_value(std::string_view cell) {
+    constexpr std::array<std::string_view, 14> kWords{"na",  "n/a", "nan",   "inf", "-inf", "null", "none",
+                                                      "\\n", "err", "error", "-",   "--",   "---",  "?"};
+    const bool is_spreadsheet_error =
+        cell.starts_with('#') && (cell.ends_with('!') || cell.ends_with('?') || cell == "#N/A");
+    return is_spreadsheet_error || (cell.size() <= 5 && std::ranges::count(kWords, lower_case(cell)) != 0);
 }
 
 std::optional<std::string> json_boolean(std::string_view cell) {

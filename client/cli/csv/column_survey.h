@@ -30,7 +30,8 @@ class ColumnSurvey {
     void add(std::uint64_t line, std::string_view cell);
 
     bool is_empty() const { return cells_ == 0; }
-    // Numbers and dates need half of the cells, so that "n/a" or "ERR" does not turn the others into text.
+    // Numbers and dates need half of the cells that are not missing, so that "offline" does not turn the others into
+    // text.
     ColumnKind kind() const;
     // The first cell that is not of the column's kind.
     std::optional<Witness> misfit() const;
@@ -39,14 +40,18 @@ class ColumnSurvey {
     // The first number that the decimal mark changes, such as 1,234.
     const std::optional<Witness>& doubtful_number() const { return doubtful_number_; }
 
+    // The first date that could also begin with its year, such as 25/03/01.
+    const std::optional<Witness>& doubtful_year() const { return doubtful_year_; }
     // The order in which all the dates can be read. An error if several orders give different dates, or if none fits.
     Result<DateOrder> date_order() const;
 
   private:
     bool add_number(std::uint64_t line, std::string_view cell);
+    void add_year_first(std::uint64_t line, std::string_view cell, IsoTime time);
     bool add_date(std::uint64_t line, std::string_view cell);
 
     std::uint64_t cells_ = 0;
+    std::uint64_t missing_ = 0;
     std::uint64_t numbers_ = 0;
     std::uint64_t dates_ = 0;
     std::uint64_t booleans_ = 0;
@@ -55,11 +60,18 @@ class ColumnSurvey {
     std::bitset<kDateOrders.size()> excluded_orders_;
     std::optional<Witness> doubtful_number_;
     std::optional<Witness> doubtful_date_;  // the first that the order changes
-    std::optional<Witness> stray_date_;     // it has excluded the last order
+    std::optional<Witness> doubtful_year_;
+    std::optional<IsoTime> last_year_first_;  // the last date, as read with its year first
+    std::int64_t day_less_year_changes_ = 0;  // from row to row, in that reading
+    std::optional<Witness> stray_date_;       // it has excluded the last order
     std::optional<Witness> first_no_number_;
     std::optional<Witness> first_no_date_;
 };
 
+// In any spelling.
+bool is_number_or_date(std::string_view cell);
+// "n/a", "NaN", "#DIV/0!" and their like.
+bool marks_missing_value(std::string_view cell);
 // "true" or "false" for these words in any case.
 std::optional<std::string> json_boolean(std::string_view cell);
 

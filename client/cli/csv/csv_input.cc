@@ -22,12 +22,13 @@ Result<TableOptions> table_options(const CsvArguments& arguments) {
     TableOptions options{arguments.key_column, arguments.time_column, arguments.text_columns};
     if (arguments.separator) {
         const std::string separator = *arguments.separator == "tab" ? "\t" : unescaped_delimiter(*arguments.separator);
-        if (separator.size() != 1 || separator.find_first_of("\"\r\n ") == 0)
-            return Status{ErrorCode::bad_request, "--separator is one character but a quote or a space, such as ';'"};
+        if (separator.size() != 1 || separator.find_first_of("\"\r\n") == 0)
+            return Status{ErrorCode::bad_request, "--separator is one character but a quote, such as ';'"};
         options.separator = separator.front();
     }
     if (arguments.header_line == 0) return Status{ErrorCode::bad_request, "--header-line counts from 1"};
     options.header_line = arguments.header_line;
+    options.data_line = arguments.data_line;
     if (arguments.decimal)
         options.decimal_mark = arguments.decimal == "comma" ? DecimalMark::comma : DecimalMark::point;
     if (const auto& order = arguments.date_order)
@@ -116,6 +117,8 @@ void add_input_options(CLI::App& produce_command, CsvArguments& arguments) {
     add("--separator", arguments.separator, "CHARACTER", "Between the cells (default: what the file shows)");
     add("--header-line", arguments.header_line, "N",
         "The line with the columns' names (default: the first after titles)")
+        ->transform(whole_number());
+    add("--data-line", arguments.data_line, "N", "The line of the first record, below rows of units")
         ->transform(whole_number());
     add("--decimal", arguments.decimal, "point|comma", "The decimal mark, if the numbers do not show it")
         ->transform(CLI::IsMember({"point", "comma"}, CLI::ignore_case));

@@ -4,9 +4,9 @@
 #include <array>
 #include <map>
 #include <span>
+#include <utility>
 
-#include "client/cli/csv/spelled_number.h"
-#include "client/cli/csv/spelled_time.h"
+#include "client/cli/csv/column_survey.h"
 #include "schema/text/ascii.h"
 #include "schema/text/line_splitter.h"
 #include "schema/util/utf8.h"
@@ -26,6 +26,29 @@ Status check_is_no_archive(std::string_view bytes) {
         return {ErrorCode::bad_request, "it is a workbook or a ZIP archive; save the sheet as CSV"};
     if (bytes.starts_with("\x1f\x8b")) return {ErrorCode::bad_request, "it is compressed; pipe it through zcat"};
     return {};
+}
+
+std::uint64_t line_at(std::string_view text, std::size_t at) {
+    const char line_end = text.find('\n') == std::string_view::npos ? '\r' : '\n';
+    return static_cast<std::uint64_t>(std::ranges::count(text.substr(0, at), line_end)) + 1;
+}
+
+// Line by line, because an editor may have added lines in the other encoding.
+std::string convert_code_page(std::string_view bytes, Notes& notes) {
+    std::string text;
+    bool has_noted = false;
+    for (std::size_t at = 0; at < bytes.size();) {
+        const std::size_t end = std::min(bytes.find_first_of("\r\n", at), bytes.size() - 1) + 1;
+        const std::string_view line = bytes.substr(at, end - at);
+        const bool is_valid = is_utf8(as_bytes(line));
+        text += is_valid ? std::string(line) : utf8_of_windows_1252(line);
+        if (!is_valid && !std::exchange(has_noted, true))
+            notes.push_back(
+                "line " + std::to_string(line_at(bytes, at)) +
+                " is not UTF-8; such lines are read as Windows-1252, so convert another code page with iconv");
+        at = end;
+    }
+    return text;
 }
 
 // The first rows that are not blank.
@@ -68,11 +91,6 @@ std::optional<char> declared_separator(std::string_view text) {
     line = line.substr(0, line.find_first_of("\r\n"));
     if (line.size() > 2 && line.front() == '"' && line.back() == '"') line = line.substr(1, line.size() - 2);
     return line.size() == 5 && lower_case(line).starts_with("sep=") ? std::optional(line.back()) : std::nullopt;
-}
-
-bool is_number_or_date(const std::string& cell) {
-    return json_number(cell, DecimalMark::point) || json_number(cell, DecimalMark::comma) ||
-           std::ranges::any_of(kDateOrders, [&](DateOrder order) { return iso_time_of(cell, order).has_value(); });
 }
 
 bool has_data(const Row& row) { return std::ranges::any_of(row.cells, is_number_or_date); }
@@ -138,13 +156,11 @@ Result<std::string> text_of_file(std::string bytes, Notes& notes) {
         bytes = std::move(text);
     }
     bytes.erase(bytes.find_last_not_of("\x1a\0"sv) + 1);  // Ctrl-Z, or a logger's unused space
-    if (bytes.find('\0') != std::string::npos)
-        return Status{ErrorCode::bad_request, "it has zero bytes, so it is no text; save it as CSV in UTF-8"};
-    if (is_utf8(as_bytes(bytes))) return bytes;
-    if (bytes.starts_with(kUtf8ByteOrderMark))
-        return Status{ErrorCode::bad_request, "it begins as UTF-8, but is not valid in that encoding"};
-    notes.emplace_back("it is not UTF-8, and is read as Windows-1252; convert another code page with iconv");
-    return utf8_of_windows_1252(bytes);
+    if (const std::size_t zero = bytes.find('\0'); zero != std::string::npos)
+        return error_at(line_at(bytes, zero),
+                        "it has zero bytes, as a power cut or a binary format leaves them; "
+                        "`tr -d '\\0'` removes them from a text");
+    return is_utf8(as_bytes(bytes)) ? std::move(bytes) : convert_code_page(bytes, notes);
 }
 
 Result<Layout> find_layout(std::string_view text, std::optional<char> separator,
@@ -165,6 +181,8 @@ Result<Layout> find_layout(std::string_view text, std::optional<char> separator,
     if (const auto data = std::ranges::find_if(header.cells, is_number_or_date); data != header.cells.end())
         return error_at(header.line, "the header row is missing, since " + quoted_cell(*data) +
                                          " is no name; add one, or name its line with --header-line");
+    if (best.separator == kNoSeparator && header.cells.front().find_first_of(" :") != std::string::npos)
+        notes.push_back("its only column is " + quoted_cell(header.cells.front()) + "; for more, give --separator");
     if (&header != &best.rows.front())
         notes.push_back("the header is line " + std::to_string(header.line) + ", and the lines above it are skipped");
     return Layout{best.separator, header.line};

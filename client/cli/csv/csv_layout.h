@@ -7,9 +7,6 @@
 
 namespace sedge::cli::csv {
 
-// What the reader has assumed, for the user to check.
-using Notes = std::vector<std::string>;
-
 // The file as UTF-8. It may be UTF-8, UTF-16, UTF-32 or Windows-1252; a workbook or an archive is an error.
 Result<std::string> text_of_file(std::string bytes, Notes& notes);
 

@@ -46,7 +46,7 @@ Status RowReader::read_cell(std::string& cell) {
     }
     const std::uint64_t first_line = line_;
     if (Status status = read_quoted(cell); !status.ok()) return status;
-    skip_spaces();
+    if (separator_ != ' ') skip_spaces();
     if (rest_.empty() || std::ranges::count(stops, rest_.front()) != 0) return {};
     return error_at(first_line, "text follows the closing quote of " + quoted_cell(cell) +
                                     "; a quote inside a quoted cell is written twice, as \"\"");

@@ -12,6 +12,9 @@ namespace sedge::cli::csv {
 
 inline constexpr std::size_t kMaxColumns = 16'384;  // as in spreadsheets
 
+// What the reader has assumed, for the user to check.
+using Notes = std::vector<std::string>;
+
 struct Row {
     std::uint64_t line = 0;  // on which it begins, from 1
     std::vector<std::string> cells;

@@ -1,9 +1,11 @@
 #include "client/cli/csv/csv_table.h"
 
 #include <algorithm>
+#include <array>
 #include <set>
 
 #include "schema/text/ascii.h"
+#include "schema/text/iso_time.h"
 
 namespace sedge::cli::csv {
 namespace {
@@ -15,41 +17,17 @@ Status in_column(const std::string& name, Status failure) {
     return failure;
 }
 
-std::optional<DecimalMark> only_mark(SeenMarks marks) {
-    if (marks.point == marks.comma) return std::nullopt;
-    return marks.point ? DecimalMark::point : DecimalMark::comma;
+bool is_total(const Row& row) {
+    constexpr std::array<std::string_view, 7> kWords{"total", "totals", "sum", "summe", "gesamt", "average", "mean"};
+    const auto first = std::ranges::find_if(row.cells, [](const std::string& cell) { return !cell.empty(); });
+    return first != row.cells.end() && std::ranges::count(kWords, lower_case(first->substr(0, first->find(':')))) != 0;
 }
 
-// For 1,234 the column's other numbers decide. Otherwise the file's do, and the custom of its separator, if they agree.
-Result<DecimalMark> choose_mark(const ColumnSurvey& column, SeenMarks of_file, char separator) {
-    if (const auto own = only_mark(column.marks())) return *own;
-    const auto& doubtful = column.doubtful_number();
-    if (!doubtful) return DecimalMark::point;
-    const bool has_comma = doubtful->cell.find(',') != std::string::npos;
-    if (has_comma && separator == ';') of_file.comma = true;
-    if (!has_comma && separator != ';') of_file.point = true;
-    if (const auto common = only_mark(of_file)) return *common;
-    return error_at(doubtful->line, "no number shows whether " + quoted_cell(doubtful->cell) +
-                                        " has decimals or thousands; give --decimal point or --decimal comma");
-}
-
-// A cell that can be read in only one way is read so, whatever the column's mark.
-std::optional<std::string> number_in_column(std::string_view cell, DecimalMark mark) {
-    if (auto number = json_number(cell, mark)) return number;
-    return json_number(cell, mark == DecimalMark::point ? DecimalMark::comma : DecimalMark::point);
-}
-
-JsonNode node_of_cell(const std::string& cell, ColumnKind kind, DecimalMark mark, DateOrder order) {
-    using Kind = JsonNode::Kind;
-    const std::string_view bare = without_spaces(cell);
-    if (bare.empty()) return {Kind::null, {}, "null", {}};
-    if (auto number = kind == ColumnKind::number ? number_in_column(bare, mark) : std::nullopt)
-        return {Kind::number, {}, std::move(*number), {}};
-    if (auto word = kind == ColumnKind::boolean ? json_boolean(bare) : std::nullopt)
-        return {Kind::boolean, {}, std::move(*word), {}};
-    if (const auto time = kind == ColumnKind::date ? iso_time_of(bare, order) : std::nullopt)
-        return {Kind::string, {}, time->text(), {}};
-    return {Kind::string, {}, cell, {}};
+// "Date Time, GMT+01:00"
+bool names_offset(const std::string& name) {
+    const std::string lower = lower_case(name);
+    return std::ranges::any_of(std::array{"gmt+", "gmt-", "utc+", "utc-"},
+                               [&](const char* each) { return lower.find(each) != std::string::npos; });
 }
 
 }  // namespace
@@ -64,21 +42,25 @@ Result<Table> Table::open(std::string bytes, const TableOptions& options, Notes&
     if (!layout.ok()) return layout.status();
     if (layout->header_line == 0) return Status{ErrorCode::bad_request, "it has no header row"};
     Table table(std::move(*text), *layout);
-    if (Status status = table.read_header(); !status.ok()) return status;
+    if (Status status = table.read_header(options.data_line); !status.ok()) return status;
     const auto surveys = table.survey_rows();
     if (!surveys.ok()) return surveys.status();
     Status status = table.name_columns(*surveys, notes);
-    if (status.ok()) status = table.choose_spellings(*surveys, options, notes);
+    if (status.ok()) status = table.find_named_columns(options);
+    if (status.ok() && !options.data_line) status = table.check_rows_are_records(notes);
+    if (status.ok()) status = table.choose_readings(*surveys, options, notes);
     if (status.ok()) status = table.check_times(options, notes);
     if (!status.ok()) return status;
     return table;
 }
 
-Status Table::read_header() {
+Status Table::read_header(std::optional<std::uint64_t> data_line) {
     reader_.skip_to_line(layout_.header_line);
     const Result<bool> has_row = reader_.next(header_);
     if (!has_row.ok()) return has_row.status();
     header_.cells.resize(header_.extent());
+    if (data_line && *data_line <= header_.line) return error_at(header_.line, "--data-line must be below this header");
+    reader_.skip_to_line(data_line.value_or(0));
     return {};
 }
 
@@ -94,10 +76,12 @@ Result<bool> Table::next_row(RowReader& reader, Row& row) const {
             return error_at(row.line, "the row has " + std::to_string(cells) + (cells == 1 ? " cell" : " cells") +
                                           ", but the header on line " + std::to_string(header_.line) + " has " +
                                           std::to_string(width) +
-                                          "; correct the row, or give --separator or --header-line");
+                                          "; correct one of them, or give --separator or --header-line");
         }
         row.cells.resize(width);
-        if (row.cells != header_.cells) return true;
+        if (row.cells == header_.cells) continue;
+        if (!std::ranges::is_permutation(row.cells, header_.cells)) return true;
+        return error_at(row.line, "the header is repeated in another order; send the parts as separate files");
     }
 }
 
@@ -125,7 +109,7 @@ Status Table::name_columns(const std::vector<ColumnSurvey>& surveys, Notes& note
         }
         if (!name.empty() && !names.insert(name).second)
             return error_at(header_.line, "two columns are named " + quoted_cell(name) + "; rename one");
-        columns_.push_back({std::move(name), surveys[i].kind()});
+        columns_.push_back({std::move(name), {surveys[i].kind()}});
     }
     return {};
 }
@@ -142,7 +126,7 @@ Result<std::size_t> Table::column_named(const std::string& name) const {
     return error_at(header_.line, "the header has no column " + quoted_cell(name) + ", but " + listed);
 }
 
-Status Table::choose_spellings(const std::vector<ColumnSurvey>& surveys, const TableOptions& options, Notes& notes) {
+Status Table::find_named_columns(const TableOptions& options) {
     for (const auto& [name, index] :
          {std::pair{&options.key_column, &key_column_}, {&options.time_column, &time_column_}}) {
         if (!*name) continue;
@@ -153,30 +137,57 @@ Status Table::choose_spellings(const std::vector<ColumnSurvey>& surveys, const T
     for (const std::string& name : options.text_columns) {
         const auto found = column_named(name);
         if (!found.ok()) return found.status();
-        columns_[*found].kind = ColumnKind::text;
+        columns_[*found].reading.kind = ColumnKind::text;
     }
-    SeenMarks marks;
+    if (time_column_ && columns_[*time_column_].reading.kind != ColumnKind::number)
+        columns_[*time_column_].reading.kind = ColumnKind::date;
+    return {};
+}
+
+// Words stand where the other rows have numbers or dates, and nothing suggests a record whose readings are missing.
+bool Table::looks_like_heading(const Row& row) const {
+    std::set<std::string_view> words;
+    bool has_own_text = false;
     for (std::size_t i = 0; i < columns_.size(); ++i) {
-        if (columns_[i].kind != ColumnKind::number) continue;
-        marks = {marks.point || surveys[i].marks().point, marks.comma || surveys[i].marks().comma};
+        const std::string_view cell = without_spaces(row.cells[i]);
+        const ColumnKind kind = columns_[i].reading.kind;
+        if (cell.empty() || marks_missing_value(cell)) continue;
+        if (is_number_or_date(cell)) return false;
+        if (kind == ColumnKind::number || kind == ColumnKind::date)
+            words.insert(cell);
+        else
+            has_own_text = true;
+    }
+    return columns_.size() > 1 && words.size() > (has_own_text ? 1U : 0U);
+}
+
+Status Table::check_rows_are_records(Notes& notes) const {
+    RowReader reader = reader_;
+    for (Row row; *next_row(reader, row);) {
+        if (looks_like_heading(row))
+            return error_at(row.line,
+                            "the row has words where the others have numbers or dates; if it is the header, "
+                            "give --header-line, and otherwise --data-line with the first record's line");
+        if (row.line == last_line_ && is_total(row))
+            notes.push_back("line " + std::to_string(row.line) + " looks like a total, and is a record all the same");
+    }
+    return {};
+}
+
+Status Table::choose_readings(const std::vector<ColumnSurvey>& surveys, const TableOptions& options, Notes& notes) {
+    SpellingHints hints{options.decimal_mark, options.date_order, {}, layout_.separator};
+    for (std::size_t i = 0; i < columns_.size(); ++i) {
+        if (columns_[i].reading.kind != ColumnKind::number) continue;
+        hints.marks_of_file.point = hints.marks_of_file.point || surveys[i].marks().point;
+        hints.marks_of_file.comma = hints.marks_of_file.comma || surveys[i].marks().comma;
     }
     for (std::size_t i = 0; i < columns_.size(); ++i) {
         Column& column = columns_[i];
-        if (column.kind == ColumnKind::number) {
-            const auto mark =
-                options.decimal_mark ? *options.decimal_mark : choose_mark(surveys[i], marks, layout_.separator);
-            if (!mark.ok()) return in_column(column.name, mark.status());
-            column.mark = *mark;
-        }
-        if (column.kind == ColumnKind::date || i == time_column_) {
-            const auto order = options.date_order ? *options.date_order : surveys[i].date_order();
-            if (!order.ok()) return in_column(column.name, order.status());
-            column.order = *order;
-        }
-        if (const auto misfit = surveys[i].misfit(); misfit && column.kind != ColumnKind::text && i != time_column_)
-            notes.push_back("column " + quoted_cell(column.name) + " has " +
-                            (column.kind == ColumnKind::number ? "numbers" : "dates") + ", but " +
-                            quoted_cell(misfit->cell) + " on line " + std::to_string(misfit->line) + " stays text");
+        Notes own;
+        const auto reading = choose_reading(column.reading.kind, surveys[i], hints, own);
+        if (!reading.ok()) return in_column(column.name, reading.status());
+        column.reading = *reading;
+        for (const std::string& note : own) notes.push_back("column " + quoted_cell(column.name) + ", " + note);
     }
     return {};
 }
@@ -184,13 +195,19 @@ Status Table::choose_spellings(const std::vector<ColumnSurvey>& surveys, const T
 Status Table::check_times(const TableOptions& options, Notes& notes) {
     if (!time_column_) return {};
     const Column& column = columns_[*time_column_];
-    RowClock clock = clock_.emplace(options.zone, column.order, column.mark);
+    RowClock clock = clock_.emplace(options.zone, column.reading.order, column.reading.mark);
     RowReader reader = reader_;
     for (Row row; *next_row(reader, row);) {
-        const auto time = clock.read(without_spaces(row.cells[*time_column_]));
+        const std::string_view cell = without_spaces(row.cells[*time_column_]);
+        const auto time = clock.read(cell);
         if (!time.ok()) return in_column(column.name, error_at(row.line, time.status().message));
+        if (row.line == last_line_ && time->iso_text.empty())
+            notes.push_back("its last time, " + quoted_cell(cell) + ", is read as " + format_iso_time(time->unix_ms));
     }
-    if (clock.has_assumed_utc()) notes.emplace_back("its times have no zone, and are read as UTC; see --time-zone");
+    if (!clock.has_assumed_utc()) return {};
+    if (names_offset(column.name))
+        return error_at(header_.line, "the name " + quoted_cell(column.name) + " has a zone; give it with --time-zone");
+    notes.emplace_back("its times have no zone, and are read as UTC; see --time-zone");
     return {};
 }
 
@@ -202,7 +219,7 @@ std::optional<Table::Entry> Table::next() {
     for (std::size_t i = 0; i < columns_.size(); ++i) {
         const Column& column = columns_[i];
         if (column.name.empty()) continue;
-        JsonNode node = node_of_cell(row.cells[i], column.kind, column.mark, column.order);
+        JsonNode node = column.reading.node_of(row.cells[i]);
         const std::string_view cell = without_spaces(row.cells[i]);
         if (i == key_column_ && !cell.empty()) entry.record.key = cell;
         if (i == time_column_) {

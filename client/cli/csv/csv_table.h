@@ -3,7 +3,7 @@
 
 #include <memory>
 
-#include "client/cli/csv/column_survey.h"
+#include "client/cli/csv/column_reading.h"
 #include "client/cli/csv/csv_layout.h"
 #include "client/cli/csv/row_clock.h"
 #include "schema/text/json_record.h"
@@ -17,6 +17,7 @@ struct TableOptions {
     std::vector<std::string> text_columns{};
     std::optional<char> separator{};
     std::optional<std::uint64_t> header_line{};
+    std::optional<std::uint64_t> data_line{};
     std::optional<DecimalMark> decimal_mark{};
     std::optional<DateOrder> date_order{};
     ZoneRule zone{};  // of times that name none
@@ -38,18 +39,19 @@ class Table {
   private:
     struct Column {
         std::string name;  // empty: the column has no cells, and is left out
-        ColumnKind kind = ColumnKind::text;
-        DecimalMark mark = DecimalMark::point;
-        DateOrder order = DateOrder::dmy;
+        ColumnReading reading;
     };
 
     Table(std::string text, const Layout& layout);
-    Status read_header();
+    Status read_header(std::optional<std::uint64_t> data_line);
     Result<bool> next_row(RowReader& reader, Row& row) const;
     Result<std::vector<ColumnSurvey>> survey_rows();
     Status name_columns(const std::vector<ColumnSurvey>& surveys, Notes& notes);
     Result<std::size_t> column_named(const std::string& name) const;
-    Status choose_spellings(const std::vector<ColumnSurvey>& surveys, const TableOptions& options, Notes& notes);
+    Status find_named_columns(const TableOptions& options);
+    bool looks_like_heading(const Row& row) const;
+    Status check_rows_are_records(Notes& notes) const;
+    Status choose_readings(const std::vector<ColumnSurvey>& surveys, const TableOptions& options, Notes& notes);
     Status check_times(const TableOptions& options, Notes& notes);
 
     std::unique_ptr<const std::string> text_;  // stays in its place when the table moves

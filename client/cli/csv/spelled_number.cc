@@ -14,8 +14,8 @@ constexpr std::size_t kShortestPhoneNumber = 7;
 // The digits before the decimal mark, without their separators.
 std::optional<std::string> take_whole_part(CellScanner& scanner, DecimalMark mark) {
     std::string digits(scanner.digits());
-    if (digits.size() > 1 && digits.front() == '0') return std::nullopt;
-    if (digits.empty() || digits.size() > kGroupDigits || digits == "0") return digits;
+    if (digits.starts_with('0')) return digits.substr(std::min(digits.find_first_not_of('0'), digits.size() - 1));
+    if (digits.empty() || digits.size() > kGroupDigits) return digits;
     const std::array<std::string_view, 6> separators{
         mark == DecimalMark::point ? "," : ".", " ", "\u00a0", "\u202f", "'", "\u2019"};
     const auto separator =
@@ -32,9 +32,22 @@ bool looks_like_ip_address(std::string_view cell) {
     return std::ranges::count(cell, '.') == 3 && cell.find(',') == std::string_view::npos;
 }
 
+// Accounts write -3.25 as (3.25) or 3.25-. Without decimals that may be a footnote or a range.
+std::optional<std::string> accounting_negative(std::string_view cell, DecimalMark mark) {
+    const bool has_brackets = cell.starts_with('(') && cell.ends_with(')');
+    if (!has_brackets && !cell.ends_with('-')) return std::nullopt;
+    cell = cell.substr(has_brackets ? 1 : 0, cell.size() - (has_brackets ? 2 : 1));
+    if (cell.find_first_of("()+-") != std::string_view::npos) return std::nullopt;
+    const auto amount = json_number(cell, mark);
+    if (!amount || amount->starts_with('-') || amount->find('.') == std::string::npos) return std::nullopt;
+    return "-" + *amount;
+}
+
 }  // namespace
 
 std::optional<std::string> json_number(std::string_view cell, DecimalMark mark) {
+    if (has_leading_zero(cell)) return std::nullopt;
+    if (auto negative = accounting_negative(cell, mark)) return negative;
     CellScanner scanner(cell);
     const bool has_plus = scanner.take("+");
     const bool is_negative = !has_plus && (scanner.take("-") || scanner.take("\u2212"));
@@ -46,7 +59,7 @@ std::optional<std::string> json_number(std::string_view cell, DecimalMark mark) 
         const std::string_view fraction = scanner.digits();
         if (fraction.empty()) return std::nullopt;
         number.append(".").append(fraction);
-    } else if (whole->empty()) {
+    } else if (whole->empty() || (cell.starts_with('0') && *whole != "0")) {
         return std::nullopt;
     }
     if (scanner.take("e") || scanner.take("E")) {

@@ -72,7 +72,8 @@ std::optional<DateDigits> take_date_of_numbers(CellScanner& scanner, DateOrder o
     if (first.size() == 4) return DateDigits{first, std::string(second), third};
     if (separator == ".") {
         const bool may_be_version = third.size() == 2 && (first.size() != 2 || second.size() != 2);
-        return may_be_version ? std::nullopt : std::optional(DateDigits{third, std::string(second), first});
+        if (may_be_version) return std::nullopt;
+        if (order == DateOrder::mdy || third.size() == 4) order = DateOrder::dmy;
     }
     switch (order) {
         case DateOrder::dmy: return DateDigits{third, std::string(second), first};

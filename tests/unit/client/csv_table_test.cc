@@ -20,9 +20,9 @@ Values values_of_file(std::string bytes, const TableOptions& options = {}) {
     return values;
 }
 
-std::string notes_on_file(std::string bytes, const TableOptions& options = {}) {
+std::string notes_on_file(const std::string& bytes, const TableOptions& options = {}) {
     Notes notes;
-    REQUIRE(Table::open(std::move(bytes), options, notes).ok());
+    REQUIRE(Table::open(bytes, options, notes).ok());
     return notes.empty() ? "" : notes.front();
 }
 
@@ -71,6 +71,9 @@ TEST_CASE("a cell keeps what it says", "[csv_table]") {
     CHECK(first_of("TRUE;") == R"({"a":true,"b":null})");
     CHECK(first_of("\u2212,50;1,5E-03") == R"({"a":-0.50,"b":1.5e-03})");
     CHECK(first_of("\" x;\"\"\r\ny\";5\" pipe") == R"({"a":" x;\"\ny","b":"5\" pipe"})");
+    CHECK(first_of("007,5;-03.2") == R"({"a":7.5,"b":-3.2})");
+    CHECK(first_of("(3,25);1.200,50-") == R"({"a":-3.25,"b":-1200.50})");
+    CHECK(first_of("4,5;M\xc3\xbcller\nNaN;J\xf6rg\nNaN;x") == R"({"a":4.5,"b":"Müller"})");
     CHECK(first_of("1,5;1\nERR;2") == R"({"a":1.5,"b":1})");
     CHECK(values_of_file("a,b\n1.10,x\n", {.text_columns = {"A"}}) == Values{R"({"a":"1.10","b":"x"})"});
 }
@@ -91,6 +94,11 @@ TEST_CASE("a file that cannot be read without a guess names the line and the rem
         {"a,b\n59.913,\"1,5\"\n", "--decimal"},
         {"a,b\n1/2/2025,x\n", "--date-order"},
         {"a,b\n13/2/2025,x\n2/13/2025,x\n", "line 3: '2/13/2025' has its day and month in another order"},
+        {"a,b\n25/03/01,x\n25/03/02,x\n", "may begin with its year"},
+        {"Logger,TR-72\nSerial,1234\nTime,Temp\n2025-03-01,21.5\n2025-03-02,21.6\n", "line 3: the row has words"},
+        {"id,temp\n,°C\na,21.5\n", "--data-line"},
+        {"id,temp\na,21\ntemp,id\n23,b\n", "line 3: the header is repeated in another order"},
+        {std::string("a,b\n1,\0\n", 8), "line 2: it has zero bytes"},
         {"PK\3\4", "workbook"},
         {"\n\n", "no header row"},
     }));
@@ -102,6 +110,9 @@ TEST_CASE("options settle what a file does not show", "[csv_table]") {
     const TableOptions options{.header_line = 2, .decimal_mark = DecimalMark::comma, .date_order = DateOrder::mdy};
     CHECK(values_of_file("x,y\n2024,2025\n\"1,234\",1/2/2025\n", options) ==
           Values{R"({"2024":1.234,"2025":"2025-01-02"})"});
+    CHECK(values_of_file("a  \"b\" c\nV s m\n1  2 3\n", {.separator = ' ', .data_line = 3}) ==
+          Values{R"({"a":1,"b":2,"c":3})"});
+    CHECK(values_of_file("d\n25.03.01\n", {.date_order = DateOrder::ymd}) == Values{R"({"d":"2025-03-01"})"});
     CHECK(values_of_file("a:b\n1,5:2\n", {.separator = ':'}) == Values{R"({"a":1.5,"b":2})"});
 }
 
@@ -109,7 +120,12 @@ TEST_CASE("every assumption is noted", "[csv_table]") {
     CHECK(notes_on_file("a,b\n1,2\n").empty());
     CHECK_THAT(notes_on_file("Title\na,b\n1,2\n"), Catch::Contains("the header is line 2"));
     CHECK_THAT(notes_on_file("a,b\n\x80,2\n"), Catch::Contains("Windows-1252"));
-    CHECK_THAT(notes_on_file("a,b\n1,2\n5 %,2\n"), Catch::Contains("'5 %' on line 3 stays text"));
+    CHECK_THAT(notes_on_file("a,b\n1,2\n5 %,2\n"), Catch::Contains("column 'a', line 3: '5 %' is no number"));
+    CHECK_THAT(notes_on_file("a;b\n1,5;1.234\n"), Catch::Contains("'1.234' is read as 1234"));
+    CHECK_THAT(notes_on_file("a\n14/03/25\n15/03/25\n"), Catch::Contains("is read as 2025-03-14"));
+    CHECK_THAT(notes_on_file("a b\n1 2\n"), Catch::Contains("--separator"));
+    CHECK_THAT(notes_on_file("a,b\nx,1\nTotal,1\n"), Catch::Contains("line 3 looks like a total"));
+    CHECK_THAT(notes_on_file("t\n2503011300\n", {.time_column = "t"}), Catch::Contains("is read as 2049"));
     CHECK_THAT(notes_on_file(",b\n1,2\n"), Catch::Contains("column_1"));
     CHECK_THAT(notes_on_file("t\n2025-03-01 12:00\n", {.time_column = "t"}), Catch::Contains("read as UTC"));
 }
@@ -135,6 +151,11 @@ TEST_CASE("a cell that is no time is refused", "[csv_table]") {
     }));
     INFO(cell);
     CHECK_THAT(values_of_file("t,v\n" + cell + ",1\n", {.time_column = "t"}).at(0), Catch::Contains(cause));
+}
+
+TEST_CASE("a zone in the time column's name is not ignored", "[csv_table]") {
+    CHECK_THAT(values_of_file("t GMT+1,v\n2025-03-01 13:00,1\n", {.time_column = "t GMT+1"}).at(0),
+               Catch::Contains("--time-zone"));
 }
 
 TEST_CASE("local times keep their order through the hour that repeats", "[csv_table]") {

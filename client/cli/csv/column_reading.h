@@ -1,0 +1,30 @@
+// How the cells of one column become JSON, and the choice of that from its survey. Pure.
+#pragma once
+
+#include "client/cli/csv/column_survey.h"
+#include "schema/text/json_tree.h"
+
+namespace sedge::cli::csv {
+
+struct ColumnReading {
+    ColumnKind kind = ColumnKind::text;
+    DecimalMark mark = DecimalMark::point;
+    DateOrder order = DateOrder::dmy;
+
+    // A cell that is not of the column's kind stays text.
+    JsonNode node_of(const std::string& cell) const;
+};
+
+// What the user and the other columns say about spellings.
+struct SpellingHints {
+    std::optional<DecimalMark> given_mark;
+    std::optional<DateOrder> given_order;
+    SeenMarks marks_of_file;
+    char separator = ',';
+};
+
+// Its notes and its error do not name the column.
+Result<ColumnReading> choose_reading(ColumnKind kind, const ColumnSurvey& survey, const SpellingHints& hints,
+                                     Notes& notes);
+
+}  // namespace sedge::cli::csv
