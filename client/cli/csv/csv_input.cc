@@ -14,6 +14,7 @@
 #include "client/cli/input/record_parser.h"
 #include "client/cli/output/complaint.h"
 #include "schema/text/escapes.h"
+#include "schema/util/utf8.h"
 
 namespace sedge::cli::csv {
 namespace {
@@ -22,8 +23,8 @@ Result<TableOptions> table_options(const CsvArguments& arguments) {
     TableOptions options{arguments.key_column, arguments.time_column, arguments.text_columns};
     if (arguments.separator) {
         const std::string separator = *arguments.separator == "tab" ? "\t" : unescaped_delimiter(*arguments.separator);
-        if (separator.size() != 1 || separator.find_first_of("\"\r\n") == 0)
-            return Status{ErrorCode::bad_request, "--separator is one character but a quote, such as ';'"};
+        if (separator.size() != 1 || !is_utf8(as_bytes(separator)) || separator.find_first_of("\"\r\n") == 0)
+            return Status{ErrorCode::bad_request, "--separator is one ASCII character but a quote, such as ';'"};
         options.separator = separator.front();
     }
     if (arguments.header_line == 0) return Status{ErrorCode::bad_request, "--header-line counts from 1"};
@@ -105,24 +106,25 @@ class TableInput final : public ProduceInput {
 
 void add_input_options(CLI::App& produce_command, CsvArguments& arguments) {
     const auto add = [&](const char* flag, auto& value, const char* type, const char* help) {
-        return produce_command.add_option(flag, value, help)->type_name(type)->group("With --input csv");
+        return produce_command.add_option(flag, value, std::string("With --input csv: ") + help)->type_name(type);
     };
-    add("--key-column", arguments.key_column, "NAME", "This column is each record's key")->excludes("--key");
-    add("--time-column", arguments.time_column, "NAME", "This column is each record's timestamp");
+    add("--key-column", arguments.key_column, "NAME", "this column is each record's key")->excludes("--key");
+    add("--time-column", arguments.time_column, "NAME", "this column is each record's timestamp");
     add("--time-zone", arguments.time_zone, "ZONE",
-        "Of times without a zone: Europe/Oslo, +01:00 or local (default: UTC)")
+        "the zone of times that name none: Europe/Oslo, +01:00 or local (default: UTC)")
         ->needs("--time-column");
-    add("--text-column", arguments.text_columns, "NAME", "Keep this column as text; may be repeated")
+    add("--text-column", arguments.text_columns, "NAME", "keep this column as text; may be repeated")
         ->allow_extra_args(false);
-    add("--separator", arguments.separator, "CHARACTER", "Between the cells (default: what the file shows)");
+    add("--separator", arguments.separator, "CHARACTER", "what divides the cells (default: what the file shows)");
     add("--header-line", arguments.header_line, "N",
-        "The line with the columns' names (default: the first after titles)")
+        "the line with the columns' names (default: the first after titles)")
         ->transform(whole_number());
-    add("--data-line", arguments.data_line, "N", "The line of the first record, below rows of units")
+    add("--data-line", arguments.data_line, "N", "the line of the first record, below rows of units")
         ->transform(whole_number());
-    add("--decimal", arguments.decimal, "point|comma", "The decimal mark, if the numbers do not show it")
+    add("--decimal", arguments.decimal, "point|comma", "the decimal mark, if the numbers do not show it")
         ->transform(CLI::IsMember({"point", "comma"}, CLI::ignore_case));
-    add("--date-order", arguments.date_order, "dmy|mdy|ymd", "Of day, month and year, if the dates do not show it")
+    add("--date-order", arguments.date_order, "dmy|mdy|ymd",
+        "the order of day, month and year, if the dates do not show it")
         ->transform(CLI::IsMember({"dmy", "mdy", "ymd"}, CLI::ignore_case));
 }
 

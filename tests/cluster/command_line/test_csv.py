@@ -73,6 +73,7 @@ def test_mistakes_are_named(sedge):
         (("produce", "t", "--input", "csv", "--key-column", "c"), b"no column 'c', but 'a', 'b'"),
         (("produce", "t", "--input", "csv", "--time-column", "a", "--time-zone", "Oslo"), b"knows no zone 'Oslo'"),
         (("produce", "t", "--input", "csv", "-D", ";"), b"--separator"),
+        (("produce", "t", "--input", "csv", "--separator", r"\xc3"), b"one ASCII character"),
         (("consume", "t", "-e", "--fields", "a"), b"needs --output csv"),
         (("consume", "t", "-e", "--output", "csv", "-f", "%k"), b"--fields chooses"),
         (("--json", "consume", "t", "-e", "--output", "csv"), b"exclude each other"),
