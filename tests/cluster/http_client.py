@@ -122,7 +122,7 @@ class Certificates:
         folder.mkdir(exist_ok=True)
         self.ca = str(folder / "ca.pem")
         signer = ["-subj", f"/CN={folder.name}", "-CA", root.ca, "-CAkey", str(root.folder / "ca.key")] if root else []
-        self._make("ca", *signer)
+        self._make("ca", "-addext", "keyUsage=critical,keyCertSign,cRLSign", *signer)  # Python 3.13 requires it
 
     def _make(self, name: str, *options: str) -> None:
         command = "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -noenc -days 90".split()
@@ -130,7 +130,7 @@ class Certificates:
         subprocess.run(command, cwd=self.folder, check=True, capture_output=True)
 
     def renew(self, name: str, days: int = 90) -> None:
-        """Signs the certificate again, with the same key. With -1 days it has expired."""
+        """Signs the certificate again, with the same key. With 0 days it expires at once."""
         for command in (
             f"req -new -key {name}.key -subj /CN={name} -addext subjectAltName=IP:127.0.0.1 -out request",
             f"x509 -req -in request -copy_extensions copy -CA ca.pem -CAkey ca.key -days {days} -out renewed",

@@ -75,7 +75,9 @@ class Device:
         """The session is persistent if it has an expiry, of which MQTT 3.1.1 sends nothing."""
         clean = {"clean_session": not expiry_s} if version == V311 else {}
         transport = "websockets" if websocket else "tcp"
-        self.paho = paho.Client(client_id, protocol=version, transport=transport, reconnect_on_failure=False, **clean)
+        self.paho = paho.Client(
+            client_id=client_id, protocol=version, transport=transport, reconnect_on_failure=False, **clean
+        )
         if tls:
             self.paho.tls_set_context(tls)
         self.version, self.expiry_s = version, expiry_s

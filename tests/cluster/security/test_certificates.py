@@ -47,7 +47,7 @@ def test_expiry_is_announced_and_reported_and_a_renewal_needs_no_signal(secured,
     wait_until(lambda: kinds(secured) == {"certificate_expiring"}, "the notice")
     assert Sedge(secured).health()["healthy"]
 
-    certificates.renew("server", days=-1)
+    certificates.renew("server", days=0)
     wait_until(lambda: kinds(secured) == {"certificate_expired"} and secured.metric(EXPIRY) < 0, "the problem")
     assert not Sedge(secured).health()["healthy"]
     assert status_with(secured, certificates.client("ann")) == "refused"
@@ -69,8 +69,8 @@ def test_bad_new_files_are_a_problem_while_the_old_ones_serve(secured, certifica
 
 def test_the_log_names_why_a_client_certificate_is_refused(secured, certificates):
     certificates.pair("ann")
-    certificates.renew("ann", days=-1)
-    assert status_with(secured, certificates.client("ann")) == "refused"
+    certificates.renew("ann", days=0)
+    wait_until(lambda: status_with(secured, certificates.client("ann")) == "refused", "the certificate has expired")
     wait_until(lambda: "certificate has expired" in secured.log(), "the cause")
 
 
