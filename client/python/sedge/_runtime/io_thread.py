@@ -19,7 +19,14 @@ from .event_loop import new_event_loop
 from .logs import echo_thread_ids, log_relay
 from .pacing import Signal, spawn
 from .promise import Job, Promise
-from .threads import io_thread_ids, is_io_thread, note_application_thread, start_native_thread, thread_id
+from .threads import (
+    io_thread_ids,
+    is_io_thread,
+    note_application_thread,
+    note_thread_ending,
+    start_native_thread,
+    thread_id,
+)
 
 T = TypeVar("T")
 
@@ -125,6 +132,7 @@ class IoThread:
             _running.discard(self)
             io_thread_ids.discard(self.id)
             echo_thread_ids.discard(self.id)
+            note_thread_ending()
             self.ended.fulfil(None)
 
     async def _serve(self) -> None:

@@ -16,6 +16,7 @@ from .logs import log, log_relay
 from .promise import Promise
 from .relay import callback_relay
 from .termination import run_before_termination
+from .threads import wait_for_ending_threads
 from .waiting import block_on
 
 _GRACE_S = 10.0  # for clients that were not closed
@@ -67,6 +68,7 @@ class _InterpreterExit:
     def __del__(self) -> None:
         if self._grace is not None:
             _close(running_threads(), self._grace)
+            wait_for_ending_threads(_LAST_STEP_S)
 
 
 atexit.register(_InterpreterExit())

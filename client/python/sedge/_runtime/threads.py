@@ -12,12 +12,15 @@ import importlib
 import os
 import sys
 import threading
+import time
+from collections import deque
 from collections.abc import Callable
 from types import ModuleType
 from typing import Any, NamedTuple
 
 io_thread_ids: set[int] = set()
 _hub: Any = None
+_ending_native_ids: deque[int] = deque(maxlen=64)
 
 
 def is_patched(module: str) -> bool:
@@ -50,6 +53,20 @@ def start_native_thread(name: str, run: Callable[[], None]) -> None:
         unpatched(_thread, "start_new_thread")(run, ())
     else:
         threading.Thread(target=run, name=name, daemon=True).start()
+
+
+def note_thread_ending() -> None:
+    if uses_gevent():
+        _ending_native_ids.append(threading.get_native_id())
+
+
+def wait_for_ending_threads(seconds: float) -> None:
+    """greenlet cleans up after a thread's last Python code, and prints a warning if the interpreter is exiting then."""
+    deadline = time.monotonic() + seconds
+    while _ending_native_ids:
+        task = f"/proc/self/task/{_ending_native_ids.pop()}"
+        while os.path.exists(task) and time.monotonic() < deadline:
+            unpatched(time, "sleep")(0.001)
 
 
 def note_application_thread() -> None:
