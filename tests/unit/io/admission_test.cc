@@ -2,6 +2,7 @@
 #include <catch2/catch.hpp>
 #include <map>
 #include <set>
+#include <utility>
 
 #include "node/io/quota/user_quotas.h"
 #include "node/io/zmq/dialing_socket.h"
@@ -119,8 +120,12 @@ TEST_CASE_METHOD(AdmissionWorld, "without the ZAP handler no message goes out", 
     listen(zmq::socket_type::push);
     zmq::socket_t receiver = client(zmq::socket_type::pull, alice);
     // libzmq queues it for the connection before the handshake, and sends it right behind READY.
-    REQUIRE(
-        until([&] { return gated->socket().send(zmq::str_buffer("secret"), zmq::send_flags::dontwait).has_value(); }));
+    std::uint64_t missed = 0;  // connections that the gate has closed before this thread could send
+    REQUIRE(until([&] {
+        const std::uint64_t refused = gated->statistics().refused.at(static_cast<std::size_t>(Refusal::unchecked));
+        if (std::exchange(missed, refused) != refused) receiver = client(zmq::socket_type::pull, alice);
+        return gated->socket().send(zmq::str_buffer("secret"), zmq::send_flags::dontwait).has_value();
+    }));
     bool has_received = false;
     REQUIRE(until([&] {
         zmq::message_t received;
