@@ -25,6 +25,9 @@ import org.zeromq.ZMsg;
 /** A connection with one request in flight at a time. */
 public final class Client {
     private static final int TIMEOUT_MS = 10_000;
+    // JeroMQ 0.6 never starts the handshake on a few of its connections. It connects again after this time, which is
+    // 30 s by default.
+    private static final int HANDSHAKE_MS = 2_000;
     // After these errors the node has stored nothing, so even a plain produce is safe to repeat.
     private static final Set<String> RETRIABLE =
             Set.of("busy", "disk_full", "not_enough_replicas", "not_leader", "shutting_down", "storage_failed");
@@ -40,6 +43,7 @@ public final class Client {
         socket.setLinger(0);
         socket.setSendTimeOut(TIMEOUT_MS);
         socket.setReceiveTimeOut(TIMEOUT_MS);
+        socket.setHandshakeIvl(HANDSHAKE_MS);
         if (!meshKey.isEmpty()) {
             socket.setCurveServerKey(readKey(meshKey, "public-key"));
             socket.setCurvePublicKey(readKey(identity, "public-key"));
