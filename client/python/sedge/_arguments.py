@@ -10,6 +10,7 @@ from .errors import InvalidTopicNameError
 _NAME = re.compile(r"[a-zA-Z0-9._-]{1,249}")
 _CONTROL = re.compile(r"[\x00-\x1f\x7f]")
 _NAME_RULE = "1 to 249 characters from a-z A-Z 0-9 . _ -, and neither '.' nor '..'"
+_MIN_SECONDS, _MAX_SECONDS = 10**9, 10**10  # the years 2001 to 2286; as milliseconds, early 1970
 
 
 def wrong_type(name: str, expected: str, value: object) -> TypeError:
@@ -75,6 +76,10 @@ def check_seconds(name: str, value: object) -> float:
     if not value >= 0:
         raise ValueError(f"{name} must be at least 0 seconds, not {value}")
     return value
+
+
+def looks_like_seconds(time_ms: int) -> bool:
+    return _MIN_SECONDS <= time_ms < _MAX_SECONDS
 
 
 def check_choice(name: str, value: object, choices: Collection[object]) -> None:

@@ -152,7 +152,7 @@ class StaleGenerationError(SedgeError):
 
 
 class InconsistentProtocolError(SedgeError):
-    """The group's members are Kafka clients."""
+    """The group's members are Kafka clients, or read with another filter, or may read other keys."""
 
     code = "inconsistent_protocol"
 
@@ -214,6 +214,26 @@ class UnknownLinkError(SedgeError):
 
 class LinkExistsError(SedgeError):
     code = "link_exists"
+
+
+class ConditionFailedError(SedgeError):
+    """The `if_offset` or `if_absent` of a write does not hold. Nothing was stored."""
+
+    code = "condition_failed"
+    present_offset: int | None = None
+    """The offset of the key's value. None if the key has no value."""
+
+
+class SearchIncompleteError(SedgeError):
+    """The topic is not compacted, and its newest records lack the key. An older record may have it."""
+
+    code = "search_incomplete"
+
+
+class UnknownKeyError(SedgeError):
+    """The HTTP API's error for a key without a value. KeyValues.get() returns None instead."""
+
+    code = "unknown_key"
 
 
 class KeyFileError(SedgeError):

@@ -15,6 +15,7 @@ from .._arguments import (
     check_topic_or_pattern,
     wrong_type,
 )
+from .._filters import KeyFilters, RecordFilter, check_record_filter
 from .._net.keys import KeyPath
 from .._net.target import Nodes
 from .._runtime.client import DEFAULT_TIMEOUT_S, Client
@@ -30,7 +31,7 @@ from .handout import Deserializer, Handout
 from .inbox import Inbox
 from .member import Member
 from .offsets import Metadata, check_metadata, check_partition, check_start
-from .progress import Cursor, Position, Progress
+from .progress import Cursor, Mark, Position, Progress
 from .reader import IfExpired, ReadOptions
 from .service import ConsumerService
 from .session import GroupOptions
@@ -51,6 +52,9 @@ class ConsumerBase(Client):
         instance: str | None = None,
         start: Start = "beginning",
         partitions: Iterable[Pair] | ByPartition[Start] = (),
+        keys: KeyFilters | None = None,
+        from_ms: int | None = None,
+        to_ms: int | None = None,
         isolation: Isolation = "committed",
         if_expired: IfExpired = "start",
         auto_commit: bool = True,
@@ -79,6 +83,11 @@ class ConsumerBase(Client):
             instance: A name that stays the same over restarts. A restart within session_ms moves no partition.
             start: Where to begin in a partition that has no committed offset.
             partitions: Without a group: (topic, partition) pairs to read, or a dict from such pairs to their starts.
+            keys: Read only the records whose key matches this filter, or one of up to 16. As in MQTT, "+" stands for
+                one level between slashes, and a last "#" for all further ones. The nodes leave out the other records,
+                and commits pass them. All members of a group need the same keys, from_ms and to_ms.
+            from_ms: Read only the records whose own timestamp is this Unix time or later, however late they came.
+            to_ms: Read only the records whose timestamp is earlier than this. Reading does not end there.
             isolation: "uncommitted" also reads the records of open and aborted transactions.
             if_expired: If retention has removed the next record, continue at the "start" or the "end", or "stop".
             auto_commit: Commit finished records regularly, before a partition moves, and on close().
@@ -105,10 +114,11 @@ class ConsumerBase(Client):
         check_choice("isolation", isolation, ("committed", "uncommitted"))
         check_choice("if_expired", if_expired, ("start", "end", "stop"))
         check_int("fetch_bytes", fetch_bytes, 1, limits.BATCH_BYTES)
-        reading = ReadOptions(check_start("start", start), isolation, if_expired, fetch_bytes, group is not None)
+        start, wanted = check_start("start", start), check_record_filter(keys, from_ms, to_ms)
+        reading = ReadOptions(start, isolation, if_expired, fetch_bytes, group is not None, wanted)
         self._inbox = Inbox(self._io, check_int("buffer_bytes", buffer_bytes, 1))
         interval = check_int("commit_every_ms", commit_every_ms, 1) / 1000 if auto_commit else None
-        options = self._check_group(group, instance, session_ms, interval)
+        options = self._check_group(group, instance, session_ms, interval, wanted)
 
         router = self._new_router(direct)
         self._fetcher = Fetcher(router, self._inbox, reading)
@@ -132,7 +142,12 @@ class ConsumerBase(Client):
         pass
 
     def _check_group(
-        self, group: str | None, instance: str | None, session_ms: int, commit_interval: float | None
+        self,
+        group: str | None,
+        instance: str | None,
+        session_ms: int,
+        commit_interval: float | None,
+        wanted: RecordFilter,
     ) -> GroupOptions | None:
         if group is None:
             if instance is not None or any("*" in topic for topic in self._topics):
@@ -145,7 +160,7 @@ class ConsumerBase(Client):
         if len(self._topics) > limits.GROUP_TOPICS:
             raise ValueError(f"a group member can read {limits.GROUP_TOPICS} topics, not {len(self._topics)}")
         check_int("session_ms", session_ms, limits.MIN_SESSION_MS, limits.MAX_SESSION_MS)
-        return GroupOptions(check_group(group), self._topics, instance, session_ms, commit_interval)
+        return GroupOptions(check_group(group), self._topics, instance, session_ms, commit_interval, wanted)
 
     def assignment(self) -> list[TopicPartition]:
         """The partitions that this consumer reads. In a group they change only while the application reads."""
@@ -383,7 +398,7 @@ def check_topics(topics: str | Iterable[str]) -> list[str]:
 
 def _check_partitions(
     partitions: Iterable[Pair] | ByPartition[Start],
-) -> dict[TopicPartition, Start | None]:
+) -> dict[TopicPartition, Start | Mark | None]:
     if isinstance(partitions, Mapping):
         return {check_partition(pair): check_start("a partition's start", start) for pair, start in partitions.items()}
     if not isinstance(partitions, Iterable):

@@ -7,6 +7,7 @@ from collections.abc import Callable
 from datetime import datetime
 from time import monotonic
 
+from .._filters import RecordFilter
 from .._net.router import Router
 from .._runtime.logs import log
 from .._runtime.pacing import Backoff, Signal, spawn
@@ -25,6 +26,20 @@ _WAITING_FETCHES = 1_000
 _MAX_WAIT_MS = 1_000
 _WARN_AFTER_S = 5.0
 _WARN_EVERY_S = 60.0
+
+
+def encode_fetch(
+    partition: TopicPartition, offset: int, max_bytes: int, wait_ms: int, isolation: Isolation, wanted: RecordFilter
+) -> tuple[str, dict[str, object]]:
+    """The name and the fields of the request."""
+    fields: dict[str, object] = {
+        **partition._asdict(),
+        "offset": offset,
+        "max_bytes": max_bytes,
+        "max_wait_ms": wait_ms,
+    }
+    fields["isolation"] = isolation
+    return ("fetch_filtered", {**fields, "filter": wanted}) if wanted else ("fetch", fields)
 
 
 def decode_fetched(response: Response) -> Fetched:
@@ -112,7 +127,7 @@ class Fetcher:
         if not self._options.is_in_group or start == "beginning" or isinstance(start, datetime):
             return offset
         try:
-            topic_id = (await self._request(partition, offset, 1, 0)).topic_id
+            topic_id = (await self._request(partition, offset, 1, 0, self._options.isolation, {})).topic_id
         except (DamagedError, OffsetOutOfRangeError):
             return offset  # the reader reports it
         if topic_id == self.topic_ids_at_join.get(partition.topic):
@@ -127,14 +142,14 @@ class Fetcher:
         if is_caught_up:
             async with self._waiting_fetches:
                 await self._inbox.wait_for_space()
-                fetched = await self._request(partition, offset, self._fetch_bytes, _MAX_WAIT_MS)
+                fetched = await self._request_records(partition, offset, _MAX_WAIT_MS)
             if not (fetched.batches and self._inbox.is_full):
                 return fetched
             # Many waiting fetches can return at once. Those that find no space are repeated as a backlog.
             del fetched
         async with self._backlog_fetches:
             await self._inbox.wait_for_space()
-            pending = asyncio.ensure_future(self._request(partition, offset, self._fetch_bytes, 0))
+            pending = asyncio.ensure_future(self._request_records(partition, offset, 0))
             try:
                 # A node that is silent must not keep the other nodes' partitions from their turn.
                 await asyncio.wait([pending], timeout=_MAX_WAIT_MS / 1000)
@@ -144,18 +159,27 @@ class Fetcher:
         return await pending
 
     async def probe(self, partition: TopicPartition, offset: int) -> Fetched:
+        """Without the filter, because the reader needs the epoch and the offsets of the stored batch."""
         async with self._waiting_fetches:
-            return await self._request(partition, offset, 1, 0, "uncommitted")
+            return await self._request(partition, offset, 1, 0, "uncommitted", {})
 
     def on_trouble(self, partition: TopicPartition, error: SedgeError, seconds: float) -> None:
         if seconds >= _WARN_AFTER_S and monotonic() >= self._warned_at + _WARN_EVERY_S:
             self._warned_at = monotonic()
             log.warning("cannot read %s, still trying: %s", partition, error)
 
+    async def _request_records(self, partition: TopicPartition, offset: int, wait_ms: int) -> Fetched:
+        options = self._options
+        return await self._request(partition, offset, self._fetch_bytes, wait_ms, options.isolation, options.filter)
+
     async def _request(
-        self, partition: TopicPartition, offset: int, max_bytes: int, wait_ms: int, isolation: Isolation | None = None
+        self,
+        partition: TopicPartition,
+        offset: int,
+        max_bytes: int,
+        wait_ms: int,
+        isolation: Isolation,
+        wanted: RecordFilter,
     ) -> Fetched:
-        topic, index = partition
-        fields = {"topic": topic, "partition": index, "offset": offset, "max_bytes": max_bytes, "max_wait_ms": wait_ms}
-        fields["isolation"] = isolation or self._options.isolation
-        return decode_fetched(await self._router.request("fetch", fields, partition=partition, hold=wait_ms / 1000))
+        api, fields = encode_fetch(partition, offset, max_bytes, wait_ms, isolation, wanted)
+        return decode_fetched(await self._router.request(api, fields, partition=partition, hold=wait_ms / 1000))

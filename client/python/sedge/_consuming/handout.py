@@ -12,6 +12,13 @@ from .progress import Cursor, Position, Progress
 Deserializer = Callable[[bytes], Any]
 
 
+def deserialization_error(record: Record, cause: Exception) -> DeserializationError:
+    place = f"offset {record.offset} in partition {record.partition} of topic {record.topic!r}"
+    error = DeserializationError(f"cannot deserialize the record at {place}: {cause}")
+    error.topic, error.partition, error.record = record.topic, record.partition, record
+    return error
+
+
 class Handout:
     def __init__(self, inbox: Inbox, key: Deserializer | None, value: Deserializer | None) -> None:
         self.deserializes = key is not None or value is not None
@@ -87,9 +94,7 @@ class Handout:
             if self._value is not None and value is not None:
                 value = self._value(value)
         except Exception as cause:
-            place = f"offset {offset} in partition {partition} of topic {topic!r}"
-            error = DeserializationError(f"cannot deserialize the record at {place}: {cause}")
-            error.topic, error.partition, error.record = topic, partition, record
+            error = deserialization_error(record, cause)
             if skips_failure:
                 cursor.handed += 1
             raise error from cause
@@ -118,7 +123,7 @@ class Handout:
                 error.next_offset = batch.end_offset
                 inbox.replace_first(error)
                 return False
-            if records is None:  # the rest of the batch is a marker, or was aborted or compacted
+            if records is None:  # the rest of the batch is a marker, or was aborted, compacted or filtered out
                 skipped = item.progress.skip_to(Position(batch.end_offset, batch.epoch))
                 if skipped.finished_position() != skipped.handed_position():
                     self._unfinished.append(skipped)

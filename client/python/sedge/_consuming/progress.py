@@ -17,6 +17,13 @@ class Position(NamedTuple):
     """The leader epoch of the record before it; 0 if unknown."""
 
 
+class Mark(NamedTuple):
+    """Where an earlier reader of a partition has stopped."""
+
+    position: Position
+    topic_id: bytes
+
+
 def _offsets_of(records: list[Record]) -> Sequence[int]:
     span = range(records[0].offset, records[-1].offset + 1) if records else range(0)
     return span if len(span) == len(records) else [record.offset for record in records]

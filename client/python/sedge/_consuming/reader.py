@@ -10,6 +10,7 @@ from collections.abc import Callable
 from time import monotonic
 from typing import Literal, NamedTuple, Protocol
 
+from .._filters import RecordFilter
 from .._net.router import NEW_PARTITION_GRACE_S, NEW_TOPIC_GRACE_S
 from .._runtime.logs import log
 from .._runtime.pacing import Backoff
@@ -21,6 +22,7 @@ from ..errors import (
     OffsetOutOfRangeError,
     RetriableError,
     SedgeError,
+    UnknownApiError,
     UnknownPartitionError,
     UnknownTopicError,
 )
@@ -42,6 +44,7 @@ class ReadOptions(NamedTuple):
     if_expired: IfExpired
     fetch_bytes: int
     is_in_group: bool
+    filter: RecordFilter
 
 
 class Fetched(NamedTuple):
@@ -102,8 +105,8 @@ class PartitionReader:
                     continue
                 error.topic, error.partition = self._partition
                 self._emit(error)
-                # A replica or an operator can repair records, and an admin can grant a permission.
-                if not isinstance(error, DamagedError | CorruptBatchError | NotAuthorizedError):
+                # A replica or an operator can repair records, and an admin can grant a permission or upgrade a node.
+                if not isinstance(error, DamagedError | CorruptBatchError | NotAuthorizedError | UnknownApiError):
                     return
                 await asyncio.sleep(_RETRY_REPORTED_S)
 

@@ -10,7 +10,7 @@ from .fetcher import Fetcher
 from .inbox import Inbox
 from .member import Member
 from .offsets import resolve_start
-from .progress import Position, Progress
+from .progress import Mark, Position, Progress
 
 
 class ConsumerService:
@@ -18,7 +18,7 @@ class ConsumerService:
         self._router, self._inbox, self._fetcher, self._member = router, inbox, fetcher, member
         self._followed: dict[str, tuple[bytes, int]] = {}  # the id and partition count of each whole topic
 
-    async def assign(self, topics: list[str], partitions: dict[TopicPartition, Start | None]) -> None:
+    async def assign(self, topics: list[str], partitions: dict[TopicPartition, Start | Mark | None]) -> None:
         """Reads all partitions of `topics`, and `partitions`. None stands for the consumer's `start`."""
         counts, ids = {}, {}
         for topic in dict.fromkeys([*topics, *(each.topic for each in partitions)]):
@@ -47,7 +47,11 @@ class ConsumerService:
         self._fetcher.assign([*self._fetcher.assigned.values(), *added])
         self._inbox.interrupt()
 
-    async def _new_progress(self, partition: TopicPartition, start: Start | None) -> Progress:
+    async def _new_progress(self, partition: TopicPartition, start: Start | Mark | None) -> Progress:
+        if isinstance(start, Mark):
+            progress = Progress(partition, start.position)
+            progress.topic_id = start.topic_id
+            return progress
         return Progress(partition, None if start is None else Position(await self._fetcher.resolve(partition, start)))
 
     async def seek(self, progress: Progress, to: Start) -> None:

@@ -11,6 +11,7 @@ import time
 from collections.abc import Callable
 from typing import NamedTuple
 
+from .._filters import RecordFilter
 from .._net.router import Router
 from .._runtime.logs import log
 from .._runtime.pacing import Signal
@@ -40,6 +41,7 @@ class GroupOptions(NamedTuple):
     session_ms: int
     commit_interval: float | None
     """In seconds. None without automatic commits."""
+    filter: RecordFilter
 
     def identify(self, member: str, epoch: int) -> dict[str, object]:
         """The fields with which a request names its member."""
@@ -157,6 +159,8 @@ class Session:
             "session_ms": self._session_ms,
             "max_wait_ms": int(wait * 1000),
         }
+        if self._options.filter:  # a member commits past what it does not see, so all members must agree
+            fields["filter"] = self._options.filter
         response = await self._router.request("group_heartbeat", fields, timeout=max(self._interval, 1.0), hold=wait)
         assignment = decode_assignment(member, response.fields)
         has_changed = assignment.epoch != self.offered.epoch or not self.is_valid

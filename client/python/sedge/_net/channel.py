@@ -106,7 +106,7 @@ class Channel:
         read = _Read(api, fields, 1 if monotonic() < self._version_1_until else 2) if can_fall_back(fields) else None
         correlation_id = self.send(api, fields, body, read.version if read else None)
         delay = _quota_delay(self._unanswered_bytes, self._bytes_in)
-        if api == "fetch":
+        if api in ("fetch", "fetch_filtered"):
             delay = _quota_delay(_USUAL_FETCH_RESPONSE_BYTES, self._bytes_out)
         self._unanswered_bytes = 0
         sent_at = self.used_at

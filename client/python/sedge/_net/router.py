@@ -12,6 +12,7 @@ from time import monotonic
 
 from .._runtime.pacing import Backoff
 from .._wire.messages import Response, restate
+from .._wire.versions import explain_old_node
 from ..errors import RetriableError, SedgeError, TimedOutError, UnknownTopicError, UnreachableError
 from ..records import TopicPartition
 from .channel import Channel
@@ -82,7 +83,7 @@ class Router:
         channel = await self.channel(partition, timeout)
         outcome = await channel.request(api, fields, timeout, hold=hold)
         if isinstance(outcome, SedgeError):
-            raise outcome
+            raise explain_old_node(api, fields, outcome)
         return outcome
 
     async def call(
@@ -95,6 +96,7 @@ class Router:
         hold: float = 0.0,
         expects_topic: bool = False,
         attempts: Attempts | None = None,
+        body: bytes = b"",
     ) -> Response:
         """Retries temporary errors until the timeout. With `expects_topic`, unknown_topic is temporary at first."""
         began, backoff, attempts = monotonic(), Backoff(), attempts or Attempts()
@@ -103,7 +105,7 @@ class Router:
         while True:
             try:
                 channel = await self.channel(partition, deadline - monotonic())
-                return await self._attempt(channel, api, fields, hold, deadline, error)
+                return await self._attempt(channel, api, fields, body, hold, deadline, error)
             except RetriableError as temporary:
                 error = temporary
             except UnknownTopicError as unknown:
@@ -121,11 +123,12 @@ class Router:
         channel: Channel,
         api: str,
         fields: Mapping[str, object],
+        body: bytes,
         hold: float,
         deadline: float,
         earlier: SedgeError | None,
     ) -> Response:
-        pending = channel.request(api, fields, REQUEST_TIMEOUT_S, hold=hold)
+        pending = channel.request(api, fields, REQUEST_TIMEOUT_S, body, hold)
         await asyncio.wait([pending], timeout=min(deadline - monotonic(), 3600))
         if not pending.done():
             error = restate(earlier) if earlier else TimedOutError(f"{channel}: no response to {api} in time")
@@ -133,5 +136,5 @@ class Router:
             raise error
         outcome = pending.result()
         if isinstance(outcome, SedgeError):
-            raise outcome
+            raise explain_old_node(api, fields, outcome)
         return outcome

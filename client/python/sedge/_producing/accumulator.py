@@ -11,7 +11,7 @@ from typing import Generic
 
 import msgpack
 
-from .._arguments import check_int, check_topic
+from .._arguments import check_int, check_topic, looks_like_seconds
 from .._runtime.io_thread import IoThread
 from .._runtime.logs import log
 from .._runtime.promise import Promise
@@ -28,7 +28,6 @@ from .record_parts import RECORD_FRAMING_BYTES, Headers, to_bytes, to_header_pai
 
 _FIRST_RESERVATION_BYTES = 1024
 _MAX_TIMESTAMP_MS = 2**63 - 1
-_MIN_SECONDS, _MAX_SECONDS = 10**9, 10**10  # the years 2001 to 2286; as milliseconds, early 1970
 _SERIALIZER_HINT = "; Producer({}_serializer=...) converts other types"
 
 
@@ -88,7 +87,7 @@ class Accumulator(Generic[FutureT]):
             size += header_bytes
         if timestamp_ms is None:
             timestamp_ms = time_ns() // 1_000_000
-        elif _MIN_SECONDS <= check_int("timestamp_ms", timestamp_ms, 0, _MAX_TIMESTAMP_MS) < _MAX_SECONDS:
+        elif looks_like_seconds(check_int("timestamp_ms", timestamp_ms, 0, _MAX_TIMESTAMP_MS)):
             self._warn_of_seconds(topic, timestamp_ms)
         try:
             queues = self._topics[topic]

@@ -42,6 +42,8 @@ def decode_response(frames: Sequence[bytes]) -> tuple[int, Outcome]:
     error.reason = fields.get("reason", str, "")
     error.code = code
     error.next_offset = fields.optional("next_offset", int)
+    if isinstance(error, errors.ConditionFailedError):
+        error.present_offset = fields.optional("present_offset", int)
     error.outcome_unknown = isinstance(error, errors.TimedOutError | errors.UnconfirmedError)
     return correlation_id, error
 
