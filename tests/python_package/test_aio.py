@@ -29,7 +29,7 @@ async def cancel_after(work, iterations):
         return await task
 
 
-@pytest.mark.parametrize("kind", ["Producer", "Consumer", "Admin"])
+@pytest.mark.parametrize("kind", ["Producer", "Consumer", "KeyValues", "Watch", "Admin"])
 def test_each_blocking_method_has_an_asyncio_twin(kind):
     def methods(cls):
         found = inspect.getmembers(cls, inspect.isfunction)

@@ -19,6 +19,7 @@ from sedge._admin import decoding
 from sedge._admin.passwords import derive_verifier
 from sedge._consuming.fetcher import decode_fetched
 from sedge._consuming.session import decode_assignment
+from sedge._last_values.lookup import decode_found
 from sedge._net.addresses import parse_nodes
 from sedge._net.keys import load_keys, parse_certificate
 from sedge._wire import batches, compression, limits, messages, versions
@@ -231,6 +232,7 @@ def test_damaged_responses_raise_only_protocol_error():
         lambda response: [decoding.decode_transaction(each) for each in response.fields.children("transactions")],
         lambda response: [decoding.decode_recovered(each) for each in response.fields.children("partitions")],
         lambda response: decode_assignment("m", response.fields),
+        lambda response: decode_found("t", response.fields),
         decode_fetched,
     ]
     generator, samples, decoded = random.Random(2), vectors("responses"), 0

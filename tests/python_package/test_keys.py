@@ -138,3 +138,27 @@ def test_key_files_from_the_command_line(node, keys, name, tmp_path):
         node.address, mesh_key=str(keys.mesh.public_file), identity=f"{tmp_path}/{name}.key_secret"
     ) as own:
         assert [each.name for each in own.list_users()] == [name]
+
+
+def test_one_permission_for_all_users_keeps_their_keys_apart(node, keys, admin, name, user):
+    admin.create_topic(name, partitions=2, config={"cleanup": "compact", "partitions_fixed": True})
+    own, wanted = f"dev/{name}/state", {"topic": name, "key": "dev/{user}/#"}
+    with sedge.KeyValues(node.address, **files(keys)) as store:
+        store.put(name, "dev/other/state", "secret")
+    everyone = admin.add_permission("*", "write", **wanted)
+    assert everyone.key_permissions == (sedge.KeyPermission("write", "topic", name, "dev/{user}/#"),)
+    assert everyone.permissions == () and everyone in admin.list_users()
+    with sedge.KeyValues(node.address, **user) as store:
+        store.put(name, own, "on", if_absent=True)  # without the right to look the key up
+        admin.add_permission(name, "read", **wanted)
+        assert store.get(name, own).value == b"on" and values(store.list(name)) == [b"on"]
+        for call in (store.get, store.delete):
+            with pytest.raises(sedge.NotAuthorizedError):
+                call(name, "dev/other/state")
+        for _ in range(2):
+            assert admin.remove_permission("*", "write", **wanted).key_permissions == ()
+        with pytest.raises(sedge.NotAuthorizedError):
+            store.put(name, own, "off")
+    for wrong in ({"topic": name, "key": ""}, {"topic": name, "key": "a/#/b"}, {"group": name, "key": "a"}):
+        with pytest.raises(ValueError, match="key"):
+            admin.add_permission(name, "read", **wrong)

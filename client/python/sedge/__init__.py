@@ -10,6 +10,7 @@ from .descriptions import (
     Compacted,
     GroupInfo,
     GroupSummary,
+    KeyPermission,
     Link,
     LinkInfo,
     LinkStall,
@@ -33,6 +34,7 @@ from .errors import (
     BusyError,
     ClosedError,
     CommitUnknownError,
+    ConditionFailedError,
     CorruptBatchError,
     DamagedError,
     DeserializationError,
@@ -56,6 +58,7 @@ from .errors import (
     RebalancingError,
     RecordTooLargeError,
     RetriableError,
+    SearchIncompleteError,
     SedgeError,
     ShuttingDownError,
     StaleGenerationError,
@@ -68,6 +71,7 @@ from .errors import (
     UnconfirmedError,
     UnknownApiError,
     UnknownGroupError,
+    UnknownKeyError,
     UnknownLinkError,
     UnknownMemberError,
     UnknownPartitionError,
@@ -79,9 +83,10 @@ from .errors import (
     UnsupportedVersionError,
     UserExistsError,
 )
+from .key_values import KeyValues, Watch
 from .partitioners import RoundRobinPartitioner, partition_for_key
 from .producer import Producer, Transaction
-from .records import Committed, Delivery, Gap, Origin, Record, Start, TopicPartition
+from .records import Committed, Delivery, Gap, KeyListing, Origin, Record, Start, TopicPartition
 from .worker import Worker
 
 __version__ = "0.3.0"
@@ -98,6 +103,7 @@ __all__ = [
     "CommitUnknownError",
     "Committed",
     "Compacted",
+    "ConditionFailedError",
     "Consumer",
     "CorruptBatchError",
     "DamagedError",
@@ -116,6 +122,9 @@ __all__ = [
     "InvalidTopicNameError",
     "JobFailedError",
     "KeyFileError",
+    "KeyListing",
+    "KeyPermission",
+    "KeyValues",
     "Link",
     "LinkExistsError",
     "LinkInfo",
@@ -143,6 +152,7 @@ __all__ = [
     "RecoveredPartition",
     "RetriableError",
     "RoundRobinPartitioner",
+    "SearchIncompleteError",
     "SedgeError",
     "ShuttingDownError",
     "StaleGenerationError",
@@ -160,6 +170,7 @@ __all__ = [
     "UnconfirmedError",
     "UnknownApiError",
     "UnknownGroupError",
+    "UnknownKeyError",
     "UnknownLinkError",
     "UnknownMemberError",
     "UnknownPartitionError",
@@ -171,6 +182,7 @@ __all__ = [
     "UnsupportedVersionError",
     "UserExistsError",
     "UserInfo",
+    "Watch",
     "Worker",
     "aio",
     "partition_for_key",

@@ -1,7 +1,8 @@
-"""Producer, Consumer, Worker and Admin for asyncio. They take the same arguments as their blocking forms.
+"""Producer, Consumer, Worker, KeyValues and Admin for asyncio. They take the same arguments as their blocking forms.
 
 Every method can be cancelled. A cancelled send() has not accepted its record, and a cancelled read has consumed none.
-A cancelled commit() or admin request may still take effect; a cancelled seek() or close() completes in the background.
+A cancelled commit(), put(), delete() or admin request may still take effect. A cancelled seek() or close() completes in
+the background.
 A cancelled transaction is aborted, unless its commit has begun; that completes in the background.
 """
 
@@ -15,14 +16,16 @@ from ._admin.operations import AdminOperations
 from ._arguments import check_int, check_seconds
 from ._consuming.base import DEFAULT_MAX_RECORDS, ConsumerBase, Pair
 from ._consuming.offsets import Metadata
+from ._filters import KeyFilters
+from ._last_values.base import KeyValuesBase, WatchBase
 from ._producing.base import MUST_WAIT, ProducerBase
 from ._producing.futures import AsyncDeliveryFuture
-from ._producing.record_parts import Headers
+from ._producing.record_parts import Data, Headers
 from ._transactions.base import TransactionBase
 from ._working.base import Handler, WorkerBase
-from .records import ByPartition, Delivery, Record, Start
+from .records import ByPartition, Delivery, KeyListing, Record, Start
 
-__all__ = ["Admin", "AsyncDeliveryFuture", "Consumer", "Producer", "Transaction", "Worker"]
+__all__ = ["Admin", "AsyncDeliveryFuture", "Consumer", "KeyValues", "Producer", "Transaction", "Watch", "Worker"]
 
 _SENDS_PER_TIME_CHECK = 256
 
@@ -228,6 +231,54 @@ class Worker(WorkerBase):
     async def run(self, handler: Handler, *, idle_timeout: float | None = None) -> None:
         """See sedge.Worker.run. A record whose handler is cancelled stays uncommitted."""
         await self._run(handler, idle_timeout)
+
+
+class Watch(WatchBase, Consumer):
+    """See sedge.Watch."""
+
+    async def __aenter__(self) -> Watch:
+        await super().__aenter__()
+        return self
+
+
+class KeyValues(KeyValuesBase):
+    """See sedge.KeyValues.
+
+    async with sedge.aio.KeyValues("127.0.0.1:7701") as store:
+        await store.put("settings", "boiler/setpoint", "70", if_absent=True)
+    """
+
+    async def get(self, topic: str, key: Data) -> Record | None:
+        """See sedge.KeyValues.get."""
+        return await self._get(topic, key)
+
+    async def put(
+        self, topic: str, key: Data, value: object, *, if_offset: int | None = None, if_absent: bool = False
+    ) -> Delivery:
+        """See sedge.KeyValues.put."""
+        return await self._put(topic, key, value, if_offset, if_absent)
+
+    async def delete(self, topic: str, key: Data, *, if_offset: int | None = None, if_absent: bool = False) -> Delivery:
+        """See sedge.KeyValues.delete."""
+        return await self._write(topic, key, None, if_offset, if_absent)
+
+    async def list(self, topic: str, keys: KeyFilters | None = None) -> KeyListing:
+        """See sedge.KeyValues.list."""
+        return await self._list(topic, keys)
+
+    async def watch(self, topic: str, keys: KeyFilters | None = None) -> Watch:
+        """See sedge.KeyValues.watch. Use it as `async with await store.watch("settings") as watch`."""
+        return await (await self._watch(Watch, topic, keys)).__aenter__()
+
+    async def close(self) -> None:
+        """See sedge.KeyValues.close."""
+        await self._stop_io(math.inf)
+
+    async def __aenter__(self) -> KeyValues:
+        return self
+
+    async def __aexit__(self, *_: object) -> None:
+        await self.close()
 
 
 class Admin(AdminOperations):

@@ -153,6 +153,16 @@ class Permission:
 
 
 @dataclass(frozen=True)
+class KeyPermission:
+    """A permission for only those records whose key matches the filter `key`."""
+
+    operation: str
+    resource: str
+    pattern: str
+    key: str
+
+
+@dataclass(frozen=True)
 class UserInfo:
     """The quotas apply at each node, the last two per second. 0 means no limit."""
 
@@ -163,11 +173,13 @@ class UserInfo:
     max_connections: int
     max_bytes_in: int
     max_bytes_out: int
+    key_permissions: tuple[KeyPermission, ...] = ()
+    """These are not among `permissions`."""
 
 
 @dataclass(frozen=True)
 class Link:
-    """A link's definition. `rate` is its limit in bytes per second, or 0. The keys are public ones, in Z85."""
+    """A link's definition. `rate` is its limit in bytes per second, or 0. The far mesh's keys are public, in Z85."""
 
     name: str
     remotes: tuple[str, ...]
@@ -182,6 +194,8 @@ class Link:
     paused: bool
     remote_mesh_key: str | None
     public_key: str | None
+    keys: tuple[str, ...] = ()
+    """If there are any, the link copies only the records whose key matches one of these filters."""
 
 
 @dataclass(frozen=True)
@@ -203,6 +217,8 @@ class LinkTopic:
     gap_records: int
     stall: LinkStall | None
     sent: dict[int, int]
+    may_diverge: bool = False
+    """The topic is compacted and copied both ways, but the far mesh is too old to settle concurrent writes."""
 
 
 @dataclass(frozen=True)

@@ -1,6 +1,7 @@
 """The values that producers and consumers return."""
 
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass
 from datetime import datetime
 from typing import Any, Literal, NamedTuple, TypeVar
 
@@ -72,3 +73,20 @@ class Gap(NamedTuple):
     from_offset: int
     to_offset: int
     reason: str
+
+
+@dataclass(frozen=True)
+class KeyListing:
+    """The last record of each key that has a value, sorted by key. Iterating yields the records."""
+
+    records: tuple[Record, ...]
+    is_complete: bool = True
+    """False if the topic is not compacted, and only the newest million offsets of a partition were read."""
+    gaps: tuple[Gap, ...] = ()
+    """Damaged records, for whose keys the listing may have an older value or none."""
+
+    def __iter__(self) -> Iterator[Record]:
+        return iter(self.records)
+
+    def __len__(self) -> int:
+        return len(self.records)

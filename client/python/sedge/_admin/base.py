@@ -7,19 +7,12 @@ from .._net.keys import KeyPath
 from .._net.router import Attempts
 from .._net.target import Nodes
 from .._runtime.client import DEFAULT_TIMEOUT_S, Client
+from .._runtime.io_thread import NoBackgroundWork
 from .._wire.fields import Fields
 from ..descriptions import TopicInfo
 from ..errors import SedgeError
 from ..records import TopicPartition
 from .decoding import decode_topic
-
-
-class _NoBackgroundWork:
-    async def finish(self) -> None:
-        pass
-
-    def disable(self) -> None:
-        pass
 
 
 class AdminBase(Client):
@@ -42,7 +35,7 @@ class AdminBase(Client):
         """
         super().__init__("admin client", nodes, mesh_key, identity, timeout)
         self._router = self._new_router(direct=False)
-        self._start_io(_NoBackgroundWork())
+        self._start_io(NoBackgroundWork())
 
     async def _call(self, api: str, fields: Mapping[str, object], attempts: Attempts | None = None) -> Fields:
         return (await self._run(self._router.call(api, fields, attempts=attempts))).fields

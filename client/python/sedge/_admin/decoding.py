@@ -6,6 +6,7 @@ from ..descriptions import (
     ClusterInfo,
     GroupInfo,
     GroupSummary,
+    KeyPermission,
     MemberInfo,
     Move,
     Moves,
@@ -138,8 +139,13 @@ def decode_user(fields: Fields) -> UserInfo:
         max_connections=quota.get("connections", int, 0),
         max_bytes_in=quota.get("bytes_in", int, 0),
         max_bytes_out=quota.get("bytes_out", int, 0),
+        key_permissions=tuple(map(_decode_key_permission, fields.children("key_permissions"))),
     )
 
 
 def _decode_permission(fields: Fields) -> Permission:
     return Permission(fields.get("operation", str), fields.get("resource", str), fields.get("pattern", str))
+
+
+def _decode_key_permission(fields: Fields) -> KeyPermission:
+    return KeyPermission(*(fields.get(name, str) for name in ("operation", "resource", "pattern", "key")))

@@ -4,6 +4,7 @@ from collections.abc import Iterable, Mapping
 from typing import Literal
 
 from .._arguments import check_choice, check_int, check_text, wrong_type
+from .._filters import KeyFilters, check_key_filters
 from .._net.keys import KeyPath, load_keys
 from .._runtime.logs import log
 from .._wire.fields import Fields
@@ -22,6 +23,7 @@ class LinkOperations(AdminBase):
         *,
         push: Names = (),
         pull: Names = (),
+        keys: KeyFilters | None = None,
         as_: str | None = None,
         rate: int = 0,
         priority: int = 0,
@@ -39,7 +41,8 @@ class LinkOperations(AdminBase):
 
         `remote` is "host:port", `push` and `pull` are names or patterns, each one or a list. `rate` is in bytes per
         second. `remote_mesh_key` and `remote_identity` are the paths of key files for the far mesh. With `from_end`
-        the link copies only what is written from now on, and with `from_ms` from that Unix time on.
+        the link copies only what is written from now on, and with `from_ms` from that Unix time on. With
+        `keys`, which are filters as for a Consumer, it copies only the records that match.
         """
         check_choice("compression", compression, ("zstd", "lz4", "none"))
         definition: dict[str, object] = {
@@ -55,6 +58,8 @@ class LinkOperations(AdminBase):
             "compression": compression,
             "paused": paused,
         }
+        if keys is not None:
+            definition["keys"] = check_key_filters(keys)
         if from_end:
             definition["from_end"] = True
         if from_ms is not None:
@@ -62,10 +67,10 @@ class LinkOperations(AdminBase):
         fields: dict[str, object] = {"link": definition, "replace": replace}
         if (remote_mesh_key is None) != (remote_identity is None):
             raise ValueError("give both remote_mesh_key= and remote_identity=, or neither")
-        if keys := load_keys(remote_mesh_key, remote_identity):
-            definition.update(remote_mesh_key=keys.mesh_key.decode(), public_key=keys.public_key.decode())
-            fields["secret_key"] = keys.secret_key.decode()
-        response = await self._call("create_link", fields)
+        if far := load_keys(remote_mesh_key, remote_identity):
+            definition.update(remote_mesh_key=far.mesh_key.decode(), public_key=far.public_key.decode())
+            fields["secret_key"] = far.secret_key.decode()
+        response = await self._call("create_link" if keys is None else "create_filtered_link", fields)
         if warning := response.optional("warning", str):
             log.warning("link %r: %s", link, warning)
         return _decode_link(response.child("link"))
@@ -129,6 +134,7 @@ def _decode_link(fields: Fields) -> Link:
         paused=fields.get("paused", bool, False),
         remote_mesh_key=fields.optional("remote_mesh_key", str),
         public_key=fields.optional("public_key", str),
+        keys=fields.texts("keys"),
     )
 
 
@@ -153,6 +159,7 @@ def _decode_topic(fields: Fields) -> LinkTopic:
         gap_records=_decode_gaps(fields),
         stall=_decode_stall(fields),
         sent={each.get("partition", int): each.get("sent", int) for each in fields.children("partitions")},
+        may_diverge=fields.get("may_diverge", bool, False),
     )
 
 

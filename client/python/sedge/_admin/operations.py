@@ -8,6 +8,7 @@ from typing import Literal
 
 from .._arguments import check_choice, check_free_name, check_int, check_seconds, check_text, check_topic, wrong_type
 from .._consuming.offsets import check_partition, check_start, resolve_all, resolve_start
+from .._filters import check_key_filter
 from .._net.keys import KeyPath, public_key_from
 from .._net.router import Attempts
 from .._runtime.logs import log
@@ -238,10 +239,16 @@ class AdminOperations(ScalingOperations, LinkOperations):
         topic: str | None = None,
         group: str | None = None,
         transaction: str | None = None,
+        key: str | None = None,
     ) -> UserInfo:
-        """Give one of `topic`, `group` and `transaction`: a name, or a prefix followed by "*"."""
-        fields = _encode_permission(user, operation, topic=topic, group=group, transaction=transaction)
-        return decode_user((await self._call("add_permission", fields)).child("user"))
+        """Give one of `topic`, `group` and `transaction`: a name, or a prefix followed by "*".
+
+        The user "*" stands for every user. `key` limits reading or writing a topic to the keys that match this filter,
+        in which a level "{user}" stands for the user's name, as in "dev/{user}/#".
+        """
+        fields = _encode_permission(user, operation, key, topic=topic, group=group, transaction=transaction)
+        api = "add_permission" if key is None else "add_key_permission"
+        return decode_user((await self._call(api, fields)).child("user"))
 
     async def remove_permission(
         self,
@@ -251,10 +258,12 @@ class AdminOperations(ScalingOperations, LinkOperations):
         topic: str | None = None,
         group: str | None = None,
         transaction: str | None = None,
+        key: str | None = None,
     ) -> UserInfo:
         """Removes exactly this permission, if the user has it."""
-        fields = _encode_permission(user, operation, topic=topic, group=group, transaction=transaction)
-        return decode_user((await self._call("remove_permission", fields)).child("user"))
+        fields = _encode_permission(user, operation, key, topic=topic, group=group, transaction=transaction)
+        api = "remove_permission" if key is None else "remove_key_permission"
+        return decode_user((await self._call(api, fields)).child("user"))
 
 
 def _encode_config(config: Config) -> dict[str, str]:
@@ -263,7 +272,11 @@ def _encode_config(config: Config) -> dict[str, str]:
     for key, value in config.items():
         if not isinstance(value, str | int):
             raise wrong_type(f"the setting {key!r}", "a str or an int", value)
-    return {check_text("a setting's name", key): str(value) for key, value in config.items()}
+    return {check_text("a setting's name", key): _encode_setting(value) for key, value in config.items()}
+
+
+def _encode_setting(value: str | int) -> str:
+    return str(value).lower() if isinstance(value, bool) else str(value)
 
 
 def _encode_user(
@@ -286,15 +299,18 @@ def _encode_user(
     return fields
 
 
-def _encode_permission(user: str, operation: Operation, **resources: str | None) -> dict[str, object]:
+def _encode_permission(user: str, operation: Operation, key: str | None, **resources: str | None) -> dict[str, object]:
     check_choice("operation", operation, ("read", "write", "manage"))
     given = [each for each in resources.items() if each[1] is not None]
     if len(given) != 1:
         raise ValueError("give one of topic=, group= and transaction=")
     resource, pattern = given[0]
+    if key is not None and (resource != "topic" or operation == "manage"):
+        raise ValueError('key= needs topic=, and the operation "read" or "write"')
     return {
         "user": check_text("user", user),
         "operation": operation,
         "resource": resource,
         "pattern": check_text(resource, pattern),
+        **({} if key is None else {"key": check_key_filter(key)}),
     }

@@ -43,6 +43,16 @@ class Service(Protocol):
         """Makes the client's fast paths notice that it is closed. After a fork this must not wait for a lock."""
 
 
+class NoBackgroundWork:
+    """The service of a client that only sends requests and waits for them."""
+
+    async def finish(self) -> None:
+        pass
+
+    def disable(self) -> None:
+        pass
+
+
 class IoThread:
     def __init__(self, name: str) -> None:
         self._name = name

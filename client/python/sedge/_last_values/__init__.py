@@ -1,0 +1,1 @@
+"""The last values of keys: schema/protocol/keys.md."""

@@ -1,0 +1,112 @@
+"""Reads the last value of each key of a topic, and notes where that reading has ended."""
+
+from time import monotonic
+from typing import NamedTuple
+
+from .._admin.decoding import decode_topic
+from .._consuming.fetcher import decode_fetched, encode_fetch
+from .._consuming.offsets import resolve_start
+from .._consuming.progress import Mark, Position
+from .._filters import RecordFilter
+from .._net.router import Router
+from .._runtime.logs import log
+from .._wire import limits
+from .._wire.batches import Batch, decode_records
+from ..descriptions import TopicInfo
+from ..errors import DamagedError, OffsetOutOfRangeError, TransactionPendingError, UnknownTopicError
+from ..records import Gap, KeyListing, Record, TopicPartition
+from .key_order import is_later
+
+LISTED_OFFSETS = 1_000_000
+"""Of a topic that is not compacted, a listing reads so many of each partition's newest offsets."""
+# Compaction may have replaced a record by one behind the end at which a listing aimed, so it aims at newer ends.
+_MOST_ENDS = 4
+_WAIT_MS = 500
+
+
+class Snapshot(NamedTuple):
+    listing: KeyListing
+    marks: dict[TopicPartition, Mark]
+
+
+async def read_snapshot(router: Router, topic: str, wanted: RecordFilter) -> Snapshot:
+    """Sees every write that was acknowledged before the call. The router's timeout bounds each pause, not the whole."""
+    response = await router.call("describe_topic", {"topic": topic, "operation": "read"}, expects_topic=True)
+    return await _Reader(router, decode_topic(response.fields.child("topic")), wanted).read()
+
+
+class _Reader:
+    def __init__(self, router: Router, topic: TopicInfo, wanted: RecordFilter) -> None:
+        self._router, self._topic, self._wanted = router, topic, wanted
+        self._last: dict[bytes, Record] = {}  # with the tombstones, which hide the values in former partitions
+        self._gaps: list[Gap] = []
+        self._is_complete = True
+
+    async def read(self) -> Snapshot:
+        marks = {}
+        for each in self._topic.partitions:
+            partition = TopicPartition(self._topic.name, each.partition)
+            marks[partition] = Mark(await self._read_partition(partition, each.start), self._topic.id)
+        records = tuple(record for _, record in sorted(self._last.items()) if record.value is not None)
+        return Snapshot(KeyListing(records, self._is_complete, tuple(self._gaps)), marks)
+
+    async def _read_partition(self, partition: TopicPartition, start: int) -> Position:
+        end = await resolve_start(self._router, partition, "end", "uncommitted")
+        if "compact" not in self._topic.config.get("cleanup", "") and end - start > LISTED_OFFSETS:
+            start, self._is_complete = end - LISTED_OFFSETS, False
+        position = Position(start)
+        for _ in range(_MOST_ENDS):
+            position, end = await self._read_up_to(partition, position, end)
+        return position
+
+    async def _read_up_to(self, partition: TopicPartition, position: Position, end: int) -> tuple[Position, int]:
+        """Also returns the newest end that the leader has reported."""
+        newest_end, moved_at = end, monotonic()
+        while (offset := position.offset) < end:
+            try:
+                batches, newest_end = await self._fetch(partition, offset)
+            except (DamagedError, OffsetOutOfRangeError) as error:
+                position = self._pass_missing(partition, offset, error)
+            else:
+                for batch in batches:
+                    position = self._take(partition, batch, position)
+            if position.offset > offset:
+                moved_at = monotonic()
+            elif monotonic() >= moved_at + self._router.timeout:
+                raise TransactionPendingError(f"an open transaction holds back the newest records of {partition}")
+        return position, newest_end
+
+    async def _fetch(self, partition: TopicPartition, offset: int) -> tuple[list[Batch], int]:
+        api, fields = encode_fetch(partition, offset, limits.DEFAULT_BATCH_BYTES, _WAIT_MS, "committed", self._wanted)
+        wait = _WAIT_MS / 1000
+        response = await self._router.call(
+            api, fields, partition=partition, timeout=self._router.timeout + wait, hold=wait
+        )
+        fetched = decode_fetched(response)
+        if fetched.topic_id != self._topic.id:
+            raise UnknownTopicError(f"topic {partition.topic!r} was deleted and created again during the listing")
+        return fetched.batches, fetched.stable_end
+
+    def _pass_missing(
+        self, partition: TopicPartition, offset: int, error: DamagedError | OffsetOutOfRangeError
+    ) -> Position:
+        if error.next_offset is None or error.next_offset <= offset:
+            error.topic, error.partition = partition
+            raise error
+        if isinstance(error, DamagedError):
+            log.warning("a listing of %s lacks offsets %d to %d: %s", partition, offset, error.next_offset - 1, error)
+            self._gaps.append(Gap(*partition, offset, error.next_offset, str(error)))
+        return Position(error.next_offset)
+
+    def _take(self, partition: TopicPartition, batch: Batch, position: Position) -> Position:
+        """Returns the position behind the batch."""
+        if batch.end_offset <= position.offset:
+            return position
+        for records in decode_records(batch, *partition, position.offset):
+            for record in records:
+                if record.key is not None and self._replaces(record, self._last.get(record.key)):
+                    self._last[record.key] = record
+        return Position(batch.end_offset, batch.epoch)
+
+    def _replaces(self, record: Record, last: Record | None) -> bool:
+        return last is None or last.partition == record.partition or is_later(record, last, len(self._topic.partitions))
