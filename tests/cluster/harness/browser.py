@@ -2,10 +2,13 @@
 
 import os
 import shutil
+from pathlib import Path
 
+import pytest
 from selenium import webdriver
 from selenium.webdriver.chrome.service import Service
 from selenium.webdriver.common.by import By
+from selenium.webdriver.common.keys import Keys
 
 from .node import wait_until
 
@@ -22,6 +25,7 @@ FLAGS = [
     "--no-proxy-server",
     "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1",
 ]
+MARKUP = '<img src=x onerror="window.broken=1"><script>window.broken=1</script>&amp;'
 
 
 def chromium_missing():
@@ -46,6 +50,9 @@ class Browser:
         metrics = {"width": width, "height": height, "deviceScaleFactor": 1, "mobile": phone}
         self.driver.execute_cdp_cmd("Emulation.setDeviceMetricsOverride", metrics)
 
+    def set_time_zone(self, name):
+        self.driver.execute_cdp_cmd("Emulation.setTimezoneOverride", {"timezoneId": name})
+
     def script(self, code, *arguments):
         return self.driver.execute_script(code, *arguments)
 
@@ -66,6 +73,22 @@ class Browser:
     def press(self, *keys):
         webdriver.ActionChains(self.driver).send_keys(*keys).perform()
 
+    def fill(self, selector, *keys):
+        """Types over the text of an input."""
+        self.find(selector).send_keys(Keys.CONTROL, "a", Keys.NULL, *keys)
+
+    def sign_in(self, user, password):
+        self.find("[name=user]").send_keys(user, Keys.TAB, password, Keys.ENTER)
+        self.wait_for(f"{user} at", "#session")
+
+    def download(self, folder: Path):
+        """Presses "Download CSV". Returns the file, in a folder that must be new."""
+        folder.mkdir()
+        self.driver.execute_cdp_cmd("Browser.setDownloadBehavior", {"behavior": "allow", "downloadPath": str(folder)})
+        self.find("[name=csv]").click()
+        wait_until(lambda: [each.suffix for each in folder.iterdir()] == [".csv"], "the downloaded file")
+        return next(folder.iterdir())
+
     def focused(self):
         return self.script("const e = document.activeElement; return e.name || e.textContent")
 
@@ -76,3 +99,23 @@ class Browser:
 
     def close(self):
         self.driver.quit()
+
+
+@pytest.fixture(name="chromium", scope="module")
+def chromium_fixture(tmp_path_factory):
+    if reason := chromium_missing():
+        pytest.skip(reason)
+    started = Browser(tmp_path_factory.mktemp("profile"))
+    yield started
+    started.close()
+
+
+@pytest.fixture(name="browser")
+def browser_fixture(chromium):
+    """A test file imports both fixtures. A script error fails the test."""
+    chromium.resize(1200, 900)
+    chromium.set_time_zone("UTC")
+    yield chromium
+    errors = chromium.script_errors()
+    chromium.driver.get("about:blank")
+    assert errors == []

@@ -8,30 +8,11 @@ from selenium.webdriver.support.select import Select
 
 from backup_support import numbered
 from harness import Client, Mesh, Sedge, wait_until
-from harness.browser import Browser, chromium_missing
+from harness.browser import MARKUP, browser_fixture, chromium_fixture  # noqa: F401
+from http_client import Api
 from link_support import create_link
 from mqtt_support import Device, with_mqtt
 from open_transaction import open_transaction
-
-MARKUP = '<img src=x onerror="window.broken=1"><script>window.broken=1</script>&amp;'
-
-
-@pytest.fixture(scope="module")
-def chromium(tmp_path_factory):
-    if reason := chromium_missing():
-        pytest.skip(reason)
-    started = Browser(tmp_path_factory.mktemp("profile"))
-    yield started
-    started.close()
-
-
-@pytest.fixture
-def browser(chromium):
-    chromium.resize(1200, 900)
-    yield chromium
-    errors = chromium.script_errors()
-    chromium.driver.get("about:blank")
-    assert errors == []
 
 
 @pytest.fixture
@@ -94,6 +75,13 @@ def test_topics_have_rates_and_groups_have_lag(filled, browser):
     browser.wait_for("missing", "#trouble")
 
 
+def test_the_front_page_shows_free_disk_and_lagging_groups(filled, browser):
+    Sedge(filled).run("consume", "t", "-g", "up-to-date", "-e")
+    browser.open(filled)
+    wait_until(lambda: browser.rows("Lagging groups") == [["g no members", "200"]], "only the group that lags")
+    browser.wait_for("B free on ", ".disk")
+
+
 def test_records_are_browsed_and_tailed(filled, browser):
     browser.open(filled, "topics/t/records")
     wait_until(lambda: values(browser) == counting_down(249, 230), "the newest records")
@@ -110,6 +98,34 @@ def test_records_are_browsed_and_tailed(filled, browser):
     browser.find("[name=partition]").send_keys("7", Keys.ENTER)
     browser.wait_for("partition", "#reading")
     assert values(browser) == []
+
+
+def test_a_filter_finds_old_records_and_its_link_shows_the_same(node, browser):
+    api = Api(node)
+    api.ok("POST", "/topics", {"topic": "t"})
+    noon_ms = 1_700_049_600_000  # 2023-11-15 12:00 UTC
+    rare = [{"key": f"dev/{n % 2}/temp", "value": str(n), "timestamp_ms": noon_ms + n * 60_000} for n in range(6)]
+    api.ok("POST", "/topics/t/records?input=json", [*rare, *[{"key": "other", "value": "x"}] * 3000])
+    browser.set_time_zone("Asia/Kolkata")
+    browser.open(node, "topics/t/records")
+    browser.fill("[name=key]", "dev/1/#", Keys.ENTER)
+    wait_until(lambda: values(browser) == ["5", "3", "1"], "the records of one device")
+    browser.wait_for("2023-11-15 17:35:00.000 UTC+5:30", ".place")
+
+    browser.fill("[name=since]", "2023-11-15 17:32")
+    browser.fill("[name=until]", "2023-11-15 17:35", Keys.ENTER)
+    wait_until(lambda: values(browser) == ["3"], "the records of the local time range")
+    browser.set_time_zone("America/New_York")
+    browser.driver.refresh()
+    wait_until(lambda: values(browser) == ["3"], "the same records in another time zone")
+    assert browser.find("[name=since]").get_attribute("value") == "2023-11-15 07:02"
+    browser.driver.back()
+    wait_until(lambda: values(browser) == ["5", "3", "1"], "the former view")
+
+    browser.fill("[name=since]", "2023-02-31", Keys.ENTER)
+    browser.wait_for("is not a time", "#reading")
+    browser.open(node, "topics/t/records?key=dev/%23/temp")
+    browser.wait_for("is invalid", "#reading")
 
 
 def test_records_and_labels_stay_text(new_node, browser):
@@ -137,11 +153,13 @@ def test_every_page_fits_a_phone_and_loads_only_from_the_node(filled, browser):
     name = "long" * 60
     Sedge(filled).run("topic", "create", name)
     Sedge(filled).run("produce", name, stdin=b"x" * 5000)
+    Sedge(filled).run("produce", name, "-K", "|", stdin=f'{name}|{{"{name}": 1}}'.encode())
     browser.resize(360, 740, phone=True)
-    for page in ["", "topics", f"topics/{name}", f"topics/{name}/records", "groups", "groups/g"]:
+    views = [f"topics/{name}{view}" for view in ["", "/records", f"/keys?selected={name}", "/plot"]]
+    for page in ["", "topics", *views, "groups", "groups/g"]:
         browser.open(filled, page)
         browser.driver.refresh()
-        browser.find("tbody tr, .records li")
+        browser.find("tbody tr, .records li, .key-panel .members")
         assert browser.script("return document.documentElement.scrollWidth") <= 360, page
         loaded = browser.script("return performance.getEntriesByType('resource').map(e => new URL(e.name).origin)")
         assert set(loaded) == {browser.script("return location.origin")}
@@ -159,7 +177,7 @@ def test_the_keyboard_reaches_the_records(filled, browser):
     browser.wait_for("251", "table")
     assert browser.focused() == "t", "a refresh keeps the focus"
     browser.press(Keys.ENTER)
-    choose("Browse records")
+    choose("Records")
     browser.press(Keys.ENTER)
     browser.find(".records li")
     choose("live")

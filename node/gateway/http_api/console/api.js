@@ -21,37 +21,66 @@ export function forgetCredentials() {
   authorization = "";
 }
 
-/** @param {string} url @param {AbortSignal} signal */
-async function request(url, signal) {
-  const headers = { "X-Requested-With": "sedge-console", ...(authorization && { Authorization: authorization }) };
-  const response = await fetch(url, { headers, signal, cache: "no-store" });
+/** @typedef {Record<string, string | number | string[] | null>} Query an empty value is left out */
+/** @typedef {{signal?: AbortSignal, waitMs?: number, method?: string, headers?: object, body?: BodyInit}} Options */
+
+/** @param {Query} query */
+export function queryText(query) {
+  const pairs = Object.entries(query).flatMap(([name, values]) => [values].flat().map((value) => [name, value]));
+  return String(new URLSearchParams(pairs.filter(([, value]) => value != null && value !== "")));
+}
+
+/** A browser resolves "." and ".." in a path, so the request would go to another route. @param {string} name */
+export const fitsPath = (name) => !["", ".", ".."].includes(name);
+
+/** @param {string[]} path @param {string} query */
+function urlOf(path, query) {
+  if (!path.every(fitsPath)) throw new ApiError(400, 'A browser cannot send the names "." and "..".');
+  return `api/v1/${path.map(encodeURIComponent).join("/")}?${query}`;
+}
+
+/** @param {string} url @param {Options} options @returns {Promise<object | string>} */
+async function exchange(url, { headers, ...options }) {
+  const fields = { ...headers, "X-Requested-With": "sedge-console", ...(authorization && { Authorization: authorization }) };
+  const response = await fetch(url, { ...options, headers: fields, cache: "no-store" });
   const isJson = response.headers.get("Content-Type")?.startsWith("application/json");
-  const body = isJson ? await response.json() : {};
+  const body = await (isJson ? response.json() : response.text());
   if (response.ok) return body;
   throw new ApiError(response.status, body.message ?? `The node responded with status ${response.status}.`);
 }
 
-/**
- * @param {string[]} path
- * @param {Record<string, string | number>} query an empty value is left out
- * @param {{signal?: AbortSignal, waitMs?: number}} options `waitMs`: how long the node may hold the request
- * @returns {Promise<object>}
- */
-export async function get(path, query = {}, { signal, waitMs = 0 } = {}) {
-  const given = Object.entries(query).filter(([, value]) => value !== "");
-  const url = `api/v1/${path.map(encodeURIComponent).join("/")}?${new URLSearchParams(given)}`;
+/** @param {string} url @param {Options} options `waitMs`: how long the node may hold the request */
+async function request(url, { signal, waitMs = 0, ...options } = {}) {
   const attempt = new AbortController();
   const abort = () => attempt.abort();
   const timer = setTimeout(abort, TIMEOUT_MS + waitMs);
   signal?.addEventListener("abort", abort);
+  if (signal?.aborted) abort();
   try {
-    return await request(url, attempt.signal);
+    return await exchange(url, { ...options, signal: attempt.signal });
   } catch (error) {
-    throw error instanceof ApiError ? error : new ApiError(0, "The node does not respond.");
+    const outcome = options.method ? " It may or may not have made the change." : "";
+    throw error instanceof ApiError ? error : new ApiError(0, `The node does not respond.${outcome}`);
   } finally {
     clearTimeout(timer);
     signal?.removeEventListener("abort", abort);
   }
+}
+
+/** @param {string[]} path @param {Query | string} query a string is sent as it is @param {Options} options */
+export async function get(path, query = {}, options = {}) {
+  return request(urlOf(path, typeof query === "string" ? query : queryText(query)), options);
+}
+
+/** @param {string} method @param {string[]} path @param {Options & {query?: Query}} options */
+export async function change(method, path, { query = {}, ...options }) {
+  return request(urlOf(path, queryText(query)), { ...options, method });
+}
+
+/** @returns {Promise<Map<string, number>>} this node's metrics that have no labels */
+export async function getMetrics() {
+  const lines = (await request("metrics")).matchAll(/^(\w+) (\S+)$/gm);
+  return new Map([...lines].map(([, name, value]) => [name, Number(value)]));
 }
 
 /** The console lists at most this many topics or groups. */

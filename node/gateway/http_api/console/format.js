@@ -3,6 +3,7 @@
 const UNKNOWN = "–";
 const whole = new Intl.NumberFormat("en", { maximumFractionDigits: 0 });
 const rounded = new Intl.NumberFormat("en", { maximumSignificantDigits: 3 });
+const precise = new Intl.NumberFormat("en", { maximumSignificantDigits: 7 });
 
 /** @param {?number} value */
 export const count = (value) => (value == null ? UNKNOWN : whole.format(value));
@@ -28,11 +29,30 @@ export function duration(ms) {
 /** @param {number} number @param {string} noun */
 export const plural = (number, noun) => `${count(number)} ${noun}${number === 1 ? "" : "s"}`;
 
-/** In UTC, like the nodes' logs. A producer may set a time that is no date. @param {number} unixMs */
-export function time(unixMs) {
-  const date = new Date(unixMs);
-  return Number.isNaN(date.getTime()) ? String(unixMs) : date.toISOString().replace("T", " ").replace("Z", "");
+/** A measured value. @param {?number} value */
+export function number(value) {
+  if (value == null) return UNKNOWN;
+  const size = Math.abs(value);
+  if (size >= 1e15 || (size > 0 && size < 1e-6)) return value.toExponential(4).replace(/\.?0+e/, "e");
+  return (size >= 1e6 ? whole : precise).format(value + 0);
 }
+
+/** In the browser's time zone. A producer may set a time that is no date. @param {number} unixMs */
+export function time(unixMs) {
+  const shifted = new Date(unixMs - new Date(unixMs).getTimezoneOffset() * 60_000);
+  return Number.isNaN(shifted.getTime()) ? String(unixMs) : shifted.toISOString().replace("T", " ").replace("Z", "");
+}
+
+/** The browser's time zone at that time, such as "UTC+5:30". @param {number} unixMs */
+export function zone(unixMs) {
+  const east = -new Date(unixMs).getTimezoneOffset();
+  if (!east) return "UTC";
+  const minutes = Math.abs(east) % 60;
+  return `UTC${east < 0 ? "-" : "+"}${Math.floor(Math.abs(east) / 60)}${minutes ? `:${String(minutes).padStart(2, "0")}` : ""}`;
+}
+
+/** @param {number} unixMs */
+export const zonedTime = (unixMs) => `${time(unixMs)} ${zone(unixMs)}`;
 
 /** Escapes control characters and those that reorder text; keeps tabs and line feeds. @param {string} text */
 export function visible(text) {

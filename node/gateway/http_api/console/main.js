@@ -1,12 +1,15 @@
 // Shows the page that the address names, and refreshes it while it is visible.
 
+import { currentPath } from "./address.js";
 import { forgetCredentials, get } from "./api.js";
 import { devicesPage } from "./devices_page.js";
 import { html, update } from "./dom.js";
 import { groupPage, groupsPage } from "./group_pages.js";
 import { History } from "./history.js";
+import { keysPage } from "./keys_page.js";
 import { linkPage, linksPage } from "./link_pages.js";
 import { meshPage } from "./mesh_page.js";
+import { plotPage } from "./plot_page.js";
 import { recordsPage } from "./records_page.js";
 import { signInPage } from "./sign_in_page.js";
 import { topicPage, topicsPage } from "./topic_pages.js";
@@ -35,25 +38,18 @@ function showTrouble(message) {
   main.classList.toggle("stale", message !== "");
 }
 
-/** @returns {string[]} */
-function currentPath() {
-  try {
-    return location.hash.split("/").slice(1).filter(Boolean).map(decodeURIComponent);
-  } catch {
-    return [];
-  }
-}
-
 /** @param {string[]} path @returns {Page} */
 function pageAt([section, name, part]) {
   if (session.needs_user && !session.user) return signInPage(beginSession);
-  if (section === "topics" && part === "records") return recordsPage(name);
-  if (section === "topics") return name ? topicPage(history, name) : topicsPage(history);
+  if (section === "topics" && part === "records") return recordsPage(session, name);
+  if (section === "topics" && part === "keys") return keysPage(session, name);
+  if (section === "topics" && part === "plot") return plotPage(name);
+  if (section === "topics") return name ? topicPage(session, history, name) : topicsPage(history);
   if (section === "groups") return name ? groupPage(history, name) : groupsPage(history);
   if (section === "transactions") return transactionsPage();
   if (section === "devices") return devicesPage();
   if (section === "links") return name ? linkPage(history, name) : linksPage(history);
-  return meshPage(history);
+  return meshPage(session, history);
 }
 
 /** @param {Page} shown */
@@ -75,7 +71,7 @@ function showPage() {
   page?.close?.();
   page = pageAt(path);
   document.title = `${page.title} · ${session.node} · Sedge`;
-  for (const tab of document.querySelectorAll("nav a")) {
+  for (const tab of document.querySelectorAll("header nav a")) {
     tab.setAttribute("aria-current", tab.hash === `#/${path[0] ?? ""}` ? "page" : "false");
   }
   showTrouble("");

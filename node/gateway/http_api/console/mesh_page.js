@@ -1,14 +1,18 @@
-// The front page: health, the nodes, and the moves under way.
+// The front page: health, free disk, lagging groups, the nodes, and the moves under way.
 
-import { get, getList } from "./api.js";
+import { address } from "./address.js";
+import { get, getList, getMetrics } from "./api.js";
 import { html, update } from "./dom.js";
 import * as format from "./format.js";
 import { condition, nodeRoles, replicationLinks } from "./mesh_model.js";
 import { meshPicture } from "./mesh_picture.js";
-import { plot } from "./plot.js";
+import { plot, sparkline } from "./plot.js";
 import { badge, bar, link, listLimit, table } from "./widgets.js";
 
 const MAX_SUBJECTS = 6;
+const MAX_LAGGING_GROUPS = 5;
+/** The metrics of a large node are long, and a disk fills slowly. */
+const DISK_REFRESH_MS = 10_000;
 
 /** Sets the commands that advice quotes in backticks as code. @param {string} message */
 function advice(message) {
@@ -61,18 +65,55 @@ const MOVE_COLUMNS = [
     bar("Copied", move.bytes_copied, move.bytes_total), `${format.bytes(move.bytes_copied)} of ${format.bytes(move.bytes_total)}`] },
 ];
 
-/** @param {import("./history.js").History} history @returns {import("./main.js").Page} */
-export function meshPage(history) {
+/** @param {string} node @param {?Map<string, number>} metrics of that node, the only one whose disk the API shows */
+function diskCard(node, metrics) {
+  const [free, used, budget, isFull] = ["free_bytes", "used_bytes", "budget_bytes", "full"].map((name) => metrics?.get(`sedge_disk_${name}`));
+  if (free == null) return html("p", { class: "card empty" }, `Free disk is unknown, because ${node} does not show it in its metrics.`);
+  const left = budget > 0 ? Math.min(free, Math.max(0, budget - used)) : free;
+  return html("div", { class: "card disk" },
+    html("p", {}, html("strong", {}, format.bytes(left)), ` free on ${node} `, isFull > 0 && badge("bad", "full")),
+    bar("Used by Sedge", used, used + left),
+    html("p", { class: "hint" }, `Sedge uses ${format.bytes(used)}`,
+      budget > 0 && ` of its budget of ${format.bytes(budget)}, and the file system has ${format.bytes(free)} free`,
+      ". Each node's console shows its own disk."));
+}
+
+/** @param {import("./history.js").History} history @param {?{items: object[], more: boolean}} groups */
+function laggingGroups(history, groups) {
+  if (!groups) return html("p", { class: "card empty" }, "The node cannot list the groups at the moment.");
+  const lagging = groups.items.filter((group) => group.lag !== 0).sort((a, b) => (b.lag ?? 0) - (a.lag ?? 0));
+  return [
+    table("Lagging groups", [
+      { title: "Group", cell: (group) => [link("groups", group.group), " ", group.members === 0 && badge("warn", "no members")] },
+      { title: "Lag", numeric: true, cell: (group) => [sparkline(history.series(`lag:${group.group}`)), format.count(group.lag)] },
+    ], lagging.slice(0, MAX_LAGGING_GROUPS), groups.items.length > 0 ? "Every group has read all its records." : "There are no groups."),
+    lagging.length > MAX_LAGGING_GROUPS && html("p", { class: "hint" }, `These are the ${MAX_LAGGING_GROUPS} furthest behind of `,
+      html("a", { href: address(["groups"]) }, `${format.count(lagging.length)} lagging groups`), "."),
+    listLimit("groups", groups.more),
+  ];
+}
+
+/** @param {object} session @param {import("./history.js").History} history @returns {import("./main.js").Page} */
+export function meshPage(session, history) {
   const element = html("div");
+  let disk = { ms: -Infinity, metrics: null };
+  async function diskMetrics() {
+    const ms = performance.now();
+    if (ms - disk.ms >= DISK_REFRESH_MS) disk = { ms, metrics: await getMetrics().catch(() => null) };
+    return disk.metrics;
+  }
   async function refresh() {
     // A node without a majority may fail to list topics or moves, and then health matters most.
-    const [cluster, health, topics, moves] = await Promise.all([
+    const [cluster, health, topics, moves, groups, metrics] = await Promise.all([
       get(["cluster"]),
       get(["health"]),
       getList("topics", "topic").catch(() => null),
       get(["moves"]).catch(() => ({ count: 0 })),
+      getList("groups", "group").catch(() => null),
+      diskMetrics(),
     ]);
     if (topics) history.addTopics(topics.items);
+    for (const group of groups?.items ?? []) history.add(`lag:${group.group}`, group.lag);
     const roles = nodeRoles(cluster.nodes, topics?.items ?? [], health.problems);
     update(element,
       healthCard(health),
@@ -83,6 +124,9 @@ export function meshPage(history) {
             : "The node cannot describe the topics at the moment.")),
         plot("Records written", history.series("rate"), format.rate),
         plot("Size of all topics", history.series("bytes"), format.bytes)),
+      html("div", { class: "plots" },
+        html("section", {}, html("h2", {}, "Free disk"), diskCard(session.node, metrics)),
+        html("section", {}, html("h2", {}, "Lagging groups"), laggingGroups(history, groups))),
       html("h2", {}, "Nodes"),
       table("Nodes", NODE_COLUMNS, roles),
       moves.count > 0 && [html("h2", {}, format.plural(moves.count, "move")), table("Moves", MOVE_COLUMNS, moves.moves)],

@@ -1,145 +1,234 @@
-// The record browser: reads a topic from a chosen place, page by page or as a live tail.
+// The record browser: reads a topic from a chosen place and through a filter, page by page or as a live tail.
 
-import { get } from "./api.js";
+import { currentQuery, setQuery } from "./address.js";
+import { CsvDownload } from "./csv.js";
 import { html, update } from "./dom.js";
+import { currentFilter, KeyFields, parseTime, RangeFields, timeForInput, timeForLink } from "./filter_fields.js";
 import * as format from "./format.js";
-import { RecordList } from "./record_list.js";
-import { address, field } from "./widgets.js";
+import { rightsOn } from "./permissions.js";
+import { MAX_RECORDS, RecordList } from "./record_list.js";
+import { inTimeOrder, Reading, RecordReader } from "./record_reader.js";
+import { button, controls, field, notice, textInput, topicTabs } from "./widgets.js";
+import { publishRecord } from "./write_dialogs.js";
 
 const PAGE_RECORDS = 100;
-const RECENT = "-20";
-/** Offsets may hold no records, so an empty first page looks further back. */
-const LESS_RECENT = { [RECENT]: "-200", "-200": "-2000" };
-const WAIT_MS = 20_000;
-const TAIL_PAUSE_MS = 250;
-const RETRY_MS = 2000;
-/** A tail that is further behind than this jumps to the end, because nobody can read that fast. */
-const MAX_TAIL_LAG = 2000;
+const RECENT = 20;
+/**
+ * The newest records are sought in ever more of each partition's last `offsets`, until there are `enough`.
+ * A tail that is more than `maxLag` offsets behind jumps to the end, because nobody can read that fast.
+ */
+const UNFILTERED = { offsets: [RECENT, 200, 2000], enough: 1, maxLag: 2000 };
+const FILTERED = { offsets: [100, 1000, 10_000, 100_000, 1_000_000], enough: RECENT, maxLag: 20_000 };
+/** The search for the newest records ends early after so many. */
+const MAX_PASSED_RECORDS = 20_000;
 
-/** @param {number} ms */
-const pause = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
-
-/** @param {object} page @param {boolean} isCommitted */
-function remaining(page, isCommitted) {
-  const end = (each) => (isCommitted ? each.stable_end : null) ?? each.high_watermark;
-  return page.partitions.reduce((total, each) => total + Math.max(0, end(each) - each.next_offset), 0);
+/** @param {Record<string, string>} titles by value @param {string} name @param {?string} chosen */
+function select(titles, name, chosen) {
+  return html("select", { name }, Object.entries(titles).map(([value, title]) => html("option", { value, selected: value === chosen }, title)));
 }
 
 class RecordBrowser {
   #topic;
   #list = new RecordList();
-  #from = html("select", { name: "from" },
-    html("option", { value: RECENT }, "The newest records"), html("option", { value: "earliest" }, "The beginning"),
-    html("option", { value: "" }, "An offset"), html("option", { value: "@" }, "A time"));
-  #place = html("input", { name: "place", disabled: true, required: true, autocapitalize: "off" });
-  #partition = html("input", { name: "partition", type: "number", min: 0, placeholder: "all" });
-  #isolation = html("select", { name: "isolation" },
-    html("option", { value: "committed" }, "Committed only"), html("option", { value: "uncommitted" }, "Also open and aborted"));
-  #live = html("input", { name: "live", type: "checkbox", checked: true });
-  #more = html("button", { type: "button", hidden: true }, "Read on");
+  #keys = new KeyFields();
+  #range = new RangeFields();
+  #start;
+  #place = textInput({ name: "place", class: "time", required: true });
+  #placeField = field("Offset or time", this.#place);
+  #partition = html("input", { name: "partition", type: "number", min: 0, placeholder: "all", value: currentQuery().get("partition") });
+  #isolation = select({ "": "Committed only", uncommitted: "Also open and aborted" }, "isolation", currentQuery().get("isolation"));
+  #live = html("input", { name: "live", type: "checkbox" });
+  #more = button("Read on", () => this.#readOn(), { hidden: true });
   #status = html("span", { id: "reading", class: "hint" });
-  #reading = new AbortController();
-  #query = {};
+  #notices = html("div");
+  #tabs = html("div");
+  #csv;
+  #reading = new Reading();
+  /** Of the records in the list. Its offset is null until the first page is there. */
+  #query = { offset: null };
+  #search = UNFILTERED;
+  #lack = "";
 
-  /** @param {string} topic */
-  constructor(topic) {
+  /** @param {object} session @param {string} topic */
+  constructor(session, topic) {
     this.#topic = topic;
-    const form = html("form", { class: "controls" },
-      field("Start at", this.#from), field("Offset or time", this.#place), field("Partition", this.#partition),
-      field("Transactions", this.#isolation),
+    this.#csv = new CsvDownload(topic, () => ({ query: this.#chosenQuery() }));
+    this.#showStart();
+    const form = controls(() => this.#submit(),
+      this.#keys.element, this.#range.element, field("Start at", this.#start), this.#placeField,
+      field("Partition", this.#partition), field("Transactions", this.#isolation),
       html("button", { class: "primary" }, "Show"), html("label", { class: "switch" }, this.#live, "Live tail"));
-    this.element = html("div", {},
-      html("p", {}, html("a", { href: address("topics", topic) }, "Back to the topic")),
-      form, html("p", { class: "controls" }, this.#status, this.#more), this.#list.element);
-    form.addEventListener("submit", (event) => {
-      event.preventDefault();
-      this.begin();
+    const actions = html("span", { class: "actions" }, this.#csv.button);
+    this.element = html("div", {}, this.#tabs, form,
+      html("p", { class: "controls" }, this.#status, this.#more, actions), this.#csv.report, this.#notices, this.#list.element);
+    this.#start.addEventListener("change", () => this.#onStartChosen());
+    this.#range.element.addEventListener("change", () => {
+      if (this.#start.value !== "newest" || !this.#range.query.to) return;
+      this.#start.value = "earliest";
+      this.#onStartChosen();
     });
-    this.#from.addEventListener("change", () => this.#onStartChosen());
-    this.#live.addEventListener("change", () => (this.#live.checked ? this.#read() : this.#pauseTail()));
-    this.#more.addEventListener("click", () => this.#read());
+    this.#live.addEventListener("change", () => this.#onLiveSwitched());
+    rightsOn(session, topic).then((rights) => {
+      const onDone = (outcome) => update(this.#csv.report, html("p", { class: "hint" }, outcome));
+      if (rights.mayWriteSome) actions.append(button("Publish a record", () => publishRecord(topic, rights, {}, onDone), { name: "publish" }));
+    });
   }
 
   begin() {
-    const place = this.#place.disabled ? "" : this.#place.value.trim();
-    this.#query = { offset: this.#from.value + place, partition: this.#partition.value, limit: PAGE_RECORDS };
-    this.#query.isolation = this.#isolation.value;
+    update(this.#tabs, topicTabs(this.#topic, "records"));
     this.#list.clear();
-    this.#read({ isFirst: true });
+    this.#query = { offset: null };
+    this.#lack = "";
+    update(this.#notices);
+    this.#report("Reading…");
+    this.#read(async (signal) => {
+      const query = this.#chosenQuery();
+      this.#search = query.key.length > 0 || query.from || query.to ? FILTERED : UNFILTERED;
+      const page = await (this.#startInLink() === "newest" ? this.#newest(query, signal) : this.#nextPage(query, signal));
+      this.#query = query;
+      this.#show(page, new RecordReader(this.#topic, query, signal));
+    });
   }
 
   close() {
-    this.#reading.abort();
+    this.#reading.stop();
+    this.#csv.close();
+  }
+
+  // --- The form and the URL ---
+
+  #startInLink() {
+    return currentQuery().get("start") ?? (currentQuery().has("to") ? "earliest" : "newest");
+  }
+
+  #showStart() {
+    const query = currentQuery();
+    const titles = { newest: "The newest", earliest: "The beginning", offset: "An offset", time: "A time" };
+    this.#start = select(titles, "from", this.#startInLink());
+    this.#onStartChosen();
+    this.#place.value = this.#start.value === "time" ? timeForInput(query.get("at") ?? "") : query.get("at");
+    if (query.has("live")) this.#live.checked = query.get("live") === "1";
   }
 
   #onStartChosen() {
-    const example = { "": "1200", "@": "-1h, or 2030-01-31T08:00Z" }[this.#from.value];
-    this.#place.disabled = example === undefined;
+    const example = { offset: "1200", time: "-1h, or 2030-01-31 08:00" }[this.#start.value];
+    this.#place.disabled = this.#placeField.hidden = example === undefined;
     this.#place.placeholder = example ?? "";
-    this.#live.checked = this.#from.value === RECENT;
-    this.close();
+    this.#live.checked = this.#start.value === "newest";
+    this.#reading.stop();
   }
 
-  #pauseTail() {
-    this.close();
+  #liveInLink() {
+    return this.#live.checked === (this.#startInLink() === "newest") ? null : String(Number(this.#live.checked));
+  }
+
+  #submit() {
+    const place = this.#place.disabled ? "" : this.#place.value.trim();
+    const start = this.#start.value;
+    setQuery({
+      ...this.#keys.query, ...this.#range.query, partition: this.#partition.value, isolation: this.#isolation.value,
+      start: start === "newest" && !this.#range.query.to ? null : start, at: start === "time" ? timeForLink(place) : place,
+    }, { isStep: true });
+    setQuery({ live: this.#liveInLink() });
+    this.begin();
+  }
+
+  /** What the URL asks for. A download that starts at "the newest" has all records. */
+  #chosenQuery() {
+    const query = currentQuery();
+    const [start, at] = [this.#startInLink(), query.get("at") ?? ""];
+    const offset = start === "time" ? `@${parseTime(at) ?? 0}ms` : start === "offset" ? at : "earliest";
+    return { ...currentFilter(), offset, partition: query.get("partition"), isolation: query.get("isolation") };
+  }
+
+  #onLiveSwitched() {
+    setQuery({ live: this.#liveInLink() });
+    if (this.#query.offset == null) return this.begin();
+    if (this.#live.checked) {
+      this.#report("New records appear at the top.");
+      return this.#read(async () => {});
+    }
+    this.#reading.stop();
     this.#report("The tail is paused.");
     this.#more.hidden = false;
   }
+
+  // --- Reading ---
 
   /** @param {string} text */
   #report(text) {
     update(this.#status, text);
   }
 
-  async #read({ isFirst = false } = {}) {
-    this.close();
-    this.#reading = new AbortController();
-    const { signal } = this.#reading;
+  /** @param {(signal: AbortSignal) => Promise<void>} first what to do before the tail */
+  #read(first) {
     this.#more.hidden = this.#live.checked;
-    for (let waitMs = isFirst || !this.#live.checked ? 0 : WAIT_MS; !signal.aborted; waitMs = WAIT_MS) {
-      try {
-        const page = await this.#page(waitMs, signal);
-        if (signal.aborted) return;
-        this.#show(page);
-        if (!this.#live.checked) return;
-        await pause(TAIL_PAUSE_MS);
-      } catch (error) {
-        if (signal.aborted) return;
-        this.#report(error.message);
-        const mayPass = error.status === 0 || error.status === 429 || error.status >= 500;
-        if (!this.#live.checked || !mayPass) return;
-        await pause(RETRY_MS);
-      }
+    this.#reading.start(async (signal) => {
+      await first(signal);
+      if (!this.#live.checked) return;
+      const reader = new RecordReader(this.#topic, this.#query, signal);
+      for await (const page of reader.tail(PAGE_RECORDS, (error) => this.#report(error.message))) this.#show(page, reader);
+    }, (message) => this.#report(message));
+  }
+
+  #readOn() {
+    if (this.#query.offset == null) return this.begin();
+    this.#read(async (signal) => this.#show(await this.#nextPage(this.#query, signal), new RecordReader(this.#topic, this.#query, signal)));
+  }
+
+  /** The next page that has records, or the last one. @param {object} query @param {AbortSignal} signal */
+  async #nextPage(query, signal) {
+    const reader = new RecordReader(this.#topic, query, signal);
+    for await (const page of reader.toEnd(PAGE_RECORDS)) {
+      if (page.isLast || page.records.length > 0 || page.skipped) return page;
+      this.#report(`Searching: ${format.plural(reader.remaining(page), "record")} to go.`);
     }
   }
 
-  /** @param {number} waitMs @param {AbortSignal} signal */
-  async #page(waitMs, signal) {
-    for (let { offset } = this.#query; ; offset = LESS_RECENT[offset]) {
-      const page = await get(["topics", this.#topic, "records"], { ...this.#query, offset, wait: `${waitMs}ms` }, { signal, waitMs });
-      const mayHaveOlder = page.partitions.some((each) => each.next_offset > -offset);
-      if (waitMs > 0 || page.records.length > 0 || !mayHaveOlder || !Object.hasOwn(LESS_RECENT, offset)) return page;
+  /** @param {object} query @param {AbortSignal} signal */
+  async #newest(query, signal) {
+    const { offsets, enough } = this.#search;
+    let found;
+    for (const back of offsets) {
+      found = await this.#lastOffsets(query, back, signal);
+      if (found.records.length >= enough || found.partitions.every((each) => each.next_offset <= back)) return found;
+      this.#report(`Searching further back than ${format.plural(back, "record")}…`);
+    }
+    this.#lack = `Only the last ${format.count(offsets.at(-1))} offsets of each partition were searched. Start at the beginning to search all.`;
+    return found;
+  }
+
+  /** As one page. @param {object} query @param {number} back @param {AbortSignal} signal */
+  async #lastOffsets(query, back, signal) {
+    const [records, skipped] = [[], []];
+    for await (const page of new RecordReader(this.#topic, { ...query, offset: `-${back}` }, signal).toEnd()) {
+      records.push(...page.records);
+      skipped.push(...(page.skipped ?? []));
+      if (page.isLast || records.length >= MAX_PASSED_RECORDS) return { ...page, skipped, records: inTimeOrder(records) };
     }
   }
 
-  /** @param {object} page */
-  #show(page) {
+  /** @param {object} page @param {RecordReader} reader */
+  #show(page, reader) {
     this.#list.add(page);
-    const isCommitted = this.#query.isolation === "committed";
-    const left = remaining(page, isCommitted);
-    const isHeld = isCommitted && page.partitions.some((each) => each.next_offset >= (each.stable_end ?? Infinity));
-    const jumps = this.#live.checked && left > MAX_TAIL_LAG;
-    this.#query.offset = jumps ? RECENT : page.next;
-    if (jumps) this.#report(`The tail cannot keep up, and skips about ${format.plural(left, "record")}.`);
-    else if (isHeld) this.#report("An open transaction holds back newer records.");
-    else if (this.#live.checked) this.#report(this.#list.size > 0 ? "New records appear at the top." : "Waiting for records.");
-    else this.#report(left > 0 ? `${format.plural(left, "newer record")} remain.` : "There are no newer records.");
+    const left = reader.remaining(page);
+    const isHeld = !this.#query.isolation && page.partitions.some((each) => each.next_offset >= (each.stable_end ?? Infinity));
+    const jumps = this.#live.checked && left > this.#search.maxLag && page.records.length > 0;
+    const isFiltered = this.#search === FILTERED;
+    reader.offset = this.#query.offset = jumps ? `-${RECENT}` : page.next;
+    if (jumps) this.#lack = `The tail could not keep up, and has skipped records; about ${format.count(left)} the last time. Download CSV has them.`;
+    if (isHeld) this.#report("An open transaction holds back newer records.");
+    else if (this.#live.checked) this.#report(this.#list.size > 0 ? "New records appear at the top." : `Waiting for records${isFiltered ? " that match" : ""}.`);
+    else if (left > 0) this.#report(`${format.plural(left, "newer record")} remain${isFiltered ? " to be searched" : ""}.`);
+    else this.#report(isFiltered && this.#list.size === 0 ? "No record matches." : "There are no newer records.");
+    update(this.#notices, this.#lack && notice(this.#lack),
+      this.#list.isCut && html("p", { class: "hint" }, `The list keeps the last ${MAX_RECORDS} records.`));
   }
 }
 
-/** @param {string} topic @returns {import("./main.js").Page} */
-export function recordsPage(topic) {
-  const browser = new RecordBrowser(topic);
+/** @param {object} session @param {string} topic @returns {import("./main.js").Page} */
+export function recordsPage(session, topic) {
+  const browser = new RecordBrowser(session, topic);
   browser.begin();
-  return { title: `Records of ${topic}`, element: browser.element, close: () => browser.close() };
+  return { title: `Topic ${topic}`, element: browser.element, close: () => browser.close() };
 }

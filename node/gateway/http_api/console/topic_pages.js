@@ -1,11 +1,14 @@
 // The list of topics, and the page of one topic.
 
+import { address } from "./address.js";
 import { get, getList } from "./api.js";
 import { html, update } from "./dom.js";
 import * as format from "./format.js";
 import { sum } from "./history.js";
+import { NO_RIGHTS, rightsOn } from "./permissions.js";
 import { plot, sparkline } from "./plot.js";
-import { address, badge, bar, filteredList, link, listLimit, table } from "./widgets.js";
+import { badge, bar, filteredList, link, listLimit, onActions, table, topicTabs } from "./widgets.js";
+import { editTopicSetting } from "./write_dialogs.js";
 
 /** @typedef {import("./history.js").History} History */
 
@@ -75,27 +78,38 @@ function partitionTable(partitions) {
   return [
     table("Partitions", [...PARTITION_COLUMNS, STABLE_END_COLUMN], partitions),
     html("p", { class: "hint" }, "Readers of committed records wait at the stable end for an ",
-      html("a", { href: address("transactions") }, "open transaction"), "."),
+      html("a", { href: address(["transactions"]) }, "open transaction"), "."),
   ];
 }
 
 const CONFIG_COLUMNS = [{ title: "Key", cell: ([key]) => key }, { title: "Value", cell: ([, value]) => value }];
 
-/** @param {History} history @param {string} name @returns {import("./main.js").Page} */
-export function topicPage(history, name) {
+const EDIT_COLUMN = { title: "Change", numeric: true, cell: ([key]) =>
+  html("button", { type: "button", class: "small", "data-action": "edit", "data-name": key, "aria-label": `Edit ${key}` }, "Edit") };
+
+/** @param {object} session @param {History} history @param {string} name @returns {import("./main.js").Page} */
+export function topicPage(session, history, name) {
   const element = html("div");
+  let topic = null;
+  let rights = NO_RIGHTS;
+  const draw = () => update(element,
+    html("div", { class: "plots" },
+      plot("Records written", history.series(`rate:${name}`), format.rate),
+      plot("Size of one copy", history.series(`bytes:${name}`), format.bytes)),
+    html("h2", {}, "Partitions"),
+    partitionTable(topic.partitions),
+    html("h2", {}, "Configuration"),
+    table("Configuration", rights.mayManage ? [...CONFIG_COLUMNS, EDIT_COLUMN] : CONFIG_COLUMNS, Object.entries(topic.config)),
+    rights.mayManage && html("p", {}, html("button", { type: "button", "data-action": "edit" }, "Set another key")));
   async function refresh() {
-    const topic = await get(["topics", name]);
+    [topic, rights] = await Promise.all([get(["topics", name]), rightsOn(session, name)]);
     history.addTopic(topic);
-    update(element,
-      html("p", {}, html("a", { class: "button", href: address("topics", name, "records") }, "Browse records")),
-      html("div", { class: "plots" },
-        plot("Records written", history.series(`rate:${name}`), format.rate),
-        plot("Size of one copy", history.series(`bytes:${name}`), format.bytes)),
-      html("h2", {}, "Partitions"),
-      partitionTable(topic.partitions),
-      html("h2", {}, "Configuration"),
-      table("Configuration", CONFIG_COLUMNS, Object.entries(topic.config)));
+    draw();
   }
-  return { title: `Topic ${name}`, element, refresh };
+  const onChanged = (changed) => {
+    topic = { ...topic, config: changed.config };
+    draw();
+  };
+  onActions(element, { edit: (data) => editTopicSetting(topic, data.name, onChanged) });
+  return { title: `Topic ${name}`, element: html("div", {}, topicTabs(name, ""), element), refresh };
 }

@@ -1,8 +1,9 @@
 // The pieces that several pages share.
 
+import { address, currentQuery, setQuery } from "./address.js";
 import { MAX_LISTED } from "./api.js";
 import { html, update } from "./dom.js";
-import { count } from "./format.js";
+import { count, visible } from "./format.js";
 
 /** @typedef {import("./dom.js").Content} Content */
 /** @typedef {{title: string, cell: (row: any) => Content, numeric?: boolean, optional?: boolean}} Column */
@@ -27,14 +28,75 @@ export const badge = (tone, text) => html("span", { class: `badge ${tone}` }, te
 /** @param {string} label @param {?number} value @param {number} most */
 export const bar = (label, value, most) => html("progress", { value: value ?? 0, max: most || 1, "aria-label": label });
 
-/** @param {string[]} path */
-export const address = (...path) => `#/${path.map(encodeURIComponent).join("/")}`;
-
 /** @param {"topics" | "groups" | "links"} section @param {string} name */
-export const link = (section, name) => html("a", { href: address(section, name) }, name);
+export const link = (section, name) => html("a", { href: address([section, name]) }, name);
 
 /** @param {string} label @param {HTMLElement} input */
 export const field = (label, input) => html("label", {}, html("span", {}, label), input);
+
+/** @param {import("./dom.js").Attributes} attributes */
+export const textInput = (attributes) => html("input", { autocapitalize: "off", autocomplete: "off", spellcheck: "false", ...attributes });
+
+/** Not for `update`, which drops listeners. @param {string} label @param {() => void} onClick @param {import("./dom.js").Attributes} attributes */
+export function button(label, onClick, attributes = {}) {
+  const element = html("button", { type: "button", ...attributes }, label);
+  element.addEventListener("click", onClick);
+  return element;
+}
+
+/** For the buttons with `data-action` that `update` puts into `parent`. @param {Element} parent @param {Record<string, (data: DOMStringMap) => void>} actions */
+export function onActions(parent, actions) {
+  parent.addEventListener("click", ({ target }) => {
+    const data = target.closest("[data-action]")?.dataset;
+    if (data) actions[data.action](data);
+  });
+}
+
+/** A row of inputs. @param {() => void} onSubmit @param {...Content} content */
+export function controls(onSubmit, ...content) {
+  const form = html("form", { class: "controls" }, content);
+  form.addEventListener("submit", (event) => {
+    event.preventDefault();
+    onSubmit();
+  });
+  return form;
+}
+
+/** Says that a view is incomplete. @param {...Content} content */
+export const notice = (...content) => html("p", { class: "notice warn" }, content);
+
+/**
+ * Opens a modal form. It closes when `submit` succeeds, and otherwise shows the error and keeps the input.
+ * @param {string} title @param {Content} content @param {string} verb @param {() => Promise<void>} submit
+ */
+export function openDialog(title, content, verb, submit) {
+  const refusal = html("p", { role: "alert", class: "refusal" });
+  const form = html("form", {}, html("h2", { id: "dialog-title" }, title), content, refusal,
+    html("div", { class: "controls" }, html("button", { class: "primary" }, verb), button("Cancel", () => dialog.close())));
+  const dialog = html("dialog", { class: "card", "aria-labelledby": "dialog-title" }, form);
+  form.addEventListener("submit", async (event) => {
+    event.preventDefault();
+    if (form.ariaBusy === "true") return;
+    form.ariaBusy = "true";
+    update(refusal);
+    await submit().then(() => dialog.close(), (error) => update(refusal, visible(error.message)));
+    form.ariaBusy = "false";
+  });
+  dialog.addEventListener("close", () => dialog.remove());
+  document.querySelector("main").append(dialog);
+  dialog.showModal();
+}
+
+/** The views of one topic. The key filters and the time range go along. @param {string} topic @param {string} current */
+export function topicTabs(topic, current) {
+  const query = currentQuery();
+  const [key, from, to] = [query.getAll("key"), query.get("from"), query.get("to")];
+  const tab = (title, part, kept) => html("a",
+    { href: address(["topics", topic, part].filter(Boolean), kept), "aria-current": part === current ? "page" : "false" }, title);
+  return html("nav", { class: "tabs", "aria-label": "Views of the topic" },
+    tab("Overview", "", {}), tab("Keys", "keys", { key }), tab("Records", "records", { key, from, to }),
+    tab("Plot", "plot", { key, from: from ?? (to ? null : "-1h"), to }));
+}
 
 /** @param {string} what @param {boolean} more */
 export function listLimit(what, more) {
@@ -46,7 +108,7 @@ export function listLimit(what, more) {
  * @param {string} label @param {(row: any) => string} nameOf @param {(rows: any[], isFiltered: boolean) => Content} draw
  */
 export function filteredList(label, nameOf, draw) {
-  const input = html("input", { type: "search", autocapitalize: "off", spellcheck: "false" });
+  const input = textInput({ type: "search", value: currentQuery().get("find") });
   const list = html("div");
   let all = [];
   const show = (rows) => {
@@ -54,6 +116,9 @@ export function filteredList(label, nameOf, draw) {
     const wanted = input.value.trim().toLowerCase();
     update(list, draw(all.filter((row) => nameOf(row).toLowerCase().includes(wanted)), wanted !== ""));
   };
-  input.addEventListener("input", () => show(all));
+  input.addEventListener("input", () => {
+    setQuery({ find: input.value });
+    show(all);
+  });
   return { element: html("div", {}, html("div", { class: "controls" }, field(label, input)), list), show };
 }
