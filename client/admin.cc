@@ -271,11 +271,11 @@ Result<UserResponse> Admin::alter_user(std::string_view name, const UserSettings
 }
 
 Result<UserResponse> Admin::add_permission(std::string_view user, const Permission& permission) {
-    return impl_->change_user(AddPermissionRequest{user, permission.operation, permission.resource, permission.pattern});
+    return impl_->change_user(AddPermissionRequest{user, permission.operation, permission.resource, permission.pattern, permission.key});
 }
 
 Result<UserResponse> Admin::remove_permission(std::string_view user, const Permission& permission) {
-    return impl_->change_user(RemovePermissionRequest{user, permission.operation, permission.resource, permission.pattern});
+    return impl_->change_user(RemovePermissionRequest{user, permission.operation, permission.resource, permission.pattern, permission.key});
 }
 
 Status Admin::remove_user(std::string_view name) {

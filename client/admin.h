@@ -110,6 +110,7 @@ class Admin {
     // been made; after any other failure it was not.
     Result<UserResponse> add_user(std::string_view name, const UserSettings& settings);
     Result<UserResponse> alter_user(std::string_view name, const UserSettings& settings);
+    // `user` may be kEveryUser.
     Result<UserResponse> add_permission(std::string_view user, const Permission& permission);
     // `changed` is false, and remove_user() fails with unknown_user, also if an attempt whose response was lost has removed it.
     Result<UserResponse> remove_permission(std::string_view user, const Permission& permission);

@@ -27,6 +27,7 @@
 #include "schema/isolation.h"
 #include "schema/limits.h"
 #include "schema/record_batch.h"
+#include "schema/record_filter.h"
 #include "schema/record_origin.h"
 #include "schema/status.h"
 
@@ -44,6 +45,8 @@ struct ConsumerOptions {
     bool follows_new_log = false;
     // committed: no aborted records, and none from the first record of an open transaction on until it has ended.
     Isolation isolation = Isolation::committed;
+    // Only these records are delivered; the nodes leave out the others. It needs nodes of release 0.3.
+    RecordFilter filter{};
 };
 
 // Where to begin in a partition.

@@ -10,5 +10,6 @@
 #include "client/consumer.h"
 #include "client/group_consumer.h"
 #include "client/group_worker.h"
+#include "client/key_values.h"
 #include "client/producer.h"
 #include "client/serializer.h"

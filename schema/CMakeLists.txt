@@ -1,6 +1,6 @@
 # The only code that both sides share: formats and messages. It includes nothing else of ours.
 # The headers in this folder are libsedge's public ones, except request_stamp.h and version.h; those in its subfolders are not.
-file(GLOB sources CONFIGURE_DEPENDS *.cc batch/*.cc codec/*.cc mqtt/*.cc topics/*.cc util/*.cc)
+file(GLOB sources CONFIGURE_DEPENDS *.cc batch/*.cc codec/*.cc keys/*.cc mqtt/*.cc topics/*.cc util/*.cc)
 add_library(sedge_schema STATIC ${sources})
 target_compile_options(sedge_schema PRIVATE ${SEDGE_SIMULATED_OPTIONS})
 target_link_libraries(sedge_schema PRIVATE $<BUILD_INTERFACE:sedge_options> PkgConfig::zstd PkgConfig::lz4 PkgConfig::zlib PkgConfig::snappy)

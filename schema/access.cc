@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "schema/limits.h"
+#include "schema/mqtt/topic_names.h"
 #include "schema/request.h"
 
 namespace sedge {
@@ -11,8 +12,8 @@ namespace {
 // In the order of their enumerations.
 constexpr std::array<std::string_view, 3> kOperationNames = {"read", "write", "manage"};
 constexpr std::array<std::string_view, 3> kResourceNames = {"topic", "group", "transaction"};
-constexpr std::array<std::string_view, 2> kMechanismNames = {"SCRAM-SHA-256", "SCRAM-SHA-512"};
-constexpr std::array<std::size_t, 2> kScramKeyBytes = {32, 64};
+constexpr std::array<std::string_view, 3> kMechanismNames = {"SCRAM-SHA-256", "SCRAM-SHA-512", "MOSQUITTO"};
+constexpr std::array<std::size_t, 3> kScramKeyBytes = {32, 64, 64};
 
 template <class Enum, std::size_t kSize>
 std::optional<Enum> enumerator_named(const std::array<std::string_view, kSize>& names, std::string_view name) {
@@ -32,11 +33,15 @@ Status check_verifier(const ScramVerifier& verifier) {
     const auto range = [](std::size_t from, std::size_t to) {
         return std::to_string(from) + " to " + std::to_string(to);
     };
-    if (verifier.iterations < limits::kMinScramIterations || verifier.iterations > limits::kMaxScramIterations) {
-        return broken("has " + range(limits::kMinScramIterations, limits::kMaxScramIterations) + " iterations");
+    const bool is_imported = verifier.mechanism == ScramMechanism::mosquitto;
+    const std::uint32_t least_iterations = is_imported ? 0 : limits::kMinScramIterations;
+    const std::uint32_t most_iterations = is_imported ? limits::kMaxImportedIterations : limits::kMaxScramIterations;
+    const std::size_t least_salt_bytes = is_imported ? 1 : limits::kMinScramSaltBytes;
+    if (verifier.iterations < least_iterations || verifier.iterations > most_iterations) {
+        return broken("has " + range(least_iterations, most_iterations) + " iterations");
     }
-    if (verifier.salt.size() < limits::kMinScramSaltBytes || verifier.salt.size() > limits::kMaxScramSaltBytes) {
-        return broken("has a salt of " + range(limits::kMinScramSaltBytes, limits::kMaxScramSaltBytes) + " bytes");
+    if (verifier.salt.size() < least_salt_bytes || verifier.salt.size() > limits::kMaxScramSaltBytes) {
+        return broken("has a salt of " + range(least_salt_bytes, limits::kMaxScramSaltBytes) + " bytes");
     }
     const std::size_t key_bytes = kScramKeyBytes.at(static_cast<std::size_t>(verifier.mechanism));
     if (verifier.stored_key.size() != key_bytes || verifier.server_key.size() != key_bytes) {
@@ -83,6 +88,23 @@ Status check_pattern(std::string_view pattern) {
     return {ErrorCode::bad_request,
             "a pattern is a name of 1 to 249 of the characters a-z A-Z 0-9 . _ -, or the start of one followed by a "
             "single '*', such as 'plant.*' or '*'"};
+}
+
+Status check_permission(const Permission& permission) {
+    if (Status status = check_pattern(permission.pattern); !status.ok() || permission.key.empty()) return status;
+    if (permission.resource != ResourceKind::topic || permission.operation == Operation::manage)
+        return {ErrorCode::bad_request, "a key filter limits only reading or writing a topic"};
+    if (Status status = check_key_filter(permission.key); !status.ok()) return status;
+    if (permission.key.size() > limits::kMaxPermissionKeyBytes) {
+        return {ErrorCode::bad_request, "the key filter of a permission has at most " +
+                                            std::to_string(limits::kMaxPermissionKeyBytes) + " bytes"};
+    }
+    for (mqtt::TopicLevels levels(permission.key); !levels.is_done();) {
+        const std::string_view level = levels.next();
+        if (level != kUserPlaceholder && level.find(kUserPlaceholder) != std::string_view::npos)
+            return {ErrorCode::bad_request, "{user} must be a whole level of a key filter, as in 'dev/{user}/#'"};
+    }
+    return {};
 }
 
 Status check_password(const std::vector<ScramVerifier>& verifiers) {

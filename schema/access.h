@@ -19,6 +19,10 @@ using PublicKey = std::array<std::uint8_t, 32>;
 
 // The holder of a node's --admin-key. No user may have this name.
 inline constexpr std::string_view kAdminName = "admin";
+// The holder of the permissions that every user has. It is listed among the users, but nobody can sign in as it.
+inline constexpr std::string_view kEveryUser = "*";
+// As a whole level of a permission's key filter: the name of the user who has signed in.
+inline constexpr std::string_view kUserPlaceholder = "{user}";
 
 // `manage` includes the other two. `read` and `write` are independent of each other.
 enum class Operation : std::uint8_t { read, write, manage };
@@ -28,6 +32,7 @@ struct Permission {
     Operation operation = Operation::read;
     ResourceKind resource = ResourceKind::topic;
     std::string pattern;  // a name, or a prefix followed by '*'
+    std::string key{};    // to read or write a topic: a key filter (record_filter.h); empty: every record
     auto operator<=>(const Permission&) const = default;
 };
 
@@ -46,7 +51,9 @@ struct QuotaChange {
     std::optional<std::uint64_t> bytes_out{};
 };
 
-enum class ScramMechanism : std::uint8_t { sha256, sha512 };
+// `mosquitto` is a password that was imported from Mosquitto's hash, which takes the place of SCRAM's salted password:
+// PBKDF2 with SHA-512, or with 0 iterations one SHA-512 of the password and the salt. No SCRAM exchange uses it.
+enum class ScramMechanism : std::uint8_t { sha256, sha512, mosquitto };
 
 // What a server stores of a password, as RFC 5802 defines it. The client derives it, so no node sees the password.
 struct ScramVerifier {
@@ -80,6 +87,8 @@ std::optional<ScramMechanism> scram_mechanism_from(std::string_view name);
 // Each of these returns bad_request, with the rule that the argument breaks.
 Status check_user_name(std::string_view name);
 Status check_pattern(std::string_view pattern);
+// Its pattern, and its key filter if it has one.
+Status check_permission(const Permission& permission);
 // At most one verifier for each mechanism, each with a salt, a number of iterations and keys of legal sizes.
 Status check_password(const std::vector<ScramVerifier>& verifiers);
 

@@ -4,6 +4,7 @@
 #include <array>
 #include <utility>
 
+#include "schema/record_filter.h"
 #include "schema/topics/topic_pattern.h"
 #include "schema/util/printable.h"
 #include "schema/util/quantity.h"
@@ -149,6 +150,7 @@ Status check_link(const LinkDefinition& link) {
     }
     if (link.compression != "zstd" && link.compression != "lz4" && link.compression != "none")
         return bad_link("compression: must be zstd, lz4 or none");
+    if (const Status status = check_key_filters(link.keys); !status.ok()) return bad_link("keys: " + status.message);
     if (link.from_end && link.from_ms != 0) return bad_link("a link starts at the end or at a time, not at both");
     if (link.keep_until_sent && link.push.empty())
         return bad_link("keep_until_sent holds back this mesh's retention, so it needs topics to push");

@@ -61,6 +61,9 @@ struct LinkDefinition {
     // it ended when the link was created, or from its first record with this timestamp or a later one.
     bool from_end = false;
     std::uint64_t from_ms = 0;
+    // Only records whose key matches one of these are copied, if there are any; see RecordFilter. With these,
+    // create_link is sent as "create_filtered_link".
+    std::vector<std::string> keys{};
 
     bool operator==(const LinkDefinition&) const = default;
 
@@ -139,6 +142,8 @@ struct LinkTopicStatus {
     LinkGaps gaps{};
     std::optional<LinkStall> stall{};
     std::vector<LinkPartitionStatus> partitions{};  // `keep_until_sent` holds all of a partition that is missing here
+    // The topic is compacted and copied both ways, but the far mesh is too old to settle concurrent writes.
+    bool may_diverge = false;
     bool operator==(const LinkTopicStatus&) const = default;
 };
 

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -13,6 +14,7 @@
 #include "schema/ids.h"
 #include "schema/isolation.h"
 #include "schema/limits.h"
+#include "schema/record_filter.h"
 #include "schema/status.h"
 
 namespace sedge {
@@ -67,6 +69,9 @@ struct FetchManyRequest {
     std::string_view cut{};
     std::string_view skip_mesh{};     // with `cut`: records that have been in this mesh arrive as empty batches
     std::string_view direct_label{};  // as in ProduceManyRequest
+    // As in FetchRequest; `permitted` is by topic. With either the request is sent as "fetch_many_filtered".
+    RecordFilter filter{};
+    std::map<std::string, std::vector<std::string>, std::less<>> permitted{};
 };
 
 struct FetchedPart {

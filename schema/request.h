@@ -22,6 +22,8 @@
 #include "schema/group_offset.h"
 #include "schema/ids.h"
 #include "schema/isolation.h"
+#include "schema/key_condition.h"
+#include "schema/last_values.h"
 #include "schema/limits.h"
 #include "schema/links.h"
 #include "schema/many_partitions.h"
@@ -29,6 +31,7 @@
 #include "schema/operations.h"
 #include "schema/origin_cursors.h"
 #include "schema/origin_history.h"
+#include "schema/record_filter.h"
 #include "schema/revocations.h"
 #include "schema/status.h"
 #include "schema/transactions.h"
@@ -96,6 +99,11 @@ struct ProduceRequest {
     std::optional<ByteView> headers;          // msgpack: map of str to bin, as it stands in the frame
     // With a batch: it is appended only if this is the partition's end offset.
     std::optional<Offset> at_offset{};
+    // Of a single record with a key. With a condition the request is sent as "produce_if".
+    KeyCondition condition{};
+    Offset min_offset{};  // with a condition: the leader skips the offsets below it
+    // For a topic with stamp_writer. The client's node sets it, whatever the client has sent.
+    std::string_view writer{};
 };
 
 // "fetch": batches from `offset` on. A long poll: answers at once if there is a record, else within max_wait_ms.
@@ -110,6 +118,10 @@ struct FetchRequest {
     // Absent in version 1, whose clients get the committed records in batches of version 1.
     std::optional<Isolation> isolation{};
     bool as_stored = false;                   // version 2: the client also reads Kafka's record encoding, gzip and snappy
+    // Version 2. With either of these the request is sent as "fetch_filtered".
+    RecordFilter filter{};
+    // The keys that the client may read; empty: all. The client's node sets it, whatever the client has sent.
+    std::vector<std::string> permitted{};
 };
 
 // "list_offsets": `at` is "start", "end", or a time: the first record with a timestamp at or after it.
@@ -136,6 +148,7 @@ struct GroupHeartbeatRequest {
     std::uint32_t max_wait_ms = 0;         // a long poll: answers when its partitions change, or after this time
     bool leave = false;
     std::string_view instance{};           // version 2: the name of a static member, which stays the same over its restarts
+    RecordFilter filter{};                 // of its fetches; all members of a group must have the same
 };
 
 // "commit_offsets": how far a group has read.
@@ -184,20 +197,23 @@ struct ListUsersRequest {
     std::string_view user{};
     std::string_view after{};
     bool with_passwords = false;  // for a backup; only the admin may ask for the verifiers
+    bool effective = false;       // with `user`: also the permissions of every user, and the name in place of {user}
 };
 
-// "add_permission", "remove_permission"
+// "add_permission", "remove_permission". With a key they are sent as "add_key_permission" and "remove_key_permission".
 struct AddPermissionRequest {
     std::string_view user;
     Operation operation = Operation::read;
     ResourceKind resource = ResourceKind::topic;
     std::string_view pattern{};
+    std::string_view key{};
 };
 struct RemovePermissionRequest {
     std::string_view user;
     Operation operation = Operation::read;
     ResourceKind resource = ResourceKind::topic;
     std::string_view pattern{};
+    std::string_view key{};
 };
 
 using RequestBody =
@@ -213,7 +229,7 @@ using RequestBody =
                  EndTransactionRequest, ListTransactionsRequest, AbortTransactionRequest, JoinGroupRequest, SyncGroupRequest,
                  ClassicHeartbeatRequest, LeaveGroupRequest, DeleteOffsetsRequest, CreateLinkRequest, AlterLinkRequest,
                  DeleteLinkRequest, ListLinksRequest, OriginCursorsRequest, RevokeUserRequest, ListRevocationsRequest,
-                 OriginHistoryRequest, AddMqttRuleRequest, RemoveMqttRuleRequest, ListMqttRulesRequest>;
+                 OriginHistoryRequest, AddMqttRuleRequest, RemoveMqttRuleRequest, ListMqttRulesRequest, GetKeyRequest>;
 
 struct Request {
     std::uint64_t correlation_id = 0;

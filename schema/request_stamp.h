@@ -18,7 +18,8 @@ struct RequestStamp {
     // The core sets these two itself, for a request that names a group's member or uses a cursor of copies. See
     // node/core/access/member_owner.h.
     std::uint64_t user = 0;
-    bool manages = false;  // the group, or the topic
+    bool manages = false;    // the group, or the topic
+    std::uint64_t view = 0;  // a hash of the user's limits on the keys that it reads; 0: it has none
 
     bool is_ordered() const { return connection != 0; }
     bool operator==(const RequestStamp&) const = default;

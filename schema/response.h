@@ -17,6 +17,7 @@
 #include "schema/bytes.h"
 #include "schema/classic_groups.h"
 #include "schema/ids.h"
+#include "schema/last_values.h"
 #include "schema/links.h"
 #include "schema/many_partitions.h"
 #include "schema/mqtt_rules.h"
@@ -222,7 +223,7 @@ struct ListUsersResponse {
 
 struct ErrorResponse {
     Status status;
-    std::optional<Offset> next_offset;  // damaged: where reading goes on; offset_out_of_range: the start
+    std::optional<Offset> next_offset;  // damaged: where reading goes on; offset_out_of_range: the start; condition_failed: the key's value
     std::optional<std::uint32_t> min_version, max_version;  // unsupported_version
 };
 
@@ -233,7 +234,7 @@ using ResponseBody = std::variant<HelloResponse, MetadataResponse, TopicResponse
                                   RemoveUserResponse, ListUsersResponse, MovesResponse, ForceQuorumResponse, DiagnosticsResponse,
                                   ProduceManyResponse, FetchManyResponse, CompactResponse, TransactionResponse, ListTransactionsResponse,
                                   JoinGroupResponse, SyncGroupResponse, LinkResponse, ListLinksResponse, OriginCursorsResponse,
-                                  RevocationsResponse, OriginHistoryResponse, MqttRulesResponse>;
+                                  RevocationsResponse, OriginHistoryResponse, MqttRulesResponse, GetKeyResponse>;
 
 struct Response {
     std::uint64_t correlation_id = 0;

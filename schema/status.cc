@@ -55,12 +55,15 @@ constexpr std::array kNames = {
     Name{ErrorCode::inconsistent_protocol, "inconsistent_protocol", false},
     Name{ErrorCode::unknown_link, "unknown_link", false},
     Name{ErrorCode::link_exists, "link_exists", false},
+    Name{ErrorCode::condition_failed, "condition_failed", false},
+    Name{ErrorCode::unknown_key, "unknown_key", false},
+    Name{ErrorCode::search_incomplete, "search_incomplete", false},
 };
 
 constexpr bool in_order() {
     for (std::size_t i = 0; i < kNames.size(); ++i)
         if (static_cast<std::size_t>(kNames[i].code) != i) return false;
-    return kNames.back().code == ErrorCode::link_exists;
+    return kNames.back().code == ErrorCode::search_incomplete;
 }
 static_assert(in_order(), "kNames must list every ErrorCode in its order");
 

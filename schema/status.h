@@ -56,6 +56,9 @@ enum class ErrorCode : std::uint8_t {
     inconsistent_protocol, // the group's members are of another kind, or share no protocol with this one
     unknown_link,
     link_exists,
+    condition_failed,      // of a conditional write; nothing was stored
+    unknown_key,           // made by the HTTP API only: the key has no value
+    search_incomplete,     // a get has not found the key among the newest records of a topic that is not compacted
 };
 
 // Tells causes apart that share a code, so that no program has to read a message. Nodes before release 0.3 give none.

@@ -119,6 +119,7 @@ class Consumer::Impl final : public Connection::Worker {
 };
 
 Status Consumer::Impl::assign(const std::vector<Assignment>& assignments, std::uint32_t timeout_ms) {
+    if (Status status = check_record_filter(options_.filter); !status.ok()) return status;
     const auto starts = start_offsets(connection_, assignments, timeout_ms, nullptr, !options_.labels.empty(), options_.isolation);
     for (const auto& start : starts)
         if (!start.ok()) return start.status();
@@ -234,7 +235,8 @@ void Consumer::Impl::fetch(const PartitionPtr& partition, const PartitionReader:
     request.max_bytes = fetch.wants_one_batch ? 1 : fetch_bytes();
     request.max_wait_ms = fetch.wants_one_batch ? 0 : window_.wait_ms(std::min(options_.max_wait_ms, limits::kMaxFetchWaitMs), partitions_.size());
     request.any_replica = !options_.labels.empty() && now_ms >= partition->leader_until_ms;
-    if (partition->version.is_version_2(now_ms)) {
+    if (!fetch.wants_one_batch) request.filter = options_.filter;
+    if (partition->version.is_version_2(now_ms) || !request.filter.empty()) {
         // A search needs only the batch's header, and must not wait for a transaction.
         request.isolation = fetch.wants_one_batch ? Isolation::uncommitted : options_.isolation;
         request.as_stored = true;
@@ -264,7 +266,7 @@ void Consumer::Impl::on_answer(const PartitionPtr& partition, const Sent& sent, 
     if (answer_bytes != 0) partition->answer_bytes = answer_bytes;
     const bool may_be_new = partition->reader.next_offset() == Offset{} && (partition->trouble.ok() || now < partition->trouble_since_ms + kNewPartitionGraceMs);
     if (answer.status.code == ErrorCode::unknown_partition && may_be_new) answer.status.code = ErrorCode::not_leader;
-    answer.must_repeat = partition->version.must_repeat(now, sent.is_version_2, sent.fetch.offset, answer.status.code);
+    answer.must_repeat = options_.filter.empty() && partition->version.must_repeat(now, sent.is_version_2, sent.fetch.offset, answer.status.code);
     if (!answer.must_repeat) {
         if (sent.any_replica && !answer.status.ok()) partition->leader_until_ms = now + kLeaderInsteadMs;
         if (!sent.any_replica && answer.status.code == ErrorCode::not_leader) partition->leader_until_ms = 0;

@@ -95,7 +95,7 @@ void GroupConsumer::Impl::look_for_topics() {
 }
 
 void GroupConsumer::Impl::heartbeat(const GroupSession::Heartbeat& heartbeat) {
-    GroupHeartbeatRequest request{group_, heartbeat.member, heartbeat.epoch, {}, options_.session_ms, heartbeat.max_wait_ms, heartbeat.leaves, options_.instance};
+    GroupHeartbeatRequest request{group_, heartbeat.member, heartbeat.epoch, {}, options_.session_ms, heartbeat.max_wait_ms, heartbeat.leaves, options_.instance, options_.consumer.filter};
     // With the topics, a node refuses the heartbeat once the user may not read them. The session then ends, and others get the partitions.
     if (!heartbeat.leaves) request.topics.emplace(topics_.begin(), topics_.end());
     connection_.send(request, {}, heartbeat.max_wait_ms + session_.patience_ms(), [this, heartbeat](Reply& reply) {

@@ -57,7 +57,7 @@ void GroupSession::on_answer(std::uint64_t now_ms, const Heartbeat& asked, const
         return;
     }
     next_ms_ = now_ms + kAgainMs;
-    if (status.code == ErrorCode::not_authorized || status.code == ErrorCode::invalid_config) {
+    if (status.code == ErrorCode::not_authorized || status.code == ErrorCode::invalid_config || status.code == ErrorCode::inconsistent_protocol) {
         refusal_ = status;
         next_ms_ = now_ms + kAgainAfterRefusalMs;
     }

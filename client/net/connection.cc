@@ -188,8 +188,9 @@ bool Connection::is_missing(std::string_view topic) const { return loop_->router
 TopicShape Connection::shape_of(std::string_view topic) { return loop_->router().shape_of(topic); }
 std::uint64_t Connection::routes_version() const { return loop_->router().routes_version(); }
 
-void Connection::ask(const RequestBody& request, std::uint32_t timeout_ms, std::uint64_t ends_ms, std::promise<Reply>& answer) {
+void Connection::ask(const RequestBody& request, std::uint32_t timeout_ms, std::uint64_t ends_ms, std::promise<Reply>& answer, const SharedBytes& payload) {
     auto outgoing = prepare(request, timeout_ms, [&answer](Reply& reply) { answer.set_value(std::move(reply)); });
+    outgoing.payload = payload;
     outgoing.is_strict = true;  // somebody waits
     outgoing.ends_ms = ends_ms;
     loop_->send(std::move(outgoing));
@@ -213,11 +214,11 @@ void take(Reply&& newer, Reply& reply) {
 
 }  // namespace
 
-Reply Connection::call_until(const RequestBody& request, std::uint32_t timeout_ms, bool* retried_blindly) {
-    return std::move(call_all_until({request}, timeout_ms, retried_blindly).front());
+Reply Connection::call_until(const RequestBody& request, std::uint32_t timeout_ms, bool* retried_blindly, const SharedBytes& payload) {
+    return std::move(call_all_until({request}, timeout_ms, retried_blindly, payload).front());
 }
 
-std::vector<Reply> Connection::call_all_until(const std::vector<RequestBody>& requests, std::uint32_t timeout_ms, bool* retried_blindly) {
+std::vector<Reply> Connection::call_all_until(const std::vector<RequestBody>& requests, std::uint32_t timeout_ms, bool* retried_blindly, const SharedBytes& payload) {
     const auto deadline = now_ms() + timeout_ms;
     std::vector<Reply> replies(requests.size());
     std::vector<std::size_t> open(requests.size());  // those to be sent (again)
@@ -229,7 +230,7 @@ std::vector<Reply> Connection::call_all_until(const std::vector<RequestBody>& re
             const auto count = std::min(kCallsAtOnce, open.size() - first);
             std::vector<std::promise<Reply>> promises(count);
             for (std::size_t i = 0; i < count; ++i)
-                ask(requests[open[first + i]], std::min(left, options_.request_timeout_ms), now + left, promises[i]);
+                ask(requests[open[first + i]], std::min(left, options_.request_timeout_ms), now + left, promises[i], payload);
             for (std::size_t i = 0; i < count; ++i) take(promises[i].get_future().get(), replies[open[first + i]]);
         }
         std::erase_if(open, [&](std::size_t i) { return !is_worth_repeating(replies[i]); });

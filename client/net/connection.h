@@ -72,9 +72,9 @@ class Connection {
     Reply call(const RequestBody& request, std::uint32_t timeout_ms = 0);
     // As call(), repeated with short pauses until it succeeds, fails for good, or `timeout_ms` have passed in all.
     // `retried_blindly`, if given, becomes true when an attempt may have been carried out without an answer.
-    Reply call_until(const RequestBody& request, std::uint32_t timeout_ms, bool* retried_blindly = nullptr);
+    Reply call_until(const RequestBody& request, std::uint32_t timeout_ms, bool* retried_blindly = nullptr, const SharedBytes& payload = {});
     // call_until() of many requests at once: their answers, in the same order.
-    std::vector<Reply> call_all_until(const std::vector<RequestBody>& requests, std::uint32_t timeout_ms, bool* retried_blindly = nullptr);
+    std::vector<Reply> call_all_until(const std::vector<RequestBody>& requests, std::uint32_t timeout_ms, bool* retried_blindly = nullptr, const SharedBytes& payload = {});
     // Makes the thread take another turn soon. Cheap when it is awake.
     void wake();
     // A node that is connected now limits this user's byte rate.
@@ -102,7 +102,7 @@ class Connection {
   private:
     struct Loop;
     OutgoingRequest prepare(const RequestBody& request, std::uint32_t timeout_ms, Callback done);
-    void ask(const RequestBody& request, std::uint32_t timeout_ms, std::uint64_t ends_ms, std::promise<Reply>& answer);
+    void ask(const RequestBody& request, std::uint32_t timeout_ms, std::uint64_t ends_ms, std::promise<Reply>& answer, const SharedBytes& payload = {});
 
     ConnectOptions options_;
     std::unique_ptr<Loop> loop_;

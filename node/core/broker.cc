@@ -139,6 +139,9 @@ void Broker::take_effects(Now now, Effects& out) {
     p.settle_membership(now);
     p.settle_registers(now);
     p.fetch_many.resume(now);
+    p.key_conditions.resume(now);
+    p.key_lookups.resume(now);
+    p.key_settler.resume(now);
     p.disks.store_marks(now);
     p.replicas.flush();
     p.transactions.end_iteration(now);
@@ -147,6 +150,7 @@ void Broker::take_effects(Now now, Effects& out) {
     p.replicas.flush();
     p.stream.publisher().flush(now.monotonic_ms);
     p.fetch.end_iteration();
+    p.key_indexes.end_iteration();
     out.clear();
     std::swap(out, p.effects);  // both keep their memory
     out.feature_level = p.cluster.feature_level();
@@ -202,7 +206,7 @@ bool Broker::wants_input() const { return parts_->writes.wants_input(); }
 bool Broker::is_idle() const {
     const Parts& p = *parts_;
     if (p.lifecycle.is_shutting_down() && !p.replicas.has_left()) return false;
-    return p.writes.is_idle() && p.fetch.is_idle();
+    return p.writes.is_idle() && p.fetch.is_idle() && p.key_lookups.is_idle();
 }
 
 std::string Broker::member_at_stream_address() const { return parts_->stream.member_at_stream_address(); }
@@ -228,10 +232,12 @@ std::string Broker::user_name(const Principal& principal) const { return std::st
 Quota Broker::quota(const Principal& principal) const { return parts_->users.quota_of(principal); }
 
 bool Broker::allows(const Principal& principal, Operation operation, ResourceKind resource, std::string_view name) const {
-    return parts_->users.allows(principal, operation, resource, name);
+    const UserDirectory& users = parts_->users;
+    return users.allows(principal, operation, resource, name) &&
+           (resource != ResourceKind::topic || users.permitted_keys(principal, operation, name).empty());
 }
 
-std::uint64_t Broker::access_version() const { return parts_->users.version() + parts_->mqtt_rules.version(); }
+std::uint64_t Broker::access_version() const { return parts_->users.version() + parts_->mqtt_rules.version() + parts_->client_facts.version(); }
 
 // --- For tests ---
 

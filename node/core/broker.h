@@ -127,6 +127,7 @@ class Broker {
     std::string user_name(const Principal& principal) const;
     // Only users have limits.
     Quota quota(const Principal& principal) const;
+    // False if the principal may use only some keys of the topic.
     bool allows(const Principal& principal, Operation operation, ResourceKind resource, std::string_view name) const;
     // Changes whenever a user, a permission or a quota does. The shell then closes the connections of invalid principals.
     std::uint64_t access_version() const;

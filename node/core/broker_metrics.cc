@@ -62,6 +62,8 @@ std::vector<Metric> Broker::metrics() const {
     p.reclaimer.add_metrics(out);
     p.purges.add_metrics(out);
     p.compactor.add_metrics(out);
+    p.key_indexes.add_metrics(out);
+    p.key_settler.add_metrics(out);
     add_topic_bytes(p.catalogue, out);
     p.monitor.add_lag_metrics(out);
     p.links.add_metrics(out);

@@ -15,6 +15,7 @@
 #include "node/core/health/limit_watch.h"
 #include "node/core/health/member_health.h"
 #include "node/core/health/partition_health.h"
+#include "node/core/keys/key_settler.h"
 #include "node/core/log/compacted/compacted_copies.h"
 #include "node/core/replication/leader/write_completion.h"
 #include "node/core/startup/checkpointer.h"
@@ -31,7 +32,7 @@ struct Broker::Parts {
         cluster.connect(forgetting_rules);
         peers.connect(fencing);
         responder.connect(events);
-        responder.connect(produce_many, fetch_many);
+        responder.connect(produce_many, fetch_many, get_key);
         writes.connect(appender, checkpointer, completion);
         appender.connect(replicas);
         reads.connect(copies);
@@ -42,6 +43,9 @@ struct Broker::Parts {
         applier.add_listener(integrity);
         applier.add_listener(fetch);
         applier.add_listener(fetch_many);
+        applier.add_listener(key_indexes);
+        applier.add_listener(key_settler);
+        applier.add_listener(client_facts);
         applier.add_listener(move_reporter);
         applier.add_listener(links.last_ends());
         retention.connect(links.holds());
@@ -129,14 +133,24 @@ struct Broker::Parts {
     SpaceReclaimer reclaimer{context, writes, appender};
     PurgeService purges{options, catalogue, cluster, peers, responder, writes, appender, replicas, reclaimer};
 
+    // --- Keys ---
+    KeyIndexes key_indexes{context, reads, replicas, integrity};
+    KeyConditions key_conditions{context, responder, appender, replicas, key_indexes};
+    KeyLookups key_lookups{context, responder, reads, replicas, key_indexes};
+    KeySettler key_settler{context, reads, appender, replicas, key_indexes};
+    LinkCycles link_cycles{context, cluster, topics};
+
     // --- Requests ---
+    ClientFacts client_facts{catalogue, authorizer};
     Forwarder forwarder{tickets, peers, responder, cluster, authorizer};
     RequestRouter router{options, catalogue, responder, writes, cluster, directory, forwarder};
     AbortFence abort_fence;
-    ProduceService produce{context, responder, writes, appender, replicas, router, cluster, abort_fence};
+    ProduceService produce{context, responder, writes,      appender,      replicas,
+                           router,  cluster,   abort_fence, key_conditions};
     FetchService fetch{context, responder, reads, replicas, integrity, authorizer, directory};
-    ProduceManyService produce_many{responder, authorizer, forwarder, router, produce};
-    FetchManyService fetch_many{context, responder, authorizer, forwarder, router, fetch};
+    ProduceManyService produce_many{responder, authorizer, client_facts, forwarder, router, produce};
+    FetchManyService fetch_many{context, responder, authorizer, forwarder, router, fetch, link_cycles};
+    GetKeyService get_key{context, responder, authorizer, forwarder, router, key_lookups};
     QuorumService quorum{context, cluster, responder, survey, recovery};
     MetadataService metadata{context, responder, cluster, fencing, directory, describer, forwarder, router, authorizer};
     MoveService moves{catalogue, responder, cluster, proposer, replicas.moves(), forwarder, router, authorizer};
@@ -166,7 +180,7 @@ struct Broker::Parts {
     Monitor monitor{context, peers, cluster, members, appender, directory, group_log, integrity, events};
     MemberHealth member_health{options, cluster, notes, balancer};
     PartitionHealth partition_health{options, catalogue, cluster, directory, describer};
-    LimitWatch limits{options, catalogue, cluster, responder, users, appender, topics, group_log, links, events};
+    LimitWatch limits{context, cluster, responder, users, appender, topics, group_log, links, key_indexes, events};
     ShellProblems shell_problems;
     HealthReporter reporter{options, writes, cluster};
     HealthNotes health_notes{options};
@@ -181,9 +195,10 @@ struct Broker::Parts {
         context,
         responder,
         authorizer,
+        client_facts,
         router,
         {recovery, topics, moves, produce, fetch, metadata, groups, health, user_service, diagnostics, balancer, quorum,
-         purges, compactions, produce_many, fetch_many, links, mqtt_rules}};
+         purges, compactions, produce_many, fetch_many, links, mqtt_rules, get_key}};
     PeerDispatcher peer_messages{
         context,
         notes,
@@ -195,11 +210,12 @@ struct Broker::Parts {
 
     // Every Part, in the order in which they start and tick.
     const std::vector<Part*> in_order{
-        &gossiper,    &cluster,       &voters,     &applier,     &collector, &stale_topics, &quorum,
-        &stream,      &replicas,      &fencing,    &forwarder,   &proposer,  &topics,       &user_applier,
-        &revocations, &user_proposer, &access_log, &recovery,    &group_log, &transactions, &balancer,
-        &links,       &health,        &integrity,  &monitor,     &limits,    &fetch,        &fetch_many,
-        &retention,   &purges,        &compactor,  &compactions, &reclaimer, &mqtt_rules};
+        &gossiper,       &cluster,       &voters,      &applier,     &collector, &stale_topics, &quorum,
+        &stream,         &replicas,      &fencing,     &forwarder,   &proposer,  &topics,       &user_applier,
+        &revocations,    &user_proposer, &access_log,  &recovery,    &group_log, &transactions, &balancer,
+        &links,          &health,        &integrity,   &monitor,     &limits,    &fetch,        &fetch_many,
+        &retention,      &purges,        &compactor,   &compactions, &reclaimer, &mqtt_rules,   &key_indexes,
+        &key_conditions, &key_lookups,   &key_settler, &link_cycles, &get_key};
 };
 
 }  // namespace sedge::node

@@ -14,6 +14,7 @@ constexpr int kRepliesTakenPollMs = 5;
 constexpr std::uint64_t kMaxReceiveMs = 10;
 // When the disk took so long for one write, the next ones are left to the writer's thread for a while: this one has peers to answer.
 constexpr std::uint64_t kSlowSyncMs = 50, kLeaveToWriterMs = 1'000;
+constexpr std::uint64_t kSlowReadMs = 3;  // the same for a read and the read pool
 
 // Health and metrics of thousands of partitions take long on a slow machine. They then get a twentieth of the loop's time.
 constexpr std::uint64_t kHousekeepingRest = 20, kMaxHousekeepingRestMs = 5'000;
@@ -276,6 +277,24 @@ bool EventLoop::commit_inline(JournalWrite& write) {
     return true;
 }
 
+// A lone read of one record, as for a get, saves two thread switches here. True: no effect is left to carry out.
+bool EventLoop::read_inline() {
+    const bool is_alone = effects_.reads.size() == 1 && effects_.writes.empty() && effects_.releases.empty();
+    const auto* wanted = is_alone ? std::get_if<ReadRecords>(&effects_.reads.front()) : nullptr;
+    if (wanted == nullptr || wanted->max_bytes != 1 || wanted->filter || !wanted->replacement.empty()) return false;
+    if (is_at_disk_ || turn_messages_ > options_.inline_commit_messages || now_.monotonic_ms < no_inline_read_before_ms_) return false;
+    const ReadRecords own = *wanted;  // the standby would clear the effects
+    const std::uint64_t begun_ms = now_.monotonic_ms;
+    std::optional<ReadResult> result;
+    call_disk([&] { result = journal_.read_inline(own); });
+    now_ = clock_.now();
+    if (now_.monotonic_ms >= begun_ms + kSlowReadMs) no_inline_read_before_ms_ = now_.monotonic_ms + kLeaveToWriterMs;
+    const bool is_one_at_a_time = std::exchange(has_answered_, false) && turn_messages_ == 1;
+    if (options_.busy_poll != nullptr && options_.busy_poll->on_commit(BusyPoll::Clock::now(), is_one_at_a_time)) ++counts_.busy_polls;
+    result ? broker_.on_read(now_, own.read_id, std::move(*result)) : journal_.read(own);
+    return true;
+}
+
 void EventLoop::carry_out() {
     const std::uint64_t inline_until_ms = now_.monotonic_ms + kMaxInlineMs;
     bool again = true;
@@ -285,6 +304,7 @@ void EventLoop::carry_out() {
         broker_.take_effects(now_, effects_);
         for (Remark& each : effects_.remarks) report(each);
         for (ClientPort* port : ports_) port->on_feature_level(effects_.feature_level);
+        journal_.on_feature_level(effects_.feature_level);
         // Answers first: they may go out while the write is being made.
         for (auto& answer : effects_.sends) send(std::move(answer));
         const bool sends_records = std::ranges::any_of(effects_.peer_sends, has_large_body);
@@ -293,6 +313,10 @@ void EventLoop::carry_out() {
         if (peers_ != nullptr && (sends_records || has_peer_backlog_)) report_peer_backlogs();
         for (auto& effect : effects_.stream)
             if (stream_ != nullptr) stream_->carry_out(std::move(effect), now_.monotonic_ms);
+        if (now_.monotonic_ms <= inline_until_ms && read_inline()) {
+            again = true;
+            continue;
+        }
         for (auto& read : effects_.reads) journal_.read(std::move(read));
         for (const auto& release : effects_.releases) journal_.release(release);
         counts_.writes += effects_.writes.size();

@@ -80,6 +80,7 @@ class EventLoop {
     void look_aside();
     void carry_out();
     bool commit_inline(JournalWrite& write);
+    bool read_inline();
     void call_disk(const auto& call);
     void append(JournalWrite write);
     void report_peer_backlogs();
@@ -122,7 +123,7 @@ class EventLoop {
     bool has_answered_ = false;      // a client, since the last inline commit
     bool peers_are_silent_ = false;  // as the last poll said
     bool must_ask_peers_ = false;    // their descriptor may not report input
-    std::uint64_t no_inline_before_ms_ = 0;
+    std::uint64_t no_inline_before_ms_ = 0, no_inline_read_before_ms_ = 0;
     bool draining_ = false;
     bool stopping_ = false;
     std::uint64_t drain_ends_ms_ = 0;

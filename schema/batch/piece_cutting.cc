@@ -82,6 +82,7 @@ class PieceGatherer {
             const Offset offset = cursor.offset();
             if (offset < from_) continue;
             if (offset >= rules_.until) break;
+            if (!rules_.keys.matches(record_.key)) continue;
             if (builder_.empty()) base_ = end_ = offset;
             const bool fits = plain_bytes() + cursor.bytes().size() <= max_plain_bytes_ &&
                               offset - base_ < limits::kMaxRecordsPerBatch;

@@ -9,6 +9,7 @@
 
 #include "schema/batch/batch_assembly.h"
 #include "schema/bytes.h"
+#include "schema/keys/record_matcher.h"
 #include "schema/record_batch.h"
 
 namespace sedge {
@@ -31,6 +32,8 @@ struct CutRules {
     bool spans_holes = true;
     // The piece ends here at the latest. It lies behind the piece's first offset.
     Offset until{UINT64_MAX};
+    // Records with other keys are left out.
+    KeyMatcher keys{};
 };
 
 // Consecutive records of one leader epoch and one origin.

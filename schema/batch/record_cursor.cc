@@ -55,6 +55,12 @@ bool RecordCursor::next(RecordView& record) {
         if (!rest_.empty()) status_ = {ErrorCode::corrupt_batch, "bytes follow the last record of the batch"};
         return false;
     }
+    // Each record's place depends on the one before it, so the processor does not read ahead by itself.
+    constexpr std::size_t kAheadBytes = 1'024;
+    if (rest_.size() > kAheadBytes + 64) {
+        __builtin_prefetch(&rest_[kAheadBytes]);
+        __builtin_prefetch(&rest_[kAheadBytes + 64]);
+    }
     const ByteView before = rest_;
     std::uint32_t delta = end_delta_;
     const bool is_read = header_.has_kafka_records ? read_kafka_record(rest_, header_.base_timestamp_ms, record, delta)

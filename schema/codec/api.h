@@ -23,14 +23,22 @@ struct Api {
     std::uint32_t since_version = 1;
     ServedBy served_by = ServedBy::any_node;
     bool is_read_only = false;  // it may be repeated after an unknown outcome
+    // A second name, for a request with a filter, a condition or a key. An older node would skip those fields, and do
+    // more than it was asked to; under this name it rejects the request.
+    std::string_view guarded_name{};
 
     constexpr Api since(std::uint32_t version) const {
-        return {name, request, response, version, served_by, is_read_only};
+        return {name, request, response, version, served_by, is_read_only, guarded_name};
+    }
+    constexpr Api guarded_as(std::string_view other_name) const {
+        return {name, request, response, since_version, served_by, is_read_only, other_name};
     }
     constexpr Api at_leader() const { return at(ServedBy::partition_leader); }
     constexpr Api at_coordinator() const { return at(ServedBy::coordinator); }
-    constexpr Api at(ServedBy node) const { return {name, request, response, since_version, node, is_read_only}; }
-    constexpr Api read_only() const { return {name, request, response, since_version, served_by, true}; }
+    constexpr Api at(ServedBy node) const {
+        return {name, request, response, since_version, node, is_read_only, guarded_name};
+    }
+    constexpr Api read_only() const { return {name, request, response, since_version, served_by, true, guarded_name}; }
 };
 
 template <class Body, class... All>

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "schema/codec/group_messages.h"
+#include "schema/codec/key_messages.h"
 #include "schema/codec/link_messages.h"
 #include "schema/codec/mesh_messages.h"
 #include "schema/codec/mqtt_messages.h"
@@ -25,8 +26,8 @@ constexpr ApiTable joined_apis(const std::array<Api, Sizes>&... families) {
 }
 
 // In the order of RequestBody.
-inline constexpr ApiTable kApis =
-    joined_apis(kGroupApis, kLinkApis, kMeshApis, kMqttApis, kRecordApis, kTopicApis, kTransactionApis, kUserApis);
+inline constexpr ApiTable kApis = joined_apis(kGroupApis, kKeyApis, kLinkApis, kMeshApis, kMqttApis, kRecordApis,
+                                              kTopicApis, kTransactionApis, kUserApis);
 static_assert(std::ranges::count(kApis, std::string_view(), &Api::name) == 0, "every request needs one row");
 
 inline void write_message(MsgpackWriter& writer, const ErrorResponse& error) {
@@ -46,11 +47,19 @@ inline bool read_reason(FieldReader& reader, ErrorResponse& error) {
     return is_read;
 }
 
+// One member holds the offset that an error names, under the name that suits the error.
+inline bool has_present_offset(const ErrorResponse& error) {
+    return error.next_offset && error.status.code == ErrorCode::condition_failed;
+}
+inline bool has_next_offset(const ErrorResponse& error) { return error.next_offset && !has_present_offset(error); }
+
 template <>
 inline constexpr auto kFields<ErrorResponse> =
     Table{ComputedField<ErrorResponse>{"message", write_message, read_message},
           ComputedField<ErrorResponse>{"reason", write_reason, read_reason, has_reason},
-          optional("next_offset", &ErrorResponse::next_offset), optional("min_version", &ErrorResponse::min_version),
+          optional("next_offset", &ErrorResponse::next_offset).only_if(has_next_offset),
+          optional("present_offset", &ErrorResponse::next_offset).only_if(has_present_offset),
+          optional("min_version", &ErrorResponse::min_version),
           optional("max_version", &ErrorResponse::max_version)};
 
 }  // namespace sedge::codec

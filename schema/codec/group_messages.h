@@ -5,6 +5,7 @@
 
 #include "schema/codec/api.h"
 #include "schema/codec/field_codec.h"
+#include "schema/codec/key_messages.h"
 #include "schema/codec/transaction_messages.h"
 
 namespace sedge::codec {
@@ -42,7 +43,8 @@ inline constexpr auto kFields<GroupHeartbeatRequest> =
               .must_be("an array of at most 64 topic names", has_at_most<limits::kMaxGroupTopics>),
           always("session_ms", &GroupHeartbeatRequest::session_ms).must_be("1000 to 3600000", is_session_time),
           always("max_wait_ms", &GroupHeartbeatRequest::max_wait_ms),
-          optional("leave", &GroupHeartbeatRequest::leave)};
+          optional("leave", &GroupHeartbeatRequest::leave),
+          optional("filter", &GroupHeartbeatRequest::filter)};
 
 template <>
 inline constexpr auto kFields<GroupHeartbeatResponse> =

@@ -7,7 +7,7 @@
 namespace sedge::codec {
 
 inline constexpr std::array kLinkApis{
-    api<CreateLinkRequest, LinkResponse>("create_link").since(2),
+    api<CreateLinkRequest, LinkResponse>("create_link").guarded_as("create_filtered_link").since(2),
     api<AlterLinkRequest, LinkResponse>("alter_link").since(2),
     api<DeleteLinkRequest, LinkResponse>("delete_link").since(2),
     api<ListLinksRequest, ListLinksResponse>("list_links").since(2).read_only(),
@@ -37,7 +37,8 @@ inline constexpr auto kFields<LinkDefinition> = Table{required("name", &LinkDefi
                                                       optional("id", &LinkDefinition::id),
                                                       optional("created_ms", &LinkDefinition::created_ms),
                                                       optional("from_end", &LinkDefinition::from_end),
-                                                      optional("from_ms", &LinkDefinition::from_ms)};
+                                                      optional("from_ms", &LinkDefinition::from_ms),
+                                                      optional("keys", &LinkDefinition::keys)};
 
 template <>
 inline constexpr auto kFields<LinkStall> =
@@ -62,7 +63,8 @@ inline constexpr auto kFields<LinkTopicStatus> = Table{required("topic", &LinkTo
                                                        required("lag_bytes", &LinkTopicStatus::lag_bytes),
                                                        optional("gaps", &LinkTopicStatus::gaps),
                                                        optional("stall", &LinkTopicStatus::stall),
-                                                       required("partitions", &LinkTopicStatus::partitions)};
+                                                       required("partitions", &LinkTopicStatus::partitions),
+                                                       optional("may_diverge", &LinkTopicStatus::may_diverge)};
 
 template <>
 inline constexpr auto kFields<LinkStatus> = Table{required("id", &LinkStatus::id),

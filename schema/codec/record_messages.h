@@ -3,17 +3,18 @@
 
 #include "schema/codec/api.h"
 #include "schema/codec/field_codec.h"
+#include "schema/codec/key_messages.h"
 
 namespace sedge::codec {
 
 inline constexpr std::array kRecordApis{
-    api<ProduceRequest, ProduceResponse>("produce").at_leader(),
-    api<FetchRequest, FetchResponse>("fetch").at_leader().read_only(),
+    api<ProduceRequest, ProduceResponse>("produce").guarded_as("produce_if").at_leader(),
+    api<FetchRequest, FetchResponse>("fetch").guarded_as("fetch_filtered").at_leader().read_only(),
     api<ListOffsetsRequest, ListOffsetsResponse>("list_offsets").at_leader().read_only(),
     api<PurgeRequest, ListOffsetsResponse>("purge").at_leader(),
     api<SkipOffsetsRequest, ListOffsetsResponse>("skip_offsets").at_leader(),
     api<ProduceManyRequest, ProduceManyResponse>("produce_many").since(2),
-    api<FetchManyRequest, FetchManyResponse>("fetch_many").since(2).read_only(),
+    api<FetchManyRequest, FetchManyResponse>("fetch_many").guarded_as("fetch_many_filtered").since(2).read_only(),
     api<CompactRequest, CompactResponse>("compact").since(2).at_leader(),
 };
 
@@ -33,7 +34,9 @@ inline constexpr auto kFields<FetchRequest> = Table{optional("isolation", &Fetch
                                                     always("max_bytes", &FetchRequest::max_bytes),
                                                     always("max_wait_ms", &FetchRequest::max_wait_ms),
                                                     always("plain", &FetchRequest::plain),
-                                                    optional("any_replica", &FetchRequest::any_replica)};
+                                                    optional("any_replica", &FetchRequest::any_replica),
+                                                    optional("filter", &FetchRequest::filter),
+                                                    optional("permitted", &FetchRequest::permitted)};
 
 template <>
 inline constexpr auto kColumns<PlainRecord> = Table{&PlainRecord::offset, &PlainRecord::timestamp_ms, &PlainRecord::key,
@@ -118,7 +121,9 @@ inline constexpr auto kFields<FetchManyRequest> = Table{required("partitions", &
                                                         optional("as_stored", &FetchManyRequest::as_stored),
                                                         optional("cut", &FetchManyRequest::cut),
                                                         optional("skip_mesh", &FetchManyRequest::skip_mesh),
-                                                        optional("direct_label", &FetchManyRequest::direct_label)};
+                                                        optional("direct_label", &FetchManyRequest::direct_label),
+                                                        optional("filter", &FetchManyRequest::filter),
+                                                        optional("permitted", &FetchManyRequest::permitted)};
 
 template <>
 inline constexpr auto kFields<FetchedPart> = Table{optional("error", &FetchedPart::error),

@@ -98,6 +98,10 @@ bool read_field(MsgpackReader& reader, FieldName name, ProduceRequest& request, 
     if (name == "timestamp_ms") return read_u64(reader, name, request.timestamp_ms.emplace(), why);
     if (name == "headers") return read_headers(reader, request.headers, why);
     if (name == "at_offset") return read_u64(reader, name, request.at_offset.emplace().value, why);
+    if (name == "if_offset") return read_u64(reader, name, request.condition.if_offset.emplace().value, why);
+    if (name == "min_offset") return read_u64(reader, name, request.min_offset.value, why);
+    if (name == "if_absent") return read_flag(reader, name, request.condition.if_absent, why);
+    if (name == "writer") return read_known(reader, name, request.writer, why);
     return skip_unknown(reader, name, why);
 }
 
@@ -159,6 +163,12 @@ Status apply_version(Body& body, std::uint64_t version) {
         body.isolation = version == 1 ? std::nullopt : std::optional(body.isolation.value_or(Isolation::committed));
     if constexpr (std::is_same_v<Body, FetchRequest>) body.as_stored = body.as_stored && version > 1;
     if constexpr (std::is_same_v<Body, CommitOffsetsRequest>) body.is_classic = body.is_classic && version > 1;
+    if constexpr (std::is_same_v<Body, FetchRequest>) {
+        if (version == 1 && !(body.filter.empty() && body.permitted.empty())) return bad("a filter needs protocol version 2");
+    }
+    if constexpr (requires { body.filter.keys; }) {
+        if (Status status = check_record_filter(body.filter); !status.ok()) return status;
+    }
     if constexpr (requires { body.transactional_id; }) return check_free_name(body.transactional_id, "a transactional id");
     if constexpr (requires { body.instance; }) body.instance = version == 1 ? std::string_view() : body.instance;
     if constexpr (requires { body.group; }) {
@@ -170,6 +180,7 @@ Status apply_version(Body& body, std::uint64_t version) {
 
 bool read_body(MsgpackReader& reader, std::uint64_t version, std::string_view name, RequestBody& body, Why& why) {
     const auto* api = std::ranges::find(codec::kApis, name, &codec::Api::name);
+    if (api == codec::kApis.end() && !name.empty()) api = std::ranges::find(codec::kApis, name, &codec::Api::guarded_name);
     const bool is_hello = name == "hello";  // answered in any version: it is how versions are found out
     if ((version < limits::kProtocolVersion || version > limits::kNewestProtocolVersion) && !is_hello)
         why = {ErrorCode::unsupported_version, "version " + std::to_string(version) + " is not supported; this node speaks versions 1 and 2"};

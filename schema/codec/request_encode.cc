@@ -18,12 +18,18 @@ void write_request_fields(Buffer& out, const ProduceRequest& request) {
     };
     const bool has_acks = request.acks != Acks::all;
     writer.map(1u + request.partition.has_value() + has_acks + request.merge_answers + request.key.has_value() + request.value.has_value() +
-               request.timestamp_ms.has_value() + request.headers.has_value() + request.at_offset.has_value());
+               request.timestamp_ms.has_value() + request.headers.has_value() + request.at_offset.has_value() +
+               request.condition.if_offset.has_value() + request.condition.if_absent + (request.min_offset != Offset{}) +
+               !request.writer.empty());
     field("topic", request.topic);
     if (request.partition) field("partition", *request.partition);
     if (has_acks) field("acks", request.acks);
     if (request.merge_answers) field("merge", true);
     if (request.at_offset) field("at_offset", *request.at_offset);
+    if (request.condition.if_offset) field("if_offset", *request.condition.if_offset);
+    if (request.condition.if_absent) field("if_absent", true);
+    if (request.min_offset != Offset{}) field("min_offset", request.min_offset);
+    if (!request.writer.empty()) field("writer", request.writer);
     if (request.key) field("key", *request.key);
     if (request.timestamp_ms) field("timestamp_ms", *request.timestamp_ms);
     if (request.headers) {
@@ -52,6 +58,21 @@ bool needs_version_2(const Body& body) {
     return false;
 }
 
+// See Api::guarded_name.
+template <class Body>
+bool needs_guarded_name(const Body& body) {
+    if constexpr (requires { body.permitted; }) {
+        return !body.filter.empty() || !body.permitted.empty();
+    } else if constexpr (requires { body.condition; }) {
+        return !body.condition.empty();
+    } else if constexpr (requires { body.pattern; body.key; }) {
+        return !body.key.empty();
+    } else if constexpr (std::is_same_v<Body, CreateLinkRequest>) {
+        return !body.link.keys.empty();
+    }
+    return false;
+}
+
 }  // namespace
 
 const codec::Api& codec::api_of(const RequestBody& request) { return kApis[request.index()]; }
@@ -62,7 +83,8 @@ void encode_request(std::uint64_t correlation_id, const RequestBody& body, Buffe
     MsgpackWriter writer(out);
     writer.array(4);
     writer.uint(std::visit([](const auto& each) { return needs_version_2(each); }, body) ? 2 : 1);
-    writer.str(api_name(body));
+    const bool is_guarded = std::visit([](const auto& each) { return needs_guarded_name(each); }, body);
+    writer.str(is_guarded ? codec::api_of(body).guarded_name : api_name(body));
     writer.uint(correlation_id);
     std::visit([&out](const auto& each) { write_request_fields(out, each); }, body);
 }

@@ -11,8 +11,8 @@ inline constexpr std::array kUserApis{
     api<AlterUserRequest, UserResponse>("alter_user"),
     api<RemoveUserRequest, RemoveUserResponse>("remove_user"),
     api<ListUsersRequest, ListUsersResponse>("list_users").read_only(),
-    api<AddPermissionRequest, UserResponse>("add_permission"),
-    api<RemovePermissionRequest, UserResponse>("remove_permission"),
+    api<AddPermissionRequest, UserResponse>("add_permission").guarded_as("add_key_permission"),
+    api<RemovePermissionRequest, UserResponse>("remove_permission").guarded_as("remove_key_permission"),
     api<RevokeUserRequest, RevocationsResponse>("revoke_user").since(2),
     api<ListRevocationsRequest, RevocationsResponse>("list_revocations").since(2).read_only(),
 };
@@ -32,7 +32,7 @@ inline constexpr auto kFields<ScramVerifier> =
 template <>
 inline constexpr auto kFields<Permission> =
     Table{required("operation", &Permission::operation), required("resource", &Permission::resource),
-          always("pattern", &Permission::pattern)};
+          always("pattern", &Permission::pattern), optional("key", &Permission::key)};
 
 inline void write_public_key(MsgpackWriter& writer, const UserInfo& user) {
     user.public_key.empty() ? writer.nil() : writer.str(user.public_key);
@@ -41,14 +41,33 @@ inline bool read_public_key(FieldReader& reader, UserInfo& user) {
     return reader.read_value("public_key", user.public_key);
 }
 
+// The permissions with a key have a list of their own. A program that knows no keys would take them for more.
+template <bool kWithKey>
+void write_permissions(MsgpackWriter& writer, const UserInfo& user) {
+    std::vector<Permission> chosen = user.permissions;
+    std::erase_if(chosen, [](const Permission& each) { return each.key.empty() == kWithKey; });
+    write_value(writer, chosen);
+}
+template <bool kWithKey>
+bool read_permissions(FieldReader& reader, UserInfo& user) {
+    std::vector<Permission> more;
+    if (!reader.read_value(kWithKey ? "key_permissions" : "permissions", more)) return false;
+    user.permissions.insert(kWithKey ? user.permissions.end() : user.permissions.begin(), more.begin(), more.end());
+    return true;
+}
+inline bool has_key_permissions(const UserInfo& user) {
+    return std::ranges::any_of(user.permissions, [](const Permission& each) { return !each.key.empty(); });
+}
+
 template <>
-inline constexpr auto kFields<UserInfo> =
-    Table{optional("password", &UserInfo::password),
-          always("name", &UserInfo::name),
-          ComputedField<UserInfo>{"public_key", write_public_key, read_public_key},
-          always("has_password", &UserInfo::has_password),
-          always("quota", &UserInfo::quota),
-          always("permissions", &UserInfo::permissions)};
+inline constexpr auto kFields<UserInfo> = Table{
+    optional("password", &UserInfo::password),
+    always("name", &UserInfo::name),
+    ComputedField<UserInfo>{"public_key", write_public_key, read_public_key},
+    always("has_password", &UserInfo::has_password),
+    always("quota", &UserInfo::quota),
+    ComputedField<UserInfo>{"permissions", write_permissions<false>, read_permissions<false>},
+    ComputedField<UserInfo>{"key_permissions", write_permissions<true>, read_permissions<true>, has_key_permissions}};
 
 template <>
 inline constexpr auto kFields<QuotaChange> =
@@ -80,7 +99,7 @@ inline constexpr auto kFields<RemoveUserRequest> = Table{required("user", &Remov
 template <>
 inline constexpr auto kFields<ListUsersRequest> =
     Table{optional("with_passwords", &ListUsersRequest::with_passwords), optional("user", &ListUsersRequest::user),
-          optional("after", &ListUsersRequest::after)};
+          optional("after", &ListUsersRequest::after), optional("effective", &ListUsersRequest::effective)};
 
 template <>
 inline constexpr auto kFields<ListUsersResponse> =
@@ -89,12 +108,14 @@ inline constexpr auto kFields<ListUsersResponse> =
 template <>
 inline constexpr auto kFields<AddPermissionRequest> =
     Table{required("user", &AddPermissionRequest::user), required("operation", &AddPermissionRequest::operation),
-          required("resource", &AddPermissionRequest::resource), required("pattern", &AddPermissionRequest::pattern)};
+          required("resource", &AddPermissionRequest::resource), required("pattern", &AddPermissionRequest::pattern),
+          optional("key", &AddPermissionRequest::key)};
 
 template <>
-inline constexpr auto kFields<RemovePermissionRequest> = Table{
-    required("user", &RemovePermissionRequest::user), required("operation", &RemovePermissionRequest::operation),
-    required("resource", &RemovePermissionRequest::resource), required("pattern", &RemovePermissionRequest::pattern)};
+inline constexpr auto kFields<RemovePermissionRequest> =
+    Table{required("user", &RemovePermissionRequest::user), required("operation", &RemovePermissionRequest::operation),
+          required("resource", &RemovePermissionRequest::resource),
+          required("pattern", &RemovePermissionRequest::pattern), optional("key", &RemovePermissionRequest::key)};
 
 template <>
 inline constexpr auto kFields<RevokeUserRequest> =

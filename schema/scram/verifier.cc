@@ -4,6 +4,8 @@
 #include <openssl/hmac.h>
 #include <openssl/rand.h>
 
+#include <string>
+
 #include "schema/limits.h"
 
 namespace sedge {
@@ -18,23 +20,42 @@ bool scram_hmac(const EVP_MD* hash, const Buffer& key, std::string_view text, Bu
                 text.size(), openssl_bytes(out), nullptr) != nullptr;
 }
 
+const EVP_MD* hash_of(ScramMechanism mechanism) {
+    return mechanism == ScramMechanism::sha256 ? EVP_sha256() : EVP_sha512();
+}
+
+Status hashing_failed() { return {ErrorCode::bad_request, "the password cannot be hashed: OpenSSL failed"}; }
+
 }  // namespace
 
 Result<ScramVerifier> derive_verifier(std::string_view password, ScramMechanism mechanism, ByteView salt,
                                       std::uint32_t iterations) {
-    const EVP_MD* const hash = mechanism == ScramMechanism::sha256 ? EVP_sha256() : EVP_sha512();
+    const EVP_MD* const hash = hash_of(mechanism);
+    Buffer salted(static_cast<std::size_t>(EVP_MD_size(hash)));
+    int result = 0;
+    if (mechanism == ScramMechanism::mosquitto && iterations == 0) {
+        const std::string text = std::string(password).append(as_text(salt));
+        result = EVP_Digest(text.data(), text.size(), openssl_bytes(salted), nullptr, hash, nullptr);
+    } else {
+        result = PKCS5_PBKDF2_HMAC(password.data(), static_cast<int>(password.size()),
+                                   reinterpret_cast<const unsigned char*>(salt.data()), static_cast<int>(salt.size()),
+                                   static_cast<int>(iterations), hash, static_cast<int>(salted.size()),
+                                   openssl_bytes(salted));
+    }
+    return result == 1 ? verifier_of_salted(salted, mechanism, salt, iterations) : hashing_failed();
+}
+
+Result<ScramVerifier> verifier_of_salted(const Buffer& salted, ScramMechanism mechanism, ByteView salt,
+                                         std::uint32_t iterations) {
+    const EVP_MD* const hash = hash_of(mechanism);
     const auto size = static_cast<std::size_t>(EVP_MD_size(hash));
     ScramVerifier verifier{mechanism, iterations, Buffer(salt.begin(), salt.end()), Buffer(size), Buffer(size)};
-    Buffer salted(size);
     Buffer client_key(size);
     const bool is_derived =
-        PKCS5_PBKDF2_HMAC(password.data(), static_cast<int>(password.size()), openssl_bytes(verifier.salt),
-                          static_cast<int>(salt.size()), static_cast<int>(iterations), hash, static_cast<int>(size),
-                          openssl_bytes(salted)) == 1 &&
         scram_hmac(hash, salted, "Client Key", client_key) &&
         EVP_Digest(client_key.data(), size, openssl_bytes(verifier.stored_key), nullptr, hash, nullptr) == 1 &&
         scram_hmac(hash, salted, "Server Key", verifier.server_key);
-    if (!is_derived) return Status{ErrorCode::bad_request, "the password cannot be hashed: OpenSSL failed"};
+    if (!is_derived) return hashing_failed();
     return verifier;
 }
 

@@ -14,7 +14,12 @@ namespace sedge {
 Result<ScramVerifier> derive_verifier(std::string_view password, ScramMechanism mechanism, ByteView salt,
                                       std::uint32_t iterations);
 
-// A verifier for each mechanism, with random salts.
+// The verifier for a password that is salted and hashed already. For ScramMechanism::mosquitto that is the hash in its
+// password file.
+Result<ScramVerifier> verifier_of_salted(const Buffer& salted, ScramMechanism mechanism, ByteView salt,
+                                         std::uint32_t iterations);
+
+// A verifier for each mechanism of SCRAM, with random salts.
 Result<std::vector<ScramVerifier>> derive_verifiers(std::string_view password);
 
 }  // namespace sedge

@@ -130,9 +130,11 @@ Json classic_view(const ClassicGroupInfo& group) {
 }
 
 Json permission_view(const Permission& permission) {
-    return {{"operation", to_string(permission.operation)},
-            {"resource", to_string(permission.resource)},
-            {"pattern", permission.pattern}};
+    Json json{{"operation", to_string(permission.operation)},
+              {"resource", to_string(permission.resource)},
+              {"pattern", permission.pattern}};
+    if (!permission.key.empty()) json["key"] = permission.key;
+    return json;
 }
 
 Json problem_view(const HealthProblem& problem) {

@@ -24,6 +24,7 @@ Json definition_view(const LinkDefinition& link) {
             {"remotes", link.remotes},
             {"push", link.push},
             {"pull", link.pull},
+            {"keys", link.keys},
             {"as", or_null(link.as)},
             {"rate_limit", link.rate == 0 ? Json() : Json(link.rate)},
             {"priority", link.priority},

@@ -41,6 +41,9 @@ inline constexpr auto kTopicSettings = [] {
         {"timestamps", timestamp_type, "message.timestamp.type", "log.message.timestamp.type", false, 2, "create"},
         {"max_compaction_lag", longest_time, "max.compaction.lag.ms", "log.cleaner.max.compaction.lag.ms", false, 3,
          "-1"},
+        {"partitions_fixed", word, {}, {}, false, 3, "false"},
+        {"stamp_writer", word, {}, {}, false, 3, "false"},
+        {"linked_both_ways", word, {}, {}, false, 3, "false"},
     });
 }();
 
@@ -48,6 +51,15 @@ inline constexpr auto kTopicSettings = [] {
 constexpr const TopicSetting* find_topic_setting(std::string_view name) {
     const auto* const found = std::ranges::find(kTopicSettings, name, &TopicSetting::name);
     return found == kTopicSettings.end() ? nullptr : found;
+}
+
+// In a topic with stamp_writer=true, the header that names the user who has written a record.
+inline constexpr std::string_view kWriterHeader = "sedge.writer";
+
+// Of a topic that was described.
+inline bool is_turned_on(const TopicInfo& topic, std::string_view setting) {
+    return std::ranges::any_of(topic.config,
+                               [&](const auto& each) { return each.first == setting && each.second == "true"; });
 }
 
 // Of a topic that was described.

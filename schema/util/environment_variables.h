@@ -65,6 +65,7 @@ inline constexpr auto kDaemonVariables = std::to_array<std::string_view>({
     "SEDGE_SCRUB_RATE",
     "SEDGE_COMPACTION_RATE",
     "SEDGE_COMPACTION_MEMORY",
+    "SEDGE_KEY_INDEX_MEMORY",
     "SEDGE_DEFAULT_REPLICAS",
     "SEDGE_REBUILD_AFTER",
     "SEDGE_GROUP_EXPIRY",

@@ -45,7 +45,7 @@ def deviations(value: Json, schema: Json, where: str) -> list[str]:
 
 def operation_of(method: str, path: str) -> Json:
     for pattern, item in OPENAPI["paths"].items():
-        if re.fullmatch(re.sub(r"\{\w+\}", "[^/]+", pattern), path.partition("?")[0]):
+        if re.fullmatch(re.sub(r"\{\w+\}", "[^/]+", pattern.replace("{key}", ".+")), path.partition("?")[0]):
             return item.get(method.lower())
     return None
 
@@ -80,7 +80,7 @@ class Api:
         response = self.connection.getresponse()
         self.headers, body = response.headers, response.read()
         assert not [name for name in self.headers if name.lower().startswith("access-control")]
-        if self.headers["Content-Type"] != "application/json":
+        if self.headers["Content-Type"] != "application/json" or response.status == 304:
             return response.status, body
         value = json.loads(body)
         if self.operation:

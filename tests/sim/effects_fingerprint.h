@@ -57,8 +57,9 @@ class EffectsFingerprint {
         std::visit([this](const auto& each) { fold(each); }, read);
     }
     void fold(const node::ReadRecords& read) {
-        const auto& [read_id, partition, offset, end, max_bytes, replacement] = read;
+        const auto& [read_id, partition, offset, end, max_bytes, replacement, filter] = read;
         fold_all(read_id, partition, offset, end, max_bytes, replacement);
+        if (filter) into_.add(1U);
     }
     void fold(const node::FindTime& find) {
         const auto& [read_id, partition, start, end, timestamp_ms] = find;

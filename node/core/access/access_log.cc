@@ -34,6 +34,7 @@ AccessFields fields_of(const UserEdit& edit) {
     if (!edit.permission.pattern.empty()) {
         fields.emplace_back("operation", to_string(edit.permission.operation));
         fields.emplace_back(to_string(edit.permission.resource), edit.permission.pattern);
+        if (!edit.permission.key.empty()) fields.emplace_back("key", edit.permission.key);
     }
     return fields;
 }

@@ -6,6 +6,7 @@
 #include "node/core/access/consumer_protocol.h"
 #include "node/core/access/member_owner.h"
 #include "node/core/base/overloaded.h"
+#include "schema/keys/record_matcher.h"
 
 namespace sedge::node {
 namespace {
@@ -21,7 +22,9 @@ class MissingPermission {
     MissingPermission(const Authorizer& authorizer, const ConnectionId& from) : authorizer_(authorizer), from_(from) {}
 
     Missing operator()(const ProduceRequest& request) const { return on_topic(Operation::write, request.topic); }
-    Missing operator()(const FetchRequest& request) const { return on_topic(Operation::read, request.topic); }
+    Missing operator()(const OneOf<FetchRequest, GetKeyRequest> auto& request) const {
+        return on_topic(Operation::read, request.topic);
+    }
     Missing operator()(const DescribeTopicRequest& request) const { return on_topic(request.operation, request.topic); }
     // describe_topic shows the start and the end too. A producer with acks=0 asks for the end to pace itself.
     Missing operator()(const ListOffsetsRequest& request) const {
@@ -147,8 +150,9 @@ bool Authorizer::admit_by_rule(const ConnectionId& from, const Request& request)
                 if (std::is_same_v<Body, DiagnosticsRequest> && !from.is_client()) return true;
                 return refuse(from, request, needs_admin_for(api_name(request.body)));
             } else if constexpr (std::is_same_v<Body, ListUsersRequest>) {
-                const bool lists_itself = principal.kind == Principal::Kind::user && !body.with_passwords &&
-                                          (body.user.empty() || body.user == users_.name_of(principal));
+                const bool lists_itself =
+                    principal.kind == Principal::Kind::user && !body.with_passwords &&
+                    (body.user.empty() || body.user == kEveryUser || body.user == users_.name_of(principal));
                 return lists_itself || refuse(from, request, needs_admin(principal));
             } else {
                 const std::optional<Need> missing = MissingPermission(*this, from)(body);
@@ -160,12 +164,77 @@ bool Authorizer::admit_by_rule(const ConnectionId& from, const Request& request)
         request.body);
 }
 
+// ClientFacts limits a fetch to the permitted keys.
+bool Authorizer::admit_keys(const ConnectionId& from, const Request& request, InboundMessage& message) {
+    if (!is_restricted(from)) return true;
+    Status status;
+    if (const auto* produce = std::get_if<ProduceRequest>(&request.body)) {
+        // The leader rejects a request with a body in both places.
+        const ByteView batch = message.frames() > 1 ? message.bytes(1) : message.bytes(0).subspan(request.header_bytes);
+        status = check_write(from, "produce", *produce, batch);
+    } else if (const auto* get = std::get_if<GetKeyRequest>(&request.body)) {
+        status = check_key(from, "get_key", Operation::read, get->topic, get->key);
+    } else if (const auto* fetch = std::get_if<FetchRequest>(&request.body)) {
+        if (fetch->isolation || permitted_keys(from, Operation::read, fetch->topic).empty()) return true;
+        status =
+            logged(from, "fetch",
+                   {ErrorCode::not_authorized,
+                    "user '" + std::string(name_of(from)) + "' may read only some keys of topic '" +
+                        std::string(excerpt(fetch->topic)) + "', which needs protocol version 2; upgrade the client",
+                    ErrorReason::topic_permission});
+    }
+    return status.ok() || reject(from, request, std::move(status));
+}
+
+Status Authorizer::check_key(const ConnectionId& from, std::string_view request, Operation operation,
+                             std::string_view topic, std::optional<ByteView> key) {
+    const Need need{operation, ResourceKind::topic, topic};
+    if (Status status = recheck(from, request, need); !status.ok()) return status;
+    const std::vector<std::string> permitted = permitted_keys(from, operation, topic);
+    if (KeyMatcher(permitted).matches(key)) return {};
+    return logged(from, request, lacks_key_permission(name_of(from), need, key, permitted));
+}
+
+Status Authorizer::check_write(const ConnectionId& from, std::string_view request, const ProduceRequest& produce,
+                               ByteView batch) {
+    if (batch.empty()) return check_key(from, request, Operation::write, produce.topic, produce.key);
+    Status status = recheck(from, request, {Operation::write, ResourceKind::topic, produce.topic});
+    const KeyMatcher permitted(permitted_keys(from, Operation::write, produce.topic));
+    if (!status.ok() || permitted.passes_all()) return status;
+    if (produce.at_offset) {
+        return logged(from, request,
+                      {ErrorCode::not_authorized, "'at_offset' needs the permission to write all keys of the topic",
+                       ErrorReason::topic_permission});
+    }
+    const Status parsed = for_each_record(batch, [&](Offset, const RecordView& record) {
+        if (!permitted.matches(record.key))
+            status = check_key(from, request, Operation::write, produce.topic, record.key);
+        return status.ok();
+    });
+    return parsed.ok() ? status : parsed;
+}
+
+Status Authorizer::recheck_read(const ConnectionId& from, std::string_view request, std::string_view topic,
+                                const std::vector<std::string>& permitted) {
+    if (!is_restricted(from)) return {};
+    if (Status status = recheck(from, request, {Operation::read, ResourceKind::topic, topic}); !status.ok())
+        return status;
+    if (permitted_keys(from, Operation::read, topic) == permitted) return {};
+    return {ErrorCode::busy, "the keys that the user may read have changed; try again"};
+}
+
+Status Authorizer::logged(const ConnectionId& from, std::string_view request, Status status) {
+    log_.on_refusal(from, request, status.message);
+    return status;
+}
+
 std::optional<ConnectionId> Authorizer::with_member_owner(const ConnectionId& from, const RequestBody& request) const {
     if (!from.is_client() || from.principal.kind == Principal::Kind::anonymous) return std::nullopt;
     const std::vector<NamedMember> members = members_named_by(request);
     if (members.empty()) return std::nullopt;
     ConnectionId stamped = from;
     stamped.stamp.user = owner_hash(users_.name_of(from.principal));
+    stamped.stamp.view = users_.view_of(from.principal);
     stamped.stamp.manages = std::ranges::all_of(members, [&](const NamedMember& each) {
         return allows(from, {Operation::manage, ResourceKind::group, each.group});
     });
@@ -192,7 +261,10 @@ bool Authorizer::admit_member(const ConnectionId& from, const Request& request,
 }
 
 bool Authorizer::refuse(const ConnectionId& from, const Request& request, Status status) {
-    log_.on_refusal(from, api_name(request.body), status.message);
+    return reject(from, request, logged(from, api_name(request.body), std::move(status)));
+}
+
+bool Authorizer::reject(const ConnectionId& from, const Request& request, Status status) {
     const auto* produce = std::get_if<ProduceRequest>(&request.body);
     const auto* many = std::get_if<ProduceManyRequest>(&request.body);
     if ((produce != nullptr && produce->acks == Acks::none) || (many != nullptr && many->acks == Acks::none)) {
@@ -205,9 +277,7 @@ bool Authorizer::refuse(const ConnectionId& from, const Request& request, Status
 
 Status Authorizer::recheck(const ConnectionId& from, std::string_view request, const Need& need) {
     if (allows(from, need)) return {};
-    Status status = lacks_permission(users_, from.principal, need);
-    log_.on_refusal(from, request, status.message);
-    return status;
+    return logged(from, request, lacks_permission(users_, from.principal, need));
 }
 
 std::optional<std::string_view> Authorizer::forbidden_topic(const ConnectionId& from,
@@ -229,9 +299,7 @@ Status Authorizer::forbidden_assignment(const Principal& principal, std::string_
 Status Authorizer::check_assignment(const ConnectionId& from, const GroupHeartbeatResponse& assignment) {
     const auto topic = forbidden_topic(from, assignment);
     if (!topic) return {};
-    Status status = forbidden_assignment(from.principal, *topic);
-    log_.on_refusal(from, "group_heartbeat", status.message);
-    return status;
+    return logged(from, "group_heartbeat", forbidden_assignment(from.principal, *topic));
 }
 
 void Authorizer::bar_if_forbidden(const ConnectionId& from, std::string_view group, std::string_view member,

@@ -10,6 +10,7 @@
 #include "node/core/access/access_log.h"
 #include "node/core/access/barred_members.h"
 #include "node/core/access/refusals.h"
+#include "node/core/base/inbound_message.h"
 #include "node/core/peer/responder.h"
 #include "schema/request.h"
 
@@ -21,8 +22,9 @@ class Authorizer {
         : users_(users), responder_(responder), log_(log) {}
 
     // Rejects the request if it returns false. A new type of request does not compile until it has a rule here.
-    bool admit(const ConnectionId& from, const Request& request) {
-        return (from.is_client() && users_.is_superuser(from.principal)) || admit_by_rule(from, request);
+    bool admit(const ConnectionId& from, const Request& request, InboundMessage& message) {
+        if (from.is_client() && users_.is_superuser(from.principal)) return true;
+        return admit_by_rule(from, request) && admit_keys(from, request, message);
     }
 
     // The sender with its user in the stamp; nullopt unless a client with a user names a group's member.
@@ -34,17 +36,33 @@ class Authorizer {
     bool is_restricted(const ConnectionId& from) const {
         return from.is_client() && !users_.is_unrestricted(from.principal);
     }
+    // As UserDirectory::allows(): a permission for some keys of a topic counts.
     bool allows(const ConnectionId& from, const Need& need) const {
         return !is_restricted(from) || users_.allows(from.principal, need.operation, need.resource, need.name);
     }
     bool may_see(const ConnectionId& from, ResourceKind resource, std::string_view name) const {
         return allows(from, {std::nullopt, resource, name});
     }
+    std::vector<std::string> permitted_keys(const ConnectionId& from, Operation operation,
+                                            std::string_view topic) const {
+        return is_restricted(from) ? users_.permitted_keys(from.principal, operation, topic)
+                                   : std::vector<std::string>();
+    }
+    std::string_view name_of(const ConnectionId& from) const { return users_.name_of(from.principal); }
     Viewer viewer_of(const ConnectionId& from) const { return users_.viewer_of(from.principal); }
     Quota quota_of(const ConnectionId& from) const { return users_.quota_of(from.principal); }
 
     // For a request that has waited, and whose permission may have been removed since. `request` is the API's name.
     Status recheck(const ConnectionId& from, std::string_view request, const Need& need);
+    // The same for a fetch that was limited to the keys `permitted`. It must be repeated if these have changed.
+    Status recheck_read(const ConnectionId& from, std::string_view request, std::string_view topic,
+                        const std::vector<std::string>& permitted);
+    // Checks the topic and the key.
+    Status check_key(const ConnectionId& from, std::string_view request, Operation operation, std::string_view topic,
+                     std::optional<ByteView> key);
+    // Checks the topic, and the key of each record. `batch` is empty if the request holds its record itself.
+    Status check_write(const ConnectionId& from, std::string_view request, const ProduceRequest& produce,
+                       ByteView batch);
     // A heartbeat names its topics only when the member joins, so the topics of its response are checked too.
     Status check_assignment(const ConnectionId& from, const GroupHeartbeatResponse& assignment);
     // The coordinator on another node has renewed this member's session. If the client may not read the assignment, its
@@ -58,6 +76,10 @@ class Authorizer {
 
   private:
     bool admit_by_rule(const ConnectionId& from, const Request& request);
+    bool admit_keys(const ConnectionId& from, const Request& request, InboundMessage& message);
+    Status logged(const ConnectionId& from, std::string_view request, Status status);
+    // For a refusal that has been logged.
+    bool reject(const ConnectionId& from, const Request& request, Status status);
     bool refuse(const ConnectionId& from, const Request& request, Status status);
     bool admit_member(const ConnectionId& from, const Request& request, const GroupHeartbeatRequest& heartbeat);
     std::optional<std::string_view> forbidden_topic(const ConnectionId& from,

@@ -4,6 +4,7 @@
 #include <string>
 
 #include "schema/request.h"
+#include "schema/util/printable.h"
 #include "schema/util/shell_word.h"
 
 namespace sedge::node {
@@ -72,6 +73,19 @@ Status lacks_permission(const UserDirectory& users, const Principal& principal, 
     const bool is_topic = need.resource == ResourceKind::topic;
     return {ErrorCode::not_authorized, std::move(text),
             is_topic ? ErrorReason::topic_permission : ErrorReason::group_permission};
+}
+
+Status lacks_key_permission(std::string_view user, const Need& need, std::optional<ByteView> key,
+                            const std::vector<std::string>& permitted) {
+    constexpr std::size_t kFiltersNamed = 3;
+    std::string text =
+        "user '" + std::string(user) + "' may not " + (need.operation == Operation::read ? "read " : "write ");
+    text.append(key ? "the key '" + printable(excerpt(as_text(*key))) + "'" : "a record without a key");
+    text.append(" in topic '").append(excerpt(need.name)).append("', only keys that match ");
+    for (std::size_t i = 0; i < std::min(permitted.size(), kFiltersNamed); ++i)
+        text.append(i == 0 ? "'" : " or '").append(printable(permitted[i])).append("'");
+    if (permitted.size() > kFiltersNamed) text.append(" or another of its filters");
+    return {ErrorCode::not_authorized, std::move(text), ErrorReason::topic_permission};
 }
 
 Status invalid_principal(const Principal& principal) {

@@ -17,6 +17,9 @@ struct Need {
 
 // Names the command that would grant the permission, if there is one.
 Status lacks_permission(const UserDirectory& users, const Principal& principal, const Need& need);
+// For a user who may read or write only the keys that match `permitted`. `key` is absent for a record without one.
+Status lacks_key_permission(std::string_view user, const Need& need, std::optional<ByteView> key,
+                            const std::vector<std::string>& permitted);
 Status invalid_principal(const Principal& principal);
 Status needs_admin(const Principal& principal);
 Status needs_admin_for(std::string_view request);

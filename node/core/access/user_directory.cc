@@ -2,6 +2,9 @@
 
 #include <algorithm>
 
+#include "node/core/access/member_owner.h"
+#include "schema/keys/key_permissions.h"
+
 namespace sedge::node {
 namespace {
 
@@ -9,6 +12,8 @@ bool takes_access_away(const User& before, const std::optional<User>& after) {
     return !after || after->credential != before.credential ||
            !std::ranges::includes(after->permissions, before.permissions);
 }
+
+bool is_limited_to_keys(const Permission& permission) { return !permission.key.empty(); }
 
 }  // namespace
 
@@ -27,7 +32,31 @@ void UserDirectory::update(std::string_view name, std::optional<User> user) {
         unindex(*known);
         users_.erase(known);
     }
-    if (user) index(*users_.emplace(name, std::move(*user)).first);
+    if (user) {
+        const Entry& entry = *users_.emplace(name, std::move(*user)).first;
+        index(entry);
+        update_permissions(entry);
+    } else {
+        effective_.erase(effective_.find(name));
+    }
+    if (name != kEveryUser) return;
+    for (const Entry& each : users_) update_permissions(each);
+}
+
+// A fetch that waits with the former keys would hide records that the user may read by now, so a gain ends it too.
+void UserDirectory::update_permissions(const Entry& entry) {
+    const auto& [name, user] = entry;
+    const auto everyone = users_.find(kEveryUser);
+    std::vector<Permission>& present = effective_[name];
+    const std::vector<Permission> before = std::exchange(
+        present,
+        effective_permissions(name, user.permissions,
+                              everyone == users_.end() ? std::vector<Permission>() : everyone->second.permissions));
+    if (present == before ||
+        (std::ranges::includes(present, before) && std::ranges::none_of(before, is_limited_to_keys)))
+        return;
+    revoked_.insert({Principal::Kind::user, logins_.at(name)});
+    if (user.key) revoked_.insert({Principal::Kind::user, user.credential});
 }
 
 void UserDirectory::revoke_certificates(std::string_view name, std::uint64_t until_ms) {
@@ -92,7 +121,7 @@ std::optional<Principal> UserDirectory::authenticate(const PublicKey& key) const
 std::optional<Login> UserDirectory::find_login(std::string_view name) const {
     if (name == kAdminName) return Login{{Principal::Kind::admin, admin_login_}, {}, {true}, revoked_until_ms(name)};
     const auto user = users_.find(name);
-    if (user == users_.end()) return std::nullopt;
+    if (user == users_.end() || name == kEveryUser) return std::nullopt;
     const Principal principal{Principal::Kind::user, logins_.at(user->first)};
     return Login{principal, user->second.password, viewer_of(principal), revoked_until_ms(name)};
 }
@@ -131,12 +160,38 @@ bool UserDirectory::allows(const Principal& principal, std::optional<Operation> 
     if (is_reserved_name(resource, name)) return false;
     if (principal.kind == Principal::Kind::node) return operation != Operation::manage;
     const Entry* entry = find(principal);
-    return entry != nullptr && any_grants(entry->second.permissions, operation, resource, name);
+    return entry != nullptr && any_grants(permissions_of(entry->first), operation, resource, name);
+}
+
+std::vector<std::string> UserDirectory::permitted_keys(const Principal& principal, Operation operation,
+                                                       std::string_view topic) const {
+    const Entry* entry = find(principal);
+    if (entry == nullptr) return {};
+    std::vector<std::string> keys;
+    for (const Permission& each : permissions_of(entry->first)) {
+        if (!concerns(each, operation, ResourceKind::topic, topic)) continue;
+        if (each.key.empty()) return {};
+        keys.push_back(each.key);
+    }
+    return keys;
+}
+
+std::uint64_t UserDirectory::view_of(const Principal& principal) const {
+    const Entry* entry = find(principal);
+    if (entry == nullptr) return 0;
+    std::string text;
+    for (const Permission& each : permissions_of(entry->first)) {
+        if (each.operation != Operation::read || each.key.empty()) continue;
+        // A pattern stands for the topics that it matches, so a permission on all keys that matches it covers them.
+        if (!permitted_keys(principal, Operation::read, each.pattern).empty())
+            text += each.pattern + " " + each.key + "\n";
+    }
+    return text.empty() ? 0 : owner_hash(text);
 }
 
 Viewer UserDirectory::viewer_of(const Principal& principal) const {
     const Entry* entry = find(principal);
-    if (entry != nullptr) return {false, entry->first, entry->second.permissions};
+    if (entry != nullptr) return {false, entry->first, permissions_of(entry->first)};
     return {is_unrestricted(principal) || principal.kind == Principal::Kind::node};
 }
 

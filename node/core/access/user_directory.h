@@ -43,7 +43,11 @@ class UserDirectory {
     // The principals that have lost their key or a permission since the last call.
     std::set<Principal> take_revoked() { return std::exchange(revoked_, {}); }
 
+    // Includes kEveryUser, if that has permissions.
     const Users& all() const { return users_; }
+    std::size_t count() const { return users_.size() - users_.count(kEveryUser); }
+    // A user's own permissions and those of every user, with its name in place of kUserPlaceholder. Requires the user.
+    const std::vector<Permission>& permissions_of(std::string_view name) const { return effective_.find(name)->second; }
     // True if the key is the admin's or the mesh's.
     bool is_reserved(const PublicKey& key) const;
 
@@ -65,9 +69,15 @@ class UserDirectory {
     bool is_unrestricted(const Principal& principal) const {
         return is_superuser(principal) || (principal.kind == Principal::Kind::anonymous && security_.allows_plain);
     }
-    // Without an operation: true if the principal has any permission on the resource.
+    // Without an operation: true if the principal has any permission on the resource. A permission for some keys of a
+    // topic counts, so whoever reads or writes records must also ask for permitted_keys().
     bool allows(const Principal& principal, std::optional<Operation> operation, ResourceKind resource,
                 std::string_view name) const;
+    // The filters of the keys on which the principal may do this; empty if it may do so on all, or on none.
+    std::vector<std::string> permitted_keys(const Principal& principal, Operation operation,
+                                            std::string_view topic) const;
+    // Equal for two principals whose permissions hide the same records; 0 if they hide none within a topic.
+    std::uint64_t view_of(const Principal& principal) const;
     Viewer viewer_of(const Principal& principal) const;
     // True if the user has a permission on the topic, or had one until its latest revocation.
     bool knows_topic(const Principal& principal, std::string_view name) const;
@@ -78,10 +88,12 @@ class UserDirectory {
     const Entry* find(const Principal& principal) const;
     void index(const Entry& entry);
     void unindex(const Entry& entry);
+    void update_permissions(const Entry& entry);
     void update_login(std::string_view name, const User* before, const std::optional<User>& after);
 
     const SecurityOptions& security_;
     Users users_;
+    std::map<std::string, std::vector<Permission>, std::less<>> effective_;  // by user; see permissions_of()
     std::multimap<PublicKey, const Entry*> by_key_;
     std::unordered_map<std::uint64_t, const Entry*> by_credential_;        // looked up, never iterated
     std::map<std::uint64_t, std::vector<Permission>> former_permissions_;  // by credential

@@ -10,6 +10,12 @@ namespace sedge::node {
 namespace {
 
 Result<UserEdit> begin_edit(UserEdit::Kind kind, std::string_view user) {
+    if (user == kEveryUser) {
+        const bool is_about_permissions =
+            kind == UserEdit::Kind::add_permission || kind == UserEdit::Kind::remove_permission;
+        if (is_about_permissions || kind == UserEdit::Kind::remove) return UserEdit{kind, std::string(user)};
+        return Status{ErrorCode::bad_request, "'*' stands for every user, and has only permissions"};
+    }
     if (Status status = check_user_name(user); !status.ok()) return status;
     if (user == kAdminName) {
         return Status{
@@ -42,12 +48,12 @@ Result<UserEdit> edit_of_fields(UserEdit::Kind kind, const auto& request) {
 Result<UserEdit> edit_of_permission(UserEdit::Kind kind, const auto& request) {
     Result<UserEdit> edit = begin_edit(kind, request.user);
     if (!edit.ok()) return edit;
-    if (Status status = check_pattern(request.pattern); !status.ok()) return status;
+    edit->permission = {request.operation, request.resource, std::string(request.pattern), std::string(request.key)};
+    if (Status status = check_permission(edit->permission); !status.ok()) return status;
     if (request.resource == ResourceKind::topic && request.pattern == kGroupsTopic) {
         return Status{ErrorCode::bad_request, "only the admin may use the topic '" + std::string(kGroupsTopic) +
                                                   "'; a member of a group needs a permission on the group (--group)"};
     }
-    edit->permission = {request.operation, request.resource, std::string(request.pattern)};
     return edit;
 }
 
@@ -125,6 +131,9 @@ Result<UserEdit> user_edit_of(const RemovePermissionRequest& request) {
 Result<std::optional<User>> apply_edit(const UserEdit& edit, const std::optional<User>& current,
                                        std::uint64_t new_credential) {
     if (edit.kind == UserEdit::Kind::add) return added_user(edit, current, new_credential);
+    if (!current && edit.user == kEveryUser && edit.kind == UserEdit::Kind::add_permission)
+        return with_permission({}, edit);
+    if (!current && edit.user == kEveryUser && edit.kind == UserEdit::Kind::remove_permission) return current;
     if (!current) return unknown_user(edit.user);
     if (edit.kind == UserEdit::Kind::remove) return std::optional<User>();
     if (edit.kind == UserEdit::Kind::alter || edit.kind == UserEdit::Kind::revoke)
@@ -132,6 +141,7 @@ Result<std::optional<User>> apply_edit(const UserEdit& edit, const std::optional
     if (edit.kind == UserEdit::Kind::add_permission) return with_permission(*current, edit);
     User user = *current;
     std::erase(user.permissions, edit.permission);
+    if (edit.user == kEveryUser && user.permissions.empty()) return std::optional<User>();
     return std::optional(std::move(user));
 }
 

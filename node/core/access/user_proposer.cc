@@ -157,10 +157,11 @@ void UserProposer::finish(Now now, const Handle& proposal, const Result<std::opt
     } else if (has_revoked) {
         writes_.respond_when_durable(client, proposal->correlation_id,
                                      RevocationsResponse{{{proposal->edit.user, proposal->revoked_until_ms.value()}}});
-    } else if (const std::optional<User>& user = *result) {
+    } else if (proposal->edit.kind != UserEdit::Kind::remove) {
         // This node need not be one of the voters that have stored the change, so its own copy is awaited too.
-        writes_.respond_when_durable(client, proposal->correlation_id,
-                                     UserResponse{describe_user(proposal->edit.user, *user), changed});
+        writes_.respond_when_durable(
+            client, proposal->correlation_id,
+            UserResponse{describe_user(proposal->edit.user, result->value_or(User{})), changed});
     } else {
         writes_.respond_when_durable(client, proposal->correlation_id, RemoveUserResponse{});
     }

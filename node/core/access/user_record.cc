@@ -15,7 +15,8 @@ constexpr std::uint64_t kUserFormat = 1;
 constexpr std::uint32_t kRecordElements = 4, kUserElements = 5, kPermissionElements = 3, kClaimElements = 3;
 
 // The permissions are by far the largest part of a record.
-static_assert(2 * limits::kMaxPermissionsPerUser * limits::kMaxTopicNameBytes < register_limits::kMaxValueBytes);
+constexpr std::size_t kMaxStoredPermissionBytes = limits::kMaxTopicNameBytes + limits::kMaxPermissionKeyBytes + 64;
+static_assert(limits::kMaxPermissionsPerUser * kMaxStoredPermissionBytes < register_limits::kMaxValueBytes);
 
 void write_stored_user(MsgpackWriter& writer, const User& user) {
     writer.array(kUserElements);
@@ -25,10 +26,11 @@ void write_stored_user(MsgpackWriter& writer, const User& user) {
     codec::write_value(writer, user.quota);
     writer.array(static_cast<std::uint32_t>(user.permissions.size()));
     for (const Permission& permission : user.permissions) {
-        writer.array(kPermissionElements);
+        writer.array(kPermissionElements + (permission.key.empty() ? 0 : 1));  // a key needs feature level 3
         writer.str(to_string(permission.operation));
         writer.str(to_string(permission.resource));
         writer.str(permission.pattern);
+        if (!permission.key.empty()) writer.str(permission.key);
     }
 }
 
@@ -44,12 +46,16 @@ bool read_stored_permissions(MsgpackReader& reader, std::vector<Permission>& out
     std::uint32_t count = 0;
     if (!reader.read_array(count) || count > limits::kMaxPermissionsPerUser) return false;
     for (std::uint32_t i = 0; i < count; ++i) {
-        if (reader.array() != kPermissionElements) return false;
+        const std::uint32_t size = reader.array().value_or(0);
+        if (size != kPermissionElements && size != kPermissionElements + 1) return false;
         const auto operation = operation_from(reader.str().value_or(""));
         const auto resource = resource_kind_from(reader.str().value_or(""));
         const auto pattern = reader.str();
-        if (!operation || !resource || !pattern || !check_pattern(*pattern).ok()) return false;
-        out.push_back({*operation, *resource, std::string(*pattern)});
+        std::string_view key;
+        if (size != kPermissionElements && (!reader.read_str(key) || key.empty())) return false;
+        if (!operation || !resource || !pattern) return false;
+        out.push_back({*operation, *resource, std::string(*pattern), std::string(key)});
+        if (!check_permission(out.back()).ok()) return false;
     }
     return std::ranges::adjacent_find(out, std::greater_equal<>()) == out.end();
 }
@@ -72,7 +78,7 @@ RegisterKey key_claim_register(const PublicKey& key) { return RegisterKey(kKeyCl
 std::optional<std::string_view> user_of_register(std::string_view key) {
     if (!key.starts_with(kUserRegisterPrefix)) return std::nullopt;
     key.remove_prefix(kUserRegisterPrefix.size());
-    return check_user_name(key).ok() ? std::optional(key) : std::nullopt;
+    return key == kEveryUser || check_user_name(key).ok() ? std::optional(key) : std::nullopt;
 }
 
 RegisterValue encode_user_record(const UserRecord& record) {

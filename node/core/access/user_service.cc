@@ -26,7 +26,8 @@ constexpr std::uint64_t kLearnUsersMs = 3'000;
 std::size_t listed_bytes(const User& user) {
     constexpr std::size_t kUserBytes = 256, kVerifierBytes = 320, kPermissionBytes = 64;
     std::size_t bytes = kUserBytes + kVerifierBytes * user.password.size();
-    for (const Permission& permission : user.permissions) bytes += kPermissionBytes + permission.pattern.size();
+    for (const Permission& permission : user.permissions)
+        bytes += kPermissionBytes + permission.pattern.size() + permission.key.size();
     return bytes;
 }
 
@@ -66,6 +67,12 @@ void UserService::on_edit(Now now, const ConnectionId& from, std::uint64_t corre
     Status status = check_mesh(now);
     if (status.ok() && edit->user.find(':') != std::string::npos)
         status = cluster_.check_level_3("store a user name with ':'");
+    if (status.ok() && edit->kind == UserEdit::Kind::add_permission &&
+        (edit->user == kEveryUser || !edit->permission.key.empty()))
+        status = cluster_.check_level_3("store a permission for keys or for every user");
+    if (status.ok() && edit->password &&
+        std::ranges::count(*edit->password, ScramMechanism::mosquitto, &ScramVerifier::mechanism) != 0)
+        status = cluster_.check_level_3("store an imported password");
     if (status.ok()) status = check_capacity(now, *edit);
     if (status.ok()) status = time_revocation(now, *edit);
     if (!status.ok()) return responder_.reject(from, correlation_id, std::move(status));
@@ -90,7 +97,8 @@ Status UserService::check_mesh(Now now) const {
 // removal voids them for the nodes that understand it.
 Status UserService::time_revocation(Now now, UserEdit& edit) const {
     const auto takes_certificates = [](const Member& each) { return !label_of(each, kClientCaLabel).empty(); };
-    if (edit.kind == UserEdit::Kind::remove && std::ranges::any_of(cluster_.members(), takes_certificates))
+    if (edit.kind == UserEdit::Kind::remove && edit.user != kEveryUser &&
+        std::ranges::any_of(cluster_.members(), takes_certificates))
         edit.revokes_until_ms = now.wall_ms;
     if (edit.kind != UserEdit::Kind::revoke) return {};
     if (std::max(cluster_.feature_level(), lowest_feature_level(cluster_.members())) < kFeatureLevel3) {
@@ -124,7 +132,7 @@ Status UserService::check_capacity(Now now, const UserEdit& edit) {
                          "password. The mesh forgets old keys by itself once all nodes run release 0.3; otherwise "
                          "start the nodes with larger segments (--segment-bytes)");
     }
-    if (adds_user && users_.all().size() + proposer_.being_added() >= limits::kMaxUsers) {
+    if (adds_user && users_.count() + proposer_.being_added() >= limits::kMaxUsers) {
         return reject_at(LimitId::users,
                          "a mesh has at most " + std::to_string(limits::kMaxUsers) + " users; remove one first");
     }
@@ -155,11 +163,14 @@ bool UserService::knows_users(Now now) const {
 
 void UserService::on_list(Now now, const ConnectionId& from, std::uint64_t correlation_id,
                           const ListUsersRequest& request) {
-    const std::string_view only = users_.is_superuser(from.principal) ? request.user : users_.name_of(from.principal);
+    const bool may_choose = users_.is_superuser(from.principal) || request.user == kEveryUser;
+    const std::string_view only = may_choose ? request.user : users_.name_of(from.principal);
     const auto found = users_.all().find(only);
     if (found != users_.all().end()) {
         ListUsersResponse response;
         if (only > request.after) response.users.push_back(listed_user(only, found->second, request));
+        if (request.effective && !response.users.empty())
+            response.users.front().permissions = users_.permissions_of(only);
         return responder_.respond(from, correlation_id, response);
     }
     if (!knows_users(now) && (!only.empty() || users_.all().empty() || request.with_passwords)) {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "schema/keys/key_permissions.h"
 #include "schema/request.h"
 
 namespace sedge::node {
@@ -13,11 +14,8 @@ bool is_reserved_name(ResourceKind resource, std::string_view name) {
 
 bool any_grants(const std::vector<Permission>& permissions, std::optional<Operation> operation, ResourceKind resource,
                 std::string_view name) {
-    return std::ranges::any_of(permissions, [&](const Permission& granted) {
-        return granted.resource == resource &&
-               (!operation || granted.operation == *operation || granted.operation == Operation::manage) &&
-               pattern_matches(granted.pattern, name);
-    });
+    return std::ranges::any_of(permissions,
+                               [&](const Permission& granted) { return concerns(granted, operation, resource, name); });
 }
 
 }  // namespace sedge::node

@@ -12,7 +12,7 @@ namespace sedge::node {
 
 // True for the topics and transactional ids that hold the groups and the MQTT sessions of all users.
 bool is_reserved_name(ResourceKind resource, std::string_view name);
-// Without an operation: true if any of the permissions covers the resource.
+// Without an operation: true if any of the permissions covers the resource, or some keys of it.
 bool any_grants(const std::vector<Permission>& permissions, std::optional<Operation> operation, ResourceKind resource,
                 std::string_view name);
 

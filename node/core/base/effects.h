@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <variant>
@@ -14,6 +15,10 @@
 #include "schema/bytes.h"
 #include "schema/ids.h"
 #include "schema/status.h"
+
+namespace sedge {
+class RecordMatcher;
+}
 
 namespace sedge::node {
 
@@ -43,6 +48,8 @@ struct ReadRecords {
     // If not empty: another replica's batches for these offsets, to be written over those that are damaged here. The result then has the
     // leading ones that are intact and synced now, or is `damaged` if the disk cannot repair the first one.
     SharedBytes replacement = {};
+    // If set, the disk may leave out the records that do not match, see filtered_scan.h. `max_bytes` then bounds what is left.
+    std::shared_ptr<const RecordMatcher> filter = {};
 };
 
 // Find the first record at or after a time. Answered by Broker::on_read with `offset`.
@@ -79,6 +86,8 @@ struct ReadResult {
     Offset next_offset;                // damaged: the first readable offset behind the damage, or the end
     Offset offset;                     // FindTime: the answer
     bool hides_no_marker = false;      // damaged: the headers of the damaged batches show that none is a transaction's marker
+    bool is_filtered = false;
+    std::size_t examined_bytes = 0;    // by the filter
 };
 
 // Tell the journal which records are dead, after the entry that says so is durable, so that it can drop segments.

@@ -24,4 +24,15 @@ Status topic_deleted() { return {ErrorCode::unknown_topic, "the topic was delete
 
 Status unread_answers() { return {ErrorCode::busy, "too many answers wait to be read; read them first"}; }
 
+Status leads_no_more(const BrokerOptions& options) {
+    return {ErrorCode::not_leader, node_name(options) + " does not lead the partition any more; try again"};
+}
+
+Status disk_read_failed() { return {ErrorCode::storage_failed, "the disk did not answer; try again"}; }
+
+Status quarantined_records(Offset from, Offset end) {
+    return {ErrorCode::damaged, "the records from offset " + std::to_string(from.value) + " to " +
+                                    std::to_string(end.value - 1) + " are damaged on the disk and quarantined"};
+}
+
 }  // namespace sedge::node

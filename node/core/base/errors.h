@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "node/core/base/options.h"
+#include "schema/ids.h"
 #include "schema/status.h"
 
 namespace sedge::node {
@@ -19,5 +20,8 @@ Status no_partition(const std::string& topic, std::size_t partitions);
 // The topic was deleted while the request waited.
 Status topic_deleted();
 Status unread_answers();
+Status leads_no_more(const BrokerOptions& options);
+Status disk_read_failed();
+Status quarantined_records(Offset from, Offset end);
 
 }  // namespace sedge::node

@@ -55,6 +55,9 @@ constexpr std::array kLimitRows{
              "copy further sources into another topic", true},
     LimitRow{LimitId::partition_gaps, "partition_gaps", kOfNode, "gaps in the offsets",
              "let retention pass the gaps, or purge the records before them (sedge topic purge)", true},
+    LimitRow{LimitId::key_index, "key_index", kOfNode, "bytes for the indexes of keys",
+             "raise --key-index-memory, or delete keys and compact their topics; a topic that is linked both ways does "
+             "not converge without its index"},
     LimitRow{LimitId::waiting_fetches, "waiting_fetches", kOfNode, "waiting requests",
              "stop consumers, or raise --max-waiting-fetches"},
     LimitRow{LimitId::client_connections, "client_connections", kOfNode, "connections at the client port",

@@ -36,6 +36,7 @@ enum class LimitId : std::uint8_t {
     cursors,
     partition_cursors,
     partition_gaps,
+    key_index,
     waiting_fetches,
     client_connections,
     peer_connections,

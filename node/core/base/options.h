@@ -118,6 +118,7 @@ struct BrokerOptions {
     // Background compaction reads at this rate at most, and keeps its keys in so much memory.
     std::uint64_t compaction_bytes_per_second = 16u << 20;
     std::size_t compaction_memory_bytes = 8u << 20;
+    std::size_t key_index_bytes = 64u << 20;  // for the indexes of all compacted logs, see key_indexes.h
     std::uint64_t default_retention_ms = 7ull * 24 * 3600 * 1000;
     // A segment that holds records is rolled after this time, so that its dead records can leave the disk.
     std::uint64_t segment_max_age_ms = 24ull * 3600 * 1000;

@@ -9,7 +9,7 @@
 #include <deque>
 #include <vector>
 
-#include "node/core/compaction/key_map.h"
+#include "node/core/keys/key_map.h"
 #include "node/core/log/compacted/batch_rewriter.h"
 
 namespace sedge::node {

@@ -25,7 +25,9 @@ std::uint64_t share_of_bytes(std::uint64_t bytes, std::uint64_t part, std::uint6
 }
 
 Offset compactable_end(const TopicConfig& config, const Partition& partition, const AgeClocks& clocks) {
-    const Offset stable_end = partition.stable_end();
+    const Offset stable_end = config.converges()
+                                  ? std::clamp(partition.winners_last_to, partition.start, partition.stable_end())
+                                  : partition.stable_end();
     if (config.compaction_lag_ms == 0) return stable_end;
     const RetentionPolicy lag{config.compaction_lag_ms, std::nullopt};
     return std::min(stable_end, partition.retention.keep_from(partition.start, partition.end, partition.end, lag,

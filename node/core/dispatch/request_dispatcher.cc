@@ -18,15 +18,22 @@ void RequestDispatcher::on_request(Now now, const ConnectionId& from, InboundMes
         ++counters_.undecodable;
         return;
     }
-    const auto decoded = decode_request(message.bytes(0));
+    auto decoded = decode_request(message.bytes(0));
     if (const auto* error = std::get_if<RequestError>(&decoded)) return reject_undecodable(from, *error);
-    const auto& request = std::get<Request>(decoded);
+    auto& request = std::get<Request>(decoded);
     // This comes first, because a forwarded request does not carry the principal.
-    if (!authorizer_.admit(from, request)) return;
+    if (!authorizer_.admit(from, request, message)) return;
     if (from.stamp.expires_ms != 0 && now.monotonic_ms > from.stamp.expires_ms) {
         return responder_.reject(from, request.correlation_id,
                                  {ErrorCode::busy, "the request has waited too long for the node; try again"});
     }
+    if (!facts_.add_to(from, request.body)) return route_or_serve(now, from, request, message);
+    RewrittenMessage rewritten(request, message);
+    route_or_serve(now, from, request, rewritten);
+}
+
+void RequestDispatcher::route_or_serve(Now now, const ConnectionId& from, const Request& request,
+                                       InboundMessage& message) {
     const std::optional<ConnectionId> stamped = with_owner(from, request, message);
     const ConnectionId& sender = stamped ? *stamped : from;
     if (router_.route_elsewhere(now, sender, request, message)) return;
@@ -70,6 +77,9 @@ void RequestDispatcher::serve(Now now, const ConnectionId& from, const Request& 
             [&](const FetchManyRequest& body) { to_.fetch_many.on_request(now, from, id, body); },
             [&](const ListOffsetsRequest& body) {
                 if (admit_other(from, id)) to_.fetch.on_list_offsets(now, from, id, body);
+            },
+            [&](const GetKeyRequest& body) {
+                if (admit_other(from, id)) to_.get_key.on_request(now, from, id, body);
             },
             [&](const HelloRequest&) {
                 if (admit_other(from, id)) to_.metadata.on_hello(from, id);

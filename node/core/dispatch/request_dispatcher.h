@@ -15,7 +15,9 @@
 #include "node/core/health/health_service.h"
 #include "node/core/links/links.h"
 #include "node/core/replication/election/unclean_recovery.h"
+#include "node/core/requests/client_facts.h"
 #include "node/core/requests/fetch_service.h"
+#include "node/core/requests/get_key_service.h"
 #include "node/core/requests/many/fetch_many_service.h"
 #include "node/core/requests/many/produce_many_service.h"
 #include "node/core/requests/metadata_service.h"
@@ -48,6 +50,7 @@ struct RequestReceivers {
     FetchManyService& fetch_many;
     Links& links;
     MqttRules& mqtt_rules;
+    GetKeyService& get_key;
 };
 
 class RequestDispatcher {
@@ -57,13 +60,14 @@ class RequestDispatcher {
         std::uint64_t undecodable = 0;     // dropped, because they have no correlation id to respond to
     };
 
-    RequestDispatcher(const CoreContext& context, Responder& responder, Authorizer& authorizer, RequestRouter& router,
-                      const RequestReceivers& receivers)
+    RequestDispatcher(const CoreContext& context, Responder& responder, Authorizer& authorizer,
+                      const ClientFacts& facts, RequestRouter& router, const RequestReceivers& receivers)
         : options_(context.options),
           lifecycle_(context.lifecycle),
           responder_(responder),
           router_(router),
           authorizer_(authorizer),
+          facts_(facts),
           to_(receivers) {}
 
     void on_request(Now now, const ConnectionId& from, InboundMessage& message);
@@ -74,6 +78,7 @@ class RequestDispatcher {
     std::optional<ConnectionId> with_owner(const ConnectionId& from, const Request& request,
                                            InboundMessage& message) const;
     void reject_undecodable(const ConnectionId& from, const RequestError& error);
+    void route_or_serve(Now now, const ConnectionId& from, const Request& request, InboundMessage& message);
     void serve(Now now, const ConnectionId& from, const Request& request, InboundMessage& message);
     // Each of these includes the one before it, and rejects the request if it returns false.
     bool admit_other(const ConnectionId& from, std::uint64_t correlation_id);
@@ -84,6 +89,7 @@ class RequestDispatcher {
     Responder& responder_;
     RequestRouter& router_;
     Authorizer& authorizer_;
+    const ClientFacts& facts_;
     const RequestReceivers to_;
     Counters counters_;
 };

@@ -197,6 +197,8 @@ void GroupLog::on_request(Now now, Topic& topic, const ConnectionId& from, const
         authorizer_.report_refusal(from, api_name(request.body), status);
         return responder_.reject(from, request.correlation_id, std::move(status));
     }
+    if (Status status = term_.filters.admit(term_.coordinator->groups(), from.stamp, request.body); !status.ok())
+        return responder_.reject(from, request.correlation_id, std::move(status));
     // A member that may not read its partitions must not renew its session, or it would keep them from the others.
     const auto* heartbeat = std::get_if<GroupHeartbeatRequest>(&request.body);
     if (heartbeat != nullptr && !heartbeat->leave && authorizer_.is_restricted(from)) {

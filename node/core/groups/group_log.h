@@ -19,6 +19,7 @@
 #include "node/core/groups/commit_order.h"
 #include "node/core/groups/group_coordinator.h"
 #include "node/core/groups/group_responses.h"
+#include "node/core/groups/member_filters.h"
 #include "node/core/groups/transactions/marker_sender.h"
 #include "node/core/groups/transactions/transaction_coordinator.h"
 #include "node/core/journal/disk_reads.h"
@@ -78,6 +79,7 @@ class GroupLog final : public LeaseWaiter, public Part, private ReadOwner {
         std::unique_ptr<GroupCoordinator> coordinator;
         std::unique_ptr<TransactionCoordinator> transactions;  // refers to `coordinator`
         CommitOrder commits{};
+        MemberFilters filters{};
         PartitionId log;
         Epoch epoch;
         bool is_loaded = false;

@@ -24,11 +24,11 @@ void raise_by_partition(LimitUse& use, std::uint64_t used, const Topic& topic, c
 
 }  // namespace
 
-LimitWatch::LimitWatch(const BrokerOptions& options, const Catalogue& catalogue, const Cluster& cluster,
-                       const Responder& responder, const UserDirectory& users, const LogAppender& appender,
-                       const TopicManager& topics, const GroupLog& groups, const Links& links, EventLog& events)
-    : options_(options),
-      catalogue_(catalogue),
+LimitWatch::LimitWatch(const CoreContext& context, const Cluster& cluster, const Responder& responder,
+                       const UserDirectory& users, const LogAppender& appender, const TopicManager& topics,
+                       const GroupLog& groups, const Links& links, const KeyIndexes& keys, EventLog& events)
+    : options_(context.options),
+      catalogue_(context.catalogue),
       cluster_(cluster),
       responder_(responder),
       users_(users),
@@ -36,6 +36,7 @@ LimitWatch::LimitWatch(const BrokerOptions& options, const Catalogue& catalogue,
       topics_(topics),
       groups_(groups),
       links_(links),
+      keys_(keys),
       events_(events) {}
 
 // --- Use ---
@@ -46,6 +47,7 @@ std::vector<LimitUse> LimitWatch::uses() const {
     add_mesh_uses(all);
     add_group_uses(all);
     add_log_uses(all);
+    all.push_back(keys_.limit_use());
     all.push_back({LimitId::waiting_fetches, responder_.accounts().waiting(), options_.max_waiting_fetches});
     all.insert(all.end(), of_shell_.begin(), of_shell_.end());
     return all;
@@ -58,7 +60,7 @@ void LimitWatch::add_mesh_uses(std::vector<LimitUse>& out) const {
     out.push_back(topics_.partition_use());
     const std::uint64_t register_bytes = cluster_.smallest_segment_bytes() / mesh_limits::kCheckpointShare;
     out.push_back({LimitId::registers, cluster_.registers().used_bytes(register_bytes), register_bytes});
-    out.push_back({LimitId::users, users_.all().size(), limits::kMaxUsers});
+    out.push_back({LimitId::users, users_.count(), limits::kMaxUsers});
     // A user with all its permissions is a choice of the admin, and holds nobody else up.
     LimitUse permissions{.id = LimitId::user_permissions, .most = limits::kMaxPermissionsPerUser, .may_be_full = true};
     for (const auto& [name, user] : users_.all()) {

@@ -14,6 +14,7 @@
 #include "node/core/base/part.h"
 #include "node/core/groups/group_log.h"
 #include "node/core/health/event_log.h"
+#include "node/core/keys/key_indexes.h"
 #include "node/core/links/links.h"
 #include "node/core/topics/topic_manager.h"
 
@@ -26,9 +27,9 @@ class LimitWatch final : public Part, public ProblemSource {
     static constexpr double kRejectionRatio = 0.5;
     static constexpr std::uint64_t kRejectionMs = 300'000;
 
-    LimitWatch(const BrokerOptions& options, const Catalogue& catalogue, const Cluster& cluster,
-               const Responder& responder, const UserDirectory& users, const LogAppender& appender,
-               const TopicManager& topics, const GroupLog& groups, const Links& links, EventLog& events);
+    LimitWatch(const CoreContext& context, const Cluster& cluster, const Responder& responder,
+               const UserDirectory& users, const LogAppender& appender, const TopicManager& topics,
+               const GroupLog& groups, const Links& links, const KeyIndexes& keys, EventLog& events);
 
     // Replaces the uses that only the shell knows, such as those of connections.
     void on_shell_uses(Now now, std::vector<LimitUse> uses);
@@ -62,6 +63,7 @@ class LimitWatch final : public Part, public ProblemSource {
     const TopicManager& topics_;
     const GroupLog& groups_;
     const Links& links_;
+    const KeyIndexes& keys_;
     EventLog& events_;
 
     std::vector<LimitUse> of_shell_;

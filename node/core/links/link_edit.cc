@@ -1,11 +1,35 @@
 #include "node/core/links/link_edit.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "schema/util/printable.h"
 
 namespace sedge::node {
 namespace {
+
+bool may_share_topics(const std::vector<std::string>& one, const std::vector<std::string>& other) {
+    const auto has_match_in = [](const std::vector<std::string>& patterns, const std::vector<std::string>& names) {
+        return std::ranges::any_of(names, [&](const std::string& each) { return link_matches(patterns, each); });
+    };
+    return has_match_in(one, other) || has_match_in(other, one);
+}
+
+// The receiver has one cursor for a source partition, so each of two such links would pass the other's records.
+Status check_shared_cursors(const LinkDefinition& link, const LinkRegister& value) {
+    for (const StoredLink& each : value.links) {
+        const LinkDefinition& other = each.definition;
+        const bool has_same_target = other.as == link.as && link.as.find("{link}") == std::string::npos &&
+                                     std::ranges::find_first_of(link.remotes, other.remotes) != link.remotes.end();
+        if (other.name == link.name || other.keys == link.keys || !has_same_target) continue;
+        if (!may_share_topics(link.push, other.push) && !may_share_topics(link.pull, other.pull)) continue;
+        return {ErrorCode::invalid_config,
+                "link '" + other.name +
+                    "' copies the same topics to the same place with other keys, and each link "
+                    "would skip records of the other; give one link all key filters, or use --as"};
+    }
+    return {};
+}
 
 Result<LinkResponse> put_link(const LinkEdit& edit, const LinkKeyring& keyring, LinkRegister& value) {
     StoredLink link = edit.link;
@@ -23,6 +47,7 @@ Result<LinkResponse> put_link(const LinkEdit& edit, const LinkKeyring& keyring, 
         return Status{ErrorCode::invalid_config,
                       "a mesh has at most " + std::to_string(limits::kMaxLinks) + " links; delete one first"};
     }
+    if (Status status = check_shared_cursors(link.definition, value); !status.ok()) return status;
     LinkRegister next = value;
     next.set(link);
     if (encode_link_register(next).size() > LinkRegister::kMaxBytes) {

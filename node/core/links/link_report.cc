@@ -33,6 +33,14 @@ void add_link_problems(Now now, const LinkDirectory& directory, const LinkStatus
                                "deletion of their topic" +
                                see});
         }
+        const std::vector<LinkTopicStatus> topics = statuses.of(link, true).topics;
+        if (const auto topic = std::ranges::find(topics, true, &LinkTopicStatus::may_diverge); topic != topics.end()) {
+            all.push_back(
+                {HealthKind("link_may_diverge"), link.name,
+                 "the compacted topic '" + topic->topic +
+                     "' is copied both ways, but the far mesh runs release "
+                     "0.2, so a key that both sides write may end with different values; upgrade the far mesh"});
+        }
         if (std::string text = unsealed_secret_text(each); !text.empty())
             all.push_back({HealthKind("link_secret_unsealed"), link.name, std::move(text)});
     }

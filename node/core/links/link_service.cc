@@ -74,6 +74,7 @@ Status LinkService::check_mesh(Now now) const {
 }
 
 Status LinkService::check_start(const LinkDefinition& link) const {
+    if (!link.keys.empty()) return cluster_.check_level_3("limit a link to some keys");
     if (!link.from_end && link.from_ms == 0) return {};
     return cluster_.check_level_3("start a link at the end or at a time");
 }

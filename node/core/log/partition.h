@@ -80,6 +80,9 @@ struct Partition {
     // Present once compaction has changed the log, here or on a node that it was copied from. LogAppender maintains it.
     std::unique_ptr<CompactedLog> compacted;
 
+    // Of a topic that converges: compaction ends here, because later records may not be settled. KeySettler maintains it.
+    Offset winners_last_to;
+
     // True if this node keeps one of several replicas of the partition.
     bool is_replicated() const { return role != nullptr; }
     // True if the partition is replicated and this node may append to it.
@@ -128,5 +131,8 @@ struct Partition {
     // Everything below `to` is committed, and will never be cut off.
     void on_watermark_stored(Offset to);
 };
+
+// True if this node may append to the partition, with replicas or without.
+inline bool is_led_here(const Partition& partition) { return partition.is_replicated() ? partition.is_leader() : !partition.is_elsewhere; }
 
 }  // namespace sedge::node

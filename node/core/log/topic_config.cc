@@ -96,6 +96,14 @@ Status set_timestamps(TopicConfig& config, std::string_view value) {
     return {};
 }
 
+Status set_switch(bool& is_on, std::string_view key, std::string_view value) {
+    if (value != "true" && value != "false") return wrong(key, value, "true or false");
+    is_on = value == "true";
+    return {};
+}
+
+std::string switch_text(bool is_on) { return is_on ? "true" : "false"; }
+
 Status set_ancestors(TopicConfig& config, std::string_view value) {
     auto ancestors = parse_ancestors(value);
     if (!ancestors) return wrong(kRestoredFrom, value, "none; sedge restore sets all other values");
@@ -127,6 +135,12 @@ constexpr std::array<SettingAccess, kTopicSettings.size()> kSettingAccess{{
      [](const TopicConfig& c) { return format_duration_ms(c.compaction_lag_ms); }, true},
     {"timestamps", set_timestamps, [](const TopicConfig& c) { return std::string(c.stamps_time ? "append" : "create"); }},
     {"max_compaction_lag", set_max_compaction_lag, [](const TopicConfig& c) { return time_or_unlimited(c.max_compaction_lag_ms); }},
+    {"partitions_fixed", [](TopicConfig& c, std::string_view value) { return set_switch(c.partitions_fixed, "partitions_fixed", value); },
+     [](const TopicConfig& c) { return switch_text(c.partitions_fixed); }},
+    {"stamp_writer", [](TopicConfig& c, std::string_view value) { return set_switch(c.stamps_writer, "stamp_writer", value); },
+     [](const TopicConfig& c) { return switch_text(c.stamps_writer); }},
+    {"linked_both_ways", [](TopicConfig& c, std::string_view value) { return set_switch(c.linked_both_ways, "linked_both_ways", value); },
+     [](const TopicConfig& c) { return switch_text(c.linked_both_ways); }},
 }};
 static_assert(std::ranges::equal(kSettingAccess, kTopicSettings, {}, &SettingAccess::name, &TopicSetting::name));
 

@@ -31,6 +31,12 @@ struct TopicConfig {
     std::uint64_t compaction_lag_ms = 0;                                  // younger records are not compacted
     std::optional<std::uint64_t> max_compaction_lag_ms{};                 // a record gets its pass within this time
     TopicAncestors ancestors{};                                           // restored_from; feature level 3
+    bool partitions_fixed = false;                                        // no key can move to another partition
+    bool stamps_writer = false;                                           // stamp_writer
+    bool linked_both_ways = false;                                        // the nodes set it, see link_cycles.h
+
+    // True if concurrent writes of a key in linked meshes are settled, see key_settler.h.
+    bool converges() const { return compacts && linked_both_ways; }
     bool operator==(const TopicConfig&) const = default;
 };
 

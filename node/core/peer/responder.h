@@ -33,9 +33,10 @@ class Responder {
     Responder(const BrokerOptions& options, const Lifecycle& lifecycle, PeerSender& peers, std::vector<Send>& effects);
     // Required before the first reject().
     void connect(LimitListener& limits) { limits_ = &limits; }
-    void connect(PartListener& produce_many, PartListener& fetch_many) {
+    void connect(PartListener& produce_many, PartListener& fetch_many, PartListener& get_key) {
         produce_many_ = &produce_many;
         fetch_many_ = &fetch_many;
+        get_key_ = &get_key;
     }
 
     // A response that does not fit a frame becomes the error record_too_large.
@@ -59,6 +60,7 @@ class Responder {
 
   private:
     PartListener& listener_of(const ConnectionId& part) const {
+        if (part.part_of == PartOf::get_key) return *get_key_;
         return *(part.part_of == PartOf::produce_many ? produce_many_ : fetch_many_);
     }
 
@@ -69,6 +71,7 @@ class Responder {
     LimitListener* limits_ = nullptr;
     PartListener* produce_many_ = nullptr;
     PartListener* fetch_many_ = nullptr;
+    PartListener* get_key_ = nullptr;
     ClientAccounts accounts_;
     ResponseQueue queue_{accounts_};
     std::map<ErrorCode, std::uint64_t> errors_;

@@ -6,7 +6,9 @@
 
 #include "node/core/base/errors.h"
 #include "node/core/base/frames.h"
+#include "node/core/log/filtering/batch_filter.h"
 #include "node/core/log/recent_cache.h"
+#include "node/core/replication/known_end.h"
 #include "schema/util/to_size.h"
 
 namespace sedge::node {
@@ -18,14 +20,8 @@ constexpr std::uint64_t kFollowerCheckMs = 1'000;
 // Beyond so many reads without a record, a plain fetch of version 1 gets an error that says where to go on.
 constexpr std::uint32_t kMaxEmptyReads = 64;
 
-Status disk_read_failed() { return {ErrorCode::storage_failed, "the disk did not answer; try again"}; }
-
 Status moved_away(const BrokerOptions& options) {
     return {ErrorCode::not_leader, "the partition has moved away from " + node_name(options) + "; try again"};
-}
-
-std::string records_text(Offset from, Offset end) {
-    return "the records from offset " + std::to_string(from.value) + " to " + std::to_string(end.value - 1);
 }
 
 // A response ends where the reader's view of the log does, or before that at the next lost records.
@@ -36,17 +32,6 @@ Offset readable_end(const Partition& partition, const PendingFetch& fetch) {
 // What list_offsets reports as the end. The records above the high watermark may never be committed.
 Offset listed_end(const Partition& partition, std::optional<Isolation> isolation) {
     return isolation ? visible_end(partition, isolation) : version_1_end(partition);
-}
-
-// A new leader's high watermark may be below the previous leader's until its followers have reported.
-Status check_end_is_known(const BrokerOptions& options, const Partition& partition, bool accepts_older_end) {
-    if (partition.is_learning_high_watermark())
-        return {ErrorCode::not_leader,
-                node_name(options) + " has just taken over and does not know yet what is committed; try again"};
-    if (accepts_older_end || !partition.may_have_low_high_watermark()) return {};
-    return {ErrorCode::not_enough_replicas, node_name(options) +
-                                                " has taken over, and cannot tell what is committed "
-                                                "until min_insync replicas are in sync; see `sedge cluster health`"};
 }
 
 }  // namespace
@@ -62,7 +47,7 @@ FetchService::FetchService(const CoreContext& context, Responder& responder, Dis
       damage_(damage),
       authorizer_(authorizer),
       directory_(directory),
-      committed_(context.catalogue, disk) {}
+      reads_(context.catalogue, disk) {}
 
 // --- Requests ---
 
@@ -77,8 +62,24 @@ void FetchService::on_fetch(Now now, const ConnectionId& from, std::uint64_t cor
     const std::uint64_t last_ms = now.monotonic_ms + wait_ms;
     const bool is_follower = partition->is_replicated() && !partition->is_leader();
     const std::uint64_t deadline_ms = is_follower ? std::min(last_ms, now.monotonic_ms + kFollowerCheckMs) : last_ms;
-    serve({from, correlation_id, partition->id, request.offset, max_bytes, request.plain, deadline_ms, last_ms,
-           request.isolation, request.as_stored, request.offset, 0, wait_ms > 0},
+    const bool is_filtered = !request.filter.empty() || !request.permitted.empty();
+    auto filter = is_filtered ? std::make_shared<const RecordMatcher>(request.filter, request.permitted) : nullptr;
+    serve({from,
+           correlation_id,
+           partition->id,
+           request.offset,
+           max_bytes,
+           request.plain,
+           deadline_ms,
+           last_ms,
+           request.isolation,
+           request.as_stored,
+           request.offset,
+           0,
+           wait_ms > 0,
+           {},
+           std::move(filter),
+           request.permitted},
           wait_ms > 0 && !lifecycle_.is_shutting_down());
 }
 
@@ -138,16 +139,14 @@ Partition* FetchService::check_range(const PendingFetch& fetch) {
     else if (partition->is_leader())
         replicas_.reject_as_leader(*partition, fetch.from, fetch.correlation_id, std::move(status), partition->start);
     else
-        reject(fetch,
-               {ErrorCode::not_leader, node_name(options_) + " does not lead the partition any more; try again"});
+        reject(fetch, leads_no_more(options_));
     return nullptr;
 }
 
 bool FetchService::is_still_allowed(const PendingFetch& fetch) {
     const Topic* topic = authorizer_.is_restricted(fetch.from) ? catalogue_.find(fetch.partition.topic) : nullptr;
     if (topic == nullptr) return true;
-    const Status status =
-        authorizer_.recheck(fetch.from, "fetch", {Operation::read, ResourceKind::topic, topic->description.name});
+    const Status status = authorizer_.recheck_read(fetch.from, "fetch", topic->description.name, fetch.permitted);
     if (!status.ok()) reject(fetch, status);
     return status.ok();
 }
@@ -171,14 +170,27 @@ void FetchService::serve(PendingFetch fetch, bool may_wait) {
     fetch.max_bytes = std::min(fetch.max_bytes, fetch.plain ? SIZE_MAX : allowance);
     auto presentation = presenter_.present_kept(now_, fetch, *partition);
     if (!presentation) {
-        auto batches = RecentCache::read(*partition, fetch.offset, readable_end(*partition, fetch),
-                                         std::min(fetch.max_bytes, allowance));
-        const bool sees_aborted = fetch.isolation == Isolation::uncommitted;
-        if (batches.empty() || !(sees_aborted || empty_aborted_batches(*partition, fetch.offset, batches)))
-            return queue_read(std::move(fetch));
+        auto batches = read_cache(fetch, *partition, allowance);
+        if (batches.empty()) return queue_read(std::move(fetch));
         presentation = presenter_.present(now_, fetch, *partition, std::move(batches));
     }
     if (!respond(fetch, *partition, std::move(*presentation))) serve(std::move(fetch), may_wait);
+}
+
+// Beyond the budget of a loop iteration, the read pool does the filtering.
+std::vector<SharedBytes> FetchService::read_cache(const PendingFetch& fetch, const Partition& partition,
+                                                  std::size_t allowance) {
+    if (fetch.filter && filtered_bytes_ >= BatchFilter::kMaxWorkBytes) return {};
+    const std::size_t max_bytes = std::min(fetch.max_bytes, allowance);
+    const std::size_t read_bytes = fetch.filter && max_bytes > 1 ? kMaxDiskReadBytes : max_bytes;
+    auto batches = RecentCache::read(partition, fetch.offset, readable_end(partition, fetch), read_bytes);
+    const bool sees_aborted = fetch.isolation == Isolation::uncommitted;
+    if (batches.empty() || !(sees_aborted || empty_aborted_batches(partition, fetch.offset, batches))) return {};
+    if (!fetch.filter) return batches;
+    BatchFilter filter(*fetch.filter, fetch.offset, std::min(max_bytes, kMaxDiskReadBytes));
+    filter.add(batches);
+    filtered_bytes_ += filter.work_bytes();
+    return filter.take();
 }
 
 void FetchService::await_capacity(const PendingFetch& fetch) {
@@ -321,14 +333,14 @@ bool FetchService::start(PendingFetch& fetch) {
         return false;
     }
     const std::size_t max_bytes = std::min({fetch.max_bytes, allowance, kMaxDiskReadBytes});
-    const ReadRecords read{0, fetch.partition, fetch.offset, readable_end(*partition, fetch), max_bytes};
+    const ReadRecords read{0,  fetch.partition, fetch.offset, readable_end(*partition, fetch), max_bytes,
+                           {}, fetch.filter};
     // The partition may have got a new log while the fetch was queued.
     if (read.end <= read.offset) {
         reject(fetch, moved_away(options_));
         return false;
     }
-    const std::uint64_t read_id =
-        fetch.isolation == Isolation::uncommitted ? disk_.start(read, *this) : committed_.start(read, *this);
+    const std::uint64_t read_id = reads_.start(read, fetch.isolation.value_or(Isolation::committed), *this);
     // The bytes are reserved now. Otherwise all of a client's pipelined fetches would be admitted at once.
     // A read returns at least one batch, which in some topics is larger than any read.
     const std::size_t batch_bytes = to_size(catalogue_.find(fetch.partition.topic)->description.config.max_batch_bytes);
@@ -374,9 +386,7 @@ void FetchService::finish(Now now, PendingFetch fetch, ReadResult& result) {
             return reject(fetch, replicas_.on_damaged_fetch(now, *partition, std::max(fetch.offset, result.offset)));
         const Offset next = std::max(result.next_offset, fetch.offset + 1);
         damage_.on_damage(now, *partition, fetch.offset, next);
-        return reject(
-            fetch, {ErrorCode::damaged, records_text(fetch.offset, next) + " are damaged on the disk and quarantined"},
-            next);
+        return reject(fetch, quarantined_records(fetch.offset, next), next);
     }
     if (result.outcome == ReadResult::Outcome::failed || result.batches.empty())
         return reject(fetch, disk_read_failed());

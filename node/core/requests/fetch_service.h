@@ -4,6 +4,7 @@
 // Invariants:
 //  - No response holds a record at or above the high watermark. Unless the reader asks for uncommitted records, none
 //    holds an aborted record, or one at or above the last stable offset.
+//  - No response holds a record that the fetch's filter, or the client's permission, leaves out.
 //  - A request that waits, for records, capacity or the disk, counts as waiting on its client's account until it ends.
 //  - A request is checked again when its read starts and when it ends, because meanwhile its topic may be deleted,
 //    its log's start may move, and its client may lose the permission.
@@ -22,7 +23,7 @@
 #include "node/core/base/lifecycle.h"
 #include "node/core/base/part.h"
 #include "node/core/journal/disk_reads.h"
-#include "node/core/log/transactions/committed_reads.h"
+#include "node/core/log/filtering/filtered_reads.h"
 #include "node/core/peer/responder.h"
 #include "node/core/replication/partition_directory.h"
 #include "node/core/replication/replica_listeners.h"
@@ -59,6 +60,7 @@ class FetchService final : public HighWatermarkListener, public TopicListener, p
     void resume(Now now) { responder_.queue().resume(now_ = now); }
     // Renews the budgets for decompressing and converting records.
     void end_iteration() {
+        filtered_bytes_ = 0;
         presenter_.end_iteration();
         responder_.accounts().end_iteration();
     }
@@ -94,6 +96,8 @@ class FetchService final : public HighWatermarkListener, public TopicListener, p
     bool is_still_allowed(const PendingFetch& fetch);
     // Responds, starts a disk read, or (if `may_wait`) lets the fetch wait for records.
     void serve(PendingFetch fetch, bool may_wait);
+    // What the cache has for the fetch; empty if it must be read from the disk.
+    std::vector<SharedBytes> read_cache(const PendingFetch& fetch, const Partition& partition, std::size_t allowance);
     // The client's allowance is 0. Lets the fetch wait until it is not, or rejects the fetch.
     void await_capacity(const PendingFetch& fetch);
     void on_capacity(PendingFetch fetch, bool has_capacity);
@@ -126,7 +130,8 @@ class FetchService final : public HighWatermarkListener, public TopicListener, p
     FetchWaiters waiters_;
     std::deque<Read> queued_;
     std::map<std::uint64_t, RunningRead> running_;  // by read id
-    CommittedReads committed_;
+    FilteredReads reads_;
+    std::size_t filtered_bytes_ = 0;  // of the cache, in this loop iteration
     FetchPresenter presenter_;
     Counters counters_;
     Now now_;  // of the last fetch, tick or read; only the age of converted batches depends on it

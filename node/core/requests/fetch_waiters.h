@@ -35,6 +35,8 @@ struct PendingFetch {
     std::uint32_t empty_reads = 0;
     bool is_long_poll = false;
     ResponseQueue::Place place{};
+    std::shared_ptr<const RecordMatcher> filter{};  // null: all records
+    std::vector<std::string> permitted{};           // FetchRequest::permitted, which is part of the filter
 };
 
 class FetchWaiters {

@@ -10,7 +10,7 @@ namespace sedge::node {
 namespace {
 
 constexpr std::uint32_t kForwardHeaderFields = 8;  // so it is longer than a bare ticket
-constexpr std::uint32_t kFieldsWithUser = 10;
+constexpr std::uint32_t kFieldsWithUser = 10, kFieldsWithView = 11;
 constexpr std::uint32_t kClockReadingFields = 2;
 // No clock runs for so long, and sums of such times cannot overflow.
 constexpr std::uint64_t kLatestPeerTimeMs = std::uint64_t{1} << 56U;
@@ -36,10 +36,11 @@ Buffer encode_forward_header(const ForwardHeader& header) {
     }
     const RequestStamp& stamp = header.stamp;
     MsgpackWriter writer(out);
-    writer.array(stamp.user == 0 ? kForwardHeaderFields : kFieldsWithUser);
+    writer.array(stamp.user == 0 ? kForwardHeaderFields : stamp.view == 0 ? kFieldsWithUser : kFieldsWithView);
     write_uints(writer, {header.ticket, header.deadline->nonce, header.deadline->ms, stamp.connection, stamp.sequence,
                          stamp.sent_after_ms, stamp.client, stamp.raises_epoch ? 1U : 0U});
     if (stamp.user != 0) write_uints(writer, {stamp.user, stamp.manages ? 1U : 0U});
+    if (stamp.user != 0 && stamp.view != 0) writer.uint(stamp.view);
     return out;
 }
 
@@ -54,6 +55,8 @@ std::optional<ForwardHeader> decode_forward_header(ByteView bytes) {
         stamp.user = (*with_user)[kForwardHeaderFields];
         stamp.manages = with_user->back() != 0;
     }
+    if (const auto with_view = read_leading_numbers<kFieldsWithView>(bytes); with_view && stamp.user != 0)
+        stamp.view = with_view->back();
     return ForwardHeader{ticket, PeerTime{nonce, deadline_ms}, stamp};
 }
 

@@ -10,6 +10,7 @@ std::optional<ForwardedAccess> ForwardedAccess::of(const RequestBody& request) {
     if (const auto* fetch = std::get_if<FetchRequest>(&request)) {
         ForwardedAccess access(Kind::fetch, request);
         access.name_ = fetch->topic;
+        access.permitted_ = fetch->permitted;
         return access;
     }
     if (const auto* heartbeat = std::get_if<GroupHeartbeatRequest>(&request)) {
@@ -37,7 +38,7 @@ std::optional<ForwardedAccess> ForwardedAccess::of(const RequestBody& request) {
 Status ForwardedAccess::recheck(Authorizer& authorizer, const ConnectionId& client) const {
     const Need membership{Operation::read, ResourceKind::group, name_};
     switch (kind_) {
-        case Kind::fetch: return authorizer.recheck(client, "fetch", {Operation::read, ResourceKind::topic, name_});
+        case Kind::fetch: return authorizer.recheck_read(client, "fetch", name_, permitted_);
         case Kind::heartbeat: return authorizer.recheck(client, "group_heartbeat", membership);
         case Kind::join: return authorizer.recheck(client, "join_group", membership);
         case Kind::sync: return authorizer.recheck(client, "sync_group", membership);

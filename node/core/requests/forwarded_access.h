@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "node/core/access/authorizer.h"
 
@@ -34,7 +35,8 @@ class ForwardedAccess {
     Kind kind_;
     std::size_t request_index_;
     std::string_view api_;
-    std::string name_;  // the topic of a fetch, or the group of a member's request
+    std::string name_;                    // the topic of a fetch, or the group of a member's request
+    std::vector<std::string> permitted_;  // of a fetch
     std::string member_;
     std::uint64_t epoch_ = 0;
 };

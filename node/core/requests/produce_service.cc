@@ -8,6 +8,7 @@
 #include "node/core/base/frames.h"
 #include "node/core/log/lost_batches.h"
 #include "node/core/requests/offset_gaps.h"
+#include "node/core/requests/writer_stamp.h"
 #include "node/core/topics/internal_topics.h"
 #include "schema/msgpack.h"
 
@@ -56,11 +57,23 @@ Status check_restored(const Topic& topic, const Partition& partition) {
             "topic '" + topic.description.name + "' takes no records until `sedge restore` has finished with it"};
 }
 
+// The key of a batch that is one ordinary record; a condition applies to no other.
+std::optional<Buffer> key_of_single_record(const ClientBatch& batch, ByteView bytes, const ProduceRequest& request) {
+    if (batch.header.count != 1 || batch.header.is_transactional || batch.extension.step || request.at_offset)
+        return std::nullopt;
+    std::optional<Buffer> key;
+    (void)for_each_record(bytes, [&key](Offset, const RecordView& record) {
+        if (record.key) key.emplace(record.key->begin(), record.key->end());
+        return true;
+    });
+    return key;
+}
+
 }  // namespace
 
 ProduceService::ProduceService(const CoreContext& context, Responder& responder, WriteQueue& writes,
                                LogAppender& appender, ReplicaManager& replicas, const RequestRouter& router,
-                               const Cluster& cluster, AbortFence& abort_fence)
+                               const Cluster& cluster, AbortFence& abort_fence, KeyConditions& conditions)
     : options_(context.options),
       lifecycle_(context.lifecycle),
       catalogue_(context.catalogue),
@@ -70,7 +83,8 @@ ProduceService::ProduceService(const CoreContext& context, Responder& responder,
       replicas_(replicas),
       router_(router),
       cluster_(cluster),
-      abort_fence_(abort_fence) {}
+      abort_fence_(abort_fence),
+      conditions_(conditions) {}
 
 void ProduceService::on_produce(Now now, const ConnectionId& from, const Request& request, InboundMessage& message) {
     ++counters_.requests;
@@ -101,6 +115,9 @@ Status ProduceService::produce(const Call& call, InboundMessage& message, std::s
     if (is_internal_topic(request.topic)) return internal_topic_error();
     if (request.partition && topic->partition(*request.partition) == nullptr)
         return no_partition(topic->description.name, topic->partitions.size());
+    if (topic->description.config.stamps_writer && request.writer.empty())
+        return {ErrorCode::not_leader,
+                "the client's node does not know yet that the topic names its writers; try again"};
     const bool body_follows_header = message.bytes(0).size() > header_bytes;
     const bool body_has_frame = message.frames() > 1;
     if (message.frames() > kMaxRequestFrames || (body_follows_header && body_has_frame))
@@ -120,10 +137,11 @@ Status ProduceService::produce(const Call& call, InboundMessage& message, std::s
 Status ProduceService::produce_record(const Call& call, Topic& topic) {
     const ProduceRequest& request = call.request;
     Coalescer::Record record{request.timestamp_ms.value_or(call.now.wall_ms), request.key, request.value, nullptr};
-    if (request.headers) {
-        read_record_headers(*request.headers, headers_);
-        record.headers = &headers_;
-    }
+    headers_.clear();
+    if (request.headers) read_record_headers(*request.headers, headers_);
+    if (topic.description.config.stamps_writer) stamp_writer(headers_, request.writer);
+    if (headers_.size() > limits::kMaxRecordHeaders) return too_many_headers_to_stamp();
+    if (request.headers || !headers_.empty()) record.headers = &headers_;
     if (!record.key && topic.description.config.compacts) return needs_key(topic);
     const std::size_t batch_bytes = kBatchHeaderBytes + Coalescer::size_bytes(record);
     if (batch_bytes > topic.description.config.max_batch_bytes) return too_large_for_topic(topic);
@@ -131,9 +149,13 @@ Status ProduceService::produce_record(const Call& call, Topic& topic) {
     Partition& partition = *topic.partition(router_.choose_partition(call.from, request, topic));
     if (Status status = replicas_.admit(call.now, topic, partition, request.acks); !status.ok()) return status;
     if (Status status = check_restored(topic, partition); !status.ok()) return status;
+    if (!request.condition.empty()) {
+        if (auto outcome =
+                conditions_.check(call.now, {call.from, call.correlation_id, request, record.key}, topic, partition))
+            return std::move(*outcome);
+    }
     if (topic.description.config.stamps_time) {
         // The coalescer makes batches of version 1, which cannot say that the leader has set the time.
-        if (!request.headers) headers_.clear();
         BatchBuilder builder;
         builder.add(call.now.wall_ms, record.key, record.value, headers_);
         return produce_with_time(call, topic, partition, builder.finish());
@@ -174,17 +196,21 @@ Status ProduceService::produce_batch(const Call& call, Topic& topic, InboundMess
     }
     if (const auto& expected = call.request.at_offset; expected && *expected != partition.end)
         return reject_by_log(call, partition, ends_elsewhere(partition, *expected));
+    if (!call.request.condition.empty()) {
+        const std::optional<Buffer> key = key_of_single_record(*batch, bytes, call.request);
+        const KeyConditions::Write write{call.from, call.correlation_id, call.request,
+                                         key ? std::optional<ByteView>(*key) : std::nullopt};
+        if (auto outcome = conditions_.check(call.now, write, topic, partition)) return std::move(*outcome);
+    }
     if (is_copy) {
         if (auto outcome = compare_cursor(call, topic, partition, *batch)) return std::move(*outcome);
     }
     if (Status status = appender_.open_transactions().admit(partition, header); !status.ok()) return status;
+    auto amended = amend(call, topic, partition, *batch, bytes);
+    if (!amended.ok()) return amended.status();
+    std::optional<Buffer>& changed = *amended;
     if (topic.description.config.stamps_time && !call.request.at_offset && !is_copy)
-        return produce_with_time(call, topic, partition, bytes);
-    std::optional<Buffer> changed;
-    if (is_copy)
-        changed = with_cursor_owner(partition, *batch, bytes, cursor_user(call.from.stamp),
-                                    call.request.at_offset.has_value());
-    if (!changed && batch->has_wrong_max_timestamp) changed = with_header(header, bytes);
+        return produce_with_time(call, topic, partition, changed ? ByteView(*changed) : bytes);
     if (changed && changed->size() > limits::kMaxBatchBytes) return too_large_for_topic(topic);
     if (!writes_.segment().is_storable(changed ? changed->size() : bytes.size()))
         return too_large_for_segment(options_);
@@ -194,6 +220,23 @@ Status ProduceService::produce_batch(const Call& call, Topic& topic, InboundMess
     if (!appended.ok()) return appended.status();
     acknowledge(call, topic, partition, appended->base_offset, appended->end_offset(), false);
     return {};
+}
+
+Result<std::optional<Buffer>> ProduceService::amend(const Call& call, const Topic& topic, const Partition& partition,
+                                                    const ClientBatch& batch, ByteView bytes) const {
+    const ProduceRequest& request = call.request;
+    const bool is_copy = batch.extension.step.has_value();
+    std::optional<Buffer> changed;
+    if (is_copy)
+        changed =
+            with_cursor_owner(partition, batch, bytes, cursor_user(call.from.stamp), request.at_offset.has_value());
+    if (!changed && batch.has_wrong_max_timestamp) changed = with_header(batch.header, bytes);
+    // A pull and a restore bring the records of others.
+    const bool is_relayed = (is_copy || request.at_offset) && may_name_other_writers(request.writer);
+    if (!topic.description.config.stamps_writer || is_relayed || batch.header.records == 0) return changed;
+    Result<Buffer> stamped = with_writer(changed ? ByteView(*changed) : bytes, request.writer);
+    if (!stamped.ok()) return stamped.status();
+    return std::optional(std::move(stamped).value());
 }
 
 std::optional<Status> ProduceService::compare_cursor(const Call& call, const Topic& topic, Partition& partition,

@@ -13,6 +13,7 @@
 
 #include "node/core/base/core_context.h"
 #include "node/core/base/lifecycle.h"
+#include "node/core/keys/key_conditions.h"
 #include "node/core/log/log_appender.h"
 #include "node/core/replication/replica_manager.h"
 #include "node/core/requests/abort_fence.h"
@@ -29,7 +30,7 @@ class ProduceService {
 
     ProduceService(const CoreContext& context, Responder& responder, WriteQueue& writes, LogAppender& appender,
                    ReplicaManager& replicas, const RequestRouter& router, const Cluster& cluster,
-                   AbortFence& abort_fence);
+                   AbortFence& abort_fence, KeyConditions& conditions);
 
     // Requires that the request is a ProduceRequest which the router has left to this node.
     void on_produce(Now now, const ConnectionId& from, const Request& request, InboundMessage& message);
@@ -55,6 +56,9 @@ class ProduceService {
     Status produce(const Call& call, InboundMessage& message, std::size_t header_bytes);
     Status produce_record(const Call& call, Topic& topic);
     Status produce_batch(const Call& call, Topic& topic, InboundMessage& message, std::size_t frame, std::size_t at);
+    // The batch as it is to be stored, if that differs from what the client has sent.
+    Result<std::optional<Buffer>> amend(const Call& call, const Topic& topic, const Partition& partition,
+                                        const ClientBatch& batch, ByteView bytes) const;
     // nullopt if the copied batch is to be appended. Otherwise the request is answered, unless this returns an error.
     std::optional<Status> compare_cursor(const Call& call, const Topic& topic, Partition& partition,
                                          const ClientBatch& batch);
@@ -82,6 +86,7 @@ class ProduceService {
     const RequestRouter& router_;
     const Cluster& cluster_;
     AbortFence& abort_fence_;
+    KeyConditions& conditions_;
 
     std::vector<RecordHeader> headers_;  // of the record at hand; a member so that its memory is reused
     Counters counters_;

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "node/core/base/errors.h"
+#include "node/core/keys/key_indexes.h"
 #include "node/core/requests/heartbeat_wait.h"
 #include "schema/codec/api.h"
 #include "schema/topics/partitioner.h"
@@ -32,6 +33,8 @@ std::uint64_t wait_ms_of(const RequestBody& body) {
 // nullopt if any node can serve the request. Each part of a request for many partitions is routed by itself.
 std::optional<RouteTarget> route_target(const RequestBody& body) {
     if (const auto* produce = std::get_if<ProduceRequest>(&body)) return RouteTarget{produce->topic};
+    if (const auto* get = std::get_if<GetKeyRequest>(&body); get != nullptr && get->partition)
+        return RouteTarget{get->topic, *get->partition, kKeyWaitMs};
     const codec::ServedBy served_by = codec::api_of(body).served_by;
     if (served_by == codec::ServedBy::any_node) return std::nullopt;
     RouteTarget target{kGroupsTopic, {}, wait_ms_of(body)};

@@ -114,8 +114,15 @@ Result<TopicChange> parse_topic_change(const AlterTopicRequest& request) {
 
 Status apply_topic_change(const TopicChange& change, std::optional<MeshSnapshot> mesh, TopicDescription& topic) {
     const std::uint32_t min_insync_before = topic.config.min_insync;
+    const bool was_fixed = topic.config.partitions_fixed;
     for (const auto& [key, value] : change.settings)
         if (Status status = set_config(topic.config, key, value); !status.ok()) return status;
+    if (was_fixed && topic.config.partitions_fixed && change.partitions > topic.partitions) {
+        return {
+            ErrorCode::invalid_config,
+            "the topic has partitions_fixed=true, because conditional writes need each key to stay in its partition",
+            ErrorReason::partition_count};
+    }
     if (mesh)
         if (Status status = reshape(change, *mesh, topic); !status.ok()) return status;
     return topic.config.min_insync > min_insync_before ? check_min_insync(topic.config, fewest_replicas(topic))

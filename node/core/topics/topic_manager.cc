@@ -369,9 +369,9 @@ Status TopicManager::check_feature_level(const TopicDescription& before, const T
     if ((newest != nullptr || !after.config.ancestors.empty()) && cluster_.feature_level() < kFeatureLevel3) {
         if (lowest_feature_level(cluster_.members()) >= kFeatureLevel3)
             return {ErrorCode::busy, "the mesh is about to reach feature level 3; try again"};
-        const std::string name = newest == nullptr
-                                     ? std::string(kRestoredFrom)
-                                     : std::string(newest->name) + " (Kafka's " + std::string(newest->kafka_name) + ")";
+        std::string name(newest == nullptr ? kRestoredFrom : newest->name);
+        if (newest != nullptr && !newest->kafka_name.empty())
+            name += " (Kafka's " + std::string(newest->kafka_name) + ")";
         return {ErrorCode::invalid_config, name +
                                                " is available only after every node has been "
                                                "upgraded to release 0.3 (see: sedge cluster info)"};

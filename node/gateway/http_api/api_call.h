@@ -26,6 +26,7 @@ struct ApiRequest {
     Arguments arguments;
     std::string body;  // empty if the arguments were read from it
     std::uint64_t wall_ms = 0;
+    std::optional<std::string> if_match{}, if_none_match{};
 };
 
 class ApiCall final : public ClientCall {

@@ -31,6 +31,7 @@ struct ReadOptions {
     std::optional<std::string_view> group;
     std::uint64_t wait_ms = 0, limit = 0, max_bytes = 0;
     bool as_lines = false;
+    RecordFilter filter;
 
     bool covers_topic() const { return !partition && (!cursor || cursor->has_rest); }
 };
@@ -46,6 +47,7 @@ ReadOptions read_options_of(ApiCall& call) {
     }
     options.partition = arguments.partition();
     options.position.isolation = parse_isolation(call);
+    options.filter = parse_record_filter(call);
     options.group = arguments.text("group");
     options.wait_ms = arguments.duration_ms("wait", http_limits::kMaxWaitMs).value_or(0);
     options.limit = arguments.number("limit", 1, http_limits::kMaxRecords).value_or(http_limits::kDefaultReadRecords);
@@ -237,8 +239,10 @@ void RecordRead::read_backlog() {
 
 FetchRequest RecordRead::fetch_request(const Source& source, std::uint32_t wait_ms) const {
     const auto max_bytes = static_cast<std::uint32_t>(std::max(fetch_bytes_, kMinFetchBytes));
-    return fetch_of(call_.name(), source.progress.partition, source.progress.next, max_bytes, wait_ms,
-                    options_.position.isolation);
+    FetchRequest request = fetch_of(call_.name(), source.progress.partition, source.progress.next, max_bytes, wait_ms,
+                                    options_.position.isolation);
+    request.filter = options_.filter;
+    return request;
 }
 
 void RecordRead::fetch(Source& source, const ApiCall::Task& done) {
@@ -247,7 +251,9 @@ void RecordRead::fetch(Source& source, const ApiCall::Task& done) {
         if (error != nullptr && skip_missing(source, *error)) return fetch(source, done);
         const Offset before = source.progress.next;
         error == nullptr ? take_records(source, reply) : note_failure(source, error->status);
-        const bool has_passed_hole = source.output.empty() && source.progress.next > before;
+        // A filter may leave few records of each fetch.
+        const bool has_room = !options_.filter.empty() && source.quota != 0 && output_bytes_ < options_.max_bytes;
+        const bool has_passed_hole = (source.output.empty() || has_room) && source.progress.next > before;
         if (has_passed_hole && source.lag() != 0 && ++source.empty_fetches < kMaxEmptyFetches)
             return fetch(source, done);
         done();

@@ -33,6 +33,7 @@ inline constexpr std::uint64_t kRetryMs = 5'000;
 inline constexpr std::uint64_t kDefaultPageItems = 100, kMaxPageItems = 1'000;
 inline constexpr std::size_t kMaxPagePartitions = 10'000;
 inline constexpr std::uint64_t kDefaultReadRecords = 100, kMaxRecords = 10'000;  // read or written at once
+inline constexpr std::uint64_t kDefaultListedKeys = 1'000;
 inline constexpr std::uint64_t kDefaultReadBytes = 1U << 20, kMaxReadBytes = 4U << 20;
 inline constexpr std::size_t kMaxReadPartitions = 256;  // their offsets must fit the head of the next request
 inline constexpr std::uint64_t kMaxWaitMs = 60'000;

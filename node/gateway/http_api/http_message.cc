@@ -9,6 +9,7 @@ std::string_view reason_phrase(int status) {
     switch (status) {
         case 200: return "OK";
         case 201: return "Created";
+        case 304: return "Not Modified";
         case 307: return "Temporary Redirect";
         case 400: return "Bad Request";
         case 401: return "Unauthorized";
@@ -17,8 +18,10 @@ std::string_view reason_phrase(int status) {
         case 405: return "Method Not Allowed";
         case 408: return "Request Timeout";
         case 409: return "Conflict";
+        case 412: return "Precondition Failed";
         case 413: return "Content Too Large";
         case 416: return "Range Not Satisfiable";
+        case 422: return "Unprocessable Content";
         case 429: return "Too Many Requests";
         case 431: return "Request Header Fields Too Large";
         case 501: return "Not Implemented";
@@ -60,6 +63,7 @@ int http_status_of(ErrorCode code) {
         case ErrorCode::unknown_group:
         case ErrorCode::unknown_transaction:
         case ErrorCode::unknown_link:
+        case ErrorCode::unknown_key:
         case ErrorCode::unknown_user: return 404;
         case ErrorCode::topic_exists:
         case ErrorCode::user_exists:
@@ -70,6 +74,8 @@ int http_status_of(ErrorCode code) {
         case ErrorCode::stale_generation:
         case ErrorCode::inconsistent_protocol:
         case ErrorCode::group_in_use: return 409;
+        case ErrorCode::condition_failed: return 412;
+        case ErrorCode::search_incomplete: return 422;
         case ErrorCode::record_too_large: return 413;
         case ErrorCode::offset_out_of_range: return 416;
         case ErrorCode::unknown_api:
@@ -96,6 +102,21 @@ std::optional<std::string> percent_decoded(std::string_view text, bool is_query)
         at += 2;
     }
     return out;
+}
+
+std::string percent_encoded(std::string_view bytes) {
+    constexpr std::string_view kDigits = "0123456789ABCDEF";
+    std::string text;
+    for (const char each : bytes) {
+        const auto byte = static_cast<unsigned char>(each);
+        const bool is_letter = (byte | 0x20U) >= 'a' && (byte | 0x20U) <= 'z';
+        if (is_letter || std::string_view("0123456789-._~/").find(each) != std::string_view::npos) {
+            text.push_back(each);
+        } else {
+            text.append({'%', kDigits[byte >> 4U], kDigits[byte & 0xFU]});
+        }
+    }
+    return text;
 }
 
 std::vector<std::string_view> split_at(char separator, std::string_view text) {

@@ -255,6 +255,8 @@ void HttpSession::begin_call() {
     auto user = credentials_ ? std::optional(credentials_->user) : std::nullopt;
     ApiRequest request{policy_,         peer_,   std::move(user), std::move(match_.path_values), std::move(arguments),
                        std::move(body), wall_ms_};
+    request.if_match = head().field("if-match");
+    request.if_none_match = head().field("if-none-match");
     state_ = State::call;
     match_.route->handler(call_.emplace(channel_, environment_, std::move(request), now_ms_));
 }

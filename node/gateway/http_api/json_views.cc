@@ -115,6 +115,11 @@ std::string records_json(const ReadSummary& summary, std::string_view records) {
               {"next", summary.cursor},
               {"partitions", array_of(summary.partitions, progress_view)}};
     if (!summary.skipped.empty()) json["skipped"] = array_of(summary.skipped, skipped_view);
+    if (summary.keys) {
+        const auto& after = summary.keys->after;
+        json.update(
+            {{"complete", summary.keys->is_complete}, {"after", after ? Json(percent_encoded(*after)) : Json()}});
+    }
     std::string out = dumped(json);
     out.pop_back();
     return std::move(out.append(R"(,"records":[)").append(records).append("]}\n"));

@@ -59,12 +59,17 @@ struct SkippedOffsets {
     Offset from, to;
     std::string reason;
 };
+struct KeyPage {
+    bool is_complete = true;             // false: only the newest records were read
+    std::optional<std::string> after{};  // for the next page, if there is one
+};
 struct ReadSummary {
     std::string_view topic;
     TopicId id;
     std::string_view cursor;
     std::span<const ReadProgress> partitions;
     std::span<const SkippedOffsets> skipped;
+    std::optional<KeyPage> keys{};  // of a listing of keys
 };
 
 // `records` are results of record_json(), separated by commas.

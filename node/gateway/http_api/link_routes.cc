@@ -57,6 +57,7 @@ void create_link(ApiCall& call) {
     link.remotes = read_link_texts(arguments, "remotes");
     link.push = read_link_texts(arguments, "push");
     link.pull = read_link_texts(arguments, "pull");
+    link.keys = read_link_texts(arguments, "keys");
     link.as = arguments.text("as").value_or("");
     link.rate = arguments.size_bytes("rate_limit").value_or(0);
     link.priority = read_link_priority(arguments).value_or(0);

@@ -26,6 +26,13 @@ void find_offset(ApiCall& call, std::string_view topic, PartitionIndex partition
                                   on_offset);
 }
 
+std::uint64_t read_time(ApiCall& call, std::string_view name, std::string_view text) {
+    const auto time_ms = parse_time(text, call.request().wall_ms);
+    if (time_ms.ok()) return *time_ms;
+    call.arguments().refuse(name, "is not a time: " + time_ms.status().message + "; in a query, write + as %2B");
+    return 0;
+}
+
 }  // namespace
 
 // --- Text ---
@@ -48,10 +55,7 @@ TopicPosition parse_position(ApiCall& call, std::string_view name, std::string_v
     if (text == "earliest" || text == "beginning" || text == "start") return {Kind::earliest};
     if (text == "latest" || text == "end") return {Kind::latest};
     if (text.starts_with('@')) {
-        const auto time_ms = parse_time(text.substr(1), call.request().wall_ms);
-        if (time_ms.ok()) return {Kind::time, *time_ms};
-        call.arguments().refuse(name, "is not a time: " + time_ms.status().message + "; in a query, write + as %2B");
-        return {};
+        return {Kind::time, read_time(call, name, text.substr(1))};
     }
     const bool is_before_end = text.starts_with('-');
     if (const auto number = parse_whole_number(text.substr(is_before_end ? 1 : 0))) {
@@ -59,6 +63,25 @@ TopicPosition parse_position(ApiCall& call, std::string_view name, std::string_v
     }
     call.arguments().refuse(name, "must be earliest, latest, an offset, -N for the last N records, or @TIME");
     return {};
+}
+
+std::vector<std::string> parse_key_filters(ApiCall& call) {
+    const std::vector<std::string_view> texts = call.arguments().texts("key");
+    std::vector<std::string> filters(texts.begin(), texts.end());
+    if (const Status status = check_key_filters(filters); !status.ok())
+        call.arguments().refuse("key", "is wrong: " + status.message + "; in a query, write + as %2B and # as %23");
+    return filters;
+}
+
+RecordFilter parse_record_filter(ApiCall& call) {
+    const auto time_of = [&call](std::string_view name) -> std::optional<std::uint64_t> {
+        const std::optional<std::string_view> text = call.arguments().text(name);
+        if (!text) return std::nullopt;
+        return read_time(call, name, text->substr(text->starts_with('@') ? 1 : 0));
+    };
+    RecordFilter filter{parse_key_filters(call), time_of("from").value_or(0), time_of("to")};
+    if (filter.to_ms && *filter.to_ms < filter.from_ms) call.arguments().refuse("to", "is before 'from'");
+    return filter;
 }
 
 ReadCursor parse_cursor(ApiCall& call, std::string_view name, std::string_view text) {

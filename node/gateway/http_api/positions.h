@@ -34,6 +34,10 @@ std::string cursor_text(const ReadCursor& cursor);
 TopicPosition parse_position(ApiCall& call, std::string_view name, std::string_view text);
 ReadCursor parse_cursor(ApiCall& call, std::string_view name, std::string_view text);
 Isolation parse_isolation(ApiCall& call);
+// Of the repeatable argument `key`.
+std::vector<std::string> parse_key_filters(ApiCall& call);
+// Of `key`, `from` and `to`.
+RecordFilter parse_record_filter(ApiCall& call);
 
 using PartitionList = std::vector<PartitionIndex>;
 using OffsetList = std::vector<PartitionOffset>;

@@ -9,14 +9,19 @@ constexpr std::string_view kApiPrefix = "/api/v1/";
 
 std::optional<std::vector<std::string>> path_values_of(const Route& route, std::span<const std::string_view> segments) {
     const std::vector<std::string_view> pattern = split_at('/', route.path.substr(1));
-    if (pattern.size() != segments.size()) return std::nullopt;
+    // A key has slashes of its own.
+    const bool takes_rest = pattern.back() == "{key}" && segments.size() > pattern.size();
+    if (pattern.size() != segments.size() && !takes_rest) return std::nullopt;
     std::vector<std::string> values;
     for (std::size_t i = 0; i < pattern.size(); ++i) {
         if (!pattern[i].starts_with('{')) {
             if (pattern[i] != segments[i]) return std::nullopt;
             continue;
         }
-        auto value = percent_decoded(segments[i], false);
+        std::string text(segments[i]);
+        for (std::size_t j = pattern.size(); i + 1 == pattern.size() && j < segments.size(); ++j)
+            text.append("/").append(segments[j]);
+        auto value = percent_decoded(text, false);
         if (!value || value->empty()) return std::nullopt;
         values.push_back(std::move(*value));
     }
@@ -27,8 +32,9 @@ std::optional<std::vector<std::string>> path_values_of(const Route& route, std::
 
 std::vector<const Route*> all_routes() {
     std::vector<const Route*> routes;
-    for (const auto part : {cluster_routes(), topic_routes(), consume_routes(), produce_routes(), group_routes(),
-                            transaction_routes(), link_routes(), mqtt_routes(), user_routes()}) {
+    for (const auto part :
+         {cluster_routes(), topic_routes(), consume_routes(), produce_routes(), key_routes(), key_list_routes(),
+          group_routes(), transaction_routes(), link_routes(), mqtt_routes(), user_routes()}) {
         for (const Route& route : part) routes.push_back(&route);
     }
     return routes;

@@ -31,6 +31,8 @@ std::span<const Route> cluster_routes();
 std::span<const Route> topic_routes();
 std::span<const Route> consume_routes();
 std::span<const Route> produce_routes();
+std::span<const Route> key_routes();
+std::span<const Route> key_list_routes();
 std::span<const Route> group_routes();
 std::span<const Route> transaction_routes();
 std::span<const Route> link_routes();

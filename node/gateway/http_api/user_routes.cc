@@ -79,8 +79,12 @@ void change_permission(ApiCall& call) {
     if (!operation) arguments.refuse("operation", "must be read, write or manage");
     const auto resource = resource_kind_from(arguments.required_text("resource"));
     if (!resource) arguments.refuse("resource", "must be topic, group or transaction");
+    const auto key = arguments.text("key");
+    // An empty shell variable must not grant all keys.
+    if (key == "") arguments.refuse("key", "is empty; leave it out for all keys");
     call.relay<UserResponse>(Request{call.name(), operation.value_or(Operation::read),
-                                     resource.value_or(ResourceKind::topic), arguments.required_text("pattern")});
+                                     resource.value_or(ResourceKind::topic), arguments.required_text("pattern"),
+                                     key.value_or("")});
 }
 
 constexpr Route kUserRoutes[] = {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "node/gateway/link/target_cutting.h"
 #include "node/gateway/link/unwanted_records.h"
 #include "node/gateway/session/fetching.h"
 #include "schema/topics/shipped_source.h"
@@ -20,35 +21,7 @@ constexpr std::size_t kMaxExpectedRatio = 64;
 // directions would exchange them for ever.
 constexpr std::uint64_t kMinSkippedForStep = 2;
 
-// No receiver takes such records. Besides `via`, they have left their origin and this source.
-bool has_too_many_hops(const BatchPiece& piece, std::string_view source_mesh) {
-    return extension_of_copy(piece.extension, {}, {}, {source_mesh}).via.size() + 2 > limits::kMaxCopyHops;
-}
-
 std::uint64_t offsets_between(Offset from, Offset end) { return end > from ? end - from : 0; }
-
-struct PieceTarget {
-    const LinkRoute& route;
-    const TopicPair& pair;
-    PartitionIndex partition;
-};
-
-// record_too_large if the target's batches cannot hold the next record.
-Result<BatchPiece> cut_for_target(ByteView batches, Offset from, CutRules rules, const PieceTarget& target) {
-    const std::uint64_t limit = target.pair.max_batch_bytes - kVersion2HeaderBytes;
-    rules.max_bytes = std::min(rules.max_bytes, to_size(limit));
-    auto piece = cut_piece(batches, from, rules);
-    if (piece.ok() && piece->body.size() > limit && rules.codec != Codec::zstd) {
-        rules.codec = Codec::zstd;  // the source may hold the record only because it is compressed
-        piece = cut_piece(batches, from, rules);
-    }
-    if (!piece.ok() || kBatchHeaderBytes + piece->body.size() <= target.pair.max_batch_bytes) return piece;
-    return Status{ErrorCode::record_too_large,
-                  "the record at offset " + std::to_string(piece->header.base_offset.value) + " of partition " +
-                      std::to_string(target.partition.value) + " needs " +
-                      std::to_string(kBatchHeaderBytes + piece->body.size()) + " bytes; raise max_batch_bytes of '" +
-                      target.pair.target + "' in " + name_of(target.route.receiver.side)};
-}
 
 }  // namespace
 
@@ -476,11 +449,15 @@ std::optional<Piece> PartitionCopy::take_piece(std::uint64_t now_ms, std::uint64
             route_.receiver.mesh_id,
             ratio_,
             !route_.is_pull(),
-            until};
+            until,
+            KeyMatcher(route_.source.is_release_0_2 ? route_.link.keys : std::vector<std::string>())};
         return cut_for_target(ByteView(batches_).subspan(spent_bytes_), position_.next, rules,
                               {route_, *pair_, index_});
     };
-    auto piece = cut(Offset{UINT64_MAX});
+    // A step of one offset shows the receiver that the cursor goes back, so it repeats its winners (winners.h).
+    const bool is_fork = pair_->is_source_compacted && !track_.id() && position_.next == track_.fork().next &&
+                         history_.has_cursor_of(name());
+    auto piece = cut(is_fork ? position_.next + 1 : Offset{UINT64_MAX});
     PieceVerdict verdict;
     if (piece.ok() && piece->header.records != 0) {
         verdict = judge_piece(*piece, *pair_, history_, route_.source.is_release_0_2 ? 0 : name().tag(),
@@ -516,6 +493,7 @@ std::optional<Piece> PartitionCopy::take_piece(std::uint64_t now_ms, std::uint64
     } else if (!is_behind()) {
         writing_.on_success();
     }
+    must_step_ = must_step_ || (is_fork && !track_.id());
     spent_bytes_ += piece->spent_bytes;
     if (spent_bytes_ == batches_.size()) drop_batches();
     return sealed;
@@ -541,6 +519,11 @@ Piece PartitionCopy::seal(const BatchPiece& cut_records) {
         const CopiedRange inherited = inherited_range(pair_->source_ancestors, index_, header.base_offset);
         extension.origin->source = inherited.source != 0 ? inherited.source : name().tag();
         extension.origin->epoch = inherited.source != 0 ? inherited.epoch : header.epoch;
+    }
+    // The piece lacks the other keys of its offsets. If it named them, the receiver would refuse them on another route.
+    if (extension.origin && !route_.link.keys.empty() && header.records < header.count) {
+        extension.origin->source = 0;
+        extension.origin->epoch = {};
     }
     track_.on_step(to);
     skipped_ = 0;

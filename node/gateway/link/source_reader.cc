@@ -204,10 +204,10 @@ void SourceReader::start(Fetch fetch) {
     // A probe needs only a batch's epoch, also beyond the last stable offset.
     request.isolation = fetch.kind == Kind::probe ? Isolation::uncommitted : Isolation::committed;
     request.as_stored = true;
-    if (route_.is_pull()) {
-        request.cut = route_.link.compression;
-        request.skip_mesh = route_.receiver.mesh_id;
-    }
+    if (route_.is_pull()) request.cut = route_.link.compression;
+    request.skip_mesh = route_.receiver.mesh_id;
+    // A far mesh of release 0.2 sends all keys, and the pieces are cut without the others.
+    if (fetch.kind != Kind::probe && !route_.source.is_release_0_2) request.filter.keys = route_.link.keys;
     for (const auto& copy : fetch.copies) {
         request.partitions.push_back({copy->pair().source, copy->index(), copy->fetch_offset(), request.max_bytes});
         fetch.rounds.push_back(copy->round());

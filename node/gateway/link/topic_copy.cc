@@ -206,6 +206,10 @@ std::uint64_t TopicCopy::unsent_records() const {
 LinkTopicStatus TopicCopy::status(std::uint64_t now_ms, std::uint64_t wall_ms) const {
     LinkTopicStatus status{pair_->source, pair_->target, route_.is_pull(), pair_->source_id};
     for (const auto& copy : partitions_) copy->add_to(status, now_ms, wall_ms);
+    const bool has_old_side = route_.source.is_release_0_2 || route_.receiver.is_release_0_2;
+    const std::vector<std::string>& way_back = route_.is_pull() ? route_.link.push : route_.link.pull;
+    status.may_diverge = has_old_side && pair_->is_source_compacted && link_matches(way_back, pair_->target) &&
+                         route_.target_of(pair_->target) == pair_->source;
     // A partition's error is often only a consequence of these.
     if (auto stall = pairing_trouble_.stall(now_ms)) status.stall = std::move(stall);
     if (auto stall = look_trouble_.stall(now_ms)) status.stall = std::move(stall);

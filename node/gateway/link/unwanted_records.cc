@@ -28,6 +28,11 @@ std::uint64_t count_restored_echoes(const BatchPiece& piece, const TopicPair& pa
 
 }  // namespace
 
+// Besides `via`, the records have left their origin and this source.
+bool has_too_many_hops(const BatchPiece& piece, std::string_view source_mesh) {
+    return extension_of_copy(piece.extension, {}, {}, {source_mesh}).via.size() + 2 > limits::kMaxCopyHops;
+}
+
 PieceVerdict judge_piece(const BatchPiece& piece, const TopicPair& pair, const ReceiverHistory& history,
                          std::uint64_t source, const CopiedRange& inherited, Offset floor) {
     const Offset base = piece.header.base_offset;

@@ -19,4 +19,7 @@ struct PieceVerdict {
 PieceVerdict judge_piece(const BatchPiece& piece, const TopicPair& pair, const ReceiverHistory& history,
                          std::uint64_t source, const CopiedRange& inherited, Offset floor);
 
+// No receiver takes such records.
+bool has_too_many_hops(const BatchPiece& piece, std::string_view source_mesh);
+
 }  // namespace sedge::gateway::link

@@ -35,6 +35,7 @@ struct MqttParts {
         services.queues.poll();
         services.context.is_storing_down = services.queues.is_any_down();
         services.relay.poll(services.context.is_storing_down);
+        services.copies.poll();
         services.retained.poll();
         services.feeds.poll();
         services.rights.poll();

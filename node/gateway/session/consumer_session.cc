@@ -95,11 +95,11 @@ std::uint64_t ConsumerSession::send_due_fetches(std::uint64_t now_ms) {
         const bool has_capacity = buffered_bytes_ + catch_ups * kCatchUpFetchBytes < options_.max_buffered_bytes;
         if (fetcher->is_caught_up() && has_capacity && long_polls < kMaxLongPolls) {
             ++long_polls;
-            fetcher->fetch(kLongPollBytes, wait_ms);
+            fetcher->fetch(kLongPollBytes, wait_ms, options_.filter);
         } else if (!fetcher->is_caught_up() && (has_capacity || !fetcher->has_position()) &&
                    catch_ups < kMaxCatchUpFetches) {
             ++catch_ups;
-            fetcher->fetch(kCatchUpFetchBytes, 0);
+            fetcher->fetch(kCatchUpFetchBytes, 0, options_.filter);
         } else {
             continue;
         }

@@ -40,6 +40,7 @@ class ConsumerSession final : private PartitionFetcher::Owner {
         // is always read from its beginning.
         StartAt start = StartAt::end;
         std::size_t max_buffered_bytes = 4U << 20;
+        RecordFilter filter{};
     };
     struct Counters {
         std::uint64_t discontinuities = 0;  // times that records were skipped, or a log had changed

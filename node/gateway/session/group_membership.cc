@@ -47,6 +47,7 @@ std::uint64_t GroupMembership::poll(std::uint64_t now_ms) {
     request.epoch = epoch_;
     request.topics = std::vector<std::string_view>{options_.topic};
     request.session_ms = kMemberSessionMs;
+    request.filter = options_.filter;
     request.max_wait_ms = must_report_ || !is_valid(now_ms + kHeartbeatWaitMs) ? 0 : kHeartbeatWaitMs;
     may_be_member_ = true;
     call_.start(request, [this, now_ms](const Reply& reply) { on_heartbeat(reply, now_ms); });

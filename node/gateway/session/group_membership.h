@@ -20,6 +20,7 @@ class GroupMembership {
         std::string group;
         std::string member;  // unique in the group; must change when `topic` does
         std::string topic;
+        RecordFilter filter{};
     };
 
     GroupMembership(RequestChannel& channel, Options options);

@@ -15,7 +15,8 @@ constexpr std::uint64_t kHandoverMs = 2'000;
 }  // namespace
 
 GroupSession::GroupSession(RequestChannel& channel, GroupMembership::Options options, StartAt start)
-    : consumer_(channel, {options.topic, start}, [this](const TopicLayout&) { on_topic(); }),
+    : consumer_(channel, {.topic = options.topic, .start = start, .filter = options.filter},
+                [this](const TopicLayout&) { on_topic(); }),
       membership_(channel, std::move(options)),
       commit_call_(channel) {}
 

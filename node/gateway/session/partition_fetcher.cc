@@ -10,16 +10,17 @@ PartitionFetcher::PartitionFetcher(RequestChannel& channel, Owner& owner, std::s
                                    std::optional<ReadPosition> position, StartAt start)
     : owner_(owner), topic_(topic), partition_(partition), start_(start), call_(channel), position_(position) {}
 
-void PartitionFetcher::fetch(std::uint32_t max_bytes, std::uint32_t max_wait_ms) {
+void PartitionFetcher::fetch(std::uint32_t max_bytes, std::uint32_t max_wait_ms, const RecordFilter& filter) {
     const auto handler = [this](const Reply& reply) { on_reply(reply); };
     if (!position_) {
         const auto at = start_ == StartAt::end ? ListOffsetsRequest::At::end : ListOffsetsRequest::At::start;
         call_.start(ListOffsetsRequest{topic_, partition_.partition, at, 0, false, Isolation::committed}, handler);
         return;
     }
-    call_.start(search_ ? probe_of(topic_, partition_.partition, search_->probe())
-                        : fetch_of(topic_, partition_.partition, position_->next, max_bytes, max_wait_ms),
-                handler);
+    if (search_) return call_.start(probe_of(topic_, partition_.partition, search_->probe()), handler);
+    FetchRequest request = fetch_of(topic_, partition_.partition, position_->next, max_bytes, max_wait_ms);
+    request.filter = filter;
+    call_.start(request, handler);
 }
 
 void PartitionFetcher::on_reply(const Reply& reply) {

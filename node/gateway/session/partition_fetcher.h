@@ -48,7 +48,7 @@ class PartitionFetcher {
                      std::optional<ReadPosition> position, StartAt start);
 
     // Sends the next request. Requires !is_pending().
-    void fetch(std::uint32_t max_bytes, std::uint32_t max_wait_ms);
+    void fetch(std::uint32_t max_bytes, std::uint32_t max_wait_ms, const RecordFilter& filter);
 
     bool is_pending() const { return call_.is_pending(); }
     // Whether the last response reached the last stable offset. The next fetch is then a long poll.

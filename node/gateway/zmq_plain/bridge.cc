@@ -11,9 +11,11 @@ std::unique_ptr<Bridge> make_bridge(const ZmqEntry& entry, std::string_view node
     if (entry.is_input()) {
         return std::make_unique<InputBridge>(channel, socket, entry.topic, ProducerId{random_id == 0 ? 1 : random_id});
     }
-    if (entry.socket == SocketKind::pub) return std::make_unique<PubBridge>(channel, socket, entry.topic);
+    if (entry.socket == SocketKind::pub)
+        return std::make_unique<PubBridge>(channel, socket, entry.topic, RecordFilter{entry.keys});
     return std::make_unique<PushBridge>(
-        channel, socket, GroupMembership::Options{group_of(entry, node_name), member_of(entry, node_name), entry.topic},
+        channel, socket,
+        GroupMembership::Options{group_of(entry, node_name), member_of(entry, node_name), entry.topic, {entry.keys}},
         entry.starts_at_end ? StartAt::end : StartAt::beginning);
 }
 

@@ -38,6 +38,7 @@ struct ZmqEntry {
     std::string topic;
     std::size_t max_peers = kDefaultZmqPeers;  // for bind
     std::vector<std::string> subscribe{""};    // for SUB
+    std::vector<std::string> keys{};           // for PUB and PUSH: key filters; empty: all records
     std::string group;                         // for PUSH; empty: the default
     bool starts_at_end = false;                // for PUSH
     std::optional<bool> curve;                 // the default depends on whether the node has keys

@@ -5,10 +5,13 @@
 
 namespace sedge::gateway {
 
-PubBridge::PubBridge(RequestChannel& channel, PeerSocket& socket, std::string topic)
-    : socket_(socket), consumer_(channel, {std::move(topic), StartAt::end}, [this](const TopicLayout& layout) {
-          for (std::uint32_t i = 0; i < layout.partitions; ++i) consumer_.assign(PartitionIndex{i}, std::nullopt);
-      }) {}
+PubBridge::PubBridge(RequestChannel& channel, PeerSocket& socket, std::string topic, RecordFilter filter)
+    : socket_(socket),
+      consumer_(channel, {.topic = std::move(topic), .start = StartAt::end, .filter = std::move(filter)},
+                [this](const TopicLayout& layout) {
+                    for (std::uint32_t i = 0; i < layout.partitions; ++i)
+                        consumer_.assign(PartitionIndex{i}, std::nullopt);
+                }) {}
 
 std::uint64_t PubBridge::poll(std::uint64_t now_ms, std::uint64_t /*wall_ms*/) {
     const std::uint64_t next_ms = publish_available(now_ms);

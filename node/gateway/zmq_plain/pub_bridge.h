@@ -22,7 +22,7 @@ class PubBridge final : public Bridge {
     // How long the bridge waits for subscribers that never empty their queue.
     static constexpr std::uint64_t kMaxPacingMs = 2'000;
 
-    PubBridge(RequestChannel& channel, PeerSocket& socket, std::string topic);
+    PubBridge(RequestChannel& channel, PeerSocket& socket, std::string topic, RecordFilter filter = {});
 
     std::uint64_t poll(std::uint64_t now_ms, std::uint64_t wall_ms) override;
     void stop() override {}

@@ -62,11 +62,13 @@ std::string show_zmq_entry(const ZmqEntry& entry, const NodeConfig& config) {
     add(entry.binds ? "bind" : "connect", toml_string(to_string(entry.endpoint)));
     add("topic", toml_string(entry.topic));
     if (entry.binds) add("max_peers", std::to_string(entry.max_peers));
-    if (entry.socket == SocketKind::sub) {
+    const auto add_list = [&add](const char* name, const std::vector<std::string>& texts) {
         std::string list;
-        for (const std::string& prefix : entry.subscribe) list += (list.empty() ? "" : ", ") + toml_string(prefix);
-        add("subscribe", "[" + list + "]");
-    }
+        for (const std::string& each : texts) list += (list.empty() ? "" : ", ") + toml_string(each);
+        add(name, "[" + list + "]");
+    };
+    if (entry.socket == SocketKind::sub) add_list("subscribe", entry.subscribe);
+    if (!entry.keys.empty()) add_list("keys", entry.keys);
     if (entry.socket == SocketKind::push) {
         add("group", toml_string(group_of(entry, config.name)));
         add("start", toml_string(entry.starts_at_end ? "end" : "beginning"));

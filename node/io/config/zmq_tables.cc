@@ -6,6 +6,7 @@
 
 #include "node/io/config/config_options.h"
 #include "node/io/config/config_values.h"
+#include "schema/record_filter.h"
 #include "schema/request.h"
 #include "schema/util/closest_name.h"
 #include "schema/util/ipc_address.h"
@@ -87,6 +88,12 @@ Status add_entry_prefix(ZmqEntry& entry, const std::string& text) {
     return {};
 }
 
+Status add_entry_key_filter(ZmqEntry& entry, const std::string& text) {
+    entry.keys.push_back(text);
+    const Status status = check_key_filters(entry.keys);
+    return status.ok() ? status : invalid_config(status.message);
+}
+
 // --- Keys ---
 
 struct EntryKey {
@@ -105,6 +112,8 @@ constexpr std::array kEntryKeys{
     EntryKey{"topic", set_entry_topic},
     EntryKey{"subscribe", add_entry_prefix, [](const ZmqEntry& entry) { return entry.socket == SocketKind::sub; },
              "socket = \"sub\""},
+    EntryKey{"keys", add_entry_key_filter, [](const ZmqEntry& entry) { return !entry.is_input(); },
+             R"(socket = "pub" or "push")"},
     EntryKey{"group", set_entry_group, is_push_entry, "socket = \"push\""},
     EntryKey{"start", set_entry_start, is_push_entry, "socket = \"push\""},
     EntryKey{"max_peers", set_entry_max_peers, [](const ZmqEntry& entry) { return entry.binds; }, "bind"},
@@ -181,8 +190,8 @@ class EntryReader {
         if (node == nullptr) return {};
         const std::string name(key.name);
         if (!key.applies(entry_)) return fail(*node, name + " is only for entries with " + std::string(key.only_for));
-        if (key.name != "subscribe") return read_value(key, *node);
-        entry_.subscribe.clear();
+        if (key.name != "subscribe" && key.name != "keys") return read_value(key, *node);
+        if (key.name == "subscribe") entry_.subscribe.clear();
         const toml::array* list = node->as_array();
         if (list == nullptr) return read_value(key, *node);
         if (list->empty()) return fail(*node, name + " is empty, so nothing would arrive; omit it for all messages");

@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -75,12 +76,16 @@ class Journal {
     // Starts the writer's threads and the read pool. The first write must roll.
     virtual void start() = 0;
 
-    // Event loop only. Order is kept. Never blocks on the disk, except for commit_inline.
+    // Event loop only. Order is kept. Never blocks on the disk, except for commit_inline and read_inline.
     virtual void append(JournalWrite write) = 0;
     // Event loop only. Commits on the calling thread if the writer has nothing to do: true, and `write` is stored as it asked for.
     // Otherwise false, nothing happened, and the caller uses append(). Saves two thread switches for one request at a time.
     virtual bool commit_inline(JournalWrite& write) = 0;
     virtual void read(ReadEffect request) = 0;
+    // Event loop only. Reads on the calling thread; nullopt if the caller must use read().
+    virtual std::optional<ReadResult> read_inline(const ReadRecords& /*request*/) { return std::nullopt; }
+    // The mesh's; the journal uses a new format only from its level on.
+    virtual void on_feature_level(std::uint32_t /*level*/) {}
     virtual void release(const ReleaseRecords& release) = 0;
     // Event loop only: what happened since the last call.
     virtual Completed collect() = 0;

@@ -22,11 +22,14 @@ void JournalCatalogue::add_segment(std::shared_ptr<Segment> segment) {
 }
 
 void JournalCatalogue::add_batches(std::uint64_t segment_id, const std::vector<SegmentWriter::Placed>& batches) {
+    std::vector<std::uint64_t> earliest_ms(batches.size());
+    for (std::size_t i = 0; i < batches.size() && has_min_timestamps_; ++i) earliest_ms[i] = min_timestamp_of(batches[i].batch.view());
     const std::lock_guard lock(mutex_);
     SegmentIndexBuilder& index = *segments_.at(segment_id)->open;
-    for (const SegmentWriter::Placed& placed : batches) {
+    for (std::size_t i = 0; i < batches.size(); ++i) {
+        const SegmentWriter::Placed& placed = batches[i];
         const auto header = parse_batch_header(placed.batch.view());
-        if (header.ok()) index.add(placed.partition, *header, placed.entry_at, placed.stored_bytes);
+        if (header.ok()) index.add(placed.partition, *header, placed.entry_at, placed.stored_bytes, earliest_ms[i]);
     }
 }
 
@@ -227,7 +230,7 @@ std::vector<JournalCatalogue::Part> JournalCatalogue::parts_from(const Partition
         const Segment& segment = *at->second;
         const IndexSpan* span = segment.find(partition);
         if (span == nullptr) continue;
-        Part part{at->second, segment.index, {}, std::min(end, span->end), span->max_timestamp_ms};
+        Part part{at->second, segment.index, {}, std::min(end, span->end), span->max_timestamp_ms, span->first};
         if (segment.open) part.runs = segment.open->runs_from(partition, offset, limit);
         if (part.end > offset) parts.push_back(std::move(part));
         end = std::min(end, span->first);
@@ -304,6 +307,36 @@ JournalCatalogue::Locations JournalCatalogue::locate_time(const PartitionId& par
         }
     }
     return {};
+}
+
+Offset JournalCatalogue::end_of_other_times(const PartitionId& partition, Offset start, Offset end, const RecordMatcher& filter) {
+    constexpr std::size_t kMostRuns = 4'096;
+    // Less than this is read sooner than a jump over it is prepared.
+    constexpr std::uint64_t kWorthJumpingBytes = 2 * kMaxRunBytes;
+    Offset next = start;
+    std::uint64_t passed_bytes = 0;
+    const auto reached = [&] { return passed_bytes < kWorthJumpingBytes ? start : next; };
+    // Where the first runs may match, as they mostly do within the range, few are read.
+    for (std::size_t count = 4; count <= kMostRuns && next < end; count *= 4) {
+        for (Part& part : parts_from(partition, next, {count})) {
+            if (part.first > next || next >= end) return reached();
+            if (!filter.may_match(0, part.max_timestamp_ms)) {
+                passed_bytes += kWorthJumpingBytes;
+                next = part.end;
+                continue;
+            }
+            std::shared_ptr<const File> file;
+            if (!read_runs(part, partition, next, {count}, file)) return reached();
+            for (const BatchRun& run : part.runs) {
+                if (run.base >= part.end) break;
+                if (run.base > next || filter.may_match(run.min_timestamp_ms, run.max_timestamp_ms)) return reached();
+                passed_bytes += run.bytes;
+                next = std::max(next, std::min(run.end, part.end));
+            }
+            break;
+        }
+    }
+    return reached();
 }
 
 bool JournalCatalogue::may_hold(const PartitionId& partition, Offset offset) const {

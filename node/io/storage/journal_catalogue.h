@@ -2,6 +2,7 @@
 // Thread-safe: the writer adds and seals, the read pool looks up. No lock is held while a disk is read.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -17,6 +18,7 @@
 #include "node/io/storage/manifest.h"
 #include "node/io/storage/segment_index.h"
 #include "node/io/storage/segment_writer.h"
+#include "schema/keys/record_matcher.h"
 
 namespace sedge::node {
 
@@ -40,6 +42,10 @@ struct Segment {
 class JournalCatalogue {
   public:
     JournalCatalogue(std::size_t max_open_files, HealthBoard& health) : files_(max_open_files), health_(health) {}
+
+    // From feature level 3 on, the indexes say how early their records are. Any thread.
+    void allow_min_timestamps() { has_min_timestamps_ = true; }
+    bool has_min_timestamps() const { return has_min_timestamps_; }
 
     // --- Segments, in the order of their ids ---
     void add_segment(std::shared_ptr<Segment> segment);
@@ -101,6 +107,8 @@ class JournalCatalogue {
     Locations locate(const PartitionId& partition, Offset offset, Offset end, RunLimit limit);
     // The first run from `start` on that says to have a record at or after the time.
     Locations locate_time(const PartitionId& partition, Offset start, Offset end, std::uint64_t timestamp_ms);
+    // See StoredLog::end_of_other_times().
+    Offset end_of_other_times(const PartitionId& partition, Offset start, Offset end, const RecordMatcher& filter);
 
     // False: a record there would be dead, by what was released meanwhile.
     bool may_hold(const PartitionId& partition, Offset offset) const;
@@ -117,6 +125,7 @@ class JournalCatalogue {
         std::vector<BatchRun> runs;
         Offset end;
         std::uint64_t max_timestamp_ms = 0;
+        Offset first{};
     };
     std::vector<Part> parts_from(const PartitionId& partition, Offset offset, RunLimit limit) const;
     std::shared_ptr<const File> file_of(const Segment& segment);
@@ -133,6 +142,7 @@ class JournalCatalogue {
 
     OpenFiles files_;
     HealthBoard& health_;
+    std::atomic<bool> has_min_timestamps_ = false;
     mutable std::mutex mutex_;
     std::map<std::uint64_t, std::shared_ptr<Segment>> segments_;
     std::uint64_t newest_id_ = 0;

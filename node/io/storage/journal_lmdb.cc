@@ -9,6 +9,7 @@
 #include <optional>
 #include <thread>
 
+#include "node/core/base/feature_level.h"
 #include "node/io/os/segment_size.h"
 #include "node/io/storage/journal.h"
 #include "node/io/storage/journal_catalogue.h"
@@ -123,6 +124,7 @@ class LmdbJournal final : public Journal {
     }
 
     void read(ReadEffect request) override { reads_.add(std::move(request)); }
+    std::optional<ReadResult> read_inline(const ReadRecords& request) override { return reads_.read_now(request); }
 
     void release(const ReleaseRecords& release) override {
         {
@@ -150,6 +152,10 @@ class LmdbJournal final : public Journal {
         done.room = room_;
         done.problems_changed = health_.take_changed();
         return done;
+    }
+
+    void on_feature_level(std::uint32_t level) override {
+        if (level >= kFeatureLevel3 && !catalogue_.has_min_timestamps()) catalogue_.allow_min_timestamps();
     }
 
     std::uint64_t synced_to() const override { return writer_.counts().synced_to; }

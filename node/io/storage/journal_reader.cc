@@ -37,6 +37,16 @@ std::optional<Offset> find_in_batch(ByteView batch, Offset start, std::uint64_t 
 
 ReadResult JournalReader::read(const ReadRecords& request) try {
     if (!request.replacement.empty()) return repair_batches(catalogue_, request);
+    return request.filter ? scan_filtered(request, *this) : read_unfiltered(request);
+} catch (const std::bad_alloc&) {
+    return failed();
+}
+
+Offset JournalReader::end_of_other_times(const ReadRecords& request) {
+    return catalogue_.end_of_other_times(request.partition, request.offset, request.end, *request.filter);
+}
+
+ReadResult JournalReader::read_unfiltered(const ReadRecords& request) {
     // Of small batches the entries' headers are up to a half, and the first run may begin long before the offset.
     const RunLimit limit{kRunsAtOnce, 2 * request.max_bytes + kMaxRunBytes};
     const auto locations = catalogue_.locate(request.partition, request.offset, request.end, limit);
@@ -67,8 +77,6 @@ ReadResult JournalReader::read(const ReadRecords& request) try {
     }
     if (reader.kept_bytes() == 0) return damaged_from(request, next);
     return {ReadResult::Outcome::found, {reader.take()}, {}, {}};
-} catch (const std::bad_alloc&) {
-    return failed();
 }
 
 // Nothing at `at` can be served: the next offset that can is in the next batch that verifies.

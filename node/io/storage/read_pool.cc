@@ -26,6 +26,13 @@ void ReadPool::add(ReadEffect request) {
     wake_.notify_one();
 }
 
+ReadResult ReadPool::read_now(const ReadRecords& request) {
+    ReadResult result = reader_.read(request);
+    const std::lock_guard lock(mutex_);
+    ++count_;
+    return result;
+}
+
 std::vector<Journal::Completed::Read> ReadPool::collect() {
     const std::lock_guard lock(mutex_);
     return std::exchange(done_, {});

@@ -24,6 +24,8 @@ class ReadPool {
     void stop();
 
     void add(ReadEffect request);
+    // On the calling thread.
+    ReadResult read_now(const ReadRecords& request);
     std::vector<Journal::Completed::Read> collect();
     std::uint64_t count() const;
 

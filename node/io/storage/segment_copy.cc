@@ -74,7 +74,7 @@ SegmentCopy::Outcome SegmentCopy::add_batch(const PartitionId& partition, ByteVi
     value_.resize(at + static_cast<std::size_t>(entry.stored_bytes()));
     write_entry_header(entry, record_.nonce, MutableBytes(value_).subspan(at));
     std::memcpy(value_.data() + at + kEntryHeaderBytes, batch.data(), batch.size());
-    gathered_.push_back({partition, header, at});
+    gathered_.push_back({partition, header, at, notes_min_timestamps_ ? min_timestamp_of(batch) : 0});
     return value_.size() < kCopiedValueBytes ? Outcome::good : write_value();
 }
 
@@ -85,7 +85,7 @@ SegmentCopy::Outcome SegmentCopy::write_value() {
     const auto position = builder_.append(sequence, value_);
     if (!position || !builder_.sync()) return Outcome::failed;
     for (const Gathered& each : gathered_)
-        built_.add(each.partition, each.header, *position + each.entry_at, journal_entry_bytes(each.header.size_bytes));
+        built_.add(each.partition, each.header, *position + each.entry_at, journal_entry_bytes(each.header.size_bytes), each.min_timestamp_ms);
     begin_value();
     return pause_() ? Outcome::good : Outcome::stopped;
 }

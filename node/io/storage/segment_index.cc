@@ -50,16 +50,29 @@ IndexSpan read_span(ByteView bytes) {
     return span;
 }
 
+std::uint32_t spread_of(const BatchRun& run) {
+    const std::uint64_t seconds = (run.max_timestamp_ms - std::min(run.min_timestamp_ms, run.max_timestamp_ms)) / 1'000 + 1;
+    return run.min_timestamp_ms == 0 || seconds > UINT32_MAX ? 0 : static_cast<std::uint32_t>(seconds);
+}
+
+std::uint32_t run_crc(ByteView fields, std::uint32_t spread_s) {
+    return spread_s == 0 ? crc32c(fields) : crc32c(std::as_bytes(std::span(&spread_s, 1)), crc32c(fields));
+}
+
 void append_run(Buffer& out, const BatchRun& run) {
     const std::size_t at = out.size();
     append_words(out, run.base.value, run.end.value, run.position, run.bytes, run.max_timestamp_ms);
-    append_words(out, crc32c(ByteView(out).subspan(at)));
+    const std::uint32_t spread_s = spread_of(run);
+    append_words(out, run_crc(ByteView(out).subspan(at), spread_s) | (std::uint64_t{spread_s} << 32));
 }
 
 std::optional<BatchRun> read_run(ByteView bytes) {
-    if (load_le<std::uint64_t>(bytes, kRunCrcAt) != crc32c(bytes.first(kRunCrcAt))) return std::nullopt;
+    const auto spread_s = load_le<std::uint32_t>(bytes, kRunCrcAt + 4);
+    if (load_le<std::uint32_t>(bytes, kRunCrcAt) != run_crc(bytes.first(kRunCrcAt), spread_s)) return std::nullopt;
+    const auto max_timestamp_ms = load_le<std::uint64_t>(bytes, 32);
+    const std::uint64_t min_timestamp_ms = spread_s == 0 ? 0 : max_timestamp_ms - std::min(max_timestamp_ms, spread_s * std::uint64_t{1'000});
     return BatchRun{Offset{load_le<std::uint64_t>(bytes, 0)}, Offset{load_le<std::uint64_t>(bytes, 8)}, load_le<std::uint64_t>(bytes, 16),
-                    load_le<std::uint64_t>(bytes, 24), load_le<std::uint64_t>(bytes, 32)};
+                    load_le<std::uint64_t>(bytes, 24), max_timestamp_ms, min_timestamp_ms};
 }
 
 std::uint32_t block_crc(std::uint64_t nonce, ByteView counts, ByteView directory) {
@@ -68,15 +81,28 @@ std::uint32_t block_crc(std::uint64_t nonce, ByteView counts, ByteView directory
 
 }  // namespace
 
+std::uint64_t min_timestamp_of(ByteView batch) {
+    std::uint64_t earliest_ms = UINT64_MAX;
+    const Status status = for_each_record(batch, [&](Offset, const RecordView& record) {
+        earliest_ms = std::min(earliest_ms, record.timestamp_ms);
+        return true;
+    });
+    return status.ok() ? earliest_ms : 0;
+}
+
 // --- SegmentIndexBuilder ---
 
-void SegmentIndexBuilder::add(const PartitionId& partition, const BatchHeader& batch, std::uint64_t entry_at, std::uint64_t stored_bytes) {
+void SegmentIndexBuilder::add(const PartitionId& partition, const BatchHeader& batch, std::uint64_t entry_at, std::uint64_t stored_bytes,
+                              std::uint64_t min_timestamp_ms) {
+    // Lost records may have had any time, and a reader of any range must be told of them.
+    const std::uint64_t max_timestamp_ms = batch.is_lost ? UINT64_MAX : batch.max_timestamp_ms;
+    if (batch.is_lost) min_timestamp_ms = 0;
     Part& part = part_spanning(partition, batch.base_offset, batch.base_offset);
     // These two spare a look at the last run, which among many partitions has left the processor's cache.
     const bool overlaps = batch.base_offset < part.span.end;
     const bool is_adjacent = std::exchange(part.stored_to, entry_at + stored_bytes) == entry_at;
     part.span.end = batch.end_offset();  // a log that was cut off and went on ends where it is now
-    part.span.max_timestamp_ms = std::max(part.span.max_timestamp_ms, batch.max_timestamp_ms);
+    part.span.max_timestamp_ms = std::max(part.span.max_timestamp_ms, max_timestamp_ms);
     part.span.bytes += stored_bytes;
     auto& runs = part.runs;
     const bool follows = is_adjacent && !runs.empty() && runs.back().end == batch.base_offset &&
@@ -87,13 +113,14 @@ void SegmentIndexBuilder::add(const PartitionId& partition, const BatchHeader& b
         if (overlaps && !runs.empty()) runs.back().end = std::min(runs.back().end, batch.base_offset);
         // Not doubled: partitions that are written alike would all do so at once, and the index takes 10 MB as it is.
         if (runs.size() == runs.capacity()) runs.reserve(runs.size() + runs.size() / 4 + 1);
-        runs.push_back({batch.base_offset, batch.end_offset(), entry_at, stored_bytes, batch.max_timestamp_ms});
+        runs.push_back({batch.base_offset, batch.end_offset(), entry_at, stored_bytes, max_timestamp_ms, min_timestamp_ms});
         part.span.runs = runs.size();
         return;
     }
     runs.back().end = batch.end_offset();
     runs.back().bytes += stored_bytes;
-    runs.back().max_timestamp_ms = std::max(runs.back().max_timestamp_ms, batch.max_timestamp_ms);
+    runs.back().max_timestamp_ms = std::max(runs.back().max_timestamp_ms, max_timestamp_ms);
+    runs.back().min_timestamp_ms = std::min(runs.back().min_timestamp_ms, min_timestamp_ms);
 }
 
 void SegmentIndexBuilder::cut_off(const PartitionId& partition, Offset from) {

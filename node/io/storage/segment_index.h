@@ -6,7 +6,8 @@
 //   directory: per partition, sorted: 16 topic id  u32 partition  u32 size  u64 first  u64 end  u64 first run  u64 runs
 //              u64 max_timestamp_ms. `size`: of its entries, in units of 4 KB, rounded up; 0 (written before there was a cleaner): unknown
 //   runs: per partition by rising offset: u64 base  u64 end  u64 position of the first entry header  u64 bytes  u64 max_timestamp_ms
-//         u32 CRC-32C of these  u32 0
+//         u32 CRC-32C of these, and of the next field unless that is 0  u32 spread
+//         `spread`: 0, unknown; else no record is `spread` seconds or more older than max_timestamp_ms. Needs feature level 3
 #pragma once
 
 #include <cstdint>
@@ -30,7 +31,11 @@ struct BatchRun {
     std::uint64_t position = 0;  // of the first entry header in the file
     std::uint64_t bytes = 0;     // from there to the end of the last entry
     std::uint64_t max_timestamp_ms = 0;
+    std::uint64_t min_timestamp_ms = 0;  // no record is older; 0 where that is not known
 };
+
+// The earliest timestamp in a verified batch; UINT64_MAX if it has no record.
+std::uint64_t min_timestamp_of(ByteView batch);
 
 // How many runs a lookup brings: as many as hold `bytes`, but no more than `count`.
 struct RunLimit {
@@ -53,7 +58,7 @@ struct IndexSpan {
 class SegmentIndexBuilder {
   public:
     // Batches in the order of the segment. Joins a batch to the run before it when it follows directly and the run stays small.
-    void add(const PartitionId& partition, const BatchHeader& batch, std::uint64_t entry_at, std::uint64_t stored_bytes);
+    void add(const PartitionId& partition, const BatchHeader& batch, std::uint64_t entry_at, std::uint64_t stored_bytes, std::uint64_t min_timestamp_ms = 0);
     // The partition's records from there on are no more. A batch that is added at such an offset says so by itself; one that is lost does not.
     void cut_off(const PartitionId& partition, Offset from);
     // Records that were there, but cannot be read.

@@ -66,7 +66,7 @@ TEST_CASE("every request that is cut short is refused, by its id once that is th
     for (const auto& [name, body] : samples::requests()) {
         INFO(name);
         const Buffer frame = encoded(body, 9);
-        const std::size_t id_ends = 3 + api_name(body).size() + 1;  // array, version, name behind its size; then the id
+        const std::size_t id_ends = 3 + (std::to_integer<std::size_t>(frame[2]) & 0x1FU) + 1;  // array, version, name behind its size; then the id
         for (std::size_t size = 0; size < frame.size(); ++size) {
             const Buffer cut(frame.begin(), frame.begin() + static_cast<std::ptrdiff_t>(size));
             const auto result = decode_request(cut);

@@ -39,11 +39,9 @@ void append_sparse_record(const RecordView& record, std::uint64_t base_timestamp
 
 template <class Visit>
 void for_each_survivor(const SiftedBatch& batch, Visit&& visit) {
-    if (batch.survivors == 0) return;
-    RecordCursor cursor(batch.header, batch.body);
     RecordView record;
-    for (std::size_t i = 0; cursor.next(record); ++i) {
-        if (batch.survives[i]) visit(cursor.offset(), record, cursor.bytes().size());
+    for (const auto& [offset, bytes] : batch.surviving) {
+        if (RecordCursor(batch.header, bytes).next(record)) visit(offset, record, bytes.size());
     }
 }
 
@@ -71,7 +69,7 @@ Buffer extension_of_survivors(const SiftedBatch& batch, Offset from) {
 
 }  // namespace
 
-void BatchRewriter::Draft::add(const BatchHeader& source, Offset offset, const RecordView& record) {
+void BatchDraft::add(const BatchHeader& source, Offset offset, const RecordView& record) {
     if (header.records++ == 0) {
         header.codec = source.codec;
         header.has_kafka_records = source.has_kafka_records;
@@ -90,8 +88,7 @@ void BatchRewriter::Draft::add(const BatchHeader& source, Offset offset, const R
     largest_record_bytes = std::max(largest_record_bytes, body.size() - before);
 }
 
-// Empty if the batch or a record would be too large.
-Buffer BatchRewriter::Draft::finish(ByteView extension) const {
+Buffer BatchDraft::finish(ByteView extension) const {
     Buffer packed;
     if (header.codec != Codec::none) compress(header.codec, body, packed);
     const Buffer& stored = header.codec == Codec::none ? body : packed;
@@ -135,7 +132,7 @@ bool BatchRewriter::add_alone(const SiftedBatch& batch) {
         bytes = assemble_batch(header, extension_of_survivors(batch, batch.from),
                                batch.bytes.view().subspan(source.body_at()));
     } else {
-        Draft draft{header};
+        BatchDraft draft{header};
         draft.header.records = 0;
         for_each_survivor(batch, [&](Offset offset, const RecordView& record, std::size_t /*bytes*/) {
             draft.add(source, offset, record);

@@ -24,8 +24,8 @@ struct SiftedBatch {
     ByteView body{};  // decompressed
     Offset from{};    // the offsets to cover; all survivors lie within them
     Offset to{};
-    bool keeps_producer = false;   // the batch keeps its producer and its sequence numbers, even without records
-    std::vector<bool> survives{};  // by record
+    bool keeps_producer = false;  // the batch keeps its producer and its sequence numbers, even without records
+    std::vector<std::pair<Offset, ByteView>> surviving{};  // each record's offset, and its bytes in `body`
     std::uint32_t survivors = 0;
     std::size_t survivor_bytes = 0;
     bool keeps_step = false;  // the batch keeps its extension even without records, because a cursor rests on it
@@ -37,13 +37,26 @@ Status sift(SiftedBatch& batch, Survives&& survives) {
     RecordCursor cursor(batch.header, batch.body);
     for (RecordView record; cursor.next(record);) {
         const Offset offset = cursor.offset();
-        const bool stays = offset >= batch.from && offset < batch.to && survives(offset, record, cursor.bytes().size());
-        batch.survives.push_back(stays);
-        batch.survivors += stays ? 1 : 0;
-        batch.survivor_bytes += stays ? cursor.bytes().size() : 0;
+        if (offset < batch.from || offset >= batch.to || !survives(offset, record, cursor.bytes().size())) continue;
+        batch.surviving.emplace_back(offset, cursor.bytes());
+        ++batch.survivors;
+        batch.survivor_bytes += cursor.bytes().size();
     }
     return cursor.status();
 }
+
+// A batch that is being built. Its `count` is 0 until it covers an offset.
+struct BatchDraft {
+    BatchHeader header{};
+    Buffer body{};
+    std::uint32_t next_delta = 0;
+    std::size_t largest_record_bytes = 0;
+
+    // The first record gives the batch the encoding and the codec of `source`.
+    void add(const BatchHeader& source, Offset offset, const RecordView& record);
+    // Empty if the batch or a record would be too large.
+    Buffer finish(ByteView extension) const;
+};
 
 class BatchRewriter {
   public:
@@ -61,24 +74,13 @@ class BatchRewriter {
     bool has_failed() const { return has_failed_; }
 
   private:
-    // A batch that is being built. Its `count` is 0 until it covers an offset.
-    struct Draft {
-        BatchHeader header{};
-        Buffer body{};
-        std::uint32_t next_delta = 0;
-        std::size_t largest_record_bytes = 0;
-
-        void add(const BatchHeader& source, Offset offset, const RecordView& record);
-        Buffer finish(ByteView extension) const;
-    };
-
     bool add_alone(const SiftedBatch& batch);
     bool can_merge(const SiftedBatch& batch) const;
     void merge(const SiftedBatch& batch);
     void cover(const BatchHeader& source, Offset from, Offset to);
 
     std::size_t merged_bytes_;
-    Draft open_;
+    BatchDraft open_;
     const SiftedBatch* copy_ = nullptr;  // while add() splits a batch with an extension, which each part gets
     std::vector<SharedBytes> finished_;
     bool has_failed_ = false;

@@ -24,7 +24,8 @@ Partition* partition_of(Catalogue& catalogue, const FetchRequest& request) {
 }  // namespace
 
 FetchManyService::FetchManyService(const CoreContext& context, Responder& responder, Authorizer& authorizer,
-                                   Forwarder& forwarder, const RequestRouter& router, FetchService& fetch)
+                                   Forwarder& forwarder, const RequestRouter& router, FetchService& fetch,
+                                   LinkCycles& cycles)
     : options_(context.options),
       lifecycle_(context.lifecycle),
       catalogue_(context.catalogue),
@@ -33,6 +34,7 @@ FetchManyService::FetchManyService(const CoreContext& context, Responder& respon
       forwarder_(forwarder),
       router_(router),
       fetch_(fetch),
+      cycles_(cycles),
       random_(context.options.random_seed ^ kFetchOrderSeed) {}
 
 // --- A new request ---
@@ -56,6 +58,10 @@ void FetchManyService::on_request(Now now, const ConnectionId& from, std::uint64
     gathering.max_bytes = GatheredFetch::bytes_to_read(request);
     gathering.deadline_ms = now.monotonic_ms + std::min(request.max_wait_ms, limits::kMaxFetchWaitMs);
 
+    if (from.is_client()) {
+        gathering.parts.set_permitted(
+            [&](std::string_view topic) { return authorizer_.permitted_keys(from, Operation::read, topic); });
+    }
     authorize(gathering);
     distribute(now, gathering, request.direct_label);
     if (survey(now, gathering) || lifecycle_.is_shutting_down()) gathering.deadline_ms = now.monotonic_ms;
@@ -80,7 +86,7 @@ void FetchManyService::distribute(Now now, Gathering& gathering, std::string_vie
     for (Place place = 0; place < places; ++place) {
         if (gathering.parts.has_failed(place)) continue;
         RequestRouter::Route route =
-            router_.route_part(now, gathering.from, gathering.parts.single_request(place), direct_label);
+            router_.route_part(now, gathering.from, gathering.parts.route_request(place), direct_label);
         if (route.is_here()) {
             gathering.local.push_back(place);
         } else if (!route.leader) {
@@ -118,7 +124,7 @@ bool FetchManyService::survey(Now now, Gathering& gathering) {
     gathering.unread.clear();
     for (const Place place : gathering.local) {
         if (gathering.parts.has_failed(place) || gathering.reading.contains(place)) continue;
-        const FetchRequest request = gathering.parts.single_request(place);
+        const FetchRequest request = gathering.parts.route_request(place);
         const Partition* partition = partition_of(catalogue_, request);
         if (partition != nullptr && partition->is_replicated() && !partition->is_leader() &&
             !router_.route(now, gathering.from, request).is_here()) {
@@ -140,7 +146,7 @@ bool FetchManyService::survey(Now now, Gathering& gathering) {
 
 void FetchManyService::watch(Now now, Gathering& gathering) {
     for (const Place place : gathering.local) {
-        const FetchRequest request = gathering.parts.single_request(place);
+        const FetchRequest request = gathering.parts.route_request(place);
         if (const Partition* partition = partition_of(catalogue_, request))
             watches_.add(gathering.number, partition->id, request.offset, gathering.parts.isolation());
     }
@@ -295,11 +301,11 @@ bool FetchManyService::authorize(Gathering& gathering) {
     const auto places = static_cast<Place>(gathering.parts.size());
     for (Place place = 0; place < places; ++place) {
         if (gathering.parts.error_of(place) == ErrorCode::not_authorized) continue;
-        const Need need{Operation::read, ResourceKind::topic, gathering.parts.single_request(place).topic};
-        Status status = authorizer_.recheck(gathering.from, "fetch_many", need);
+        const Status status = authorizer_.recheck_read(gathering.from, "fetch_many", gathering.parts.topic_of(place),
+                                                       gathering.parts.permitted(place));
         if (status.ok()) continue;
         responder_.count_error(status.code);
-        gathering.parts.set_error(place, status);
+        gathering.parts.withhold(place, status);
         has_rejected = true;
     }
     return has_rejected;
@@ -322,6 +328,10 @@ void FetchManyService::respond(Gathering& gathering) {
     responder_.accounts().on_taken(from, gathering.charged_bytes);
     responder_.accounts().end_wait(from);
 
+    if (const std::string_view receiver = gathering.parts.receiver(); !receiver.empty()) {
+        for (Place place = 0; place < gathering.parts.size(); ++place)
+            cycles_.on_read_for(receiver, gathering.parts.topic_of(place), gathering.parts.batches_of(place));
+    }
     GatheredFetch::Assembled assembled = gathering.parts.assemble(gathering.max_bytes, random_, cut_work_bytes_);
     Send send = Responder::encode(from, gathering.correlation_id, std::move(assembled.response));
     send.body = std::move(assembled.body);

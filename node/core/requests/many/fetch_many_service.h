@@ -19,6 +19,7 @@
 
 #include "node/core/base/core_context.h"
 #include "node/core/base/part.h"
+#include "node/core/keys/link_cycles.h"
 #include "node/core/requests/fetch_service.h"
 #include "node/core/requests/many/gathered_fetch.h"
 #include "node/core/requests/many/partition_watches.h"
@@ -33,7 +34,7 @@ class FetchManyService final : public PartListener, public HighWatermarkListener
     static constexpr std::size_t kMaxParts = 100'000, kMaxPartsPerClient = 2 * limits::kMaxPartsPerRequest;
 
     FetchManyService(const CoreContext& context, Responder& responder, Authorizer& authorizer, Forwarder& forwarder,
-                     const RequestRouter& router, FetchService& fetch);
+                     const RequestRouter& router, FetchService& fetch, LinkCycles& cycles);
 
     void on_request(Now now, const ConnectionId& from, std::uint64_t correlation_id, const FetchManyRequest& request);
     // Continues the requests that the calls below have marked. Once in each loop iteration, so that records which are
@@ -111,6 +112,7 @@ class FetchManyService final : public PartListener, public HighWatermarkListener
     Forwarder& forwarder_;
     const RequestRouter& router_;
     FetchService& fetch_;
+    LinkCycles& cycles_;
 
     Random random_;
     std::map<std::uint64_t, Gathering> gatherings_;  // by PartId::request

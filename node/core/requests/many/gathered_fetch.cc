@@ -15,6 +15,8 @@ namespace {
 
 // How well the records of a request with `cut` are expected to compress.
 constexpr std::size_t kCutRatio = 8;
+// Of one part with `cut`. A filter may leave so little of each read that the part would never be full.
+constexpr std::uint32_t kMaxReadsOfPart = 8;
 
 // Requires a batch.
 std::optional<Offset> end_of_batches(const std::vector<SharedBytes>& frames) {
@@ -67,7 +69,8 @@ void shuffle(std::vector<GatheredFetch::Place>& places, Random& random) {
 }
 
 GatheredFetch::GatheredFetch(const FetchManyRequest& request)
-    : found_(request.partitions.size()),
+    : filter_(request.filter),
+      found_(request.partitions.size()),
       isolation_(request.isolation),
       any_replica_(request.any_replica),
       as_stored_(request.as_stored || !request.cut.empty()),
@@ -82,6 +85,10 @@ GatheredFetch::GatheredFetch(const FetchManyRequest& request)
         parts_.push_back({static_cast<std::uint32_t>(topics_.size() - 1), part.partition, part.offset, part.max_bytes,
                           part.until > part.offset ? part.until : Offset{UINT64_MAX}});
     }
+    set_permitted([&request](std::string_view topic) {
+        const auto found = request.permitted.find(topic);
+        return found == request.permitted.end() ? std::vector<std::string>() : found->second;
+    });
     if (request.cut.empty() || cut_) return;
     for (std::size_t i = 0; i < parts_.size(); ++i)
         set_error(static_cast<Place>(i), {ErrorCode::bad_request, "cut must be zstd, lz4 or none"});
@@ -97,7 +104,19 @@ std::uint32_t GatheredFetch::bytes_to_read(const Part& part) const {
     return static_cast<std::uint32_t>(std::min<std::size_t>(part.max_bytes, limits::kMaxFetchBytes) * kCutRatio);
 }
 
+void GatheredFetch::set_permitted(const std::function<std::vector<std::string>(std::string_view topic)>& keys_of) {
+    permitted_.clear();
+    for (const std::string& topic : topics_) permitted_.push_back(keys_of(topic));
+}
+
 FetchRequest GatheredFetch::single_request(Place place) const {
+    FetchRequest request = route_request(place);
+    request.filter = filter_;
+    request.permitted = permitted(place);
+    return request;
+}
+
+FetchRequest GatheredFetch::route_request(Place place) const {
     const Part& part = parts_[place];
     return {topics_[part.topic],
             part.partition,
@@ -112,10 +131,12 @@ FetchRequest GatheredFetch::single_request(Place place) const {
 
 FetchManyRequest GatheredFetch::request_for(const std::vector<Place>& places) const {
     FetchManyRequest request{{}, 0, 0, isolation_, any_replica_, as_stored_};
+    request.filter = filter_;
     request.partitions.reserve(places.size());
     for (const Place place : places) {
         const Part& part = parts_[place];
         request.partitions.push_back({topics_[part.topic], part.partition, part.offset, bytes_to_read(part)});
+        if (!permitted(place).empty()) request.permitted.try_emplace(topics_[part.topic], permitted(place));
     }
     return request;
 }
@@ -135,7 +156,7 @@ std::size_t GatheredFetch::set_fetched(Place place, const FetchResponse& respons
     Part& part = parts_[place];
     const bool is_continued = std::exchange(part.read_to, std::nullopt).has_value();
     if (is_continued && response.topic_id != found.topic_id) return 0;
-    if (cut_ && !batches.empty()) part.read_to = end_of_batches(batches);
+    if (cut_ && !batches.empty() && ++part.reads < kMaxReadsOfPart) part.read_to = end_of_batches(batches);
     if (is_continued) batches.insert(batches.begin(), part.batches.begin(), part.batches.end());
     found.start = response.start;
     found.end = response.end;
@@ -185,6 +206,11 @@ void GatheredFetch::set_error(Place place, const Status& status, std::optional<O
     if (std::exchange(parts_[place].read_to, std::nullopt) && status.code != ErrorCode::not_authorized) return;
     keep(place, {});
     found_[place] = {status.code, ++errors_ <= kMaxPartMessages ? status.message : std::string(), next_offset};
+}
+
+void GatheredFetch::withhold(Place place, const Status& status) {
+    parts_[place].read_to.reset();
+    set_error(place, status);
 }
 
 void GatheredFetch::keep(Place place, std::vector<SharedBytes> batches) {

@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -34,6 +35,16 @@ class GatheredFetch {
 
     std::size_t size() const { return parts_.size(); }
     Isolation isolation() const { return isolation_; }
+    std::string_view topic_of(Place place) const { return topics_[parts_[place].topic]; }
+    // The mesh that a link reads for; empty for any other reader.
+    std::string_view receiver() const { return skip_mesh_; }
+    const std::vector<SharedBytes>& batches_of(Place place) const { return parts_[place].batches; }
+    // The keys of the part's topic that the client may read; empty: all.
+    const std::vector<std::string>& permitted(Place place) const { return permitted_[parts_[place].topic]; }
+    // Replaces them for every topic, by what `keys_of` returns for its name.
+    void set_permitted(const std::function<std::vector<std::string>(std::string_view topic)>& keys_of);
+    // Without the filter, which only a read needs.
+    FetchRequest route_request(Place place) const;
     // The views in these requests live as long as this object. Neither request waits.
     FetchRequest single_request(Place place) const;
     FetchManyRequest request_for(const std::vector<Place>& places) const;
@@ -48,6 +59,8 @@ class GatheredFetch {
                      const std::vector<SharedBytes>& body);
     // Replaces all that was found for the part.
     void set_error(Place place, const Status& status, std::optional<Offset> next_offset = std::nullopt);
+    // The same for a part that the client may no longer read as it was read.
+    void withhold(Place place, const Status& status);
 
     ErrorCode error_of(Place place) const { return found_[place].error; }
     bool has_failed(Place place) const { return error_of(place) != ErrorCode::ok; }
@@ -68,6 +81,7 @@ class GatheredFetch {
         Offset until;
         std::vector<SharedBytes> batches{};
         std::optional<Offset> read_to{};  // with `cut`: where `batches` end, as long as the part may be read on
+        std::uint32_t reads = 0;
     };
 
     std::uint32_t bytes_to_read(const Part& part) const;
@@ -78,6 +92,8 @@ class GatheredFetch {
     Result<Buffer> cut_part(const Part& part, std::size_t max_bytes, bool is_first, std::size_t& work_bytes) const;
 
     std::vector<std::string> topics_;
+    std::vector<std::vector<std::string>> permitted_;  // for each of topics_
+    RecordFilter filter_;
     std::vector<Part> parts_;
     std::vector<FetchedPart> found_;
     Isolation isolation_;

@@ -50,8 +50,9 @@ void ProduceManyService::on_request(Now now, const ConnectionId& from, const Req
         PartMessage batch(message, (*places)[i], sharing_.may_share());
         const auto owner =
             may_be_copy(batch.bytes(0)) ? authorizer_.with_cursor_owner(sender, parts[i].topic) : std::nullopt;
-        const bool is_local =
-            hand_on(now, owner ? *owner : sender, single_produce({number, i}, parts[i], acks), batch, direct_label);
+        Request part = single_produce({number, i}, parts[i], acks);
+        facts_.add_to(sender, part.body);
+        const bool is_local = hand_on(now, owner ? *owner : sender, part, batch, direct_label);
         (is_local ? kept_here_bytes : kept_for_peers_bytes) += batch.shared_bytes();
         accepted_bytes += batch.kept_bytes();
     }
@@ -68,7 +69,7 @@ void ProduceManyService::on_request(Now now, const ConnectionId& from, const Req
 bool ProduceManyService::hand_on(Now now, const ConnectionId& from, const Request& part, PartMessage& batch,
                                  std::string_view direct_label) {
     const auto& produce = std::get<ProduceRequest>(part.body);
-    Status status = authorizer_.recheck(from, "produce_many", {Operation::write, ResourceKind::topic, produce.topic});
+    Status status = authorizer_.check_write(from, "produce_many", produce, batch.bytes(0));
     if (status.ok()) {
         RequestRouter::Route route = router_.route_part(now, from, part.body, direct_label);
         if (route.is_here()) {

@@ -11,6 +11,7 @@
 
 #include "node/core/access/authorizer.h"
 #include "node/core/peer/responder.h"
+#include "node/core/requests/client_facts.h"
 #include "node/core/requests/forwarder.h"
 #include "node/core/requests/many/part_batches.h"
 #include "node/core/requests/produce_service.h"
@@ -20,9 +21,14 @@ namespace sedge::node {
 
 class ProduceManyService final : public PartListener {
   public:
-    ProduceManyService(Responder& responder, Authorizer& authorizer, Forwarder& forwarder, const RequestRouter& router,
-                       ProduceService& produce)
-        : responder_(responder), authorizer_(authorizer), forwarder_(forwarder), router_(router), produce_(produce) {}
+    ProduceManyService(Responder& responder, Authorizer& authorizer, const ClientFacts& facts, Forwarder& forwarder,
+                       const RequestRouter& router, ProduceService& produce)
+        : responder_(responder),
+          authorizer_(authorizer),
+          facts_(facts),
+          forwarder_(forwarder),
+          router_(router),
+          produce_(produce) {}
 
     // Requires that the request is a ProduceManyRequest.
     void on_request(Now now, const ConnectionId& from, const Request& request, InboundMessage& message);
@@ -47,6 +53,7 @@ class ProduceManyService final : public PartListener {
 
     Responder& responder_;
     Authorizer& authorizer_;
+    const ClientFacts& facts_;
     Forwarder& forwarder_;
     const RequestRouter& router_;
     ProduceService& produce_;

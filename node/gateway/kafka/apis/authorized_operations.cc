@@ -4,6 +4,8 @@
 #include <string>
 #include <utility>
 
+#include "schema/keys/key_permissions.h"
+
 namespace sedge::gateway::kafka {
 namespace {
 
@@ -19,20 +21,20 @@ void AuthorizedOperations::look_up(KafkaCall& call, bool is_wanted, KafkaCall::T
         is_known_ = is_wanted;
         return then();
     }
-    call.send(ListUsersRequest{call.hold(std::string(user))}, [this, then = std::move(then)](const Reply& reply) {
-        if (const auto* const list = std::get_if<ListUsersResponse>(&reply.body);
-            list != nullptr && !list->users.empty()) {
-            permissions_ = list->users.front().permissions;
-            is_known_ = true;
-        }
-        then();
-    });
+    call.send(ListUsersRequest{.user = call.hold(std::string(user)), .effective = true},
+              [this, then = std::move(then)](const Reply& reply) {
+                  if (const auto* const list = std::get_if<ListUsersResponse>(&reply.body);
+                      list != nullptr && !list->users.empty()) {
+                      permissions_ = list->users.front().permissions;
+                      is_known_ = true;
+                  }
+                  then();
+              });
 }
 
 bool AuthorizedOperations::allows(Operation operation, ResourceKind resource, std::string_view name) const {
     return !permissions_ || std::ranges::any_of(*permissions_, [&](const Permission& each) {
-        return each.resource == resource && (each.operation == operation || each.operation == Operation::manage) &&
-               pattern_matches(each.pattern, name);
+        return concerns(each, operation, resource, name);
     });
 }
 

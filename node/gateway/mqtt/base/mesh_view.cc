@@ -100,6 +100,12 @@ void MappedTopic::on_metadata(const TopicInfo& info, std::uint32_t storing_nodes
     alter_call_.start(AlterTopicRequest{name_, {{"replicas", replicas}}}, [](const Reply&) {});
 }
 
+void MappedTopic::look_up_again() {
+    if (!is_known() || spec_.is_internal || step_ == Step::create) return;
+    call_.cancel();
+    step_ = Step::look_up;
+}
+
 void MappedTopic::on_missing() {
     if (context_.now_ms() < awaited_until_ms_) return;
     if (std::exchange(seen_id_tag_, 0) != 0U && awaited_until_ms_ != 0) context_.tasks.wake_waiting();
@@ -159,6 +165,7 @@ void MappedTopic::on_reply(const Reply& reply) {
     }
     const TopicInfo& info = std::get<TopicResponse>(reply.body).topic;
     max_batch_bytes_ = max_batch_bytes_of(info);
+    stamps_writer_ = is_turned_on(info, "stamp_writer");
     partitions_ = static_cast<std::uint32_t>(info.partitions.size());
     if (std::exchange(id_tag_, tag_of(info.id)) != id_tag_) {
         most_replicas_ = awaited_partitions_ = 0;
@@ -291,6 +298,7 @@ void MeshView::follow_routes() {
 void MeshView::on_access_changed() {
     are_rules_current_ = false;
     rules_call_.cancel();
+    for (auto& [name, topic] : topics_) topic.look_up_again();
 }
 
 bool MeshView::expects_seam(const MappedTopic& topic) const {

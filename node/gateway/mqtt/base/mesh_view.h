@@ -67,6 +67,7 @@ class MappedTopic {
     void set_written_partitions(std::uint32_t count) { written_partitions_ = std::clamp(count, 1U, partitions_); }
     std::uint32_t partition_of(const RecordView& record) const;
     std::size_t max_batch_bytes() const { return max_batch_bytes_; }
+    bool stamps_writer() const { return stamps_writer_; }
     bool is_replicated() const { return most_replicas_ > 1; }
     ListOffsetsRequest end_request(std::uint32_t partition, Isolation isolation) const;
 
@@ -76,6 +77,8 @@ class MappedTopic {
 
     void on_metadata(const TopicInfo& info, std::uint32_t storing_nodes);
     void on_missing();
+    // Its settings may have changed.
+    void look_up_again();
     // Another node has seen the topic with this tag. If this node has not, gossip may be late, and for a while the
     // topic does not count as missing.
     void on_named(std::uint64_t tag);
@@ -99,7 +102,7 @@ class MappedTopic {
     bool is_needed_ = false;
     std::uint32_t lookups_ = 0;  // that have succeeded
     std::uint64_t needed_since_ms_ = 0;
-    bool is_written_ = true, was_empty_ = false, has_raised_limit_ = false;
+    bool is_written_ = true, was_empty_ = false, has_raised_limit_ = false, stamps_writer_ = false;
     std::optional<std::uint64_t> seen_id_tag_;
     std::set<std::uint64_t> named_tags_;
     std::uint64_t awaited_until_ms_ = 0;

@@ -6,6 +6,7 @@
 
 #include "schema/mqtt/mqtt_limits.h"
 #include "schema/mqtt/topic_names.h"
+#include "schema/topics/topic_settings.h"
 #include "schema/util/quantity.h"
 
 namespace sedge::gateway::mqtt {
@@ -22,6 +23,7 @@ constexpr std::string_view kResponseTopicHeader = "mqtt.response_topic";
 constexpr std::string_view kCorrelationHeader = "mqtt.correlation_data";
 // Put before a user property whose name begins with kHeaderPrefix.
 constexpr std::string_view kEscapePrefix = "mqtt.user.";
+constexpr std::uint64_t kMaxMessageVersion = std::uint64_t{1} << 62U;
 
 std::string_view digit_text(std::uint8_t digit) { return std::string_view("012").substr(digit, 1); }
 
@@ -33,7 +35,9 @@ std::optional<std::uint32_t> header_number(std::string_view text) {
 
 void add_header_as_property(Properties& properties, std::string_view name, std::string_view value) {
     if (!name.starts_with(kHeaderPrefix) || name.starts_with(kEscapePrefix)) {
-        if (name.starts_with(kEscapePrefix)) name.remove_prefix(kEscapePrefix.size());
+        const bool is_escaped = name.starts_with(kEscapePrefix);
+        if (is_escaped) name.remove_prefix(kEscapePrefix.size());
+        if (is_escaped && name == kWriterHeader) return;  // a subscriber would take it for the node's stamp
         const bool fits = properties.user_properties.size() < kMaxUserProperties;
         if (fits && is_mqtt_string(name) && is_mqtt_string(value)) properties.user_properties.push_back({name, value});
     } else if (name == kFormatHeader && (value == "0" || value == "1")) {
@@ -53,8 +57,8 @@ void RecordMaker::add(std::string_view name, std::optional<std::string_view> val
     if (value) record_.headers.push_back({name, as_bytes(*value)});
 }
 
-const RecordView& RecordMaker::make(const Publish& publish, std::uint64_t wall_ms, std::string_view no_local_id,
-                                    bool follows_seam) {
+RecordView& RecordMaker::make(const Publish& publish, std::uint64_t wall_ms, std::string_view no_local_id,
+                              bool follows_seam) {
     const Properties& properties = publish.properties;
     record_.timestamp_ms = wall_ms;
     record_.key = as_bytes(publish.topic);
@@ -80,7 +84,9 @@ const RecordView& RecordMaker::make(const Publish& publish, std::uint64_t wall_m
 }
 
 MqttMessage::MqttMessage(RecordView stored)
-    : record(std::move(stored)), topic(as_text(record.key.value_or(ByteView()))) {
+    : record(std::move(stored)),
+      topic(as_text(record.key.value_or(ByteView()))),
+      version(std::min(record.timestamp_ms, kMaxMessageVersion / 2)) {
     for (const RecordHeader& header : record.headers) {
         const std::string_view value = as_text(header.value);
         if (header.name == kQosHeader) {
@@ -88,6 +94,10 @@ MqttMessage::MqttMessage(RecordView stored)
             is_from_mqtt = true;
         } else if (header.name == kSeamHeader) {
             follows_seam = true;
+        } else if (header.name == kVersionHeader) {
+            version = std::min(parse_whole_number(value).value_or(version), kMaxMessageVersion);
+        } else if (header.name == kCopiedHeader) {
+            is_copied = true;
         } else if (header.name == kLateHeader) {
             is_late = true;
         } else if (header.name == kRelayedHeader) {
@@ -108,11 +118,11 @@ bool MqttMessage::is_expired(std::uint64_t wall_ms) const {
            (wall_ms - record.timestamp_ms) / 1000 >= std::max(*expiry_s, 1U);
 }
 
-Publish MqttMessage::to_publish(Version version, std::uint64_t wall_ms) const {
+Publish MqttMessage::to_publish(Version protocol, std::uint64_t wall_ms) const {
     Publish publish;
     publish.topic = topic;
     publish.payload = record.value.value_or(ByteView());
-    if (version != Version::v5) return publish;
+    if (protocol != Version::v5) return publish;
     for (const RecordHeader& header : record.headers) {
         add_header_as_property(publish.properties, header.name, as_text(header.value));
     }

@@ -24,13 +24,18 @@ inline constexpr std::string_view kLateHeader = "mqtt.late";
 // The message has reached its node's subscribers during an outage, when the sessions' log had this length.
 inline constexpr std::string_view kRelayedHeader = "mqtt.relayed";
 
+// Of a retained message whose timestamp is not above the version of the one that it replaces: a number that is.
+inline constexpr std::string_view kVersionHeader = "mqtt.version";
+// Of a retained message that a link has brought.
+inline constexpr std::string_view kCopiedHeader = "mqtt.copied";
+
 // Converts publishes one after the other, and reuses its memory.
 class RecordMaker {
   public:
     // The result refers to the arguments, and is valid until the next call. `no_local_id` is the id of a publisher
     // that does not want its own messages, or empty.
-    const RecordView& make(const Publish& publish, std::uint64_t wall_ms, std::string_view no_local_id,
-                           bool follows_seam = false);
+    RecordView& make(const Publish& publish, std::uint64_t wall_ms, std::string_view no_local_id,
+                     bool follows_seam = false);
 
   private:
     void add(std::string_view name, std::optional<std::string_view> value);
@@ -54,6 +59,8 @@ struct MqttMessage {
     std::optional<std::uint32_t> expiry_s;  // from the record's timestamp
     QoS qos = QoS::exactly_once;            // so a record from another protocol gets the subscription's QoS
     std::optional<std::uint64_t> relayed_at;
+    std::uint64_t version = 0;  // of two retained messages in linked meshes, the higher one stays
+    bool is_copied = false;
     bool retain = false;
     bool is_from_mqtt = false;
     bool follows_seam = false;

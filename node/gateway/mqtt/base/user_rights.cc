@@ -3,19 +3,41 @@
 #include <algorithm>
 #include <utility>
 
+#include "schema/keys/key_permissions.h"
+#include "schema/mqtt/topic_names.h"
+
 namespace sedge::gateway::mqtt {
 namespace {
 
 constexpr std::size_t kMaxRightsLookups = 64;
 
+// True if a permission is for all keys of the topic, or for a key filter that passes the test.
+bool grants(const UserRights& rights, Operation operation, std::string_view topic, const auto& passes) {
+    return std::ranges::any_of(rights.permissions, [&](const Permission& granted) {
+        return concerns(granted, operation, ResourceKind::topic, topic) && (granted.key.empty() || passes(granted.key));
+    });
+}
+
 }  // namespace
 
-bool UserRights::allows(Operation operation, std::string_view topic) const {
-    return std::ranges::any_of(permissions, [&](const Permission& granted) {
-        return granted.resource == ResourceKind::topic &&
-               (granted.operation == operation || granted.operation == Operation::manage) &&
-               pattern_matches(granted.pattern, topic);
+bool UserRights::allows_some(Operation operation, std::string_view topic) const {
+    return grants(*this, operation, topic, [](std::string_view) { return true; });
+}
+
+bool UserRights::allows(Operation operation, std::string_view topic, std::optional<ByteView> key) const {
+    return grants(*this, operation, topic,
+                  [&](std::string_view keys) { return key && key_matches(keys, as_text(*key)); });
+}
+
+// A record whose key the rules map to another topic is delivered as TOPIC/KEY.
+bool UserRights::reads_some_of(std::string_view topic, std::string_view filter) const {
+    return grants(*this, Operation::read, topic, [&](const std::string& keys) {
+        return overlaps(keys, filter) || overlaps(std::string(topic) + "/" + keys, filter);
     });
+}
+
+bool UserRights::reads_all_of(std::string_view topic, std::string_view filter) const {
+    return grants(*this, Operation::read, topic, [&](std::string_view keys) { return covers(keys, filter); });
 }
 
 RightsDirectory::RightsDirectory(EngineContext& context)
@@ -50,7 +72,7 @@ void RightsDirectory::poll() {
         const std::string user = std::move(wanted_.front());
         wanted_.pop_front();
         calls_.emplace_back(context_.channel)
-            .start(ListUsersRequest{user},
+            .start(ListUsersRequest{.user = user, .effective = true},
                    [this, user, generation = generation_](const Reply& reply) { on_reply(user, generation, reply); });
     }
 }

@@ -5,6 +5,7 @@
 #include <list>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -17,9 +18,15 @@ struct UserRights {
     // False from a change of the mesh's users until they have been read again. A task must wait() for that.
     bool is_known = false;
     bool exists = false;
-    std::vector<Permission> permissions{};
+    std::vector<Permission> permissions{};  // with those of every user
 
-    bool allows(Operation operation, std::string_view topic) const;
+    // For all of its records, or for some keys.
+    bool allows_some(Operation operation, std::string_view topic) const;
+    // For the record with this key, which for a publish is its MQTT topic.
+    bool allows(Operation operation, std::string_view topic, std::optional<ByteView> key) const;
+    // Whether the user may read some, or all, of the topic's messages that match a subscription's filter.
+    bool reads_some_of(std::string_view topic, std::string_view filter) const;
+    bool reads_all_of(std::string_view topic, std::string_view filter) const;
 };
 
 class RightsDirectory {

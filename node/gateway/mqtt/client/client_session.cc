@@ -300,9 +300,9 @@ bool ClientSession::check_will() {
         return true;
     }
     const std::string& topic = core_.services.mesh.topic_of(name).name();
-    if (core_.rights->allows(Operation::write, topic)) return true;
+    if (core_.rights->allows(Operation::write, topic, will->key)) return true;
     core_.wire.fail(Reason::not_authorized, MqttProblem::not_authorized,
-                    "the user may not write the will to the topic '" + topic + "'");
+                    "the user may not write the will " + core_.forbidden_write(topic, name));
     return true;
 }
 
@@ -454,9 +454,10 @@ bool ClientSession::publish_will() {
     const MqttMessage message(*will);
     MappedTopic& topic = services.mesh.topic_of(message.topic);
     if (!core_.rights->is_known) return core_.not_yet();
-    if (!core_.rights->allows(Operation::write, topic.name())) {
+    if (!core_.rights->allows(Operation::write, topic.name(), will->key)) {
         core_.wire.report(MqttProblem::not_authorized, "a will is dropped: user '" + core_.terms.user +
-                                                           "' may no longer write to the topic '" + topic.name() + "'");
+                                                           "' may no longer write " +
+                                                           core_.forbidden_write(topic.name(), message.topic));
         core_.terms.will = Buffer();
         return true;
     }
@@ -465,6 +466,8 @@ bool ClientSession::publish_will() {
         return core_.not_yet();
     if (services.layout.follows_seam()) will->headers.push_back({kSeamHeader, as_bytes("1")});
     will->timestamp_ms = core_.context().wall_ms();
+    const std::string version = message.retain ? services.retained.version_for(*will) : std::string();
+    core_.complete(*will, topic, version);
     core_.lease->stage({&topic, pack_record(*will), message.retain, 0, !message.retain || core_.may_retain(*will)});
     is_will_staged_ = true;
     return false;

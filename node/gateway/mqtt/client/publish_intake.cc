@@ -62,9 +62,10 @@ Handling PublishIntake::take(const Publish& publish, bool marks_local) {
                       "the topic '" + std::string(excerpt(publish.topic)) + "' begins with '$', and no rule names it");
     }
     MappedTopic& topic = services.mesh.topic_of(publish.topic);
-    if (!core_.rights->allows(Operation::write, topic.name())) {
-        return refuse(publish, Reason::not_authorized, MqttProblem::not_authorized,
-                      "user '" + core_.terms.user + "' may not write to the topic '" + topic.name() + "'");
+    if (!core_.rights->allows(Operation::write, topic.name(), as_bytes(publish.topic))) {
+        return refuse(
+            publish, Reason::not_authorized, MqttProblem::not_authorized,
+            "user '" + core_.terms.user + "' may not write " + core_.forbidden_write(topic.name(), publish.topic));
     }
     if (publish.properties.payload_format == 1 && !is_utf8(publish.payload)) {
         return refuse(publish, Reason::payload_format_invalid, MqttProblem::malformed,
@@ -73,8 +74,10 @@ Handling PublishIntake::take(const Publish& publish, bool marks_local) {
     const bool has_topic = topic.need();
     RetainedStore& retained = services.retained;
     const bool may_retain = !publish.retain || retained.need() || (retained.is_down() && retained.topic().is_known());
-    const RecordView& record = services.records.make(
-        publish, core_.context().wall_ms(), marks_local ? core_.client_id() : "", services.layout.follows_seam());
+    RecordView& record = services.records.make(publish, core_.context().wall_ms(), marks_local ? core_.client_id() : "",
+                                               services.layout.follows_seam());
+    const std::string version = publish.retain ? retained.version_for(record) : std::string();
+    core_.complete(record, topic, version);
     if (!has_topic || !may_retain) {
         const bool is_down = has_topic ? retained.is_down() : topic.is_down();
         return is_down && publish.qos == QoS::at_most_once ? relay_only(record) : core_.wait();
@@ -167,7 +170,7 @@ Handling PublishIntake::relay_only(const RecordView& record) {
 
 void PublishIntake::relay_will(RecordView will) {
     will.timestamp_ms = core_.context().wall_ms();
-    if (core_.rights->allows(Operation::write, core_.services.mesh.topic_of(MqttMessage(will).topic).name()))
+    if (core_.rights->allows(Operation::write, core_.services.mesh.topic_of(MqttMessage(will).topic).name(), will.key))
         relay_only(will);
 }
 

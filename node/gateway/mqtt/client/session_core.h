@@ -11,11 +11,13 @@
 #include "node/gateway/mqtt/feed/layout_keeper.h"
 #include "node/gateway/mqtt/feed/system_topics.h"
 #include "node/gateway/mqtt/share/share_planner.h"
+#include "node/gateway/mqtt/store/copied_retained.h"
 #include "node/gateway/mqtt/store/orphan_watch.h"
 #include "node/gateway/mqtt/store/publish_queue.h"
 #include "node/gateway/mqtt/store/retained_bursts.h"
 #include "node/gateway/mqtt/store/retained_store.h"
 #include "node/gateway/mqtt/store/session_owners.h"
+#include "schema/topics/topic_settings.h"
 
 namespace sedge::gateway::mqtt {
 
@@ -29,6 +31,7 @@ struct SessionServices {
     MeshView mesh{context};
     RightsDirectory rights{context};
     RetainedStore retained{context, mesh};
+    CopiedRetained copies{context, mesh, retained};
     SessionWriter writer{context, mesh};
     SessionOwners owners{context, writer.table()};
     MqttFeeds feeds{context, mesh, writer.table().tail()};
@@ -65,6 +68,19 @@ struct SessionCore {
         if (services.retained.has_capacity_for(record)) return true;
         wire.report(MqttProblem::limit, "a message is not retained: the retained messages have reached their limit");
         return false;
+    }
+    // Adds the headers that only this node can set. `version` is a result of RetainedStore::version_for().
+    void complete(RecordView& record, const MappedTopic& topic, const std::string& version) const {
+        if (!version.empty()) record.headers.push_back({kVersionHeader, as_bytes(version)});
+        if (!topic.stamps_writer()) return;
+        std::erase_if(record.headers, [](const RecordHeader& each) { return each.name == kWriterHeader; });
+        record.headers.push_back(
+            {kWriterHeader, as_bytes(terms.user.empty() ? std::string_view("anonymous") : terms.user)});
+    }
+    // Completes "may not write".
+    std::string forbidden_write(const std::string& topic, std::string_view key) const {
+        const bool is_key_at_fault = rights->allows_some(Operation::write, topic);
+        return (is_key_at_fault ? "as '" + std::string(excerpt(key)) + "' " : "") + "to the topic '" + topic + "'";
     }
     // For a task that must try again when something shared has become available.
     Handling wait() const {

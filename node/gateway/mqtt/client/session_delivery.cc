@@ -68,7 +68,7 @@ bool SessionDelivery::offer(const MqttMessage& message, const RecordPlace& place
     if (!terms || (is_backlog && terms->qos == QoS::at_most_once) || may_have_got(message)) return true;
     if (!may_deliver() || window_.next_repeat() != nullptr || is_cut_open_) return false;
     if (message.is_expired(core_.context().wall_ms()) || core_.services.relay.has_overtaken(message)) return true;
-    if (!core_.rights->allows(Operation::read, place.feed->name())) return true;
+    if (!core_.rights->allows(Operation::read, place.feed->name(), message.record.key)) return true;
     if (!window_.has_capacity(terms->qos)) return false;
     has_changed_ = window_.send(message, *terms, {0, place}) || has_changed_;
     return true;
@@ -76,11 +76,13 @@ bool SessionDelivery::offer(const MqttMessage& message, const RecordPlace& place
 
 void SessionDelivery::offer_relayed(const MqttMessage& message, std::string_view topic) {
     const std::optional<DeliveryTerms> terms = subscriptions_.terms_for(message, {});
-    if (!terms || !core_.wire.is_accepted() || !core_.rights->allows(Operation::read, topic)) return;
+    if (!terms || !core_.wire.is_accepted() || !core_.rights->allows(Operation::read, topic, message.record.key))
+        return;
     if (window_.has_capacity(QoS::at_most_once)) window_.send(message, *terms, {});
 }
 
-// A member is checked for the topics of the present rules. It skips what it may not read of former ones.
+// A member is checked for the topics of the present rules. It skips what it may not read of former ones, and
+// the records that are not delivered under their keys.
 ShareMember::Outcome SessionDelivery::offer_shared(std::string_view share, const MqttMessage& message,
                                                    const ShareReceipt& receipt) {
     if (may_have_got(message)) return Outcome::done;
@@ -89,8 +91,11 @@ ShareMember::Outcome SessionDelivery::offer_shared(std::string_view share, const
     const std::string_view topic =
         receipt.place.feed != nullptr ? std::string_view(receipt.place.feed->name()) : receipt.relayed_to;
     const bool is_ready = may_deliver() && window_.next_repeat() == nullptr && window_.has_capacity(terms.qos);
-    const bool may_read = core_.rights->allows(Operation::read, topic);
-    if (is_ready && !may_read && core_.services.mesh.topic_of(message.topic).name() != topic) return Outcome::done;
+    const bool may_read = core_.rights->allows(Operation::read, topic, message.record.key);
+    const bool is_foreign = core_.rights->allows_some(Operation::read, topic) &&
+                            as_text(message.record.key.value_or(ByteView())) != message.topic;
+    if (is_ready && !may_read && (is_foreign || core_.services.mesh.topic_of(message.topic).name() != topic))
+        return Outcome::done;
     if (!is_ready || !may_read) {
         has_refused_shared_ = true;
         return Outcome::refused;
@@ -101,7 +106,8 @@ ShareMember::Outcome SessionDelivery::offer_shared(std::string_view share, const
 // --- Messages that were in flight ---
 
 bool SessionDelivery::may_read_retained(const MqttMessage& message) const {
-    return core_.rights->allows(Operation::read, core_.services.mesh.topic_of(message.topic).name());
+    return core_.rights->allows(Operation::read, core_.services.mesh.topic_of(message.topic).name(),
+                                as_bytes(message.topic));
 }
 
 // Returns true if none is left.
@@ -122,7 +128,7 @@ bool SessionDelivery::repeat(const InFlightMessage& stored) {
     if (feed != nullptr) core_.services.mesh.follow(stored.topic).on_named(stored.tag);
     const bool is_missing = feed != nullptr && !core_.services.mesh.follow(stored.topic).is_written() &&
                             core_.services.mesh.follow(stored.topic).seen_id_tag() == 0U;
-    if (feed != nullptr && !is_missing && core_.rights->allows(Operation::read, stored.topic)) {
+    if (feed != nullptr && !is_missing && core_.rights->allows_some(Operation::read, stored.topic)) {
         if (!feed->need() || feed->awaits_partitions(stored.tag, std::size_t{stored.partition} + 1))
             return core_.not_yet();
         place = {feed, stored.tag, stored.partition, stored.offset};
@@ -131,6 +137,7 @@ bool SessionDelivery::repeat(const InFlightMessage& stored) {
             if (chunk == nullptr) return false;
             const auto records = chunk->records_from(stored.offset);
             if (!records.empty() && records.front().offset == stored.offset) message = records.front().message;
+            if (message && !core_.rights->allows(Operation::read, stored.topic, message->record.key)) message.reset();
         }
     }
     DeliveryTerms terms{stored.qos, stored.is_retained};

@@ -133,7 +133,8 @@ Reason SubscriptionSet::check(std::string_view text) const {
     if (is_shared(text) && text.size() > kMaxSharedFilterBytes) return Reason::quota_exceeded;
     const std::vector<MappedTopic*> topics = core_.services.mesh.own_topics_of_filter(parsed->filter);
     const auto may_read = [&](const MappedTopic* topic) {
-        return core_.rights->allows(Operation::read, topic->name());
+        return is_shared(text) ? core_.rights->reads_all_of(topic->name(), parsed->filter)
+                               : core_.rights->reads_some_of(topic->name(), parsed->filter);
     };
     const bool is_allowed =
         is_shared(text) ? std::ranges::all_of(topics, may_read) : std::ranges::any_of(topics, may_read);
@@ -339,8 +340,8 @@ SubscriptionSet::Scan* SubscriptionSet::next_scan() {
     std::vector<TopicFeed*> feeds;
     for (auto each = scans_.begin(); each != scans_.end() && !each->cut; ++each)
         services.feeds.add_feeds_of(each->subscription->first, feeds);
-    const auto cut = std::make_shared<RetainedCut>(services.context, services.retained, std::move(feeds),
-                                                   std::vector<TopicOffsets>());
+    const auto cut = std::make_shared<RetainedCut>(services.context, services.retained, services.copies,
+                                                   std::move(feeds), std::vector<TopicOffsets>());
     if (!core_.is_persistent() && services.retained.need() && !reader()->is_fitted()) cut->give_up();
     for (auto each = scans_.begin(); each != scans_.end() && !each->cut; ++each) each->cut = cut;
     return &scans_.front();

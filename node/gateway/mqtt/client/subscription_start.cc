@@ -16,7 +16,8 @@ SubscriptionStart::Outcome SubscriptionStart::advance(const std::vector<std::str
     if (!services.layout.is_ready() || !has_ends(feeds) || !ends_) return open;
     if (retaining.empty()) return Outcome::found;
     if (!cut_)
-        cut_ = std::make_shared<RetainedCut>(services.context, services.retained, std::move(feeds), ends_->offsets());
+        cut_ = std::make_shared<RetainedCut>(services.context, services.retained, services.copies, std::move(feeds),
+                                             ends_->offsets());
     if (!cut_->has_synced(core_.task)) return open;
     has_matches_ = has_matches_ || std::ranges::any_of(retaining, [this](std::string_view filter) {
                        return may_have_retained(filter);

@@ -10,9 +10,9 @@ constexpr std::uint64_t kCutStepMs = 5'000;
 
 }  // namespace
 
-RetainedCut::RetainedCut(EngineContext& context, RetainedStore& retained, std::vector<TopicFeed*> feeds,
-                         std::vector<TopicOffsets> start)
-    : context_(context), retained_(retained), feeds_(std::move(feeds)), ends_(std::move(start)) {}
+RetainedCut::RetainedCut(EngineContext& context, RetainedStore& retained, CopiedRetained& copies,
+                         std::vector<TopicFeed*> feeds, std::vector<TopicOffsets> start)
+    : context_(context), retained_(retained), copies_(copies), feeds_(std::move(feeds)), ends_(std::move(start)) {}
 
 bool RetainedCut::has_synced(EngineTask& task) {
     advance_to(Step::settling, task);
@@ -39,11 +39,15 @@ void RetainedCut::advance_to(Step goal, EngineTask& task) {
         if (!take_step(task) && !is_late) return task.wait();
         if (step_ != Step::done) step_ = static_cast<Step>(static_cast<std::uint8_t>(step_) + 1);
         deadline_ms_ = kNeverMs;
+        copies_sync_.reset();
         sync_.reset();
     }
 }
 
+// A link stores a record before its retained copy exists, so the cut waits for the copies too.
 bool RetainedCut::is_synced() {
+    if (!copies_sync_) copies_sync_ = copies_.request_sync();
+    if (!copies_.is_synced(*copies_sync_)) return false;
     if (!sync_) sync_ = retained_.tail().request_sync();
     return retained_.need() && retained_.tail().is_synced(*sync_);
 }

@@ -10,14 +10,14 @@
 #include <vector>
 
 #include "node/gateway/mqtt/feed/feeds.h"
-#include "node/gateway/mqtt/store/retained_store.h"
+#include "node/gateway/mqtt/store/copied_retained.h"
 
 namespace sedge::gateway::mqtt {
 
 class RetainedCut {
   public:
     // `start` is where the subscription begins in the feeds, if it has just asked for that.
-    RetainedCut(EngineContext& context, RetainedStore& retained, std::vector<TopicFeed*> feeds,
+    RetainedCut(EngineContext& context, RetainedStore& retained, CopiedRetained& copies, std::vector<TopicFeed*> feeds,
                 std::vector<TopicOffsets> start);
 
     // Whether retained_end() is known. The task is woken until then.
@@ -39,8 +39,10 @@ class RetainedCut {
 
     EngineContext& context_;
     RetainedStore& retained_;
+    CopiedRetained& copies_;
     const std::vector<TopicFeed*> feeds_;
     std::vector<TopicOffsets> ends_;
+    std::optional<CopiedRetained::SyncTicket> copies_sync_;
     std::optional<LogTail::SyncTicket> sync_;
     std::optional<EndsQuery> query_;
     std::uint64_t retained_end_ = UINT64_MAX;

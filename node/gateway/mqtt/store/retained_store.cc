@@ -15,6 +15,7 @@ constexpr std::uint64_t kRetainedSweepMs = 10'000, kSweepAgainMs = 1'000;
 // A node that has not heard of a new topic yet must not delete its messages.
 constexpr std::uint64_t kSourceGoneMs = 5'000;
 constexpr std::uint64_t kBurstPatienceMs = 15'000;
+constexpr std::size_t kRemovalBytes = 256U << 10, kBytesPerRemoval = 192;
 constexpr std::size_t kTombstoneBatchBytes = 256U << 10;
 
 std::size_t retained_bytes_of(std::string_view name, const Buffer& packed) {
@@ -51,6 +52,50 @@ bool RetainedStore::has_capacity_for(const RecordView& record) const {
     return false;
 }
 
+// --- Versions ---
+
+std::optional<MqttMessage> RetainedStore::last_written(std::string_view name) const {
+    const auto kept = messages_.find(name);
+    const auto removed = removals_.find(name);
+    const bool is_kept =
+        kept != messages_.end() && (kept->second.source == nullptr || !kept->second.source->second.is_gone());
+    if (!is_kept && removed == removals_.end()) return std::nullopt;
+    return MqttMessage(unpack_record(is_kept ? kept->second.packed : removed->second).value_or(RecordView()));
+}
+
+std::string RetainedStore::version_for(const RecordView& record) const {
+    const std::optional<MqttMessage> last = last_written(as_text(record.key.value_or(ByteView())));
+    if (!last || last->version < record.timestamp_ms) return {};
+    // This mesh's own messages arrive in their order, so an equal version will do.
+    if (last->is_copied) return std::to_string(last->version + 1);
+    return last->version == record.timestamp_ms ? std::string() : std::to_string(last->version);
+}
+
+bool RetainedStore::outranks(const MqttMessage& copy) const {
+    const std::optional<MqttMessage> last = last_written(copy.topic);
+    if (!last || last->version != copy.version) return last && last->version > copy.version;
+    // Two meshes that wrote in the same millisecond must choose alike.
+    return !last->is_copied &&
+           as_text(last->record.value.value_or(ByteView())) > as_text(copy.record.value.value_or(ByteView()));
+}
+
+// A removal by the sweep has no publisher, and hides no copy.
+void RetainedStore::note_removal(const RecordView& record) {
+    const MqttMessage message(record);
+    if (!message.retain) return;
+    RecordView brief{record.timestamp_ms, std::nullopt, std::nullopt, record.headers};
+    std::erase_if(brief.headers, [](const RecordHeader& each) { return each.name != kCopiedHeader; });
+    const std::string version = std::to_string(message.version);
+    brief.headers.push_back({kVersionHeader, as_bytes(version)});
+    if (!removals_.insert_or_assign(std::string(message.topic), pack_record(brief)).second) return;
+    removal_order_.emplace_back(message.topic);
+    for (removal_bytes_ += kBytesPerRemoval + 2 * message.topic.size(); removal_bytes_ > kRemovalBytes;
+         removal_order_.pop_front()) {
+        removal_bytes_ -= kBytesPerRemoval + 2 * removal_order_.front().size();
+        removals_.erase(removal_order_.front());
+    }
+}
+
 // --- Following the topic ---
 
 void RetainedStore::apply(const RecordView& stored) {
@@ -73,6 +118,7 @@ void RetainedStore::apply(const RecordView& stored) {
         if (header.name == kBurstHeader) on_burst(as_text(header.value), record.timestamp_ms);
         return header.name == kStoredInHeader || header.name == kBurstHeader;
     });
+    if (!record.value) note_removal(record);
     put(record, tail_.position(), source, false);
 }
 

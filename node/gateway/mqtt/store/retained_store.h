@@ -30,6 +30,12 @@ class RetainedStore {
     // Counts each rejection.
     bool has_capacity_for(const RecordView& record) const;
 
+    // The value of kVersionHeader with which a publish replaces the present message in linked meshes too; empty if its
+    // timestamp does that.
+    std::string version_for(const RecordView& record) const;
+    // Whether the present message, or its removal, stays in spite of this copy from another mesh.
+    bool outranks(const MqttMessage& copy) const;
+
     // Keeps a message in this node's memory alone, until the topic has a newer one. A null value removes it.
     void keep_locally(const RecordView& record);
     // Whether the records of the messages before this offset of the topic are stored, as far as another message of
@@ -70,6 +76,9 @@ class RetainedStore {
         std::uint64_t number = 0, offset = 0, ends_ms = 0;
     };
 
+    // Of the message of this name, even if it has expired, or of its recent removal.
+    std::optional<MqttMessage> last_written(std::string_view name) const;
+    void note_removal(const RecordView& record);
     void apply(const RecordView& stored);
     void put(const RecordView& record, std::uint64_t offset, Sources::value_type* source, bool is_local);
     Sources::value_type* source_of(std::string_view text);
@@ -85,7 +94,10 @@ class RetainedStore {
     RequestChannel::Call call_;
     Messages messages_;  // also the expired ones, until their tombstones arrive
     std::size_t bytes_ = 0;
-    std::size_t own_figures_ = 0;  // of messages_, those below $SYS
+    std::size_t own_figures_ = 0;                          // of messages_, those below $SYS
+    std::map<std::string, Buffer, std::less<>> removals_;  // packed; the newest few
+    std::deque<std::string> removal_order_;
+    std::size_t removal_bytes_ = 0;
     Sources sources_;
     std::map<std::string, std::deque<Burst>, std::less<>> bursts_;  // by node
     std::uint64_t progress_ms_ = kNeverMs;

@@ -47,6 +47,7 @@ std::vector<PermissionRow> permission_rows() {
         {one_record("plant.t"), "apnwmM", ok, true},
         {FetchRequest{"plant.t", {}, {}}, "apnrmcCM", ok, true},
         {FetchRequest{.topic = "plant.t", .partition = {}, .offset = {}, .any_replica = true}, "apnrmcCM"},
+        {GetKeyRequest{"plant.t", as_bytes("k")}, "apnrmcCM", ok, true},
         {ListOffsetsRequest{"plant.t", {}, At::end}, "apnrwmcCM", ok, true},
         {ListOffsetsRequest{"plant.t", PartitionIndex{9}, At::time}, "apnrmcCM", unknown_partition},
         // The admin joins as "m", so the others need `manage` on the group too.

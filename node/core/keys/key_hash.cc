@@ -1,4 +1,4 @@
-#include "node/core/compaction/key_hash.h"
+#include "node/core/keys/key_hash.h"
 
 #include <bit>
 #include <cstddef>

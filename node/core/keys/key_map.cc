@@ -1,4 +1,4 @@
-#include "node/core/compaction/key_map.h"
+#include "node/core/keys/key_map.h"
 
 #include <algorithm>
 #include <utility>
@@ -9,6 +9,8 @@ namespace {
 // A shard is large enough to fill as evenly as the others, and small enough to be moved in a fraction of a millisecond.
 constexpr std::size_t kShardSlots = 4096;
 constexpr std::size_t kFirstShardSlots = 8;
+// Of a map without a limit, whose log may grow much longer than it is at first.
+constexpr std::uint64_t kLeastShards = 8, kMostShards = 256;
 
 // Linear probing gets slow in a table that is more than 7/8 full.
 std::size_t usable_slots(std::size_t slots) { return slots - (slots + 7) / 8; }
@@ -26,6 +28,13 @@ KeyMap::KeyMap(std::size_t max_bytes, KeyHash secret)
       max_shard_slots_(std::max((max_bytes / shards_.size() - std::min(max_bytes, sizeof(Shard))) / sizeof(Slot),
                                 kFirstShardSlots)) {}
 
+KeyMap KeyMap::without_limit(std::uint64_t offsets, KeyHash secret) {
+    KeyMap map(0, secret);
+    map.shards_.resize(static_cast<std::size_t>(std::clamp(offsets / kShardSlots, kLeastShards, kMostShards)));
+    map.max_shard_slots_ = SIZE_MAX / sizeof(Slot);
+    return map;
+}
+
 std::size_t KeyMap::shard_of(const KeyHash& hash) const { return scaled_hash(hash.high, shards_.size()); }
 
 std::size_t KeyMap::probe(const std::vector<Slot>& slots, const KeyHash& hash) {
@@ -34,11 +43,12 @@ std::size_t KeyMap::probe(const std::vector<Slot>& slots, const KeyHash& hash) {
     return at;
 }
 
-void KeyMap::grow(Shard& shard) const {
+void KeyMap::grow(Shard& shard) {
     std::vector<Slot> larger(std::clamp(2 * shard.slots.size(), kFirstShardSlots, max_shard_slots_));
     for (const Slot& each : shard.slots) {
         if (each.end != Offset{}) larger[probe(larger, each.hash)] = each;
     }
+    slots_ += larger.size() - shard.slots.size();
     shard.slots = std::move(larger);
 }
 
@@ -55,16 +65,13 @@ bool KeyMap::put(ByteView key, Offset offset) {
     return true;
 }
 
-bool KeyMap::is_superseded(ByteView key, Offset offset) const {
+bool KeyMap::is_superseded(ByteView key, Offset offset) const { return find(key) > offset; }
+
+std::optional<Offset> KeyMap::find(ByteView key) const {
     const KeyHash hash = hash_key(secret_, key);
     const std::vector<Slot>& slots = shards_[shard_of(hash)].slots;
-    return !slots.empty() && slots[probe(slots, hash)].end > offset + 1;
-}
-
-std::size_t KeyMap::bytes() const {
-    std::size_t bytes = 0;
-    for (const Shard& shard : shards_) bytes += sizeof(Shard) + shard.slots.capacity() * sizeof(Slot);
-    return bytes;
+    const Offset end = slots.empty() ? Offset{} : slots[probe(slots, hash)].end;
+    return end == Offset{} ? std::nullopt : std::optional(Offset{end.value - 1});
 }
 
 }  // namespace sedge::node

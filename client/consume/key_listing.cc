@@ -1,0 +1,107 @@
+#include "client/consume/key_listing.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "schema/batch/batch_assembly.h"
+#include "schema/batch/batch_cursor.h"
+#include "schema/topics/topic_cleanup.h"
+
+namespace sedge {
+namespace {
+
+constexpr std::uint32_t kListingWaitMs = 500;
+
+}  // namespace
+
+KeyListingReader::KeyListingReader(Connection& connection, const TopicInfo& topic, const RecordFilter& filter,
+                                   std::uint32_t timeout_ms)
+    : connection_(connection),
+      topic_(topic),
+      filter_(filter),
+      timeout_ms_(timeout_ms),
+      table_(static_cast<std::uint32_t>(topic.partitions.size())) {}
+
+Status KeyListingReader::read() {
+    for (const PartitionInfo& each : topic_.partitions) {
+        if (Status status = read_partition(each); !status.ok()) return status;
+    }
+    return {};
+}
+
+Status KeyListingReader::read_partition(const PartitionInfo& partition) {
+    // Only a leader that has proved itself tells the end.
+    const Reply listed =
+        connection_.call_until(ListOffsetsRequest{topic_.name, partition.partition, ListOffsetsRequest::At::end, 0,
+                                                  false, Isolation::uncommitted},
+                               timeout_ms_);
+    if (!listed.status.ok()) return listed.status;
+    Offset end = std::get<ListOffsetsResponse>(listed.body).offset;
+    const bool is_too_long = !is_compacted(topic_) && end > partition.start + kListedOffsets;
+    listing_.is_complete = listing_.is_complete && !is_too_long;
+    ReadPosition position{is_too_long ? Offset{end.value - kListedOffsets} : partition.start};
+    FetchRequest request{topic_.name,
+                         partition.partition,
+                         {},
+                         limits::kDefaultFetchBytes,
+                         kListingWaitMs,
+                         false,
+                         false,
+                         Isolation::committed,
+                         true,
+                         filter_};
+    Offset newest_end = end;
+    std::uint32_t ends_followed = 0;
+    for (std::uint64_t moved_ms = Connection::now_ms(); position.next < end;) {
+        request.offset = position.next;
+        const Reply reply = connection_.call_until(request, timeout_ms_ + kListingWaitMs);
+        if (const auto* error = std::get_if<ErrorResponse>(&reply.body);
+            error != nullptr && error->next_offset > position.next) {
+            if (reply.status.code == ErrorCode::damaged)
+                listing_.problems.push_back(
+                    {reply.status, topic_.name, partition.partition, position.next, *error->next_offset});
+            position = {*error->next_offset};
+        } else if (!reply.status.ok()) {
+            return reply.status;
+        } else {
+            const auto& fetched = std::get<FetchResponse>(reply.body);
+            if (fetched.topic_id != topic_.id)
+                return {ErrorCode::unknown_topic, "the topic was deleted and created again during the listing"};
+            if (Status status = take(partition.partition, reply.frames, position); !status.ok()) return status;
+            newest_end = fetched.stable_end.value_or(fetched.high_watermark);
+        }
+        if (position.next > request.offset) moved_ms = Connection::now_ms();
+        if (Connection::now_ms() > moved_ms + timeout_ms_)
+            return {ErrorCode::transaction_pending,
+                    "an open transaction holds back the newest records of '" + topic_.name + "'"};
+        if (position.next >= end && ++ends_followed < kMaxEndsFollowed) end = newest_end;
+    }
+    positions_.push_back({topic_.name, partition.partition, StartAt::position(position, topic_.id)});
+    return {};
+}
+
+Status KeyListingReader::take(PartitionIndex partition, const std::vector<SharedBytes>& frames,
+                              ReadPosition& position) {
+    BatchCursor batches(frames);
+    while (batches.next()) {
+        const auto origins = read_origins(batches.header(), batches.bytes());
+        Status status = for_each_record(batches.bytes(), [&](Offset offset, const RecordView& record) {
+            if (offset >= position.next && record.key)
+                table_.add(key_record_of(partition, offset, record,
+                                         origins ? std::optional(origins->at(offset)) : std::nullopt));
+            return true;
+        });
+        if (!status.ok()) return status;
+        position = {std::max(position.next, batches.header().end_offset()), batches.header().epoch};
+    }
+    return batches.status();
+}
+
+KeyListing KeyListingReader::take_listing() {
+    for (auto& [key, record] : table_.take()) {
+        if (record.value) listing_.records.push_back(std::move(record));
+    }
+    return std::move(listing_);
+}
+
+}  // namespace sedge

@@ -1,0 +1,38 @@
+// Reads the last value of each key of a topic, and where that reading has ended. Internal to libsedge.
+#pragma once
+
+#include <cstdint>
+#include <vector>
+
+#include "client/key_values.h"
+#include "client/net/connection.h"
+#include "schema/keys/last_value_table.h"
+
+namespace sedge {
+
+class KeyListingReader {
+  public:
+    // The arguments outlive the reader.
+    KeyListingReader(Connection& connection, const TopicInfo& topic, const RecordFilter& filter,
+                     std::uint32_t timeout_ms);
+
+    // Sees every write that was acknowledged before the call.
+    Status read();
+    KeyListing take_listing();
+    const std::vector<Assignment>& positions() const { return positions_; }
+
+  private:
+    Status read_partition(const PartitionInfo& partition);
+    // Moves `position` behind the records.
+    Status take(PartitionIndex partition, const std::vector<SharedBytes>& frames, ReadPosition& position);
+
+    Connection& connection_;
+    const TopicInfo& topic_;
+    const RecordFilter& filter_;
+    const std::uint32_t timeout_ms_;
+    LastValueTable table_;
+    KeyListing listing_;
+    std::vector<Assignment> positions_;
+};
+
+}  // namespace sedge

@@ -1,0 +1,40 @@
+#include "node/core/keys/link_cycles.h"
+
+#include "node/core/log/batch_walk.h"
+#include "schema/batch/batch_assembly.h"
+
+namespace sedge::node {
+namespace {
+
+constexpr std::uint64_t kAskForSettingMs = 1'000;
+
+bool lacks_setting(const Topic* topic) {
+    return topic != nullptr && topic->description.config.compacts && !topic->description.config.linked_both_ways;
+}
+
+}  // namespace
+
+void LinkCycles::on_read_for(std::string_view receiver, std::string_view topic,
+                             const std::vector<SharedBytes>& batches) {
+    const Topic* found = catalogue_.find(topic);
+    if (!lacks_setting(found)) return;
+    const bool has_no_echo = for_each_batch(batches, [&](const BatchHeader& header, const SharedBytes& batch) {
+        if (header.extension_bytes == 0 || header.records == 0) return true;
+        const auto extension = read_extension(header, batch.view());
+        return !extension.ok() || !extension->has_been_in(receiver);
+    });
+    if (!has_no_echo && noticed_.insert(found->description.id).second) ask_ms_ = 0;
+}
+
+void LinkCycles::on_tick(Now now) {
+    if (now.monotonic_ms < next_tick_ms()) return;
+    ask_ms_ = now.monotonic_ms + kAskForSettingMs;
+    std::erase_if(noticed_, [this](const TopicId& id) { return !lacks_setting(catalogue_.find(id)); });
+    if (cluster_.feature_level() < kFeatureLevel3 || !cluster_.has_majority(now)) return;
+    for (const TopicId& id : noticed_) {
+        const AlterTopicRequest request{catalogue_.find(id)->description.name, {{"linked_both_ways", "true"}}};
+        topics_.on_alter(now, ConnectionId::internal(), 0, request);
+    }
+}
+
+}  // namespace sedge::node

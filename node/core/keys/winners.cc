@@ -1,0 +1,58 @@
+#include "node/core/keys/winners.h"
+
+#include <algorithm>
+
+#include "schema/topics/shipped_source.h"
+#include "schema/util/to_size.h"
+
+namespace sedge::node {
+
+// A mesh whose link goes back, or goes on under another cursor, has got an older disk, a clone or a new topic. It may
+// lack its own writes. No link returns those to it, but their repeats are this mesh's records.
+void Winners::on_batch(const BatchHeader& header, ByteView batch) {
+    if (header.extension_bytes == 0) return;
+    const auto extension = read_extension(header, batch);
+    if (!extension.ok() || !extension->step || extension->step->mesh_id.starts_with(kShippedSourcePrefix)) return;
+    const CursorStep& step = *extension->step;
+    const bool goes_back = step.to.last_epoch != step.from.last_epoch && step.to.next < step.from.next + header.count;
+    std::set<TopicId>& known = cursors_[mesh_tag(step.mesh_id)];
+    const bool has_new_cursor = known.insert(step.topic_id).second && known.size() > 1;
+    if (!goes_back && !has_new_cursor) return;
+    for (const Winner& each : winners_) {
+        if (!each.is_own) unsettled_.try_emplace(each.offset, each.rank);
+    }
+}
+
+void Winners::add(const WalkedRecord& next) {
+    const std::optional<RecordOrigin> origin = next.origin();
+    const bool is_own = !origin || origin->mesh_id.starts_with(kShippedSourcePrefix);
+    const std::optional<WriteRank> stated = stated_rank(next.record);
+    const WriteRank rank = stated.value_or(WriteRank{std::min(next.record.timestamp_ms, WriteRank::kMaxVersion / 2),
+                                                     is_own ? own_mesh_ : mesh_tag(origin->mesh_id),
+                                                     (is_own ? next.offset : origin->offset).value});
+    const std::optional<Offset> place = places_.find(*next.record.key);
+    if (!place) {
+        places_.put(*next.record.key, Offset{winners_.size()});
+        winners_.push_back({rank, next.offset, is_own});
+        return;
+    }
+    Winner& winner = winners_[to_size(place->value)];
+    const bool is_from_winners_mesh = rank.mesh == winner.rank.mesh;
+    const bool follows_winner = !stated && (is_own || (is_from_winners_mesh && rank.offset > winner.rank.offset));
+    if (rank < winner.rank && !follows_winner) {
+        unsettled_.try_emplace(winner.offset, winner.rank);
+        if (!stated && !is_from_winners_mesh) overridden_.push_back(next.offset);
+        return;
+    }
+    unsettled_.erase(winner.offset);
+    const bool must_outrank = rank < winner.rank && winner.rank.version < WriteRank::kMaxVersion;
+    winner = {{must_outrank ? winner.rank.version + 1 : rank.version, rank.mesh, rank.offset}, next.offset, is_own};
+    if (must_outrank) unsettled_.emplace(next.offset, winner.rank);
+}
+
+std::size_t Winners::bytes() const {
+    constexpr std::size_t kWinnerBytes = 40, kUnsettledBytes = 80;  // constants, so that all machines account alike
+    return places_.bytes() + winners_.size() * kWinnerBytes + unsettled_.size() * kUnsettledBytes;
+}
+
+}  // namespace sedge::node

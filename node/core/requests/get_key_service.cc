@@ -1,0 +1,128 @@
+#include "node/core/requests/get_key_service.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "node/core/base/errors.h"
+#include "node/core/requests/many/parts.h"
+#include "schema/keys/key_order.h"
+#include "schema/topics/partitioner.h"
+
+namespace sedge::node {
+namespace {
+
+constexpr std::uint32_t kPartitionsAskedAtOnce = 32;
+
+}  // namespace
+
+GetKeyService::GetKeyService(const CoreContext& context, Responder& responder, Authorizer& authorizer,
+                             Forwarder& forwarder, const RequestRouter& router, KeyLookups& lookups)
+    : catalogue_(context.catalogue),
+      responder_(responder),
+      authorizer_(authorizer),
+      forwarder_(forwarder),
+      router_(router),
+      lookups_(lookups) {}
+
+void GetKeyService::on_request(Now now, const ConnectionId& from, std::uint64_t correlation_id,
+                               const GetKeyRequest& request) {
+    if (request.key.size() > limits::kMaxLookupKeyBytes) {
+        return responder_.reject(from, correlation_id,
+                                 {ErrorCode::bad_request, "a key to look up has at most " +
+                                                              std::to_string(limits::kMaxLookupKeyBytes) + " bytes"});
+    }
+    if (request.partition) return lookups_.on_request(now, from, correlation_id, request);
+    const Topic* topic = catalogue_.find(request.topic);
+    if (topic == nullptr) return responder_.reject(from, correlation_id, no_topic(request.topic));
+    if (!responder_.accounts().begin_wait(from))
+        return responder_.reject(from, correlation_id,
+                                 {ErrorCode::busy, "too many requests wait; wait for their answers first"});
+    const TopicDescription& description = topic->description;
+    const std::uint64_t number = next_number_++;
+    gatherings_.emplace(number, Gathering{from,
+                                          correlation_id,
+                                          description.name,
+                                          {request.key.begin(), request.key.end()},
+                                          description.config.compacts,
+                                          {std::nullopt, {}, description.partitions}});
+    ask_more(now, number);
+}
+
+void GetKeyService::on_tick(Now now) {
+    for (const std::uint64_t number : std::exchange(marked_, {})) ask_more(now, number);
+}
+
+// An error ends the gathering from within ask().
+void GetKeyService::ask_more(Now now, std::uint64_t number) {
+    for (auto found = gatherings_.find(number); found != gatherings_.end(); found = gatherings_.find(number)) {
+        Gathering& gathering = found->second;
+        const std::uint32_t partitions = gathering.response.partitions;
+        const std::uint32_t at_once = gathering.has_index || gathering.answered != 0 ? kPartitionsAskedAtOnce : 1;
+        if (gathering.asked == partitions || gathering.asked - gathering.answered >= at_once) return;
+        const std::string topic = gathering.topic;
+        const Buffer key = gathering.key;
+        const PartitionIndex partition{(partition_of_key(key, partitions).value + gathering.asked++) % partitions};
+        const std::optional<KeyRecord>& best = gathering.response.record;
+        const bool is_best_at_home = best && best->partition == partition_of_key(key, partitions);
+        const std::uint64_t from_ms = is_best_at_home && !gathering.has_index ? best->timestamp_ms : 0;
+        ask(now, number, gathering.from.as_part_of(PartOf::get_key), {topic, key, partition, from_ms});
+    }
+}
+
+void GetKeyService::ask(Now now, std::uint64_t number, const ConnectionId& from, const GetKeyRequest& part) {
+    const Request request{PartId{number, 0}.correlation_id(), part, 0};
+    RequestRouter::Route route = router_.route(now, from, request.body);
+    if (route.is_here()) return lookups_.on_request(now, from, request.correlation_id, part);
+    if (route.leader) {
+        Buffer header;
+        encode_request(request.correlation_id, request.body, header);
+        const auto sent = forwarder_.forward(now, from, request, {SharedBytes::take(std::move(header))},
+                                             {*route.leader, route.wait_ms});
+        if (sent.ok()) return;
+        route.error = sent.status();
+    }
+    responder_.reject(from, request.correlation_id, std::move(route.error));
+}
+
+void GetKeyService::on_encoded_part(Send response) {
+    on_part(response_correlation_id(response.header).value_or(0), decode_part(response.header, GetKeyRequest{}));
+}
+
+void GetKeyService::on_part(std::uint64_t correlation_id, const ResponseBody& response) {
+    const std::uint64_t number = PartId::of(correlation_id).request;
+    const auto found = gatherings_.find(number);
+    if (found == gatherings_.end()) return;  // another part has failed
+    Gathering& gathering = found->second;
+    if (const auto* error = std::get_if<ErrorResponse>(&response)) {
+        if (error->status.code != ErrorCode::search_incomplete) return finish(number, error->status);
+        if (gathering.incomplete.ok()) gathering.incomplete = error->status;
+    } else {
+        take(gathering, std::get<GetKeyResponse>(response));
+    }
+    if (++gathering.answered >= gathering.response.partitions)
+        return finish(number, gathering.response.record ? Status{} : gathering.incomplete);
+    if (gathering.asked < gathering.response.partitions) marked_.push_back(number);
+}
+
+void GetKeyService::take(Gathering& gathering, const GetKeyResponse& part) {
+    GetKeyResponse& all = gathering.response;
+    all.values.insert(all.values.end(), part.values.begin(), part.values.end());
+    const auto sighting_of = [](const KeyRecord& record) { return KeySighting{record.partition, record.timestamp_ms}; };
+    if (!part.record) return;
+    if (!all.record ||
+        is_later_sighting(gathering.key, all.partitions, sighting_of(*part.record), sighting_of(*all.record)))
+        all.record = part.record;
+}
+
+void GetKeyService::finish(std::uint64_t number, Status status) {
+    Gathering gathering = std::move(gatherings_.extract(number).mapped());
+    responder_.accounts().end_wait(gathering.from);
+    if (status.ok())
+        status = authorizer_.check_key(gathering.from, "get_key", Operation::read, gathering.topic, gathering.key);
+    if (status.ok() && !responder_.accounts().may_ask(gathering.from)) status = unread_answers();
+    if (!status.ok()) return responder_.reject(gathering.from, gathering.correlation_id, std::move(status));
+    std::ranges::sort(gathering.response.values, {}, &KeyPlace::partition);
+    responder_.respond(gathering.from, gathering.correlation_id, std::move(gathering.response));
+}
+
+}  // namespace sedge::node

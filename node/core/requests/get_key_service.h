@@ -1,0 +1,61 @@
+// Serves get_key for a whole topic. It asks the leader of every partition, because a key moves when its topic gains
+// partitions, and because some clients choose partitions in their own way. schema/keys/key_order.h picks the result.
+//
+// Without an index, the key's own partition is searched first. The others then need only records that are not older.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "node/core/keys/key_lookups.h"
+#include "node/core/requests/request_router.h"
+
+namespace sedge::node {
+
+class GetKeyService final : public PartListener, public Part {
+  public:
+    GetKeyService(const CoreContext& context, Responder& responder, Authorizer& authorizer, Forwarder& forwarder,
+                  const RequestRouter& router, KeyLookups& lookups);
+
+    void on_request(Now now, const ConnectionId& from, std::uint64_t correlation_id, const GetKeyRequest& request);
+    // Asks further partitions for the requests that have had responses.
+    void on_tick(Now now) override;
+    std::uint64_t next_tick_ms() const override { return marked_.empty() ? UINT64_MAX : 0; }
+
+    void on_part(std::uint64_t correlation_id, const ResponseBody& response) override;
+    void on_encoded_part(Send response) override;
+
+  private:
+    struct Gathering {
+        ConnectionId from;
+        std::uint64_t correlation_id = 0;
+        std::string topic;
+        Buffer key;
+        bool has_index = false;
+        GetKeyResponse response{};
+        Status incomplete{};      // of a search that has ended early
+        std::uint32_t asked = 0;  // partitions, counted from the key's own
+        std::uint32_t answered = 0;
+    };
+
+    void ask_more(Now now, std::uint64_t number);
+    void ask(Now now, std::uint64_t number, const ConnectionId& from, const GetKeyRequest& part);
+    static void take(Gathering& gathering, const GetKeyResponse& part);
+    void finish(std::uint64_t number, Status status);
+
+    const Catalogue& catalogue_;
+    Responder& responder_;
+    Authorizer& authorizer_;
+    Forwarder& forwarder_;
+    const RequestRouter& router_;
+    KeyLookups& lookups_;
+
+    std::map<std::uint64_t, Gathering> gatherings_;  // by PartId::request
+    std::vector<std::uint64_t> marked_;
+    std::uint64_t next_number_ = 1;
+};
+
+}  // namespace sedge::node

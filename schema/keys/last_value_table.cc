@@ -1,0 +1,70 @@
+#include "schema/keys/last_value_table.h"
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+#include "schema/keys/key_order.h"
+#include "schema/util/utf8.h"
+
+namespace sedge {
+namespace {
+
+std::size_t listed_bytes_of(const KeyRecord& record) {
+    constexpr std::size_t kEntryBytes = 256, kHeaderBytes = 64;
+    std::size_t bytes = kEntryBytes + 2 * record.key.size() + (record.value ? record.value->size() : 0);
+    for (const auto& [name, value] : record.headers) bytes += kHeaderBytes + name.size() + (value ? value->size() : 0);
+    return bytes;
+}
+
+}  // namespace
+
+KeyRecord key_record_of(PartitionIndex partition, Offset offset, const RecordView& record,
+                        const std::optional<RecordOrigin>& origin) {
+    const ByteView key = record.key.value_or(ByteView());
+    KeyRecord copy{partition, offset, record.timestamp_ms, {key.begin(), key.end()}};
+    if (record.value) copy.value.emplace(record.value->begin(), record.value->end());
+    for (const RecordHeader& each : record.headers) {
+        KeyHeader& header = copy.headers.emplace_back(KeyHeader{std::string(each.name)});
+        // Kafka's encoding allows any bytes in a name; a response does not.
+        if (!is_utf8(as_bytes(each.name)))
+            std::ranges::replace_if(
+                header.name, [](char c) { return static_cast<unsigned char>(c) > 0x7F; }, '?');
+        if (!each.is_nil) header.value.emplace(each.value.begin(), each.value.end());
+    }
+    if (origin)
+        copy.origin = {std::string(origin->mesh_id), std::string(origin->topic), origin->partition, origin->offset};
+    return copy;
+}
+
+RecordView view_of(const KeyRecord& record) {
+    RecordView view{record.timestamp_ms, record.key, std::nullopt, {}};
+    if (record.value) view.value = *record.value;
+    for (const auto& [name, value] : record.headers)
+        view.headers.push_back({name, value ? ByteView(*value) : ByteView(), !value});
+    return view;
+}
+
+std::optional<RecordOrigin> origin_of(const KeyRecord& record) {
+    if (!record.origin) return std::nullopt;
+    return RecordOrigin{record.origin->mesh_id, record.origin->topic, record.origin->partition, record.origin->offset};
+}
+
+void LastValueTable::add(KeyRecord record) {
+    const auto [place, is_new] = records_.try_emplace(std::string(as_text(record.key)));
+    KeyRecord& last = place->second;
+    const bool replaces = is_new || record.partition == last.partition ||
+                          is_later_sighting(record.key, partitions_, {record.partition, record.timestamp_ms},
+                                            {last.partition, last.timestamp_ms});
+    if (!replaces) return;
+    bytes_ = bytes_ + listed_bytes_of(record) - (is_new ? 0 : listed_bytes_of(last));
+    last = std::move(record);
+}
+
+std::string LastValueTable::drop_last() {
+    auto last = records_.extract(std::prev(records_.end()));
+    bytes_ -= listed_bytes_of(last.mapped());
+    return std::move(last.key());
+}
+
+}  // namespace sedge

@@ -1,0 +1,51 @@
+// The last record of each key among those that a reader has met, for listing the keys of a topic.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+
+#include "schema/last_values.h"
+#include "schema/record_batch.h"
+#include "schema/record_origin.h"
+
+namespace sedge {
+
+// A listing of a topic that is not compacted reads so many of each partition's newest offsets.
+inline constexpr std::uint64_t kListedOffsets = 1'000'000;
+// Compaction may have replaced a record by one behind the end at which a listing aimed, so it takes a newer end so
+// often.
+inline constexpr std::uint32_t kMaxEndsFollowed = 4;
+
+// Requires that the record has a key.
+KeyRecord key_record_of(PartitionIndex partition, Offset offset, const RecordView& record,
+                        const std::optional<RecordOrigin>& origin);
+// The results point into `record`.
+RecordView view_of(const KeyRecord& record);
+std::optional<RecordOrigin> origin_of(const KeyRecord& record);
+
+class LastValueTable {
+  public:
+    using Records = std::map<std::string, KeyRecord, std::less<>>;
+
+    explicit LastValueTable(std::uint32_t partitions) : partitions_(partitions) {}
+
+    // Takes the records of each partition in their order.
+    void add(KeyRecord record);
+    // Forgets the key that sorts last, and returns it. Requires a record.
+    std::string drop_last();
+
+    // Includes the tombstones.
+    const Records& records() const { return records_; }
+    Records take() { return std::move(records_); }
+    // About the memory that the records take.
+    std::size_t bytes() const { return bytes_; }
+
+  private:
+    const std::uint32_t partitions_;
+    Records records_;
+    std::size_t bytes_ = 0;
+};
+
+}  // namespace sedge

@@ -1,0 +1,39 @@
+#include "schema/record_filter.h"
+
+#include "schema/mqtt/topic_names.h"
+#include "schema/util/printable.h"
+
+namespace sedge {
+
+Status check_key_filter(std::string_view filter) {
+    if (filter.empty()) return {ErrorCode::bad_request, "a key filter must not be empty; '#' matches every key"};
+    const std::string name = "the key filter '" + printable(excerpt(filter)) + "'";
+    if (filter.size() > limits::kMaxKeyFilterBytes) {
+        return {ErrorCode::bad_request,
+                name + " has more than " + std::to_string(limits::kMaxKeyFilterBytes) + " bytes"};
+    }
+    const auto problem = mqtt::has_wildcard(filter) ? mqtt::topic_filter_problem(filter) : std::nullopt;
+    return problem ? Status{ErrorCode::bad_request, name + " is invalid: " + std::string(*problem)} : Status{};
+}
+
+Status check_key_filters(const std::vector<std::string>& filters) {
+    if (filters.size() > limits::kMaxKeyFilters) {
+        return {ErrorCode::bad_request, "at most " + std::to_string(limits::kMaxKeyFilters) +
+                                            " key filters are allowed, not " + std::to_string(filters.size()) +
+                                            "; '+' and '#' match many keys at once"};
+    }
+    for (const std::string& each : filters) {
+        if (Status status = check_key_filter(each); !status.ok()) return status;
+    }
+    return {};
+}
+
+Status check_record_filter(const RecordFilter& filter) {
+    if (filter.to_ms && *filter.to_ms < filter.from_ms)
+        return {ErrorCode::bad_request, "the time range ends before it begins"};
+    return check_key_filters(filter.keys);
+}
+
+bool key_matches(std::string_view filter, std::string_view key) { return mqtt::matches(filter, key); }
+
+}  // namespace sedge
