@@ -3,7 +3,7 @@
 from typing import NamedTuple
 
 from .._net.router import Router
-from .._wire.fields import Fields, expect
+from .._wire.fields import Fields
 from ..errors import ProtocolError
 from ..records import Origin, Record
 
@@ -42,12 +42,7 @@ def _decode_record(topic: str, fields: Fields) -> Record:
 
 
 def _decode_headers(record: Fields) -> tuple[tuple[str, bytes | None], ...]:
-    """An array of pairs, or a map, of whose repeated names only the last value remains."""
-    try:
-        pairs = record.get("headers", dict, {}).items()
-    except ProtocolError:
-        return tuple((name, value) for name, value in record.rows("headers", str, bytes, nullable_from=1))
-    return tuple((expect(name, str, "headers"), expect(value, bytes, "headers")) for name, value in pairs)
+    return tuple((name, value) for name, value in record.rows("headers", str, bytes, nullable_from=1))
 
 
 def _decode_origin(fields: Fields) -> Origin:

@@ -32,19 +32,22 @@ _LAST_EPOCH = 2**15 - 2  # Kafka's clients read an epoch as a signed 16-bit numb
 
 
 class Condition(NamedTuple):
-    """At most one of the two is set."""
+    """At most one of the first two is set."""
 
     if_offset: int | None = None
     if_absent: bool = False
+    min_offset: int = 0
+    """Above the offsets of former partitions, so that no revision of the key comes twice."""
 
     @property
     def is_empty(self) -> bool:
         return self.if_offset is None and not self.if_absent
 
     def encode(self) -> dict[str, object]:
-        if self.if_absent:
-            return {"if_absent": True}
-        return {} if self.if_offset is None else {"if_offset": self.if_offset}
+        if self.is_empty:
+            return {}
+        test = {"if_absent": True} if self.if_absent else {"if_offset": self.if_offset}
+        return {**test, "min_offset": self.min_offset}
 
 
 class _Write(NamedTuple):
@@ -60,15 +63,18 @@ class KeyWriter:
 
     async def change(self, topic: str, key: bytes, value: bytes | None, condition: Condition) -> Delivery:
         """The value None deletes the key."""
-        found = await self._prepare(topic, key, needs_lookup=value is None or not condition.is_empty)
+        found = await self._prepare(topic, key, value is None, condition)
         own, timestamp_ms = partition_for_key(key, found.partitions), time_ns() // 1_000_000
+        former_offsets = [offset for partition, offset in found.value_offsets.items() if partition != own]
         if (last := found.record) is not None and last.partition != own:
+            former_offsets.append(last.offset)
             timestamp_ms = max(timestamp_ms, last.timestamp_ms)  # readers may order two partitions' records by time
             if not condition.is_empty:
                 present = None if last.value is None else last.offset
                 if present != condition.if_offset:
                     raise _condition_failed(TopicPartition(topic, last.partition), present)
                 condition = Condition(found.value_offsets.get(own), own not in found.value_offsets)
+        condition = condition._replace(min_offset=max(former_offsets, default=-1) + 1)
         write = _Write(key, value, timestamp_ms)
         delivery = await self._store(TopicPartition(topic, own), write, condition)
         if value is None:
@@ -76,11 +82,11 @@ class KeyWriter:
                 await self._delete_former(TopicPartition(topic, former), write)
         return delivery
 
-    async def _prepare(self, topic: str, key: bytes, needs_lookup: bool) -> Found:
+    async def _prepare(self, topic: str, key: bytes, deletes: bool, condition: Condition) -> Found:
         partitions = await self._count_partitions(topic)
-        if needs_lookup and partitions > 1:
-            # A user who may only write, or a key that is far back in a long log, still gets the write.
-            with contextlib.suppress(NotAuthorizedError, SearchIncompleteError):
+        if partitions > 1 and (deletes or not condition.is_empty):
+            # A user who may only write, or a key that is far back in a long log, still gets a write without a condition.
+            with contextlib.suppress(SearchIncompleteError, *([NotAuthorizedError] if condition.is_empty else [])):
                 return await look_up(self._router, topic, key)
         return Found(None, {}, partitions)
 
