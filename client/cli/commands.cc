@@ -68,7 +68,7 @@ void add_topic_commands(CLI::App& app, Context& context) {
         ->transform(whole_number())->check(CLI::Range(1u, limits::kMaxReplicas));
     create->add_option("-c,--config", arguments->config,
                        "A setting; may be repeated: min_insync=2, retention=7d, retention_bytes=1GB, cleanup=delete, durability=fsync|os, "
-                       "max_batch_bytes=1MB. Kafka's names, such as retention.ms, work too")
+                       "max_batch_bytes=1MB, partitions_fixed=true, stamp_writer=true. Kafka's names, such as retention.ms, work too")
         ->allow_extra_args(false)->type_name("KEY=VALUE");
     create->add_flag("--if-not-exists", arguments->if_not_exists, "Succeed if the topic exists already, and leave it unchanged");
     run(create, context, arguments, topic_create);
@@ -149,6 +149,11 @@ void add_consume_command(CLI::App& app, Context& context) {
     consume_command->add_option("-o,--offset", arguments->from, "Where to begin")->type_name("POSITION")->capture_default_str();
     consume_command->add_option("--until", arguments->until, "Stop before this position in each partition; waits until it is reached, unless -e is given")
         ->type_name("POSITION");
+    consume_command->add_option("--key", arguments->keys, "Only records with this key; + stands for one level, and # for all further ones. May be repeated")
+        ->allow_extra_args(false)->type_name("FILTER");
+    consume_command->add_option("--from", arguments->from_time, "Only records with this timestamp or a later one, wherever they are stored")->type_name("TIME");
+    consume_command->add_option("--to", arguments->to_time, "Only records with an earlier timestamp. A time in the past implies -e, unless --wait or -g is given")
+        ->type_name("TIME");
     consume_command->add_option("--wait", arguments->wait, "Stop after this long without a record, such as 5s (default: wait for ever)")->type_name("DURATION");
     consume_command->add_option("-n,--count", arguments->count, "Stop after this many records")->transform(record_count());
     consume_command->add_flag("-e,--exit", arguments->stop_at_end, "Stop at the current end; with -g, once the whole group has reached it");

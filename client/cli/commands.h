@@ -83,6 +83,8 @@ struct ConsumeArguments {
     std::optional<std::string> retry_pause, dead_letter;
     std::optional<std::string> output;     // "text", "json", "csv"
     std::vector<std::string> fields;       // of the values, as columns of CSV
+    std::vector<std::string> keys;         // filters
+    std::optional<std::string> from_time, to_time;
 };
 int consume(const Context& context, const ConsumeArguments& arguments);
 

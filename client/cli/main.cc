@@ -17,6 +17,7 @@
 #include "client/cli/context.h"
 #include "client/cli/debug/commands.h"
 #include "client/cli/help_text.h"
+#include "client/cli/kv/commands.h"
 #include "client/cli/link/commands.h"
 #include "client/cli/parse.h"
 #include "client/cli/scaling/commands.h"
@@ -113,6 +114,7 @@ int run(int argc, char** argv) {
     add_produce_command(app, context);
     add_consume_command(app, context);
     ship::add_ship_command(app, context);
+    add_kv_commands(app, context);
     add_group_commands(app, context);
     add_transaction_commands(app, context);
     add_link_commands(app, context);

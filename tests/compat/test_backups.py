@@ -1,7 +1,7 @@
 """Every later release restores the backups of earlier ones.
 
 backups/format-N.tar.xz holds a backup, and in expected.json what a mesh has to show after its restore. Release 0.2
-wrote formats 1 and 2. To write the sample of a new format, run this file:
+wrote formats 1 and 2, and 0.3 adds format 3. To write the sample of a new format, run this file:
 
     SEDGE_BIN=build/bin PYTHONPATH=tests/cluster python3 tests/compat/test_backups.py N
 """
@@ -21,6 +21,7 @@ import pytest
 import streams
 from backup_support import content, numbered, varied_records
 from harness import Client, Node, Nodes, Sedge
+from harness.mosquitto import password_line
 from samples import missing_from
 
 SAMPLES = Path(__file__).parent / "backups"
@@ -36,7 +37,8 @@ def shown_by(node: Node) -> Any:
     groups = {
         name: [each["offsets"], each.get("offset_details")] for name, each in described.items() if each["offsets"]
     }
-    return json.loads(json.dumps({"topics": topics, "groups": groups, "users": sedge.json("user", "list")["users"]}))
+    access = sedge.json("user", "list") | sedge.json("acl", "list")
+    return json.loads(json.dumps({"topics": topics, "groups": groups, **access}))
 
 
 def part_of(actual: Any, expected: Any) -> Any:
@@ -95,12 +97,20 @@ def write_what_needs_format_2(node: Node) -> None:
         sedge.run("produce", streams.LEDGER, "-p", 0, "-z", codec, stdin=numbered(0, 20, 100))
 
 
+def write_what_needs_format_3(sedge: Sedge) -> None:
+    sedge.run("acl", "allow", "*", "write", "--topic", "mqtt", "--key", "dev/{user}/#")
+    sedge.run("user", "import", "--mosquitto-passwords", "-", stdin=password_line("pump", "correct horse").encode())
+    sedge.run("acl", "allow", "pump", "read", "--topic", "mqtt", "--key", "orders/+")
+
+
 def write_sample(version: int, folder: Path) -> None:
     name, nodes = f"format-{version}", Nodes(folder)
     try:
         source, target = (nodes.make(each).start() for each in ("source", "target"))
         if version >= 2:
             write_what_needs_format_2(source)
+        if version >= 3:
+            write_what_needs_format_3(Sedge(source))
         back_up_a_history(Sedge(source), folder)
         assert (folder / "backup/manifest").read_bytes().startswith(b"sedge-backup %d\n" % version)
         Sedge(target).run("restore", folder / "backup")

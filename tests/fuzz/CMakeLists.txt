@@ -17,6 +17,7 @@ endforeach()
 target_link_libraries(fuzz_backup PRIVATE sedge_cli_parts)
 target_link_libraries(fuzz_csv PRIVATE sedge_cli_parts)
 target_link_libraries(fuzz_json PRIVATE sedge_cli_parts)
+target_link_libraries(fuzz_mosquitto_files PRIVATE sedge_cli_parts)
 target_link_libraries(fuzz_ship_state PRIVATE sedge_cli_parts)
 target_link_libraries(fuzz_mqtt_engine PRIVATE sedge_mqtt_world)
 

@@ -27,7 +27,14 @@ bool has_format_2_fields(const PartitionCopy& partition) {
            !partition.group_metadata.empty() || std::ranges::any_of(partition.groups, has_free_name);
 }
 
+bool needs_format_3(const UserInfo& user) {
+    const auto has_key = [](const Permission& permission) { return !permission.key.empty(); };
+    return user.name == kEveryUser || std::ranges::any_of(user.permissions, has_key) ||
+           std::ranges::count(user.password, ScramMechanism::mosquitto, &ScramVerifier::mechanism) != 0;
+}
+
 std::uint64_t format_of(const Manifest& manifest) {
+    if (std::ranges::any_of(manifest.users, needs_format_3)) return 3;
     const auto has_new_fields = [](const TopicCopy& copy) {
         return std::ranges::any_of(copy.partitions, has_format_2_fields);
     };
@@ -81,8 +88,8 @@ bool is_sound_partition(const PartitionCopy& partition) {
 }
 
 bool is_sound_user(const UserInfo& user) {
-    const auto is_valid = [](const Permission& permission) { return check_pattern(permission.pattern).ok(); };
-    return check_user_name(user.name).ok() && check_password(user.password).ok() &&
+    const auto is_valid = [](const Permission& permission) { return check_permission(permission).ok(); };
+    return (user.name == kEveryUser || check_user_name(user.name).ok()) && check_password(user.password).ok() &&
            (user.public_key.empty() || key_from_z85(user.public_key)) &&
            std::ranges::all_of(user.permissions, is_valid);
 }

@@ -17,7 +17,7 @@
 namespace sedge::cli::backup {
 
 // The newest. A manifest has format 1 unless it needs more.
-inline constexpr std::uint64_t kFormatVersion = 2;
+inline constexpr std::uint64_t kFormatVersion = 3;
 inline constexpr std::uint64_t kMaxManifestBytes = 256U << 20U;
 // The highest offset that a mesh can skip to.
 inline constexpr Offset kMaxOffset{1ULL << 52U};

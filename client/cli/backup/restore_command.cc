@@ -192,7 +192,7 @@ Status RestoreRun::restore_user(const UserInfo& user) {
     UserSettings settings{.quota = {user.quota.connections, user.quota.bytes_in, user.quota.bytes_out}};
     if (!user.public_key.empty()) settings.public_key = user.public_key;
     if (!user.password.empty()) settings.password = user.password;
-    auto result = admin_.add_user(user.name, settings);
+    auto result = user.name == kEveryUser ? Result<UserResponse>(UserResponse{}) : admin_.add_user(user.name, settings);
     for (auto each = user.permissions.begin(); each != user.permissions.end() && result.ok(); ++each)
         result = admin_.add_permission(user.name, *each);
     return result.ok() ? Status{} : result.status();

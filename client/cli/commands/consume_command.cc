@@ -14,6 +14,7 @@
 #include "client/cli/commands/consume_plan.h"
 #include "client/cli/commands/consume_source.h"
 #include "client/cli/commands/group_plan.h"
+#include "client/cli/commands/late_records.h"
 #include "client/cli/output/output.h"
 #include "client/cli/output/record_printer.h"
 #include "client/cli/commands/stop_points.h"
@@ -36,7 +37,7 @@ constexpr std::uint64_t kLongestCheckPauseMs = 2'000;
 class ConsumeRun {
   public:
     ConsumeRun(const Context& context, const ConsumeArguments& arguments, ConsumePlan plan)
-        : context_(context), arguments_(arguments), plan_(std::move(plan)), stops_(arguments.stop_at_end, plan_.until, arguments.group.has_value(), plan_.consumer.isolation),
+        : context_(context), arguments_(arguments), plan_(std::move(plan)), stops_(plan_.stops_at_end, plan_.until, arguments.group.has_value(), plan_.consumer.isolation),
           output_(STDOUT_FILENO, arguments.group.has_value()), printer_(output_, plan_.format, arguments.count) {}
 
     int run() {
@@ -46,6 +47,7 @@ class ConsumeRun {
         read();
         release_stop_signals();  // a second one need not wait for the reader or the mesh
         finish_output();
+        note_late_records();
         if (const Status status = source_->commit_read(); !status.ok()) {
             const int code = report_failure(context_, "commit the last records of group " + *arguments_.group + ", which will be read again", status);
             if (code_ == kDone) code_ = code;
@@ -69,7 +71,7 @@ class ConsumeRun {
             has_held_records = has_held_records || chosen->has_held_records;
             for (const PartitionIndex partition : chosen->partitions) places.emplace_back(topic, partition.value);
         }
-        if (has_held_records && arguments_.stop_at_end && reads_committed()) note_held_records(admin, places);
+        if (has_held_records && plan_.stops_at_end && reads_committed()) note_held_records(admin, places);
         open_partitions_.insert(places.begin(), places.end());
         context_.prefer_node(admin.last_node());
         source_ = make_source(*topics);
@@ -113,7 +115,25 @@ class ConsumeRun {
                                       : Place{records[0].topic, records[0].partition.value};
         if (!place.first.empty() && !stopped_partitions_.contains(place)) open_partitions_.insert(place);  // it may have been added to its topic
         const Offset limit = stops_.limit(place, records);
+        note_earlier_record(records, limit);
         printer_.hold(std::move(records), std::move(place), limit);
+    }
+
+    void note_earlier_record(const Records& records, Offset limit) {
+        if (plan_.start.kind != StartAt::Kind::time || arguments_.group || has_noted_earlier_) return;
+        const auto is_earlier = [&](const ConsumerRecord& each) { return each.offset < limit && each.timestamp_ms < plan_.start.value; };
+        has_noted_earlier_ = std::ranges::any_of(records, is_earlier);
+        if (has_noted_earlier_)
+            complain("note: the records are not in the order of their timestamps, so -o also prints some from before its time; --from goes by each record's own time");
+    }
+
+    void note_late_records() {
+        if (!plan_.until || plan_.until->kind != StartAt::Kind::time || stop_signals() != 0 || output_.is_closed() || !stops_.remaining().empty()) return;
+        RecordFilter missed = plan_.consumer.filter;
+        if (plan_.start.kind == StartAt::Kind::time) missed.from_ms = std::max(missed.from_ms, plan_.start.value);
+        missed.to_ms = std::max(missed.from_ms, std::min(missed.to_ms.value_or(UINT64_MAX), plan_.until->value));
+        if (const auto late = find_late_record(context_, stops_.limits(), missed))
+            complain("warning: --until stops at the first record of its time, but " + *late + "; --from and --to go by each record's own time, and miss none");
     }
 
     // True when the next records may be polled.
@@ -200,7 +220,7 @@ class ConsumeRun {
         const auto ends = offsets_in(admin, places, StartAt::end(), plan_.consumer.isolation);
         if (!ends.ok()) return give_up(ends.status());
         is_over_ = !source_->expects_records(*ends);
-        if (is_over_ && reads_committed() && !told_ && !arguments_.stop_at_end) note_held_records(admin, places);
+        if (is_over_ && reads_committed() && !told_ && !plan_.stops_at_end) note_held_records(admin, places);
         last_record_ms_ = monotonic_ms();
     }
 
@@ -267,6 +287,7 @@ class ConsumeRun {
     bool has_handed_over_ = false;
     bool waits_for_topics_ = false;  // that match a pattern
     bool told_ = false;
+    bool has_noted_earlier_ = false;
     bool was_held_ = false;  // the last trouble was an open transaction
 };
 

@@ -5,9 +5,11 @@
 #include <set>
 #include <utility>
 
+#include "client/cli/clocks.h"
 #include "client/cli/commands/group_plan.h"
 #include "client/cli/output/complaint.h"
 #include "client/cli/parse.h"
+#include "schema/text/parse_time.h"
 #include "schema/util/quantity.h"
 
 namespace sedge::cli {
@@ -60,6 +62,27 @@ Status plan_stop(const ConsumeArguments& arguments, ConsumePlan& plan) {
     return {};
 }
 
+Result<RecordFilter> plan_filter(const ConsumeArguments& arguments) {
+    const auto time_of = [](const std::string& text) {
+        return parse_time(std::string_view(text).substr(text.starts_with('@') ? 1 : 0), unix_time_ms());
+    };
+    RecordFilter filter{arguments.keys};
+    if (arguments.from_time) {
+        const auto time_ms = time_of(*arguments.from_time);
+        if (!time_ms.ok()) return wrong_option("--from: " + time_ms.status().message);
+        filter.from_ms = *time_ms;
+    }
+    if (arguments.to_time) {
+        const auto time_ms = time_of(*arguments.to_time);
+        if (!time_ms.ok()) return wrong_option("--to: " + time_ms.status().message);
+        if (*time_ms < filter.from_ms)
+            return wrong_option("--to " + *arguments.to_time + " is before --from " + arguments.from_time.value_or(""));
+        filter.to_ms = *time_ms;
+    }
+    if (Status status = check_key_filters(filter.keys); !status.ok()) return wrong_option("--key: " + status.message);
+    return filter;
+}
+
 // The other partitions can still be read to their ends. Fails if there are no others.
 Status leave_out_leaderless(const Context& context, Admin& admin, const std::string& topic, ChosenPartitions& chosen) {
     const auto ends = admin.each_offset_at(topic, chosen.partitions, StartAt::end());
@@ -100,8 +123,14 @@ Result<ConsumePlan> plan_consume(const ConsumeArguments& arguments, bool json) {
         plan.consumer.labels.push_back(std::move(*label));
     }
     plan.consumer.isolation = arguments.isolation == "uncommitted" ? Isolation::uncommitted : Isolation::committed;
+    auto filter = plan_filter(arguments);
+    if (!filter.ok()) return filter.status();
+    plan.consumer.filter = std::move(*filter);
+    const bool is_range_over = plan.consumer.filter.to_ms.value_or(UINT64_MAX) <= unix_time_ms();
+    plan.stops_at_end =
+        arguments.stop_at_end || (is_range_over && !arguments.wait && !arguments.group && !arguments.until);
     // In a new log the consumer would wait for ever for an offset of the old one.
-    plan.consumer.follows_new_log = !arguments.stop_at_end && !plan.until;
+    plan.consumer.follows_new_log = !plan.stops_at_end && !plan.until;
     return plan;
 }
 

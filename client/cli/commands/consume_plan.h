@@ -19,6 +19,7 @@ struct ConsumePlan {
     OutputFormat format;
     StartAt start;
     std::optional<StartAt> until;
+    bool stops_at_end = false;
     std::optional<std::uint64_t> wait_ms;
     ConsumerOptions consumer;
     GroupOptions membership;

@@ -4,6 +4,7 @@
 #include <nlohmann/json.hpp>
 
 #include "client/cli/command_builder.h"
+#include "client/cli/commands/late_records.h"
 #include "client/cli/output/complaint.h"
 #include "client/cli/output/output.h"
 #include "client/cli/parse.h"
@@ -74,6 +75,14 @@ std::string purges_as_text(const std::vector<PartitionPurge>& purges) {
     return text;
 }
 
+void warn_of_kept_records(const Context& context, const std::string& topic, const std::vector<PartitionPurge>& purges,
+                          std::uint64_t before_ms) {
+    Offsets starts;
+    for (const PartitionPurge& each : purges) starts[{topic, each.partition.value}] = each.start;
+    if (const auto late = find_late_record(context, starts, {.to_ms = before_ms}))
+        complain("warning: a purge keeps everything from the first record of its time on, and " + *late);
+}
+
 int topic_purge(const Context& context, const PurgeArguments& arguments) {
     const auto before = parse_start(arguments.before, "purge");
     if (!before.ok()) return refuse_usage(before.status().message);
@@ -93,6 +102,7 @@ int topic_purge(const Context& context, const PurgeArguments& arguments) {
     }
     if (done.empty()) return exit_code;
     const bool is_printed = print(context.json ? purges_as_json(arguments.topic, done) : purges_as_text(done));
+    if (before->kind == StartAt::Kind::time) warn_of_kept_records(context, arguments.topic, done, before->value);
     if (exit_code == kDone) return is_printed ? kDone : kLeftUndone;
     complain("only " + std::to_string(done.size()) + " of " + std::to_string(plan->size()) +
              " partitions were purged; run the command again");

@@ -29,6 +29,8 @@ class StopPoints {
     Offset limit(const Place& place, const Records& records);
     // The partitions that have not been read to their stop yet, each with that stop. The caller removes finished ones.
     Offsets& remaining() { return remaining_; }
+    // The first offset of each partition that is not printed.
+    const Offsets& limits() const { return limits_; }
 
   private:
     void lower(const Place& place, Offset stop, bool is_limit);

@@ -29,6 +29,7 @@ void add_link_create_options(CLI::App& command, LinkArguments& arguments) {
     add_list("--remote", arguments.remotes, "HOST:PORT", "Nodes of the far mesh, separated by commas")->required();
     add_list("--push", arguments.push, "PATTERN", "Copy these topics to the far mesh; may be repeated");
     add_list("--pull", arguments.pull, "PATTERN", "Copy these topics from the far mesh; may be repeated");
+    add_list("--key", arguments.keys, "FILTER", "Copy only records with this key, such as 'oslo/#'; may be repeated");
     command
         .add_option("--as", arguments.as,
                     "A topic's name at the receiver, with {topic}, {link} and {mesh}, such as 'oslo.{topic}' "

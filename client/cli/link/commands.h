@@ -23,6 +23,7 @@ struct LinkArguments {
     std::vector<std::string> remotes;  // each may be a list with commas
     std::vector<std::string> push;
     std::vector<std::string> pull;
+    std::vector<std::string> keys;
     std::optional<std::string> as;
     std::string from = "beginning";
     std::vector<std::string> priorities;  // "N" or "PATTERN=N"

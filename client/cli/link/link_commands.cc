@@ -73,7 +73,8 @@ Result<LinkDefinition> link_of(const LinkArguments& arguments) {
                         .rate = arguments.rate.value_or(0),
                         .keep_until_sent = arguments.keep_until_sent,
                         .compression = arguments.compression,
-                        .paused = arguments.paused};
+                        .paused = arguments.paused,
+                        .keys = arguments.keys};
     constexpr std::string_view kScheme = "tcp://";  // as `sedge cluster info` prints addresses
     for (std::string& remote : link.remotes) {
         if (remote.starts_with(kScheme)) remote.erase(0, kScheme.size());

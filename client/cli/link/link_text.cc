@@ -82,6 +82,7 @@ void add_link_definition_lines(const LinkInfo& info, LinkLines& lines) {
     lines.emplace_back("remote", join(link.remotes) + (mesh.empty() ? "" : " (mesh " + mesh + ")"));
     if (!link.push.empty()) lines.emplace_back("push", join(link.push));
     if (!link.pull.empty()) lines.emplace_back("pull", join(link.pull));
+    if (!link.keys.empty()) lines.emplace_back("keys", printable(join(link.keys)));
     if (!link.as.empty()) lines.emplace_back("as", link.as);
     if (link.from_end || link.from_ms != 0)
         lines.emplace_back("from", link.from_end ? "end" : "@" + std::to_string(link.from_ms));

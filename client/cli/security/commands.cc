@@ -17,7 +17,10 @@ constexpr const char* kAclNotes =
     "  OPERATION   on a topic                   on a group                   on a transactional id\n"
     "  read        consume                      join it and commit offsets   list its transactions\n"
     "  write       produce                      commit offsets (group seek)  produce with it\n"
-    "  manage      both; create, alter, delete  both; delete                 both; abort its transaction";
+    "  manage      both; create, alter, delete  both; delete                 both; abort its transaction\n"
+    "With --key, read and write hold only for the records whose key matches. The user '*' is every user who has "
+    "signed in, and {user} in a filter is that user's name: sedge acl allow '*' write --topic mqtt --key "
+    "'dev/{user}/#'";
 
 void add_user_options(CLI::App& command, UserArguments& arguments) {
     command.add_option("name", arguments.name, "The user's name: letters, digits, '.', '_', '-', '@' and ':'")
@@ -41,13 +44,16 @@ void add_user_options(CLI::App& command, UserArguments& arguments) {
 }
 
 void add_permission_options(CLI::App& command, AclArguments& arguments) {
-    command.add_option("user", arguments.user, "The user")->required();
+    command.add_option("user", arguments.user, "The user, or '*' for every user")->required();
     command.add_option("operation", arguments.operation, "read, write or manage")
         ->type_name("read|write|manage")
         ->required();
     command.add_option("--topic", arguments.topics, "On these topics; may be repeated")
         ->allow_extra_args(false)
         ->type_name("PATTERN");
+    command.add_option("--key", arguments.keys, "Only for these keys of the topics, such as 'dev/{user}/#'")
+        ->allow_extra_args(false)
+        ->type_name("FILTER");
     command.add_option("--group", arguments.groups, "On these consumer groups; may be repeated")
         ->allow_extra_args(false)
         ->type_name("PATTERN");
@@ -94,6 +100,20 @@ void add_key_commands(CLI::App& app, Context& context) {
     add_tls_command(*security, context);
 }
 
+void add_import_command(CLI::App& user, Context& context) {
+    const auto arguments = std::make_shared<ImportArguments>();
+    auto* import =
+        add(user, "import", "Add the users, passwords and permissions of Mosquitto's files",
+            "sedge user import --mosquitto-passwords passwd --mosquitto-acl acl --dry-run",
+            "Add the MQTT rules first: each permission is granted on the topics that store its messages. A line "
+            "that cannot be carried over is named, and the exit code is then 5. A user who exists keeps its "
+            "credentials. The command may be repeated.");
+    import->add_option("--mosquitto-passwords", arguments->passwords, "Mosquitto's password_file")->type_name("FILE");
+    import->add_option("--mosquitto-acl", arguments->acl, "Mosquitto's acl_file")->type_name("FILE");
+    import->add_flag("--dry-run", arguments->is_dry_run, "Report what would be added, and change nothing");
+    run(import, context, arguments, user_import);
+}
+
 void add_user_commands(CLI::App& app, Context& context) {
     auto* user = add(app, "user", "Add, list, change, revoke and remove users", "sedge user add sensor --out keys");
     user->require_subcommand(1);
@@ -128,6 +148,7 @@ void add_user_commands(CLI::App& app, Context& context) {
                        "sedge user remove sensor");
     remove->add_option("name", arguments->name, "The user")->required();
     run(remove, context, arguments, user_remove);
+    add_import_command(*user, context);
 }
 
 void add_acl_commands(CLI::App& app, Context& context) {

@@ -46,12 +46,20 @@ int user_list(const Context& context, const UserArguments& arguments);
 int user_revoke(const Context& context, const UserArguments& arguments);
 int user_remove(const Context& context, const UserArguments& arguments);
 
+struct ImportArguments {
+    std::string passwords;  // paths
+    std::string acl;
+    bool is_dry_run = false;
+};
+int user_import(const Context& context, const ImportArguments& arguments);
+
 struct AclArguments {
     std::string user;
     std::string operation;
     std::vector<std::string> topics;  // patterns
     std::vector<std::string> groups;
     std::vector<std::string> transactional_ids;
+    std::vector<std::string> keys;  // filters, for the topics
 };
 int acl_allow(const Context& context, const AclArguments& arguments);
 int acl_list(const Context& context, const AclArguments& arguments);

@@ -15,6 +15,17 @@ Json key_pair_json(const WrittenKeyPair& pair) {
 
 }  // namespace
 
+std::string json_of_import(const ImportReport& report) {
+    const auto view = [](const mosquitto::Omission& each) {
+        return Json{{"file", each.file}, {"line", each.line}, {"reason", each.reason}};
+    };
+    return security_document({{"dry_run", report.is_dry_run},
+                              {"users", report.users},
+                              {"permissions", report.permissions},
+                              {"without_password", report.without_password},
+                              {"left_out", array_of(report.omissions, view)}});
+}
+
 std::string json_of_key_pairs(const std::vector<std::pair<std::string, WrittenKeyPair>>& pairs) {
     Json json;
     for (const auto& [name, pair] : pairs) json[name] = key_pair_json(pair);

@@ -6,10 +6,19 @@
 #include <utility>
 #include <vector>
 
+#include "client/cli/security/mosquitto_files.h"
 #include "client/cli/security/new_key_files.h"
 #include "schema/text/json_documents.h"
 
 namespace sedge::cli {
+
+struct ImportReport {
+    bool is_dry_run = false;
+    std::size_t users = 0, permissions = 0;  // that were added
+    std::vector<std::string> without_password;
+    std::vector<mosquitto::Omission> omissions;
+};
+std::string json_of_import(const ImportReport& report);
 
 // By name: "mesh", "admin".
 std::string json_of_key_pairs(const std::vector<std::pair<std::string, WrittenKeyPair>>& pairs);

@@ -1,0 +1,209 @@
+// `sedge kv ...`: the work.
+#include <csignal>
+#include <iostream>
+#include <iterator>
+
+#include "client/cli/kv/commands.h"
+#include "client/cli/output/complaint.h"
+#include "client/cli/output/json_output.h"
+#include "client/cli/output/output.h"
+#include "client/cli/output/record_format.h"
+#include "client/cli/stop_signal.h"
+#include "client/key_values.h"
+#include "schema/keys/last_value_table.h"
+#include "schema/text/json_views.h"
+#include "schema/util/printable.h"
+
+namespace sedge::cli {
+namespace {
+
+constexpr std::uint32_t kWatchPollMs = 100;
+constexpr std::uint64_t kWatchTroubleMs = 3'000;
+
+// Writes records as --json or -f ask, and otherwise as one line of key and value.
+class KeyPrinter {
+  public:
+    static Result<KeyPrinter> of(const Context& context, const KvArguments& arguments,
+                                 std::optional<std::string> usual_format = {}) {
+        if (context.json && arguments.format) return Status{ErrorCode::bad_request, "--json and -f exclude each other"};
+        const std::optional<std::string> text = arguments.format ? arguments.format : std::move(usual_format);
+        if (!text) return KeyPrinter(context.json, arguments.topic, std::nullopt);
+        Result<RecordFormat> format = RecordFormat::parse(*text);
+        if (!format.ok()) return format.status();
+        return KeyPrinter(context.json, arguments.topic, std::move(*format));
+    }
+
+    void append(const ConsumerRecord& record, std::string& out) const {
+        if (is_json_) return append_json(record, out);
+        if (format_) return format_->append(record, out);
+        out.append(printable(as_text(record.key.value_or(ByteView()))));
+        if (record.value) out.append("\t").append(printable(as_text(*record.value)));
+        out.append("\n");
+    }
+    void append(const KeyRecord& record, std::string& out) const {
+        const RecordOrigins origins(origin_of(record).value_or(RecordOrigin{}), record.offset);
+        append(ConsumerRecord{view_of(record), topic_, record.partition, record.offset,
+                              record.origin ? &origins : nullptr},
+               out);
+    }
+
+  private:
+    KeyPrinter(bool is_json, std::string topic, std::optional<RecordFormat> format)
+        : is_json_(is_json), topic_(std::move(topic)), format_(std::move(format)) {}
+
+    bool is_json_;
+    std::string topic_;
+    std::optional<RecordFormat> format_;
+};
+
+int report_kv_failure(const Context& context, const KeyValues& store, const std::string& what, const std::string& topic,
+                      Status status) {
+    if (status.code == ErrorCode::unknown_topic) {
+        Admin admin(context.connect_options(), context.timeout_ms);
+        status = with_suggestion(admin, std::move(status), topic);
+    }
+    const int code = report_failure(context, what, status, store.last_node());
+    // A script must not take this for a key without a value.
+    return status.code == ErrorCode::search_incomplete ? kLeftUndone : code;
+}
+
+std::string key_in_topic(const KvArguments& arguments) {
+    return "'" + std::string(excerpt(arguments.key)) + "' in " + arguments.topic;
+}
+
+KeyCondition condition_of(const KvArguments& arguments) {
+    return {arguments.if_offset ? std::optional(Offset{*arguments.if_offset}) : std::nullopt, arguments.if_absent};
+}
+
+int report_change(const Context& context, const KeyValues& store, const KvArguments& arguments, const std::string& verb,
+                  const KeyChange& change) {
+    using json_views::Json;
+    const Json offset = change.offset ? Json(change.offset->value) : Json();
+    if (!change.status.ok()) {
+        if (context.json && change.status.code == ErrorCode::condition_failed)
+            print(json_views::document({{"error", to_string(change.status.code)}, {"present_offset", offset}},
+                                       kIndented));
+        return report_kv_failure(context, store, verb + " " + key_in_topic(arguments), arguments.topic, change.status);
+    }
+    const Json place{{"topic", arguments.topic}, {"partition", change.partition.value}, {"offset", offset}};
+    const std::string text = (verb == "put" ? "stored at offset " : "deleted at offset ") + offset.dump() + "\n";
+    return print(context.json ? json_views::document(place, kIndented) : text) ? kDone : kLeftUndone;
+}
+
+// False if the reader has gone.
+bool print_listing(const KeyPrinter& printer, const KeyListing& listing) {
+    constexpr std::size_t kWriteBytes = 64U << 10U;
+    std::string text;
+    for (const KeyRecord& record : listing.records) {
+        printer.append(record, text);
+        if (text.size() >= kWriteBytes && !print(std::exchange(text, {}))) return false;
+    }
+    return print(text);
+}
+
+void tell_of_skipped(const ConsumerProblem& problem) {
+    complain(problem.topic + " partition " + std::to_string(problem.partition.value) + ": at offset " +
+             std::to_string(problem.from.value) + ": " + problem.status.message);
+}
+
+void tell_of_omissions(const KeyListing& listing, const std::string& topic) {
+    std::ranges::for_each(listing.problems, tell_of_skipped);
+    if (!listing.is_complete) {
+        complain("note: topic " + topic + " is not compacted, so only the newest " + std::to_string(kListedOffsets) +
+                 " records of each partition were read; keys with only older ones are missing");
+    }
+}
+
+int follow_changes(const Context& context, const KvArguments& arguments, const KeyPrinter& printer, Consumer& changes) {
+    int code = kDone;
+    for (bool has_told = false; stop_signals() == 0;) {
+        const Records records = changes.poll(kWatchPollMs);
+        std::string text;
+        for (const ConsumerRecord& record : records) {
+            if (record.key) printer.append(record, text);
+        }
+        if (!print(text)) break;
+        for (const ConsumerProblem& problem : records.problems()) {
+            if (problem.stopped) return report_failure(context, "watch " + arguments.topic, problem.status);
+            tell_of_skipped(problem);
+            code = kLeftUndone;
+        }
+        const Consumer::Trouble trouble = changes.trouble();
+        const bool is_waiting = !trouble.status.ok() && trouble.for_ms >= kWatchTroubleMs;
+        if (!std::exchange(has_told, is_waiting) && is_waiting) complain("waiting: " + trouble.status.message);
+    }
+    return code;
+}
+
+}  // namespace
+
+int kv_get(const Context& context, const KvArguments& arguments) {
+    const Result<KeyPrinter> printer = KeyPrinter::of(context, arguments, "%v\\n");
+    if (!printer.ok()) return refuse_usage(printer.status().message);
+    KeyValues store(context.connect_options(), context.timeout_ms);
+    const auto found = store.get(arguments.topic, as_bytes(arguments.key));
+    if (!found.ok())
+        return report_kv_failure(context, store, "get " + key_in_topic(arguments), arguments.topic, found.status());
+    const std::optional<KeyRecord>& record = *found;
+    if (!record) {
+        complain("the key " + key_in_topic(arguments) + " has no value");
+        return kRefused;
+    }
+    std::string text;
+    printer->append(*record, text);
+    return print(text) ? kDone : kLeftUndone;
+}
+
+int kv_put(const Context& context, const KvArguments& arguments) {
+    // An unset shell variable must not write a key that nobody reads.
+    if (arguments.key.empty()) return refuse_usage("the key is empty");
+    std::string value = arguments.value.value_or("");
+    if (!arguments.value) {
+        value.resize(limits::kMaxBatchBytes + 1);
+        value.resize(static_cast<std::size_t>(std::cin.read(value.data(), std::ssize(value)).gcount()));
+        if (std::cin.bad()) return refuse_usage("cannot read the value from standard input");
+    }
+    KeyValues store(context.connect_options(), context.timeout_ms);
+    const KeyChange change =
+        store.put(arguments.topic, as_bytes(arguments.key), as_bytes(value), condition_of(arguments));
+    return report_change(context, store, arguments, "put", change);
+}
+
+int kv_delete(const Context& context, const KvArguments& arguments) {
+    KeyValues store(context.connect_options(), context.timeout_ms);
+    return report_change(context, store, arguments, "delete",
+                         store.remove(arguments.topic, as_bytes(arguments.key), condition_of(arguments)));
+}
+
+int kv_list(const Context& context, const KvArguments& arguments) {
+    const Result<KeyPrinter> printer = KeyPrinter::of(context, arguments);
+    if (const Status status = printer.ok() ? check_key_filters(arguments.filters) : printer.status(); !status.ok())
+        return refuse_usage(status.message);
+    KeyValues store(context.connect_options(), context.timeout_ms);
+    const Result<KeyListing> listing = store.list(arguments.topic, arguments.filters);
+    if (!listing.ok())
+        return report_kv_failure(context, store, "list the keys of " + arguments.topic, arguments.topic,
+                                 listing.status());
+    const bool is_printed = print_listing(*printer, *listing);
+    tell_of_omissions(*listing, arguments.topic);
+    return is_printed && listing->problems.empty() ? kDone : kLeftUndone;
+}
+
+int kv_watch(const Context& context, const KvArguments& arguments) {
+    const Result<KeyPrinter> printer = KeyPrinter::of(context, arguments);
+    if (const Status status = printer.ok() ? check_key_filters(arguments.filters) : printer.status(); !status.ok())
+        return refuse_usage(status.message);
+    KeyValues store(context.connect_options(), context.timeout_ms);
+    Result<KeyWatch> watch = store.watch(arguments.topic, arguments.filters);
+    if (!watch.ok())
+        return report_kv_failure(context, store, "watch " + arguments.topic, arguments.topic, watch.status());
+    catch_stop_signals();
+    std::signal(SIGPIPE, SIG_IGN);
+    if (!print_listing(*printer, watch->present)) return kDone;
+    tell_of_omissions(watch->present, arguments.topic);
+    const std::size_t keys = std::exchange(watch->present, {}).records.size();
+    complain(std::to_string(keys) + (keys == 1 ? " key has a value" : " keys have a value") + "; watching for changes");
+    return follow_changes(context, arguments, *printer, *watch->changes);
+}
+
+}  // namespace sedge::cli
