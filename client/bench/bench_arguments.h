@@ -38,6 +38,8 @@ int bench_consume(const Context& context, const BenchArguments& arguments);
 int bench_latency(const Context& context, const BenchArguments& arguments);
 int bench_partitions(const Context& context, const BenchArguments& arguments);
 int bench_transactions(const Context& context, const BenchArguments& arguments);
+int bench_get(const Context& context, const BenchArguments& arguments);
+int bench_filter(const Context& context, const BenchArguments& arguments);
 int bench_restart(const Context& context, const BenchArguments& arguments);
 
 }  // namespace sedge::cli

@@ -114,6 +114,13 @@ void add_bench_commands(CLI::App& app, Context& context) {
     transactions->add_option("--transaction-records", arguments->transaction_records, "Records in each transaction")->capture_default_str()->check(CLI::Range(1u, 100'000'000u));
     transactions->add_flag("--per-request", arguments->per_request)->group(kHidden);
 
+    auto* get = add_verb(*bench, context, arguments, "get", "Fill a compacted topic with --records keys, and get one at a time", "get --records 1000000", if_accepted<bench_get>);
+    auto* filter = add_verb(*bench, context, arguments, "filter", "Read one key, and one hour, through the node's filter and without it", "filter --size 1GB", if_accepted<bench_filter>);
+    for (auto* verb : {get, filter}) {
+        add_work_options(*verb, arguments);
+        add_batch_options(*verb, arguments);
+    }
+
     auto* restart = add_verb(*bench, context, arguments, "restart", "Start a temporary node, fill it, kill it with -9, and time its next start", "restart --size 10GB", bench_restart);
     restart->add_option("--sedged", arguments->sedged, "The daemon to start (default: sedged in the directory of this program)")->type_name("PATH");
     for (auto* verb : {limits, restart}) {

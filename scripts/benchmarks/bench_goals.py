@@ -62,4 +62,9 @@ GOALS = {
     "P16": Goal(0.4, 0.8),
     "P16 replicas": Goal(None, 0.8),
     "P20": Goal(20, 12, True, " MB"),
+    "P21 get": Goal(2, 1.2, True),
+    "P21 batched": Goal(2, 1.2, True),
+    "P21 index": Goal(64, 32, True, " B"),
+    "P22 key": Goal(2, 10),
+    "P22 hour": Goal(20, 100),
 }

@@ -24,10 +24,11 @@ UNITS = {"KB": 10**3, "MB": 10**6, "GB": 10**9}
 # How the rows scale with --size, the bytes of a round.
 BYTES_PER_REQUEST = 1_000       # P1: 256,000 requests at the default size
 BYTES_PER_SINGLE = 128_000      # P3: 2,000 records at the default size
-LOG_PER_SIZE = 40               # P8: 10 GB at the default size
+LOG_PER_SIZE = 40               # P8, P22: 10 GB at the default size
 FIRST_FILES_PER_SIZE = 4        # P2 new, P11: 1 GB at the default size
 BYTES_PER_IDLE_S = 25 * 10**6   # P12: 10 s at the default size
 BYTES_PER_LONE_RECORD = 250_000  # P15: 1,024 records at the default size
+BYTES_PER_KEY = 256             # P21: a million keys at the default size
 LONE_INTERVAL_S = 0.05
 MANY_PARTITIONS = 1000
 SHORT_ROUNDS = 5                # P3, P4: so many for each of --rounds; they are short, and scatter with where threads happen to run
@@ -175,6 +176,23 @@ class Bench:
             size = os.path.getsize(stripped.name) / 2**20
         self.add("P20", "size of sedged, stripped", f"{size:.1f} MB", "", "", size)
 
+    def p21(self):
+        keys = self.size // BYTES_PER_KEY
+        for name, batch_bytes in (("P21 get", 4 << 10), ("P21 batched", 256 << 10)):
+            with Node(self.programs, self.directory) as node:
+                subprocess.run([self.programs / "sedge", "-n", node.address, "topic", "create", "keys", "-c", "cleanup=compact"], check=True, capture_output=True)
+                got = self.measure("get", "--topic", "keys", "--records", keys, "--batch-bytes", batch_bytes, node=node)
+                index_bytes = node.metric("sedge_key_index_bytes") / keys
+            self.add_ratio(name, f"get of one key among {keys:,}, written in batches of {batch_bytes >> 10} KB, p50", got["p50_us"], got["limit"]["p50_us"], " us")
+        self.add("P21 index", "memory of the index, for each key", f"{index_bytes:.1f} B", "", "", index_bytes)
+
+    def p22(self):
+        log = self.size * LOG_PER_SIZE
+        with Node(self.programs, self.directory) as node:
+            lines = self.sedge("filter", "--size", log, "--rounds", self.rounds, node=node)
+        for name, got in zip(("P22 key", "P22 hour"), lines, strict=True):
+            self.add_ratio(name, f"{got['work']} of 100 B, beside a filter in the client", got["records_per_s"], got["limit"]["records_per_s"], "/s")
+
     def p8(self):
         log = self.size * LOG_PER_SIZE
         with tempfile.TemporaryDirectory(prefix="sedge-bench-", dir=self.directory, ignore_cleanup_errors=True) as folder:
@@ -296,7 +314,8 @@ def main():
     options = parser.parse_args()
     bench = Bench(options)
     rows = {"P1": bench.p1, "P2": bench.p2, "P3": bench.p3, "P4": bench.p4, "P5": bench.p5, "P6": bench.p6, "P7": bench.p7, "P8": bench.p8, "P9": bench.p9, "P10": bench.p10,
-            "P11": bench.p11, "P12": bench.p12, "P13": bench.p13, "P14": bench.p14, "P15": bench.p15, "P16": bench.p16, "P20": bench.p20}
+            "P11": bench.p11, "P12": bench.p12, "P13": bench.p13, "P14": bench.p14, "P15": bench.p15, "P16": bench.p16, "P20": bench.p20,
+            "P21": bench.p21, "P22": bench.p22}
     wanted = [name.strip().upper() for name in options.only.split(",") if name.strip()] or list(rows)
     unknown = [name for name in wanted if name not in rows]
     if unknown:
