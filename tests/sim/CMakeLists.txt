@@ -104,6 +104,10 @@ set_tests_properties(sim.budget sim.full_tables PROPERTIES TIMEOUT 600 LABELS "s
 add_test(NAME sim.compaction COMMAND sedge-mesh-sim --scenario compaction --seeds 30)
 set_tests_properties(sim.compaction PROPERTIES TIMEOUT 600 LABELS "sim")
 
+# Gets and conditional writes are linearizable.
+add_test(NAME sim.keys COMMAND sedge-mesh-sim --scenario keys --seeds 30)
+set_tests_properties(sim.keys PROPERTIES TIMEOUT 600 LABELS "sim")
+
 # Skipped offsets, and appends at named offsets.
 add_test(NAME sim.restore COMMAND sedge-mesh-sim --scenario restore --seeds 30)
 set_tests_properties(sim.restore PROPERTIES TIMEOUT 600 LABELS "sim")
@@ -134,6 +138,18 @@ set_tests_properties(sim.links sim.links_determinism sim.links_planted_bugs PROP
 add_test(NAME sim.links_small COMMAND sedge-link-sim --seeds 12)
 set_tests_properties(sim.links_small PROPERTIES TIMEOUT 900 LABELS "sim-small")
 
+# Three such meshes that write the same keys.
+add_executable(sedge-settings-sim settings/settings_main.cc settings/settings_run.cc)
+target_compile_options(sedge-settings-sim PRIVATE ${SEDGE_SIMULATED_OPTIONS})
+target_link_libraries(sedge-settings-sim PRIVATE sedge_link_world Threads::Threads)
+add_test(NAME sim.settings COMMAND sedge-settings-sim --seeds 300 --marks)
+add_test(NAME sim.settings_planted_bugs COMMAND sedge-settings-sim --prove --seeds 100)
+add_test(NAME sim.settings_long COMMAND sedge-settings-sim --seeds 10000 --jobs 2)
+set_tests_properties(sim.settings sim.settings_planted_bugs sim.settings_long PROPERTIES TIMEOUT 1800 LABELS "sim")
+set_tests_properties(sim.settings_long PROPERTIES PROCESSORS 2)
+add_test(NAME sim.settings_small COMMAND sedge-settings-sim --seeds 20)
+set_tests_properties(sim.settings_small PROPERTIES TIMEOUT 900 LABELS "sim-small")
+
 # MQTT engines and devices on such a mesh. tests/unit/mqtt and a fuzzer use the same world.
 file(GLOB mqtt_sources CONFIGURE_DEPENDS mqtt/*.cc)
 list(FILTER mqtt_sources EXCLUDE REGEX "mqtt_main.cc$")
@@ -163,4 +179,4 @@ add_test(NAME sim.kafka_small COMMAND sedge-kafka-sim --seeds 8)
 set_tests_properties(sim.kafka_small PROPERTIES TIMEOUT 900 LABELS "sim-small")
 
 # These run in scripts/test --long.
-set_property(TEST sim.mesh sim.mesh_long sim.mesh_planted_bugs sim.fault_08_damage_last APPEND PROPERTY LABELS long)
+set_property(TEST sim.mesh sim.mesh_long sim.mesh_planted_bugs sim.fault_08_damage_last sim.settings_long APPEND PROPERTY LABELS long)

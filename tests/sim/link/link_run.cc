@@ -16,16 +16,6 @@ namespace {
 
 constexpr std::uint64_t kFaultsForUs = 7'000'000, kFinishWithinUs = 90'000'000;
 constexpr std::uint64_t kQuietForUs = 1'500'000, kQuietWithinUs = 15'000'000;
-constexpr gateway::link::LinkTuning kShortTuning{.silence_ms = 1'200,
-                                                 .keep_alive_ms = 1'000,
-                                                 .long_poll_ms = 2'000,
-                                                 .max_redial_ms = 300,
-                                                 .max_retry_ms = 800,
-                                                 .patience_ms = 500,
-                                                 .survey_ms = 300,
-                                                 .audit_ms = 6'000,
-                                                 .advance_ms = 400,
-                                                 .queue_ms = 200};
 
 // Besides kills, partitions and bad lines, a world has one of these. Some of them would excuse each other's losses.
 enum class Theme : std::uint8_t { drops, keeps_until_sent, compaction, changing_topics, rollbacks, transactions };
@@ -36,7 +26,7 @@ class LinkRun {
     LinkRun(Timeline& time, LinkBug bug)
         : time_(time),
           random_(time.random),
-          world_(time, kShortTuning, bug),
+          world_(time, kShortLinkTuning, bug),
           theme_(static_cast<Theme>(random_.below(kThemes))) {}
 
     void run();
@@ -327,7 +317,7 @@ MeshResult run_links(std::uint64_t seed, LinkBug bug, bool is_verbose) {
     MeshResult result;
     try {
         if (seed % 4 == 3) {
-            LinkedSites world(time, kShortTuning, bug);
+            LinkedSites world(time, kShortLinkTuning, bug);
             run_forks(time, world);
         } else {
             LinkRun(time, bug).run();

@@ -15,6 +15,18 @@
 
 namespace sedge::sim {
 
+// More happens in a run than with the defaults.
+inline constexpr gateway::link::LinkTuning kShortLinkTuning{.silence_ms = 1'200,
+                                                            .keep_alive_ms = 1'000,
+                                                            .long_poll_ms = 2'000,
+                                                            .max_redial_ms = 300,
+                                                            .max_retry_ms = 800,
+                                                            .patience_ms = 500,
+                                                            .survey_ms = 300,
+                                                            .audit_ms = 6'000,
+                                                            .advance_ms = 400,
+                                                            .queue_ms = 200};
+
 class LinkedSites {
   public:
     // nullptr: the node is down, or has not responded in time.

@@ -8,6 +8,7 @@
 #include "node/core/consensus/register_codec.h"
 #include "node/core/log/checkpoint.h"
 #include "node/core/log/epoch_jump.h"
+#include "node/core/log/filtering/filtered_scan.h"
 #include "node/core/log/placement.h"
 #include "node/core/replication/repair/scrubber.h"
 #include "schema/record_batch.h"
@@ -32,6 +33,16 @@ class Message : public node::InboundMessage {
 
   private:
     std::vector<std::shared_ptr<Buffer>> frames_;
+};
+
+class DiskLog : public node::StoredLog {
+  public:
+    explicit DiskLog(const MeshDisk& disk) : disk_(disk) {}
+    node::ReadResult read_unfiltered(const node::ReadRecords& request) override { return disk_.read(request, true); }
+    Offset end_of_other_times(const node::ReadRecords& request) override { return request.offset; }
+
+  private:
+    const MeshDisk& disk_;
 };
 
 Buffer without_producers(ByteView checkpoint) {
@@ -308,6 +319,7 @@ bool MeshNode::complete(node::Now now, std::uint64_t now_us) {
         if (records != nullptr)
             result = records->replacement.empty() ? disk_.read(*records, bug_ != MeshBug::skip_checksum)
                                                   : disk_.repair(*records, bug_ != MeshBug::skip_repair);
+        if (DiskLog log(disk_); records != nullptr && records->filter) result = node::scan_filtered(*records, log);
         if (bug_ == MeshBug::skip_move_check && records != nullptr && is_checked_for_move(*broker_, *records)) result = disk_.read_as_written(*records);
         if (result.outcome == node::ReadResult::Outcome::damaged) ++damage_found;
         broker_->on_read(now, std::visit([](const auto& each) { return each.read_id; }, read), std::move(result));

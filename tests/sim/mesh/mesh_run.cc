@@ -71,6 +71,9 @@ constexpr std::array kBugs{
     MeshBugName{MeshBug::skip_move_check, "skip_move_check", "damaged_moves"},
     MeshBugName{MeshBug::expire_early, "expire_early"},
     MeshBugName{MeshBug::expire_too_many, "expire_too_many"},
+    MeshBugName{MeshBug::ignore_condition, "ignore_condition", "keys"},
+    MeshBugName{MeshBug::retry_as_new_write, "retry_as_new_write", "keys"},
+    MeshBugName{MeshBug::cache_gets, "cache_gets", "keys"},
 };
 
 }  // namespace

@@ -74,6 +74,9 @@ enum class MeshBug : std::uint8_t {
     skip_move_check,          // a leader takes its log for intact without reading it
     expire_early,             // nodes keep records for half their time
     expire_too_many,          // or half as many bytes as they should
+    ignore_condition,         // a leader stores a conditional write whatever the key has
+    retry_as_new_write,       // a repeated conditional write is not recognised
+    cache_gets,               // a get is answered with an earlier value
 };
 
 struct MeshBugName {

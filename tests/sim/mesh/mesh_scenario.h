@@ -72,6 +72,7 @@ struct MeshScenario {
     bool has_transactions = false;                     // see transactions/mesh_transactions.h
     bool replays_transactions = false;                 // their requests and messages arrive again, much later
     bool kills_coordinators = false;                   // at some step of a commit
+    bool has_key_clients = false;                      // with has_compaction; see keys/key_history.h
 };
 
 // Then the peer lane is as reliable as TCP, and the faults must not cost a follower its place in the ISR.

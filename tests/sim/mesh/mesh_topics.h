@@ -26,6 +26,7 @@ struct MeshTopic {
     std::string retention = {}, retention_bytes = {};  // empty: longer than any run
     bool compacts = false;
     std::uint64_t tombstone_ms = 0, compaction_lag_ms = 0;
+    bool has_fixed_partitions = false;
     bool expires() const { return !retention.empty() || !retention_bytes.empty(); }
 };
 

@@ -211,6 +211,7 @@ void MeshWorld::run() {
     }
     end_transactions();
     checks_.check_end();
+    if (world_.scenario.has_key_clients) check_keys();
     checks_.check_stream_costs();
     if (world_.users) check_revocation();
     read_everything();

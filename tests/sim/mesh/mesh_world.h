@@ -1,6 +1,7 @@
 // A mesh in virtual time: it sets up the nodes and clients of a run, moves the time on, and owns the parts below.
 #pragma once
 
+#include "tests/sim/mesh/keys/key_history.h"
 #include "tests/sim/mesh/mesh_checks.h"
 #include "tests/sim/mesh/mesh_faults.h"
 #include "tests/sim/mesh/mesh_losses.h"
@@ -26,12 +27,14 @@ class MeshWorld {
     void end_stopped();
     void check_idle_mesh();
     void make_compaction();
+    void check_keys();
     void make_transactions();
     void end_transactions();
     void check_revocation();
     void read_everything();
 
     GroupLedger group_;  // outlives the clients
+    KeyHistory keys_;    // likewise
     MeshState world_;
     MeshNetwork network_{world_, faults_, checks_, scaling_, user_checks_};
     MeshFaults faults_{world_, losses_, scaling_, *this};

@@ -1,6 +1,8 @@
 #include "tests/sim/mesh/compaction/mesh_compaction.h"
 
 #include "node/core/log/replica_messages.h"
+#include "schema/topics/partitioner.h"
+#include "tests/sim/mesh/keys/mesh_key_clients.h"
 #include "tests/sim/mesh/mesh_world.h"
 #include "tests/sim/violation.h"
 
@@ -24,10 +26,23 @@ void MeshWorld::make_compaction() {
     topic.tombstone_ms = world_.options.bug == MeshBug::drop_tombstone_early ? kMeshTombstoneMs / 3 : kMeshTombstoneMs;
     topic.compaction_lag_ms = random.one_in(6) ? 1'000 : 0;
     if (!topic.expires() && random.one_in(6)) topic.retention = "30d";  // only purges move its start
+    if (world_.scenario.has_key_clients) {
+        topic.retention = topic.retention_bytes = "";
+        topic.has_fixed_partitions = true;
+        add_key_clients(world_.clients, random, world_.client_world, topic, keys_, world_.options.bug);
+    }
     world_.compaction.watch(topic.name);
     world_.client_world.compaction = &world_.compaction;
     world_.client_world.retention = &world_.retention;
     world_.clients.push_back(std::make_unique<MeshCompactor>(random.fork(), world_.client_world, topic));
+}
+
+void MeshWorld::check_keys() {
+    const MeshTopic& topic = world_.topics.front();
+    for (const char* key : kContestedKeys) {
+        const PartitionIndex partition = partition_of_key(as_bytes(key), topic.partitions);
+        keys_.check(key, world_.compaction.originals({world_.known_topics.id_of(topic.name).value(), partition}));
+    }
 }
 
 void MeshCompactor::ask(std::uint64_t now_us) {
