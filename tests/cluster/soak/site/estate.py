@@ -4,24 +4,18 @@ import queue
 from collections import Counter
 from contextlib import contextmanager
 
-from harness import Keys, wait_until
+from harness import Keys
 from harness.users import add_user
 from link_support import remote_options
 from mqtt_support import V311, Device
 
 from .place import Place
+from .shared_keys import SharedKeys
 from .streams import KEYS, SENSORS, Stream, Writer
+from .waiting import settle
 
 SETTLE_S = 120
 UPWARD = ("telemetry", "telemetry2", "events")
-
-
-def settle(missing, patience_s):
-    """Waits until missing() returns nothing, and otherwise fails with what it returns."""
-    try:
-        wait_until(lambda: not missing(), "", patience_s)
-    except AssertionError as failure:
-        raise AssertionError(missing() or failure) from None
 
 
 class Site:
@@ -57,6 +51,8 @@ class Site:
         up = ["--push", "telemetry*", "--push", "events", "--as", self.name + ".{topic}", "--keep-until-sent"]
         self.place.sedge.run("link", "create", "up", *common, *up)
         self.place.sedge.run("link", "create", "down", *common, "--pull", "commands", "--pull", "settings")
+        if self.estate.shared:
+            self.estate.shared.link(self, common)
 
     def at_hub(self):
         return list(self.estate.hub.logs(f"{self.name}.{topic}" for topic in UPWARD).values())
@@ -149,13 +145,22 @@ class Estate:
         self.hub.create_topic("commands")
         self.hub.create_topic("settings", cleanup="compact")
         self.commands, self.settings, self.sites = [], {}, []
+        self.shared = None  # until the estate is upgraded
         for name, size in {"north": 1, "south": 1, "plant": 3}.items():
             self.sites.append(Site(Place(made, name, size, program), self))
 
     def places(self):
         return [self.hub, *(site.place for site in self.sites)]
 
+    def begin_to_share(self):
+        self.shared = SharedKeys(self)
+        for site in self.sites:
+            site.link()
+        self.shared.write()
+
     def send_down(self):
+        if self.shared:
+            self.shared.write()
         new = [str(len(self.commands) + number) for number in range(self.draw.randint(1, 5))]
         self.hub.sedge.run("produce", "commands", "-K", "=", stdin="".join(f"cmd/door={n}\n" for n in new).encode())
         self.commands += new
@@ -172,6 +177,8 @@ class Estate:
             site.check_settings()
             if site.panel:
                 site.panel.check(self.draw.choice(site.place.nodes), self.patience_s)
+        if self.shared:
+            self.shared.check()
         # A drop is named for an hour.
         allowed = {site.place: ["link_gap"] * site.has_dropped for site in self.sites}
         allowed[self.hub] = ["copy_gap"] * any(site.has_dropped for site in self.sites)

@@ -6,8 +6,8 @@ from contextlib import contextmanager
 
 from harness import Keys, Sedge, wait_until
 
-from .estate import settle
 from .streams import Stream, Writer
+from .waiting import settle
 
 
 class Operator:
@@ -177,7 +177,8 @@ class Operator:
         site.link()
 
     def compact_the_settings(self):
-        self.draw.choice(self.estate.places()).sedge.run("topic", "compact", "settings")
+        for topic in ("settings", "shared"):
+            self.draw.choice(self.estate.places()).sedge.run("topic", "compact", topic)
 
     def _drop_events(self, site, drop):
         """Whatever was unsent is gone, and health must say so."""
@@ -220,13 +221,14 @@ class Operator:
         site.link()
 
     def restore_the_hub(self):
-        backup = self._folder()
+        backup, count = self._folder(), self.estate.shared.count
         self.hub.sedge.run("backup", backup)
         self.estate.send_down()
         self.estate.check()
         self.hub.kill()
         self.hub.found()
         self.hub.sedge.run("restore", backup)
+        self.estate.shared.count = count
 
     def _put_back(self, place, copies):
         place.kill()

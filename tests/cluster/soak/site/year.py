@@ -53,6 +53,7 @@ def operate(estate, options, done):
     for place in draw.sample(estate.places(), len(estate.places())):
         place.upgrade()
         estate.send_down()
+    estate.begin_to_share()
     estate.check()
     while time.monotonic() < ends:
         deck = deck or draw.sample(options.only or PROCEDURES, len(options.only or PROCEDURES))

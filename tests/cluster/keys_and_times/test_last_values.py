@@ -1,0 +1,190 @@
+"""`sedge kv` and the keys of the HTTP API."""
+
+import json
+import subprocess
+from concurrent.futures import ThreadPoolExecutor
+
+import pytest
+
+from harness import Mesh, Sedge, wait_until
+from http_client import Api
+
+TABLE = ["-c", "cleanup=compact", "-c", "partitions_fixed=true"]
+
+
+def refusal(sedge, *words, code=1):
+    done = sedge.run(*words, ok=False)
+    assert done.returncode == code, done.stderr
+    return done.stderr.decode()
+
+
+def fill(sedge, topic, pairs, *options):
+    lines = "".join(json.dumps({"key": key, "value": value}) + "\n" for key, value in pairs)
+    sedge.run("produce", topic, "--input", "json", *options, stdin=lines.encode())
+
+
+@pytest.mark.parametrize("settings", [[], TABLE], ids=["log", "compacted"])
+def test_get_list_and_delete_hold_through_a_restart(node, settings):
+    sedge = Sedge(node)
+    sedge.run("topic", "create", "t", "-p", 3, *settings)
+    fill(sedge, "t", [(f"dev/{n % 50}/t", str(n)) for n in range(5000)], "-z", "zstd")
+    sedge.run("kv", "put", "t", "dev/1/t", stdin=b"two\nlines")
+    sedge.run("kv", "delete", "t", "dev/2/t")
+    for _ in range(2):
+        assert sedge.lines("kv", "get", "t", "dev/7/t") == ["4957"]
+        assert sedge.json("kv", "get", "t", "dev/1/t")["value"] == "two\nlines"
+        assert "has no value" in refusal(sedge, "kv", "get", "t", "dev/2/t")
+        assert "has no value" in refusal(sedge, "kv", "get", "t", "dev/+/t")
+        assert sedge.lines("kv", "list", "t", "dev/1/#", "+/2/+", "dev/3/t") == ["dev/1/t\ttwo\\nlines", "dev/3/t\t4953"]
+        assert len(sedge.lines("kv", "list", "t")) == 49
+        if settings:
+            sedge.run("topic", "compact", "t")
+        node.restart()
+
+
+def test_a_condition_names_the_present_offset(node):
+    sedge = Sedge(node)
+    sedge.run("topic", "create", "t", *TABLE)
+    sedge.run("topic", "create", "log")
+    assert "cleanup=compact partitions_fixed=true" in refusal(sedge, "kv", "put", "log", "k", "v", "--if-absent")
+    assert "has no value" in refusal(sedge, "kv", "put", "t", "k", "v", "--if-offset", 0)
+    assert sedge.json("kv", "put", "t", "k", "first", "--if-absent")["offset"] == 0
+    assert "offset 0" in refusal(sedge, "kv", "put", "t", "k", "v", "--if-absent")
+    sedge.run("kv", "put", "t", "k", "second", "--if-offset", 0)
+    assert "offset 1" in refusal(sedge, "kv", "delete", "t", "k", "--if-offset", 0)
+    sedge.run("kv", "delete", "t", "k", "--if-offset", 1)
+    sedge.run("kv", "put", "t", "k", "third", "--if-absent")
+    assert sedge.lines("consume", "t", "-e") == ["first", "second", "", "third"]
+    assert sedge.lines("consume", "log", "-e") == []
+    assert "partitions_fixed" in refusal(sedge, "topic", "alter", "t", "partitions=2")
+
+
+@pytest.mark.parametrize("settings", [[], ["-c", "cleanup=compact"]], ids=["log", "compacted"])
+def test_keys_keep_their_values_when_partitions_are_added(node, settings):
+    sedge, api, values = Sedge(node), Api(node), {}
+    sedge.run("topic", "create", "t", *settings)
+    for partitions in (2, 3, 5):
+        changed = {f"k{n}": f"before {partitions}" for n in range(0, 30, partitions - 1)}
+        fill(sedge, "t", changed.items())
+        values |= changed
+        sedge.run("topic", "alter", "t", f"partitions={partitions}")
+    for key in ("k1", "k2", "k4", "k8"):
+        sedge.run("kv", "delete", "t", key)
+        del values[key]
+    assert dict(each.split("\t") for each in sedge.lines("kv", "list", "t")) == values
+    found = {f"k{n}": api.request("GET", f"/topics/t/keys/k{n}") for n in range(30)}
+    assert {key: body.decode() for key, (status, body) in found.items() if status == 200} == values
+
+
+def test_an_offset_from_a_former_partition_does_not_pass_a_condition_twice(node):
+    sedge, keys = Sedge(node), [f"k{n}" for n in range(6)]
+    for key in keys:
+        sedge.run("topic", "create", key, "-c", "cleanup=compact")
+        sedge.run("kv", "put", key, key, "old")
+        sedge.run("topic", "alter", key, "partitions=2", "partitions_fixed=true")
+        assert "offset 0" in refusal(sedge, "kv", "put", key, key, "v", "--if-absent")
+        sedge.run("kv", "put", key, key, "first", "--if-offset", 0)
+        assert "offset 1" in refusal(sedge, "kv", "put", key, key, "second", "--if-offset", 0)
+    node.restart()
+    found = [sedge.json("kv", "get", key, key) for key in keys]
+    assert {(each["value"], each["partition"]) for each in found} == {("first", 0), ("first", 1)}
+    assert all(sorted(sedge.lines("consume", key, "-e")) == ["first", "old"] for key in keys)
+
+
+def test_a_get_shows_the_headers_as_a_read_does(node):
+    sedge = Sedge(node)
+    sedge.run("topic", "create", "t")
+    headers = [{"name": "a", "value": "1"}, {"name": "a", "value_base64": "/w=="}, {"name": "nil", "value": None}]
+    sedge.run("produce", "t", "--input", "json", stdin=json.dumps({"key": "k", "value": "v", "header_list": headers}).encode())
+    assert sedge.json("kv", "get", "t", "k") == sedge.json("consume", "t", "-e")
+
+
+def test_a_watch_prints_the_present_values_and_then_each_change(node):
+    sedge = Sedge(node)
+    sedge.run("topic", "create", "t", "-p", 2, *TABLE)
+    fill(sedge, "t", [("a/1", "old"), ("a/1", "now"), ("b/1", "other")])
+    with sedge.spawn("kv", "watch", "t", "a/#", stdout=subprocess.PIPE, stderr=subprocess.PIPE) as watch:
+        try:
+            assert watch.stdout.readline() == b"a/1\tnow\n" and b"1 key has a value" in watch.stderr.readline()
+            node.restart()
+            fill(sedge, "t", [("b/1", "other"), ("a/1", "new"), ("a/1", None)])
+            assert [watch.stdout.readline(), watch.stdout.readline()] == [b"a/1\tnew\n", b"a/1\n"]
+        finally:
+            watch.kill()
+
+
+def test_a_search_says_that_it_has_not_seen_everything(node):
+    sedge = Sedge(node)
+    sedge.run("topic", "create", "t")
+    sedge.run("kv", "put", "t", "old", "value")
+    sedge.run("produce", "t", "-k", "busy", "-z", "none", stdin=(b"x" * 999 + b"\n") * 80_000)
+    assert "only a compacted topic has an index" in refusal(sedge, "kv", "get", "t", "old", code=5)
+    assert Api(node).status("/topics/t/keys/old") == 422
+    assert sedge.lines("consume", "t", "--key", "old", "-e") == ["value"]
+
+
+def test_an_index_beyond_its_budget_is_refused_and_reported(new_node):
+    node = new_node(options=["--key-index-memory", "1MB"]).start()
+    sedge = Sedge(node)
+    sedge.run("topic", "create", "t", *TABLE)
+    fill(sedge, "t", [(f"k{n}", "v") for n in range(100_000)])
+    assert "--key-index-memory" in refusal(sedge, "kv", "get", "t", "k1")
+    assert "--key-index-memory" in refusal(sedge, "kv", "put", "t", "k", "v", "--if-absent")
+    assert "key" in wait_until(lambda: sedge.advice("at_limit"), "health names the limit")
+    sedge.run("kv", "put", "t", "k1", "still written")
+    node.stop()
+    node.options = [each if each != "1MB" else "16MB" for each in node.options]
+    node.start()
+    assert sedge.lines("kv", "get", "t", "k1") == ["still written"]
+
+
+def test_a_counter_loses_no_step_when_its_leader_is_killed(new_node):
+    mesh = Mesh(new_node, 3).start()
+    mesh.create_topic("t", 1, 3, cleanup="compact", partitions_fixed="true")
+    sedge, steps = Sedge(*mesh.nodes), []
+    sedge.run("kv", "put", "t", "n", "0")
+
+    def count():
+        while len(steps) < 60:
+            found = sedge.json("kv", "get", "t", "n")
+            done = sedge.run("kv", "put", "t", "n", int(found["value"]) + 1, "--if-offset", found["offset"], ok=False)
+            assert done.returncode == 0 or b"condition does not hold" in done.stderr, done.stderr
+            if done.returncode == 0:
+                steps.append(int(found["value"]) + 1)
+
+    with ThreadPoolExecutor() as pool:
+        counters = [pool.submit(count) for _ in range(3)]
+        wait_until(lambda: len(steps) >= 20, "the counters are at work")
+        mesh.leader("t").kill()
+        for each in counters:
+            each.result()
+    assert sorted(steps) == list(range(1, len(steps) + 1))
+    assert sedge.lines("kv", "get", "t", "n") == [str(len(steps))]
+
+
+def test_http_has_entity_tags(node):
+    api, path = Api(node), "/topics/t/keys/boiler/set%20point"
+    Sedge(node).run("topic", "create", "t", "-p", 2, *TABLE)
+    assert api.refusal("GET", path).startswith("404 unknown_key")
+    assert api.request("PUT", path, b"21", If_Match="*")[0] == 412
+    assert api.request("PUT", path, b"21", If_None_Match="*")[0] == 200 and api.headers["ETag"] == '"0"'
+    assert api.request("PUT", path, b"22", If_None_Match="*")[0] == 412 and api.headers["ETag"] == '"0"'
+    assert api.request("GET", path) == (200, b"21") and api.status(path, If_None_Match='"0"') == 304
+    assert api.request("PUT", path, large := b"\xff" * 200_000, If_Match='"0"')[0] == 200
+    assert api.request("GET", path) == (200, large) and api.headers["Content-Type"] == "application/octet-stream"
+    assert api.get(path + "?format=json")["key"] == "boiler/set point"
+    assert [api.request("DELETE", path, If_Match=tag)[0] for tag in ("x", '"0"', '"1"')] == [400, 412, 200]
+    assert api.status(path) == 404
+
+
+def test_http_lists_keys_in_pages_and_goes_on_with_their_changes(node):
+    api, sedge, keys = Api(node), Sedge(node), sorted(f"a/{n} &" for n in range(25))
+    sedge.run("topic", "create", "t", "-p", 3, *TABLE)
+    fill(sedge, "t", [(key, "v") for key in [*keys, "a/gone", "b"]] + [("a/gone", None)])
+    pages = [api.get("/topics/t/keys?key=a/%23&limit=10")]
+    while pages[-1]["after"]:
+        pages.append(api.get(f"/topics/t/keys?key=a/%23&limit=10&after={pages[-1]['after']}"))
+    assert [each["key"] for page in pages for each in page["records"]] == keys
+    fill(sedge, "t", [("b", "hidden"), ("a/1", "new")])
+    assert api.values(f"/topics/t/records?key=a/%23&wait=60s&offset={pages[0]['next']}") == ["new"]
+    assert "%23" in api.refusal("GET", "/topics/t/keys?key=a/%23/b")

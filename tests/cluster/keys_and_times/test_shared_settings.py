@@ -1,0 +1,83 @@
+"""Compacted topics and retained messages that several meshes write."""
+
+import json
+
+from harness import Sedge, wait_until
+from link_support import create_link, wait_caught_up
+from mqtt_support import Device, mosquitto, with_mqtt
+
+YEAR_MS = 365 * 86_400_000
+NOW_MS = 1_800_000_000_000
+
+
+def put(node, value, timestamp_ms):
+    line = json.dumps({"key": "setpoint", "value": value, "timestamp_ms": timestamp_ms})
+    Sedge(node).run("produce", "settings", "--input", "json", stdin=line.encode())
+
+
+def wait_agreed(nodes, value):
+    def last(node):
+        return Sedge(node).run("kv", "get", "settings", "setpoint", ok=False).stdout.decode().strip()
+
+    wait_until(lambda: [last(each) for each in nodes] == [value] * len(nodes), f"all have {value!r}")
+
+
+def test_a_ring_agrees_whatever_its_clocks_say(new_node):
+    ring = [new_node(name).start() for name in "abc"]
+    for node, ahead_ms in zip(ring, (0, YEAR_MS, -YEAR_MS), strict=True):
+        Sedge(node).run("topic", "create", "settings", "-c", "cleanup=compact")
+        put(node, node.data.name, NOW_MS + ahead_ms)
+    for node, following in zip(ring, ring[1:] + ring[:1], strict=True):
+        create_link(node, "next", following, "--push", "settings")
+    wait_agreed(ring, "b")
+    wait_until(lambda: all(set(Sedge(each).lines("consume", "settings", "-e")) == set("abc") for each in ring), "every write")
+    overridden = 'sedge_overridden_writes_total{topic="settings"}'
+    wait_until(lambda: ring[1].metrics().get(overridden) == 2, "the winner's mesh counts the other two")
+    for node in ring:
+        wait_caught_up(node, "next")
+        Sedge(node).run("topic", "compact", "settings")
+        node.restart()
+    put(ring[2], "later, by a clock that is behind", NOW_MS - YEAR_MS)
+    wait_agreed(ring, "later, by a clock that is behind")
+    Sedge(ring[0]).run("kv", "delete", "settings", "setpoint")
+    wait_agreed(ring, "")
+
+
+def test_a_one_way_link_keeps_the_order_of_arrival(new_node):
+    site, hub = new_node("site").start(), new_node("hub").start()
+    for node, ahead_ms in ((site, 0), (hub, YEAR_MS)):
+        Sedge(node).run("topic", "create", "settings", "-c", "cleanup=compact")
+        put(node, node.data.name, NOW_MS + ahead_ms)
+    create_link(site, "up", hub, "--push", "settings")
+    wait_caught_up(site, "up")
+    assert Sedge(hub).lines("consume", "settings", "-e") == ["hub", "site"]
+
+
+def retained(node):
+    device = Device().connect(node).subscribe("set/#").subscribe(f"end/{node.data.name}")
+    device.publish(f"end/{node.data.name}", "end")
+    found = {each.topic: each.payload.decode() for each in device.until() if each.retain}
+    device.disconnect()
+    return found
+
+
+def test_retained_messages_agree_across_a_link_and_survive_a_restore(new_node, tmp_path):
+    site, hub, restored = (with_mqtt(new_node(name)).start() for name in ("site", "hub", "restored"))
+
+    def publish(node, topic, payload):
+        mosquitto("pub", node, "-q", "1", "-r", "-t", topic, *(["-m", payload] if payload else ["-n"]))
+
+    for node, topic, payload in ((site, "set/both", "first"), (hub, "set/both", "second"), (site, "set/a", "1"), (hub, "set/b", "2")):
+        publish(node, topic, payload)
+    create_link(site, "up", hub, "--push", "mqtt", "--pull", "mqtt")
+    expected = {"set/both": "second", "set/a": "1", "set/b": "2"}
+    wait_until(lambda: retained(site) == retained(hub) == expected, "both have the newest messages")
+    publish(hub, "set/a", "")
+    del expected["set/a"]
+    wait_until(lambda: retained(site) == expected, "the deletion arrives")
+    for node in (site, hub):
+        node.restart()
+    assert retained(site) == retained(hub) == expected
+    Sedge(hub).run("backup", tmp_path / "backup")
+    Sedge(restored).run("restore", tmp_path / "backup")
+    assert retained(restored) == expected
