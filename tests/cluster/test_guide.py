@@ -12,6 +12,7 @@ OTHER_PAGES = ("tutorial.md", "install.md")
 # The blocks that are not typed: the page, a text that only this block has, and the reason.
 NOT_RUN = [
     ("backup.md", "sudo tar", "needs the installed systemd service"),
+    ("from-mosquitto.md", "/etc/mosquitto", "needs the files of an installed Mosquitto"),
     ("operations.md", "--new-identity", "needs the installed systemd service"),
     ("operations.md", "force-quorum", "is rejected unless a mesh has lost its majority"),
     ("recipes.md", "cryptsetup", "erases a partition, and needs the kernel's device mapper"),
