@@ -16,6 +16,8 @@
 namespace sedge::gateway {
 namespace {
 
+constexpr std::uint32_t kListingWaitMs = 500, kMaxListingWaits = 4;
+
 class KeyListing : public std::enable_shared_from_this<KeyListing> {
   public:
     explicit KeyListing(ApiCall& call)
@@ -32,10 +34,11 @@ class KeyListing : public std::enable_shared_from_this<KeyListing> {
     struct Source {
         ReadProgress progress;
         Offset end{};
-        std::uint32_t ends_followed = 0;
+        std::uint32_t ends_followed = 0, waits = 0;
     };
 
     void on_topic(const TopicInfo& topic);
+    void begin(std::size_t index);
     void read(std::size_t index);
     Status take_batches(Source& source, const Reply& reply);
     void take_record(KeyRecord record);
@@ -69,13 +72,27 @@ void KeyListing::on_topic(const TopicInfo& topic) {
         sources_.push_back(
             {{each.partition, is_too_long ? Offset{each.high_watermark.value - kListedOffsets} : each.start}});
     }
-    read(0);
+    begin(0);
+}
+
+// Only a leader that has proved itself tells the end. It lies behind open transactions, so that no value is stale.
+void KeyListing::begin(std::size_t index) {
+    if (index == sources_.size()) return respond();
+    const ListOffsetsRequest request{
+        call_.name(),          sources_[index].progress.partition, ListOffsetsRequest::At::end, 0, false,
+        Isolation::uncommitted};
+    call_.ask<ListOffsetsResponse>(request,
+                                   [this, self = shared_from_this(), index](const ListOffsetsResponse& listed) {
+                                       sources_[index].end = listed.offset;
+                                       read(index);
+                                   });
 }
 
 void KeyListing::read(std::size_t index) {
-    if (index == sources_.size()) return respond();
     ReadProgress& progress = sources_[index].progress;
-    FetchRequest request = fetch_of(call_.name(), progress.partition, progress.next, http_limits::kDefaultReadBytes, 0);
+    const std::uint32_t wait_ms = progress.next < sources_[index].end ? kListingWaitMs : 0;
+    FetchRequest request =
+        fetch_of(call_.name(), progress.partition, progress.next, http_limits::kDefaultReadBytes, wait_ms);
     request.filter = filter_;
     call_.send(request, [this, self = shared_from_this(), index, &progress](const Reply& reply) {
         if (const ErrorResponse* error = reply.error()) {
@@ -87,10 +104,13 @@ void KeyListing::read(std::size_t index) {
             return read(index);
         }
         Source& source = sources_[index];
+        const Offset before = progress.next;
         if (const Status status = take_batches(source, reply); !status.ok()) return call_.fail(status);
+        if (progress.next == before && before < source.end && ++source.waits == kMaxListingWaits)
+            return call_.fail({ErrorCode::transaction_pending, "an open transaction holds back the newest records"});
         const Offset stable_end = progress.stable_end.value_or(Offset{});
         if (progress.next >= source.end && source.ends_followed++ < kMaxEndsFollowed) source.end = stable_end;
-        read(progress.next >= source.end ? index + 1 : index);
+        progress.next >= source.end ? begin(index + 1) : read(index);
     });
 }
 

@@ -44,7 +44,7 @@ def test_each_route_takes_the_arguments_that_openapi_describes(api):
         for method, operation in item.items():
             if method == "parameters":
                 continue
-            described = {each["name"] for each in operation.get("parameters", [])}
+            described = {each["name"] for each in operation.get("parameters", []) if each["in"] != "header"}
             body = operation.get("requestBody", {}).get("content", {}).get("application/json", {"schema": {}})
             for name, field in resolved(body["schema"]).get("properties", {}).items():
                 described |= {name, *(f"{name}.{inner}" for inner in field.get("properties", {}))}

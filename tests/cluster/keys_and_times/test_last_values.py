@@ -8,6 +8,7 @@ import pytest
 
 from harness import Mesh, Sedge, wait_until
 from http_client import Api
+from open_transaction import open_transaction
 
 TABLE = ["-c", "cleanup=compact", "-c", "partitions_fixed=true"]
 
@@ -35,7 +36,10 @@ def test_get_list_and_delete_hold_through_a_restart(node, settings):
         assert sedge.json("kv", "get", "t", "dev/1/t")["value"] == "two\nlines"
         assert "has no value" in refusal(sedge, "kv", "get", "t", "dev/2/t")
         assert "has no value" in refusal(sedge, "kv", "get", "t", "dev/+/t")
-        assert sedge.lines("kv", "list", "t", "dev/1/#", "+/2/+", "dev/3/t") == ["dev/1/t\ttwo\\nlines", "dev/3/t\t4953"]
+        assert sedge.lines("kv", "list", "t", "dev/1/#", "+/2/+", "dev/3/t") == [
+            "dev/1/t\ttwo\\nlines",
+            "dev/3/t\t4953",
+        ]
         assert len(sedge.lines("kv", "list", "t")) == 49
         if settings:
             sedge.run("topic", "compact", "t")
@@ -95,7 +99,9 @@ def test_a_get_shows_the_headers_as_a_read_does(node):
     sedge = Sedge(node)
     sedge.run("topic", "create", "t")
     headers = [{"name": "a", "value": "1"}, {"name": "a", "value_base64": "/w=="}, {"name": "nil", "value": None}]
-    sedge.run("produce", "t", "--input", "json", stdin=json.dumps({"key": "k", "value": "v", "header_list": headers}).encode())
+    sedge.run(
+        "produce", "t", "--input", "json", stdin=json.dumps({"key": "k", "value": "v", "header_list": headers}).encode()
+    )
     assert sedge.json("kv", "get", "t", "k") == sedge.json("consume", "t", "-e")
 
 
@@ -188,3 +194,14 @@ def test_http_lists_keys_in_pages_and_goes_on_with_their_changes(node):
     fill(sedge, "t", [("b", "hidden"), ("a/1", "new")])
     assert api.values(f"/topics/t/records?key=a/%23&wait=60s&offset={pages[0]['next']}") == ["new"]
     assert "%23" in api.refusal("GET", "/topics/t/keys?key=a/%23/b")
+
+
+def test_an_open_transaction_makes_no_answer_stale(node):
+    api, sedge = Api(node), Sedge(node)
+    sedge.run("topic", "create", "t", *TABLE)
+    sedge.run("kv", "put", "t", "k", "old")
+    with open_transaction(sedge, "t", "line", b"x\n", "-k", "other"):
+        sedge.run("kv", "put", "t", "k", "new")
+        assert "transaction_pending" in api.refusal("GET", "/topics/t/keys")
+        assert Sedge(node, timeout="1s").run("kv", "get", "t", "k", ok=False).stdout == b""
+    assert api.values("/topics/t/keys") == sedge.lines("kv", "get", "t", "k") == ["new"]
