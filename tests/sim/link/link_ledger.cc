@@ -118,6 +118,11 @@ void LinkLedger::add_copy(const LogName& name, Log& log, const BatchHeader& head
         auto entry = std::find_if(first, source.entries.end(), [&](const Entry& each) {
             return each.digest == digest && each.epoch == step.to.last_epoch;
         });
+        // The repeats of one winner are equal but for their origins.
+        const auto same = std::find_if(entry, source.entries.end(), [&](const Entry& each) {
+            return each.digest == digest && each.epoch == step.to.last_epoch && each.origin == origin;
+        });
+        if (same != source.entries.end()) entry = same;
         if (entry == source.entries.end())
             entry = std::ranges::find(first, source.entries.end(), digest, &Entry::digest);
         if (entry == source.entries.end()) violated(where + " has " + origin + " twice, out of order, or changed");
