@@ -1,4 +1,4 @@
-"""Mosquitto's password file, and its broker where that is installed."""
+"""Mosquitto's password file, and its broker."""
 
 import base64
 import hashlib

@@ -6,7 +6,7 @@ import pytest
 
 import mqtt_wire as wire
 from harness import Sedge
-from harness.mosquitto import BROKER, password_line, running_broker
+from harness.mosquitto import password_line, running_broker
 from http_client import Api
 from mqtt_support import with_mqtt
 from mqtt_wire import Wire
@@ -104,7 +104,6 @@ def granted(node):
     return {(each["user"], each["operation"], each["pattern"], each["key"]) for each in permissions}
 
 
-@pytest.mark.skipif(not BROKER.exists(), reason="Mosquitto's broker is not installed")
 def test_mosquitto_gives_the_answers_of_the_table(files, tmp_path):
     with running_broker(tmp_path, *files) as broker:
         check_answers(broker)
@@ -136,7 +135,8 @@ def test_each_line_that_is_left_out_is_named_and_nothing_is_widened(node, tmp_pa
     acl.write_text(
         "topic read public/#\npattern dev/%c/#\npattern dev/x%u\npattern read all/#\n"
         "pattern deny keep/%u/secret\npattern keep/%u/#\n"
-        "user pump\ntopic deny all/secret\ntopic write own/#\ntopic deny own/x\ntopic write fine/{user}\ntopic write plant/#\n"
+        "user pump\ntopic deny all/secret\ntopic write own/#\ntopic deny own/x\n"
+        "topic write fine/{user}\ntopic write plant/#\n"
         "user certified\ntopic read keep/#\n"
     )
     Sedge(node).run("user", "add", "taken", "--password-stdin", stdin=b"its own")
