@@ -149,7 +149,10 @@ def test_one_permission_for_all_users_keeps_their_keys_apart(node, keys, admin, 
     assert everyone.key_permissions == (sedge.KeyPermission("write", "topic", name, "dev/{user}/#"),)
     assert everyone.permissions == () and everyone in admin.list_users()
     with sedge.KeyValues(node.address, **user) as store:
-        store.put(name, own, "on", if_absent=True)  # without the right to look the key up
+        with pytest.raises(sedge.NotAuthorizedError):
+            store.put(name, own, "on", if_absent=True)  # a former partition might hold a value
+        store.delete(name, own)
+        store.put(name, own, "on")
         admin.add_permission(name, "read", **wanted)
         assert store.get(name, own).value == b"on" and values(store.list(name)) == [b"on"]
         for call in (store.get, store.delete):

@@ -122,10 +122,11 @@ def test_values_in_former_partitions(node, admin, store, name):
 
     assert present_offset(store.put, name, changed, "x", if_absent=True) == 1
     assert present_offset(store.put, name, changed, "x", if_offset=0) == 1
-    assert store.put(name, changed, "new", if_offset=1)[1:3] == (1, 0)
-    assert present_offset(store.put, name, changed, "x", if_offset=1) == 0
+    assert store.put(name, changed, "new", if_offset=1)[1:3] == (1, 2)  # above its former offsets
+    assert present_offset(store.put, name, changed, "x", if_offset=1) == 2
     store.delete(name, deleted, if_offset=2)
-    assert sorted(each.partition for each in read_all(node.address, name) if each.value is None) == [0, 1]
+    with sedge.Consumer(node.address, topics=[name]) as consumer:
+        assert sorted(each.partition for each in take(consumer, 6) if each.value is None) == [0, 1]
     assert pairs(store.list(name)) == sorted([(changed, b"new"), (kept, b"old")])
     store.put(name, kept, "new")
     assert list(store.list(name)) == [store.get(name, key) for key in sorted([changed, kept])]

@@ -46,8 +46,8 @@ class Condition(NamedTuple):
     def encode(self) -> dict[str, object]:
         if self.is_empty:
             return {}
-        test = {"if_absent": True} if self.if_absent else {"if_offset": self.if_offset}
-        return {**test, "min_offset": self.min_offset}
+        name, value = ("if_absent", True) if self.if_absent else ("if_offset", self.if_offset)
+        return {name: value, "min_offset": self.min_offset}
 
 
 class _Write(NamedTuple):
@@ -85,7 +85,7 @@ class KeyWriter:
     async def _prepare(self, topic: str, key: bytes, deletes: bool, condition: Condition) -> Found:
         partitions = await self._count_partitions(topic)
         if partitions > 1 and (deletes or not condition.is_empty):
-            # A user who may only write, or a key that is far back in a long log, still gets a write without a condition.
+            # A user who may only write, or a key that is far back in a long log, still gets a plain write.
             with contextlib.suppress(SearchIncompleteError, *([NotAuthorizedError] if condition.is_empty else [])):
                 return await look_up(self._router, topic, key)
         return Found(None, {}, partitions)

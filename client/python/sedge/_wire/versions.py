@@ -20,7 +20,7 @@ _APIS_OF_VERSION_2 = {
     "abort_transaction",
     "revoke_user",
 }
-_APIS_OF_VERSION_2 |= {"create_link", "alter_link", "delete_link", "list_links"}
+_APIS_OF_VERSION_2 |= {"get_key", "create_link", "create_filtered_link", "alter_link", "delete_link", "list_links"}
 # An older node would skip a condition or a key, and do more than it was asked to. It rejects these names instead.
 _FEATURES_OF_RELEASE_0_3 = {
     "get_key": "looking up a key",
@@ -37,7 +37,7 @@ def _feature_of_release_0_3(api: str, fields: Mapping[str, object]) -> str | Non
 
 
 def lowest_version(api: str, fields: Mapping[str, Any], body: bytes = b"") -> int:
-    if _feature_of_release_0_3(api, fields):
+    if "filter" in fields:
         return 2
     if body:
         return version_of(body)
