@@ -114,7 +114,7 @@ void UserImport::plan_user(const std::string& name, const mosquitto::User& user,
         additions_.push_back({AddUserRequest{name, std::nullopt, password}, source});
         if (!password) report_.without_password.push_back(name);
     } else if (password && present->password != *password) {
-        source.reason = "the user " + name + " exists, and keeps its own credentials; see `sedge user alter`";
+        source.reason = "the user " + name + " exists; it gets the permissions, but keeps its own credentials";
         report_.omissions.push_back(source);
     }
     std::set<Permission> held;

@@ -176,12 +176,12 @@ bool Authorizer::admit_keys(const ConnectionId& from, const Request& request, In
         status = check_key(from, "get_key", Operation::read, get->topic, get->key);
     } else if (const auto* fetch = std::get_if<FetchRequest>(&request.body)) {
         if (fetch->isolation || permitted_keys(from, Operation::read, fetch->topic).empty()) return true;
-        status =
-            logged(from, "fetch",
-                   {ErrorCode::not_authorized,
-                    "user '" + std::string(name_of(from)) + "' may read only some keys of topic '" +
-                        std::string(excerpt(fetch->topic)) + "', which needs protocol version 2; upgrade the client",
-                    ErrorReason::topic_permission});
+        status = logged(from, "fetch",
+                        {ErrorCode::not_authorized,
+                         "user '" + std::string(name_of(from)) + "' may read only some keys of topic '" +
+                             std::string(excerpt(fetch->topic)) +
+                             "'; a backup, or a client of protocol version 1, needs all of them",
+                         ErrorReason::topic_permission});
     }
     return status.ok() || reject(from, request, std::move(status));
 }

@@ -72,7 +72,7 @@ class PlainRequests(Native):
                 return False
 
     def read(self):
-        with Client(self.node, keys=self.keys) as client, pytest.raises(RequestFailed, match="protocol version 2"):
+        with Client(self.node, keys=self.keys) as client, pytest.raises(RequestFailed, match="only some keys"):
             client.fetch_all("mqtt")
         return super().read()
 
@@ -124,7 +124,9 @@ class Mqtt:
         self.reader.connect(node).subscribe("#")
 
     def write(self, key):
-        return key is not None and self.writer.send(wire.publish(key, b"x", qos=1)).outcome(wire.PUBACK) != NOT_AUTHORIZED
+        return (
+            key is not None and self.writer.send(wire.publish(key, b"x", qos=1)).outcome(wire.PUBACK) != NOT_AUTHORIZED
+        )
 
     def read(self):
         self.reader.publish(f"dev/{self.user}/end", "end")
@@ -161,7 +163,9 @@ def test_wills_retained_messages_and_shares_are_no_side_doors(site):
 
     for user in ("owner", "spy"):
         add_device(site.door, user)
-    assert Wire(site.door).send(wire.connect(will="dev/owner/state", login=("spy", PASSWORD))).connack() == NOT_AUTHORIZED
+    assert (
+        Wire(site.door).send(wire.connect(will="dev/owner/state", login=("spy", PASSWORD))).connack() == NOT_AUTHORIZED
+    )
     Wire(site.door).connected(will="dev/spy/state", login=("spy", PASSWORD)).close()
     wait_until(lambda: ("dev/spy/state", "gone") in stored(site.door), "the permitted will")
 
@@ -183,7 +187,10 @@ def test_a_removed_permission_ends_a_waiting_read(site):
     api.send("GET", "/topics/mqtt/records?offset=latest&wait=60s")
     site.admin.run("acl", "remove", *permission)
     site.admin.run("kv", "put", "mqtt", "alarms/fire", "secret")
-    wait_until(lambda: site.admin.run("kv", "put", "mqtt", "dev/watcher/t", "x") and api.connection.sock.recv(1, 2), "a response")
+    wait_until(
+        lambda: site.admin.run("kv", "put", "mqtt", "dev/watcher/t", "x") and api.connection.sock.recv(1, 2),
+        "a response",
+    )
     assert {each["key"] for each in api.receive()[1]["records"]} == {"dev/watcher/t"}
 
 
@@ -193,7 +200,9 @@ def test_users_with_other_keys_cannot_share_a_group(site):
     with first.spawn("consume", "mqtt", "-g", "shared") as member:
         try:
             describe = ["--json", "group", "describe", "shared"]
-            wait_until(lambda: json.loads(site.admin.run(*describe, ok=False).stdout or "{}").get("members"), "a member")
+            wait_until(
+                lambda: json.loads(site.admin.run(*describe, ok=False).stdout or "{}").get("members"), "a member"
+            )
             done = second.run("consume", "mqtt", "-g", "shared", "-e", ok=False)
             assert done.returncode == 1 and b"other" in done.stderr
         finally:
