@@ -104,7 +104,7 @@ Status compare_filters(const Context& context, const BenchArguments& arguments, 
                        Measure::records_per_s,
                        {},
                        {}};
-    const Status status = take_turns(
+    Status status = take_turns(
         arguments.rounds, [&] { return read_matching(context, topic, filter, false, by_client); },
         [&] { return read_matching(context, topic, filter, true, by_node); }, report);
     if (!status.ok()) return status;
@@ -133,7 +133,7 @@ Status measure_gets(const Context& context, const BenchArguments& arguments) {
                        Measure::p50_us,
                        {},
                        {}};
-    const Status status = take_turns(
+    Status status = take_turns(
         arguments.rounds, [&] { return measure_echo(wire_of(context), kGetsPerRound, 1, kSmallRecordBytes); },
         [&] { return drive(mesh.socket(), gets, kGetsPerRound, 1); }, report);
     if (status.ok()) print_report(context, report);

@@ -1,6 +1,7 @@
 #include "schema/keys/key_permissions.h"
 
 #include <algorithm>
+#include <tuple>
 
 namespace sedge {
 
@@ -8,7 +9,9 @@ std::vector<Permission> effective_permissions(std::string_view user, std::vector
                                               const std::vector<Permission>& of_everyone) {
     own.insert(own.end(), of_everyone.begin(), of_everyone.end());
     for (Permission& each : own) each.key = key_filter_for(user, each.key);
-    std::sort(own.begin(), own.end());
+    std::ranges::sort(own, {}, [](const Permission& each) {
+        return std::tie(each.operation, each.resource, each.pattern, each.key);
+    });
     own.erase(std::unique(own.begin(), own.end()), own.end());
     return own;
 }

@@ -24,9 +24,9 @@ constexpr std::uint64_t kWatchTroubleMs = 3'000;
 class KeyPrinter {
   public:
     static Result<KeyPrinter> of(const Context& context, const KvArguments& arguments,
-                                 std::optional<std::string> usual_format = {}) {
+                                 const std::optional<std::string>& usual_format = {}) {
         if (context.json && arguments.format) return Status{ErrorCode::bad_request, "--json and -f exclude each other"};
-        const std::optional<std::string> text = arguments.format ? arguments.format : std::move(usual_format);
+        const std::optional<std::string>& text = arguments.format ? arguments.format : usual_format;
         if (!text) return KeyPrinter(context.json, arguments.topic, std::nullopt);
         Result<RecordFormat> format = RecordFormat::parse(*text);
         if (!format.ok()) return format.status();

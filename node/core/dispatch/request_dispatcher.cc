@@ -65,11 +65,11 @@ void RequestDispatcher::reject_undecodable(const ConnectionId& from, const Reque
     responder_.respond(from, *error.correlation_id, response);
 }
 
+// ProduceService admits its requests itself, because with acks=0 not even an error gets a response.
 void RequestDispatcher::serve(Now now, const ConnectionId& from, const Request& request, InboundMessage& message) {
     const std::uint64_t id = request.correlation_id;
     std::visit(
         Overloaded{
-            // ProduceService admits its requests itself, because with acks=0 not even an error gets a response.
             [&](const ProduceRequest&) { to_.produce.on_produce(now, from, request, message); },
             // A fetch that the client's allowance does not cover waits in FetchService.
             [&](const FetchRequest& body) { to_.fetch.on_fetch(now, from, id, body); },

@@ -18,8 +18,12 @@ START_MS = 1_800_000_000_000
 
 def fill(sedge, records, *options):
     """Each record is its key, its hour and its value."""
-    lines = [{"key": key, "timestamp_ms": START_MS + int(hour * HOUR_MS), "value": value} for key, hour, value in records]
-    sedge.run("produce", "t", "--input", "json", *options, stdin="".join(json.dumps(each) + "\n" for each in lines).encode())
+    lines = [
+        {"key": key, "timestamp_ms": START_MS + int(hour * HOUR_MS), "value": value} for key, hour, value in records
+    ]
+    sedge.run(
+        "produce", "t", "--input", "json", *options, stdin="".join(json.dumps(each) + "\n" for each in lines).encode()
+    )
 
 
 def hours(first, end):

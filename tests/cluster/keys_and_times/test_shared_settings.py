@@ -30,7 +30,9 @@ def test_a_ring_agrees_whatever_its_clocks_say(new_node):
     for node, following in zip(ring, ring[1:] + ring[:1], strict=True):
         create_link(node, "next", following, "--push", "settings")
     wait_agreed(ring, "b")
-    wait_until(lambda: all(set(Sedge(each).lines("consume", "settings", "-e")) == set("abc") for each in ring), "every write")
+    wait_until(
+        lambda: all(set(Sedge(each).lines("consume", "settings", "-e")) == set("abc") for each in ring), "every write"
+    )
     overridden = 'sedge_overridden_writes_total{topic="settings"}'
     wait_until(lambda: ring[1].metrics().get(overridden) == 2, "the winner's mesh counts the other two")
     for node in ring:
@@ -67,7 +69,12 @@ def test_retained_messages_agree_across_a_link_and_survive_a_restore(new_node, t
     def publish(node, topic, payload):
         mosquitto("pub", node, "-q", "1", "-r", "-t", topic, *(["-m", payload] if payload else ["-n"]))
 
-    for node, topic, payload in ((site, "set/both", "first"), (hub, "set/both", "second"), (site, "set/a", "1"), (hub, "set/b", "2")):
+    for node, topic, payload in (
+        (site, "set/both", "first"),
+        (hub, "set/both", "second"),
+        (site, "set/a", "1"),
+        (hub, "set/b", "2"),
+    ):
         publish(node, topic, payload)
     create_link(site, "up", hub, "--push", "mqtt", "--pull", "mqtt")
     expected = {"set/both": "second", "set/a": "1", "set/b": "2"}

@@ -329,7 +329,7 @@ void FetchManyService::respond(Gathering& gathering) {
     responder_.accounts().end_wait(from);
 
     if (const std::string_view receiver = gathering.parts.receiver(); !receiver.empty()) {
-        for (Place place = 0; place < gathering.parts.size(); ++place)
+        for (Place place = 0, end = static_cast<Place>(gathering.parts.size()); place < end; ++place)
             cycles_.on_read_for(receiver, gathering.parts.topic_of(place), gathering.parts.batches_of(place));
     }
     GatheredFetch::Assembled assembled = gathering.parts.assemble(gathering.max_bytes, random_, cut_work_bytes_);

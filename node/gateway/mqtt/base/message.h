@@ -51,7 +51,7 @@ struct MqttMessage {
 
     bool is_expired(std::uint64_t wall_ms) const;
     // Without QoS, flags, packet id and subscription ids. It leaves out headers that MQTT cannot express.
-    Publish to_publish(Version version, std::uint64_t wall_ms) const;
+    Publish to_publish(Version protocol, std::uint64_t wall_ms) const;
 
     RecordView record;
     std::string_view topic;  // at first the key

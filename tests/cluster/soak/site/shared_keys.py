@@ -17,7 +17,7 @@ class SharedKeys:
         self.count = 0
         self.hub.create_topic("shared", cleanup="compact")
         self.hub.create_topic("orders")
-        self.hub.create_topic("counter", cleanup="compact", partitions_fixed="true")
+        self.hub.sedge.run("topic", "create", "counter", "-c", "cleanup=compact", "-c", "partitions_fixed=true")
         self.hub.sedge.run("kv", "put", "counter", "n", 0, "--if-absent")
         self.hub.sedge.run("acl", "allow", "*", "read", "--topic", "orders", "--key", "for/{user}/#")
         for operation in ("read", "write"):
@@ -26,7 +26,9 @@ class SharedKeys:
     def link(self, site, common):
         replicas = len(site.place.nodes)
         site.place.sedge.run("topic", "create", "shared", "-c", "cleanup=compact", "-r", replicas, "--if-not-exists")
-        site.place.sedge.run("link", "create", "both", *common, "--push", "shared", "--pull", "shared", "--pull", "orders")
+        site.place.sedge.run(
+            "link", "create", "both", *common, "--push", "shared", "--pull", "shared", "--pull", "orders"
+        )
 
     def write(self):
         counted = self.hub.sedge.json("kv", "get", "counter", "n")
