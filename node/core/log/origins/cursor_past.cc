@@ -14,14 +14,14 @@ void CursorPast::add_epoch(EpochEnd epoch) {
 
 // A link passes on an epoch's records in order, so the offsets between two of its batches held nothing to copy.
 void CursorPast::add_relayed(const CopiedRange& range) {
-    const auto is_same = [&](const CopiedRange& each) {
-        return each.source == range.source && each.epoch == range.epoch;
+    // A range that goes back continues none of the others, and they still hold.
+    const auto is_continued = [&](const CopiedRange& each) {
+        return each.source == range.source && each.epoch == range.epoch && each.first <= range.first;
     };
     CopiedRange joined = range;
-    if (const auto known = std::ranges::find_if(relayed_, is_same); known != relayed_.end()) {
-        if (range.first >= known->first)
-            joined = {range.source, range.epoch, known->first, std::max(known->end, range.end)};
-        relayed_.erase(known);
+    if (const auto known = std::find_if(relayed_.rbegin(), relayed_.rend(), is_continued); known != relayed_.rend()) {
+        joined = {range.source, range.epoch, known->first, std::max(known->end, range.end)};
+        relayed_.erase(std::prev(known.base()));
     }
     relayed_.push_back(joined);
     keep(limits::kMaxPastEpochs, limits::kMaxRelayedRanges);
