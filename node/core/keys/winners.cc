@@ -10,10 +10,14 @@ namespace sedge::node {
 // A mesh whose link goes back, or goes on under another cursor, has got an older disk, a clone or a new topic. It may
 // lack its own writes. No link returns those to it, but their repeats are this mesh's records.
 void Winners::on_batch(const BatchHeader& header, ByteView batch) {
+    is_relayed_ = false;
+    origin_epoch_ = {};
     if (header.extension_bytes == 0) return;
     const auto extension = read_extension(header, batch);
     if (!extension.ok() || !extension->step || extension->step->mesh_id.starts_with(kShippedSourcePrefix)) return;
     const CursorStep& step = *extension->step;
+    is_relayed_ = extension->origin && extension->origin->mesh_id != step.mesh_id;
+    origin_epoch_ = extension->origin ? extension->origin->epoch : Epoch{};
     const bool goes_back = step.to.last_epoch != step.from.last_epoch && step.to.next < step.from.next + header.count;
     std::set<TopicId>& known = cursors_[mesh_tag(step.mesh_id)];
     const bool has_new_cursor = known.insert(step.topic_id).second && known.size() > 1;
@@ -26,19 +30,26 @@ void Winners::on_batch(const BatchHeader& header, ByteView batch) {
 void Winners::add(const WalkedRecord& next) {
     const std::optional<RecordOrigin> origin = next.origin();
     const bool is_own = !origin || origin->mesh_id.starts_with(kShippedSourcePrefix);
+    has_own_ = has_own_ || is_own;
     const std::optional<WriteRank> stated = stated_rank(next.record);
     const WriteRank rank = stated.value_or(WriteRank{std::min(next.record.timestamp_ms, WriteRank::kMaxVersion / 2),
                                                      is_own ? own_mesh_ : mesh_tag(origin->mesh_id),
                                                      (is_own ? next.offset : origin->offset).value});
+    // A repeat of another mesh's write does not tell that write's epoch.
+    const Epoch epoch = origin && mesh_tag(origin->mesh_id) == rank.mesh ? origin_epoch_ : Epoch{};
     const std::optional<Offset> place = places_.find(*next.record.key);
     if (!place) {
         places_.put(*next.record.key, Offset{winners_.size()});
-        winners_.push_back({rank, next.offset, is_own});
+        winners_.push_back({rank, next.offset, epoch, is_own});
+        // A mesh learns that it is in a ring from the next one's records, so each mesh must have one.
+        if (is_relayed_ && !has_own_ && unsettled_.empty()) unsettled_.emplace(next.offset, rank);
         return;
     }
     Winner& winner = winners_[to_size(place->value)];
     const bool is_from_winners_mesh = rank.mesh == winner.rank.mesh;
-    const bool follows_winner = !stated && (is_own || (is_from_winners_mesh && rank.offset > winner.rank.offset));
+    // A write that its mesh has lost may arrive late, and have a higher offset than the newer ones.
+    const bool is_behind_winner = rank.offset > winner.rank.offset && (epoch == Epoch{} || epoch >= winner.epoch);
+    const bool follows_winner = !stated && (is_own || (is_from_winners_mesh && is_behind_winner));
     if (rank < winner.rank && !follows_winner) {
         unsettled_.try_emplace(winner.offset, winner.rank);
         if (!stated && !is_from_winners_mesh) overridden_.push_back(next.offset);
@@ -46,8 +57,11 @@ void Winners::add(const WalkedRecord& next) {
     }
     unsettled_.erase(winner.offset);
     const bool must_outrank = rank < winner.rank && winner.rank.version < WriteRank::kMaxVersion;
-    winner = {{must_outrank ? winner.rank.version + 1 : rank.version, rank.mesh, rank.offset}, next.offset, is_own};
-    if (must_outrank) unsettled_.emplace(next.offset, winner.rank);
+    winner = {{must_outrank ? winner.rank.version + 1 : rank.version, rank.mesh, rank.offset},
+              next.offset,
+              rank == winner.rank ? std::max(epoch, winner.epoch) : epoch,
+              is_own};
+    if (must_outrank || (is_relayed_ && !has_own_ && unsettled_.empty())) unsettled_.emplace(next.offset, winner.rank);
 }
 
 std::size_t Winners::bytes() const {

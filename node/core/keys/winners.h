@@ -39,6 +39,7 @@ class Winners {
     struct Winner {
         WriteRank rank;
         Offset offset;
+        Epoch epoch;          // at its origin; 0: unknown
         bool is_own = false;  // its record was first stored in this mesh
     };
 
@@ -48,6 +49,9 @@ class Winners {
     std::vector<Offset> overridden_;
     std::map<std::uint64_t, std::set<TopicId>> cursors_;  // by the mesh_tag() of their sources
     const std::uint64_t own_mesh_;
+    bool has_own_ = false;     // any record
+    bool is_relayed_ = false;  // the batch at hand has come through another mesh
+    Epoch origin_epoch_;       // of that batch
 };
 
 }  // namespace sedge::node

@@ -433,6 +433,9 @@ bool PartitionCopy::owes_step(Moment& moment) const {
     if (head.covers({position_.next, position_.last_epoch})) return false;
     if (must_step_ && position_.next >= floor_) return true;
     if (is_behind()) return false;
+    // A new cursor tells the receiver that this mesh may have lost writes, so it repeats its winners (winners.h).
+    const bool has_old_side = route_.source.is_release_0_2 || route_.receiver.is_release_0_2;
+    if (pair_->is_source_compacted && !track_.id() && !has_old_side) return true;
     return missed_ > head.missed ||
            (skipped_ >= kMinSkippedForStep && moment.has_reached(skipped_since_ms_ + route_.tuning.advance_ms));
 }

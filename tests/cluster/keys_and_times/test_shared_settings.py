@@ -1,6 +1,9 @@
 """Compacted topics and retained messages that several meshes write."""
 
 import json
+import shutil
+
+import pytest
 
 from harness import Sedge, wait_until
 from link_support import create_link, wait_caught_up
@@ -43,6 +46,36 @@ def test_a_ring_agrees_whatever_its_clocks_say(new_node):
     wait_agreed(ring, "later, by a clock that is behind")
     Sedge(ring[0]).run("kv", "delete", "settings", "setpoint")
     wait_agreed(ring, "")
+
+
+@pytest.mark.parametrize("loss", ["restored", "recreated", "old disk"])
+def test_a_site_gets_back_the_writes_that_it_has_lost(new_node, tmp_path, loss):
+    site, hub = new_node("site").start(), new_node("hub").start()
+    sedge = Sedge(site)
+    sedge.run("topic", "create", "settings", "-c", "cleanup=compact")
+    create_link(site, "up", hub, "--push", "settings", "--pull", "settings")
+    put(site, "first", NOW_MS)
+    wait_agreed([site, hub], "first")
+    sedge.run("backup", tmp_path / "backup")
+    site.stop()
+    shutil.copytree(site.data, tmp_path / "image")
+    site.start()
+    put(site, "second", NOW_MS + 1)
+    wait_agreed([site, hub], "second")
+    if loss == "old disk":
+        site.stop()
+        shutil.rmtree(site.data)
+        shutil.copytree(tmp_path / "image", site.data)
+        site.start()
+    else:
+        sedge.run("link", "pause", "up")
+        sedge.run("topic", "delete", "settings")
+        if loss == "restored":
+            sedge.run("restore", tmp_path / "backup", "--topic", "settings")
+        else:
+            sedge.run("topic", "create", "settings", "-c", "cleanup=compact")
+        sedge.run("link", "resume", "up")
+    wait_agreed([site, hub], "second")
 
 
 def test_a_one_way_link_keeps_the_order_of_arrival(new_node):

@@ -17,6 +17,8 @@ namespace {
 constexpr std::string_view kSettingsTopic = "settings";
 constexpr std::uint64_t kSettingKeys = 3;
 constexpr std::uint64_t kWritesForUs = 3'000'000, kAgreeWithinUs = 60'000'000, kStillForUs = 1'500'000;
+// Until then a link may still report that it has caught up with a deleted topic.
+constexpr std::uint64_t kLinksNoticeUs = 5'000'000;
 constexpr std::int64_t kYearMs = 365LL * 86'400'000;
 
 class SettingsRun {
@@ -36,6 +38,8 @@ class SettingsRun {
     using Values = std::map<std::string, std::string>;
 
     void build();
+    CreateTopicRequest creation_at(const Site& site) const;
+    void recreate_topic(Site& site);
     void link(std::size_t from, std::size_t to, bool pushes, bool pulls);
     Buffer next_write(std::size_t site, const std::string& key, std::optional<std::string> value);
     void write_later(std::size_t site);
@@ -60,8 +64,8 @@ class SettingsRun {
     std::uint32_t partitions_ = 1;
     std::uint64_t written_ = 0;
     std::set<std::string> acknowledged_;
-    Site* with_old_disk_ = nullptr;
-    bool compacts_ = false, is_triangle_ = false, is_calm_ = false;
+    std::array<bool, 3> is_silent_{};
+    bool has_lost_writes_ = false, compacts_ = false, is_triangle_ = false, is_calm_ = false;
 };
 
 void SettingsRun::run() {
@@ -75,13 +79,13 @@ void SettingsRun::run() {
         site->heal();
         world_.line(*site).heal();
     }
-    // The others learn of an older disk from that site's next record.
-    for (std::size_t site = 0; site < sites_.size(); ++site) {
-        for (int number = 0; sites_.at(site) == with_old_disk_ && number < 8; ++number)
-            write_now(site, "other" + std::to_string(number), "x");
+    const Values agreed = agree();
+    // Nothing is written afterwards, so the links alone must notice the loss.
+    if (random_.one_in(4)) {
+        recreate_topic(*sites_.at(any_site()));
+        if (agree() != agreed) violated("a site's new topic has changed the values");
     }
-    agree();
-    if (!compacts_ && with_old_disk_ == nullptr) check_arrivals();
+    if (!compacts_ && !has_lost_writes_) check_arrivals();
 
     // Whatever its clock says, a site can change a value that it has seen.
     const std::size_t site = any_site();
@@ -101,11 +105,8 @@ void SettingsRun::build() {
     for (std::size_t i = 0; i < sites_.size(); ++i) {
         Site& site = *(sites_.at(i) = &world_.add(names.at(i), random_.one_in(12) ? 3 : 1));
         world_.line(site).reshape({random_.magnitude(30'000, 3'000'000), random_.magnitude(2'000, 200'000)});
-        const char* cleanup = bug_ == SettingsBug::never_settle ? "delete" : "compact";
-        world_.ask(site, CreateTopicRequest{kSettingsTopic,
-                                            partitions_,
-                                            static_cast<std::uint32_t>(site.size()),
-                                            {{"cleanup", cleanup}, {"compaction_lag", compacts_ ? "0" : "1h"}}});
+        world_.ask(site, creation_at(site));
+        is_silent_.at(i) = random_.one_in(4);
     }
     switch (random_.below(4)) {
         case 0:
@@ -127,6 +128,24 @@ void SettingsRun::build() {
             is_triangle_ = true;
             for (const std::size_t site : {0U, 1U, 2U}) link(site, (site + 1) % 3, true, true);
     }
+}
+
+CreateTopicRequest SettingsRun::creation_at(const Site& site) const {
+    const char* cleanup = bug_ == SettingsBug::never_settle ? "delete" : "compact";
+    return {kSettingsTopic,
+            partitions_,
+            static_cast<std::uint32_t>(site.size()),
+            {{"cleanup", cleanup}, {"compaction_lag", compacts_ ? "0" : "1h"}}};
+}
+
+// A link may create it first.
+void SettingsRun::recreate_topic(Site& site) {
+    time_.note(site.name() + " gets a new topic");
+    time_.mark("new topics");
+    has_lost_writes_ = true;
+    world_.ask(site, DeleteTopicRequest{kSettingsTopic});
+    world_.ask(site, creation_at(site));
+    world_.pass(kLinksNoticeUs);
 }
 
 void SettingsRun::link(std::size_t from, std::size_t to, bool pushes, bool pulls) {
@@ -157,7 +176,7 @@ void SettingsRun::write_now(std::size_t site, const std::string& key, const std:
 
 void SettingsRun::write_later(std::size_t site) {
     time_.later(random_.magnitude(5'000, 1'200'000), [this, site] {
-        if (is_calm_) return;
+        if (is_calm_ || is_silent_.at(site)) return;
         const std::string key = any_key();
         const auto value = random_.one_in(5)
                                ? std::nullopt
@@ -200,8 +219,8 @@ void SettingsRun::disturb() {
 }
 
 void SettingsRun::put_back_later(Site& site) {
-    if (with_old_disk_ != nullptr || site.size() > 1 || !site.node(0).running() || random_.one_in(2)) return;
-    with_old_disk_ = &site;
+    if (has_lost_writes_ || site.size() > 1 || !site.node(0).running() || random_.one_in(2)) return;
+    has_lost_writes_ = true;
     time_.later(random_.magnitude(100'000, 2'000'000), [this, &site, image = site.node(0).backup()] {
         if (is_calm_) return;
         site.end(0, true);
@@ -225,8 +244,9 @@ SettingsRun::Values SettingsRun::agree() {
         if (ends != UINT64_MAX && ends > 2'000 * (written_ + 10)) violated("the logs grow without an end");
         return why.empty();
     };
-    if (world_.until(is_still, kAgreeWithinUs, kStillForUs)) return values;
+    const bool has_agreed = world_.until(is_still, kAgreeWithinUs, kStillForUs);
     if (time_.is_verbose()) note_logs();
+    if (has_agreed) return values;
     violated("long after the last fault, " + why);
 }
 
@@ -335,7 +355,7 @@ MeshResult run_settings(std::uint64_t seed, SettingsBug bug, bool is_verbose) {
 std::span<const std::string_view> settings_marks() {
     static constexpr auto kAll = std::to_array<std::string_view>(
         {"stars", "rings", "pairs of one-way links", "triangles", "wrong clocks", "compactions", "power cuts",
-         "old disks", "repeated winners", "runs in which every write arrived"});
+         "old disks", "new topics", "repeated winners", "runs in which every write arrived"});
     return kAll;
 }
 
