@@ -16,11 +16,7 @@ constexpr std::uint32_t kListingWaitMs = 500;
 
 KeyListingReader::KeyListingReader(Connection& connection, const TopicInfo& topic, const RecordFilter& filter,
                                    std::uint32_t timeout_ms)
-    : connection_(connection),
-      topic_(topic),
-      filter_(filter),
-      timeout_ms_(timeout_ms),
-      table_(static_cast<std::uint32_t>(topic.partitions.size())) {}
+    : connection_(connection), topic_(topic), filter_(filter), timeout_ms_(timeout_ms), table_(topic) {}
 
 Status KeyListingReader::read() {
     for (const PartitionInfo& each : topic_.partitions) {

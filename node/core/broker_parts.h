@@ -16,6 +16,7 @@
 #include "node/core/health/member_health.h"
 #include "node/core/health/partition_health.h"
 #include "node/core/keys/key_settler.h"
+#include "node/core/keys/tombstone_keeper.h"
 #include "node/core/log/compacted/compacted_copies.h"
 #include "node/core/replication/leader/write_completion.h"
 #include "node/core/startup/checkpointer.h"
@@ -32,7 +33,7 @@ struct Broker::Parts {
         cluster.connect(forgetting_rules);
         peers.connect(fencing);
         responder.connect(events);
-        responder.connect(produce_many, fetch_many, get_key);
+        responder.connect(produce_many, fetch_many, get_key, tombstones);
         writes.connect(appender, checkpointer, completion);
         appender.connect(replicas);
         reads.connect(copies);
@@ -49,7 +50,7 @@ struct Broker::Parts {
         applier.add_listener(move_reporter);
         applier.add_listener(links.last_ends());
         retention.connect(links.holds());
-        compactor.connect(links.holds());
+        compactor.connect(links.holds(), tombstones);
         reporter.connect({&integrity, &reclaimer, &compactor, &retention, &shell_problems, &topics, &voters, &fencing,
                           &incarnations, &replicas.elections(), &member_health, &replicas, &partition_health, &balancer,
                           &groups, &links, &mqtt_rules, &stream, &limits});
@@ -157,6 +158,7 @@ struct Broker::Parts {
     WriteCompletion completion{catalogue, acceptor, disks, replicas, fetch_many};
 
     // --- Compaction ---
+    TombstoneKeeper tombstones{context, reads, forwarder, router, key_lookups};
     Compactor compactor{context, cluster, reads, writes, clock, appender, integrity, reclaimer};
     CompactService compactions{options, catalogue, cluster, peers, responder, writes, compactor};
 
@@ -215,7 +217,7 @@ struct Broker::Parts {
         &revocations,    &user_proposer, &access_log,  &recovery,    &group_log, &transactions, &balancer,
         &links,          &health,        &integrity,   &monitor,     &limits,    &fetch,        &fetch_many,
         &retention,      &purges,        &compactor,   &compactions, &reclaimer, &mqtt_rules,   &key_indexes,
-        &key_conditions, &key_lookups,   &key_settler, &link_cycles, &get_key};
+        &key_conditions, &key_lookups,   &key_settler, &link_cycles, &get_key,   &tombstones};
 };
 
 }  // namespace sedge::node

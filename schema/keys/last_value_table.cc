@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "schema/keys/key_order.h"
+#include "schema/topics/topic_settings.h"
 #include "schema/util/utf8.h"
 
 namespace sedge {
@@ -50,11 +51,15 @@ std::optional<RecordOrigin> origin_of(const KeyRecord& record) {
     return RecordOrigin{record.origin->mesh_id, record.origin->topic, record.origin->partition, record.origin->offset};
 }
 
+LastValueTable::LastValueTable(const TopicInfo& topic)
+    : counts_(partition_counts_of(listed_setting(topic, kGrownFrom),
+                                  static_cast<std::uint32_t>(topic.partitions.size()))) {}
+
 void LastValueTable::add(KeyRecord record) {
     const auto [place, is_new] = records_.try_emplace(std::string(as_text(record.key)));
     KeyRecord& last = place->second;
     const bool replaces = is_new || record.partition == last.partition ||
-                          is_later_sighting(record.key, partitions_, {record.partition, record.timestamp_ms},
+                          is_later_sighting(record.key, counts_, {record.partition, record.timestamp_ms},
                                             {last.partition, last.timestamp_ms});
     if (!replaces) return;
     bytes_ = bytes_ + listed_bytes_of(record) - (is_new ? 0 : listed_bytes_of(last));

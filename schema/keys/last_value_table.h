@@ -6,9 +6,11 @@
 #include <optional>
 #include <string>
 
+#include "schema/keys/partition_counts.h"
 #include "schema/last_values.h"
 #include "schema/record_batch.h"
 #include "schema/record_origin.h"
+#include "schema/response.h"
 
 namespace sedge {
 
@@ -29,7 +31,7 @@ class LastValueTable {
   public:
     using Records = std::map<std::string, KeyRecord, std::less<>>;
 
-    explicit LastValueTable(std::uint32_t partitions) : partitions_(partitions) {}
+    explicit LastValueTable(const TopicInfo& topic);
 
     // Takes the records of each partition in their order.
     void add(KeyRecord record);
@@ -43,7 +45,7 @@ class LastValueTable {
     std::size_t bytes() const { return bytes_; }
 
   private:
-    const std::uint32_t partitions_;
+    const PartitionCounts counts_;
     Records records_;
     std::size_t bytes_ = 0;
 };

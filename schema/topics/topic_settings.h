@@ -44,6 +44,7 @@ inline constexpr auto kTopicSettings = [] {
         {"partitions_fixed", word, {}, {}, false, 3, "false"},
         {"stamp_writer", word, {}, {}, false, 3, "false"},
         {"linked_both_ways", word, {}, {}, false, 3, "false"},
+        {"grown_from", word, {}, {}, true, 3, "none"},
     });
 }();
 
@@ -56,10 +57,14 @@ constexpr const TopicSetting* find_topic_setting(std::string_view name) {
 // In a topic with stamp_writer=true, the header that names the user who has written a record.
 inline constexpr std::string_view kWriterHeader = "sedge.writer";
 
-// Of a topic that was described.
+// Of a topic that was described. Empty if the setting is not listed.
+inline std::string_view listed_setting(const TopicInfo& topic, std::string_view setting) {
+    const auto found = std::ranges::find_if(topic.config, [&](const auto& each) { return each.first == setting; });
+    return found == topic.config.end() ? std::string_view() : found->second;
+}
+
 inline bool is_turned_on(const TopicInfo& topic, std::string_view setting) {
-    return std::ranges::any_of(topic.config,
-                               [&](const auto& each) { return each.first == setting && each.second == "true"; });
+    return listed_setting(topic, setting) == "true";
 }
 
 // Of a topic that was described.

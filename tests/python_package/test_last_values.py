@@ -111,6 +111,16 @@ def test_an_older_node_stores_no_write_without_its_condition(proxy, admin, topic
     assert admin.list_offsets(topic) == {(topic, 0): 0}
 
 
+def test_a_listing_knows_which_numbers_of_partitions_a_topic_has_had(node, admin, store, name):
+    admin.create_topic(name, partitions=3, config={"cleanup": "compact"})
+    for value, timestamp_ms in ((b"old", 4_000_000_000_000), (b"new", 1000)):
+        with sedge.Producer(node.address) as producer:
+            for key in numbers(40):
+                producer.send(name, value, key, timestamp_ms=timestamp_ms)
+        admin.alter_topic(name, partitions=8)
+    assert values(store.list(name)) == [b"new"] * 40
+
+
 def test_values_in_former_partitions(node, admin, store, name):
     admin.create_topic(name, config={"cleanup": "compact"})
     changed, deleted, kept = [key for key in numbers(20) if sedge.partition_for_key(key, 2) == 1][:3]

@@ -113,7 +113,8 @@ bool CompactionPass::survives(Offset offset, const RecordView& record, std::size
     if (!record.key) return true;
     if (keys_.is_superseded(*record.key, offset)) return false;
     const bool is_last = offset + 1 == result_.records_end && offset < plan_.drop_below;
-    return record.value || is_last || outlives(offset, bytes);
+    return record.value || is_last || std::ranges::binary_search(plan_.kept_tombstones, offset) ||
+           outlives(offset, bytes);
 }
 
 bool CompactionPass::outlives(Offset offset, std::size_t bytes) {

@@ -28,6 +28,7 @@ struct PassPlan {
     std::vector<Offset> piece_bases{};       // sorted; batches do not merge across them
     std::vector<Offset> producer_batches{};  // sorted; the batches and markers that producers' state rests on
     std::vector<Offset> cursor_batches{};    // sorted; the copied batches that cursors rest on
+    std::vector<Offset> kept_tombstones{};   // sorted; they stay below `drop_below` too
     bool resumes = false;                    // `start` is the end of a front copy, which the pass continues
 };
 

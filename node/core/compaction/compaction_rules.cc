@@ -173,6 +173,7 @@ PassPlan plan_pass(const BrokerOptions& options, const Topic& topic, const Parti
         .merged_bytes = std::min(kMaxMergedBytes, to_size(topic.description.config.max_batch_bytes / 2)),
         .secret = secret,
         .producer_batches = batches_of_producers(partition),
+        .kept_tombstones = {backlog.kept_tombstones.begin(), backlog.kept_tombstones.end()},
     };
     if (lacks_space) plan.max_scan_bytes = UINT64_MAX;
     if (log.front_end > partition.start) {

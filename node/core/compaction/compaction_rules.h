@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <span>
 
 #include "node/core/base/options.h"
 #include "node/core/compaction/compaction_pass.h"
@@ -26,6 +27,7 @@ struct Backlog {
     Offset first_expired{};           // Sighting::below of the oldest sighting whose tombstones can go; 0: none
     std::uint64_t expired_bytes = 0;  // of all such sightings
     Offset owed_to{};                 // see PassDeadlines
+    std::span<const Offset> kept_tombstones{};  // see TombstoneHolds
 };
 
 // `held`: see LogHolds. Tombstones from there on stay, or the far side of a link would keep the deleted value for ever.

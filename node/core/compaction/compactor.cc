@@ -276,8 +276,10 @@ void Compactor::add_metrics(std::vector<Metric>& out) const {
 }
 
 Backlog Compactor::backlog_at(const Topic& topic, const Partition& partition, const AgeClocks& clocks) const {
-    const auto held = holds_ == nullptr ? std::nullopt : holds_->held_from(topic, partition.id.partition);
-    Backlog backlog = backlog_of(topic, partition, clocks, held);
+    const TombstoneHolds::Kept kept = tombstones_->kept_in(topic, partition);
+    const Offset unsent = holds_->held_from(topic, partition.id.partition).value_or(partition.end);
+    Backlog backlog = backlog_of(topic, partition, clocks, std::min(unsent, kept.all_from));
+    backlog.kept_tombstones = kept.others;
     backlog.owed_to = deadlines_.owed_to(partition.id);
     return backlog;
 }

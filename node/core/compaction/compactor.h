@@ -35,7 +35,10 @@ class Compactor final : public Part, public ProblemSource {
     Compactor(const CoreContext& context, const Cluster& cluster, DiskReads& disk, WriteQueue& writes,
               const RecordClock& clock, LogAppender& appender, DamageListener& damage, SpaceReclaimer& reclaimer);
 
-    void connect(const LogHolds& holds) { holds_ = &holds; }
+    void connect(const LogHolds& holds, const TombstoneHolds& tombstones) {
+        holds_ = &holds;
+        tombstones_ = &tombstones;
+    }
     void on_start(const Startup& startup) override;
     void on_tick(Now now) override;
     std::uint64_t next_tick_ms() const override;
@@ -82,6 +85,7 @@ class Compactor final : public Part, public ProblemSource {
     void log_passes(Now now);
 
     const LogHolds* holds_ = nullptr;
+    const TombstoneHolds* tombstones_ = nullptr;
     const BrokerOptions& options_;
     const Lifecycle& lifecycle_;
     Catalogue& catalogue_;

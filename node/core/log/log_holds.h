@@ -5,6 +5,7 @@
 #pragma once
 
 #include <optional>
+#include <span>
 
 #include "node/core/log/catalogue.h"
 #include "schema/ids.h"
@@ -17,6 +18,18 @@ class LogHolds {
     // The lowest offset to keep, or nullopt if nothing holds the partition. Offset 0 while this node cannot tell,
     // such as after its start.
     virtual std::optional<Offset> held_from(const Topic& topic, PartitionIndex partition) const = 0;
+};
+
+// Tombstones that compaction must keep although they have had their time.
+class TombstoneHolds {
+  public:
+    struct Kept {
+        Offset all_from{};
+        std::span<const Offset> others{};  // rising; valid until the broker's next event
+    };
+
+    virtual ~TombstoneHolds() = default;
+    virtual Kept kept_in(const Topic& topic, const Partition& partition) const = 0;
 };
 
 }  // namespace sedge::node

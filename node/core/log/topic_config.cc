@@ -111,6 +111,13 @@ Status set_ancestors(TopicConfig& config, std::string_view value) {
     return {};
 }
 
+Status set_grown_from(TopicConfig& config, std::string_view value) {
+    const auto counts = parse_partition_counts(value);
+    if (!counts) return wrong(kGrownFrom, value, "rising numbers of partitions such as 1,4, or none");
+    config.grown_from = format_partition_counts(*counts);
+    return {};
+}
+
 std::string time_or_unlimited(std::optional<std::uint64_t> time_ms) { return time_ms ? format_duration_ms(*time_ms) : "-1"; }
 
 struct SettingAccess {
@@ -141,6 +148,7 @@ constexpr std::array<SettingAccess, kTopicSettings.size()> kSettingAccess{{
      [](const TopicConfig& c) { return switch_text(c.stamps_writer); }},
     {"linked_both_ways", [](TopicConfig& c, std::string_view value) { return set_switch(c.linked_both_ways, "linked_both_ways", value); },
      [](const TopicConfig& c) { return switch_text(c.linked_both_ways); }},
+    {kGrownFrom, set_grown_from, [](const TopicConfig& c) { return c.grown_from; }},
 }};
 static_assert(std::ranges::equal(kSettingAccess, kTopicSettings, {}, &SettingAccess::name, &TopicSetting::name));
 

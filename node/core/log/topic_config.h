@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "schema/keys/partition_counts.h"
 #include "schema/limits.h"
 #include "schema/status.h"
 #include "schema/topics/topic_ancestors.h"
@@ -34,6 +35,7 @@ struct TopicConfig {
     bool partitions_fixed = false;                                        // no key can move to another partition
     bool stamps_writer = false;                                           // stamp_writer
     bool linked_both_ways = false;                                        // the nodes set it, see link_cycles.h
+    std::string grown_from{kNeverGrown};                                  // the nodes set it, see partition_counts.h
 
     // True if concurrent writes of a key in linked meshes are settled, see key_settler.h.
     bool converges() const { return compacts && linked_both_ways; }

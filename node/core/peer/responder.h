@@ -33,10 +33,12 @@ class Responder {
     Responder(const BrokerOptions& options, const Lifecycle& lifecycle, PeerSender& peers, std::vector<Send>& effects);
     // Required before the first reject().
     void connect(LimitListener& limits) { limits_ = &limits; }
-    void connect(PartListener& produce_many, PartListener& fetch_many, PartListener& get_key) {
+    void connect(PartListener& produce_many, PartListener& fetch_many, PartListener& get_key,
+                 PartListener& tombstone_check) {
         produce_many_ = &produce_many;
         fetch_many_ = &fetch_many;
         get_key_ = &get_key;
+        tombstone_check_ = &tombstone_check;
     }
 
     // A response that does not fit a frame becomes the error record_too_large.
@@ -61,6 +63,7 @@ class Responder {
   private:
     PartListener& listener_of(const ConnectionId& part) const {
         if (part.part_of == PartOf::get_key) return *get_key_;
+        if (part.part_of == PartOf::tombstone_check) return *tombstone_check_;
         return *(part.part_of == PartOf::produce_many ? produce_many_ : fetch_many_);
     }
 
@@ -72,6 +75,7 @@ class Responder {
     PartListener* produce_many_ = nullptr;
     PartListener* fetch_many_ = nullptr;
     PartListener* get_key_ = nullptr;
+    PartListener* tombstone_check_ = nullptr;
     ClientAccounts accounts_;
     ResponseQueue queue_{accounts_};
     std::map<ErrorCode, std::uint64_t> errors_;

@@ -44,6 +44,7 @@ void GetKeyService::on_request(Now now, const ConnectionId& from, std::uint64_t 
                                           description.name,
                                           {request.key.begin(), request.key.end()},
                                           description.config.compacts,
+                                          description.config.grown_from,
                                           {std::nullopt, {}, description.partitions}});
     ask_more(now, number);
 }
@@ -109,8 +110,8 @@ void GetKeyService::take(Gathering& gathering, const GetKeyResponse& part) {
     all.values.insert(all.values.end(), part.values.begin(), part.values.end());
     const auto sighting_of = [](const KeyRecord& record) { return KeySighting{record.partition, record.timestamp_ms}; };
     if (!part.record) return;
-    if (!all.record ||
-        is_later_sighting(gathering.key, all.partitions, sighting_of(*part.record), sighting_of(*all.record)))
+    if (!all.record || is_later_sighting(gathering.key, partition_counts_of(gathering.grown_from, all.partitions),
+                                         sighting_of(*part.record), sighting_of(*all.record)))
         all.record = part.record;
 }
 

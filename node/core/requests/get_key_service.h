@@ -35,6 +35,7 @@ class GetKeyService final : public PartListener, public Part {
         std::string topic;
         Buffer key;
         bool has_index = false;
+        std::string grown_from;
         GetKeyResponse response{};
         Status incomplete{};      // of a search that has ended early
         std::uint32_t asked = 0;  // partitions, counted from the key's own

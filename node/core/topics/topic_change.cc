@@ -60,6 +60,11 @@ Status grow_partitions(std::uint32_t partitions, MeshSnapshot& mesh, TopicDescri
                     " partitions, and their number can only grow",
                 ErrorReason::partition_count};
     }
+    if (partitions > topic.partitions) {
+        std::string& grown_from = topic.config.grown_from;
+        grown_from = format_partition_counts(mesh.notes_growth ? partition_counts_of(grown_from, topic.partitions)
+                                                               : PartitionCounts());
+    }
     const bool follows_ring = ring_fits_mesh(topic, mesh);
     while (topic.partitions < partitions) {
         const auto nodes =

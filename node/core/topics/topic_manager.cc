@@ -125,6 +125,8 @@ void TopicManager::on_create(Now now, const ConnectionId& from, std::uint64_t co
 
     Status status = check_limits(request, std::set<std::string_view>(topic.nodes.begin(), topic.nodes.end()).size());
     if (status.ok()) status = apply_config(request, topic.config);
+    // A link passes it on, and must not stall at a mesh that is being upgraded.
+    if (cluster_.feature_level() < kFeatureLevel3) topic.config.grown_from = kNeverGrown;
     if (status.ok() && !is_internal)
         status = check_checkpoint_share(topic.partitions, topic.config.compacts ? topic.partitions : 0);
     if (status.ok()) status = check_feature_level(topic, topic);
@@ -357,7 +359,8 @@ void TopicManager::on_alter(Now now, const ConnectionId& from, std::uint64_t cor
 }
 
 MeshSnapshot TopicManager::snapshot_for(const Topic& topic) const {
-    MeshSnapshot mesh{NodeChooser(cluster_.membership(), catalogue_), {}, {}};
+    MeshSnapshot mesh{
+        NodeChooser(cluster_.membership(), catalogue_), {}, {}, cluster_.feature_level() >= kFeatureLevel3};
     for (const Member& each : eligible_members(cluster_.membership())) mesh.eligible.push_back(each.facts.name);
     std::ranges::sort(mesh.eligible);
     for (PartitionInfo& each : describer_.placement(topic).partitions) mesh.in_sync.push_back(std::move(each.isr));

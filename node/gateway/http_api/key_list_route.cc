@@ -65,7 +65,7 @@ void KeyListing::start() {
 
 void KeyListing::on_topic(const TopicInfo& topic) {
     id_ = topic.id;
-    table_ = std::make_unique<LastValueTable>(static_cast<std::uint32_t>(topic.partitions.size()));
+    table_ = std::make_unique<LastValueTable>(topic);
     for (const PartitionInfo& each : topic.partitions) {
         const bool is_too_long = !is_compacted(topic) && each.high_watermark > each.start + kListedOffsets;
         is_complete_ = is_complete_ && !is_too_long;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <string_view>
 
+#include "schema/keys/partition_counts.h"
 #include "schema/topics/topic_settings.h"
 
 namespace sedge::gateway::link {
@@ -133,7 +134,9 @@ void TopicCopy::create_target() {
     pair_->target_partitions = 0;
     set_ancestors(pair_->target_ancestors, {});
     CreateTopicRequest request{pair_->target, pair_->source_partitions, kDefaultReplicas, {}};
-    for (const auto& [key, value] : config_) request.config.emplace_back(key, value);
+    for (const auto& [key, value] : config_) {
+        if (key != kGrownFrom || !route_.receiver.is_release_0_2) request.config.emplace_back(key, value);
+    }
     pairing_.start(request, [this](const Reply& reply) { on_topic_reply(reply); });
 }
 
@@ -184,7 +187,11 @@ void TopicCopy::adopt_target(std::uint32_t target_partitions) {
     pair_->target_partitions = target_partitions;
     if (target_partitions >= pair_->source_partitions) return pairing_trouble_.on_success();
     const std::string wanted = std::to_string(pair_->source_partitions);
-    pairing_.start(AlterTopicRequest{pair_->target, {{"partitions", wanted}}}, [this](const Reply& reply) {
+    AlterTopicRequest request{pair_->target, {{"partitions", wanted}}};
+    for (const auto& [key, value] : config_) {
+        if (key == kGrownFrom && !route_.receiver.is_release_0_2) request.config.emplace_back(key, value);
+    }
+    pairing_.start(request, [this](const Reply& reply) {
         const auto* response = std::get_if<TopicResponse>(&reply.body);
         if (response == nullptr || response->topic.partitions.size() > pair_->target_partitions)
             return on_topic_reply(reply);

@@ -15,7 +15,7 @@ from .._wire.batches import Batch, decode_records
 from ..descriptions import TopicInfo
 from ..errors import DamagedError, OffsetOutOfRangeError, TransactionPendingError, UnknownTopicError
 from ..records import Gap, KeyListing, Record, TopicPartition
-from .key_order import is_later
+from .key_order import is_later, partition_counts
 
 LISTED_OFFSETS = 1_000_000
 """Of a topic that is not compacted, a listing reads so many of each partition's newest offsets."""
@@ -39,6 +39,7 @@ class _Reader:
     def __init__(self, router: Router, topic: TopicInfo, wanted: RecordFilter) -> None:
         self._router, self._topic, self._wanted = router, topic, wanted
         self._last: dict[bytes, Record] = {}  # with the tombstones, which hide the values in former partitions
+        self._counts = partition_counts(topic)
         self._gaps: list[Gap] = []
         self._is_complete = True
 
@@ -109,4 +110,4 @@ class _Reader:
         return Position(batch.end_offset, batch.epoch)
 
     def _replaces(self, record: Record, last: Record | None) -> bool:
-        return last is None or last.partition == record.partition or is_later(record, last, len(self._topic.partitions))
+        return last is None or last.partition == record.partition or is_later(record, last, self._counts)
