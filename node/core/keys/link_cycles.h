@@ -5,7 +5,7 @@
 #pragma once
 
 #include <cstdint>
-#include <set>
+#include <map>
 #include <string_view>
 #include <vector>
 
@@ -20,8 +20,9 @@ class LinkCycles final : public Part {
     LinkCycles(const CoreContext& context, const Cluster& cluster, TopicManager& topics)
         : catalogue_(context.catalogue), cluster_(cluster), topics_(topics) {}
 
-    // A link has read these verified batches for the mesh `receiver`.
-    void on_read_for(std::string_view receiver, std::string_view topic, const std::vector<SharedBytes>& batches);
+    // A link has read these verified batches for the mesh `receiver`. busy if it must not pass them before the setting
+    // is stored, since it would not meet their echo again after a crash.
+    Status on_read_for(std::string_view receiver, std::string_view topic, const std::vector<SharedBytes>& batches);
     // Asks for the setting until the topic has it.
     void on_tick(Now now) override;
     std::uint64_t next_tick_ms() const override { return noticed_.empty() ? UINT64_MAX : ask_ms_; }
@@ -31,7 +32,7 @@ class LinkCycles final : public Part {
     const Cluster& cluster_;
     TopicManager& topics_;
 
-    std::set<TopicId> noticed_;
+    std::map<TopicId, std::uint32_t> noticed_;  // with how often the setting was asked for
     std::uint64_t ask_ms_ = 0;
 };
 

@@ -329,8 +329,11 @@ void FetchManyService::respond(Gathering& gathering) {
     responder_.accounts().end_wait(from);
 
     if (const std::string_view receiver = gathering.parts.receiver(); !receiver.empty()) {
-        for (Place place = 0, end = static_cast<Place>(gathering.parts.size()); place < end; ++place)
-            cycles_.on_read_for(receiver, gathering.parts.topic_of(place), gathering.parts.batches_of(place));
+        for (Place place = 0, end = static_cast<Place>(gathering.parts.size()); place < end; ++place) {
+            const Status status =
+                cycles_.on_read_for(receiver, gathering.parts.topic_of(place), gathering.parts.batches_of(place));
+            if (!status.ok()) gathering.parts.withhold(place, status);
+        }
     }
     GatheredFetch::Assembled assembled = gathering.parts.assemble(gathering.max_bytes, random_, cut_work_bytes_);
     Send send = Responder::encode(from, gathering.correlation_id, std::move(assembled.response));
