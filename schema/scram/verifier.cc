@@ -26,10 +26,8 @@ const EVP_MD* hash_of(ScramMechanism mechanism) {
 
 Status hashing_failed() { return {ErrorCode::bad_request, "the password cannot be hashed: OpenSSL failed"}; }
 
-}  // namespace
-
-Result<ScramVerifier> derive_verifier(std::string_view password, ScramMechanism mechanism, ByteView salt,
-                                      std::uint32_t iterations) {
+Result<Buffer> salted_password(std::string_view password, ScramMechanism mechanism, ByteView salt,
+                               std::uint32_t iterations) {
     const EVP_MD* const hash = hash_of(mechanism);
     Buffer salted(static_cast<std::size_t>(EVP_MD_size(hash)));
     int result = 0;
@@ -42,7 +40,33 @@ Result<ScramVerifier> derive_verifier(std::string_view password, ScramMechanism 
                                    static_cast<int>(iterations), hash, static_cast<int>(salted.size()),
                                    openssl_bytes(salted));
     }
-    return result == 1 ? verifier_of_salted(salted, mechanism, salt, iterations) : hashing_failed();
+    if (result != 1) return hashing_failed();
+    return salted;
+}
+
+}  // namespace
+
+Result<ScramVerifier> derive_verifier(std::string_view password, ScramMechanism mechanism, ByteView salt,
+                                      std::uint32_t iterations) {
+    const Result<Buffer> salted = salted_password(password, mechanism, salt, iterations);
+    return salted.ok() ? verifier_of_salted(*salted, mechanism, salt, iterations) : salted.status();
+}
+
+Result<ScramProofs> prove_password(std::string_view password, const ScramVerifier& challenge,
+                                   std::string_view message) {
+    const Result<Buffer> salted = salted_password(password, challenge.mechanism, challenge.salt, challenge.iterations);
+    if (!salted.ok()) return salted.status();
+    const Result<ScramVerifier> verifier =
+        verifier_of_salted(*salted, challenge.mechanism, challenge.salt, challenge.iterations);
+    const EVP_MD* const hash = hash_of(challenge.mechanism);
+    Buffer client_key(salted->size());
+    ScramProofs proofs{client_key, client_key};
+    if (!verifier.ok() || !scram_hmac(hash, *salted, "Client Key", client_key) ||
+        !scram_hmac(hash, verifier->stored_key, message, proofs.of_client) ||
+        !scram_hmac(hash, verifier->server_key, message, proofs.of_server))
+        return hashing_failed();
+    for (std::size_t i = 0; i < client_key.size(); ++i) proofs.of_client[i] ^= client_key[i];
+    return proofs;
 }
 
 Result<ScramVerifier> verifier_of_salted(const Buffer& salted, ScramMechanism mechanism, ByteView salt,

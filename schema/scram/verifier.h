@@ -19,6 +19,13 @@ Result<ScramVerifier> derive_verifier(std::string_view password, ScramMechanism 
 Result<ScramVerifier> verifier_of_salted(const Buffer& salted, ScramMechanism mechanism, ByteView salt,
                                          std::uint32_t iterations);
 
+struct ScramProofs {
+    Buffer of_client, of_server;
+};
+// What each side of an exchange signs `message` with. Of `challenge` only the mechanism, the salt and the iterations
+// count.
+Result<ScramProofs> prove_password(std::string_view password, const ScramVerifier& challenge, std::string_view message);
+
 // A verifier for each mechanism of SCRAM, with random salts.
 Result<std::vector<ScramVerifier>> derive_verifiers(std::string_view password);
 

@@ -10,7 +10,8 @@ inline constexpr std::size_t kMaxConnections = 1'024;
 
 inline constexpr std::size_t kMaxRequestBytes = 8U << 20;
 inline constexpr std::size_t kMaxRequestBytesBeforeLogin = 16U << 10;
-inline constexpr std::size_t kMaxElements = 30'000;  // in all arrays of one request
+inline constexpr std::size_t kMaxElements = 30'000;             // in all arrays of one request
+inline constexpr std::size_t kMaxResponseElements = 1'000'000;  // of a response to a link; metadata lists each replica
 inline constexpr std::size_t kMaxStringBytes = 32'767;
 // Produce requests of one connection that wait for the disk. A further one starts only below both limits.
 inline constexpr std::size_t kMaxPipelinedRequests = 256;

@@ -27,7 +27,7 @@ inline constexpr int kNeverFlexible = INT16_MAX;
 // -2147483648 as `operations` means that the authorized operations are not reported.
 inline constexpr std::array<ApiDescription, 34> kApiDescriptions{{
     {ApiKey::produce, "Produce", 0, 12, 9,
-     "transactional_id:str@3 acks:i16 timeout_ms:i32 topics:[name:str partitions:[index:i32 records:bytes]]",
+     "transactional_id:str?@3 acks:i16 timeout_ms:i32 topics:[name:str partitions:[index:i32 records:bytes]]",
      "topics:[name:str partitions:[index:i32 error:i16 offset:i64=-1 append_time:i64@2=-1 start:i64@5=-1 "
      "record_errors:[index:i32 message:str?]@8 message:str?@8]] throttle_ms:i32@1"},
     {ApiKey::fetch, "Fetch", 4, 13, 12,
@@ -42,7 +42,7 @@ inline constexpr std::array<ApiDescription, 34> kApiDescriptions{{
      "throttle_ms:i32@2 topics:[name:str partitions:[index:i32 error:i16 timestamp:i64=-1 offset:i64=-1 "
      "leader_epoch:i32@4=-1]]"},
     {ApiKey::metadata, "Metadata", 0, 12, 9,
-     "topics:[id:uuid@10 name:str] auto_create:bool@4=1 cluster_operations:bool@8-10 topic_operations:bool@8",
+     "topics:[id:uuid@10 name:str]? auto_create:bool@4=1 cluster_operations:bool@8-10 topic_operations:bool@8",
      "throttle_ms:i32@3 brokers:[id:i32 host:str port:i32 rack:str?@1] cluster_id:str?@2 controller:i32@1 "
      "topics:[error:i16 name:str? id:uuid@10 is_internal:bool@1 partitions:[error:i16 index:i32 leader:i32 "
      "leader_epoch:i32@7=-1 replicas:<id:i32> isr:<id:i32> offline:<id:i32>@5] operations:i32@8=-2147483648] "
@@ -92,7 +92,7 @@ inline constexpr std::array<ApiDescription, 34> kApiDescriptions{{
      "topics:[name:str partitions:[index:i32 offset:i64]] timeout_ms:i32",
      "throttle_ms:i32 topics:[name:str partitions:[index:i32 start:i64=-1 error:i16]]"},
     {ApiKey::init_producer_id, "InitProducerId", 0, 5, 2,
-     "transactional_id:str timeout_ms:i32 producer:i64@3=-1 epoch:i16@3=-1",
+     "transactional_id:str? timeout_ms:i32 producer:i64@3=-1 epoch:i16@3=-1",
      "throttle_ms:i32 error:i16 producer:i64=-1 epoch:i16=-1"},
     {ApiKey::offset_for_leader_epoch, "OffsetForLeaderEpoch", 2, 4, 4,
      "replica:i32@3 topics:[name:str partitions:[index:i32 current_epoch:i32 leader_epoch:i32]]",
@@ -105,7 +105,7 @@ inline constexpr std::array<ApiDescription, 34> kApiDescriptions{{
     {ApiKey::end_txn, "EndTxn", 0, 5, 3, "transactional_id:str producer:i64 epoch:i16 commit:bool",
      "throttle_ms:i32 error:i16 producer:i64@5=-1 epoch:i16@5=-1"},
     {ApiKey::txn_offset_commit, "TxnOffsetCommit", 0, 5, 3,
-     "transactional_id:str group:str producer:i64 epoch:i16 generation:i32@3=-1 member:str@3 instance:str@3 "
+     "transactional_id:str group:str producer:i64 epoch:i16 generation:i32@3=-1 member:str@3 instance:str?@3 "
      "topics:[name:str partitions:[index:i32 offset:i64 leader_epoch:i32@2=-1 metadata:str]]",
      "throttle_ms:i32 topics:[name:str partitions:[index:i32 error:i16]]"},
     {ApiKey::describe_acls, "DescribeAcls", 1, 3, 2,

@@ -28,7 +28,6 @@ constexpr HeaderField kBaseOffset{0, 8}, kLength{8, 4}, kLeaderEpoch{12, 4}, kMa
 constexpr std::int64_t kCodecBits = 0x07, kAppendTimeBit = 0x08, kTransactionalBit = 0x10, kControlBit = 0x20;
 constexpr std::array kCodecsByNumber{Codec::none, Codec::gzip, Codec::snappy, Codec::lz4, Codec::zstd};
 constexpr std::uint64_t kProducerSignBit = std::uint64_t{1} << 63U;
-constexpr std::string_view kOriginHeader = "sedge.origin";
 
 std::int64_t header_field(ByteView batch, HeaderField field) { return load_be(batch, field.at, field.width); }
 
@@ -218,6 +217,49 @@ Result<OutboundBatch> to_kafka_batch(const BatchHeader& header, ByteView batch, 
     OutboundBatch converted{Buffer(kKafkaHeaderBytes), batch.first(header.size_bytes).subspan(header.body_at())};
     write_kafka_header(header, converted);
     return converted;
+}
+
+Buffer make_kafka_batch(const BatchHeader& header, ByteView body) {
+    OutboundBatch batch{Buffer(kKafkaHeaderBytes), body};
+    write_kafka_header(header, batch);
+    batch.head.insert(batch.head.end(), body.begin(), body.end());
+    return std::move(batch.head);
+}
+
+Result<std::optional<FetchedBatch>> read_fetched_batch(ByteView& rest) {
+    const auto malformed = [](const char* cause) { return Status{ErrorCode::corrupt_batch, cause}; };
+    if (rest.size() > kMagic.at && header_field(rest, kMagic) != 2)
+        return malformed("it has a message format from before Kafka 0.11");
+    if (rest.size() < kKafkaHeaderBytes || header_field(rest, kLength) > std::ssize(rest.subspan(kLeaderEpoch.at)))
+        return std::optional<FetchedBatch>();
+    if (std::cmp_less(header_field(rest, kLength), kKafkaHeaderBytes - kLeaderEpoch.at))
+        return malformed("it is shorter than a header");
+    const ByteView batch = rest.first(kLeaderEpoch.at + static_cast<std::size_t>(header_field(rest, kLength)));
+    rest = rest.subspan(batch.size());
+    if (crc32c(batch.subspan(kAttributes.at)) != static_cast<std::uint32_t>(header_field(batch, kChecksum)))
+        return malformed("it does not match its checksum");
+    const std::int64_t attributes = header_field(batch, kAttributes), base = header_field(batch, kBaseOffset);
+    const std::int64_t count = header_field(batch, kLastOffsetDelta) + 1, records = header_field(batch, kRecordCount);
+    if ((attributes & kCodecBits) >= std::ssize(kCodecsByNumber) || base < 0 || base > INT64_MAX / 2 || count < 1 ||
+        count > INT32_MAX || records < 0 || records > count)
+        return malformed("its header is invalid");
+    FetchedBatch fetched{{},
+                         batch.subspan(kKafkaHeaderBytes),
+                         header_field(batch, kLeaderEpoch),
+                         to_native_producer(header_field(batch, kProducer)),
+                         (attributes & kTransactionalBit) != 0,
+                         (attributes & kControlBit) != 0};
+    BatchHeader& header = fetched.header;
+    header.base_offset = Offset{static_cast<std::uint64_t>(base)};
+    header.has_kafka_records = true;
+    header.has_append_time = (attributes & kAppendTimeBit) != 0;
+    header.codec = kCodecsByNumber.at(static_cast<std::size_t>(attributes & kCodecBits));
+    header.count = static_cast<std::uint32_t>(count);
+    header.records = static_cast<std::uint32_t>(records);
+    header.base_timestamp_ms = static_cast<std::uint64_t>(header_field(batch, kBaseTimestamp));
+    header.max_timestamp_ms = static_cast<std::uint64_t>(header_field(batch, kMaxTimestamp));
+    if (!header.has_append_time && !fetched.is_control) repair_max_timestamp(header, fetched.body);
+    return std::optional(fetched);
 }
 
 OutboundBatch marker_before(Offset next) {

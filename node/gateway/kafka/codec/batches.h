@@ -6,6 +6,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -18,6 +19,9 @@ namespace sedge::gateway::kafka {
 inline constexpr std::size_t kKafkaHeaderBytes = 61;
 // By so much a native batch is larger than the Kafka batch with the same records.
 inline constexpr std::size_t kHeaderGrowthBytes = kVersion2HeaderBytes - kKafkaHeaderBytes;
+
+// Tells a Kafka reader where a copied record was first stored.
+inline constexpr std::string_view kOriginHeader = "sedge.origin";
 
 // Kafka's "no producer" is -1, and its 0 is an id.
 ProducerId to_native_producer(std::int64_t id);
@@ -57,6 +61,21 @@ inline bool is_gap(const BatchHeader& header) { return header.records == 0 && he
 // `header` is that of `batch`, which is no gap. `knows_zstd` matters for native records only. Fails if those are
 // malformed.
 Result<OutboundBatch> to_kafka_batch(const BatchHeader& header, ByteView batch, bool knows_zstd);
+
+// `body` holds records in Kafka's encoding, compressed with the header's codec.
+Buffer make_kafka_batch(const BatchHeader& header, ByteView body);
+
+// A batch of a broker's log, which may be sparse or empty.
+struct FetchedBatch {
+    BatchHeader header{};  // without a producer
+    ByteView body{};
+    std::int64_t leader_epoch = -1;
+    ProducerId producer{};
+    bool is_transactional = false, is_control = false;
+};
+
+// Takes a batch from the front of `rest`. nullopt at its end, where a broker may cut a batch short.
+Result<std::optional<FetchedBatch>> read_fetched_batch(ByteView& rest);
 
 // Each of these moves a reader to the offset `next`, over a gap that no batch follows. The marker is a commit of no
 // producer.

@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "node/gateway/kafka/codec/big_endian.h"
-#include "node/gateway/kafka/kafka_limits.h"
 
 namespace sedge::gateway::kafka {
 namespace {
@@ -13,7 +12,8 @@ namespace {
 // Moves through a message. After a failure, every read gives 0 or nothing.
 class MessageCursor {
   public:
-    MessageCursor(Encoding encoding, ByteView bytes) : encoding_(encoding), rest_(bytes) {}
+    MessageCursor(Encoding encoding, ByteView bytes, std::size_t max_elements = SIZE_MAX)
+        : encoding_(encoding), rest_(bytes), max_elements_(max_elements) {}
 
     bool is_ok() const { return is_ok_; }
     ByteView rest() const { return rest_; }
@@ -68,7 +68,7 @@ class MessageCursor {
     }
 
     bool count_element() {
-        if (++elements_ > kafka_limits::kMaxElements) fail();
+        if (++elements_ > max_elements_) fail();
         return is_ok_;
     }
 
@@ -85,14 +85,15 @@ class MessageCursor {
 
     Encoding encoding_;
     ByteView rest_;
-    std::size_t elements_ = 0;
+    std::size_t max_elements_, elements_ = 0;
     bool is_ok_ = true;
 };
 
 }  // namespace
 
-std::optional<KafkaFields> KafkaFields::check(const Layout& layout, Encoding encoding, ByteView bytes) {
-    MessageCursor cursor(encoding, bytes);
+std::optional<KafkaFields> KafkaFields::check(const Layout& layout, Encoding encoding, ByteView bytes,
+                                              std::size_t max_elements) {
+    MessageCursor cursor(encoding, bytes, max_elements);
     for (const FieldLayout& field : layout) cursor.skip(field);
     cursor.skip_tags();
     if (!cursor.is_ok()) return std::nullopt;
@@ -155,6 +156,15 @@ std::optional<KafkaFields> read_request(const RequestHeader& header, const Layou
     cursor.skip_tags();
     if (!cursor.is_ok()) return std::nullopt;
     return KafkaFields::check(layout, encoding, cursor.rest());
+}
+
+std::optional<KafkaFields> read_response(ByteView frame, std::int64_t correlation_id, const Layout& layout,
+                                         Encoding encoding) {
+    MessageCursor cursor(encoding, frame);
+    const bool is_expected = cursor.number(4) == correlation_id;
+    cursor.skip_tags();
+    if (!is_expected || !cursor.is_ok()) return std::nullopt;
+    return KafkaFields::check(layout, encoding, cursor.rest(), kafka_limits::kMaxResponseElements);
 }
 
 }  // namespace sedge::gateway::kafka

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "node/gateway/kafka/codec/field_names.h"
+#include "node/gateway/kafka/kafka_limits.h"
 #include "schema/bytes.h"
 
 namespace sedge::gateway::kafka {
@@ -18,8 +19,9 @@ namespace sedge::gateway::kafka {
 class KafkaFields {
   public:
     KafkaFields() = default;
-    // nullopt if the message is cut short, or exceeds kMaxElements or kMaxStringBytes. As in Kafka, bytes may follow.
-    static std::optional<KafkaFields> check(const Layout& layout, Encoding encoding, ByteView bytes);
+    // nullopt if the message is cut short, or exceeds `max_elements` or kMaxStringBytes. As in Kafka, bytes may follow.
+    static std::optional<KafkaFields> check(const Layout& layout, Encoding encoding, ByteView bytes,
+                                            std::size_t max_elements = kafka_limits::kMaxElements);
 
     std::int64_t number(NumberField name) const;
     bool flag(NumberField name) const { return number(name) != 0; }
@@ -52,5 +54,9 @@ struct RequestHeader {
 std::optional<RequestHeader> read_request_header(ByteView frame);
 // The request's fields; nullopt as for KafkaFields::check().
 std::optional<KafkaFields> read_request(const RequestHeader& header, const Layout& layout, Encoding encoding);
+// The fields of the response to this request, from a frame without its length. Not for a flexible version of
+// ApiVersions.
+std::optional<KafkaFields> read_response(ByteView frame, std::int64_t correlation_id, const Layout& layout,
+                                         Encoding encoding);
 
 }  // namespace sedge::gateway::kafka

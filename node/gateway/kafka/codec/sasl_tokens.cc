@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "schema/text/json_record.h"
+#include "schema/util/quantity.h"
 
 namespace sedge::gateway::kafka {
 namespace {
@@ -21,6 +22,14 @@ std::string_view take_attribute(std::string_view& rest, std::string_view prefix)
 }
 
 }  // namespace
+
+std::optional<ScramChallenge> read_scram_challenge(std::string_view token) {
+    const std::string_view nonce = take_attribute(token, "r=");
+    const auto salt = decode_base64(take_attribute(token, "s="));
+    const auto iterations = parse_whole_number(take_attribute(token, "i="));
+    if (nonce.empty() || !salt || !iterations) return std::nullopt;
+    return ScramChallenge{std::string(nonce), *salt, *iterations};
+}
 
 std::optional<PlainToken> read_plain_token(std::string_view token) {
     if (std::ranges::count(token, '\0') != 2) return std::nullopt;

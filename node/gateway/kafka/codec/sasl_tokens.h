@@ -1,7 +1,8 @@
-// Reads what a client sends for SASL PLAIN (RFC 4616) and SCRAM (RFC 5802). Each function gives nullopt for a malformed
+// Reads the tokens of SASL PLAIN (RFC 4616) and SCRAM (RFC 5802). Each function gives nullopt for a malformed
 // token, and for one that asks to act as another user.
 #pragma once
 
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -27,6 +28,13 @@ struct ScramFinalToken {
     std::string proof;  // decoded
 };
 
+struct ScramChallenge {
+    std::string nonce;
+    std::string salt;  // decoded
+    std::uint64_t iterations = 0;
+};
+
+std::optional<ScramChallenge> read_scram_challenge(std::string_view token);
 std::optional<PlainToken> read_plain_token(std::string_view token);
 std::optional<ScramFirstToken> read_scram_first(std::string_view token);
 std::optional<ScramFinalToken> read_scram_final(std::string_view token);
