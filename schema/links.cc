@@ -5,16 +5,14 @@
 #include <utility>
 
 #include "schema/record_filter.h"
+#include "schema/remote/remote_rules.h"
 #include "schema/topics/topic_pattern.h"
 #include "schema/util/printable.h"
-#include "schema/util/quantity.h"
 #include "schema/z85.h"
 
 namespace sedge {
 namespace {
 
-constexpr std::size_t kMaxLinkHostBytes = 249;
-constexpr std::uint64_t kHighestLinkPort = 65'535;
 constexpr std::string_view kTopicPlaceholder = "{topic}", kLinkPlaceholder = "{link}", kMeshPlaceholder = "{mesh}";
 constexpr std::string_view kSampleMeshId = "0123456789abcdef0123456789abcdef";
 
@@ -25,29 +23,21 @@ std::string link_quote(std::string_view text) {
     return key_from_z85(text) && !check_topic_name(text).ok() ? "the value" : "'" + printable(excerpt(text)) + "'";
 }
 
-bool is_link_host(std::string_view host) {
-    if (host.size() > kMaxLinkHostBytes) return false;
-    if (!host.starts_with('[')) return check_topic_name(host).ok();  // the same characters
-    if (!host.ends_with(']')) return false;
-    const std::string_view inner = host.substr(1, host.size() - 2);
-    const std::size_t zone = inner.find('%');
-    if (zone != std::string_view::npos && !check_topic_name(inner.substr(zone + 1)).ok()) return false;
-    const std::string_view address = inner.substr(0, zone);
-    return std::ranges::count(address, ':') >= 2 &&
-           address.find_first_not_of("0123456789abcdefABCDEF:.") == std::string_view::npos;
-}
-
 Status check_link_remotes(const std::vector<std::string>& remotes) {
     if (remotes.empty() || remotes.size() > limits::kMaxLinkRemotes)
         return bad_link("a link needs 1 to " + std::to_string(limits::kMaxLinkRemotes) + " remote addresses");
+    const RemoteAddress first = split_remote(remotes.front());
     for (const std::string_view remote : remotes) {
-        const std::size_t colon = remote.rfind(':');
-        const std::uint64_t port =
-            colon == std::string_view::npos ? 0 : parse_whole_number(remote.substr(colon + 1)).value_or(0);
-        if (port == 0 || port > kHighestLinkPort || !is_link_host(remote.substr(0, colon))) {
+        const RemoteAddress address = split_remote(remote);
+        if (remote.find('@') != std::string_view::npos)
+            return bad_link("remote: an address has no user or password; they have options of their own");
+        if (!is_link_endpoint(address.endpoint)) {
             return bad_link("remote: " + link_quote(remote) +
-                            " is not HOST:PORT, such as hub.example.org:7701 or [2001:db8::1]:7701");
+                            " is not HOST:PORT, such as hub.example.org:7701 or [2001:db8::1]:7701; another system has "
+                            "kafka://, kafkas://, mqtt:// or mqtts:// before it");
         }
+        if (address.kind != first.kind || address.uses_tls != first.uses_tls)
+            return bad_link("remote: all addresses of a link need the same scheme");
     }
     return {};
 }
@@ -59,6 +49,7 @@ Status check_link_patterns(const LinkDefinition& link) {
                         " topics or patterns to push or to pull");
     }
     for (const auto* patterns : {&link.push, &link.pull}) {
+        if (patterns == &link.pull && remote_kind_of(link) == RemoteKind::mqtt) break;
         for (const std::string& each : *patterns) {
             const std::string subject = (patterns == &link.push ? "push: " : "pull: ") + link_quote(each);
             if (const Status status = check_subscription(each); !status.ok())
@@ -70,7 +61,7 @@ Status check_link_patterns(const LinkDefinition& link) {
 }
 
 Status check_link_template(const LinkDefinition& link) {
-    if (link.as.empty()) return {};
+    if (link.as.empty() || remote_kind_of(link) == RemoteKind::mqtt) return {};
     const std::string shortest = link_target_topic(link, "t", kSampleMeshId);
     if (link.as.size() > limits::kMaxTopicNameBytes || !check_topic_name(shortest).ok()) {
         return bad_link("as: " + link_quote(link.as) +
@@ -89,7 +80,9 @@ Status check_link_template(const LinkDefinition& link) {
 
 // A template that renames in both directions would make a new topic of each copy, without end.
 Status check_link_loop(const LinkDefinition& link) {
-    if (link.as.find(kTopicPlaceholder) == std::string::npos || link.as == kTopicPlaceholder) return {};
+    if (link.as.find(kTopicPlaceholder) == std::string::npos || link.as == kTopicPlaceholder ||
+        remote_kind_of(link) == RemoteKind::mqtt)
+        return {};
     for (const std::string& pattern : link.push) {
         std::string name = pattern;
         std::ranges::replace(name, '*', 't');
@@ -122,11 +115,12 @@ Status check_link_priorities(const LinkDefinition& link) {
 }
 
 Status check_link_keys(const LinkDefinition& link) {
-    if (link.remote_mesh_key.empty() != link.public_key.empty())
+    const bool awaits_identity = !link.remote.user.empty() && link.public_key.empty();
+    if (link.remote_mesh_key.empty() != link.public_key.empty() && !awaits_identity)
         return bad_link("a link to a mesh with keys needs both that mesh's key and an identity");
-    if (link.public_key.empty()) return {};
+    if (link.remote_mesh_key.empty()) return {};
     if (!key_from_z85(link.remote_mesh_key)) return bad_link("remote_mesh_key must be 40 characters of Z85");
-    if (!key_from_z85(link.public_key)) return bad_link("public_key must be 40 characters of Z85");
+    if (!awaits_identity && !key_from_z85(link.public_key)) return bad_link("public_key must be 40 characters of Z85");
     if (link.public_key != link.remote_mesh_key) return {};
     return bad_link("the identity is the far mesh's own key; add a user there, and give its key to the link");
 }
@@ -151,6 +145,7 @@ Status check_link(const LinkDefinition& link) {
     if (link.compression != "zstd" && link.compression != "lz4" && link.compression != "none")
         return bad_link("compression: must be zstd, lz4 or none");
     if (const Status status = check_key_filters(link.keys); !status.ok()) return bad_link("keys: " + status.message);
+    if (Status status = check_remote_options(link); !status.ok()) return status;
     if (link.from_end && link.from_ms != 0) return bad_link("a link starts at the end or at a time, not at both");
     if (link.keep_until_sent && link.push.empty())
         return bad_link("keep_until_sent holds back this mesh's retention, so it needs topics to push");
@@ -158,7 +153,7 @@ Status check_link(const LinkDefinition& link) {
 }
 
 std::string link_target_topic(const LinkDefinition& link, std::string_view source, std::string_view source_mesh_id) {
-    if (link.as.empty()) return std::string(source);
+    if (link.as.empty() || remote_kind_of(link) == RemoteKind::mqtt) return std::string(source);
     std::string target;
     for (std::string_view rest = link.as; !rest.empty();) {
         if (rest.starts_with(kTopicPlaceholder)) {

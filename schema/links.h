@@ -1,7 +1,7 @@
 // Links between meshes: their definitions, their status, and the requests that manage them (protocol version 2,
 // protocol/links.md). The requests and responses are alternatives of RequestBody and ResponseBody.
 //
-// A link belongs to the mesh that opens the connection. No type here but CreateLinkRequest holds a secret key.
+// A link belongs to the mesh that opens the connection. No type here but CreateLinkRequest holds a secret.
 #pragma once
 
 #include <cstddef>
@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "schema/ids.h"
+#include "schema/link_remote.h"
 #include "schema/status.h"
 
 namespace sedge {
@@ -38,9 +39,10 @@ struct TopicPriority {
 
 struct LinkDefinition {
     std::string name;
-    // Client addresses of the far mesh, as "HOST:PORT" or "[IPv6]:PORT". Only these are dialled.
+    // The far side's addresses, see RemoteAddress. Only these are dialled, and the brokers that a Kafka cluster names.
     std::vector<std::string> remotes{};
-    // Names of topics, or patterns with '*' (topic_pattern.h): of this mesh for `push`, of the far one for `pull`.
+    // Names of topics, or patterns with '*' (topic_pattern.h): of this mesh for `push`, of the far side for `pull`.
+    // An MQTT broker is pulled by topic filters.
     std::vector<std::string> push{};
     std::vector<std::string> pull{};
     std::string as{};            // the template for a topic's name at the receiver; see link_target_topic()
@@ -61,9 +63,9 @@ struct LinkDefinition {
     // it ended when the link was created, or from its first record with this timestamp or a later one.
     bool from_end = false;
     std::uint64_t from_ms = 0;
-    // Only records whose key matches one of these are copied, if there are any; see RecordFilter. With these,
-    // create_link is sent as "create_filtered_link".
+    // Only records whose key matches one of these are copied, if there are any; see RecordFilter.
     std::vector<std::string> keys{};
+    RemoteOptions remote{};
 
     bool operator==(const LinkDefinition&) const = default;
 
@@ -86,6 +88,14 @@ struct LinkDefinition {
         return std::move(get<Index>());
     }
 };
+
+inline RemoteKind remote_kind_of(const LinkDefinition& link) {
+    return link.remotes.empty() ? RemoteKind::sedge : split_remote(link.remotes.front()).kind;
+}
+// True if a node of release 0.2 would run the link wrongly. create_link is then sent as "create_extended_link".
+inline bool is_extended(const LinkDefinition& link) {
+    return !link.keys.empty() || link.remote != RemoteOptions{} || remote_kind_of(link) != RemoteKind::sedge;
+}
 
 // invalid_config that names the field and says what would be right.
 Status check_link(const LinkDefinition& link);
@@ -162,6 +172,8 @@ struct LinkStatus {
     std::uint64_t copied_bytes = 0;  // on the wire
     LinkGaps gaps{};
     std::vector<LinkTopicStatus> topics{};
+    std::string delivery{};          // for a person: what a link to another system promises; empty until that is known
+    std::uint64_t dead_letters = 0;  // records that went to the dead-letter topic
     bool operator==(const LinkStatus&) const = default;
 };
 
@@ -170,6 +182,7 @@ struct CreateLinkRequest {
     LinkDefinition link;
     std::string_view secret_key{};  // Z85; the other half of link.public_key
     bool replace = false;           // replaces a link of this name in one step, so that no hold on retention lapses
+    LinkCredentials credentials{};  // with an invitation the mesh makes the link's identity
 };
 
 // "alter_link": changes what is given.
@@ -202,6 +215,10 @@ struct LinkInfo {
     std::string node{};  // the name of the node that runs the link
     LinkStatus status{};
 };
+
+inline std::string link_delivery(const LinkInfo& info) {
+    return remote_kind_of(info.link) == RemoteKind::sedge ? "exactly once" : info.status.delivery;
+}
 
 struct ListLinksResponse {
     std::vector<LinkInfo> links;  // by name

@@ -21,6 +21,7 @@
 #include "schema/classic_groups.h"
 #include "schema/group_offset.h"
 #include "schema/ids.h"
+#include "schema/invitations.h"
 #include "schema/isolation.h"
 #include "schema/key_condition.h"
 #include "schema/last_values.h"
@@ -229,7 +230,8 @@ using RequestBody =
                  EndTransactionRequest, ListTransactionsRequest, AbortTransactionRequest, JoinGroupRequest, SyncGroupRequest,
                  ClassicHeartbeatRequest, LeaveGroupRequest, DeleteOffsetsRequest, CreateLinkRequest, AlterLinkRequest,
                  DeleteLinkRequest, ListLinksRequest, OriginCursorsRequest, RevokeUserRequest, ListRevocationsRequest,
-                 OriginHistoryRequest, AddMqttRuleRequest, RemoveMqttRuleRequest, ListMqttRulesRequest, GetKeyRequest>;
+                 OriginHistoryRequest, AddMqttRuleRequest, RemoveMqttRuleRequest, ListMqttRulesRequest, GetKeyRequest,
+                 CreateInvitationRequest, DeleteInvitationRequest, ListInvitationsRequest, EnrolRequest>;
 
 struct Request {
     std::uint64_t correlation_id = 0;

@@ -17,6 +17,7 @@
 #include "schema/bytes.h"
 #include "schema/classic_groups.h"
 #include "schema/ids.h"
+#include "schema/invitations.h"
 #include "schema/last_values.h"
 #include "schema/links.h"
 #include "schema/many_partitions.h"
@@ -234,7 +235,7 @@ using ResponseBody = std::variant<HelloResponse, MetadataResponse, TopicResponse
                                   RemoveUserResponse, ListUsersResponse, MovesResponse, ForceQuorumResponse, DiagnosticsResponse,
                                   ProduceManyResponse, FetchManyResponse, CompactResponse, TransactionResponse, ListTransactionsResponse,
                                   JoinGroupResponse, SyncGroupResponse, LinkResponse, ListLinksResponse, OriginCursorsResponse,
-                                  RevocationsResponse, OriginHistoryResponse, MqttRulesResponse, GetKeyResponse>;
+                                  RevocationsResponse, OriginHistoryResponse, MqttRulesResponse, GetKeyResponse, InvitationsResponse>;
 
 struct Response {
     std::uint64_t correlation_id = 0;

@@ -177,6 +177,7 @@ struct Broker::Parts {
 
     // --- Links to other meshes ---
     Links links{context, responder, writes, cluster, voters, users, peers, forwarder, sent};
+    Invitations invitations{context, responder, writes, cluster, voters, users, user_service};
 
     // --- Health ---
     Monitor monitor{context, peers, cluster, members, appender, directory, group_log, integrity, events};
@@ -190,17 +191,15 @@ struct Broker::Parts {
     DiagnosticsService diagnostics{options, responder, cluster, forwarder};
 
     // --- Dispatch ---
-    RegisterDispatcher register_updates{
-        cluster,
-        {fencing, replicas, applier, user_applier, revocations, balancer, stale_topics, quorum, links, mqtt_rules}};
+    RegisterDispatcher register_updates{cluster,
+                                        {fencing, replicas, applier, user_applier, revocations, balancer, stale_topics,
+                                         quorum, links, mqtt_rules, invitations}};
     RequestDispatcher requests{
-        context,
-        responder,
-        authorizer,
-        client_facts,
-        router,
-        {recovery, topics, moves, produce, fetch, metadata, groups, health, user_service, diagnostics, balancer, quorum,
-         purges, compactions, produce_many, fetch_many, links, mqtt_rules, get_key}};
+        context, responder, authorizer, client_facts, router, {recovery,     topics,      moves,        produce,
+                                                               fetch,        metadata,    groups,       health,
+                                                               user_service, diagnostics, balancer,     quorum,
+                                                               purges,       compactions, produce_many, fetch_many,
+                                                               links,        mqtt_rules,  get_key,      invitations}};
     PeerDispatcher peer_messages{
         context,
         notes,
@@ -217,7 +216,7 @@ struct Broker::Parts {
         &revocations,    &user_proposer, &access_log,  &recovery,    &group_log, &transactions, &balancer,
         &links,          &health,        &integrity,   &monitor,     &limits,    &fetch,        &fetch_many,
         &retention,      &purges,        &compactor,   &compactions, &reclaimer, &mqtt_rules,   &key_indexes,
-        &key_conditions, &key_lookups,   &key_settler, &link_cycles, &get_key,   &tombstones};
+        &key_conditions, &key_lookups,   &key_settler, &link_cycles, &get_key,   &tombstones,   &invitations};
 };
 
 }  // namespace sedge::node

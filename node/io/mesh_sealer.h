@@ -16,9 +16,12 @@ class MeshSealer final : public SecretSealer {
     std::optional<Buffer> seal(const CurveKey& mesh_key, const CurveKey& secret) const override;
     std::optional<CurveKey> unseal(const CurveKey& mesh_key, ByteView sealed) const override;
     std::optional<CurveKey> public_key_of(const CurveKey& secret) const override;
+    std::optional<CurveKey> draw_secret() const override;
+    std::optional<Buffer> lock(const CurveKey& secret, ByteView plain) const override;
+    std::optional<Buffer> unlock(const CurveKey& secret, ByteView locked) const override;
 
   private:
-    std::optional<CurveKey> sealing_key(const CurveKey& mesh_key) const;
+    std::optional<CurveKey> secret_of(const CurveKey& mesh_key) const;
 
     const SocketSecurity security_;
 };

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "schema/codec/group_messages.h"
+#include "schema/codec/invitation_messages.h"
 #include "schema/codec/key_messages.h"
 #include "schema/codec/link_messages.h"
 #include "schema/codec/mesh_messages.h"
@@ -26,8 +27,8 @@ constexpr ApiTable joined_apis(const std::array<Api, Sizes>&... families) {
 }
 
 // In the order of RequestBody.
-inline constexpr ApiTable kApis = joined_apis(kGroupApis, kKeyApis, kLinkApis, kMeshApis, kMqttApis, kRecordApis,
-                                              kTopicApis, kTransactionApis, kUserApis);
+inline constexpr ApiTable kApis = joined_apis(kGroupApis, kInvitationApis, kKeyApis, kLinkApis, kMeshApis, kMqttApis,
+                                              kRecordApis, kTopicApis, kTransactionApis, kUserApis);
 static_assert(std::ranges::count(kApis, std::string_view(), &Api::name) == 0, "every request needs one row");
 
 inline void write_message(MsgpackWriter& writer, const ErrorResponse& error) {

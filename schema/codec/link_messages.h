@@ -7,7 +7,7 @@
 namespace sedge::codec {
 
 inline constexpr std::array kLinkApis{
-    api<CreateLinkRequest, LinkResponse>("create_link").guarded_as("create_filtered_link").since(2),
+    api<CreateLinkRequest, LinkResponse>("create_link").guarded_as("create_extended_link").since(2),
     api<AlterLinkRequest, LinkResponse>("alter_link").since(2),
     api<DeleteLinkRequest, LinkResponse>("delete_link").since(2),
     api<ListLinksRequest, ListLinksResponse>("list_links").since(2).read_only(),
@@ -19,7 +19,26 @@ template <>
 inline constexpr auto kFields<TopicPriority> =
     Table{required("pattern", &TopicPriority::pattern), required("priority", &TopicPriority::priority)};
 
-// The mesh stores definitions in this form, too.
+template <>
+inline constexpr auto kFields<RemoteOptions> = Table{optional("user", &RemoteOptions::user),
+                                                     optional("client_id", &RemoteOptions::client_id),
+                                                     optional("mechanism", &RemoteOptions::mechanism),
+                                                     optional("mqtt_version", &RemoteOptions::mqtt_version),
+                                                     optional("profile", &RemoteOptions::profile),
+                                                     optional("message_rate", &RemoteOptions::message_rate),
+                                                     optional("dead_letter", &RemoteOptions::dead_letter),
+                                                     optional("proxy", &RemoteOptions::proxy),
+                                                     optional("proxy_user", &RemoteOptions::proxy_user)};
+
+// The mesh stores the next two in this form, too.
+template <>
+inline constexpr auto kFields<LinkCredentials> = Table{optional("password", &LinkCredentials::password),
+                                                       optional("ca", &LinkCredentials::ca),
+                                                       optional("certificate", &LinkCredentials::certificate),
+                                                       optional("key", &LinkCredentials::key),
+                                                       optional("proxy_password", &LinkCredentials::proxy_password),
+                                                       optional("invitation_key", &LinkCredentials::invitation_key)};
+
 template <>
 inline constexpr auto kFields<LinkDefinition> = Table{required("name", &LinkDefinition::name),
                                                       required("remotes", &LinkDefinition::remotes),
@@ -38,7 +57,8 @@ inline constexpr auto kFields<LinkDefinition> = Table{required("name", &LinkDefi
                                                       optional("created_ms", &LinkDefinition::created_ms),
                                                       optional("from_end", &LinkDefinition::from_end),
                                                       optional("from_ms", &LinkDefinition::from_ms),
-                                                      optional("keys", &LinkDefinition::keys)};
+                                                      optional("keys", &LinkDefinition::keys),
+                                                      optional("remote", &LinkDefinition::remote)};
 
 template <>
 inline constexpr auto kFields<LinkStall> =
@@ -79,12 +99,14 @@ inline constexpr auto kFields<LinkStatus> = Table{required("id", &LinkStatus::id
                                                   required("copied_records", &LinkStatus::copied_records),
                                                   required("copied_bytes", &LinkStatus::copied_bytes),
                                                   optional("gaps", &LinkStatus::gaps),
-                                                  optional("topics", &LinkStatus::topics)};
+                                                  optional("topics", &LinkStatus::topics),
+                                                  optional("delivery", &LinkStatus::delivery),
+                                                  optional("dead_letters", &LinkStatus::dead_letters)};
 
 template <>
 inline constexpr auto kFields<CreateLinkRequest> =
     Table{required("link", &CreateLinkRequest::link), optional("secret_key", &CreateLinkRequest::secret_key),
-          optional("replace", &CreateLinkRequest::replace)};
+          optional("replace", &CreateLinkRequest::replace), optional("credentials", &CreateLinkRequest::credentials)};
 
 template <>
 inline constexpr auto kFields<AlterLinkRequest> =

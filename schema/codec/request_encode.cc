@@ -68,7 +68,7 @@ bool needs_guarded_name(const Body& body) {
     } else if constexpr (requires { body.pattern; body.key; }) {
         return !body.key.empty();
     } else if constexpr (std::is_same_v<Body, CreateLinkRequest>) {
-        return !body.link.keys.empty();
+        return is_extended(body.link);
     }
     return false;
 }

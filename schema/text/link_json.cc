@@ -16,6 +16,18 @@ Json stall_view(const std::optional<LinkStall>& stall) {
 
 Json gaps_view(const LinkGaps& gaps) { return {{"records", gaps.records}, {"last_ms", time_or_null(gaps.last_ms)}}; }
 
+Json remote_view(const RemoteOptions& remote) {
+    return {{"user", or_null(remote.user)},
+            {"client_id", or_null(remote.client_id)},
+            {"mechanism", or_null(remote.mechanism)},
+            {"mqtt_version", or_null(remote.mqtt_version)},
+            {"profile", or_null(remote.profile)},
+            {"message_rate", remote.message_rate == 0 ? Json() : Json(remote.message_rate)},
+            {"dead_letter", or_null(remote.dead_letter)},
+            {"proxy", or_null(remote.proxy)},
+            {"proxy_user", or_null(remote.proxy_user)}};
+}
+
 Json definition_view(const LinkDefinition& link) {
     Json priorities = Json::array();
     for (const TopicPriority& each : link.topic_priorities)
@@ -36,6 +48,7 @@ Json definition_view(const LinkDefinition& link) {
             {"paused", link.paused},
             {"remote_mesh_key", or_null(link.remote_mesh_key)},
             {"public_key", or_null(link.public_key)},
+            {"remote_options", remote_view(link.remote)},
             {"created_ms", time_or_null(link.created_ms)}};
 }
 
@@ -53,6 +66,8 @@ Json summary_view(const LinkInfo& info) {
                  {"catch_up_ms", or_null(status.catch_up_ms)},
                  {"copied_records", status.copied_records},
                  {"copied_bytes", status.copied_bytes},
+                 {"delivery", or_null(link_delivery(info))},
+                 {"dead_letters", status.dead_letters},
                  {"gaps", gaps_view(status.gaps)}});
     return json;
 }
@@ -69,6 +84,15 @@ Json linked_topic_view(const LinkTopicStatus& topic) {
             {"gaps", gaps_view(topic.gaps)},
             {"stall", stall_view(topic.stall)},
             {"partitions", std::move(partitions)}};
+}
+
+Json invitation_view(const InvitationInfo& invitation, std::uint64_t now_ms) {
+    return {{"invitation", invitation.name},
+            {"state", invitation_state(invitation, now_ms)},
+            {"uses", invitation.uses},
+            {"used", invitation.used},
+            {"expires_ms", invitation.expires_ms},
+            {"allow", permission_templates_of(invitation)}};
 }
 
 }  // namespace
@@ -91,6 +115,30 @@ std::string link_change_json(const LinkResponse& change) {
     json["changed"] = change.changed;
     if (!change.warning.empty()) json["warning"] = change.warning;
     return dumped(json);
+}
+
+std::string_view invitation_state(const InvitationInfo& invitation, std::uint64_t now_ms) {
+    return now_ms >= invitation.expires_ms ? "expired" : invitation.used >= invitation.uses ? "used_up" : "valid";
+}
+
+std::vector<std::string> permission_templates_of(const InvitationInfo& invitation) {
+    std::vector<std::string> texts;
+    for (const Permission& each : invitation.permissions) {
+        std::string& text = texts.emplace_back(to_string(each.operation)).append(":");
+        if (each.resource != ResourceKind::topic) text.append(to_string(each.resource)).append("=");
+        text.append(each.pattern).append(each.key.empty() ? "" : ":").append(each.key);
+    }
+    return texts;
+}
+
+std::string invitation_json(const InvitationInfo& invitation, std::uint64_t now_ms) {
+    return dumped(invitation_view(invitation, now_ms));
+}
+
+std::string invitations_json(const InvitationsResponse& list) {
+    Json invitations = Json::array();
+    for (const InvitationInfo& each : list.invitations) invitations.push_back(invitation_view(each, list.now_ms));
+    return dumped({{"invitations", std::move(invitations)}});
 }
 
 }  // namespace sedge

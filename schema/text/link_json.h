@@ -3,6 +3,7 @@
 
 #include <string>
 
+#include "schema/invitations.h"
 #include "schema/links.h"
 
 namespace sedge {
@@ -13,5 +14,12 @@ std::string link_json(const LinkInfo& link);
 std::string links_json(const ListLinksResponse& list);
 // The definition, `changed`, and `warning` if there is one.
 std::string link_change_json(const LinkResponse& change);
+
+// "valid", "used_up" or "expired".
+std::string_view invitation_state(const InvitationInfo& invitation, std::uint64_t now_ms);
+// As `sedge invite create --allow` takes them.
+std::vector<std::string> permission_templates_of(const InvitationInfo& invitation);
+std::string invitation_json(const InvitationInfo& invitation, std::uint64_t now_ms);
+std::string invitations_json(const InvitationsResponse& list);
 
 }  // namespace sedge

@@ -131,7 +131,8 @@ class MissingPermission {
 
 template <class Body>
 concept ManagesUsers = OneOf<Body, AddUserRequest, AlterUserRequest, RemoveUserRequest, AddPermissionRequest,
-                             RemovePermissionRequest, RevokeUserRequest, ListRevocationsRequest>;
+                             RemovePermissionRequest, RevokeUserRequest, ListRevocationsRequest,
+                             CreateInvitationRequest, DeleteInvitationRequest, ListInvitationsRequest>;
 
 }  // namespace
 
@@ -139,9 +140,13 @@ concept ManagesUsers = OneOf<Body, AddUserRequest, AlterUserRequest, RemoveUserR
 bool Authorizer::admit_by_rule(const ConnectionId& from, const Request& request) {
     const Principal& principal = from.principal;
     if (from.is_client() && !users_.is_valid(principal)) return refuse(from, request, invalid_principal(principal));
+    if (principal.kind == Principal::Kind::invitation && !std::holds_alternative<EnrolRequest>(request.body))
+        return refuse(from, request, invalid_principal(principal));
     return std::visit(
         [&]<class Body>(const Body& body) {
-            if constexpr (ManagesUsers<Body>) {
+            if constexpr (std::is_same_v<Body, EnrolRequest>) {
+                return true;  // Invitations looks at the principal
+            } else if constexpr (ManagesUsers<Body>) {
                 return refuse(from, request, needs_admin(principal));
             } else if constexpr (OneOf<Body, ForceQuorumRequest, DiagnosticsRequest, CreateLinkRequest,
                                        AlterLinkRequest, DeleteLinkRequest, AddMqttRuleRequest,

@@ -89,6 +89,8 @@ Status lacks_key_permission(std::string_view user, const Need& need, std::option
 }
 
 Status invalid_principal(const Principal& principal) {
+    if (principal.kind == Principal::Kind::invitation)
+        return {ErrorCode::not_authorized, "an invitation serves only to enrol, and only until it is deleted"};
     if (principal.kind == Principal::Kind::user) {
         return {ErrorCode::not_authorized, "the user of this connection was removed, or its key was replaced"};
     }

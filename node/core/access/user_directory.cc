@@ -59,6 +59,12 @@ void UserDirectory::update_permissions(const Entry& entry) {
     if (user.key) revoked_.insert({Principal::Kind::user, user.credential});
 }
 
+void UserDirectory::set_invitations(InvitationKeys keys) {
+    if (keys == invitations_) return;
+    invitations_ = std::move(keys);
+    ++version_;
+}
+
 void UserDirectory::revoke_certificates(std::string_view name, std::uint64_t until_ms) {
     if (std::exchange(revocations_[std::string(name)], until_ms) == until_ms) return;
     ++version_;
@@ -108,11 +114,14 @@ void UserDirectory::unindex(const Entry& entry) {
 }
 
 bool UserDirectory::is_reserved(const PublicKey& key) const {
-    return std::ranges::count(security_.admin_keys, key) + std::ranges::count(security_.mesh_keys, key) > 0;
+    return std::ranges::count(security_.admin_keys, key) + std::ranges::count(security_.mesh_keys, key) > 0 ||
+           invitations_.contains(key);
 }
 
 std::optional<Principal> UserDirectory::authenticate(const PublicKey& key) const {
     if (std::ranges::count(security_.admin_keys, key) > 0) return Principal{Principal::Kind::admin};
+    if (const auto found = invitations_.find(key); found != invitations_.end())
+        return Principal{Principal::Kind::invitation, found->second};
     // A user may have got the mesh's key before the nodes had it.
     if (is_reserved(key) || by_key_.count(key) != 1) return std::nullopt;
     return Principal{Principal::Kind::user, by_key_.find(key)->second->second.credential};
@@ -135,6 +144,8 @@ const UserDirectory::Entry* UserDirectory::find(const Principal& principal) cons
 bool UserDirectory::is_valid(const Principal& principal) const {
     if (principal.kind == Principal::Kind::admin)
         return principal.credential == 0 || principal.credential == admin_login_;
+    if (principal.kind == Principal::Kind::invitation)
+        return std::ranges::any_of(invitations_, [&](const auto& each) { return each.second == principal.credential; });
     return is_unrestricted(principal) || principal.kind == Principal::Kind::node || find(principal) != nullptr;
 }
 
@@ -143,6 +154,7 @@ std::string_view UserDirectory::name_of(const Principal& principal) const {
         case Principal::Kind::anonymous: return kAnonymousName;
         case Principal::Kind::admin: return kAdminName;
         case Principal::Kind::node: return kNodePrincipalName;
+        case Principal::Kind::invitation: return "(invitation)";
         case Principal::Kind::user: break;
     }
     const Entry* entry = find(principal);

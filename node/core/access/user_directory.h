@@ -28,11 +28,13 @@ class UserDirectory {
   public:
     using Users = std::map<std::string, User, std::less<>>;
     using Revocations = std::map<std::string, std::uint64_t, std::less<>>;
+    using InvitationKeys = std::map<PublicKey, std::uint64_t>;  // with their credentials
 
     explicit UserDirectory(const SecurityOptions& security) : security_(security) {}
 
     // Adds, replaces or (with nullopt) removes a user.
     void update(std::string_view name, std::optional<User> user);
+    void set_invitations(InvitationKeys keys);
     // Also ends the logins of that name, the admin's too.
     void revoke_certificates(std::string_view name, std::uint64_t until_ms);
     // 0 if the name's certificates were never revoked.
@@ -48,7 +50,7 @@ class UserDirectory {
     std::size_t count() const { return users_.size() - users_.count(kEveryUser); }
     // A user's own permissions and those of every user, with its name in place of kUserPlaceholder. Requires the user.
     const std::vector<Permission>& permissions_of(std::string_view name) const { return effective_.find(name)->second; }
-    // True if the key is the admin's or the mesh's.
+    // True if the key is the admin's, the mesh's or an invitation's.
     bool is_reserved(const PublicKey& key) const;
 
     std::optional<Principal> authenticate(const PublicKey& key) const;
@@ -102,6 +104,7 @@ class UserDirectory {
     std::uint64_t next_login_ = UINT64_MAX;
     std::uint64_t admin_login_ = 1;  // the holder of the admin's key has the credential 0
     Revocations revocations_;
+    InvitationKeys invitations_;
     std::uint64_t version_ = 0;
     std::set<Principal> revoked_;
 };

@@ -73,6 +73,7 @@ User with_fields(User user, const UserEdit& edit, std::uint64_t new_credential) 
 Result<std::optional<User>> added_user(const UserEdit& edit, const std::optional<User>& current,
                                        std::uint64_t new_credential) {
     User added = with_fields({}, edit, new_credential);
+    added.permissions = edit.permissions;
     if (!current) return std::optional(std::move(added));
     if (added.key == current->key && added.password == current->password && added.quota == current->quota) {
         return current;

@@ -20,6 +20,7 @@ struct UserEdit {
     std::optional<PublicKey> key{};
     std::optional<std::vector<ScramVerifier>> password{};
     QuotaChange quota{};
+    std::vector<Permission> permissions{};  // of add; sorted
     // Of add_permission and remove_permission.
     Permission permission{};
     // Of revoke, and of remove in a mesh with client certificates: until when they are void. 0: they stay.

@@ -10,13 +10,14 @@ struct Principal {
     enum class Kind : std::uint8_t {
         // No key was checked. It may use all topics and groups on a node that has no keys or that allows plain text.
         anonymous,
-        user,   // has the permissions that the mesh stores for it
-        admin,  // the holder of the node's admin key; may do everything
-        node,   // a gateway that the node's configuration has set up; may read and write topics and use groups
+        user,        // has the permissions that the mesh stores for it
+        admin,       // the holder of the node's admin key; may do everything
+        node,        // a gateway that the node's configuration has set up; may read and write topics and use groups
+        invitation,  // the holder of an invitation's key; may only enrol
     };
     Kind kind = Kind::anonymous;
-    // For Kind::user, and for the admin's certificates. It identifies one key or login of one user, and is never used
-    // again after the user is removed or that is replaced.
+    // For Kind::user, invitations and the admin's certificates. It identifies one key or login of one user, and is
+    // never used again after the user is removed or that is replaced.
     std::uint64_t credential = 0;
 
     auto operator<=>(const Principal&) const = default;  // NOLINT(modernize-use-nullptr): clang-tidy 14 errs

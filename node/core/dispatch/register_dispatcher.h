@@ -1,6 +1,7 @@
 // Hands each register update to the part that its key concerns.
 #pragma once
 
+#include "node/core/access/invitations/invitations.h"
 #include "node/core/access/revocation_keeper.h"
 #include "node/core/access/user_applier.h"
 #include "node/core/balance/balancer.h"
@@ -27,6 +28,7 @@ struct RegisterReceivers {
     QuorumService& quorum;
     Links& links;
     MqttRules& mqtt_rules;
+    Invitations& invitations;
 };
 
 class RegisterDispatcher {

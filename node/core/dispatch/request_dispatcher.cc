@@ -161,6 +161,10 @@ void RequestDispatcher::serve(Now now, const ConnectionId& from, const Request& 
             [&](const OneOf<CreateLinkRequest, AlterLinkRequest, DeleteLinkRequest> auto& body) {
                 if (admit_admin(from, id)) to_.links.edits().on_request(now, from, id, body);
             },
+            [&](const OneOf<CreateInvitationRequest, DeleteInvitationRequest, ListInvitationsRequest,
+                            EnrolRequest> auto& body) {
+                if (admit_admin(from, id)) to_.invitations.on_request(now, from, id, body);
+            },
             [&](const ListLinksRequest& body) {
                 if (admit_other(from, id)) to_.links.survey().on_list(now, from, id, body);
             },

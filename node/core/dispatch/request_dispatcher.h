@@ -6,6 +6,7 @@
 #include <cstdint>
 
 #include "node/core/access/authorizer.h"
+#include "node/core/access/invitations/invitations.h"
 #include "node/core/access/user_service.h"
 #include "node/core/balance/balancer.h"
 #include "node/core/base/core_context.h"
@@ -51,6 +52,7 @@ struct RequestReceivers {
     Links& links;
     MqttRules& mqtt_rules;
     GetKeyService& get_key;
+    Invitations& invitations;
 };
 
 class RequestDispatcher {

@@ -47,7 +47,7 @@ std::vector<AssignedLink> LinkAssignment::unseal_links(Now now) {
     std::vector<AssignedLink> links;
     for (const StoredLink& each : directory_.all()) {
         if (keyring_.can_run(each)) {
-            links.push_back({each.definition, keyring_.unseal(each)});
+            links.push_back({each.definition, keyring_.unseal(each), keyring_.credentials_of(each)});
             continue;
         }
         const LinkStall stall{"secret_unreadable",

@@ -18,7 +18,9 @@ namespace sedge::node {
 
 struct AssignedLink {
     LinkDefinition definition;
-    std::optional<CurveKey> secret_key{};  // unsealed; present if the definition has a public key. Never log it.
+    std::optional<CurveKey>
+        secret_key{};               // unsealed; the identity's, if the definition has a public key. Never log it.
+    LinkCredentials credentials{};  // likewise
     bool operator==(const AssignedLink&) const = default;
 };
 

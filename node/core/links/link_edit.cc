@@ -21,7 +21,13 @@ Status check_shared_cursors(const LinkDefinition& link, const LinkRegister& valu
         const LinkDefinition& other = each.definition;
         const bool has_same_target = other.as == link.as && link.as.find("{link}") == std::string::npos &&
                                      std::ranges::find_first_of(link.remotes, other.remotes) != link.remotes.end();
-        if (other.name == link.name || other.keys == link.keys || !has_same_target) continue;
+        if (other.name == link.name || !has_same_target || remote_kind_of(link) == RemoteKind::mqtt) continue;
+        // Kafka lets only one writer have a cursor.
+        if (remote_kind_of(link) == RemoteKind::kafka && may_share_topics(link.push, other.push))
+            return {
+                ErrorCode::invalid_config,
+                "link '" + other.name + "' pushes the same topics to the same place; replace that link, or use --as"};
+        if (other.keys == link.keys) continue;
         if (!may_share_topics(link.push, other.push) && !may_share_topics(link.pull, other.pull)) continue;
         return {ErrorCode::invalid_config,
                 "link '" + other.name +
@@ -35,12 +41,17 @@ Result<LinkResponse> put_link(const LinkEdit& edit, const LinkKeyring& keyring, 
     StoredLink link = edit.link;
     if (const StoredLink* old = value.find(edit.name)) {
         link.definition.created_ms = old->definition.created_ms;
+        keyring.keep_enrolment(*old, link);
         // A script that creates its links at each run must not resume one that an operator has paused.
         if (edit.kind == LinkEdit::Kind::create) link.definition.paused = old->definition.paused;
         LinkDefinition repeated = link.definition;
         repeated.id = old->definition.id;
-        if (repeated == old->definition && keyring.can_run(*old)) return LinkResponse{old->definition, false};
-        if (repeated != old->definition && edit.kind == LinkEdit::Kind::create) {
+        const bool can_run = keyring.can_run(*old);
+        if (!can_run && !repeated.remote.user.empty()) repeated.public_key = old->definition.public_key;
+        const bool is_same =
+            repeated == old->definition && (!can_run || keyring.credentials_of(link) == keyring.credentials_of(*old));
+        if (is_same && can_run) return LinkResponse{old->definition, false};
+        if (!is_same && edit.kind == LinkEdit::Kind::create) {
             return Status{ErrorCode::link_exists, "link '" + edit.name + "' exists already, with another definition"};
         }
     } else if (value.links.size() >= limits::kMaxLinks) {
@@ -51,9 +62,9 @@ Result<LinkResponse> put_link(const LinkEdit& edit, const LinkKeyring& keyring, 
     LinkRegister next = value;
     next.set(link);
     if (encode_link_register(next).size() > LinkRegister::kMaxBytes) {
-        return Status{ErrorCode::invalid_config, "the definitions of all links may have " +
-                                                     std::to_string(LinkRegister::kMaxBytes >> 10U) +
-                                                     " KB together; use patterns with '*', or delete a link"};
+        return Status{ErrorCode::invalid_config,
+                      "the definitions of all links may have " + std::to_string(LinkRegister::kMaxBytes >> 10U) +
+                          " KB together, with their certificates; use patterns with '*', or delete a link"};
     }
     value = std::move(next);
     return LinkResponse{std::move(link.definition)};

@@ -3,29 +3,77 @@
 #include <algorithm>
 #include <cstring>
 
-namespace sedge::node {
+#include "schema/codec/link_messages.h"
 
-Result<std::vector<SealedSecret>> LinkKeyring::seal(const LinkDefinition& link, std::string_view secret_key) const {
-    const auto invalid = [](const char* message) { return Status{ErrorCode::invalid_config, message}; };
-    std::vector<SealedSecret> copies;
-    if (link.public_key.empty() != secret_key.empty())
-        return invalid("a link's identity needs both public_key and secret_key");
-    if (secret_key.empty()) return copies;
-    if (sealer_ == nullptr) return invalid("this node cannot store a secret key");
-    const std::optional<CurveKey> secret = key_from_z85(secret_key);
-    if (!secret) return invalid("secret_key must be 40 characters of Z85");
-    if (sealer_->public_key_of(*secret) != key_from_z85(link.public_key))
-        return invalid("the identity's public key and secret key are not a pair");
+namespace sedge::node {
+namespace {
+
+Status unusable_secret(const char* message) { return {ErrorCode::invalid_config, message}; }
+
+}  // namespace
+
+Result<CurveKey> LinkKeyring::secret_of(const CreateLinkRequest& request) const {
+    if (sealer_ == nullptr) return unusable_secret("this node cannot store a secret key");
+    const bool is_given = !request.secret_key.empty();
+    const std::optional<CurveKey> secret = is_given ? key_from_z85(request.secret_key) : sealer_->draw_secret();
+    if (!secret)
+        return unusable_secret(is_given ? "secret_key must be 40 characters of Z85"
+                                        : "this node has no random numbers");
+    if (is_given && sealer_->public_key_of(*secret) != key_from_z85(request.link.public_key))
+        return unusable_secret("the identity's public key and secret key are not a pair");
+    return *secret;
+}
+
+Result<StoredLink> LinkKeyring::seal(const CreateLinkRequest& request) const {
+    StoredLink link{request.link};
+    if (request.link.public_key.empty() != request.secret_key.empty())
+        return unusable_secret("a link's identity needs both public_key and secret_key");
+    if (request.secret_key.empty() && request.credentials == LinkCredentials{}) return link;
+    const Result<CurveKey> secret = secret_of(request);
+    if (!secret.ok()) return secret.status();
+    if (!request.credentials.invitation_key.empty())
+        link.definition.public_key = to_z85(sealer_->public_key_of(*secret).value_or(CurveKey{}));
     if (security_.mesh_keys.empty()) {
         const ByteView bytes = std::as_bytes(std::span(*secret));
-        copies.push_back({std::nullopt, {bytes.begin(), bytes.end()}});
+        link.secrets.push_back({std::nullopt, {bytes.begin(), bytes.end()}});
     }
     for (const CurveKey& mesh_key : security_.mesh_keys) {
         std::optional<Buffer> sealed = sealer_->seal(mesh_key, *secret);
-        if (!sealed) return invalid("this node failed to seal the secret key");
-        copies.insert(copies.begin(), {mesh_key, std::move(*sealed)});  // mesh_keys has the current one first
+        if (!sealed) return unusable_secret("this node failed to seal the secret key");
+        link.secrets.insert(link.secrets.begin(),
+                            {mesh_key, std::move(*sealed)});  // mesh_keys has the current one first
     }
-    return copies;
+    if (!lock(*secret, request.credentials, link)) return unusable_secret("this node failed to seal the credentials");
+    return link;
+}
+
+bool LinkKeyring::lock(const CurveKey& secret, const LinkCredentials& credentials, StoredLink& link) const {
+    if (credentials == LinkCredentials{}) return true;
+    Buffer plain;
+    MsgpackWriter writer(plain);
+    codec::write_value(writer, credentials);
+    std::optional<Buffer> locked = sealer_->lock(secret, plain);
+    if (locked) link.credentials = std::move(*locked);
+    return locked.has_value();
+}
+
+LinkCredentials LinkKeyring::credentials_of(const StoredLink& link) const {
+    const std::optional<CurveKey> secret = link.credentials.empty() ? std::nullopt : unseal(link);
+    const std::optional<Buffer> plain = secret ? sealer_->unlock(*secret, link.credentials) : std::nullopt;
+    LinkCredentials credentials;
+    if (!plain) return credentials;
+    MsgpackReader reader(*plain);
+    return codec::read_value(reader, credentials) ? credentials : LinkCredentials{};
+}
+
+void LinkKeyring::keep_enrolment(const StoredLink& old, StoredLink& link) const {
+    const LinkCredentials credentials = credentials_of(link);
+    const std::optional<CurveKey> secret = unseal(old);
+    if (credentials.invitation_key.empty() || !secret || old.definition.remote.user != link.definition.remote.user ||
+        old.definition.public_key.empty() || !lock(*secret, credentials, link))
+        return;
+    link.definition.public_key = old.definition.public_key;
+    link.secrets = old.secrets;
 }
 
 std::optional<CurveKey> LinkKeyring::secret_in(const SealedSecret& copy) const {

@@ -24,15 +24,20 @@ class LinkKeyring {
     // Without a sealer no link can have an identity.
     void use_sealer(std::unique_ptr<const SecretSealer> sealer) { sealer_ = std::move(sealer); }
 
-    // The copies for a new link. `secret_key` is Z85, or empty. No error repeats it.
-    Result<std::vector<SealedSecret>> seal(const LinkDefinition& link, std::string_view secret_key) const;
-    // nullopt if the link has no identity, or this node can open no copy.
+    // A new link. The keyring draws its secret key if it has credentials and no identity. No error repeats a secret.
+    Result<StoredLink> seal(const CreateLinkRequest& request) const;
+    // nullopt if the link has no secret key, or this node can open no copy.
     std::optional<CurveKey> unseal(const StoredLink& link) const;
-    bool can_run(const StoredLink& link) const { return link.definition.public_key.empty() || unseal(link); }
+    LinkCredentials credentials_of(const StoredLink& link) const;
+    bool can_run(const StoredLink& link) const { return link.secrets.empty() || unseal(link); }
+    // If `old` was enrolled under the same name, `link` takes over its identity.
+    void keep_enrolment(const StoredLink& old, StoredLink& link) const;
     // Brings the copies of all links up to date with this node's mesh secrets. False if that changes nothing.
     bool reseal(LinkRegister& value) const;
 
   private:
+    Result<CurveKey> secret_of(const CreateLinkRequest& request) const;
+    bool lock(const CurveKey& secret, const LinkCredentials& credentials, StoredLink& link) const;
     bool reseal(StoredLink& link) const;
     std::optional<CurveKey> secret_in(const SealedSecret& copy) const;
     bool is_accepted(const SealedSecret& copy) const;

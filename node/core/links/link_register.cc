@@ -21,7 +21,7 @@ static_assert(LinkRegister::kMaxBytes + limits::kMaxLinks * kLinkGrowthBytes + 1
 std::string_view stored_name(const StoredLink& link) { return link.definition.name; }
 
 void write_stored_link(MsgpackWriter& writer, const StoredLink& link) {
-    writer.array(kStoredLinkElements);
+    writer.array(kStoredLinkElements + (link.credentials.empty() ? 0 : 1));
     codec::write_value(writer, link.definition);
     writer.array(static_cast<std::uint32_t>(link.secrets.size()));
     for (const SealedSecret& secret : link.secrets) {
@@ -29,6 +29,7 @@ void write_stored_link(MsgpackWriter& writer, const StoredLink& link) {
         secret.mesh_key ? writer.bin(std::as_bytes(std::span(*secret.mesh_key))) : writer.nil();
         writer.bin(secret.bytes);
     }
+    if (!link.credentials.empty()) writer.bin(link.credentials);
 }
 
 bool read_sealed_secret(MsgpackReader& reader, SealedSecret& out) {
@@ -52,12 +53,18 @@ bool read_link_list(MsgpackReader& reader, std::size_t most, std::vector<Element
     return std::ranges::all_of(out, [&](Element& each) { return read(reader, each); });
 }
 
+bool read_credentials(MsgpackReader& reader, std::uint32_t elements, Buffer& out) {
+    const auto bytes = reader.bin();
+    if (bytes) out.assign(bytes->begin(), bytes->end());
+    return reader.skip(elements - (bytes ? 1 : 0));
+}
+
 bool read_stored_link(MsgpackReader& reader, StoredLink& out) {
     std::uint32_t size = 0;
     return reader.read_array(size) && size >= kStoredLinkElements && codec::read_value(reader, out.definition) &&
            check_link(out.definition).ok() &&
            read_link_list(reader, StoredLink::kMaxSecrets, out.secrets, read_sealed_secret) &&
-           reader.skip(size - kStoredLinkElements);
+           (size == kStoredLinkElements || read_credentials(reader, size - kStoredLinkElements, out.credentials));
 }
 
 }  // namespace

@@ -30,7 +30,8 @@ struct StoredLink {
     static constexpr std::size_t kMaxSecrets = 3;  // unsealed, under the previous and under the current mesh secret
 
     LinkDefinition definition;
-    std::vector<SealedSecret> secrets{};  // oldest mesh secret first; empty without an identity
+    std::vector<SealedSecret> secrets{};  // oldest mesh secret first; empty without an identity or credentials
+    Buffer credentials{};                 // see SecretSealer::lock(); empty if there are none. Feature level 3
     bool operator==(const StoredLink&) const = default;
 };
 

@@ -11,7 +11,8 @@ namespace sedge::node {
 std::string unsealed_secret_text(const StoredLink& link) {
     if (std::ranges::all_of(link.secrets, [](const SealedSecret& each) { return each.mesh_key.has_value(); }))
         return {};
-    return "the link's secret key is stored unencrypted on every node; the mesh seals it once all nodes run with "
+    return "the link's secret key or password is stored unencrypted on every node; the mesh seals it once all nodes "
+           "run with "
            "--mesh-secret and without --allow-plain";
 }
 
@@ -32,6 +33,12 @@ void add_link_problems(Now now, const LinkDirectory& directory, const LinkStatus
                                " records before the link could copy them, by retention, compaction, a purge or the "
                                "deletion of their topic" +
                                see});
+        }
+        if (status.dead_letters > 0) {
+            all.push_back({HealthKind("link_dead_letters"), link.name,
+                           "the far side has refused " + std::to_string(status.dead_letters) +
+                               " records for good; the topic '" + link.remote.dead_letter +
+                               "' has them, with the causes in their headers"});
         }
         const std::vector<LinkTopicStatus> topics = statuses.of(link, true).topics;
         if (const auto topic = std::ranges::find(topics, true, &LinkTopicStatus::may_diverge); topic != topics.end()) {
@@ -82,6 +89,7 @@ void add_link_metrics(const LinkDirectory& directory, const LinkStatuses& status
     add("sedge_link_rate_bytes", "Bytes per second that the link has moved lately", &LinkStatus::rate);
     add("sedge_link_records_total", "Records that the link has copied", &LinkStatus::copied_records);
     add("sedge_link_bytes_total", "Bytes that the link has copied, on the wire", &LinkStatus::copied_bytes);
+    add("sedge_link_dead_letters_total", "Records that the far side has refused for good", &LinkStatus::dead_letters);
     for (const auto& [link, status] : links) {
         if (!status.catch_up_ms) continue;
         out.push_back({"sedge_link_catch_up_seconds",

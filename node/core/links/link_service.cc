@@ -5,6 +5,7 @@
 #include "node/core/base/feature_level.h"
 #include "node/core/base/mesh_limits.h"
 #include "node/core/links/link_report.h"
+#include "schema/remote/remote_rules.h"
 
 namespace sedge::node {
 namespace {
@@ -29,14 +30,15 @@ LinkService::LinkService(Responder& responder, WriteQueue& writes, const Cluster
 void LinkService::on_request(Now now, const ConnectionId& from, std::uint64_t correlation_id,
                              const CreateLinkRequest& request) {
     Status status = check_link(request.link);
+    if (status.ok()) status = check_link_credentials(request.link, request.credentials);
     if (status.ok()) status = check_remotes(request.link);
     if (status.ok()) status = check_start(request.link);
     if (status.ok()) status = check_capacity(now);
     if (!status.ok()) return responder_.reject(from, correlation_id, std::move(status));
-    Result<std::vector<SealedSecret>> secrets = keyring_.seal(request.link, request.secret_key);
-    if (!secrets.ok()) return responder_.reject(from, correlation_id, secrets.status());
+    Result<StoredLink> link = keyring_.seal(request);
+    if (!link.ok()) return responder_.reject(from, correlation_id, link.status());
     const LinkEdit::Kind kind = request.replace ? LinkEdit::Kind::replace : LinkEdit::Kind::create;
-    propose(now, from, correlation_id, {kind, request.link.name, {request.link, std::move(secrets).value()}});
+    propose(now, from, correlation_id, {kind, request.link.name, std::move(link).value()});
 }
 
 void LinkService::on_request(Now now, const ConnectionId& from, std::uint64_t correlation_id,
@@ -75,6 +77,8 @@ Status LinkService::check_mesh(Now now) const {
 
 Status LinkService::check_start(const LinkDefinition& link) const {
     if (!link.keys.empty()) return cluster_.check_level_3("limit a link to some keys");
+    if (is_extended(link))
+        return cluster_.check_level_3("run a link to another system, through a proxy or with an invitation");
     if (!link.from_end && link.from_ms == 0) return {};
     return cluster_.check_level_3("start a link at the end or at a time");
 }

@@ -18,6 +18,11 @@ class SecretSealer {
     // nullopt also if the bytes were not sealed under it, or were changed since.
     virtual std::optional<CurveKey> unseal(const CurveKey& mesh_key, ByteView sealed) const = 0;
     virtual std::optional<CurveKey> public_key_of(const CurveKey& secret) const = 0;
+
+    virtual std::optional<CurveKey> draw_secret() const = 0;
+    // A link's credentials are encrypted under its secret key, so that a new mesh secret has only that to seal.
+    virtual std::optional<Buffer> lock(const CurveKey& secret, ByteView plain) const = 0;
+    virtual std::optional<Buffer> unlock(const CurveKey& secret, ByteView locked) const = 0;
 };
 
 }  // namespace sedge::node

@@ -36,8 +36,8 @@ MqttRules::MqttRules(const CoreContext& context, Responder& responder, WriteQueu
       responder_(responder),
       writes_(writes),
       cluster_(cluster),
-      voters_(voters),
-      stored_(cluster, kMqttRulesKey, encode_mqtt_rules({})) {}
+      stored_(cluster, kMqttRulesKey, encode_mqtt_rules({})),
+      editor_(responder, cluster, voters, kMqttRulesKey, "MQTT rules") {}
 
 // --- The register ---
 
@@ -110,65 +110,32 @@ void MqttRules::on_request(Now now, const ConnectionId& from, std::uint64_t corr
 }
 
 void MqttRules::propose(Now now, const ConnectionId& from, std::uint64_t correlation_id, Edit edit) {
-    Status status = cluster_.check_level_3("store MQTT rules");
-    if (!cluster_.has_majority(now))
-        status = {ErrorCode::unconfirmed, "nothing was changed: " + voters_.advice_without_majority()};
-    if (status.ok() && (proposals_.size() >= kMaxProposals || !responder_.accounts().begin_wait(from)))
-        status = {ErrorCode::busy, "too many changes of rules wait for the voters; try again"};
-    if (!status.ok()) return responder_.reject(from, correlation_id, std::move(status));
-    const auto proposal = proposals_.emplace_back(std::make_shared<Proposal>(
-        Proposal{from, correlation_id, now.monotonic_ms + cluster_.request_timeout_ms(), std::move(edit)}));
-    cluster_.change_register(
-        now, RegisterKey(kMqttRulesKey),
-        [proposal](const RegisterValue& current) { return change(*proposal, current); },
-        [this, proposal](Now, const RegisterValue&) {
-            if (!proposal->is_over) finish(proposal);
-        },
-        std::shared_ptr<const bool>(proposal, &proposal->is_over));
+    auto change = [edit = std::move(edit)](const RegisterValue& current) -> Result<std::optional<RegisterValue>> {
+        const auto before = decode_mqtt_rules(current);
+        if (!before) return Status{ErrorCode::invalid_config, "this node cannot read the mesh's rules; upgrade it"};
+        std::vector<MqttRule> after = *before;
+        if (Status status = edit(after); !status.ok()) return status;
+        return after == *before ? std::nullopt : std::optional(encode_mqtt_rules(after));
+    };
+    auto respond = [this, from, correlation_id](Now, bool has_changed) {
+        if (has_changed) {
+            remarks_.push_back({.event = "mqtt_rules_changed",
+                                .reason = {},
+                                .is_warning = false,
+                                .fields = {{"rules", std::to_string(rules_.size())}},
+                                .client = from});
+        }
+        writes_.respond_when_durable(from, correlation_id,
+                                     MqttRulesResponse{rules_, options_.mqtt_file_rules, has_changed});
+    };
+    editor_.propose(now, from, correlation_id, std::move(change), std::move(respond));
 }
 
-// The registers call it for each attempt, so its last call tells the outcome.
-std::optional<RegisterValue> MqttRules::change(Proposal& proposal, const RegisterValue& current) {
-    const auto before = decode_mqtt_rules(current);
-    std::vector<MqttRule> after = before.value_or(std::vector<MqttRule>());
-    proposal.status = before ? proposal.edit(after)
-                             : Status{ErrorCode::invalid_config, "this node cannot read the mesh's rules; upgrade it"};
-    if (!proposal.status.ok() || after == before) return std::nullopt;
-    proposal.has_changed = true;
-    return encode_mqtt_rules(after);
-}
-
-void MqttRules::finish(const std::shared_ptr<Proposal>& proposal) {
-    proposal->is_over = true;
-    std::erase(proposals_, proposal);
-    const ConnectionId& client = proposal->from;
-    responder_.accounts().end_wait(client);
-    if (!proposal->status.ok()) return responder_.reject(client, proposal->correlation_id, proposal->status);
-    if (proposal->has_changed) {
-        remarks_.push_back({.event = "mqtt_rules_changed",
-                            .reason = {},
-                            .is_warning = false,
-                            .fields = {{"rules", std::to_string(rules_.size())}},
-                            .client = client});
-    }
-    writes_.respond_when_durable(client, proposal->correlation_id,
-                                 MqttRulesResponse{rules_, options_.mqtt_file_rules, proposal->has_changed});
-}
-
-// A change must not take effect hours later, when the voters return.
 void MqttRules::on_tick(Now now) {
     stored_.on_tick(now);
-    while (!proposals_.empty() && proposals_.front()->deadline_ms <= now.monotonic_ms) {
-        const std::shared_ptr<Proposal> overdue = proposals_.front();
-        overdue->status = {ErrorCode::unconfirmed,
-                           "a majority of the voters does not answer (see: sedge cluster "
-                           "health); the rules may still be changed"};
-        finish(overdue);
-    }
+    editor_.on_tick(now);
 }
 
-std::uint64_t MqttRules::next_tick_ms() const {
-    return std::min(stored_.next_tick_ms(), proposals_.empty() ? UINT64_MAX : proposals_.front()->deadline_ms);
-}
+std::uint64_t MqttRules::next_tick_ms() const { return std::min(stored_.next_tick_ms(), editor_.next_tick_ms()); }
 
 }  // namespace sedge::node

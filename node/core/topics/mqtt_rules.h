@@ -4,17 +4,15 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <deque>
 #include <functional>
-#include <memory>
 #include <optional>
 #include <string_view>
 #include <vector>
 
 #include "node/core/base/core_context.h"
 #include "node/core/base/part.h"
+#include "node/core/cluster/register_editor.h"
 #include "node/core/cluster/stored_register.h"
-#include "node/core/cluster/voter_manager.h"
 #include "node/core/journal/write_queue.h"
 #include "schema/mqtt_rules.h"
 
@@ -28,8 +26,6 @@ std::optional<std::vector<MqttRule>> decode_mqtt_rules(ByteView bytes);
 
 class MqttRules final : public Part, public ProblemSource {
   public:
-    static constexpr std::size_t kMaxProposals = 128;
-
     MqttRules(const CoreContext& context, Responder& responder, WriteQueue& writes, Cluster& cluster,
               const VoterManager& voters);
 
@@ -55,31 +51,19 @@ class MqttRules final : public Part, public ProblemSource {
 
   private:
     using Edit = std::function<Status(std::vector<MqttRule>&)>;
-    struct Proposal {
-        ConnectionId from;
-        std::uint64_t correlation_id = 0;
-        std::uint64_t deadline_ms = 0;
-        Edit edit;
-        Status status{};
-        bool has_changed = false;  // in any attempt, since a later one may find that attempt's value
-        bool is_over = false;
-    };
 
     void apply(ByteView value);
     void propose(Now now, const ConnectionId& from, std::uint64_t correlation_id, Edit edit);
-    static std::optional<RegisterValue> change(Proposal& proposal, const RegisterValue& current);
-    void finish(const std::shared_ptr<Proposal>& proposal);
 
     const BrokerOptions& options_;
     std::vector<Remark>& remarks_;
     Responder& responder_;
     WriteQueue& writes_;
     Cluster& cluster_;
-    const VoterManager& voters_;
     StoredRegister stored_;
+    RegisterEditor editor_;
     std::vector<MqttRule> rules_;
     std::uint64_t version_ = 0;
-    std::deque<std::shared_ptr<Proposal>> proposals_;  // oldest first
 };
 
 }  // namespace sedge::node

@@ -12,6 +12,10 @@
 
 namespace sedge::gateway::link {
 
+class FarSystem;
+class Moment;
+struct FarContext;
+
 // The frames of a response.
 struct FarResponse {
     SharedBytes header;
@@ -33,12 +37,19 @@ class FarSocket {
     // Set once the connection is refused or broken, or its handshake has failed. The runner fills `since_ms`, destroys
     // the socket, and dials again after a pause.
     virtual std::optional<LinkStall> failure() = 0;
+    // For a socket that has work of its own. True if it then has a response or a failure.
+    virtual bool poll(Moment& /*moment*/) { return false; }
 };
+
+// With the link's own key, or with its invitation's.
+enum class DialAs : std::uint8_t { user, invitee };
 
 class Dialer {
   public:
     // `address` is one of `link.remotes`. Never null: a socket that cannot be opened reports a failure.
-    virtual std::unique_ptr<FarSocket> dial(const LinkDefinition& link, const std::string& address) = 0;
+    virtual std::unique_ptr<FarSocket> dial(const LinkDefinition& link, const std::string& address, DialAs who) = 0;
+    // For a link that does not lead to a mesh. Never null.
+    virtual std::unique_ptr<FarSystem> far_system(const FarContext& context) = 0;
 
   protected:
     ~Dialer() = default;

@@ -102,8 +102,14 @@ void Flow::adopt(std::uint64_t now_ms, const std::vector<ListedTopic>& listed, s
     for (const std::string& name : survey_.patterns()) {
         if (!route_.is_pull() || is_topic_pattern(name) || find(name) != nullptr) continue;
         leave_out(name, "unknown_topic",
-                  "the far mesh has no topic '" + name + "', or the link's user may not read it");
+                  name_of(route_.source.side) + " has no topic '" + name + "', or the link's user may not read it");
     }
+}
+
+const TopicPair* Flow::find_pair(std::uint64_t source, PartitionIndex partition) const {
+    const auto found = std::ranges::find_if(
+        topics_, [&](const auto& each) { return source_tag(each.second.pair().source_id, partition) == source; });
+    return found == topics_.end() ? nullptr : &found->second.pair();
 }
 
 std::size_t Flow::partition_count() const {

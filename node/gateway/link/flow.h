@@ -35,6 +35,8 @@ class Flow {
     std::optional<std::uint32_t> backlog_priority() const { return backlog_priority_; }
     // True if the line has become so much slower that the data on it would block it for minutes.
     bool is_clogged(Moment& moment) const { return oversize_bytes() == 0 && pacer_.is_clogged(moment); }
+    // See FarContext::find_pushed.
+    const TopicPair* find_pair(std::uint64_t source, PartitionIndex partition) const;
     std::size_t partition_count() const;
     std::uint64_t buffered_bytes() const;
     std::uint64_t oversize_bytes() const { return writer_.oversize_bytes(); }

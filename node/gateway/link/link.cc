@@ -13,18 +13,34 @@ std::uint64_t to_wall_ms(std::uint64_t monotonic_ms, std::uint64_t now_ms, std::
     return wall_ms - std::min(wall_ms, now_ms - std::min(now_ms, monotonic_ms));
 }
 
+// The line rests for some round trips between two of Kafka's transactions, so each should last longer.
+LinkTuning tuning_for(const LinkDefinition& link, LinkTuning tuning) {
+    if (remote_kind_of(link) == RemoteKind::kafka) tuning.queue_ms *= 2;
+    return tuning;
+}
+
 }  // namespace
 
 Link::Link(LinkDefinition definition, RequestChannel& local, Dialer& dialer, const LinkTuning& tuning)
     : definition_(std::move(definition)),
-      tuning_(tuning),
-      uplink_(definition_, tuning, dialer),
+      tuning_(tuning_for(definition_, tuning)),
+      uplink_(definition_, tuning_,
+              [this, &dialer](const std::string& address, DialAs who) {
+                  return system_ ? system_->dial(address) : dialer.dial(definition_, address, who);
+              }),
       local_{local, Side::local},
-      far_{uplink_.channel(), Side::far},
+      far_{uplink_.channel(), remote_kind_of(definition_) == RemoteKind::sedge ? Side::far : Side::system},
       hello_(local),
-      hello_trouble_(tuning) {
+      hello_trouble_(tuning_) {
     if (!definition_.push.empty()) flows_[0].emplace(LinkRoute{definition_, tuning_, local_, far_});
-    if (!definition_.pull.empty()) flows_[1].emplace(LinkRoute{definition_, tuning_, far_, local_});
+    // A broker has no log to copy, so its FarSystem stores what it sends.
+    if (!definition_.pull.empty() && remote_kind_of(definition_) != RemoteKind::mqtt)
+        flows_[1].emplace(LinkRoute{definition_, tuning_, far_, local_});
+    if (far_.side != Side::system) return;
+    const auto find_pushed = [this](std::uint64_t source, PartitionIndex partition) {
+        return flows_[0] ? flows_[0]->find_pair(source, partition) : nullptr;
+    };
+    system_ = dialer.far_system({definition_, tuning_, local, local_.mesh_id, find_pushed});
 }
 
 void Link::poll(Moment& moment, const Backlogs& rivals) {
@@ -52,6 +68,7 @@ void Link::poll(Moment& moment, const Backlogs& rivals) {
         moment.wake_at(moment.now_ms());
     }
     follow_connection();
+    if (system_) system_->poll(moment);
 
     const std::uint64_t now_ms = moment.now_ms();
     if (samples_.empty() || now_ms >= samples_.back().at_ms + kRateSampleMs) samples_.push_back(sample(now_ms));
@@ -104,6 +121,9 @@ Link::Sample Link::sample(std::uint64_t now_ms) const {
         sum.line_bytes += flow ? flow->line_bytes() : 0;
         sum.lag_records += flow ? flow->lag_records() : 0;
     }
+    LinkStatus of_system;
+    if (system_) system_->add_to(of_system, now_ms);
+    sum.line_bytes += of_system.copied_bytes;
     return sum;
 }
 
@@ -115,6 +135,7 @@ LinkStatus Link::status(std::uint64_t now_ms, std::uint64_t wall_ms) const {
     status.stall = uplink_.stall() ? uplink_.stall() : hello_trouble_.stall(now_ms);
     for (const std::optional<Flow>& flow : flows_)
         if (flow) flow->add_to(status, now_ms, wall_ms);
+    if (system_) system_->add_to(status, now_ms);
     if (definition_.paused) status.stall.reset();
     if (status.stall) status.stall->since_ms = to_wall_ms(status.stall->since_ms, now_ms, wall_ms);
     for (LinkTopicStatus& topic : status.topics) {

@@ -4,8 +4,10 @@
 #include <array>
 #include <cstdint>
 #include <deque>
+#include <memory>
 #include <optional>
 
+#include "node/gateway/link/far_system.h"
 #include "node/gateway/link/flow.h"
 #include "node/gateway/link/uplink.h"
 
@@ -44,7 +46,8 @@ class Link {
     LinkState state(const LinkStatus& status) const;
 
     LinkDefinition definition_;
-    const LinkTuning& tuning_;
+    const LinkTuning tuning_;
+    std::unique_ptr<FarSystem> system_;  // null if the far side is a mesh
     Uplink uplink_;
     MeshEnd local_, far_;
     RequestChannel::Call hello_;

@@ -434,8 +434,8 @@ bool PartitionCopy::owes_step(Moment& moment) const {
     if (must_step_ && position_.next >= floor_) return true;
     if (is_behind()) return false;
     // A new cursor tells the receiver that this mesh may have lost writes, so it repeats its winners (winners.h).
-    const bool has_old_side = route_.source.is_release_0_2 || route_.receiver.is_release_0_2;
-    if (pair_->is_source_compacted && !track_.id() && !has_old_side) return true;
+    const auto settles = [](const MeshEnd& end) { return !end.is_release_0_2 && end.side != Side::system; };
+    if (pair_->is_source_compacted && !track_.id() && settles(route_.source) && settles(route_.receiver)) return true;
     return missed_ > head.missed ||
            (skipped_ >= kMinSkippedForStep && moment.has_reached(skipped_since_ms_ + route_.tuning.advance_ms));
 }
@@ -451,16 +451,16 @@ std::optional<Piece> PartitionCopy::take_piece(std::uint64_t now_ms, std::uint64
             route_.codec(),
             route_.receiver.mesh_id,
             ratio_,
-            !route_.is_pull(),
+            route_.source.side != Side::far,
             until,
-            KeyMatcher(route_.source.is_release_0_2 ? route_.link.keys : std::vector<std::string>())};
+            KeyMatcher(route_.does_source_filter() ? std::vector<std::string>() : route_.link.keys)};
         return cut_for_target(ByteView(batches_).subspan(spent_bytes_), position_.next, rules,
                               {route_, *pair_, index_});
     };
     // A step of one offset shows the receiver that the cursor goes back, so it repeats its winners (winners.h).
     const bool is_fork = pair_->is_source_compacted && !track_.id() && position_.next == track_.fork().next &&
                          history_.has_cursor_of(name());
-    auto piece = cut(is_fork ? position_.next + 1 : Offset{UINT64_MAX});
+    auto piece = cut(is_fork ? position_.next + 1 : refused_ > position_.next ? refused_ : Offset{UINT64_MAX});
     PieceVerdict verdict;
     if (piece.ok() && piece->header.records != 0) {
         verdict = judge_piece(*piece, *pair_, history_, route_.source.is_release_0_2 ? 0 : name().tag(),
@@ -545,6 +545,7 @@ void PartitionCopy::on_piece_reply(const Reply& reply, const OriginCursor& to, s
             rejected_origins_.resize(
                 std::min(rejected_origins_.size(), limits::kMaxHistorySources - kMaxAncestors - 1));
         }
+        refused_ = error->next_offset.value_or(refused_);
         return on_receiver_error(reply.now_ms, error->status);
     }
     writing_.on_success();

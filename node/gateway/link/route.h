@@ -29,8 +29,14 @@ struct LinkRoute {
     const MeshEnd& source;
     const MeshEnd& receiver;
 
-    bool is_pull() const { return source.side == Side::far; }
-    Codec codec() const { return piece_codec(link.compression).value_or(Codec::zstd); }
+    bool is_pull() const { return source.side != Side::local; }
+    // Otherwise the pieces are cut without the other keys.
+    bool does_source_filter() const { return !source.is_release_0_2 && source.side != Side::system; }
+    // MQTT has no compression, and a piece's size must be that on the line.
+    Codec codec() const {
+        return remote_kind_of(link) == RemoteKind::mqtt ? Codec::none
+                                                        : piece_codec(link.compression).value_or(Codec::zstd);
+    }
     std::string target_of(std::string_view topic) const { return link_target_topic(link, topic, source.mesh_id); }
 };
 

@@ -20,8 +20,10 @@ constexpr std::uint64_t kMinLocalFetchBytes = 64U << 10, kMaxLocalFetchBytes = 1
 constexpr std::uint64_t kPiecesPerLocalFetch = 32;
 constexpr std::uint64_t kFetchedPartBytes = 100;
 
-bool reads_ahead(const PartitionCopy& copy, std::uint64_t max_bytes) {
-    return copy.read_ahead().is_useful(copy.end() - std::min(copy.end(), copy.fetch_offset()), max_bytes);
+// Another system cannot cut its batches, so two ranges would bring the same ones.
+bool reads_ahead(const LinkRoute& route, const PartitionCopy& copy, std::uint64_t max_bytes) {
+    return route.source.side == Side::far &&
+           copy.read_ahead().is_useful(copy.end() - std::min(copy.end(), copy.fetch_offset()), max_bytes);
 }
 
 // Hands out the bytes of a response's frames in order.
@@ -134,7 +136,7 @@ void SourceReader::read_far_backlog(Moment& moment, PartitionCopies& behind, boo
     while (!behind.empty() && backlog_fetches_ < most_fetches && pacer_.has_room(max_bytes)) {
         FairQueue::sort(behind, max_bytes);
         std::size_t done = 1;
-        if (!reads_ahead(*behind.front(), max_bytes)) {
+        if (!reads_ahead(route_, *behind.front(), max_bytes)) {
             pacer_.on_start(moment.now_ms(), max_bytes);
             done = read_backlog(moment.now_ms(), behind, max_bytes);
         } else if (read_range(moment.now_ms(), behind.front(), max_bytes, may_extend)) {
@@ -161,7 +163,7 @@ std::size_t SourceReader::read_backlog(std::uint64_t now_ms, const PartitionCopi
     for (std::size_t i = 0; i < behind.size() && fetch.copies.size() < kMaxBacklogParts; ++i) {
         // The node fills a response in a random order, so a further part must leave room for the earlier ones.
         wanted_bytes += behind[i]->unsent_bytes() + kFetchedPartBytes;
-        if (i != 0 && (wanted_bytes > max_bytes || (route_.is_pull() && reads_ahead(*behind[i], max_bytes)))) break;
+        if (i != 0 && (wanted_bytes > max_bytes || reads_ahead(route_, *behind[i], max_bytes))) break;
         fetch.copies.push_back(behind[i]);
     }
     const std::size_t count = fetch.copies.size();
@@ -206,8 +208,7 @@ void SourceReader::start(Fetch fetch) {
     request.as_stored = true;
     if (route_.is_pull()) request.cut = route_.link.compression;
     request.skip_mesh = route_.receiver.mesh_id;
-    // A far mesh of release 0.2 sends all keys, and the pieces are cut without the others.
-    if (fetch.kind != Kind::probe && !route_.source.is_release_0_2) request.filter.keys = route_.link.keys;
+    if (fetch.kind != Kind::probe && route_.does_source_filter()) request.filter.keys = route_.link.keys;
     for (const auto& copy : fetch.copies) {
         request.partitions.push_back({copy->pair().source, copy->index(), copy->fetch_offset(), request.max_bytes});
         fetch.rounds.push_back(copy->round());

@@ -125,7 +125,8 @@ void TopicCopy::describe_target() {
     pairing_.start(DescribeTopicRequest{pair_->target, Operation::write}, [this](const Reply& reply) {
         if (const auto* response = std::get_if<TopicResponse>(&reply.body))
             set_ancestors(pair_->target_ancestors, response->topic);
-        if (reply.error() != nullptr && reply.error()->status.code == ErrorCode::unknown_topic) return create_target();
+        if (reply.status().code == ErrorCode::unknown_topic && route_.receiver.side != Side::system)
+            return create_target();
         on_topic_reply(reply);
     });
 }
@@ -148,7 +149,9 @@ void TopicCopy::on_topic_reply(const Reply& reply) {
 }
 
 void TopicCopy::on_target(const TopicInfo& target) {
-    const auto count = static_cast<std::uint32_t>(target.partitions.size());
+    // Another system finds a place for each partition.
+    const auto count = route_.receiver.side == Side::system ? pair_->source_partitions
+                                                            : static_cast<std::uint32_t>(target.partitions.size());
     if (std::exchange(target_id_, target.id) != target.id) {
         does_target_fit_ = false;
         pair_->target_partitions = 0;

@@ -78,7 +78,8 @@ Status TopicSurvey::take(const TopicInfo& topic) {
         topic.partitions.size() > limits::kMaxPartitionsPerTopic)
         return {ErrorCode::bad_request, "its list of topics is invalid"};
     listed_bytes_ += (1 + topic.partitions.size()) * kListedEntryBytes;
-    if (!link_matches(patterns(), topic.name)) return {};
+    if (!link_matches(patterns(), topic.name) || (!route_.is_pull() && topic.name == route_.link.remote.dead_letter))
+        return {};
     ListedTopic& listed =
         found_.emplace_back(ListedTopic{topic.name, topic.id, static_cast<std::uint32_t>(topic.partitions.size())});
     if (kept_epochs_ >= limits::kMaxPartitionsPerNode) return {};

@@ -17,7 +17,9 @@ bool may_pass_by_itself(ErrorCode code) {
 
 }  // namespace
 
-std::string name_of(Side side) { return side == Side::far ? "the far mesh" : "this mesh"; }
+std::string name_of(Side side) {
+    return side == Side::local ? "this mesh" : side == Side::far ? "the far mesh" : "the far side";
+}
 
 void Trouble::on_stall(std::uint64_t now_ms, std::string reason, std::string message) {
     fail(now_ms, std::move(reason), std::move(message), false);
@@ -31,7 +33,8 @@ void Trouble::on_error(std::uint64_t now_ms, Side side, const Status& error) {
                             "0.3; upgrade its nodes");
     }
     std::string reason(to_string(error.code));
-    std::string message = name_of(side) + " responds: " + (error.message.empty() ? reason : error.message);
+    std::string message =
+        (side == Side::system ? "" : name_of(side) + " responds: ") + (error.message.empty() ? reason : error.message);
     fail(now_ms, std::move(reason), std::move(message), may_pass_by_itself(error.code));
 }
 

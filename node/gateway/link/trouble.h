@@ -10,9 +10,9 @@
 
 namespace sedge::gateway::link {
 
-enum class Side : std::uint8_t { local, far };
+enum class Side : std::uint8_t { local, far, system };
 
-// "this mesh" or "the far mesh".
+// "this mesh", "the far mesh", or "the far side" for another system.
 std::string name_of(Side side);
 
 class Trouble {

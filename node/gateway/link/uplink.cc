@@ -6,6 +6,7 @@
 namespace sedge::gateway::link {
 namespace {
 
+constexpr std::string_view kUnknownKeyReason = "unknown_user";
 constexpr std::uint64_t kMinRedialMs = 100;
 constexpr std::uint64_t kSocketCheckMs = 1'000;
 // The first response also waits for the handshakes of TCP and ZeroMQ.
@@ -21,12 +22,17 @@ void Uplink::receive(Moment& moment, const std::string& own_mesh) {
         if (link_.remotes.empty() || !moment.has_reached(redial_ms_)) return;
         dial(now_ms);
     }
+    socket_->poll(moment);
     while (auto response = socket_->receive()) {
         last_response_ms_ = life_ms_ = now_ms;
         due_ms_.erase(response_correlation_id(response->header.view()).value_or(0));
         channel_.on_response(now_ms, response->header.view(), std::move(response->frames));
     }
     std::optional<LinkStall> failure = socket_->failure();
+    const bool may_enrol = remote_kind_of(link_) == RemoteKind::sedge && !link_.remote.user.empty();
+    if (may_enrol &&
+        (dials_as_ == DialAs::invitee ? failure || greeting_ : failure && failure->reason == kUnknownKeyReason))
+        return follow_enrolment(moment, failure.value_or(LinkStall{}));
     if (!failure && greeting_) failure = check_far_side(own_mesh);
     if (failure) {
         fail(now_ms, std::move(*failure));
@@ -42,10 +48,33 @@ void Uplink::receive(Moment& moment, const std::string& own_mesh) {
 
 void Uplink::dial(std::uint64_t now_ms) {
     while (channel_.has_request()) channel_.take_request();
-    socket_ = dialer_.dial(link_, address());
+    socket_ = dial_(address(), dials_as_);
     dialled_ms_ = life_ms_ = now_ms;
     bytes_moved_ = 0;
-    hello_.start(HelloRequest{}, [this](const Reply& reply) { on_hello(reply); });
+    if (dials_as_ == DialAs::user) return hello_.start(HelloRequest{}, [this](const Reply& reply) { on_hello(reply); });
+    hello_.start(EnrolRequest{link_.remote.user, link_.public_key},
+                 [this](const Reply& reply) { greeting_ = reply.body; });
+}
+
+void Uplink::follow_enrolment(Moment& moment, LinkStall failure) {
+    const bool was_invitee = dials_as_ == DialAs::invitee;
+    const auto* error = greeting_ ? std::get_if<ErrorResponse>(&*greeting_) : nullptr;
+    const bool may_pass = error != nullptr && (is_retriable(error->status.code) || is_maybe_done(error->status.code));
+    if (error != nullptr)
+        failure = {may_pass ? "unreachable" : "invitation_refused", address() + " responds: " + error->status.message};
+    if (!greeting_ && failure.reason == kUnknownKeyReason)
+        failure = {"invitation_refused",
+                   address() + " knows neither the link's key nor its invitation, which may have been deleted"};
+    if (was_invitee && (error != nullptr || !greeting_)) {
+        fail(moment.now_ms(), std::move(failure));
+    } else {
+        const std::optional<LinkStall> stall = stall_;
+        close();
+        stall_ = stall;
+        redial_ms_ = moment.now_ms() + (was_invitee ? kMinRedialMs : 0);
+    }
+    dials_as_ = was_invitee ? DialAs::user : DialAs::invitee;
+    moment.wake_at(redial_ms_);
 }
 
 void Uplink::on_hello(const Reply& reply) {
@@ -87,6 +116,7 @@ void Uplink::send(Moment& moment, std::uint64_t oversize_bytes) {
         }
         socket_->send(std::move(encoded));
     }
+    if (socket_->poll(moment)) moment.wake_at(moment.now_ms());
     watch_silence(moment, oversize_bytes);
 }
 
@@ -107,7 +137,7 @@ void Uplink::watch_silence(Moment& moment, std::uint64_t oversize_bytes) {
     if (now_ms < std::max(life_ms_, first_due_ms) + limit_ms) return;
     if (limit_ms < longest_ms) silence_factor_ = std::min(4 * silence_factor_, kMaxSilenceFactor);
     const std::string what = is_ready_ ? " has fallen silent" : " does not respond";
-    fail(now_ms, {"unreachable", address() + what + "; the line or the node is down"});
+    fail(now_ms, {"unreachable", address() + what + "; the line or the far side is down"});
     moment.wake_at(now_ms);  // the link has to cancel its requests
 }
 

@@ -3,13 +3,17 @@
 //
 // A line is dead if a response is due and nothing moves. Any response counts as life, and so does any byte that the
 // socket reports, so a slow line is never mistaken for a dead one.
+//
+// A link with an invitation enrols whenever the far mesh does not know its key.
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 
 #include "node/gateway/link/far_socket.h"
 #include "node/gateway/link/route.h"
@@ -18,8 +22,10 @@ namespace sedge::gateway::link {
 
 class Uplink {
   public:
-    Uplink(const LinkDefinition& link, const LinkTuning& tuning, Dialer& dialer)
-        : link_(link), tuning_(tuning), dialer_(dialer) {}
+    using Dial = std::function<std::unique_ptr<FarSocket>(const std::string& address, DialAs who)>;
+
+    Uplink(const LinkDefinition& link, const LinkTuning& tuning, Dial dial)
+        : link_(link), tuning_(tuning), dial_(std::move(dial)) {}
 
     // Start requests here only while is_ready(). Those of a connection that has ended get no response: cancel them.
     RequestChannel& channel() { return channel_; }
@@ -40,6 +46,8 @@ class Uplink {
 
   private:
     void dial(std::uint64_t now_ms);
+    // The far mesh does not know the link's key, or has responded to its enrolment.
+    void follow_enrolment(Moment& moment, LinkStall failure);
     void on_hello(const Reply& reply);
     std::optional<LinkStall> check_far_side(const std::string& own_mesh) const;
     void watch_silence(Moment& moment, std::uint64_t oversize_bytes);
@@ -48,12 +56,13 @@ class Uplink {
 
     const LinkDefinition& link_;
     const LinkTuning& tuning_;
-    Dialer& dialer_;
+    const Dial dial_;
     RequestChannel channel_;
     RequestChannel::Call hello_{channel_};
     std::unique_ptr<FarSocket> socket_;
     std::optional<ResponseBody> greeting_;  // until it is checked
     bool is_ready_ = false;
+    DialAs dials_as_ = DialAs::user;
     std::string far_mesh_;
     bool is_release_0_2_ = false;
 

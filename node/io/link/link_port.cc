@@ -6,8 +6,11 @@
 #include <string>
 #include <utility>
 
+#include "node/gateway/far_systems/far_systems.h"
 #include "node/gateway/link/link_runner.h"
 #include "node/io/link/link_socket.h"
+#include "node/io/link/link_world.h"
+#include "node/io/mesh_sealer.h"
 
 namespace sedge::node {
 namespace {
@@ -24,20 +27,30 @@ std::optional<ClientKeys> client_keys_of(const AssignedLink& link) {
     return ClientKeys{.own = {*own, *link.secret_key}, .server = *server};
 }
 
+std::optional<ClientKeys> invitee_keys_of(const AssignedLink& link) {
+    const auto server = key_from_z85(link.definition.remote_mesh_key);
+    const auto secret = key_from_z85(link.credentials.invitation_key);
+    const auto own = secret ? MeshSealer({}).public_key_of(*secret) : std::nullopt;
+    if (!server || !secret || !own) return std::nullopt;
+    return ClientKeys{.own = {*own, *secret}, .server = *server};
+}
+
 }  // namespace
 
 // The engine, with what its sockets share.
 class LinkPort::Running final : private gateway::link::Dialer {
   public:
     Running(NetworkThread& network, Poller& poller, gateway::RequestChannel& channel)
-        : shared_{network, context_, poller, inbound_, [this] { wake(); }}, runner_(channel, *this) {}
+        : shared_{network, context_, poller, inbound_, [this] { wake(); }},
+          means_{poller, names_, shared_.on_news},
+          runner_(channel, *this) {}
 
     void set_links(const std::vector<AssignedLink>& links) {
         std::vector<LinkDefinition> definitions;
-        keys_.clear();
+        links_.clear();
         for (const AssignedLink& link : links) {
             definitions.push_back(link.definition);
-            keys_.emplace(link.definition.id, client_keys_of(link));
+            links_.emplace(link.definition.id, link);
         }
         runner_.set_links(definitions);
         next_report_ms_ = 0;
@@ -58,8 +71,17 @@ class LinkPort::Running final : private gateway::link::Dialer {
     }
 
   private:
-    std::unique_ptr<gateway::link::FarSocket> dial(const LinkDefinition& link, const std::string& address) override {
-        return std::make_unique<LinkSocket>(shared_, names_, address, keys_.at(link.id));
+    std::unique_ptr<gateway::link::FarSocket> dial(const LinkDefinition& definition, const std::string& address,
+                                                   gateway::link::DialAs who) override {
+        const AssignedLink& link = links_.at(definition.id);
+        return std::make_unique<LinkSocket>(
+            shared_, means_, link, address,
+            who == gateway::link::DialAs::user ? client_keys_of(link) : invitee_keys_of(link));
+    }
+
+    std::unique_ptr<gateway::link::FarSystem> far_system(const gateway::link::FarContext& context) override {
+        if (!worlds_) worlds_ = std::make_unique<LinkWorlds>(means_);
+        return make_far_system(context, worlds_->world_of(links_.at(context.link.id)));
     }
 
     void report(Now now, LinkBoard& board) {
@@ -76,8 +98,10 @@ class LinkPort::Running final : private gateway::link::Dialer {
     ZmqInbound inbound_;
     PeerNames names_;
     const FarDealer::Shared shared_;
-    std::map<std::uint64_t, std::optional<ClientKeys>> keys_;  // by link id
-    gateway::link::LinkRunner runner_;                         // owns the sockets, so it comes last
+    const DialMeans means_;
+    std::map<std::uint64_t, AssignedLink> links_;  // by id
+    std::unique_ptr<LinkWorlds> worlds_;           // null until a link leads to another system
+    gateway::link::LinkRunner runner_;             // owns the sockets, so it comes last
     bool has_news_ = false;
     bool reports_quickly_ = true;
     std::uint64_t next_poll_ms_ = 0;

@@ -1,32 +1,26 @@
 #include "node/io/link/link_socket.h"
 
+#include <unistd.h>
+
 #include <system_error>
 #include <utility>
-
-#include "node/io/os/wall_clock.h"
 
 namespace sedge::node {
 namespace {
 
-// A slower look-up goes on, and the next attempt takes its result.
-constexpr std::uint64_t kLinkResolveMs = 3'000;
 constexpr std::uint64_t kZmtpGreetingBytes = 64;
 
 }  // namespace
 
-LinkSocket::LinkSocket(const FarDealer::Shared& shared, PeerNames& names, std::string address,
-                       const std::optional<ClientKeys>& keys)
+LinkSocket::LinkSocket(const FarDealer::Shared& shared, const DialMeans& means, const AssignedLink& link,
+                       std::string address, const std::optional<ClientKeys>& keys)
     : shared_(shared),
-      names_(names),
       address_(std::move(address)),
       keys_(keys),
-      resolve_until_ms_(coarse_monotonic_ms() + kLinkResolveMs) {
+      has_proxy_(!link.definition.remote.proxy.empty()),
+      dial_(means, address_, link.definition.remote, link.credentials.proxy_password) {
     advance();
     if (failure_) shared_.on_news();
-}
-
-LinkSocket::~LinkSocket() {
-    if (!is_established_ && tcp_) names_.pass_over(named_endpoint(), numeric_endpoint_);
 }
 
 void LinkSocket::send(gateway::EncodedRequest request) {
@@ -41,7 +35,7 @@ std::optional<gateway::link::FarResponse> LinkSocket::receive() {
 }
 
 std::uint64_t LinkSocket::bytes_moved() {
-    const TcpDial::Traffic traffic = tcp_ ? tcp_->traffic() : TcpDial::Traffic{};
+    const TcpDial::Traffic traffic = dial_.traffic();
     return traffic.received_bytes + traffic.acknowledged_bytes;
 }
 
@@ -53,12 +47,8 @@ std::optional<LinkStall> LinkSocket::failure() {
 void LinkSocket::advance() {
     if (failure_) return;
     try {
-        if (!tcp_) resolve();
-        if (!dealer_ && tcp_ && tcp_->is_done()) {
-            auto dealer = std::make_unique<FarDealer>(shared_, keys_);
-            dealer->adopt(tcp_->share());
-            dealer_ = std::move(dealer);
-        }
+        if (const std::optional<int> fd = dial_.take()) adopt(*fd);
+        failure_ = dial_.failure();
         if (dealer_) follow_dealer();
     } catch (const std::system_error& error) {
         fail("unreachable", "cannot connect to " + address_ + ": " + error.code().message());
@@ -67,14 +57,14 @@ void LinkSocket::advance() {
     }
 }
 
-void LinkSocket::resolve() {
-    const std::uint64_t now_ms = coarse_monotonic_ms();
-    if (auto numeric = names_.resolve(named_endpoint(), now_ms)) {
-        numeric_endpoint_ = std::move(*numeric);
-        tcp_.emplace(shared_.poller, numeric_endpoint_, shared_.on_news);
-    } else if (now_ms >= resolve_until_ms_) {
-        fail("unreachable", "the host name of " + address_ + " has no address; check the name and this node's DNS");
+void LinkSocket::adopt(int fd) {
+    try {
+        dealer_ = std::make_unique<FarDealer>(shared_, keys_);
+    } catch (...) {
+        ::close(fd);
+        throw;
     }
+    dealer_->adopt(fd);
 }
 
 void LinkSocket::follow_dealer() {
@@ -83,6 +73,7 @@ void LinkSocket::follow_dealer() {
         case handshaking: return;
         case established:
             is_established_ = true;
+            dial_.on_success();
             for (gateway::EncodedRequest& request : std::exchange(unsent_, {})) dealer_->send(std::move(request));
             return;
         case broken: return fail("unreachable", "the connection to " + address_ + " has ended");
@@ -102,13 +93,14 @@ void LinkSocket::follow_dealer() {
 // A server with another key cannot read our HELLO, and hangs up. It has then sent only its greeting; TCP counts the end
 // of the connection as one more byte.
 void LinkSocket::fail_in_handshake() {
-    const std::uint64_t bytes = tcp_ ? tcp_->traffic().received_bytes : 0;
+    const std::uint64_t bytes = dial_.traffic().received_bytes;
     if (keys_ && (bytes == kZmtpGreetingBytes || bytes == kZmtpGreetingBytes + 1)) {
         return fail("wrong_mesh_key", address_ +
                                           " hangs up on the link's mesh key, so its mesh probably has another; " +
                                           "check --remote-mesh-key");
     }
-    fail("unreachable", address_ + " closes the connection in the handshake; check that it is a node's client port");
+    fail("unreachable", address_ + " closes the connection in the handshake; check that it is a node's client port" +
+                            (has_proxy_ ? ", and that the proxy does not insist on TLS" : ""));
 }
 
 void LinkSocket::fail_for_mechanism() {

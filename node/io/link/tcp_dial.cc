@@ -29,6 +29,8 @@ TcpDial::TcpDial(Poller& poller, std::string_view endpoint, std::function<void()
         // Set now, it also holds if the process is killed.
         const linger resets{.l_onoff = 1, .l_linger = 0};
         ::setsockopt(fd_, SOL_SOCKET, SO_LINGER, &resets, sizeof resets);
+        const int at_once = 1;
+        ::setsockopt(fd_, IPPROTO_TCP, TCP_NODELAY, &at_once, sizeof at_once);
         if (::connect(fd_, address->data(), static_cast<socklen_t>(address->size())) != 0 && errno != EINPROGRESS)
             throw_dial_error(errno);
         auto on_writable = [this, on_done = std::move(on_done)] {

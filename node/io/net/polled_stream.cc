@@ -33,10 +33,16 @@ PolledStream::Opening PolledStream::peek_opening() const {
 
 // The connection holds a reference to OpenSSL's context, so a reload may replace `context`.
 bool PolledStream::start_tls(const TlsContext& context) {
-    tls_ = SSL_new(context.context().native_handle());
+    return adopt_tls(SSL_new(context.context().native_handle()), SSL_set_accept_state);
+}
+
+bool PolledStream::start_tls_as_client(SSL* tls) { return adopt_tls(tls, SSL_set_connect_state); }
+
+bool PolledStream::adopt_tls(SSL* tls, void (*set_role)(SSL*)) {
+    tls_ = tls;
     if (tls_ == nullptr || SSL_set_fd(tls_, fd_) != 1) return false;
     SSL_set_mode(tls_, SSL_MODE_RELEASE_BUFFERS | SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER);
-    SSL_set_accept_state(tls_);
+    set_role(tls_);
     is_in_handshake_ = true;
     return true;
 }

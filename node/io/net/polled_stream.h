@@ -1,4 +1,4 @@
-// The bytes of an accepted connection, over TLS or not, for a listener with many thousands of idle clients. No method
+// The bytes of a connection, over TLS or not, for a listener with many thousands of idle clients. No method
 // blocks; the owner watches fd(). Only on a NetworkThread, which blocks SIGPIPE.
 //
 // An idle stream holds no buffer. A ServerStream is simpler to use, but with TLS it holds four buffers of 17 KB.
@@ -35,6 +35,8 @@ class PolledStream {
     Opening peek_opening() const;
     // read() then performs the handshake. False without memory.
     bool start_tls(const TlsContext& context);
+    // The same for the side that has connected. Takes ownership of `tls`.
+    bool start_tls_as_client(ssl_st* tls);
 
     Transfer read(MutableBytes space);
     // After a short write, the next must begin with the same bytes and offer at least 16 KB of them, or all.
@@ -44,6 +46,7 @@ class PolledStream {
 
     int fd() const { return fd_; }
     bool is_tls() const { return tls_ != nullptr; }
+    const ssl_st* tls() const { return tls_; }
     bool is_in_handshake() const { return is_in_handshake_; }
     // read() has more to return although the socket may not be readable.
     bool has_decrypted_input() const;
@@ -54,6 +57,7 @@ class PolledStream {
     std::string handshake_failure() const;
 
   private:
+    bool adopt_tls(ssl_st* tls, void (*set_role)(ssl_st*));
     Transfer outcome_of_tls(int result, std::size_t bytes);
 
     ssl_st* tls_ = nullptr;

@@ -100,7 +100,8 @@ ZapHandler::Verdict ConnectionTable::admit(Connection& connection, const CurveKe
     using Verdict = ZapHandler::Verdict;
     const auto identity = authenticate(key);
     // While the node was down, a user may have been added or removed.
-    const bool may_be_stale = !identity || identity->principal.kind == Principal::Kind::user;
+    const bool may_be_stale = !identity || identity->principal.kind == Principal::Kind::user ||
+                              identity->principal.kind == Principal::Kind::invitation;
     if (may_be_stale && !admission_.knows_all_keys()) return Verdict::undecided;
     if (!identity) {
         refuse(connection, Refusal::unknown_key, key);

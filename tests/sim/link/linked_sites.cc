@@ -44,7 +44,7 @@ Site& LinkedSites::add(const std::string& name, std::size_t nodes, const MeshBac
 std::shared_ptr<RunnerHost> LinkedSites::make_host(Place& place, std::size_t node) {
     const auto find_site = [this](const std::string& name) -> Site& { return *places_.at(name).site; };
     return std::make_shared<RunnerHost>(
-        RunnerHost::Surroundings{time_, *place.site, *place.line, find_site, tuning_, bug_}, node);
+        RunnerHost::Surroundings{time_, *place.site, *place.line, find_site, tuning_, bug_, make_far_world}, node);
 }
 
 void LinkedSites::add_rival(Site& site, std::size_t node, std::uint64_t duration_us) {

@@ -45,6 +45,8 @@ class LinkedSites {
     RunnerHost& runner(const Site& site) { return *places_.at(site.name()).hosts.at(0); }
     // A second runner of the site's links, until the node ends or `duration_us` has passed.
     void add_rival(Site& site, std::size_t node, std::uint64_t duration_us);
+    // For the runners that start from now on; see RunnerHost::Surroundings.
+    decltype(RunnerHost::Surroundings::make_world) make_far_world;
 
     // --- A client of any node of the site ---
     void call(Site& site, const RequestBody& request, Handler handler, Buffer body = {});

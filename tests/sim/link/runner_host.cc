@@ -39,10 +39,15 @@ std::vector<LinkStatus> RunnerHost::status() const {
     return runner_.status(around_.time.clock.now_ms(), around_.time.clock.wall_ms());
 }
 
-std::unique_ptr<gateway::link::FarSocket> RunnerHost::dial(const LinkDefinition& /*link*/, const std::string& address) {
+std::unique_ptr<gateway::link::FarSocket> RunnerHost::dial(const LinkDefinition& /*link*/, const std::string& address,
+                                                           gateway::link::DialAs /*who*/) {
     const std::size_t colon = address.find(':');
     const auto far_node = static_cast<std::size_t>(std::stoul(address.substr(colon + 1)) - 1);
     return around_.line.dial(around_.find_site(address.substr(0, colon)), far_node, [this] { wake_at(0); });
+}
+
+std::unique_ptr<gateway::link::FarSystem> RunnerHost::far_system(const gateway::link::FarContext& context) {
+    return make_far_system(context, around_.make_world([this] { wake_at(0); }));
 }
 
 void RunnerHost::on_local_response(Buffer header, Buffer body) {

@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "node/gateway/far_systems/far_systems.h"
 #include "node/gateway/link/link_runner.h"
 #include "tests/sim/link/line.h"
 
@@ -24,6 +25,8 @@ class RunnerHost final : public std::enable_shared_from_this<RunnerHost>, privat
         std::function<Site&(const std::string& name)> find_site;
         gateway::link::LinkTuning tuning;
         LinkBug bug;
+        // For a link to another system; its argument wakes the runner.
+        std::function<std::unique_ptr<gateway::link::FarWorld>(std::function<void()>)> make_world{};
     };
 
     // Lives as long as the node's process at most.
@@ -39,7 +42,9 @@ class RunnerHost final : public std::enable_shared_from_this<RunnerHost>, privat
     std::uint64_t most_buffered_bytes() const { return most_buffered_bytes_; }
 
   private:
-    std::unique_ptr<gateway::link::FarSocket> dial(const LinkDefinition& link, const std::string& address) override;
+    std::unique_ptr<gateway::link::FarSocket> dial(const LinkDefinition& link, const std::string& address,
+                                                   gateway::link::DialAs who) override;
+    std::unique_ptr<gateway::link::FarSystem> far_system(const gateway::link::FarContext& context) override;
     void on_local_response(Buffer header, Buffer body);
     void wake_at(std::uint64_t time_us);
     void poll();

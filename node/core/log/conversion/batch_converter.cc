@@ -63,9 +63,10 @@ class ConversionOutput {
 };
 
 // Writes the records of one stored batch anew, as one or more pieces.
-class BatchRewriter {
+class VersionOneRewriter {
   public:
-    BatchRewriter(const BatchHeader& stored, const BatchExtension& extension, RecordForm form, ConversionOutput& out)
+    VersionOneRewriter(const BatchHeader& stored, const BatchExtension& extension, RecordForm form,
+                       ConversionOutput& out)
         : stored_(stored),
           extension_(extension),
           form_(form),
@@ -160,7 +161,7 @@ Status convert_batch(const BatchHeader& header, ByteView batch, RecordForm form,
     }
     const auto extension = read_extension(header, batch);
     if (!extension.ok()) return extension.status();
-    BatchRewriter rewriter(header, *extension, form, out);
+    VersionOneRewriter rewriter(header, *extension, form, out);
     Status status = rewriter.rewrite(*body);
     work_bytes += rewriter.pieces() * kWorkPerPieceBytes;
     return status;

@@ -104,6 +104,10 @@ std::vector<PermissionRow> permission_rows() {
         {AddMqttRuleRequest{"a/#/b", "t"}, "a", invalid_config},
         {RemoveMqttRuleRequest{"a"}, "a"},
         {ListMqttRulesRequest{}, "apnM"},
+        {CreateInvitationRequest{"fleet"}, "a", bad_request},
+        {DeleteInvitationRequest{"fleet"}, "a"},
+        {ListInvitationsRequest{}, "a"},
+        {EnrolRequest{"oslo"}, ""},
         {OriginCursorsRequest{"plant.t", {}, "5eed"}, "apnwmM", ok, true},
         {OriginCursorsRequest{"plant.t"}, "apnrmcCM", ok, true},
         // The groups' own topic.

@@ -32,9 +32,19 @@ class XorSealer final : public SecretSealer {
         std::ranges::reverse(reversed);
         return reversed;
     }
+    std::optional<CurveKey> draw_secret() const override { return CurveKey{++drawn_, 7}; }
+    std::optional<Buffer> lock(const CurveKey& secret, ByteView plain) const override {
+        Buffer locked;
+        for (const std::byte each : plain) locked.push_back(each ^ std::byte{secret[0]});
+        return locked;
+    }
+    std::optional<Buffer> unlock(const CurveKey& secret, ByteView locked) const override {
+        return lock(secret, locked);
+    }
 
   private:
     std::vector<CurveKey> mesh_keys_;
+    mutable std::uint8_t drawn_ = 0;
 };
 
 inline LinkDefinition plain_link(std::string name) {

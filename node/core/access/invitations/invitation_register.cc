@@ -1,0 +1,166 @@
+#include "node/core/access/invitations/invitation_register.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "node/core/access/invitations/permission_templates.h"
+#include "node/core/consensus/register_codec.h"
+#include "schema/codec/invitation_messages.h"
+#include "schema/util/quantity.h"
+#include "schema/z85.h"
+
+namespace sedge::node {
+namespace {
+
+constexpr std::uint32_t kInvitationElements = 6, kOpenClaimElements = 2;
+constexpr std::size_t kMaxOpenClaims = 256;  // of all invitations
+constexpr std::size_t kMaxDefinitionBytes = 12U << 10U, kMarkBytes = 5;
+static_assert(kMaxDefinitionBytes + limits::kMaxInvitationUses * kMarkBytes +
+                  kMaxOpenClaims * (limits::kMaxUserNameBytes + 16) + 1'024 <
+              register_limits::kMaxValueBytes);
+
+void write_invitation(MsgpackWriter& writer, const StoredInvitation& invitation) {
+    writer.array(kInvitationElements);
+    codec::write_value(writer, invitation.info);
+    for (const std::uint64_t each : {invitation.credential, invitation.salt.low, invitation.salt.high})
+        writer.uint(each);
+    writer.array(static_cast<std::uint32_t>(invitation.open.size()));
+    for (const auto& [user, mark] : invitation.open) {
+        writer.array(kOpenClaimElements);
+        writer.str(user);
+        writer.uint(mark);
+    }
+    codec::write_value(writer, invitation.settled);
+}
+
+bool read_invitation(MsgpackReader& reader, StoredInvitation& out) {
+    std::uint32_t size = 0, open = 0;
+    if (!reader.read_array(size) || size < kInvitationElements || !codec::read_value(reader, out.info) ||
+        !reader.read_uint(out.credential) || !reader.read_uint(out.salt.low) || !reader.read_uint(out.salt.high) ||
+        !reader.read_array(open) || open > kMaxOpenClaims)
+        return false;
+    out.open.resize(open);
+    for (auto& [user, mark] : out.open) {
+        if (reader.array() != kOpenClaimElements || !codec::read_value(reader, user) ||
+            !codec::read_value(reader, mark))
+            return false;
+    }
+    return codec::read_value(reader, out.settled) && reader.skip(size - kInvitationElements) &&
+           key_from_z85(out.info.public_key) && check_templates(out.info.permissions).ok();
+}
+
+Status check_invitation_limits(InvitationList list) {
+    std::uint64_t uses = 0;
+    for (StoredInvitation& each : list) {
+        uses += each.info.uses;
+        each.open.clear();
+        each.settled.clear();
+    }
+    if (list.size() <= limits::kMaxInvitations && uses <= limits::kMaxInvitationUses &&
+        encode_invitations(list).size() <= kMaxDefinitionBytes)
+        return {};
+    return {ErrorCode::invalid_config, "a mesh has at most " + std::to_string(limits::kMaxInvitations) +
+                                           " invitations, with " + std::to_string(limits::kMaxInvitationUses) +
+                                           " uses and 12 KB of permissions together; delete one first"};
+}
+
+Status check_usable(const InvitationInfo& info, std::uint64_t wall_ms) {
+    const std::string name = "the invitation '" + info.name + "'";
+    if (wall_ms >= info.expires_ms) {
+        const std::uint64_t ago_ms = (wall_ms - info.expires_ms) / 1'000 * 1'000;
+        return {ErrorCode::not_authorized,
+                name + " has expired, " + format_duration_ms(ago_ms) + " ago by the hub's clock; make a new one"};
+    }
+    if (info.used < info.uses) return {};
+    return {ErrorCode::not_authorized,
+            name + " is used up: all of its " + std::to_string(info.uses) + " uses are taken; make a new one"};
+}
+
+}  // namespace
+
+Buffer encode_invitations(const InvitationList& list) {
+    Buffer bytes;
+    MsgpackWriter writer(bytes);
+    writer.array(static_cast<std::uint32_t>(list.size()));
+    for (const StoredInvitation& each : list) write_invitation(writer, each);
+    return bytes;
+}
+
+std::optional<InvitationList> decode_invitations(ByteView bytes) {
+    if (bytes.empty()) return InvitationList();
+    MsgpackReader reader(bytes);
+    std::uint32_t count = 0;
+    if (!reader.read_array(count) || count > limits::kMaxInvitations) return std::nullopt;
+    InvitationList list(count);
+    if (!std::ranges::all_of(list, [&](StoredInvitation& each) { return read_invitation(reader, each); }))
+        return std::nullopt;
+    return list;
+}
+
+Status add_invitation(InvitationList& list, const StoredInvitation& added, std::uint64_t wall_ms) {
+    for (const StoredInvitation& each : list) {
+        const bool has_name = each.info.name == added.info.name,
+                   has_key = each.info.public_key == added.info.public_key;
+        if (has_name && has_key) return {};
+        if (has_name || has_key)
+            return {ErrorCode::invalid_config,
+                    "there is an invitation '" + each.info.name + "' already; delete it, or choose another name"};
+    }
+    InvitationList next = list;
+    next.push_back(added);
+    if (!check_invitation_limits(next).ok())
+        std::erase_if(next,
+                      [&](const StoredInvitation& each) { return each.info.expires_ms <= wall_ms && each != added; });
+    if (Status status = check_invitation_limits(next); !status.ok()) return status;
+    std::ranges::sort(next, {}, [](const StoredInvitation& each) { return std::string_view(each.info.name); });
+    list = std::move(next);
+    return {};
+}
+
+Status claim_invitation(InvitationList& list, std::uint64_t credential, std::string_view user, const PublicKey& key,
+                        std::uint64_t wall_ms) {
+    const auto invitation = std::ranges::find(list, credential, &StoredInvitation::credential);
+    if (invitation == list.end()) return deleted_invitation();
+    const auto mark = static_cast<std::uint32_t>(hash_key(invitation->salt, as_bytes(to_z85(key).append(user))).low);
+    if (std::ranges::count(invitation->settled, mark) != 0) return removed_invitee(user, key);
+    // Of two sites that want one name, the users' register lets only one have it.
+    const auto claim = std::ranges::find(invitation->open, user, &OpenClaim::user);
+    if (claim != invitation->open.end() && (claim->mark == mark || wall_ms < invitation->info.expires_ms)) {
+        claim->mark = mark;
+        return {};
+    }
+    if (Status status = check_usable(invitation->info, wall_ms); !status.ok()) return status;
+    std::size_t open = 0;
+    for (const StoredInvitation& other : list) {
+        open += other.open.size();
+        for (const OpenClaim& each : other.open) {
+            Status status =
+                check_reach(user, invitation->info.permissions, permissions_for(each.user, other.info.permissions));
+            if (!status.ok()) return status;
+        }
+    }
+    if (open >= kMaxOpenClaims) return {ErrorCode::busy, "too many sites enrol at once; the link tries again"};
+    invitation->open.push_back({std::string(user), mark});
+    ++invitation->info.used;
+    return {};
+}
+
+void settle_claim(InvitationList& list, std::string_view user) {
+    for (StoredInvitation& each : list) {
+        const auto claim = std::ranges::find(each.open, user, &OpenClaim::user);
+        if (claim == each.open.end()) continue;
+        each.settled.push_back(claim->mark);
+        each.open.erase(claim);
+    }
+}
+
+Status removed_invitee(std::string_view user, const PublicKey& key) {
+    const std::string name(user);
+    return {ErrorCode::not_authorized, "the hub has removed the user '" + name +
+                                           "'; to admit this link again, run there `sedge user add " + name +
+                                           " --public-key='" + to_z85(key) + "'`, and give it its permissions"};
+}
+
+Status deleted_invitation() { return {ErrorCode::not_authorized, "the invitation was deleted; make a new one"}; }
+
+}  // namespace sedge::node

@@ -1,0 +1,51 @@
+// The register that stores all invitations of a mesh (docs/design/storage.md), and its changes as pure functions. It
+// needs feature level 3.
+//
+// An enrolment first takes a use, as a claim, and then adds its user. A retry finds its claim. Once the user is known
+// the claim is settled, and a user that is removed afterwards cannot come back with it.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "node/core/keys/key_hash.h"
+#include "schema/invitations.h"
+
+namespace sedge::node {
+
+inline constexpr std::string_view kInvitationsKey = "invitations";
+
+struct OpenClaim {
+    std::string user;
+    std::uint32_t mark = 0;  // a hash of the name and the key, under the invitation's salt
+    bool operator==(const OpenClaim&) const = default;
+};
+
+struct StoredInvitation {
+    InvitationInfo info;
+    std::uint64_t credential = 0;  // see Principal
+    KeyHash salt{};
+    std::vector<OpenClaim> open{};
+    std::vector<std::uint32_t> settled{};  // the marks
+    bool operator==(const StoredInvitation&) const = default;
+};
+
+using InvitationList = std::vector<StoredInvitation>;  // by name
+
+Buffer encode_invitations(const InvitationList& list);
+// No bytes at all are no invitations. nullopt if they are malformed.
+std::optional<InvitationList> decode_invitations(ByteView bytes);
+
+// Each changes the list only if it succeeds. Expired invitations give way to a new one that needs their capacity.
+Status add_invitation(InvitationList& list, const StoredInvitation& added, std::uint64_t wall_ms);
+Status claim_invitation(InvitationList& list, std::uint64_t credential, std::string_view user, const PublicKey& key,
+                        std::uint64_t wall_ms);
+void settle_claim(InvitationList& list, std::string_view user);
+
+Status removed_invitee(std::string_view user, const PublicKey& key);
+Status deleted_invitation();
+
+}  // namespace sedge::node

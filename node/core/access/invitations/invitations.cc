@@ -1,0 +1,215 @@
+#include "node/core/access/invitations/invitations.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "node/core/access/invitations/permission_templates.h"
+#include "node/core/base/errors.h"
+#include "schema/z85.h"
+
+namespace sedge::node {
+namespace {
+
+constexpr std::uint64_t kInvitationSeed = 0x696e76697465;
+// By then the other nodes know a new user too, and need its claim no longer to judge other names.
+constexpr std::uint64_t kUserSpreadMs = 1'000;
+constexpr std::uint64_t kLongestInvitationMs = 3'660ULL * 86'400'000;
+
+RegisterEditor::Edit edit_of_list(std::function<Status(InvitationList&)> edit) {
+    return [edit = std::move(edit)](const RegisterValue& current) -> Result<std::optional<RegisterValue>> {
+        const auto before = decode_invitations(current);
+        if (!before)
+            return Status{ErrorCode::invalid_config, "this node cannot read the mesh's invitations; upgrade it"};
+        InvitationList after = *before;
+        if (Status status = edit(after); !status.ok()) return status;
+        return after == *before ? std::nullopt : std::optional(encode_invitations(after));
+    };
+}
+
+}  // namespace
+
+Invitations::Invitations(const CoreContext& context, Responder& responder, WriteQueue& writes, Cluster& cluster,
+                         const VoterManager& voters, UserDirectory& users, UserService& user_service)
+    : options_(context.options),
+      catalogue_(context.catalogue),
+      remarks_(context.remarks),
+      responder_(responder),
+      writes_(writes),
+      cluster_(cluster),
+      users_(users),
+      user_service_(user_service),
+      stored_(cluster, kInvitationsKey, encode_invitations({})),
+      editor_(responder, cluster, voters, kInvitationsKey, "invitations"),
+      random_(context.options.random_seed ^ kInvitationSeed) {}
+
+// --- The register ---
+
+void Invitations::load(Now now) {
+    if (const RegisterValue* value = stored_.load(now)) apply(now, *value);
+}
+
+void Invitations::on_register(Now now, ByteView value) {
+    apply(now, value);
+    stored_.on_applied();
+}
+
+// A value that does not decode admits nobody.
+void Invitations::apply(Now now, ByteView value) {
+    list_ = decode_invitations(value).value_or(InvitationList());
+    UserDirectory::InvitationKeys keys;
+    for (const StoredInvitation& each : list_) {
+        keys.emplace(key_from_z85(each.info.public_key).value_or(PublicKey{}), each.credential);
+    }
+    users_.set_invitations(std::move(keys));
+    note_claims(now);
+}
+
+void Invitations::on_tick(Now now) {
+    stored_.on_tick(now);
+    editor_.on_tick(now);
+    if (users_.version() != users_version_) note_claims(now);
+    if (now.monotonic_ms >= settle_ms_) settle_claims(now);
+}
+
+std::uint64_t Invitations::next_tick_ms() const {
+    if (!list_.empty() && users_.version() != users_version_) return 0;
+    return std::min({stored_.next_tick_ms(), editor_.next_tick_ms(), settle_ms_});
+}
+
+void Invitations::note_claims(Now now) {
+    users_version_ = users_.version();
+    std::map<std::string, std::uint64_t, std::less<>> before = std::exchange(known_claims_, {});
+    for (const StoredInvitation& invitation : list_) {
+        for (const OpenClaim& each : invitation.open) {
+            if (auto known = before.extract(each.user)) known_claims_.insert(std::move(known));
+            if (users_.all().contains(each.user)) known_claims_.try_emplace(each.user, now.monotonic_ms);
+        }
+    }
+    settle_ms_ = known_claims_.empty() ? UINT64_MAX : std::min(settle_ms_, now.monotonic_ms + kUserSpreadMs);
+}
+
+void Invitations::settle_claims(Now now) {
+    settle_ms_ = now.monotonic_ms + kUserSpreadMs;
+    std::vector<std::string> due;
+    for (const auto& [user, since_ms] : known_claims_) {
+        if (now.monotonic_ms >= since_ms + kUserSpreadMs) due.push_back(user);
+    }
+    if (due.empty() || !cluster_.has_majority(now) || std::exchange(is_settling_, true)) return;
+    const auto settle = edit_of_list([due](InvitationList& list) {
+        for (const std::string& user : due) settle_claim(list, user);
+        return Status{};
+    });
+    const auto change = [settle](const RegisterValue& current) {
+        const auto next = settle(current);
+        return next.ok() ? *next : std::nullopt;
+    };
+    cluster_.change_register(now, RegisterKey(kInvitationsKey), change,
+                             [this](Now, const RegisterValue&) { is_settling_ = false; });
+}
+
+// --- The admin's requests ---
+
+InvitationsResponse Invitations::listing(Now now, bool changed) const {
+    InvitationsResponse response{{}, changed, now.wall_ms};
+    for (const StoredInvitation& each : list_) response.invitations.push_back(each.info);
+    return response;
+}
+
+void Invitations::on_request(Now now, const ConnectionId& from, std::uint64_t correlation_id,
+                             const ListInvitationsRequest& /*request*/) {
+    responder_.respond(from, correlation_id, listing(now, false));
+}
+
+Status Invitations::check_creation(Now now, const CreateInvitationRequest& request) {
+    if (!options_.security.has_keys)
+        return {ErrorCode::invalid_config, "a mesh without keys admits every link; secure it before you invite sites"};
+    if (!check_link_name(request.name).ok())
+        return {ErrorCode::bad_request, "an invitation's name has 1 to 64 of the characters a-z A-Z 0-9 . _ -"};
+    const auto key = key_from_z85(request.public_key);
+    const auto holder = key ? users_.authenticate(*key) : std::nullopt;
+    if (!key || (holder ? holder->kind != Principal::Kind::invitation : users_.is_reserved(*key)))
+        return {ErrorCode::bad_request, "an invitation needs a key of its own, as 40 characters of Z85"};
+    if (request.uses == 0 || request.lifetime_ms == 0 || request.lifetime_ms > kLongestInvitationMs)
+        return {ErrorCode::bad_request, "an invitation needs at least one use, and expires within ten years"};
+    if (Status status = check_templates(request.permissions); !status.ok()) return status;
+    // On a full disk, the rest of the segment is kept for votes that matter more.
+    return writes_.ensure_capacity(now, kEmptyEntryBytes, RoomFor::records);
+}
+
+void Invitations::on_request(Now now, const ConnectionId& from, std::uint64_t correlation_id,
+                             const CreateInvitationRequest& request) {
+    if (Status status = check_creation(now, request); !status.ok())
+        return responder_.reject(from, correlation_id, std::move(status));
+    const StoredInvitation added{{std::string(request.name), std::string(request.public_key), request.uses, 0,
+                                  now.wall_ms + request.lifetime_ms, request.permissions},
+                                 random_.next() | 1U,
+                                 {random_.next(), random_.next()}};
+    change(now, from, correlation_id, "invitation_created", added.info.name,
+           [added, now](InvitationList& list) { return add_invitation(list, added, now.wall_ms); });
+}
+
+void Invitations::on_request(Now now, const ConnectionId& from, std::uint64_t correlation_id,
+                             const DeleteInvitationRequest& request) {
+    const std::string name(request.name.substr(0, limits::kMaxLinkNameBytes + 1));
+    change(now, from, correlation_id, "invitation_deleted", name, [name](InvitationList& list) {
+        std::erase_if(list, [&](const StoredInvitation& each) { return each.info.name == name; });
+        return Status{};
+    });
+}
+
+void Invitations::change(Now now, const ConnectionId& from, std::uint64_t correlation_id, const char* event,
+                         std::string name, Edit edit) {
+    auto respond = [this, from, correlation_id, event, name = std::move(name)](Now later, bool has_changed) {
+        if (has_changed)
+            remarks_.push_back(
+                {.event = event, .reason = {}, .is_warning = false, .fields = {{"invitation", name}}, .client = from});
+        writes_.respond_when_durable(from, correlation_id, listing(later, has_changed));
+    };
+    editor_.propose(now, from, correlation_id, edit_of_list(std::move(edit)), std::move(respond));
+}
+
+// --- Enrolment ---
+
+Result<UserEdit> Invitations::enrolment_of(Now now, const ConnectionId& from, const EnrolRequest& request) const {
+    if (from.principal.kind != Principal::Kind::invitation)
+        return Status{ErrorCode::not_authorized, "only a client with an invitation's key can enrol"};
+    const auto invitation = std::ranges::find(list_, from.principal.credential, &StoredInvitation::credential);
+    if (invitation == list_.end()) return deleted_invitation();
+    Result<UserEdit> edit = user_edit_of(AddUserRequest{request.user, request.public_key});
+    if (!edit.ok()) return edit;
+    const std::optional<PublicKey> key = edit->key;
+    const auto holder = key ? users_.authenticate(*key) : std::nullopt;
+    if (holder && holder->kind == Principal::Kind::user && users_.name_of(*holder) == request.user) return edit;
+    if (!key || holder || users_.is_reserved(*key))
+        return Status{ErrorCode::bad_request, "a user needs a key of its own"};
+    if (!user_service_.knows_users(now))
+        return Status{ErrorCode::not_leader, node_name(options_) + " may not know all users yet; try again"};
+    if (users_.all().contains(request.user))
+        return Status{ErrorCode::user_exists, "the name '" + edit->user +
+                                                  "' is taken at the hub; choose another with --user. If it is this "
+                                                  "site's, run there: sedge user alter " +
+                                                  edit->user + " --public-key='" + to_z85(*key) + "'"};
+    if (known_claims_.contains(request.user)) return removed_invitee(request.user, *key);
+    if (Status status = check_reach(request.user, invitation->info.permissions, users_, catalogue_); !status.ok())
+        return status;
+    edit->permissions = permissions_for(request.user, invitation->info.permissions);
+    return edit;
+}
+
+void Invitations::on_request(Now now, const ConnectionId& from, std::uint64_t correlation_id,
+                             const EnrolRequest& request) {
+    const Result<UserEdit> edit = enrolment_of(now, from, request);
+    if (!edit.ok()) return responder_.reject(from, correlation_id, edit.status());
+    if (users_.all().contains(edit->user))
+        return responder_.respond(from, correlation_id, UserResponse{{edit->user}, false});
+    const auto claim = [credential = from.principal.credential, user = edit->user,
+                        key = edit->key.value_or(PublicKey{}), now](InvitationList& list) {
+        return claim_invitation(list, credential, user, key, now.wall_ms);
+    };
+    editor_.propose(now, from, correlation_id, edit_of_list(claim),
+                    [this, from, correlation_id, edit](Now later, bool) {
+                        user_service_.on_edit(later, from, correlation_id, edit);
+                    });
+}
+
+}  // namespace sedge::node

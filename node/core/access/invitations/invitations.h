@@ -1,0 +1,67 @@
+// Serves the requests about invitations, and tells the UserDirectory their keys.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <string>
+
+#include "node/core/access/invitations/invitation_register.h"
+#include "node/core/access/user_service.h"
+#include "node/core/base/core_context.h"
+#include "node/core/cluster/register_editor.h"
+#include "node/core/cluster/stored_register.h"
+
+namespace sedge::node {
+
+class Invitations final : public Part {
+  public:
+    Invitations(const CoreContext& context, Responder& responder, WriteQueue& writes, Cluster& cluster,
+                const VoterManager& voters, UserDirectory& users, UserService& user_service);
+
+    void on_start(const Startup& startup) override { load(startup.now); }
+    // Again after a forced quorum.
+    void load(Now now);
+    void on_register(Now now, ByteView value);
+    void on_tick(Now now) override;
+    std::uint64_t next_tick_ms() const override;
+
+    void on_request(Now now, const ConnectionId& from, std::uint64_t correlation_id,
+                    const CreateInvitationRequest& request);
+    void on_request(Now now, const ConnectionId& from, std::uint64_t correlation_id,
+                    const DeleteInvitationRequest& request);
+    void on_request(Now now, const ConnectionId& from, std::uint64_t correlation_id,
+                    const ListInvitationsRequest& request);
+    void on_request(Now now, const ConnectionId& from, std::uint64_t correlation_id, const EnrolRequest& request);
+
+  private:
+    using Edit = std::function<Status(InvitationList&)>;
+
+    void apply(Now now, ByteView value);
+    Status check_creation(Now now, const CreateInvitationRequest& request);
+    Result<UserEdit> enrolment_of(Now now, const ConnectionId& from, const EnrolRequest& request) const;
+    void change(Now now, const ConnectionId& from, std::uint64_t correlation_id, const char* event, std::string name,
+                Edit edit);
+    InvitationsResponse listing(Now now, bool changed) const;
+    void note_claims(Now now);
+    void settle_claims(Now now);
+
+    const BrokerOptions& options_;
+    const Catalogue& catalogue_;
+    std::vector<Remark>& remarks_;
+    Responder& responder_;
+    WriteQueue& writes_;
+    Cluster& cluster_;
+    UserDirectory& users_;
+    UserService& user_service_;
+    StoredRegister stored_;
+    RegisterEditor editor_;
+    Random random_;
+    InvitationList list_;
+    std::map<std::string, std::uint64_t, std::less<>>
+        known_claims_;  // the open ones whose users this node has seen, and since when
+    std::uint64_t users_version_ = 0, settle_ms_ = UINT64_MAX;
+    bool is_settling_ = false;
+};
+
+}  // namespace sedge::node

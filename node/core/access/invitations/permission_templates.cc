@@ -1,0 +1,94 @@
+#include "node/core/access/invitations/permission_templates.h"
+
+#include <algorithm>
+#include <string>
+
+#include "schema/invitations.h"
+#include "schema/keys/key_permissions.h"
+#include "schema/util/printable.h"
+
+namespace sedge::node {
+namespace {
+
+Permission permission_for(std::string_view user, Permission permission) {
+    std::string& pattern = permission.pattern;
+    for (std::size_t at = 0; (at = pattern.find(kUserPlaceholder, at)) != std::string::npos; at += user.size())
+        pattern.replace(at, kUserPlaceholder.size(), user);
+    return permission;
+}
+
+// Each of the two is a name, or a prefix with '*'.
+bool patterns_overlap(std::string_view one, std::string_view other) {
+    return pattern_matches(one, other) || pattern_matches(other, one);
+}
+
+bool reaches(std::string_view user, const Permission& from_template, const Permission& other) {
+    const Permission own = permission_for(user, from_template);
+    if (own.resource != other.resource || !patterns_overlap(own.pattern, other.pattern)) return false;
+    const std::size_t name_at = from_template.pattern.find(kUserPlaceholder);
+    if (name_at != std::string::npos)
+        return !other.pattern.ends_with('*') ||
+               !pattern_matches(other.pattern, from_template.pattern.substr(0, name_at));
+    const std::string keys = key_filter_for(user, own.key);
+    return keys != own.key && keys == other.key;
+}
+
+// The message goes to a stranger, so it names neither the user nor the topic.
+Status name_reaches(std::string_view user, const char* what) {
+    return {ErrorCode::not_authorized, "the name '" + std::string(user) +
+                                           "' is refused, because its permissions would reach " + what +
+                                           "; choose another"};
+}
+
+}  // namespace
+
+Status check_templates(const std::vector<Permission>& templates) {
+    if (templates.empty() || templates.size() > limits::kMaxInvitationPermissions) {
+        return {ErrorCode::bad_request,
+                "an invitation gives 1 to " + std::to_string(limits::kMaxInvitationPermissions) + " permissions"};
+    }
+    for (const Permission& each : templates) {
+        const bool is_too_long = each.pattern.size() > limits::kMaxTopicNameBytes;
+        const Status status = check_permission(is_too_long ? each : permission_for("u", each));
+        if (!status.ok()) return {status.code, "'" + printable(excerpt(each.pattern)) + "': " + status.message};
+    }
+    return {};
+}
+
+std::vector<Permission> permissions_for(std::string_view user, const std::vector<Permission>& templates) {
+    std::vector<Permission> permissions;
+    permissions.reserve(templates.size());
+    for (const Permission& each : templates) permissions.push_back(permission_for(user, each));
+    std::ranges::sort(permissions);
+    permissions.erase(std::unique(permissions.begin(), permissions.end()), permissions.end());
+    return permissions;
+}
+
+Status check_reach(std::string_view user, const std::vector<Permission>& templates,
+                   const std::vector<Permission>& of_other) {
+    for (const Permission& each : templates) {
+        if (std::ranges::any_of(of_other, [&](const Permission& other) { return reaches(user, each, other); }))
+            return name_reaches(user, "those of another user");
+    }
+    return {};
+}
+
+Status check_reach(std::string_view user, const std::vector<Permission>& templates, const UserDirectory& users,
+                   const Catalogue& catalogue) {
+    for (const Permission& each : templates) {
+        const Permission own = permission_for(user, each);
+        if (const Status status = check_permission(own); !status.ok())
+            return {status.code,
+                    "the name '" + std::string(user) + "' cannot be part of a permission: " + status.message};
+        if (own == each || own.resource != ResourceKind::topic) continue;
+        const auto is_reached = [&](const auto& topic) { return pattern_matches(own.pattern, topic.first); };
+        if (std::ranges::any_of(catalogue.topics(), is_reached))
+            return name_reaches(user, "a topic that exists already");
+    }
+    for (const auto& [name, other] : users.all()) {
+        if (Status status = check_reach(user, templates, other.permissions); !status.ok()) return status;
+    }
+    return {};
+}
+
+}  // namespace sedge::node

@@ -1,0 +1,73 @@
+#include "node/gateway/far_systems/base/dead_letters.h"
+
+#include <string>
+#include <utility>
+
+#include "schema/util/utf8.h"
+
+namespace sedge::gateway::link {
+namespace {
+
+constexpr std::size_t kLetterBatchBytes = 256U << 10U;
+
+}  // namespace
+
+std::vector<DeadLetters::Bundle> DeadLetters::bundles_of(const FarPiece& piece) const {
+    std::vector<Bundle> bundles(1);
+    BatchBuilder builder(Codec::zstd);
+    const auto close = [&] {
+        if (builder.empty()) return;
+        bundles.back().batch = builder.finish();
+        bundles.emplace_back();
+    };
+    (void)for_each_record(piece.batch, [&](Offset offset, const RecordView& record) {
+        const auto refused = piece.refused.find(offset);
+        if (refused == piece.refused.end() || refusals_.is_lettered(piece.place_of(offset))) return true;
+        if (builder.size_bytes() + record.value.value_or(ByteView()).size() > kLetterBatchBytes) close();
+        const std::string source =
+            to_string(RecordOrigin{piece.step.mesh_id, piece.step.topic, piece.step.partition, offset});
+        std::vector<RecordHeader> headers = record.headers;
+        // Kafka's encoding allows any bytes in a header's name; the native one does not.
+        std::erase_if(headers, [](const RecordHeader& each) { return !is_utf8(as_bytes(each.name)); });
+        headers.insert(headers.end(), {{"sedge.link", as_bytes(context_.link.name)},
+                                       {"sedge.source", as_bytes(source)},
+                                       {"sedge.cause", as_bytes(refused->second.message)}});
+        builder.add(record.timestamp_ms, record.key, record.value, headers);
+        bundles.back().places.push_back(piece.place_of(offset));
+        return true;
+    });
+    close();
+    bundles.pop_back();
+    return bundles;
+}
+
+void DeadLetters::write(const FarPiece& piece, Done done) {
+    if (piece.refused.empty()) return done({});
+    send(std::make_shared<Job>(Job{bundles_of(piece), std::move(done)}));
+}
+
+void DeadLetters::send(const std::shared_ptr<Job>& job) {
+    if (job->next == job->bundles.size()) return job->done({});
+    ProduceRequest request;
+    request.topic = context_.link.remote.dead_letter;
+    request.partition = PartitionIndex{};
+    calls_.start(
+        request, [this, job](const Reply& reply) { on_reply(job, reply); }, job->bundles[job->next].batch);
+}
+
+void DeadLetters::on_reply(const std::shared_ptr<Job>& job, const Reply& reply) {
+    const std::string& topic = context_.link.remote.dead_letter;
+    const Status status = reply.status();
+    if (status.code == ErrorCode::unknown_topic && !std::exchange(job->has_created, true)) {
+        const CreateTopicRequest request{topic, 1, kDefaultReplicas, {{"max_batch_bytes", "4MB"}}};
+        return calls_.start(request, [this, job](const Reply& /*created*/) { send(job); });
+    }
+    if (!status.ok())
+        return job->done(
+            {status.code, "it refuses a record, and so does the dead-letter topic '" + topic + "': " + status.message});
+    for (const RecordPlace& each : job->bundles[job->next].places) refusals_.on_lettered(each);
+    count_ += job->bundles[job->next++].places.size();
+    send(job);
+}
+
+}  // namespace sedge::gateway::link

@@ -1,0 +1,77 @@
+#include "node/gateway/far_systems/kafka/far_books.h"
+
+#include <array>
+#include <utility>
+
+#include "node/gateway/far_systems/kafka/kafka_producer.h"
+
+namespace sedge::gateway::link {
+
+std::string far_group_of(const LinkDefinition& link, std::string_view mesh_id, std::uint64_t source) {
+    return (link.remote.client_id.empty() ? "sedge" : link.remote.client_id) + "." + std::string(mesh_id) + "." +
+           std::to_string(source);
+}
+
+void FarBooks::read(const BooksQuestion& question, bool asks_kafka, Done done) {
+    const auto reading = std::make_shared<Reading>(Reading{question, std::move(done)});
+    const FarTopic& known = client_.topic(question.target);
+    if (known.error == KafkaError::none && client_.now_ms() < known.seen_ms + context_.tuning.survey_ms)
+        return on_topic(reading, asks_kafka);
+    client_.refresh(std::vector{question.target}, [this, reading, asks_kafka] { on_topic(reading, asks_kafka); });
+}
+
+void FarBooks::on_topic(const std::shared_ptr<Reading>& reading, bool asks_kafka) {
+    const BooksQuestion& question = reading->question;
+    const FarTopic& topic = client_.topic(question.target);
+    if (topic.error != KafkaError::none) return reading->done(far_status(topic.error, topic_subject(question.target)));
+    const PlaceMarks place{
+        place_mark(client_.cluster_id() + " " + std::string(as_text(std::as_bytes(std::span(topic.id.bytes)))))};
+    std::vector<std::pair<std::string, std::uint64_t>> owners{{context_.own_mesh, question.sources.front()}};
+    if (const TopicPair* pair = context_.find_pushed(question.sources.front(), question.partition)) {
+        for (const TopicAncestor& each : pair->source_ancestors)
+            owners.emplace_back(each.mesh_id, source_tag(each.id, question.partition));
+    }
+    for (const auto& [mesh_id, source] : owners) reading->books.push_back(local_.find(source, place));
+    if (!asks_kafka) return reading->done(reading->books);
+    reading->unanswered = owners.size();
+    for (std::size_t index = 0; index < owners.size(); ++index)
+        ask_kafka(reading, index, far_group_of(context_.link, owners[index].first, owners[index].second), place);
+}
+
+void FarBooks::ask_kafka(const std::shared_ptr<Reading>& reading, std::size_t index, const std::string& group,
+                         const PlaceMarks& place) {
+    const auto write = [reading, group](KafkaWriter& out) {
+        out.text("group", group);
+        out.array("topics", std::array{reading->question.target}, [](KafkaWriter& topic, const std::string& name) {
+            topic.text("name", name);
+            topic.array("partitions", std::array{0},
+                        [](KafkaWriter& partition, int number) { partition.number("index", number); });
+        });
+        out.number("require_stable", 1);
+    };
+    const auto read = [reading, index, place](const KafkaFields& response) {
+        const KafkaError error =
+            error_in(response) != KafkaError::none ? error_in(response) : first_partition_error(response).first;
+        if (error != KafkaError::none) return error == KafkaError::group_id_not_found ? KafkaError::none : error;
+        for (const KafkaFields& topic : response.items("topics")) {
+            for (const KafkaFields& partition : topic.items("partitions")) {
+                // A deleted topic's offsets may outlive it for a moment.
+                auto book = CursorBook::parse(partition.text("metadata"));
+                if (book && book->is_valid_at(place)) reading->books[index] = std::move(*book);
+            }
+        }
+        return error;
+    };
+    const auto done = [reading, group](KafkaError error) {
+        const bool is_about_topic =
+            error == KafkaError::topic_authorization_failed || error == KafkaError::unknown_topic_or_partition;
+        if (reading->error.ok())
+            reading->error =
+                far_status(error, is_about_topic ? topic_subject(reading->question.target) : "group '" + group + "'");
+        if (--reading->unanswered == 0)
+            reading->error.ok() ? reading->done(reading->books) : reading->done(reading->error);
+    };
+    client_.ask({{Coordinator::Kind::group, group}, ApiKey::offset_fetch, write, read, done});
+}
+
+}  // namespace sedge::gateway::link

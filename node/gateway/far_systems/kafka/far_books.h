@@ -1,0 +1,56 @@
+// Reads where a link stands at a Kafka cluster. Pure.
+//
+// Each source partition has a group there, whose offset holds its CursorBook. Kafka forgets the offsets of a group
+// after a week without a commit, so the link's own copy counts where Kafka has none.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "node/gateway/far_systems/base/local_cursors.h"
+#include "node/gateway/far_systems/kafka/kafka_client.h"
+
+namespace sedge::gateway::link {
+
+std::string far_group_of(const LinkDefinition& link, std::string_view mesh_id, std::uint64_t source);
+
+struct BooksQuestion {
+    std::uint64_t correlation_id = 0;
+    std::string target;
+    PartitionIndex partition{};
+    std::vector<std::uint64_t> sources{};  // its own first
+};
+
+class FarBooks {
+  public:
+    // The source's own book comes first, then those of its ancestors.
+    using Done = std::function<void(const Result<std::vector<CursorBook>>&)>;
+
+    FarBooks(const FarContext& context, KafkaClient& client, LocalCursors& local)
+        : context_(context), client_(client), local_(local) {}
+
+    // Requires that the local books are read. `asks_kafka` also requires that earlier sessions are fenced.
+    void read(const BooksQuestion& question, bool asks_kafka, Done done);
+
+  private:
+    struct Reading {
+        BooksQuestion question;
+        Done done;
+        std::vector<CursorBook> books{};
+        std::size_t unanswered = 0;
+        Status error{};
+    };
+
+    void on_topic(const std::shared_ptr<Reading>& reading, bool asks_kafka);
+    void ask_kafka(const std::shared_ptr<Reading>& reading, std::size_t index, const std::string& group,
+                   const PlaceMarks& place);
+
+    const FarContext& context_;
+    KafkaClient& client_;
+    LocalCursors& local_;
+};
+
+}  // namespace sedge::gateway::link

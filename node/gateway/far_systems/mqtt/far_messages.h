@@ -1,0 +1,29 @@
+// Turns a link's records into the messages for its broker, and knows which of them the broker would refuse. Pure.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "node/gateway/far_systems/mqtt/mqtt_connection.h"
+#include "schema/remote/remote_profiles.h"
+
+namespace sedge::gateway::link {
+
+class FarMessages {
+  public:
+    // `terms` outlives this object.
+    FarMessages(const FarContext& context, const BrokerTerms& terms);
+
+    Status check(const RecordView& record, std::uint64_t wall_ms);
+    // Without a packet id; nullopt if the message has expired. Valid until the next call, and as long as the record.
+    std::optional<mqtt::Publish> make(const RecordView& record, std::uint64_t wall_ms);
+
+  private:
+    const BrokerTerms& terms_;
+    const RemoteProfile profile_;
+    const std::string prefix_, device_;
+    std::string topic_;
+};
+
+}  // namespace sedge::gateway::link

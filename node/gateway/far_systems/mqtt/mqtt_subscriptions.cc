@@ -1,0 +1,70 @@
+#include "node/gateway/far_systems/mqtt/mqtt_subscriptions.h"
+
+#include <algorithm>
+
+#include "schema/remote/remote_profiles.h"
+#include "schema/util/printable.h"
+
+namespace sedge::gateway::link {
+
+void MqttSubscriptions::on_open(bool has_session, std::uint64_t wall_ms) {
+    asked_.clear();
+    ask_ms_ = 0;
+    is_settled_ = false;
+    if (has_session) return;
+    // Nobody knows how many messages the lost session had.
+    if (std::ranges::any_of(filters_, [](const auto& each) { return each.second.is_granted; }))
+        gaps_ = {gaps_.records + 1, wall_ms};
+    filters_.clear();
+}
+
+void MqttSubscriptions::poll(Moment& moment, MqttConnection& connection) {
+    if (!asked_.empty() || !moment.has_reached(ask_ms_)) return;
+    ask_ms_ = kNeverMs;
+    is_settled_ = true;
+    const LinkDefinition& link = context_.link;
+    mqtt::PacketId id = UINT16_MAX;
+    for (const std::string& filter : link.pull) {
+        if (filters_[filter].is_granted) continue;
+        if (asked_[id].size() == remote_profile(link.remote.profile).max_filters_per_packet) --id;
+        asked_[id].push_back(filter);
+    }
+    const auto retained = link.from_end ? mqtt::RetainHandling::do_not_send : mqtt::RetainHandling::send_if_new;
+    for (const auto& [packet_id, filters] : asked_) {
+        mqtt::Subscribe packet{packet_id};
+        for (const std::string& filter : filters)
+            packet.entries.push_back({filter, mqtt::QoS::at_least_once, true, true, retained});
+        connection.queue(packet);
+    }
+}
+
+void MqttSubscriptions::on_suback(std::uint64_t now_ms, const mqtt::Suback& suback) {
+    const auto asked = asked_.extract(suback.id);
+    for (std::size_t i = 0; asked && i < asked.mapped().size(); ++i) {
+        const mqtt::Reason reason = i < suback.reasons.size() ? suback.reasons[i] : mqtt::Reason::unspecified_error;
+        Filter& filter = filters_[asked.mapped()[i]];
+        const std::uint64_t since_ms = filter.stall ? filter.stall->since_ms : now_ms;
+        filter = {reason == mqtt::Reason::granted_qos_1};
+        if (filter.is_granted) continue;
+        const std::string name = "'" + printable(excerpt(asked.mapped()[i])) + "'";
+        filter.stall =
+            is_failure(reason)
+                ? LinkStall{"not_authorized",
+                            "the broker refuses the filter " + name + ": " + reason_text(reason, suback.properties),
+                            since_ms}
+                : LinkStall{"refused", "the broker grants " + name + " without QoS 1, so messages can get lost",
+                            since_ms};
+        ask_ms_ = now_ms + context_.tuning.max_retry_ms;
+    }
+}
+
+void MqttSubscriptions::add_to(LinkStatus& status) const {
+    status.gaps = {status.gaps.records + gaps_.records, std::max(status.gaps.last_ms, gaps_.last_ms)};
+    for (const std::string& filter : context_.link.pull) {
+        status.topics.push_back({filter, "-", true});
+        if (const auto found = filters_.find(filter); found != filters_.end())
+            status.topics.back().stall = found->second.stall;
+    }
+}
+
+}  // namespace sedge::gateway::link
