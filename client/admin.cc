@@ -286,6 +286,16 @@ Status Admin::remove_user(std::string_view name) {
     return {ErrorCode::unknown_user, gone.status().message + " (any more): either the name is wrong, or an attempt whose response was lost has removed it"};
 }
 
+Result<InvitationsResponse> create_invitation(Admin& admin, const CreateInvitationRequest& invitation) {
+    return AdminAccess::ask<InvitationsResponse>(admin, invitation);
+}
+
+Result<InvitationsResponse> delete_invitation(Admin& admin, std::string_view name) {
+    return AdminAccess::ask<InvitationsResponse>(admin, DeleteInvitationRequest{name});
+}
+
+Result<InvitationsResponse> list_invitations(Admin& admin) { return AdminAccess::ask<InvitationsResponse>(admin, ListInvitationsRequest{}); }
+
 Result<Revocation> revoke_user(Admin& admin, std::string_view name) {
     const auto now = std::chrono::duration_cast<std::chrono::milliseconds>(std::chrono::system_clock::now().time_since_epoch());
     const auto revoked = AdminAccess::ask<RevocationsResponse>(admin, RevokeUserRequest{name, static_cast<std::uint64_t>(now.count())});
@@ -295,7 +305,7 @@ Result<Revocation> revoke_user(Admin& admin, std::string_view name) {
 }
 
 Result<LinkResponse> Admin::create_link(const NewLink& link) {
-    CreateLinkRequest request{link.definition, {}, link.replace};
+    CreateLinkRequest request{link.definition, {}, link.replace, link.credentials};
     std::string secret_key;
     if (const std::optional<ClientKeys>& keys = link.remote_keys) {
         request.link.remote_mesh_key = to_z85(keys->mesh_key);

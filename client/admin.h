@@ -45,6 +45,7 @@ struct NewLink {
     LinkDefinition definition;
     std::optional<ClientKeys> remote_keys{};  // for a far mesh with keys; they replace the keys in `definition`
     bool replace = false;                     // a link of this name, if there is one
+    LinkCredentials credentials{};
 };
 
 // Thread-safe.
@@ -162,5 +163,10 @@ class Admin {
 
 // Voids the user's key, its password, and its client certificates that begin at or before the returned time.
 Result<Revocation> revoke_user(Admin& admin, std::string_view name);
+
+// Each returns all invitations. Only the admin may call them.
+Result<InvitationsResponse> create_invitation(Admin& admin, const CreateInvitationRequest& invitation);
+Result<InvitationsResponse> delete_invitation(Admin& admin, std::string_view name);
+Result<InvitationsResponse> list_invitations(Admin& admin);
 
 }  // namespace sedge

@@ -83,11 +83,15 @@ SEDGE_RELEASED_FIELDS(ProduceRequest, s.topic, s.partition, s.acks, s.merge_answ
 
 // Release 0.1 did not have these.
 SEDGE_RELEASED_FIELDS(AddPermissionRequest, s.user, s.operation, s.resource, s.pattern);
+SEDGE_RELEASED_FIELDS(CreateLinkRequest, s.link, s.secret_key, s.replace);
 SEDGE_RELEASED_FIELDS(FetchManyRequest, s.partitions, s.max_bytes, s.max_wait_ms, s.isolation, s.any_replica,
                       s.as_stored, s.cut, s.skip_mesh, s.direct_label);
+SEDGE_RELEASED_FIELDS(LinkStatus, s.id, s.state, s.stall, s.remote_mesh, s.last_contact_ms, s.lag_records, s.lag_bytes,
+                      s.rate, s.catch_up_ms, s.copied_records, s.copied_bytes, s.gaps, s.topics);
 SEDGE_RELEASED_FIELDS(LinkTopicStatus, s.topic, s.target, s.is_pull, s.topic_id, s.lag_records, s.lag_bytes, s.gaps,
                       s.stall, s.partitions);
 SEDGE_RELEASED_FIELDS(ListUsersRequest, s.user, s.after, s.with_passwords);
+SEDGE_RELEASED_FIELDS(NewLink, s.definition, s.remote_keys, s.replace);
 SEDGE_RELEASED_FIELDS(Permission, s.operation, s.resource, s.pattern);
 SEDGE_RELEASED_FIELDS(RemovePermissionRequest, s.user, s.operation, s.resource, s.pattern);
 

@@ -118,6 +118,7 @@ int run(int argc, char** argv) {
     add_group_commands(app, context);
     add_transaction_commands(app, context);
     add_link_commands(app, context);
+    add_invite_commands(app, context);
     add_mqtt_commands(app, context);
     add_cluster_commands(app, context);
     add_scaling_commands(app, context);

@@ -12,6 +12,7 @@
 #include "client/cli/descriptor.h"
 #include "client/cli/input/line_names.h"
 #include "client/cli/input/record_parser.h"
+#include "client/cli/input_file.h"
 #include "client/cli/output/complaint.h"
 #include "schema/text/escapes.h"
 #include "schema/util/utf8.h"
@@ -42,19 +43,6 @@ Result<TableOptions> table_options(const CsvArguments& arguments) {
     return options;
 }
 
-Result<std::string> read_whole_input(const std::string& file, std::size_t most_bytes) {
-    const Descriptor source(file == "-" ? ::dup(STDIN_FILENO) : ::open(file.c_str(), O_RDONLY | O_CLOEXEC));
-    if (!source.is_open()) return file_error("open", "it");
-    std::string bytes;
-    for (std::array<char, 64U << 10> piece; bytes.size() <= most_bytes;) {
-        const auto got = ::read(source.get(), piece.data(), piece.size());
-        if (got == 0) return bytes;
-        if (got < 0 && errno != EINTR) return file_error("read", "it");
-        if (got > 0) bytes.append(piece.data(), static_cast<std::size_t>(got));
-    }
-    return Status{ErrorCode::record_too_large, "one command takes at most 256 MB of CSV; send it in parts"};
-}
-
 class TableInput final : public ProduceInput {
   public:
     explicit TableInput(const ProduceArguments& arguments) : names_(arguments.files), parser_(arguments) {}
@@ -64,6 +52,9 @@ class TableInput final : public ProduceInput {
         for (std::uint64_t lines = 0; names_.has_next_file(); lines += tables_.back().last_line()) {
             const std::string& file = names_.begin_file(lines);
             auto bytes = read_whole_input(file, bytes_left);
+            if (!bytes.ok() && bytes.status().code == ErrorCode::record_too_large)
+                bytes =
+                    Status{ErrorCode::record_too_large, "one command takes at most 256 MB of CSV; send it in parts"};
             if (bytes.ok()) bytes_left -= bytes->size();
             Notes notes;
             auto table = bytes.ok() ? Table::open(std::move(*bytes), options, notes) : bytes.status();

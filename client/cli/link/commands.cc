@@ -12,7 +12,8 @@ constexpr const char* kLinkCreateNotes =
     "This mesh opens the connection, so it may be behind NAT. The link is stored in the mesh, and copies each record "
     "once and in order whenever the far side is within reach. A missing topic is created at the receiver. In a "
     "PATTERN, * stands for any text; quote it, or the shell expands it. The far user needs write on pushed topics, "
-    "read on pulled ones, and manage to create one.";
+    "read on pulled ones, and manage to create one. A link creates no topic in Kafka, and copies at least once with "
+    "MQTT.";
 
 void add_link_rate(CLI::App& command, LinkArguments& arguments) {
     command.add_option("--rate", arguments.rate, "Bytes a second in each direction, such as 50KB; 0 for no limit")
@@ -26,14 +27,16 @@ void add_link_create_options(CLI::App& command, LinkArguments& arguments) {
         return command.add_option(name, values, help)->allow_extra_args(false)->type_name(type);
     };
     command.add_option("name", arguments.name, "The link's name: letters, digits, '.', '_' and '-'")->required();
-    add_list("--remote", arguments.remotes, "HOST:PORT", "Nodes of the far mesh, separated by commas")->required();
-    add_list("--push", arguments.push, "PATTERN", "Copy these topics to the far mesh; may be repeated");
-    add_list("--pull", arguments.pull, "PATTERN", "Copy these topics from the far mesh; may be repeated");
+    add_list("--remote", arguments.remotes, "HOST:PORT",
+             "Nodes of the far mesh, separated by commas; or kafka://, kafkas://, mqtt:// or mqtts://HOST:PORT");
+    add_list("--push", arguments.push, "PATTERN", "Copy these topics to the far side; may be repeated");
+    add_list("--pull", arguments.pull, "PATTERN",
+             "Copy these topics, or MQTT filters, from the far side; may be repeated");
     add_list("--key", arguments.keys, "FILTER", "Copy only records with this key, such as 'oslo/#'; may be repeated");
     command
         .add_option("--as", arguments.as,
                     "A topic's name at the receiver, with {topic}, {link} and {mesh}, such as 'oslo.{topic}' "
-                    "(default: the same name)")
+                    "(default: the same name); for MQTT a prefix")
         ->type_name("TEMPLATE");
     command.add_option("--from", arguments.from, "Where to begin in a partition that the receiver has nothing of")
         ->type_name("beginning|end|TIME")
@@ -46,20 +49,16 @@ void add_link_create_options(CLI::App& command, LinkArguments& arguments) {
     command.add_option("--compression", arguments.compression, "On the wire")
         ->type_name("zstd|lz4|none")
         ->capture_default_str();
-    auto* key = command.add_option("--remote-mesh-key", arguments.remote_mesh_key, "The far mesh's mesh.key");
-    auto* identity = command.add_option("--remote-identity", arguments.remote_identity,
-                                        "NAME.key_secret of a user of the far mesh; sealed under this mesh's secret");
-    key->type_name("FILE")->needs(identity);
-    identity->type_name("FILE")->needs(key);
     command.add_flag("--paused", arguments.paused, "Do not start it before `sedge link resume`");
     command.add_flag("--replace", arguments.replace, "Replace a link of this name; copying goes on where it was");
     command.add_flag("--no-wait", arguments.no_wait, "Do not wait up to 2s to see whether the link connects");
+    add_remote_options(command, arguments.remote);
 }
 
 }  // namespace
 
 void add_link_commands(CLI::App& app, Context& context) {
-    auto* noun = add(app, "link", "Copy topics to and from other meshes", "sedge link list");
+    auto* noun = add(app, "link", "Copy topics to and from other meshes, Kafka and MQTT", "sedge link list");
     noun->require_subcommand(1);
     const auto arguments = std::make_shared<LinkArguments>();
     const auto add_verb = [&](const std::string& verb, const char* what, const char* options, auto work,

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "client/cli/context.h"
+#include "client/cli/link/remote_arguments.h"
 
 namespace CLI {
 class App;
@@ -16,6 +17,7 @@ namespace sedge::cli {
 
 // `context` outlives `app`.
 void add_link_commands(CLI::App& app, Context& context);
+void add_invite_commands(CLI::App& app, Context& context);
 
 struct LinkArguments {
     std::string name;
@@ -30,8 +32,7 @@ struct LinkArguments {
     bool keep_until_sent = false;
     std::string compression = "zstd";
     bool paused = false;
-    std::optional<std::string> remote_mesh_key;  // paths
-    std::optional<std::string> remote_identity;
+    RemoteArguments remote;
     bool replace = false;
     bool no_wait = false;
     // Of create and alter:

@@ -9,6 +9,7 @@
 #include "client/cli/output/complaint.h"
 #include "client/cli/output/output.h"
 #include "client/cli/parse.h"
+#include "schema/remote/remote_rules.h"
 #include "schema/text/link_json.h"
 #include "schema/text/parse_time.h"
 #include "schema/util/quantity.h"
@@ -60,7 +61,7 @@ Status read_link_start(std::string_view from, LinkDefinition& link) {
     return {};
 }
 
-Result<LinkDefinition> link_of(const LinkArguments& arguments) {
+Result<NewLink> link_of(const LinkArguments& arguments) {
     if (arguments.push.empty() && arguments.pull.empty())
         return Status{ErrorCode::invalid_config, "say what to copy: --push PATTERN, --pull PATTERN, or both"};
     // An unset shell variable must not send a site's records into another topic.
@@ -75,15 +76,14 @@ Result<LinkDefinition> link_of(const LinkArguments& arguments) {
                         .compression = arguments.compression,
                         .paused = arguments.paused,
                         .keys = arguments.keys};
-    constexpr std::string_view kScheme = "tcp://";  // as `sedge cluster info` prints addresses
-    for (std::string& remote : link.remotes) {
-        if (remote.starts_with(kScheme)) remote.erase(0, kScheme.size());
-    }
     Status status = read_link_priorities(arguments.priorities, link);
     if (status.ok()) status = read_link_start(arguments.from, link);
-    if (status.ok()) status = check_link(link);
+    NewLink wanted{.definition = std::move(link), .replace = arguments.replace};
+    if (status.ok()) status = read_remote(arguments.remote, wanted);
+    if (status.ok()) status = check_link(wanted.definition);
+    if (status.ok()) status = check_link_credentials(wanted.definition, wanted.credentials);
     if (!status.ok()) return status;
-    return link;
+    return wanted;
 }
 
 int report_link_failure(const Context& context, Admin& admin, const char* verb, const std::string& name,
@@ -132,16 +132,10 @@ int alter_link_with(const Context& context, const AlterLinkRequest& request, con
 }  // namespace
 
 int link_create(const Context& context, const LinkArguments& arguments) {
-    Result<LinkDefinition> link = link_of(arguments);
-    if (!link.ok()) return refuse_usage(link.status().message);
-    NewLink wanted{.definition = std::move(link).value(), .replace = arguments.replace};
-    if (arguments.remote_mesh_key && arguments.remote_identity) {
-        const Result<ClientKeys> keys = read_client_keys(*arguments.remote_mesh_key, *arguments.remote_identity);
-        if (!keys.ok()) return refuse_usage("the keys for the far mesh: " + keys.status().message);
-        wanted.remote_keys = *keys;
-    }
+    const Result<NewLink> wanted = link_of(arguments);
+    if (!wanted.ok()) return refuse_usage(wanted.status().message);
     Admin admin(context.connect_options(), context.timeout_ms);
-    const auto change = admin.create_link(wanted);
+    const auto change = admin.create_link(*wanted);
     if (!change.ok()) return report_link_failure(context, admin, "create", arguments.name, change.status());
     const int code = print_link_change(context, *change, arguments.replace ? "stored" : "created",
                                        "exists already, with this definition");

@@ -70,6 +70,7 @@ LinkLines link_status_lines(const LinkInfo& info, std::uint64_t now_ms) {
                                        " records were dropped before they were copied" +
                                        (last_ms == 0 ? "" : ", the last " + time_since(last_ms, now_ms) + " ago"));
     }
+    if (status.dead_letters > 0) lines.emplace_back("dead letters", std::to_string(status.dead_letters));
     lines.emplace_back("last contact",
                        status.last_contact_ms == 0 ? "-" : time_since(status.last_contact_ms, now_ms) + " ago");
     lines.emplace_back("runs on", info.node);
@@ -79,7 +80,21 @@ LinkLines link_status_lines(const LinkInfo& info, std::uint64_t now_ms) {
 void add_link_definition_lines(const LinkInfo& info, LinkLines& lines) {
     const LinkDefinition& link = info.link;
     const std::string& mesh = info.status.remote_mesh;
-    lines.emplace_back("remote", join(link.remotes) + (mesh.empty() ? "" : " (mesh " + mesh + ")"));
+    lines.emplace_back(
+        "remote",
+        join(link.remotes) + (mesh.empty() || remote_kind_of(link) != RemoteKind::sedge ? "" : " (mesh " + mesh + ")"));
+    const RemoteOptions& remote = link.remote;
+    for (const auto& line :
+         LinkLines{{"delivery", link_delivery(info)},
+                   {"remote user", remote.user},
+                   {"client id", remote.client_id},
+                   {"mechanism", remote.mechanism},
+                   {"profile", remote.profile},
+                   {"dead letter", remote.dead_letter},
+                   {"message rate", remote.message_rate == 0 ? "" : std::to_string(remote.message_rate) + "/s"},
+                   {"proxy", remote.proxy_user.empty() ? remote.proxy : remote.proxy_user + "@" + remote.proxy}}) {
+        if (!line.second.empty()) lines.push_back(line);
+    }
     if (!link.push.empty()) lines.emplace_back("push", join(link.push));
     if (!link.pull.empty()) lines.emplace_back("pull", join(link.pull));
     if (!link.keys.empty()) lines.emplace_back("keys", printable(join(link.keys)));
