@@ -196,6 +196,17 @@ class Link:
     public_key: str | None
     keys: tuple[str, ...] = ()
     """If there are any, the link copies only the records whose key matches one of these filters."""
+    remote_user: str | None = None
+    """The user at Kafka or the MQTT broker, or the name under which an invitation enrols the link."""
+    remote_client_id: str | None = None
+    remote_mechanism: str | None = None
+    remote_profile: str | None = None
+    mqtt_version: str | None = None
+    message_rate: int = 0
+    dead_letter: str | None = None
+    proxy: str | None = None
+    """As "host:port"."""
+    proxy_user: str | None = None
 
 
 @dataclass(frozen=True)
@@ -239,3 +250,7 @@ class LinkInfo:
     copied_bytes: int
     gap_records: int
     topics: tuple[LinkTopic, ...]
+    delivery: str | None = None
+    """Begins with "exactly once" or "at least once". None until a link to Kafka or MQTT knows which."""
+    dead_letters: int = 0
+    """The records that went to the dead-letter topic since `node` began to run the link."""

@@ -1,4 +1,4 @@
-"""The admin requests about links to other meshes. AdminOperations inherits them."""
+"""The admin requests about links to other meshes, Kafka and MQTT. AdminOperations inherits them."""
 
 from collections.abc import Iterable, Mapping
 from typing import Literal
@@ -11,6 +11,7 @@ from .._wire.fields import Fields
 from ..descriptions import Link, LinkInfo, LinkStall, LinkTopic
 from ..errors import ProtocolError, UnknownLinkError
 from .base import AdminBase
+from .link_remote import complete_remotes, read_certificates, read_invitation, read_password, scheme_of, split_proxy
 
 Names = str | Iterable[str]
 
@@ -19,7 +20,7 @@ class LinkOperations(AdminBase):
     async def create_link(
         self,
         link: str,
-        remote: Names,
+        remote: Names = (),
         *,
         push: Names = (),
         pull: Names = (),
@@ -36,6 +37,22 @@ class LinkOperations(AdminBase):
         remote_mesh_key: KeyPath | None = None,
         remote_identity: KeyPath | None = None,
         replace: bool = False,
+        invitation: KeyPath | None = None,
+        user: str | None = None,
+        remote_user: str | None = None,
+        remote_password_file: KeyPath | None = None,
+        remote_ca: KeyPath | None = None,
+        remote_cert: KeyPath | None = None,
+        remote_key: KeyPath | None = None,
+        remote_profile: Literal["aws-iot", "azure-iot", "event-hubs"] | None = None,
+        remote_client_id: str | None = None,
+        remote_mechanism: Literal["PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"] | None = None,
+        mqtt_version: Literal["3.1.1", "5"] | None = None,
+        message_rate: int = 0,
+        dead_letter: str | None = None,
+        proxy: str | None = None,
+        proxy_user: str | None = None,
+        proxy_password_file: KeyPath | None = None,
     ) -> Link:
         """Stores a link, with the options of `sedge link create`. Repeating the call changes nothing.
 
@@ -43,11 +60,45 @@ class LinkOperations(AdminBase):
         second. `remote_mesh_key` and `remote_identity` are the paths of key files for the far mesh. With `from_end`
         the link copies only what is written from now on, and with `from_ms` from that Unix time on. With
         `keys`, which are filters as for a Consumer, it copies only the records that match.
+
+        For another system `remote` begins with kafka://, kafkas://, mqtt:// or mqtts://, and for MQTT `pull` has topic
+        filters. `remote_ca`, `remote_cert` and `remote_key` are the paths of files in PEM. `proxy` is
+        "http://host:port". With `invitation`, the path of a file of `sedge invite create`, the link enrols at that hub
+        as `user`, and needs neither `remote` nor key files.
         """
+        if (invitation is None) != (user is None):
+            raise ValueError("give both invitation= and user=, or neither; remote_user= is for Kafka and MQTT")
+        if invitation is not None and (remote_mesh_key, remote_identity, remote_user) != (None, None, None):
+            raise ValueError("invitation= takes the place of remote_mesh_key=, remote_identity= and remote_user=")
+        invited = None if invitation is None else read_invitation(invitation)
+        remotes = complete_remotes(_encode_names("remote", remote) or (invited.remotes if invited else []))
+        if not remotes:
+            raise ValueError("give remote=, or invitation=")
+        endpoint, url_user, url_password = (None, "", "") if proxy is None else split_proxy(proxy)
+        options = _encode_options(
+            user=("user", user) if invited else ("remote_user", remote_user),
+            client_id=("remote_client_id", remote_client_id),
+            mechanism=("remote_mechanism", remote_mechanism),
+            mqtt_version=("mqtt_version", mqtt_version),
+            profile=("remote_profile", remote_profile),
+            dead_letter=("dead_letter", dead_letter),
+            proxy=("proxy", endpoint),
+            proxy_user=("proxy_user", url_user or proxy_user),
+        )
+        if check_int("message_rate", message_rate, highest=2**32 - 1):
+            options["message_rate"] = message_rate
+        credentials = read_certificates(remote_ca, remote_cert, remote_key)
+        if remote_password_file is not None:
+            credentials["password"] = read_password("remote_password_file", remote_password_file)
+        if proxy_password_file is not None:
+            credentials["proxy_password"] = read_password("proxy_password_file", proxy_password_file)
+        elif url_password:
+            credentials["proxy_password"] = url_password
+
         check_choice("compression", compression, ("zstd", "lz4", "none"))
         definition: dict[str, object] = {
             "name": check_text("link", link),
-            "remotes": _encode_names("remote", remote),
+            "remotes": remotes,
             "push": _encode_names("push", push),
             "pull": _encode_names("pull", pull),
             "as": "" if as_ is None else check_text("as_", as_),
@@ -64,13 +115,21 @@ class LinkOperations(AdminBase):
             definition["from_end"] = True
         if from_ms is not None:
             definition["from_ms"] = max(check_int("from_ms", from_ms), 1)
+        if options:
+            definition["remote"] = options
+        if invited:
+            definition["remote_mesh_key"], credentials["invitation_key"] = invited.mesh_key, invited.secret_key
         fields: dict[str, object] = {"link": definition, "replace": replace}
+        if credentials:
+            fields["credentials"] = credentials
         if (remote_mesh_key is None) != (remote_identity is None):
             raise ValueError("give both remote_mesh_key= and remote_identity=, or neither")
         if far := load_keys(remote_mesh_key, remote_identity):
             definition.update(remote_mesh_key=far.mesh_key.decode(), public_key=far.public_key.decode())
             fields["secret_key"] = far.secret_key.decode()
-        response = await self._call("create_link" if keys is None else "create_filtered_link", fields)
+        # A node of release 0.2 would skip what it does not know, credentials too.
+        is_extended = keys is not None or options or credentials or scheme_of(remotes[0])
+        response = await self._call("create_extended_link" if is_extended else "create_link", fields)
         if warning := response.optional("warning", str):
             log.warning("link %r: %s", link, warning)
         return _decode_link(response.child("link"))
@@ -109,6 +168,14 @@ def _encode_names(argument: str, names: Names) -> list[str]:
     return [check_text(argument, name) for name in names]
 
 
+def _encode_options(**options: tuple[str, str | None]) -> dict[str, object]:
+    """By each field's name on the wire: the argument's name and its value."""
+    for argument, value in options.values():
+        if value is not None and not check_text(argument, value):
+            raise ValueError(f"{argument} must not be empty")
+    return {name: value for name, (_, value) in options.items() if value is not None}
+
+
 def _encode_priorities(priorities: Mapping[str, int]) -> list[dict[str, object]]:
     if not isinstance(priorities, Mapping):
         raise wrong_type("topic_priorities", "a dict from patterns to priorities", priorities)
@@ -120,6 +187,7 @@ def _encode_priorities(priorities: Mapping[str, int]) -> list[dict[str, object]]
 
 def _decode_link(fields: Fields) -> Link:
     priorities = fields.children("topic_priorities")
+    remote = Fields(fields.get("remote", dict, {}))
     return Link(
         name=fields.get("name", str),
         remotes=fields.texts("remotes"),
@@ -135,6 +203,15 @@ def _decode_link(fields: Fields) -> Link:
         remote_mesh_key=fields.optional("remote_mesh_key", str),
         public_key=fields.optional("public_key", str),
         keys=fields.texts("keys"),
+        remote_user=remote.optional("user", str),
+        remote_client_id=remote.optional("client_id", str),
+        remote_mechanism=remote.optional("mechanism", str),
+        remote_profile=remote.optional("profile", str),
+        mqtt_version=remote.optional("mqtt_version", str),
+        message_rate=remote.get("message_rate", int, 0),
+        dead_letter=remote.optional("dead_letter", str),
+        proxy=remote.optional("proxy", str),
+        proxy_user=remote.optional("proxy_user", str),
     )
 
 
@@ -164,9 +241,9 @@ def _decode_topic(fields: Fields) -> LinkTopic:
 
 
 def _decode_info(fields: Fields) -> LinkInfo:
-    status = fields.child("status")
+    link, status = _decode_link(fields.child("link")), fields.child("status")
     return LinkInfo(
-        link=_decode_link(fields.child("link")),
+        link=link,
         node=fields.get("node", str),
         state=status.get("state", str),
         stall=_decode_stall(status),
@@ -180,4 +257,6 @@ def _decode_info(fields: Fields) -> LinkInfo:
         copied_bytes=status.get("copied_bytes", int),
         gap_records=_decode_gaps(status),
         topics=tuple(map(_decode_topic, status.children("topics"))),
+        delivery=status.optional("delivery", str) if any(map(scheme_of, link.remotes)) else "exactly once",
+        dead_letters=status.get("dead_letters", int, 0),
     )

@@ -56,6 +56,10 @@ def public_key_from(text_or_path: str) -> str:
     return read_public_key("public_key", text_or_path).decode()
 
 
+def is_key(text: str) -> bool:
+    return len(text) == _KEY_LENGTH and _Z85_RUN.fullmatch(text) is not None and _is_z85(text)
+
+
 def read_public_key(argument: str, path: KeyPath) -> bytes:
     keys = _read_certificate(argument, path)
     if "public-key" not in keys:

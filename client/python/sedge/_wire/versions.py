@@ -20,14 +20,19 @@ _APIS_OF_VERSION_2 = {
     "abort_transaction",
     "revoke_user",
 }
-_APIS_OF_VERSION_2 |= {"get_key", "create_link", "create_filtered_link", "alter_link", "delete_link", "list_links"}
+_APIS_OF_VERSION_2 |= {"get_key", "create_link", "create_extended_link", "alter_link", "delete_link", "list_links"}
+_APIS_OF_VERSION_2 |= {"create_invitation", "delete_invitation", "list_invitations", "enrol"}
 # An older node would skip a condition or a key, and do more than it was asked to. It rejects these names instead.
 _FEATURES_OF_RELEASE_0_3 = {
     "get_key": "looking up a key",
     "produce_if": "a write with a condition",
     "add_key_permission": "a permission with a key",
     "remove_key_permission": "a permission with a key",
-    "create_filtered_link": "a link with keys",
+    "create_extended_link": "a link with keys, a proxy or an invitation, or to Kafka or MQTT,",
+    "create_invitation": "an invitation",
+    "delete_invitation": "an invitation",
+    "list_invitations": "an invitation",
+    "enrol": "an invitation",
 }
 _OFFSET_ROW_WITHOUT_METADATA = 4
 
