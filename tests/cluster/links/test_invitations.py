@@ -15,7 +15,7 @@ import zmq
 from harness import Client, Keys, Mesh, Node, Nodes, Sedge, wait_until
 from harness.node import PATIENCE_S
 from harness.users import add_user
-from link_support import expect, numbered, wait_for_link, wait_stalled, write
+from link_support import expect, numbered, wait_caught_up, wait_for_link, wait_stalled, write
 
 SMALL = ["--segment-bytes", "16MB"]
 TOPIC, VALUES = "readings", numbered(0, 3)
@@ -197,6 +197,20 @@ def test_a_taken_name_is_refused_until_the_user_gets_the_links_key(hub, site):
     Sedge(hub).run("user", "alter", "molde", f"--public-key={key}")
     expect_pushed(hub, "molde")
     assert invitation.shown()["used"] == 0
+
+
+def test_a_site_that_has_lost_its_key_goes_on_where_it_was(hub, site):
+    invitation = invite(hub, "lost")
+    link(site, invitation.file, "hamar")
+    expect_pushed(hub, "hamar")
+    Sedge(site).run("link", "delete", "hamar")
+    link(site, invitation.file, "hamar")
+    wait_refused(site, "hamar", "is taken")
+
+    advice = Sedge(site).json("link", "describe", "hamar")["stall"]["message"].split("run there: sedge ")[1]
+    Sedge(hub).run(*shlex.split(advice))
+    wait_caught_up(site, "hamar")
+    expect_pushed(hub, "hamar")
 
 
 def test_a_name_must_not_reach_an_existing_topic(hub, site):
