@@ -1,7 +1,6 @@
 """A secured hub and its sites, with telemetry going up and commands and settings down, and what must arrive."""
 
 import queue
-from collections import Counter
 from contextlib import contextmanager
 
 from harness import Keys
@@ -9,13 +8,13 @@ from harness.users import add_user
 from link_support import remote_options
 from mqtt_support import V311, Device
 
+from .cloud import Cloud
 from .place import Place
 from .shared_keys import SharedKeys
-from .streams import KEYS, SENSORS, Stream, Writer
+from .streams import KEYS, SENSORS, UPWARD, Stream, Writer, check_once, first_lacking
 from .waiting import settle
 
 SETTLE_S = 120
-UPWARD = ("telemetry", "telemetry2", "events")
 
 
 class Site:
@@ -53,6 +52,7 @@ class Site:
         self.place.sedge.run("link", "create", "down", *common, "--pull", "commands", "--pull", "settings")
         if self.estate.shared:
             self.estate.shared.link(self, common)
+            self.estate.cloud.link(self)
 
     def at_hub(self):
         return list(self.estate.hub.logs(f"{self.name}.{topic}" for topic in UPWARD).values())
@@ -67,22 +67,22 @@ class Site:
         settle(stuck, self.estate.patience_s)
 
     def check_readings(self):
+        """Returns the records of each stream that it has checked."""
         owed, logs = {stream: stream.owed() for stream in self.streams}, []
 
         def missing():
             logs[:] = self.at_hub()
-            for stream, numbers in owed.items():
-                if lacking := numbers.difference(*map(stream.numbers_in, logs)):
-                    return f"the hub lacks {len(lacking)} records of {self.name}, from {stream.name}-{min(lacking)} on"
-            return None
+            return first_lacking("the hub", self.name, owed, logs)
 
         settle(missing, self.estate.patience_s)
-        twice = [value for value, count in Counter(value for log in logs for value in log).items() if count > 1]
-        assert not twice, f"the hub has {len(twice)} records of {self.name} twice, such as {twice[0]}"
+        check_once("the hub", self.name, logs)
         for stream, numbers in owed.items():
             for log in logs:
                 order = [number for number in stream.numbers_in(log) if number in numbers]
                 assert order == sorted(order), f"the hub has {stream.name} records of {self.name} out of order"
+        if self.estate.cloud:
+            self.estate.cloud.check_readings(self, owed)
+        return owed
 
     def check_commands(self, node):
         commands = self.estate.commands
@@ -145,7 +145,7 @@ class Estate:
         self.hub.create_topic("commands")
         self.hub.create_topic("settings", cleanup="compact")
         self.commands, self.settings, self.sites = [], {}, []
-        self.shared = None  # until the estate is upgraded
+        self.shared = self.cloud = None  # until the estate is upgraded
         for name, size in {"north": 1, "south": 1, "plant": 3}.items():
             self.sites.append(Site(Place(made, name, size, program), self))
 
@@ -153,7 +153,7 @@ class Estate:
         return [self.hub, *(site.place for site in self.sites)]
 
     def begin_to_share(self):
-        self.shared = SharedKeys(self)
+        self.shared, self.cloud = SharedKeys(self), Cloud(self)
         for site in self.sites:
             site.link()
         self.shared.write()

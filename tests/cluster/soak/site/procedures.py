@@ -69,6 +69,11 @@ class Operator:
         self._let_writers_work(250)
         node.start()
 
+    def kill_the_cloud(self):
+        self.estate.cloud.place.kill()
+        self._let_writers_work(250)
+        self.estate.cloud.place.start_all()
+
     def kill_a_whole_mesh(self):
         mesh = self._mesh()
         mesh.kill()
@@ -171,7 +176,7 @@ class Operator:
 
     def recreate_the_links(self):
         site = self._site()
-        for name in ("up", "down"):
+        for name in ("up", "down", "kafka", "mqtt"):
             site.place.sedge.run("link", "delete", name)
         self._let_writers_work()
         site.link()
@@ -183,10 +188,11 @@ class Operator:
     def _drop_events(self, site, drop):
         """Whatever was unsent is gone, and health must say so."""
         streams = site.streams[1:3]
-        site.check_readings()
+        checked = site.check_readings()
         with self._paused(self.hub.nodes):
             self._let_writers_work()
             drop()
+        self.estate.cloud.forgive_unsent(streams, checked)
         owed = {stream: stream.owed() for stream in streams}
         marks = set()
         for partition in range(site.place.partitions("events")):

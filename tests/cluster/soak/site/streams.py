@@ -6,6 +6,7 @@ import socket
 import subprocess
 import sys
 import threading
+from collections import Counter
 
 import mqtt_wire as wire
 from harness import Client, RequestFailed
@@ -15,6 +16,7 @@ from mqtt_support import mqtt_address
 KEYS = 3
 PAUSE_S = 0.15
 PATIENCE_S = 5
+UPWARD = ("telemetry", "telemetry2", "events")  # the topics that they write
 
 
 class Stream:
@@ -40,6 +42,19 @@ class Stream:
 
     def numbers_in(self, values):
         return [int(number) for name, number in (value.rsplit("-", 1) for value in values) if name == self.name]
+
+
+def first_lacking(receiver, site_name, owed, logs):
+    """`owed` has the numbers of each stream that must be in one of the logs."""
+    for stream, numbers in owed.items():
+        if lacking := numbers.difference(*map(stream.numbers_in, logs)):
+            return f"{receiver} lacks {len(lacking)} records of {site_name}, from {stream.name}-{min(lacking)} on"
+    return None
+
+
+def check_once(receiver, site_name, logs):
+    twice = [value for value, count in Counter(value for log in logs for value in log).items() if count > 1]
+    assert not twice, f"{receiver} has {len(twice)} records of {site_name} twice, such as {twice[0]}"
 
 
 class MqttSensor:
