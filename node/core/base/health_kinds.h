@@ -113,6 +113,7 @@ inline constexpr std::array kRows{
     HealthRow{"copy_gap", Severity::notice, Witness::node, Names::subject_topic},
     HealthRow{"copy_cloned", Severity::problem, Witness::node, Names::subject_topic},
     HealthRow{"link_may_diverge", Severity::notice, Witness::mesh, Names::any_topic, false, kFeatureLevel3},
+    HealthRow{"link_cursor_forgotten", Severity::notice, Witness::mesh, Names::any_topic, false, kFeatureLevel3},
     HealthRow{"link_dead_letters", Severity::notice, Witness::mesh, Names::any_topic, false, kFeatureLevel3},
     HealthRow{"link_secret_unsealed", Severity::notice, Witness::mesh, Names::any_topic},
     // The list itself

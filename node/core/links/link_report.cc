@@ -5,6 +5,7 @@
 
 #include "node/core/base/health_text.h"
 #include "node/core/log/origins/origin_report.h"
+#include "schema/remote/delivery_texts.h"
 
 namespace sedge::node {
 
@@ -12,8 +13,7 @@ std::string unsealed_secret_text(const StoredLink& link) {
     if (std::ranges::all_of(link.secrets, [](const SealedSecret& each) { return each.mesh_key.has_value(); }))
         return {};
     return "the link's secret key or password is stored unencrypted on every node; the mesh seals it once all nodes "
-           "run with "
-           "--mesh-secret and without --allow-plain";
+           "run with --mesh-secret and without --allow-plain";
 }
 
 void add_link_problems(Now now, const LinkDirectory& directory, const LinkStatuses& statuses,
@@ -34,6 +34,8 @@ void add_link_problems(Now now, const LinkDirectory& directory, const LinkStatus
                                "deletion of their topic" +
                                see});
         }
+        if (status.delivery == kDeliveryInDoubt)
+            all.push_back({HealthKind("link_cursor_forgotten"), link.name, status.delivery});
         if (status.dead_letters > 0) {
             all.push_back({HealthKind("link_dead_letters"), link.name,
                            "the far side has refused " + std::to_string(status.dead_letters) +

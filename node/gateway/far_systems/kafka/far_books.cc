@@ -23,7 +23,8 @@ void FarBooks::read(const BooksQuestion& question, bool asks_kafka, Done done) {
 void FarBooks::on_topic(const std::shared_ptr<Reading>& reading, bool asks_kafka) {
     const BooksQuestion& question = reading->question;
     const FarTopic& topic = client_.topic(question.target);
-    if (topic.error != KafkaError::none) return reading->done(far_status(topic.error, topic_subject(question.target)));
+    if (topic.error != KafkaError::none)
+        return reading->done(far_status(topic.error, topic_subject(question.target)), false);
     const PlaceMarks place{
         place_mark(client_.cluster_id() + " " + std::string(as_text(std::as_bytes(std::span(topic.id.bytes)))))};
     std::vector<std::pair<std::string, std::uint64_t>> owners{{context_.own_mesh, question.sources.front()}};
@@ -32,7 +33,7 @@ void FarBooks::on_topic(const std::shared_ptr<Reading>& reading, bool asks_kafka
             owners.emplace_back(each.mesh_id, source_tag(each.id, question.partition));
     }
     for (const auto& [mesh_id, source] : owners) reading->books.push_back(local_.find(source, place));
-    if (!asks_kafka) return reading->done(reading->books);
+    if (!asks_kafka) return reading->done(reading->books, false);
     reading->unanswered = owners.size();
     for (std::size_t index = 0; index < owners.size(); ++index)
         ask_kafka(reading, index, far_group_of(context_.link, owners[index].first, owners[index].second), place);
@@ -57,7 +58,9 @@ void FarBooks::ask_kafka(const std::shared_ptr<Reading>& reading, std::size_t in
             for (const KafkaFields& partition : topic.items("partitions")) {
                 // A deleted topic's offsets may outlive it for a moment.
                 auto book = CursorBook::parse(partition.text("metadata"));
-                if (book && book->is_valid_at(place)) reading->books[index] = std::move(*book);
+                if (!book || !book->is_valid_at(place)) continue;
+                reading->books[index] = std::move(*book);
+                reading->kafka_has_own = reading->kafka_has_own || index == 0;
             }
         }
         return error;
@@ -68,8 +71,9 @@ void FarBooks::ask_kafka(const std::shared_ptr<Reading>& reading, std::size_t in
         if (reading->error.ok())
             reading->error =
                 far_status(error, is_about_topic ? topic_subject(reading->question.target) : "group '" + group + "'");
-        if (--reading->unanswered == 0)
-            reading->error.ok() ? reading->done(reading->books) : reading->done(reading->error);
+        if (--reading->unanswered > 0) return;
+        if (!reading->error.ok()) return reading->done(reading->error, false);
+        reading->done(reading->books, !reading->kafka_has_own && !reading->books.front().cursors().empty());
     };
     client_.ask({{Coordinator::Kind::group, group}, ApiKey::offset_fetch, write, read, done});
 }

@@ -26,8 +26,8 @@ struct BooksQuestion {
 
 class FarBooks {
   public:
-    // The source's own book comes first, then those of its ancestors.
-    using Done = std::function<void(const Result<std::vector<CursorBook>>&)>;
+    // The source's own book comes first, then those of its ancestors. `was_forgotten`: only this mesh has the first.
+    using Done = std::function<void(const Result<std::vector<CursorBook>>&, bool was_forgotten)>;
 
     FarBooks(const FarContext& context, KafkaClient& client, LocalCursors& local)
         : context_(context), client_(client), local_(local) {}
@@ -42,6 +42,7 @@ class FarBooks {
         std::vector<CursorBook> books{};
         std::size_t unanswered = 0;
         Status error{};
+        bool kafka_has_own = false;
     };
 
     void on_topic(const std::shared_ptr<Reading>& reading, bool asks_kafka);

@@ -72,22 +72,30 @@ void KafkaPush::answer_questions() {
         } else {
             queue_.close(question.sources.front());
             books_.read(question, producer_->is_transactional(),
-                        [this, question, session = session_](const Result<std::vector<CursorBook>>& books) {
+                        [this, question, session = session_](const auto& books, bool was_forgotten) {
                             if (!books.ok()) return answers_.reject(question.correlation_id, books.status());
                             if (session != session_ || queue_.has_pieces_of(question.sources.front()))
                                 return questions_.push_back(question);
-                            OriginHistoryResponse response;
-                            for (const CursorBook& each : *books)
-                                response.cursors.insert(response.cursors.end(), each.cursors().begin(),
-                                                        each.cursors().end());
-                            const TopicPair* pair = context_.find_pushed(question.sources.front(), question.partition);
-                            if (pair != nullptr && !books->front().cursors().empty())
-                                memory_.cursors.store(pair->source, books->front());
-                            queue_.open(question.sources.front(), books->front());
-                            answers_.respond(question.correlation_id, response);
+                            answer(question, *books, was_forgotten);
                         });
         }
     }
+}
+
+void KafkaPush::answer(const BooksQuestion& question, const std::vector<CursorBook>& books, bool was_forgotten) {
+    const std::uint64_t source = question.sources.front();
+    OriginHistoryResponse response;
+    for (const CursorBook& each : books)
+        response.cursors.insert(response.cursors.end(), each.cursors().begin(), each.cursors().end());
+    const TopicPair* pair = context_.find_pushed(source, question.partition);
+    if (pair != nullptr && !books.front().cursors().empty()) memory_.cursors.store(pair->source, books.front());
+    if (!was_forgotten) {
+        memory_.settled.insert(source);
+    } else if (!memory_.settled.contains(source)) {
+        memory_.in_doubt.insert(source);
+    }
+    queue_.open(source, books.front());
+    answers_.respond(question.correlation_id, response);
 }
 
 void KafkaPush::end_session(const Status& error, const std::string& culprit) {
@@ -121,6 +129,7 @@ void KafkaPush::on_produce(std::uint64_t correlation_id, const ProduceRequest& r
     };
     const PieceQueue::Piece piece = queue_.admit(client_.now_ms(), correlation_id, request, std::move(batch), screen);
     if (!piece) return;
+    if (memory_.in_doubt.erase(piece->source) > 0) memory_.may_have_doubled = true;
     const FarTopic& topic = client_.topic(piece->target);
     if (topic.error != KafkaError::none) {
         waiting_.push_back({piece, {}});
@@ -226,12 +235,14 @@ void KafkaPush::on_refused(const KafkaProducer::Shipment& shipment, const Status
 
 void KafkaPush::commit_round() {
     if (!producer_->is_transactional()) return complete_round();
+    for (const std::uint64_t source : round_->sources) memory_.settled.erase(source);
     producer_->commit(step(&KafkaPush::complete_round));
 }
 
 void KafkaPush::complete_round() {
     if (client_.now_ms() < round_->begun_ms + context_.tuning.silence_ms) memory_.timeout_factor = 1;
     for (const KafkaParcel& each : round_->parcels) queue_.complete(each.piece);
+    memory_.settled.insert(round_->sources.begin(), round_->sources.end());
     round_.reset();
 }
 

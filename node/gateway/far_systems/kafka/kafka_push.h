@@ -26,6 +26,9 @@ struct KafkaPushMemory : PushMemory {
     std::optional<bool> has_transactions;
     std::map<std::string, std::size_t> max_plain_bytes;  // by target, once it has refused a larger batch
     std::uint64_t timeout_factor = 1;                    // rises while transactions take too long for the line
+    // Sources whose last commit this runner knows; and those whose last commit neither it nor Kafka knows.
+    std::set<std::uint64_t> settled, in_doubt;
+    bool may_have_doubled = false;  // a source in doubt has been sent on
 };
 
 class KafkaPush {
@@ -57,6 +60,7 @@ class KafkaPush {
 
     void open_session();
     void answer_questions();
+    void answer(const BooksQuestion& question, const std::vector<CursorBook>& books, bool was_forgotten);
     // `culprit` gets the error, and all other pieces are tried again. Without one, all get it.
     void end_session(const Status& error, const std::string& culprit = {});
     std::uint64_t timeout_ms() const;

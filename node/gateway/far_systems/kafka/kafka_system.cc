@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "node/gateway/far_systems/kafka/kafka_fetches.h"
+#include "schema/remote/delivery_texts.h"
 
 namespace sedge::gateway::link {
 namespace {
@@ -69,6 +70,7 @@ std::unique_ptr<FarSocket> KafkaSystem::dial(const std::string& address) {
 
 void KafkaSystem::add_to(LinkStatus& status, std::uint64_t now_ms) const {
     if (context_.link.push.empty() || pushed_.has_transactions == true) status.delivery = "exactly once";
+    if (pushed_.may_have_doubled) status.delivery = kDeliveryInDoubt;
     if (pushed_.has_transactions == false)
         status.delivery = std::string("at least once, because the far side has no transactions") +
                           (context_.link.pull.empty() ? "" : "; a pull exactly once");
