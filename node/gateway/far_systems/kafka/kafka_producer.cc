@@ -157,6 +157,7 @@ void KafkaProducer::ship(const std::vector<Shipment>& shipments, std::size_t max
     for (const Shipment& each : shipments) {
         const std::string& topic = each.parcel->piece->target;
         const BrokerId leader = client_.topic(topic).partitions.at(each.batch->partition.value).leader;
+        if (holds_back(each)) continue;
         auto& [load, bytes] = open[leader];
         const std::size_t added = each.batch->body.size() + kPartitionFramingBytes;
         const bool has_partition = load.contains(topic) && load[topic].contains(each.batch->partition);
@@ -168,6 +169,25 @@ void KafkaProducer::ship(const std::vector<Shipment>& shipments, std::size_t max
         bytes += added;
     }
     for (const auto& [leader, last] : open) send(leader, last.first, on_shipped);
+}
+
+// A broker takes any sequence from a producer that a partition does not know. Without a transaction, a batch could
+// then overtake a refused one for good.
+bool KafkaProducer::holds_back(const Shipment& shipment) {
+    const FarPartition partition{shipment.parcel->piece->target, shipment.batch->partition};
+    if (is_transactional() || sequenced_.contains(partition)) return false;
+    const auto [held, is_first] = held_.try_emplace(partition);
+    if (!is_first) held->second.push_back(shipment);
+    return !is_first;
+}
+
+void KafkaProducer::release(BrokerId leader, const FarPartition& partition, const OnShipped& on_shipped) {
+    auto held = held_.extract(partition);
+    if (held.empty()) return;
+    if (id_ >= 0) sequenced_.insert(partition);
+    for (const Shipment& each : held.mapped()) {
+        if (!holds_back(each)) send(leader, {{partition.first, {{partition.second, each}}}}, on_shipped);
+    }
 }
 
 void KafkaProducer::send(BrokerId leader, const Load& load, const OnShipped& on_shipped) {
@@ -195,7 +215,8 @@ void KafkaProducer::send(BrokerId leader, const Load& load, const OnShipped& on_
             });
         });
     };
-    const auto on_response = [alive = std::weak_ptr(life_), load, on_shipped](const KafkaFields& response) {
+    const auto on_response = [this, alive = std::weak_ptr(life_), leader, load,
+                              on_shipped](const KafkaFields& response) {
         std::map<std::pair<std::string_view, std::int64_t>, KafkaFields> results;
         for (const KafkaFields& topic : response.items("topics")) {
             for (const KafkaFields& partition : topic.items("partitions"))
@@ -208,10 +229,11 @@ void KafkaProducer::send(BrokerId leader, const Load& load, const OnShipped& on_
                 for (const KafkaFields& each :
                      result == results.end() ? std::vector<KafkaFields>() : result->second.items("record_errors"))
                     faulty.push_back(each.number("index"));
-                if (!alive.expired())
-                    on_shipped(shipment,
-                               result == results.end() ? KafkaError::unknown_server_error : error_in(result->second),
-                               faulty);
+                if (alive.expired()) return;
+                const KafkaError error =
+                    result == results.end() ? KafkaError::unknown_server_error : error_in(result->second);
+                if (error == KafkaError::none) release(leader, {topic, index}, on_shipped);
+                on_shipped(shipment, error, faulty);
             }
         }
     };

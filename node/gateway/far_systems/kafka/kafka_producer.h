@@ -62,6 +62,9 @@ class KafkaProducer {
     void open_plain(Done done);
     // Writes the fields with which the transaction coordinator's requests begin.
     std::function<void(KafkaWriter&)> identity() const;
+    // True if the shipment waits for the outcome of the one before it.
+    bool holds_back(const Shipment& shipment);
+    void release(BrokerId leader, const FarPartition& partition, const OnShipped& on_shipped);
     void send(BrokerId leader, const Load& load, const OnShipped& on_shipped);
     Coordinator own_coordinator() const { return {Coordinator::Kind::transaction, transactional_id_}; }
     std::string subject() const { return "transactional id '" + transactional_id_ + "'"; }
@@ -70,6 +73,8 @@ class KafkaProducer {
     std::string transactional_id_;
     std::int64_t id_ = -1, epoch_ = -1;
     std::map<FarPartition, std::uint32_t> sequences_;
+    std::set<FarPartition> sequenced_;                    // their leaders check this session's sequences
+    std::map<FarPartition, std::vector<Shipment>> held_;  // of the others, behind a batch in flight
     const std::shared_ptr<const bool> life_ = std::make_shared<const bool>();
 };
 
