@@ -7,10 +7,11 @@ namespace sedge::gateway::link {
 namespace {
 
 Status stall_at(const FarPiece& piece, Offset offset, const Status& cause) {
-    return {cause.code, "the record at offset " + std::to_string(offset.value) + " of partition " +
-                            std::to_string(piece.step.partition.value) + " of '" + std::string(piece.step.topic) +
-                            "' cannot pass: " + cause.message +
-                            "; to go on without it, give the link --dead-letter TOPIC"};
+    return {cause.code,
+            "the record at offset " + std::to_string(offset.value) + " of partition " +
+                std::to_string(piece.step.partition.value) + " of '" + std::string(piece.step.topic) +
+                "' cannot pass: " + cause.message +
+                (cause.code == kTakesNoRecord ? "" : "; to go on without it, give the link --dead-letter TOPIC")};
 }
 
 }  // namespace
@@ -41,15 +42,15 @@ PieceQueue::Piece PieceQueue::admit(std::uint64_t now_ms, std::uint64_t correlat
         Status cause = screen(record);
         if (cause.ok()) cause = memory_.refusals.find(now_ms, piece->place_of(offset)).value_or(Status{});
         if (cause.ok()) return true;
-        piece->refused.emplace(offset, std::move(cause));
-        return !context_.link.remote.dead_letter.empty();
+        return memory_.refusals.makes_letter(piece->refused.emplace(offset, std::move(cause)).first->second);
     });
     if (!walked.ok()) fail(piece->source, walked);
-    if (!piece->has_failed && !piece->refused.empty() && context_.link.remote.dead_letter.empty()) {
+    if (!piece->has_failed && !piece->refused.empty() &&
+        !memory_.refusals.makes_letter(piece->refused.rbegin()->second)) {
         // The earlier pieces go on, and the engine sends the records before this one again.
         incomplete_.pop_back();
         books_.erase(book);
-        const auto& [offset, cause] = *piece->refused.begin();
+        const auto& [offset, cause] = *piece->refused.rbegin();
         answers_.reject(correlation_id, stall_at(*piece, offset, cause), offset);
         return nullptr;
     }

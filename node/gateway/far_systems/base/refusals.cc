@@ -19,7 +19,7 @@ void Refusals::add(std::uint64_t now_ms, const RecordPlace& place, Status cause)
 std::optional<Status> Refusals::find(std::uint64_t now_ms, const RecordPlace& place) const {
     const auto found = entries_.find(place);
     if (found == entries_.end() || found->second.cause.ok()) return std::nullopt;
-    const bool has_lapsed = context_.link.remote.dead_letter.empty() &&
+    const bool has_lapsed = !makes_letter(found->second.cause) &&
                             now_ms >= found->second.at_ms + kRefusalRetries * context_.tuning.max_retry_ms;
     return has_lapsed ? std::nullopt : std::optional(found->second.cause);
 }

@@ -13,12 +13,18 @@
 
 namespace sedge::gateway::link {
 
+// The code of a cause that is not the record's, since the far side takes none. It makes no dead letter.
+inline constexpr ErrorCode kTakesNoRecord = ErrorCode::bad_request;
+
 class Refusals {
   public:
     explicit Refusals(const FarContext& context) : context_(context) {}
 
     void add(std::uint64_t now_ms, const RecordPlace& place, Status cause);
     std::optional<Status> find(std::uint64_t now_ms, const RecordPlace& place) const;
+    bool makes_letter(const Status& cause) const {
+        return !context_.link.remote.dead_letter.empty() && cause.code != kTakesNoRecord;
+    }
 
     // One of the records from `first` to `last` has made the far side fail.
     void suspect(const RecordPlace& first, Offset last);

@@ -129,7 +129,8 @@ void MqttConnection::on_end(const StreamEnd& end) {
         "unreachable",
         split_remote(address_).uses_tls
             ? "closes the connection without a response; check the client certificate, the client id and --mqtt-version"
-            : "closes the connection without a response; a port with TLS needs mqtts://");
+            : "closes the connection without a response; a port with TLS needs mqtts://, and an old broker may need "
+              "--mqtt-version 3.1.1");
 }
 
 void MqttConnection::flush(Moment& moment) {

@@ -10,6 +10,7 @@ namespace {
 // The ids above these are for SUBSCRIBE.
 constexpr std::uint64_t kPublishIds = 60'000;
 constexpr std::uint32_t kHangUpsUntilAlone = 2, kHangUpsUntilRefused = 5;
+constexpr std::size_t kMostBlamedInARow = 3;
 constexpr std::uint64_t kPubackSilences = 4, kSlowestPubackBytesPerSecond = 250;
 // A service's limit is used to this share, because the line may bunch messages up.
 constexpr std::uint64_t kServicePercent = 90, kMessageSlackUs = 20'000;
@@ -133,7 +134,10 @@ void MqttPush::on_puback(const mqtt::Puback& puback) {
     Message& message = in_flight_[static_cast<std::size_t>(index)];
     message.is_acknowledged = true;
     message.is_accepted = !is_failure(puback.reason);
-    if (!message.is_accepted) {
+    if (message.is_accepted) {
+        memory_.blamed.clear();
+        memory_.largest_accepted_bytes = std::max(memory_.largest_accepted_bytes, message.bytes);
+    } else {
         using enum mqtt::Reason;
         const std::string cause = "the broker refuses it as " + reason_text(puback.reason, puback.properties);
         if (puback.reason == not_authorized || puback.reason == topic_name_invalid ||
@@ -192,12 +196,20 @@ void MqttPush::on_hang_up(const std::string& cause) {
     for (const Message& each : in_flight_)
         memory_.refusals.suspect(
             firsts.try_emplace(each.piece->source, each.piece->place_of(each.offset)).first->second, each.offset);
-    if (oldest.is_alone && memory_.hang_ups >= kHangUpsUntilRefused) {
-        memory_.refusals.add(
-            now_ms_, place,
-            {ErrorCode::invalid_record, "the broker hangs up at its message of " + std::to_string(oldest.bytes) +
-                                            " bytes, which may be too large or not permitted (" + cause + ")"});
+    if (oldest.is_alone && memory_.hang_ups >= kHangUpsUntilRefused)
+        memory_.refusals.add(now_ms_, place, blame(oldest, cause));
+}
+
+// A broker that takes nothing must not turn the whole backlog into dead letters.
+Status MqttPush::blame(const Message& message, const std::string& cause) {
+    const bool may_be_too_large = memory_.largest_accepted_bytes > 0 && message.bytes > memory_.largest_accepted_bytes;
+    if (!may_be_too_large && memory_.blamed.size() == kMostBlamedInARow) {
+        return {kTakesNoRecord, "the broker hangs up at every message (" + cause +
+                                    "); check what it permits this client, and whether it needs a --remote-profile"};
     }
+    if (!may_be_too_large) memory_.blamed.insert(message.piece->place_of(message.offset));
+    return {ErrorCode::invalid_record, "the broker hangs up at its message of " + std::to_string(message.bytes) +
+                                           " bytes, which may be too large or not permitted (" + cause + ")"};
 }
 
 }  // namespace sedge::gateway::link

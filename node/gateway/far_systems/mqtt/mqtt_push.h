@@ -9,6 +9,7 @@
 #include <deque>
 #include <map>
 #include <optional>
+#include <set>
 #include <vector>
 
 #include "node/gateway/far_systems/base/piece_queue.h"
@@ -23,7 +24,9 @@ struct MqttPushMemory : PushMemory {
     // line that never lasts for a whole piece still moves.
     std::map<std::uint64_t, RecordPlace> acknowledged;
     RecordPlace oldest_at_hang_up;
-    std::uint32_t hang_ups = 0;  // in a row, with that oldest message
+    std::uint32_t hang_ups = 0;    // in a row, with that oldest message
+    std::set<RecordPlace> blamed;  // for hang-ups, since the broker last accepted a message
+    std::size_t largest_accepted_bytes = 0;
 };
 
 class MqttPush {
@@ -54,6 +57,7 @@ class MqttPush {
     void publish(Moment& moment);
     bool may_publish(Moment& moment, bool is_alone) const;
     void complete_pieces();
+    Status blame(const Message& message, const std::string& cause);
     void watch_acknowledgements(Moment& moment);
 
     const FarContext& context_;
