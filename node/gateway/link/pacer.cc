@@ -10,6 +10,9 @@ constexpr std::uint64_t kTrickleDivisor = 16;
 constexpr std::uint64_t kMinClogBytes = 64U << 10;
 // The rate limit makes up for a late poll by so much.
 constexpr std::uint64_t kRateSlackMs = 50;
+// The line idles between two of Kafka's transactions, or fetches of one partition, so these must last longer,
+// and the window must grow in fewer steps.
+constexpr std::uint64_t kKafkaQueueFactor = 2;
 
 }  // namespace
 
@@ -46,12 +49,13 @@ void Pacer::on_finish(std::uint64_t started_ms, std::uint64_t now_ms, std::uint6
     const std::uint64_t took_ms = std::max<std::uint64_t>(now_ms - started_ms, 1);
     round_trip_ms_ = std::min(round_trip_ms_, took_ms);
     // With two transfers in the window, one of them must last a round trip.
-    const std::uint64_t aim_ms = round_trip_ms_ + std::max(tuning_.queue_ms, round_trip_ms_);
+    const std::uint64_t turns = remote_kind_of(link_) == RemoteKind::kafka ? kKafkaQueueFactor : 1;
+    const std::uint64_t aim_ms = round_trip_ms_ + turns * std::max(tuning_.queue_ms, round_trip_ms_);
     const std::uint64_t weight = std::min(bytes, window_bytes_);
     if (took_ms > aim_ms) {
         window_bytes_ -= weight * (took_ms - aim_ms) / took_ms / 2;
     } else if (was_limited && !is_outranked_) {
-        window_bytes_ += std::min(weight, weight * (aim_ms - took_ms) / took_ms / 2);
+        window_bytes_ += std::min(weight * (2 * turns - 1), turns * weight * (aim_ms - took_ms) / took_ms / 2);
     }
     // Under a rate limit a larger window is never tested.
     const std::uint64_t rate = std::min(link_.rate, kMaxWindowBytes);

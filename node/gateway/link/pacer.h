@@ -1,8 +1,8 @@
 // Decides how much of a link's data may be on the line in one direction. Pure.
 //
 // The window aims at a delay: a transfer should take the line's round trip plus LinkTuning::queue_ms. It grows while
-// transfers are faster, at most doubling in each round trip, and shrinks while they are slower. The line thus stays
-// full at any speed, and a new record never waits long behind the link's own backlog.
+// transfers are faster, at most doubling in each round trip to a mesh, and shrinks while they are slower. The line thus
+// stays full at any speed, and a new record never waits long behind the link's own backlog.
 #pragma once
 
 #include <cstdint>

@@ -130,7 +130,9 @@ void SourceReader::take_read_ahead(Moment& moment, PartitionCopy& copy) {
 }
 
 void SourceReader::read_far_backlog(Moment& moment, PartitionCopies& behind, bool may_extend) {
-    const std::uint64_t max_bytes = pacer_.transfer_bytes(2);
+    // Another system serves one fetch of a partition at a time, so a single backlog gets the whole window.
+    const bool is_single = route_.source.side == Side::system && behind.size() == 1 && backlog_fetches_ == 0;
+    const std::uint64_t max_bytes = pacer_.transfer_bytes(is_single ? 1 : 2);
     // The rate limit counts a fetch only when it has ended.
     const std::size_t most_fetches = route_.link.rate != 0 ? 2 : kMaxFarBacklogFetches;
     while (!behind.empty() && backlog_fetches_ < most_fetches && pacer_.has_room(max_bytes)) {

@@ -10,6 +10,7 @@ namespace sedge::gateway::link {
 namespace {
 
 constexpr std::uint64_t kShortestWatchMs = 50, kRefreshPauseMs = 100;
+constexpr std::uint32_t kBulkFetchBytes = 1U << 20U;
 constexpr int kFetchByName = 12, kFetchById = 13;
 
 Offset far_offset(std::int64_t number) { return Offset{static_cast<std::uint64_t>(std::max<std::int64_t>(number, 0))}; }
@@ -64,7 +65,8 @@ std::optional<BrokerId> KafkaFetches::leader_of(Part& part) {
     const BrokerId leader =
         part.partition.value < topic.partitions.size() ? topic.partitions[part.partition.value].leader : -1;
     if (client_.knows(leader)) return leader;
-    fail(part, topic.error != KafkaError::none ? topic.error : KafkaError::leader_not_available);
+    const bool has_error = client_.topics().contains(part.topic) && topic.error != KafkaError::none;
+    fail(part, has_error ? topic.error : KafkaError::leader_not_available);
     return std::nullopt;
 }
 
@@ -102,8 +104,10 @@ void KafkaFetches::ask(BrokerId leader, const Parts& parts, std::uint32_t max_by
     }
     const auto write = [topics, max_bytes, wait_ms](KafkaWriter& out) {
         out.number("replica", -1);
-        out.count("max_wait_ms", wait_ms);
-        out.number("min_bytes", 1);
+        // Without a least size, a broker may respond with one read of its disk, however long the line is.
+        const bool is_bulk = wait_ms == 0 && max_bytes > kBulkFetchBytes;
+        out.count("max_wait_ms", is_bulk ? kShortestWatchMs : wait_ms);
+        out.number("min_bytes", is_bulk ? max_bytes - max_bytes / 4 : 1);
         out.number("max_bytes", std::max(max_bytes, 1U));
         out.number("isolation", 1);
         out.array("topics", topics, [](KafkaWriter& topic, const auto& each) {
