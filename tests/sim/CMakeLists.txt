@@ -150,6 +150,19 @@ set_tests_properties(sim.settings_long PROPERTIES PROCESSORS 2)
 add_test(NAME sim.settings_small COMMAND sedge-settings-sim --seeds 20)
 set_tests_properties(sim.settings_small PROPERTIES TIMEOUT 900 LABELS "sim-small")
 
+# One such mesh with a link to a model of Kafka or of an MQTT broker.
+file(GLOB far_sources CONFIGURE_DEPENDS far/*.cc)
+add_executable(sedge-far-sim ${far_sources})
+target_compile_options(sedge-far-sim PRIVATE ${SEDGE_SIMULATED_OPTIONS})
+target_link_libraries(sedge-far-sim PRIVATE sedge_link_world Threads::Threads)
+add_test(NAME sim.far COMMAND sedge-far-sim --seeds 300 --marks)
+add_test(NAME sim.far_planted_bugs COMMAND sedge-far-sim --prove --seeds 600)
+add_test(NAME sim.far_long COMMAND sedge-far-sim --seeds 20000 --jobs 2)
+set_tests_properties(sim.far sim.far_planted_bugs sim.far_long PROPERTIES TIMEOUT 1800 LABELS "sim")
+set_tests_properties(sim.far_long PROPERTIES PROCESSORS 2)
+add_test(NAME sim.far_small COMMAND sedge-far-sim --seeds 30)
+set_tests_properties(sim.far_small PROPERTIES TIMEOUT 900 LABELS "sim-small")
+
 # MQTT engines and devices on such a mesh. tests/unit/mqtt and a fuzzer use the same world.
 file(GLOB mqtt_sources CONFIGURE_DEPENDS mqtt/*.cc)
 list(FILTER mqtt_sources EXCLUDE REGEX "mqtt_main.cc$")
@@ -179,4 +192,4 @@ add_test(NAME sim.kafka_small COMMAND sedge-kafka-sim --seeds 8)
 set_tests_properties(sim.kafka_small PROPERTIES TIMEOUT 900 LABELS "sim-small")
 
 # These run in scripts/test --long.
-set_property(TEST sim.mesh sim.mesh_long sim.mesh_planted_bugs sim.fault_08_damage_last sim.settings_long APPEND PROPERTY LABELS long)
+set_property(TEST sim.mesh sim.mesh_long sim.mesh_planted_bugs sim.fault_08_damage_last sim.settings_long sim.far_long APPEND PROPERTY LABELS long)
