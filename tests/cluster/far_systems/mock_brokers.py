@@ -85,6 +85,7 @@ class MockBroker:
     """Runs within a `with` block. It keeps what it is sent, and why it has hung up. Its CONNACK announces no limit."""
 
     versions: tuple[int, ...] = (V311, V5)
+    version_refusal = wire.packet(CONNACK << 4, b"\0\1")  # 3.1.1's "unacceptable protocol version"
 
     def __init__(self, tls: ssl.SSLContext | None = None, port: int = 0) -> None:
         self.port = port or free_base_port()
@@ -158,7 +159,7 @@ class MockBroker:
         session.version, flags, _keep_alive_s = fields.number(1), fields.number(1), fields.number(2)
         self.offered_versions.append(session.version)
         if session.version not in self.versions:
-            session.wire.send(wire.packet(CONNACK << 4, b"\0\1"))  # 3.1.1's "unacceptable protocol version"
+            session.wire.send(self.version_refusal)
             return False
         fields.properties(session.version)
         session.client_id = fields.text()

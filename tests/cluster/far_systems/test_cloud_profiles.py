@@ -164,6 +164,21 @@ def test_without_the_profile_the_services_hang_up(node, aws, as_thing, azure, as
     assert wait_until(lambda: azure.broken_rules, "Azure hangs up")[0] == "only the device's events"
 
 
+def test_a_broker_that_takes_nothing_does_not_turn_the_backlog_into_dead_letters(node, azure, as_device):
+    records = write_records(node, "t", counted(0, 50))
+    link = [azure.url, "--push", "t", "--dead-letter", "refused", "--remote-client-id", "oslo", *as_device]
+    link_to(node, *link)
+    shown = wait_stalled(node, "far", "bad_request")
+    assert "hangs up at every message" in shown["stall"]["message"] and "--remote-profile" in shown["stall"]["message"]
+    assert shown["dead_letters"] <= 3
+
+    link_to(node, *link, *AZURE, "--replace")
+    wait_until(lambda: b"49" in [each.payload for each in azure.messages], "the last message")
+    arrived = {each.payload.decode() for each in azure.messages}
+    missing = [record for record in records if record[1] not in arrived]
+    assert len(missing) <= 3 and (not missing or set(missing) <= set(stored(node, "refused")))
+
+
 def test_a_link_that_a_service_would_refuse_is_not_created(node, aws, azure):
     for options, words in (
         ([aws.url, *AWS, "--remote-client-id", "c" * 129], "the client id may have 128 bytes"),
@@ -189,6 +204,16 @@ def test_the_link_falls_back_to_3_1_1_by_itself(node):
         assert wait_caught_up(node, "far")["delivery"] == "at least once, with MQTT 3.1.1"
         broker.sessions[0].deliver("orders/1", b"open")
         assert stored_through(node, ("orders/1", "open")) == [("orders/1", "open")]
+
+
+def test_a_broker_that_closes_without_a_response_needs_the_version(node):
+    with OldBroker() as broker:
+        broker.version_refusal = b""
+        records = write_records(node, "t", counted(0, 3))
+        link_to(node, broker.url, "--push", "t")
+        wait_for_link(node, "far", lambda link: "--mqtt-version 3.1.1" in str(link["stall"]), "the advice")
+        link_to(node, broker.url, "--push", "t", "--mqtt-version", "3.1.1", "--replace")
+        expect_messages(broker, records)
 
 
 @pytest.mark.parametrize(
