@@ -6,6 +6,7 @@ import sys
 import tempfile
 import threading
 import time
+from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, replace
 from pathlib import Path
@@ -15,8 +16,10 @@ from harness import Client, Keys, Node, Nodes, Sedge
 from harness.batch import batch
 from harness.line_net import Line, LineNet
 from harness.long_net import long_network_missing
+from kafka_support import kafka_address
 from link_support import add_link_user, create_link, numbered, stored_count, values_of, write
 
+from .broker_backfill import backfill_with_mosquitto
 from .figures import Row
 
 TOPIC = "backlog"
@@ -33,6 +36,7 @@ class Case:
     record_bytes: int = 1_000
     silent_drops: int = 0
     direction: str = "push"
+    is_to_kafka: bool = False  # the link leads to the hub's Kafka port, without TLS
 
     @property
     def line_s(self) -> float:
@@ -41,6 +45,9 @@ class Case:
 
 
 def cases_of(work: str, seconds: float) -> list[Case]:
+    if work.startswith("kafka_"):
+        usual = cases_of(work.removeprefix("kafka_"), seconds)
+        return [replace(case, title=f"{case.title}, Kafka", is_to_kafka=True) for case in usual]
     cases = {
         "slow": [Case("P18, 50 kbit/s, 200 ms", SLOW, round(seconds * SLOW[0] / 8_000))],
         "fast": [Case("P18, 10 Mbit/s, 200 ms", FAST, round(seconds * FAST[0] / 8_000))],
@@ -64,15 +71,39 @@ def fill(node: Node, case: Case) -> list[bytes]:
     return values
 
 
+def arrived(case: Case, site: Node, receiver: Client) -> int:
+    """Offsets tell too much where transactions write, so there the time runs until the site knows of the commit."""
+    stored = stored_count(receiver, TOPIC)
+    if stored < case.records or not case.is_to_kafka:
+        return stored
+    return Sedge(site).json("link", "describe", "uplink")["copied_records"]
+
+
+def start_pair(case: Case, nodes: Nodes, net: LineNet, index: int) -> tuple[Node, Node]:
+    site, hub = (
+        net.place(nodes.make(f"{name}{index}"), 2 * index + place) for place, name in ((1, "site"), (2, "hub"))
+    )
+    if case.is_to_kafka:
+        hub.options += ["--kafka-listen", f"{hub.address.partition(':')[0]}:9092"]
+        hub.start()
+        if case.direction == "push":
+            Sedge(hub).run("topic", "create", TOPIC)
+        return site.start(), hub
+    site.keys, hub.keys = Keys(nodes.folder / "site-keys"), Keys(nodes.folder / "hub-keys")
+    add_link_user(hub.start())
+    return site.start(), hub
+
+
 def copy(case: Case, line: Line, site: Node, hub: Node, values: list[bytes], stop: threading.Event) -> Row:
     """The time runs from the link's creation until the receiver has stored the last record."""
     receiver = hub if case.direction == "push" else site
     drops_at = [len(values) * (each + 1) // (case.silent_drops + 1) for each in range(case.silent_drops)]
-    create_link(site, "uplink", hub, f"--{case.direction}", TOPIC)
+    via = f"kafka://{kafka_address(hub)}" if case.is_to_kafka else None
+    create_link(site, "uplink", hub, f"--{case.direction}", TOPIC, via=via)
     began = time.monotonic()
     limit_s = 3 * case.line_s + 300 * (1 + case.silent_drops)
     with Client(receiver) as client:
-        while (stored := stored_count(client, TOPIC)) < len(values) and time.monotonic() < began + limit_s:
+        while (stored := arrived(case, site, client)) < len(values) and time.monotonic() < began + limit_s:
             if drops_at and stored >= drops_at[0]:
                 drops_at.pop(0)
                 line.forget_connections()
@@ -88,6 +119,8 @@ def copy(case: Case, line: Line, site: Node, hub: Node, values: list[bytes], sto
     figures += f", connections: {connections}"
     if case.silent_drops:
         return Row(work, figures, "each record once, and a new connection after each drop", connections > 1)
+    if case.is_to_kafka:  # fetches have a connection of their own
+        return Row(work, figures, f"at least {LEAST_SHARE}, no reconnect", share >= LEAST_SHARE and connections <= 2)
     return Row(work, figures, f"at least {LEAST_SHARE}, on one connection", share >= LEAST_SHARE and connections == 1)
 
 
@@ -98,11 +131,7 @@ def run(cases: list[Case], folder: Path) -> list[Row]:
     try:
         runs = []
         for index, (case, line) in enumerate(zip(cases, net.lines, strict=True)):
-            site, hub = (
-                net.place(nodes.make(f"{name}{index}", keys=Keys(folder / f"{name}-keys")), 2 * index + place).start()
-                for place, name in ((1, "site"), (2, "hub"))
-            )
-            add_link_user(hub)
+            site, hub = start_pair(case, nodes, net, index)
             runs.append((case, line, site, hub, fill(site if case.direction == "push" else hub, case)))
         with ThreadPoolExecutor(len(runs)) as pool:
             try:
@@ -117,9 +146,18 @@ def run(cases: list[Case], folder: Path) -> list[Row]:
             net.clean_up()
 
 
+def run_with_mosquitto(cases: list[Case], folder: Path) -> Iterator[Row]:
+    for case in cases:
+        size = case.records, case.record_bytes
+        took_s = backfill_with_mosquitto(folder / case.direction, Line(*case.line), case.direction, *size)
+        share = case.line_s / took_s
+        figures = f"{case.records * case.record_bytes / 1e6:.3g} MB in {took_s:.1f} s, {share:.2f} of the line's rate"
+        yield Row(f"{case.title}, MQTT, {case.direction}", figures, f"at least {LEAST_SHARE}", share >= LEAST_SHARE)
+
+
 def main() -> None:
     end_cleanly()
-    known = ["slow", "fast", "large", "lossy"]
+    known = ["slow", "fast", "large", "lossy", "kafka_slow", "kafka_fast", "mqtt_slow", "mqtt_fast"]
     parser = argparse.ArgumentParser(prog="scripts/soak_links", description="Links over slow and lossy lines.")
     parser.add_argument("work", nargs="*", metavar="WORK", help=f"some of: {', '.join(known)}; default: all")
     parser.add_argument("--seconds", type=int, default=60, help="the backlog of `slow` and `fast`, in line time (60)")
@@ -134,7 +172,8 @@ def main() -> None:
     held = True
     for work in options.work or known:
         with tempfile.TemporaryDirectory(prefix="sedge-links-", dir=options.dir) as folder:
-            for row in run(cases_of(work, options.seconds), Path(folder)):
+            runner = run_with_mosquitto if work.startswith("mqtt_") else run
+            for row in runner(cases_of(work.removeprefix("mqtt_"), options.seconds), Path(folder)):
                 print(f"{'held  ' if row.held else 'MISSED'}  {row}", flush=True)
                 held = held and row.held
     sys.exit(0 if held else 1)
