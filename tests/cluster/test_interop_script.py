@@ -24,6 +24,8 @@ def test_the_help_lists_the_scenarios_and_mistakes_are_refused(tmp_path):
     assert shown.returncode == 0 and "Kafka Streams word count" in shown.stdout
     refused = interop("streams", "flunk")
     assert refused.returncode == 2 and "no such scenario: flunk; there are" in refused.stderr
+    refused = interop("kafka_links", "--link-lines", "10")
+    assert refused.returncode == 2 and "--link-lines must be at least" in refused.stderr
     refused = interop("streams", SEDGE_BIN=str(tmp_path))
     assert refused.returncode == 1 and "lacks sedged or sedge" in refused.stderr
 

@@ -9,18 +9,18 @@ import traceback
 from end_cleanly import end_cleanly
 
 from . import OUTPUT
-from .arguments import chosen_scenarios
+from .arguments import read_options
 from .package_logs import TooFewLines, read_lines
 from .site import Site
 
 
-def passes(name: str, lines: list[str]) -> bool:
+def passes(name: str, lines: list[str], link_lines: int) -> bool:
     print(f"\n== {name}", flush=True)
     began, folder = time.monotonic(), OUTPUT / "logs" / name
     shutil.rmtree(folder, ignore_errors=True)
     folder.mkdir(parents=True)
     try:
-        with Site(folder, lines) as site:
+        with Site(folder, lines, link_lines) as site:
             summary = importlib.import_module(f"interop.scenarios.{name}").run(site)
     except Exception:
         traceback.print_exc(file=sys.stdout)
@@ -32,13 +32,14 @@ def passes(name: str, lines: list[str]) -> bool:
 
 def main() -> int:
     end_cleanly()
-    names = chosen_scenarios()
+    options = read_options()
+    names = options.names
     try:
         lines, sources = read_lines()
     except TooFewLines as error:
         sys.exit(f"interop: {error}")
     print(f"Input: {len(lines)} lines of {', '.join(map(str, sources))}")
-    passed = sum(passes(name, lines) for name in names)
+    passed = sum(passes(name, lines, options.link_lines) for name in names)
     print(f"\n{passed} passed, {len(names) - passed} failed")
     return 0 if passed == len(names) else 1
 

@@ -1,6 +1,6 @@
 """Apache Kafka's own programs. Maven has their jars but not their shell scripts, so callers name the main classes."""
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -12,10 +12,10 @@ MODULES = ("kafka_2.13", "kafka-tools", "connect-runtime", "connect-json", "conn
 CLUSTER_ID = "c2VkZ2UtaW50ZXJvcC10ZQ"
 
 
-def kafka_class_path() -> str:
-    """Of the broker, the tools, Connect and MirrorMaker. They log to standard error."""
-    modules = [f"org.apache.kafka:{module}:{KAFKA_VERSION}" for module in MODULES]
-    jars = class_path("org.slf4j:slf4j-simple:1.7.36", *modules).split(":")
+def kafka_class_path(version: str = KAFKA_VERSION, modules: Sequence[str] = MODULES) -> str:
+    """By default of the broker, the tools, Connect and MirrorMaker. They log to standard error."""
+    artifacts = [f"org.apache.kafka:{module}:{version}" for module in modules]
+    jars = class_path("org.slf4j:slf4j-simple:1.7.36", *artifacts).split(":")
     return ":".join(jar for jar in jars if not Path(jar).name.startswith("log4j-slf4j"))
 
 
@@ -38,8 +38,13 @@ class BrokerPlan:
     start_words: Sequence[object]
 
 
-def plan_brokers(folder: Path, count: int) -> list[BrokerPlan]:
-    """Writes the configuration of a cluster on loopback, with its data in `folder`."""
+def plan_brokers(
+    folder: Path, count: int, more_settings: Callable[[int, str], Mapping[str, object]] = lambda _number, _address: {}
+) -> list[BrokerPlan]:
+    """Writes the configuration of a cluster on loopback, with its data in `folder`.
+
+    `more_settings` gets a broker's number and address. The `listeners` that it returns come on top of the usual ones.
+    """
     ports = {number: free_base_port((0, 1)) for number in range(1, count + 1)}
     plans = []
     for number, port in ports.items():
@@ -56,7 +61,10 @@ def plan_brokers(folder: Path, count: int) -> list[BrokerPlan]:
             "offsets.topic.num.partitions": 1,
             "offsets.topic.replication.factor": count,
         }
-        path = write_properties(folder / f"kafka-{number}.properties", settings)
+        more = dict(more_settings(number, f"127.0.0.1:{port}"))
+        if "listeners" in more:
+            more["listeners"] = f"{settings['listeners']},{more['listeners']}"
+        path = write_properties(folder / f"kafka-{number}.properties", {**settings, **more})
         formatter = ("kafka.tools.StorageTool", "format", "-t", CLUSTER_ID, "-c", path)
         plans.append(BrokerPlan(f"127.0.0.1:{port}", formatter, ("kafka.Kafka", path)))
     return plans

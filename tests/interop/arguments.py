@@ -4,6 +4,8 @@ import argparse
 import ast
 from pathlib import Path
 
+MIN_LINK_LINES = 50_000  # fewer would be copied before a fault strikes
+
 
 def scenarios() -> dict[str, str]:
     """Each scenario's name, and the first line of its docstring."""
@@ -11,7 +13,7 @@ def scenarios() -> dict[str, str]:
     return {path.stem: (ast.get_docstring(ast.parse(path.read_text())) or "").partition("\n")[0] for path in paths}
 
 
-def chosen_scenarios() -> list[str]:
+def read_options() -> argparse.Namespace:
     known = scenarios()
     parser = argparse.ArgumentParser(
         prog="scripts/interop",
@@ -21,11 +23,17 @@ def chosen_scenarios() -> list[str]:
         formatter_class=argparse.RawDescriptionHelpFormatter,
     )
     parser.add_argument("names", nargs="*", metavar="SCENARIO", help="default: all")
-    names = parser.parse_args().names
-    if unknown := [name for name in names if name not in known]:
+    parser.add_argument(
+        "--link-lines", type=int, default=1_000_000, metavar="N", help="what kafka_links copies each way (1000000)"
+    )
+    options = parser.parse_args()
+    if options.link_lines < MIN_LINK_LINES:
+        parser.error(f"--link-lines must be at least {MIN_LINK_LINES}")
+    if unknown := [name for name in options.names if name not in known]:
         parser.error(f"no such scenario: {', '.join(unknown)}; there are {', '.join(known)}")
-    return list(dict.fromkeys(names or known))
+    options.names = list(dict.fromkeys(options.names or known))
+    return options
 
 
 if __name__ == "__main__":
-    chosen_scenarios()
+    read_options()

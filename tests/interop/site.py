@@ -25,8 +25,9 @@ T = TypeVar("T")
 class Site:
     """A running mesh whose new topics have three replicas. Leaving the `with` block ends every process."""
 
-    def __init__(self, logs: Path, lines: list[str]) -> None:
+    def __init__(self, logs: Path, lines: list[str], link_lines: int) -> None:
         self.lines = lines
+        self.link_lines = link_lines
         self.logs = logs
         self.folder = logs / "scratch"  # deleted at the end
         self._began = time.monotonic()
@@ -54,6 +55,9 @@ class Site:
 
     def __exit__(self, *_: object) -> None:
         self._clean_up.close()
+
+    def at_exit(self, end: Callable[[], object]) -> None:
+        self._clean_up.callback(end)
 
     def say(self, text: str) -> None:
         print(f"   {time.monotonic() - self._began:4.0f} s  {text}", flush=True)

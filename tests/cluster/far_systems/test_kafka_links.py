@@ -7,8 +7,8 @@ import tarfile
 from contextlib import closing
 
 import pytest
-from event_hubs_mock import CONNECTION_STRING, MAX_REQUEST_BYTES, EventHubsMock
 
+from far_systems.event_hubs_mock import CONNECTION_STRING, MAX_REQUEST_BYTES, EventHubsMock
 from harness import Client, Keys, Nodes, Sedge, wait_until
 from harness.node import PATIENCE_S
 from http_client import Certificates
