@@ -37,6 +37,7 @@ class UplinkProxy:
         self.address = f"127.0.0.1:{self._port}"
         self.connections = 0
         self.bytes_up = self.bytes_down = 0  # delivered to the hub, and to the site
+        self.has_lost_bytes = False
         self.loses_responses = False  # what the hub sends vanishes, until the next cut()
         self.restore()
 
@@ -93,6 +94,7 @@ class UplinkProxy:
                 if self._bytes_per_s:
                     time.sleep(len(piece) / self._bytes_per_s)
                 if connection.is_forgotten or (self.loses_responses and not is_up):
+                    self.has_lost_bytes = True
                     continue
                 sink.sendall(piece)
                 with self._lock:

@@ -38,6 +38,14 @@ def produce(node, topic, records, *options):
     Sedge(node).run("produce", topic, "--input", "json", *options, stdin=json.dumps(records).encode())
 
 
+def produce_with_kafka(node, topic, records, settings=None):
+    producer = Kafka(node).producer(settings)
+    producer.list_topics(topic, PATIENCE_S)  # or librdkafka may look for the topic only after a second
+    for record in records:
+        producer.produce(topic, **record)
+    assert producer.flush(PATIENCE_S) == 0
+
+
 def records_of(node, topic):
     return [json.loads(line) for line in Sedge(node).lines("--json", "consume", topic, "-e")]
 
@@ -96,8 +104,9 @@ def test_each_record_arrives_once_through_kills_and_lost_responses(new_node, sit
     sender, receiver = (site, far) if direction == "push" else (far, site)
 
     def lose_responses():
-        line.loses_responses, sent = True, line.bytes_up
-        wait_until(lambda: line.bytes_up > sent or direction == "pull", "a request whose response is lost")
+        line.loses_responses = True
+        values.extend(write(sender, "readings", [b"so that the link is not idle"]))
+        wait_until(lambda: line.has_lost_bytes, "a lost response")
         line.cut()
         line.restore()
 
@@ -192,7 +201,7 @@ def test_a_push_keeps_keys_headers_and_times_and_names_the_origin(new_node, far,
     create_topic(site, "readings")
     create_topic(far, "oslo.readings")
     records = RECORDS * 10
-    Kafka(site).produce("readings", records)
+    produce_with_kafka(site, "readings", records)
     link(site, plain(far), "--push", "readings", "--as", "oslo.{topic}", "--compression", compression)
     wait_committed(far, "oslo.readings", len(records))
     prefix = f"{mesh_id(site)}/readings/0/"
@@ -205,9 +214,9 @@ def test_a_push_keeps_keys_headers_and_times_and_names_the_origin(new_node, far,
 def test_a_pull_keeps_keys_headers_and_times_in_each_codec(new_node, far):
     site = with_kafka(new_node("site")).start()
     create_topic(far, "orders")
-    codecs, kafka = ("none", "gzip", "snappy", "lz4", "zstd"), Kafka(far)
+    codecs = ("none", "gzip", "snappy", "lz4", "zstd")
     for codec in codecs:
-        kafka.produce("orders", RECORDS * 10, {"compression.type": codec})
+        produce_with_kafka(far, "orders", RECORDS * 10, {"compression.type": codec})
     link(site, plain(far), "--pull", "ord*", "--as", "cloud.{topic}")
     wait_committed(site, "cloud.orders", len(RECORDS) * 10 * len(codecs))
     found = [as_produced(each) for each in Kafka(site).read("cloud.orders")]
@@ -223,7 +232,7 @@ def test_keys_go_to_kafkas_partitions_if_the_numbers_differ(site, far):
         create_topic(far, topic, "-p", count)
         create_topic(far, f"model.{topic}", "-p", count)
         model = [{"key": f"k{n}", "value": b""} for n in range(30)]
-        Kafka(far).produce(f"model.{topic}", model, {"partitioner": "murmur2"})
+        produce_with_kafka(far, f"model.{topic}", model, {"partitioner": "murmur2"})
         create_topic(site, topic, "-p", 3)
         produce(site, topic, records)
         produce(site, topic, [{"value": "no key"}], "-p", 2)
