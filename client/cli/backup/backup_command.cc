@@ -143,13 +143,15 @@ void BackupRun::mark_deleted(const std::string& name) {
 void BackupRun::read_users() {
     auto users = mesh_.users_with_passwords();
     auto revocations = users.ok() ? mesh_.revocations() : users.status();
-    if (revocations.ok()) {
+    auto invited = revocations.ok() ? mesh_.invitations() : revocations.status();
+    if (invited.ok()) {
+        manifest_.invitations = std::move(invited).value().invitations;
         manifest_.users = std::move(users).value();
         manifest_.revocations = std::move(revocations).value();
-    } else if (revocations.status().code == ErrorCode::not_authorized) {
+    } else if (invited.status().code == ErrorCode::not_authorized) {
         report_.problem("the users are not backed up, because that needs the admin's key; --no-users leaves them out");
     } else {
-        report_.problem("the users are not backed up", revocations.status());
+        report_.problem("the users are not backed up", invited.status());
     }
 }
 

@@ -5,6 +5,7 @@
 #include <set>
 
 #include "schema/batch/crc32c.h"
+#include "schema/codec/invitation_messages.h"
 #include "schema/codec/link_messages.h"
 #include "schema/codec/user_messages.h"
 #include "schema/util/little_endian.h"
@@ -106,7 +107,7 @@ bool is_sound_manifest(const Manifest& manifest) {
     };
     return !manifest.mesh_id.empty() && is_utf8(as_bytes(manifest.mesh_id)) && has_utf8_texts(manifest.mqtt_rules) &&
            std::ranges::all_of(manifest.copies, is_sound_copy) && manifest.users.size() <= limits::kMaxUsers &&
-           std::ranges::all_of(manifest.users, is_sound_user);
+           std::ranges::all_of(manifest.users, is_sound_user) && manifest.invitations.size() <= limits::kMaxInvitations;
 }
 
 // --- The fields that are not simply members ---
@@ -133,6 +134,7 @@ bool read_copy_state(codec::FieldReader& reader, TopicCopy& copy) {
 bool has_past_epochs(const PartitionCopy& partition) { return !partition.past_epochs.empty(); }
 bool was_restored(const TopicCopy& copy) { return !copy.restored_from.empty(); }
 bool has_mqtt_rules(const Manifest& manifest) { return !manifest.mqtt_rules.empty(); }
+bool has_invitations(const Manifest& manifest) { return !manifest.invitations.empty(); }
 bool has_revocations(const Manifest& manifest) { return !manifest.revocations.empty(); }
 void write_revocations(MsgpackWriter& writer, const Manifest& manifest) {
     writer.array(static_cast<std::uint32_t>(manifest.revocations.size()));
@@ -190,11 +192,13 @@ constexpr auto kFields<backup::TopicCopy> =
 
 template <>
 constexpr auto kFields<backup::Manifest> =
-    Table{always("mesh_id", &backup::Manifest::mesh_id), always("copies", &backup::Manifest::copies),
+    Table{always("mesh_id", &backup::Manifest::mesh_id),
+          always("copies", &backup::Manifest::copies),
           always("users", &backup::Manifest::users),
           ComputedField<backup::Manifest>{"revocations", backup::write_revocations, backup::read_revocations,
                                           backup::has_revocations},
-          always("mqtt_rules", &backup::Manifest::mqtt_rules).only_if(backup::has_mqtt_rules)};
+          always("mqtt_rules", &backup::Manifest::mqtt_rules).only_if(backup::has_mqtt_rules),
+          always("invitations", &backup::Manifest::invitations).only_if(backup::has_invitations)};
 
 }  // namespace sedge::codec
 

@@ -11,6 +11,7 @@
 #include "client/admin.h"
 #include "schema/access.h"
 #include "schema/ids.h"
+#include "schema/invitations.h"
 #include "schema/revocations.h"
 #include "schema/topics/topic_ancestors.h"
 
@@ -91,6 +92,7 @@ struct Manifest {
     std::vector<UserInfo> users{};
     std::vector<Revocation> revocations{};                          // of client certificates
     std::vector<std::pair<std::string, std::string>> mqtt_rules{};  // filters and topics
+    std::vector<InvitationInfo> invitations{};
     bool operator==(const Manifest&) const = default;
 };
 

@@ -142,6 +142,14 @@ Result<std::vector<Revocation>> MeshCalls::revocations() {
     return all;
 }
 
+Result<InvitationsResponse> MeshCalls::invitations() {
+    Reply reply = call({}, ListInvitationsRequest{});
+    if (reply.status.code == ErrorCode::unknown_api || reply.status.code == ErrorCode::unsupported_version)
+        return InvitationsResponse{};
+    if (!reply.status.ok()) return reply.status;
+    return std::move(std::get<InvitationsResponse>(reply.body));
+}
+
 Result<std::vector<MqttRule>> MeshCalls::mqtt_rules() {
     Reply reply = call({}, ListMqttRulesRequest{});
     if (reply.status.code == ErrorCode::unknown_api || reply.status.code == ErrorCode::unsupported_version)

@@ -46,6 +46,8 @@ class MeshCalls final : private Connection::Worker {
     Result<std::vector<UserInfo>> users_with_passwords();
     // Likewise the revocations of client certificates.
     Result<std::vector<Revocation>> revocations();
+    // Likewise the invitations.
+    Result<InvitationsResponse> invitations();
     // Likewise the mesh's MQTT rules.
     Result<std::vector<MqttRule>> mqtt_rules();
     // Reads the committed records from `position` to the partition's end, and moves `position` there.

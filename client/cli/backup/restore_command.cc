@@ -47,6 +47,7 @@ class RestoreRun {
     void restore_groups();
     void restore_revocations();
     void restore_users();
+    void restore_invitations();
     void restore_mqtt(bool with_rules);
     void finish_topics();
 
@@ -187,6 +188,26 @@ void RestoreRun::restore_users() {
     });
 }
 
+// An invitation returns with the uses and the time that it has left.
+void RestoreRun::restore_invitations() {
+    if (manifest_.invitations.empty()) return;
+    const auto there = mesh_.invitations();
+    if (!there.ok()) return report_.problem("the invitations are not restored", there.status());
+    for (const InvitationInfo& each : manifest_.invitations) {
+        if (each.used >= each.uses || each.expires_ms <= there->now_ms) continue;
+        const CreateInvitationRequest request{each.name, each.public_key, each.uses - each.used,
+                                              each.expires_ms - there->now_ms, each.permissions};
+        const Status status = mesh_.call({}, request).status;
+        const std::string text = "the invitation '" + each.name + "' is not restored";
+        // The mesh has no keys, or another invitation of this name.
+        if (status.code == ErrorCode::invalid_config) {
+            report_.note(text + ": " + status.message);
+        } else if (!status.ok()) {
+            report_.problem(text, status);
+        }
+    }
+}
+
 // Adding a user that exists with the same settings succeeds.
 Status RestoreRun::restore_user(const UserInfo& user) {
     UserSettings settings{.quota = {user.quota.connections, user.quota.bytes_in, user.quota.bytes_out}};
@@ -269,6 +290,7 @@ int restore(const Context& context, const Arguments& given) {
     // No user must exist before its old certificates are void.
     if (!report.has_problems() && arguments.includes_users()) run.restore_revocations();
     if (!report.has_problems()) run.restore_users();
+    if (!report.has_problems() && arguments.includes_users()) run.restore_invitations();
     if (!report.has_problems()) run.restore_mqtt(!given.as && given.topics.empty() && given.copies.empty());
     if (!report.has_problems()) run.finish_topics();
     if (report.has_problems()) report.problem("the restore is unfinished; run the same command again to continue it");
