@@ -18,7 +18,7 @@
 #include "node/io/join.h"
 #include "node/io/kafka/kafka_listener.h"
 #include "node/io/link/link_port.h"
-#include "node/io/mesh_sealer.h"
+#include "node/io/link/mesh_sealer.h"
 #include "node/io/mqtt/mqtt_listener.h"
 #include "node/io/os/allocator.h"
 #include "node/io/os/file.h"

@@ -145,7 +145,9 @@ bool Authorizer::admit_by_rule(const ConnectionId& from, const Request& request)
     return std::visit(
         [&]<class Body>(const Body& body) {
             if constexpr (std::is_same_v<Body, EnrolRequest>) {
-                return true;  // Invitations looks at the principal
+                return principal.kind == Principal::Kind::invitation ||
+                       refuse(from, request,
+                              {ErrorCode::not_authorized, "only a client with an invitation's key can enrol"});
             } else if constexpr (ManagesUsers<Body>) {
                 return refuse(from, request, needs_admin(principal));
             } else if constexpr (OneOf<Body, ForceQuorumRequest, DiagnosticsRequest, CreateLinkRequest,

@@ -10,6 +10,7 @@
 #include <string_view>
 
 #include "node/core/cluster/voter_manager.h"
+#include "node/core/peer/responder.h"
 
 namespace sedge::node {
 

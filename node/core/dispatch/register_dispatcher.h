@@ -1,11 +1,11 @@
 // Hands each register update to the part that its key concerns.
 #pragma once
 
-#include "node/core/access/invitations/invitations.h"
 #include "node/core/access/revocation_keeper.h"
 #include "node/core/access/user_applier.h"
 #include "node/core/balance/balancer.h"
 #include "node/core/cluster/cluster.h"
+#include "node/core/invitations/invitations.h"
 #include "node/core/links/links.h"
 #include "node/core/replication/replica_manager.h"
 #include "node/core/requests/quorum_service.h"

@@ -6,7 +6,6 @@
 #include <cstdint>
 
 #include "node/core/access/authorizer.h"
-#include "node/core/access/invitations/invitations.h"
 #include "node/core/access/user_service.h"
 #include "node/core/balance/balancer.h"
 #include "node/core/base/core_context.h"
@@ -14,6 +13,7 @@
 #include "node/core/groups/group_service.h"
 #include "node/core/health/diagnostics_service.h"
 #include "node/core/health/health_service.h"
+#include "node/core/invitations/invitations.h"
 #include "node/core/links/links.h"
 #include "node/core/replication/election/unclean_recovery.h"
 #include "node/core/requests/client_facts.h"

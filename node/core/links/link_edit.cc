@@ -37,10 +37,20 @@ Status check_shared_cursors(const LinkDefinition& link, const LinkRegister& valu
     return {};
 }
 
+bool is_invited(const StoredLink& link) {
+    return remote_kind_of(link.definition) == RemoteKind::sedge && !link.definition.remote.user.empty();
+}
+
 Result<LinkResponse> put_link(const LinkEdit& edit, const LinkKeyring& keyring, LinkRegister& value) {
     StoredLink link = edit.link;
     if (const StoredLink* old = value.find(edit.name)) {
         link.definition.created_ms = old->definition.created_ms;
+        if (edit.kind == LinkEdit::Kind::replace && is_invited(*old) && !is_invited(link) && keyring.can_run(*old)) {
+            return Status{ErrorCode::invalid_config,
+                          "link '" + edit.name +
+                              "' has made its own key for an invitation, which only the hub's admin could replace; "
+                              "give --invitation again, or delete the link first"};
+        }
         keyring.keep_enrolment(*old, link);
         // A script that creates its links at each run must not resume one that an operator has paused.
         if (edit.kind == LinkEdit::Kind::create) link.definition.paused = old->definition.paused;

@@ -69,8 +69,8 @@ LinkCredentials LinkKeyring::credentials_of(const StoredLink& link) const {
 void LinkKeyring::keep_enrolment(const StoredLink& old, StoredLink& link) const {
     const LinkCredentials credentials = credentials_of(link);
     const std::optional<CurveKey> secret = unseal(old);
-    if (credentials.invitation_key.empty() || !secret || old.definition.remote.user != link.definition.remote.user ||
-        old.definition.public_key.empty() || !lock(*secret, credentials, link))
+    if (credentials.invitation_key.empty() || !secret || old.definition.public_key.empty() ||
+        !lock(*secret, credentials, link))
         return;
     link.definition.public_key = old.definition.public_key;
     link.secrets = old.secrets;

@@ -10,7 +10,7 @@
 #include "node/gateway/link/link_runner.h"
 #include "node/io/link/link_socket.h"
 #include "node/io/link/link_world.h"
-#include "node/io/mesh_sealer.h"
+#include "node/io/link/mesh_sealer.h"
 
 namespace sedge::node {
 namespace {

@@ -54,7 +54,7 @@ class LinkWorlds::World final : public gateway::link::FarWorld {
                 std::make_shared<FarTls>(link.credentials, remote_profile(link.definition.remote.profile).alpn_of_443);
     }
 
-    std::unique_ptr<gateway::link::FarStream> open(const std::string& endpoint) override {
+    std::unique_ptr<gateway::link::FarStream> connect(const std::string& endpoint) override {
         return std::make_unique<Stream>(worlds_, link_, tls_, endpoint);
     }
     const std::string& password() const override { return link_.credentials.password; }

@@ -162,6 +162,16 @@ def test_a_new_link_goes_on_where_the_far_side_says(site, far):
     expect(site, far, "readings", values)
 
 
+def test_a_link_that_returns_to_a_former_client_id_doubles_nothing(site, far):
+    create_topic(far, "readings")
+    values = []
+    for options in (["--remote-client-id", "oslo"], [], ["--remote-client-id", "oslo"], []):
+        link(site, plain(far), "--push", "readings", *options)
+        values += write(site, "readings", numbered(len(values), len(values) + 10))
+        expect(site, far, "readings", values)
+    wait_until(lambda: Sedge(site).advice("link_cursor_forgotten"), "the notice in health")
+
+
 def test_a_pull_leaves_out_aborted_transactions(site, far):
     create_topic(far, "orders")
     producer = Kafka(far).producer({"transactional.id": "shop"})

@@ -25,7 +25,7 @@ from harness.mosquitto import Mosquitto, password_line
 from harness.node import free_base_port
 from http_client import Certificates
 from link_support import wait_caught_up, wait_for_link, wait_stalled
-from mqtt_support import Device, stored, with_mqtt
+from mqtt_support import Device, mosquitto, stored, with_mqtt
 from uplink_proxy import UplinkProxy
 
 each_version = pytest.mark.parametrize("version", ["3.1.1", "5"])
@@ -158,6 +158,17 @@ def test_a_pull_keeps_its_order_through_restarts_of_both_sides(site, broker, upl
     uplink.restore()
     assert first_arrivals(stored_through(site, records[-1])) == records
     assert wait_caught_up(site, "far")["gaps"]["records"] == 0
+
+
+@each_version
+def test_a_message_that_is_too_large_for_the_mesh_is_a_gap(site, broker, version):
+    link_to(site, url(broker), "--pull", "plant/#", "--mqtt-version", version)
+    wait_caught_up(site, "far")
+    records = publish_records(broker, counted(0, 3))
+    mosquitto("pub", broker, "-q", "1", "-t", "plant/huge", "-s", stdin=b"x" * 6_000_000)
+    records += publish_records(broker, counted(3, 6))
+    assert stored_through(site, records[-1]) == records
+    assert wait_caught_up(site, "far")["gaps"]["records"] == 1
 
 
 def test_a_broker_that_has_lost_the_session_is_a_gap(site, broker):

@@ -2,6 +2,7 @@
 
 import contextlib
 import shlex
+import shutil
 import stat
 import tarfile
 from concurrent.futures import ThreadPoolExecutor
@@ -138,6 +139,11 @@ def test_repeating_link_create_uses_the_invitation_once(hub, site):
         link(site, file, "bodo", "--replace", "--push", f"more{number}")
         expect(hub, f"bodo.more{number}", write(site, f"more{number}", VALUES))
         assert Sedge(site).json("link", "describe", "bodo")["public_key"] == key
+    for user in ("bdoo", "bodo"):
+        link(site, invitation.file, user, "--replace", name="bodo")
+        assert Sedge(site).json("link", "describe", "bodo")["public_key"] == key
+    without = ["link", "create", "bodo", "--remote", hub.address, "--push", TOPIC, "--replace"]
+    assert b"give --invitation again" in Sedge(site).run(*without, ok=False).stderr
     assert (invitation.shown()["used"], newer.shown()["used"]) == (1, 0)
     expect_pushed(hub, "bodo")
 
@@ -350,6 +356,27 @@ def test_the_secret_is_only_in_the_file(hub, site, tmp_path):
                 places[path] = path.read_bytes()
     assert any(b"vardo" in content for path, content in places.items() if str(path).startswith(f"{site.data}/"))
     assert not [place for place, content in places.items() if any(form in content for form in secret.secret_forms())]
+
+
+def test_an_invitation_outlives_a_restore(new_node, keys, site, tmp_path):
+    lost = new_node("lost", keys=keys, options=SMALL).start()
+    invitation = invite(lost, "fleet", "--uses", 3)
+    link(site, invitation.file, "mosjoen")
+    expect_pushed(lost, "mosjoen")
+    Sedge(lost).run("backup", tmp_path / "backup")
+    link(site, invitation.file, "rognan")
+    expect_pushed(lost, "rognan")
+    before = invitation.shown()
+    lost.kill()
+
+    shutil.rmtree(lost.data)
+    restored = lost.start()
+    for _ in range(2):
+        Sedge(restored).run("restore", tmp_path / "backup")
+    expect_pushed(restored, "rognan")
+    after = invitation.shown()
+    assert (after["uses"], after["used"]) == (2, 1) and after["permissions"] == before["permissions"]
+    assert users_of(restored).keys() == {"mosjoen", "rognan"}
 
 
 def test_sites_at_three_nodes_never_exceed_the_count(new_node, keys):

@@ -32,7 +32,7 @@ class FarNet::World final : public gateway::link::FarWorld {
   public:
     World(FarNet& net, std::function<void()> wake) : net_(net), wake_(std::move(wake)) {}
 
-    std::unique_ptr<gateway::link::FarStream> open(const std::string& endpoint) override {
+    std::unique_ptr<gateway::link::FarStream> connect(const std::string& endpoint) override {
         return std::make_unique<Stream>(net_, net_.connect(endpoint, wake_));
     }
     const std::string& password() const override { return password_; }

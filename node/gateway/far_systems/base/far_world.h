@@ -50,7 +50,7 @@ class FarWorld {
     virtual ~FarWorld() = default;
 
     // `endpoint` is "HOST:PORT". Never null.
-    virtual std::unique_ptr<FarStream> open(const std::string& endpoint) = 0;
+    virtual std::unique_ptr<FarStream> connect(const std::string& endpoint) = 0;
     virtual const std::string& password() const = 0;
     virtual std::unique_ptr<ScramLogin> begin_scram(ScramMechanism mechanism, std::string_view user) = 0;
     virtual std::uint64_t wall_ms() const = 0;

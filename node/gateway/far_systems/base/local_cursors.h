@@ -30,6 +30,10 @@ class LocalCursors {
 
     // An empty book if there is none for this place.
     CursorBook find(std::uint64_t source, const PlaceMarks& place) const;
+    // True if the source has a book, and this is among its marks.
+    bool has_mark(std::uint64_t source, std::uint32_t mark) const {
+        return books_.contains(source) && books_.at(source).is_valid_at({mark});
+    }
     // Returns a number for has_tried(). `book` has a cursor.
     std::uint64_t store(const std::string& topic, const CursorBook& book);
     // True once the book is stored, or that has failed. A full disk must not stop the link that would free it.

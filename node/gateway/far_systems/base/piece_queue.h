@@ -46,7 +46,7 @@ class PieceQueue {
 
     // While this is true, the source's cursors may still move.
     bool has_pieces_of(std::uint64_t source) const;
-    void open(std::uint64_t source, CursorBook book) { books_.insert_or_assign(source, std::move(book)); }
+    void begin_source(std::uint64_t source, CursorBook book) { books_.insert_or_assign(source, std::move(book)); }
     void close(std::uint64_t source) { books_.erase(source); }
 
     // Null if the request has its response already.

@@ -51,11 +51,11 @@ BrokerConnection::BrokerConnection(BrokerAccess& access, std::string endpoint)
     std::ranges::stable_partition(mechanisms_, [&](const std::string& each) { return each == access.mechanism; });
     if (!remote_profile(options.profile).user.empty()) mechanisms_ = {std::string(kPlainMechanism)};
     if (!options.mechanism.empty()) mechanisms_ = {options.mechanism};
-    open();
+    dial();
 }
 
-void BrokerConnection::open() {
-    stream_ = access_.world.open(endpoint_);
+void BrokerConnection::dial() {
+    stream_ = access_.world.connect(endpoint_);
     input_.clear();
     pending_.clear();
     send({ApiKey::api_versions, [](KafkaWriter&) {}, [this](const KafkaFields& response) { on_versions(response); }},
@@ -105,7 +105,7 @@ void BrokerConnection::poll(Moment& moment) {
     const Buffer bytes = stream_->receive();
     input_.insert(input_.end(), bytes.begin(), bytes.end());
     take_responses(moment);
-    if (std::exchange(must_reopen_, false)) open();
+    if (std::exchange(must_reopen_, false)) dial();
     if (const auto end = failure_ ? std::nullopt : stream_->end()) on_end(*end);
     if (!failure_) watch_silence(moment);
 }

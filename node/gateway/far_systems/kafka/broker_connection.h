@@ -63,7 +63,7 @@ class BrokerConnection {
         std::size_t bytes = 0;
     };
 
-    void open();
+    void dial();
     void send(BrokerCall call, int version);
     void take_responses(Moment& moment);
     void watch_silence(Moment& moment);

@@ -1,11 +1,23 @@
 #include "node/gateway/far_systems/kafka/far_books.h"
 
+#include <algorithm>
 #include <array>
 #include <utility>
 
 #include "node/gateway/far_systems/kafka/kafka_producer.h"
 
 namespace sedge::gateway::link {
+namespace {
+
+bool is_ahead(const CursorBook& book, const CursorBook& other) {
+    if (book.cursors().empty()) return false;
+    const CursorHistory& last = book.cursors().back();
+    return std::ranges::none_of(other.cursors(), [&](const CursorHistory& each) {
+        return each.topic_id == last.topic_id && each.cursor.next >= last.cursor.next;
+    });
+}
+
+}  // namespace
 
 std::string far_group_of(const LinkDefinition& link, std::string_view mesh_id, std::uint64_t source) {
     return (link.remote.client_id.empty() ? "sedge" : link.remote.client_id) + "." + std::string(mesh_id) + "." +
@@ -25,8 +37,11 @@ void FarBooks::on_topic(const std::shared_ptr<Reading>& reading, bool asks_kafka
     const FarTopic& topic = client_.topic(question.target);
     if (topic.error != KafkaError::none)
         return reading->done(far_status(topic.error, topic_subject(question.target)), false);
-    const PlaceMarks place{
-        place_mark(client_.cluster_id() + " " + std::string(as_text(std::as_bytes(std::span(topic.id.bytes)))))};
+    const std::string name =
+        client_.cluster_id() + " " + std::string(as_text(std::as_bytes(std::span(topic.id.bytes))));
+    // The second mark tells under which client id a book was written.
+    const PlaceMarks place{place_mark(name), place_mark(name + " " + context_.link.remote.client_id)};
+    reading->has_other_writer = !local_.has_mark(question.sources.front(), place.back());
     std::vector<std::pair<std::string, std::uint64_t>> owners{{context_.own_mesh, question.sources.front()}};
     if (const TopicPair* pair = context_.find_pushed(question.sources.front(), question.partition)) {
         for (const TopicAncestor& each : pair->source_ancestors)
@@ -59,6 +74,7 @@ void FarBooks::ask_kafka(const std::shared_ptr<Reading>& reading, std::size_t in
                 // A deleted topic's offsets may outlive it for a moment.
                 auto book = CursorBook::parse(partition.text("metadata"));
                 if (!book || !book->is_valid_at(place)) continue;
+                if (index == 0 && reading->has_other_writer && is_ahead(reading->books.front(), *book)) continue;
                 reading->books[index] = std::move(*book);
                 reading->kafka_has_own = reading->kafka_has_own || index == 0;
             }

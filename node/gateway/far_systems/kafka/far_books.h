@@ -43,6 +43,7 @@ class FarBooks {
         std::size_t unanswered = 0;
         Status error{};
         bool kafka_has_own = false;
+        bool has_other_writer = false;  // the link has gone on under another client id, whose groups it cannot read
     };
 
     void on_topic(const std::shared_ptr<Reading>& reading, bool asks_kafka);

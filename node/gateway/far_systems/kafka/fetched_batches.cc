@@ -29,6 +29,8 @@ Result<Buffer> without_echoes(const kafka::FetchedBatch& fetched, std::string_vi
     const BatchHeader& header = fetched.header;
     if (fetched.body.size() + kVersion2HeaderBytes > limits::kMaxBatchBytes)
         return Status{ErrorCode::record_too_large, "it has more than 4 MB"};
+    if (header.records > header.count || fetched.body.empty())
+        return Status{ErrorCode::corrupt_batch, "its number of records does not fit it"};
     Buffer batch = assemble_batch(header, {}, fetched.body), scratch;
     const auto checked = read_batch_header(batch);
     const auto body = checked.ok() ? batch_body(*checked, batch, scratch) : Result<ByteView>(checked.status());

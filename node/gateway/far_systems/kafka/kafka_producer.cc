@@ -33,7 +33,7 @@ std::pair<KafkaError, std::string> first_partition_error(const KafkaFields& resp
 
 // --- The session ---
 
-void KafkaProducer::open(std::uint64_t timeout_ms, Done done) {
+void KafkaProducer::sign_on(std::uint64_t timeout_ms, Done done) {
     if (!is_transactional()) return open_plain(std::move(done));
     const auto granted = std::make_shared<std::pair<std::int64_t, std::int64_t>>();
     const auto write = [name = transactional_id_, timeout_ms](KafkaWriter& out) {

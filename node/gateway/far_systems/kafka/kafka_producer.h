@@ -36,7 +36,7 @@ class KafkaProducer {
         : client_(client), transactional_id_(std::move(transactional_id)) {}
 
     // Goes on without transactions if the cluster says that it has none.
-    void open(std::uint64_t timeout_ms, Done done);
+    void sign_on(std::uint64_t timeout_ms, Done done);
     bool is_transactional() const { return !transactional_id_.empty(); }
 
     // Each of these needs a transactional session.

@@ -53,7 +53,7 @@ void KafkaPush::open_session() {
     must_abort_ = false;
     memory_.cursors.need();
     producer_ = std::make_unique<KafkaProducer>(client_, may_transact ? name : "");
-    producer_->open(session_timeout_ms_ = timeout_ms(), [this](const Status& status) {
+    producer_->sign_on(session_timeout_ms_ = timeout_ms(), [this](const Status& status) {
         is_open_ = status.ok();
         if (is_open_) return void(memory_.has_transactions = producer_->is_transactional());
         for (const BooksQuestion& each : std::exchange(questions_, {})) answers_.reject(each.correlation_id, status);
@@ -94,7 +94,7 @@ void KafkaPush::answer(const BooksQuestion& question, const std::vector<CursorBo
     } else if (!memory_.settled.contains(source)) {
         memory_.in_doubt.insert(source);
     }
-    queue_.open(source, books.front());
+    queue_.begin_source(source, books.front());
     answers_.respond(question.correlation_id, response);
 }
 

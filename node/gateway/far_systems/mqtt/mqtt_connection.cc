@@ -42,8 +42,9 @@ MqttConnection::MqttConnection(const FarContext& context, FarWorld& world, std::
 
 void MqttConnection::connect(mqtt::Version version) {
     const LinkDefinition& link = context_.link;
-    stream_ = world_.open(std::string(split_remote(address_).endpoint));
+    stream_ = world_.connect(std::string(split_remote(address_).endpoint));
     terms_.version = version;
+    sieve_ = PacketSieve(mqtt::kMaxPacketBytes);
     decoder_ = mqtt::PacketDecoder::of_server(version);
     const std::string client_id = client_id_of(context_);
     mqtt::Connect packet{version, client_id, link.pull.empty(), kFarKeepAliveS};
@@ -56,9 +57,18 @@ void MqttConnection::connect(mqtt::Version version) {
     queue(packet);
 }
 
-void MqttConnection::read(Moment& moment, const OnPacket& on_packet) {
-    const Buffer bytes = stream_->receive();
-    for (ByteView input = bytes; !failure_ && !must_fall_back_;) {
+void MqttConnection::read(Moment& moment, const OnPacket& on_packet, const PacketSieve::OnDropped& on_dropped) {
+    sieve_.feed(
+        stream_->receive(), [&](ByteView bytes) { decode(moment, bytes, on_packet); },
+        [&](mqtt::PacketId id) {
+            if (is_open_ && !failure_) on_dropped(id);
+        });
+    if (std::exchange(must_fall_back_, false)) return connect(mqtt::Version::v311);
+    if (const auto end = failure_ ? std::nullopt : stream_->end()) on_end(*end);
+}
+
+void MqttConnection::decode(Moment& moment, ByteView input, const OnPacket& on_packet) {
+    while (!failure_ && !must_fall_back_) {
         const mqtt::Decoded decoded = decoder_.next(input);
         if (std::holds_alternative<mqtt::NeedMore>(decoded)) break;
         const auto* packet = std::get_if<mqtt::Packet>(&decoded);
@@ -79,8 +89,6 @@ void MqttConnection::read(Moment& moment, const OnPacket& on_packet) {
             on_packet(*packet);
         }
     }
-    if (std::exchange(must_fall_back_, false)) return connect(mqtt::Version::v311);
-    if (const auto end = failure_ ? std::nullopt : stream_->end()) on_end(*end);
 }
 
 bool MqttConnection::falls_back() {
@@ -91,8 +99,6 @@ bool MqttConnection::falls_back() {
 // A broker of 3.1.1 refuses version 5 with a CONNACK of its own version, which is malformed in ours.
 void MqttConnection::on_malformed(const mqtt::DecodeError& error) {
     if (falls_back()) return;
-    if (error.reason == mqtt::Reason::packet_too_large && is_open_)
-        return fail("record_too_large", "has a message of more than 4 MB for the link; remove it there");
     fail("not_mqtt", "does not speak this version of MQTT: " + std::string(error.cause) +
                          (is_open_ ? "" : "; a port with TLS needs mqtts://"));
 }

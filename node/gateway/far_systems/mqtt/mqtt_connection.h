@@ -8,6 +8,7 @@
 #include <string>
 
 #include "node/gateway/far_systems/base/far_world.h"
+#include "node/gateway/far_systems/mqtt/packet_sieve.h"
 #include "node/gateway/link/far_system.h"
 #include "node/gateway/mqtt/codec/packet_decoder.h"
 #include "node/gateway/mqtt/codec/packet_encoder.h"
@@ -33,7 +34,7 @@ class MqttConnection {
     MqttConnection(const FarContext& context, FarWorld& world, std::string address);
 
     // Passes on the packets behind the CONNACK.
-    void read(Moment& moment, const OnPacket& on_packet);
+    void read(Moment& moment, const OnPacket& on_packet, const PacketSieve::OnDropped& on_dropped);
     // Sends what was queued, and a PINGREQ if the broker needs one.
     void flush(Moment& moment);
     template <class Packet>
@@ -52,6 +53,7 @@ class MqttConnection {
 
   private:
     void connect(mqtt::Version version);
+    void decode(Moment& moment, ByteView input, const OnPacket& on_packet);
     void on_connack(const mqtt::Connack& connack);
     void on_malformed(const mqtt::DecodeError& error);
     void on_end(const StreamEnd& end);
@@ -61,6 +63,7 @@ class MqttConnection {
     FarWorld& world_;
     const std::string address_;
     std::unique_ptr<FarStream> stream_;
+    PacketSieve sieve_{mqtt::kMaxPacketBytes};
     mqtt::PacketDecoder decoder_;
     Buffer output_;
     BrokerTerms terms_;

@@ -54,6 +54,13 @@ void MqttIntake::add(const mqtt::Publish& publish) {
     messages_.push_back(std::move(message));
 }
 
+void MqttIntake::add_too_large(mqtt::PacketId id) {
+    if (id != 0 && has_dropped_) return;
+    gaps_ = {gaps_.records + 1, world_.wall_ms()};
+    waiting_bytes_ += kWaitingMessageBytes;
+    messages_.push_back({{}, {}, id, true});
+}
+
 bool MqttIntake::is_full() const { return waiting_bytes_ >= kMaxIntakeBytes; }
 
 void MqttIntake::forget_packet_ids() {

@@ -28,6 +28,8 @@ class MqttIntake {
     MqttIntake(const FarContext& context, FarWorld& world);
 
     void add(const mqtt::Publish& publish);
+    // Counts a gap, and acknowledges the message in its turn.
+    void add_too_large(mqtt::PacketId id);
     // The broker must wait. That is not so while this mesh cannot store, because only the push may free its disk: add()
     // then drops messages, which the broker sends again over the next connection unless they have QoS 0.
     bool is_busy() const { return is_full() && !trouble_.is_failing(); }

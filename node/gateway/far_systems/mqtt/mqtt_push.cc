@@ -58,7 +58,7 @@ void MqttPush::answer_histories() {
         for (const std::uint64_t source : sources) {
             const CursorBook book = memory_.cursors.find(source, place_of_broker(context_.link));
             response.cursors.insert(response.cursors.end(), book.cursors().begin(), book.cursors().end());
-            if (source == sources.front()) queue_.open(source, book);
+            if (source == sources.front()) queue_.begin_source(source, book);
         }
         answers_.respond(correlation_id, response);
         return true;

@@ -48,7 +48,9 @@ void MqttSystem::Socket::advance(Moment& moment) {
     if (system_.intake_.needs_new_connection())
         return connection_.fail("unreachable", "must send the messages again that this mesh could not store");
     if (!system_.intake_.is_busy() || !is_open_)
-        connection_.read(moment, [&](const mqtt::Packet& packet) { on_packet(moment.now_ms(), packet); });
+        connection_.read(
+            moment, [&](const mqtt::Packet& packet) { on_packet(moment.now_ms(), packet); },
+            [&](mqtt::PacketId id) { system_.intake_.add_too_large(id); });
     follow_opening();
     if (const auto& failure = connection_.failure(); failure && connection_.has_hung_up())
         push_.on_hang_up(failure->message);

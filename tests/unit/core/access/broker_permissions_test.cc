@@ -107,7 +107,7 @@ std::vector<PermissionRow> permission_rows() {
         {CreateInvitationRequest{"fleet"}, "a", bad_request},
         {DeleteInvitationRequest{"fleet"}, "a"},
         {ListInvitationsRequest{}, "a"},
-        {EnrolRequest{"oslo"}, ""},
+        {EnrolRequest{"oslo"}, "a", ErrorCode::invalid_config},
         {OriginCursorsRequest{"plant.t", {}, "5eed"}, "apnwmM", ok, true},
         {OriginCursorsRequest{"plant.t"}, "apnrmcCM", ok, true},
         // The groups' own topic.

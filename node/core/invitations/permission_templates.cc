@@ -1,4 +1,4 @@
-#include "node/core/access/invitations/permission_templates.h"
+#include "node/core/invitations/permission_templates.h"
 
 #include <algorithm>
 #include <string>

@@ -6,11 +6,11 @@
 #include <map>
 #include <string>
 
-#include "node/core/access/invitations/invitation_register.h"
 #include "node/core/access/user_service.h"
 #include "node/core/base/core_context.h"
 #include "node/core/cluster/register_editor.h"
 #include "node/core/cluster/stored_register.h"
+#include "node/core/invitations/invitation_register.h"
 
 namespace sedge::node {
 

@@ -1,12 +1,13 @@
-#include "node/core/access/invitations/invitation_register.h"
+#include "node/core/invitations/invitation_register.h"
 
 #include <algorithm>
 #include <utility>
 
-#include "node/core/access/invitations/permission_templates.h"
 #include "node/core/consensus/register_codec.h"
+#include "node/core/invitations/permission_templates.h"
 #include "schema/codec/invitation_messages.h"
 #include "schema/util/quantity.h"
+#include "schema/util/utf8.h"
 #include "schema/z85.h"
 
 namespace sedge::node {
@@ -42,11 +43,12 @@ bool read_invitation(MsgpackReader& reader, StoredInvitation& out) {
     out.open.resize(open);
     for (auto& [user, mark] : out.open) {
         if (reader.array() != kOpenClaimElements || !codec::read_value(reader, user) ||
-            !codec::read_value(reader, mark))
+            !codec::read_value(reader, mark) || !is_utf8(as_bytes(user)))
             return false;
     }
     return codec::read_value(reader, out.settled) && reader.skip(size - kInvitationElements) &&
-           key_from_z85(out.info.public_key) && check_templates(out.info.permissions).ok();
+           is_utf8(as_bytes(out.info.name)) && key_from_z85(out.info.public_key) &&
+           check_templates(out.info.permissions).ok();
 }
 
 Status check_invitation_limits(InvitationList list) {

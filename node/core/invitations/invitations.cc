@@ -1,10 +1,10 @@
-#include "node/core/access/invitations/invitations.h"
+#include "node/core/invitations/invitations.h"
 
 #include <algorithm>
 #include <utility>
 
-#include "node/core/access/invitations/permission_templates.h"
 #include "node/core/base/errors.h"
+#include "node/core/invitations/permission_templates.h"
 #include "schema/z85.h"
 
 namespace sedge::node {
@@ -171,8 +171,9 @@ void Invitations::change(Now now, const ConnectionId& from, std::uint64_t correl
 // --- Enrolment ---
 
 Result<UserEdit> Invitations::enrolment_of(Now now, const ConnectionId& from, const EnrolRequest& request) const {
+    // A superuser passes the Authorizer with every request.
     if (from.principal.kind != Principal::Kind::invitation)
-        return Status{ErrorCode::not_authorized, "only a client with an invitation's key can enrol"};
+        return Status{ErrorCode::invalid_config, "only a client with an invitation's key can enrol"};
     const auto invitation = std::ranges::find(list_, from.principal.credential, &StoredInvitation::credential);
     if (invitation == list_.end()) return deleted_invitation();
     Result<UserEdit> edit = user_edit_of(AddUserRequest{request.user, request.public_key});

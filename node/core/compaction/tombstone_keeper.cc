@@ -1,4 +1,4 @@
-#include "node/core/keys/tombstone_keeper.h"
+#include "node/core/compaction/tombstone_keeper.h"
 
 #include <algorithm>
 #include <utility>
@@ -100,7 +100,7 @@ void TombstoneKeeper::on_read(Now /*now*/, std::uint64_t /*read_id*/, ReadResult
     step.has_failed = result.outcome != ReadResult::Outcome::found || result.batches.empty();
     if (step.has_failed) return;
     step.end = std::min(step.end, end_of_batches(log.checked_to, result.batches));
-    const PartitionCounts counts = partition_counts_of(log.basis.grown_from, log.basis.partitions);
+    const sedge::PartitionCounts counts = partition_counts_of(log.basis.grown_from, log.basis.partitions);
     for_each_keyed_record(result.batches, log.checked_to, step.end, [&](const WalkedRecord& each) {
         const ByteView key = *each.record.key;
         if (each.record.value || key.size() > limits::kMaxLookupKeyBytes) return;
