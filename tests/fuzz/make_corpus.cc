@@ -4,6 +4,7 @@
 #include <fstream>
 #include <string>
 
+#include "node/core/invitations/invitation_register.h"
 #include "node/core/access/user_record.h"
 #include "node/core/links/link_register.h"
 #include "node/core/log/catalogue.h"
@@ -22,10 +23,13 @@
 #include "node/core/log/replica_messages.h"
 #include "node/core/consensus/voter_set.h"
 #include "node/core/topics/mqtt_rules.h"
+#include "node/gateway/far_systems/base/cursor_book.h"
+#include "node/gateway/kafka/codec/batches.h"
 #include "node/io/storage/manifest.h"
 #include "node/io/storage/segment_format.h"
 #include "schema/batch/batch_assembly.h"
 #include "schema/batch/compression.h"
+#include "schema/batch/kafka_records.h"
 #include "schema/mqtt/session_record.h"
 #include "schema/record_batch.h"
 #include "schema/request.h"
@@ -68,6 +72,28 @@ void add_users(const Corpus& corpus) {
     corpus.add("users", "user", node::encode_user_record({2, 9, sample_user()}));
     corpus.add("users", "removed", node::encode_user_record({3, 11, std::nullopt}));
     corpus.add("users", "key_claim", node::encode_key_claim({"user", 9}));
+}
+
+void add_far_systems(const Corpus& corpus) {
+    gateway::link::CursorBook book({7});
+    book.apply({"5eed", "t", TopicId{{1}}, {}, {}, {Offset{5}, Epoch{2}}});
+    corpus.add("far_systems", "cursor_book", as_bytes(book.text()));
+    const InvitationInfo fleet{"fleet", to_z85({1}), 5, 2, 9, {{Operation::manage, ResourceKind::topic, "{user}.*"}}};
+    corpus.add("far_systems", "invitations", node::encode_invitations({{fleet, 3, {4, 5}, {{"oslo", 6}}, {7}}}));
+    corpus.add("far_systems", "invitation_file", as_bytes("invitation = a\nremote = b:1\nmesh_key = " + to_z85({1}) + "\nsecret_key = " + to_z85({2})));
+    corpus.add("far_systems", "proxy", as_bytes("HTTP/1.1 200 Connection established\r\nVia: a\r\n\r\n"));
+    corpus.add("far_systems", "scram", as_bytes("r=nonce,s=c2FsdA==,i=4096"));
+    Buffer records;
+    append_kafka_record({5, as_bytes("k"), as_bytes("v"), {{"sedge.origin", as_bytes("5eed/t/0/1")}}}, 5, 0, records);
+    append_kafka_record({6, std::nullopt, as_bytes("w"), {}}, 5, 2, records);
+    BatchHeader header;
+    header.count = 4;
+    header.base_timestamp_ms = 5;
+    header.records = 2;
+    corpus.add("far_systems", "batch", gateway::kafka::make_kafka_batch(header, records));
+    Buffer empty_fetch(32);
+    empty_fetch[0] = empty_fetch[1] = std::byte{1};
+    corpus.add("far_systems", "response", empty_fetch);
 }
 
 void add_links(const Corpus& corpus) {
@@ -338,6 +364,7 @@ int main(int argc, char** argv) {
     add_groups(corpus);
     add_users(corpus);
     add_links(corpus);
+    add_far_systems(corpus);
     add_mqtt_state(corpus);
     add_version_2(corpus);
     return 0;
