@@ -24,7 +24,7 @@ def read_options() -> argparse.Namespace:
     )
     parser.add_argument("names", nargs="*", metavar="SCENARIO", help="default: all")
     parser.add_argument(
-        "--link-lines", type=int, default=1_000_000, metavar="N", help="what kafka_links copies each way (1000000)"
+        "--link-lines", type=int, default=1_000_000, metavar="N", help="what the links copy each way (1000000)"
     )
     options = parser.parse_args()
     if options.link_lines < MIN_LINK_LINES:
