@@ -48,7 +48,8 @@ BrokerConnection::BrokerConnection(BrokerAccess& access, std::string endpoint)
     : access_(access), endpoint_(std::move(endpoint)), user_(kafka_user_of(access.context.link.remote)) {
     const RemoteOptions& options = access.context.link.remote;
     mechanisms_ = {"SCRAM-SHA-512", "SCRAM-SHA-256", std::string(kPlainMechanism)};
-    std::ranges::stable_partition(mechanisms_, [&](const std::string& each) { return each == access.mechanism; });
+    std::stable_partition(mechanisms_.begin(), mechanisms_.end(),
+                          [&](const std::string& each) { return each == access.mechanism; });
     if (!remote_profile(options.profile).user.empty()) mechanisms_ = {std::string(kPlainMechanism)};
     if (!options.mechanism.empty()) mechanisms_ = {options.mechanism};
     dial();
