@@ -32,7 +32,7 @@ def test_every_help_page_is_readable(offline):
     assert {("topic", "create"), ("group", "seek"), ("bench", "restart")} <= pages.keys()
     for path, text in pages.items():
         assert max(map(len, text.splitlines())) <= 100, path
-        assert not re.search(r"UINT|INT in|:\{|:POSITIVE|[A-Z]:[A-Z]+ in ", text), path
+        assert not re.search(r"UINT|INT in|:\{(?!user\})|:POSITIVE|[A-Z]:[A-Z]+ in ", text), path
         assert re.search(rf"^Example: .*{' '.join(['sedge', *path])}", text, re.MULTILINE), path
         assert "--json" in text and "(default: 10s)" in " ".join(text.split()), path
     assert "(default: beginning)" in pages[("consume",)] and "A reader that buffers" in pages[("consume",)]

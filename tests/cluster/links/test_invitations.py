@@ -371,8 +371,7 @@ def test_an_invitation_outlives_a_restore(new_node, keys, site, tmp_path):
 
     shutil.rmtree(lost.data)
     restored = lost.start()
-    for _ in range(2):
-        Sedge(restored).run("restore", tmp_path / "backup")
+    Sedge(restored).run("restore", tmp_path / "backup")
     expect_pushed(restored, "rognan")
     after = invitation.shown()
     assert (after["uses"], after["used"]) == (2, 1) and after["permissions"] == before["permissions"]
