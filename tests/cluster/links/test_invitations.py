@@ -374,7 +374,7 @@ def test_an_invitation_outlives_a_restore(new_node, keys, site, tmp_path):
     Sedge(restored).run("restore", tmp_path / "backup")
     expect_pushed(restored, "rognan")
     after = invitation.shown()
-    assert (after["uses"], after["used"]) == (2, 1) and after["permissions"] == before["permissions"]
+    assert (after["uses"], after["used"]) == (2, 1) and after["allow"] == before["allow"]
     assert users_of(restored).keys() == {"mosjoen", "rognan"}
 
 
