@@ -66,12 +66,12 @@ void RequestDispatcher::reject_undecodable(const ConnectionId& from, const Reque
 }
 
 // ProduceService admits its requests itself, because with acks=0 not even an error gets a response.
+// A fetch that the client's allowance does not cover waits in FetchService.
 void RequestDispatcher::serve(Now now, const ConnectionId& from, const Request& request, InboundMessage& message) {
     const std::uint64_t id = request.correlation_id;
     std::visit(
         Overloaded{
             [&](const ProduceRequest&) { to_.produce.on_produce(now, from, request, message); },
-            // A fetch that the client's allowance does not cover waits in FetchService.
             [&](const FetchRequest& body) { to_.fetch.on_fetch(now, from, id, body); },
             [&](const ProduceManyRequest&) { to_.produce_many.on_request(now, from, request, message); },
             [&](const FetchManyRequest& body) { to_.fetch_many.on_request(now, from, id, body); },
@@ -132,15 +132,12 @@ void RequestDispatcher::serve(Now now, const ConnectionId& from, const Request& 
             [&](const DiagnosticsRequest&) {
                 if (admit_admin(from, id)) to_.diagnostics.on_request(now, from, request, message);
             },
-            [&](const ListUsersRequest& body) {
+            [&](const OneOf<ListUsersRequest, ListRevocationsRequest> auto& body) {
                 if (admit_other(from, id)) to_.users.on_list(now, from, id, body);
             },
             [&](const OneOf<AddUserRequest, AlterUserRequest, RemoveUserRequest, AddPermissionRequest,
                             RemovePermissionRequest, RevokeUserRequest> auto& body) {
                 if (admit_admin(from, id)) to_.users.on_edit(now, from, id, user_edit_of(body));
-            },
-            [&](const ListRevocationsRequest& body) {
-                if (admit_other(from, id)) to_.users.on_list(now, from, id, body);
             },
             [&](const CompactRequest& body) {
                 if (admit_admin(from, id)) to_.compactions.on_compact(now, from, id, body);

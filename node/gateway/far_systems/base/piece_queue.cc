@@ -23,8 +23,7 @@ bool PieceQueue::has_pieces_of(std::uint64_t source) const {
 
 PieceQueue::Piece PieceQueue::admit(std::uint64_t now_ms, std::uint64_t correlation_id, const ProduceRequest& request,
                                     Buffer batch, const Screen& screen) {
-    const auto piece =
-        std::make_shared<FarPiece>(FarPiece{correlation_id, std::string(request.topic), std::move(batch)});
+    auto piece = std::make_shared<FarPiece>(FarPiece{correlation_id, std::string(request.topic), std::move(batch)});
     piece->header = read_batch_header(piece->batch).value();
     piece->extension = read_extension(piece->header, piece->batch).value();
     piece->step = piece->extension.step.value_or(CursorStep{});
