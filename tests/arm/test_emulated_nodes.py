@@ -50,7 +50,7 @@ def test_failover(new_node, emulated):
         leader.start()
         mesh.wait_in_sync("t", 3)
     load.stop()
-    assert len({load.check(node) for node in mesh.nodes}) == 1
+    load.check_alike(mesh.nodes)
 
 
 def write_some(node, lines, rng):

@@ -28,6 +28,6 @@ def test_power_loss_of_all_replicas(powerfs, new_node, mode):
         mesh.wait_in_sync("t", 3)
     load.wait_acknowledged(50)
     load.stop()
-    assert len({load.check(node) for node in mesh.nodes}) == 1
+    load.check_alike(mesh.nodes)
     for node in mesh.nodes:
         node.kill()

@@ -32,4 +32,4 @@ def test_empty_disk_while_another_replica_falls_behind(new_node):
     leader.start()
     mesh.wait_in_sync("t", 3)
     load.stop()
-    assert len({load.check(node) for node in mesh.nodes}) == 1
+    load.check_alike(mesh.nodes)

@@ -33,4 +33,4 @@ def test_damaged_replica_is_filled_again(new_node):
     leader.start()
     mesh.wait_in_sync("t", 3)
     load.stop()
-    assert len({load.check(node) for node in mesh.nodes}) == 1
+    load.check_alike(mesh.nodes)

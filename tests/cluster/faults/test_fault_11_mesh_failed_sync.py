@@ -24,7 +24,7 @@ def test_replica_whose_sync_fails_rejoins(powerfs, new_node):
     victim.start()
     mesh.wait_in_sync("t", 3)
     load.stop()
-    assert len({load.check(node) for node in mesh.nodes}) == 1
+    load.check_alike(mesh.nodes)
     victim.kill()
 
 

@@ -31,6 +31,6 @@ def test_full_leader_gives_way_and_comes_back(new_small_disk, new_node):
         mesh.wait_in_sync(topic, 3)
         wait_until(lambda: mesh.partition(topic, asked=other)["leader"] == "n1", "the preferred leader again")
         load.wait_acknowledged(50).stop()
-        assert len({load.check(node) for node in mesh.nodes}) == 1
+        load.check_alike(mesh.nodes)
     finally:
         full.kill()  # before the disk is unmounted

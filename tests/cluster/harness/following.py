@@ -111,10 +111,13 @@ class FollowingLoad(Follower):
     def value(self, number):
         return f"{self.producer_id:016x} {number:010d}".encode()
 
-    def _work(self):
+    def _next_batch(self):
         sequence = self.acknowledged
         values = [self.value(sequence + i) for i in range(self.records)]
-        body = batch(values, producer_id=self.producer_id, sequence=sequence)
+        return batch(values, producer_id=self.producer_id, sequence=sequence)
+
+    def _work(self):
+        body = self._next_batch()
         began = time.monotonic()
         answer = self._any.ask("produce", body, topic=self.topic, partition=self.partition)
         if answer is None:
@@ -153,6 +156,23 @@ class FollowingLoad(Follower):
     def check(self, node):
         """Every acknowledged record is there once, in order, as read from this node. Returns how many records there are in all."""
         return check_log(node, [self])
+
+    def check_alike(self, nodes):
+        """check() of a stopped load at each node, and all have the same number of records.
+
+        The last batch may have been sent without an answer, and be stored between two reads. It is sent again first."""
+        def is_stored(client):
+            try:
+                answer = client.request("produce", self._next_batch(), topic=self.topic, partition=self.partition)
+            except RequestFailed:
+                return False
+            self.offsets.append(answer.fields["offset"])
+            return True
+
+        with Client(nodes[0]) as client:
+            wait_until(lambda: is_stored(client), "the last batch is acknowledged")
+        ends = [self.check(node) for node in nodes]
+        assert len(set(ends)) == 1, f"the nodes' logs end at {ends}"
 
 
 class LogCheck:

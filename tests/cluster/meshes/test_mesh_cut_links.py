@@ -37,4 +37,4 @@ def test_leader_cannot_be_reached(net, new_node, how):
         load.wait_acknowledged(50)
     print(f"gaps ({how}): {[round(gap, 3) for gap in gaps]}")
     load.stop()
-    assert len({load.check(node) for node in mesh.nodes}) == 1
+    load.check_alike(mesh.nodes)

@@ -26,7 +26,7 @@ def test_leader_is_killed(new_node):
         mesh.wait_in_sync("t", 3)
     print(f"gaps when the leader is killed: {sorted(round(gap, 3) for gap in gaps)}")
     load.stop()
-    assert len({load.check(node) for node in mesh.nodes}) == 1
+    load.check_alike(mesh.nodes)
 
 
 def test_rolling_restart(new_node):
@@ -41,7 +41,7 @@ def test_rolling_restart(new_node):
         mesh.wait_in_sync("t", 3)
     print(f"gaps in a rolling restart: {sorted(round(gap, 3) for gap in gaps)}")
     load.stop()
-    assert len({load.check(node) for node in mesh.nodes}) == 1
+    load.check_alike(mesh.nodes)
 
 
 def test_all_nodes_are_killed_at_once(new_node):
@@ -57,4 +57,4 @@ def test_all_nodes_are_killed_at_once(new_node):
     load.stop()
     with Client(mesh.nodes[2]) as client:
         assert client.request("cluster_health").fields["healthy"]
-    assert len({load.check(node) for node in mesh.nodes}) == 1
+    load.check_alike(mesh.nodes)

@@ -50,7 +50,7 @@ def test_older_copy_of_a_follower_is_put_back(mesh, tmp_path):
     mesh.wait_in_sync("t", 3)
     mesh.wait_together()  # its vote was given up with the old memory, and is given to the new one
     load.wait_acknowledged(100).stop()
-    assert len({load.check(node) for node in mesh.nodes}) == 1
+    load.check_alike(mesh.nodes)
 
 
 def test_older_copy_of_the_leader_is_put_back(mesh, tmp_path):
@@ -63,7 +63,7 @@ def test_older_copy_of_the_leader_is_put_back(mesh, tmp_path):
     leader.start()
     mesh.wait_in_sync("t", 3)
     load.wait_acknowledged(100).stop()
-    assert len({load.check(node) for node in mesh.nodes}) == 1
+    load.check_alike(mesh.nodes)
     wait_until(lambda: " older_disk " in leader.log(), "the older disk is noticed")
 
 
@@ -84,7 +84,7 @@ def test_older_copy_is_put_back_after_a_power_cut_of_all(mesh, tmp_path):
         node.wait_ready()
     mesh.wait_in_sync("t", 3)
     load.wait_acknowledged(100).stop()
-    assert len({load.check(node) for node in mesh.nodes}) == 1
+    load.check_alike(mesh.nodes)
     assert " older_disk " in older.log()
 
 
@@ -100,7 +100,7 @@ def test_copy_of_a_running_node_is_refused(mesh, new_node, tmp_path):
     load.wait_acknowledged(100).stop()
     assert original.running()
     mesh.wait_in_sync("t", 3)
-    assert len({load.check(node) for node in mesh.nodes}) == 1
+    load.check_alike(mesh.nodes)
 
 
 def test_node_restarts_at_another_address(mesh, new_node):

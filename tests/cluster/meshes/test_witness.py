@@ -18,4 +18,4 @@ def test_witness_votes_and_holds_no_data(new_node):
     leader.start()
     mesh.wait_in_sync("t", 2)
     load.stop()
-    assert len({load.check(node) for node in mesh.nodes}) == 1
+    load.check_alike(mesh.nodes)
