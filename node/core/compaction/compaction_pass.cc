@@ -4,7 +4,28 @@
 #include <cassert>
 #include <utility>
 
+#include "node/core/keys/write_rank.h"
+#include "schema/batch/batch_assembly.h"
+#include "schema/topics/shipped_source.h"
+
 namespace sedge::node {
+namespace {
+
+constexpr std::size_t kMaxPathMeshes = 4'096;
+
+// The mesh_tag() of each mesh that the batch's records have been in.
+std::vector<std::uint64_t> meshes_on_path(const SiftedBatch& batch) {
+    if (batch.header.extension_bytes == 0) return {};
+    const auto extension = read_extension(batch.header, batch.bytes.view());
+    if (!extension.ok() || !extension->origin || !extension->step ||
+        extension->origin->mesh_id.starts_with(kShippedSourcePrefix))
+        return {};
+    std::vector<std::uint64_t> meshes{mesh_tag(extension->origin->mesh_id), mesh_tag(extension->step->mesh_id)};
+    for (const std::string_view each : extension->via) meshes.push_back(mesh_tag(each));
+    return meshes;
+}
+
+}  // namespace
 
 CompactionPass::CompactionPass(PassPlan plan)
     : plan_(std::move(plan)),
@@ -56,6 +77,10 @@ Status CompactionPass::scan(const SiftedBatch& batch) {
         return {};
     }
     scanned_bytes_ += batch.bytes.size();
+    for (const std::uint64_t mesh : meshes_on_path(batch)) {
+        if (path_batches_.size() < kMaxPathMeshes || path_batches_.contains(mesh))
+            path_batches_[mesh] = batch.header.base_offset;
+    }
     RecordCursor cursor(batch.header, batch.body);
     for (RecordView record; cursor.next(record);) {
         const Offset offset = cursor.offset();
@@ -90,7 +115,7 @@ Status CompactionPass::copy(SiftedBatch& batch) {
     result_.has_aborted = result_.has_aborted || (header.is_transactional && header.is_empty && !is_marker);
     batch.keeps_producer = header.producer_id != ProducerId{} && batch.to - batch.from == header.count &&
                            std::ranges::binary_search(plan_.producer_batches, header.base_offset);
-    batch.keeps_step = std::ranges::binary_search(plan_.cursor_batches, header.base_offset);
+    batch.keeps_step = keeps_path(batch) || std::ranges::binary_search(plan_.cursor_batches, header.base_offset);
     if (header.is_lost || (is_marker && (batch.keeps_producer || outlives(batch.from, batch.bytes.size())))) {
         rewriter_.add_unchanged(batch.bytes.view());
     } else {
@@ -106,6 +131,17 @@ Status CompactionPass::copy(SiftedBatch& batch) {
     collect_output();
     advance(batch.to);
     return {};
+}
+
+// A link that has yet to read the log learns from such a batch that it closes a cycle (link_cycles.h).
+bool CompactionPass::keeps_path(const SiftedBatch& batch) {
+    bool keeps = false;
+    for (const std::uint64_t mesh : meshes_on_path(batch)) {
+        if (path_batches_.size() < kMaxPathMeshes) path_batches_.try_emplace(mesh, batch.header.base_offset);
+        const auto kept = path_batches_.find(mesh);
+        keeps = keeps || (kept != path_batches_.end() && kept->second == batch.header.base_offset);
+    }
+    return keeps;
 }
 
 // The last record stays, because clients of protocol version 1 read until they have seen it.

@@ -7,6 +7,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <vector>
 
 #include "node/core/keys/key_map.h"
@@ -88,6 +89,8 @@ class CompactionPass {
     Status scan(const SiftedBatch& batch);
     void end_scan(Offset keys_to, Offset end);
     Status copy(SiftedBatch& batch);
+    // True for one copied batch of each mesh that records have come from, the newest if the pass has scanned any.
+    bool keeps_path(const SiftedBatch& batch);
     bool survives(Offset offset, const RecordView& record, std::size_t bytes);
     // For a tombstone or a marker.
     bool outlives(Offset offset, std::size_t bytes);
@@ -97,6 +100,7 @@ class CompactionPass {
 
     PassPlan plan_;
     KeyMap keys_;
+    std::map<std::uint64_t, Offset> path_batches_;  // by mesh_tag()
     BatchRewriter rewriter_;
     Stage stage_ = Stage::scan;
     Offset next_;

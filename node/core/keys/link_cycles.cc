@@ -23,9 +23,9 @@ Status LinkCycles::on_read_for(std::string_view receiver, std::string_view topic
     const Topic* found = catalogue_.find(topic);
     if (!lacks_setting(found)) return {};
     const bool has_no_echo = for_each_batch(batches, [&](const BatchHeader& header, const SharedBytes& batch) {
-        if (header.extension_bytes == 0 || header.records == 0) return true;
+        if (header.extension_bytes == 0) return true;
         const auto extension = read_extension(header, batch.view());
-        return !extension.ok() || !extension->has_been_in(receiver);
+        return !extension.ok() || !extension->origin || !extension->has_been_in(receiver);
     });
     if (has_no_echo) return {};
     const auto [noticed, is_new] = noticed_.try_emplace(found->description.id);

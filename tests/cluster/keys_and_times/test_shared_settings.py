@@ -48,6 +48,25 @@ def test_a_ring_agrees_whatever_its_clocks_say(new_node):
     wait_agreed(ring, "")
 
 
+def test_a_ring_is_noticed_although_compaction_has_removed_the_echo(new_node):
+    a, b, c = ring = [new_node(name).start() for name in "abc"]
+    for node in ring:
+        Sedge(node).run("topic", "create", "settings", "-c", "cleanup=compact", "-c", "compaction_lag=0")
+    create_link(c, "next", a, "--push", "settings")
+    create_link(a, "next", b, "--push", "settings")
+    for node, later_ms in ((c, 0), (a, 1)):
+        put(node, node.data.name, NOW_MS + later_ms)
+        wait_agreed([a, b], node.data.name)
+    Sedge(b).run("topic", "compact", "settings")
+    assert Sedge(b).lines("consume", "settings", "-e") == ["a"]
+    create_link(b, "next", c, "--push", "settings")
+    wait_agreed(ring, "a")
+
+    Sedge(a).run("topic", "delete", "settings")
+    c.restart()  # its idle link would look at the target only after minutes
+    wait_agreed(ring, "a")
+
+
 @pytest.mark.parametrize("loss", ["restored", "recreated", "old disk"])
 def test_a_site_gets_back_the_writes_that_it_has_lost(new_node, tmp_path, loss):
     site, hub = new_node("site").start(), new_node("hub").start()

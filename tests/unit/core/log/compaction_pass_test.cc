@@ -250,3 +250,36 @@ TEST_CASE("the state of a compacted log fits its entry, and its oldest sighting 
     CHECK(decode_compacted(bytes) == entry);
     CHECK_FALSE(decode_compacted(ByteView(bytes).first(bytes.size() - 1)));
 }
+
+TEST_CASE("compaction keeps a trace of each mesh that records have come from", "[compaction]") {
+    PassLog log;
+    const auto write = [&log](std::string_view origin) {
+        BatchBuilder builder;
+        builder.add(1, as_bytes("key"), as_bytes(origin));
+        const Buffer plain = builder.finish();
+        const BatchHeader header = read_batch_header(plain).value();
+        const Offset at = end_of_pass_log(log);
+        const BatchExtension extension{BatchOrigin{origin, "t"}, {}, CursorStep{"next", "t", {}, {}, {at}, {at + 1}}};
+        const ByteView body = ByteView(plain).subspan(header.body_at());
+        append_stamped(log, origin.empty() ? plain : assemble_batch(header, encode_extension(extension), body));
+    };
+    const auto traces = [&log] {
+        std::string text;
+        for (const SharedBytes& batch : log) {
+            const BatchHeader header = read_batch_header(batch.view()).value();
+            if (const auto origin = read_extension(header, batch.view()).value().origin)
+                text += std::string(origin->mesh_id) + std::to_string(header.base_offset.value);
+        }
+        return text;
+    };
+    for (const char* origin : {"a", "b", "a", "b", ""}) write(origin);
+    PassPlan plan{.memory_bytes = 1U << 20U};
+    const PassResult first = run_pass(log, plan);
+    CHECK(kept_records(log).size() == 1);
+    CHECK(traces() == "a2b3");
+
+    for (const char* origin : {"b", ""}) write(origin);
+    plan.dirty_from = plan.copy_end = first.end;
+    run_pass(log, plan);
+    CHECK(traces() == "a2b5");
+}
