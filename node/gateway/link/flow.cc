@@ -11,6 +11,8 @@ namespace {
 constexpr std::size_t kMaxTopicRequests = 16;
 // The offsets of so many topics are refreshed in one LinkTuning::survey_ms.
 constexpr std::uint64_t kLocalTopicsPerSurvey = 50;
+// A target is described less often than a source would be on its side.
+constexpr std::uint64_t kSurveysPerTargetLook = 10, kFarLooksPerTargetLook = 5;
 
 }  // namespace
 
@@ -45,15 +47,16 @@ void Flow::survey(Moment& moment, bool is_connected, std::size_t other_partition
         if (topic.take_source_doubt()) survey_.hurry();
     if (const auto listed = survey_.poll(moment)) adopt(moment.now_ms(), *listed, other_partitions);
 
-    const std::uint64_t refresh_ms = route_.is_pull()
-                                         ? 2 * route_.tuning.keep_alive_ms * std::max<std::size_t>(topics_.size(), 1)
-                                         : route_.tuning.survey_ms * (1 + topics_.size() / kLocalTopicsPerSurvey);
+    const std::uint64_t far_ms = 2 * route_.tuning.keep_alive_ms * std::max<std::size_t>(topics_.size(), 1);
+    const std::uint64_t local_ms = route_.tuning.survey_ms * (1 + topics_.size() / kLocalTopicsPerSurvey);
+    const auto periods = route_.is_pull() ? TopicCopy::Periods{far_ms, kSurveysPerTargetLook * local_ms}
+                                          : TopicCopy::Periods{local_ms, kFarLooksPerTargetLook * far_ms};
     std::size_t requests = 0;
     for (const auto& [name, topic] : topics_) requests += topic.pending_requests();
     copies_.clear();
     for (auto& [name, topic] : topics_) {
         const std::size_t before = topic.pending_requests();
-        if (requests < kMaxTopicRequests) topic.poll(moment, is_connected, refresh_ms);
+        if (requests < kMaxTopicRequests) topic.poll(moment, is_connected, periods);
         requests += topic.pending_requests() - before;
         copies_.insert(copies_.end(), topic.partitions().begin(), topic.partitions().end());
     }

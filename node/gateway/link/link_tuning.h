@@ -18,7 +18,7 @@ struct LinkTuning {
     std::uint64_t patience_ms = 5'000;
     // How often the link looks at the topics of its own mesh.
     std::uint64_t survey_ms = 1'000;
-    // How often it compares an idle topic with the receiver, whose topic may have been deleted or restored.
+    // How often it compares an idle topic with the receiver, whose disk may have been put back.
     std::uint64_t audit_ms = 3'600'000;
     // Offsets with nothing to copy wait so long for a record to carry the cursor past them; then an empty batch does.
     std::uint64_t advance_ms = 60'000;

@@ -86,6 +86,8 @@ class PartitionCopy {
     // The result of either. `batches` are unverified.
     void on_fetched(std::uint64_t now_ms, const FetchedPart& part, Buffer batches);
     bool is_behind() const { return position_.next < end_; }
+    // A long poll would not end the stall before it ends itself.
+    bool may_wait() const { return !is_behind() && !reading_.is_failing(); }
     std::size_t buffered_bytes() const { return batches_.size(); }
     void drop_batches();
     // The records below are copied, or counted in lag_records().

@@ -75,7 +75,7 @@ void SourceReader::poll(Moment& moment, const PartitionCopies& copies, std::uint
         } else if (!may_act || copy->is_asking()) {
             continue;
         } else if (copy->stage() == PartitionCopy::Stage::records) {
-            (copy->is_behind() ? behind : idle).push_back(copy);
+            (copy->may_wait() ? idle : behind).push_back(copy);
         } else if (copy->stage() == PartitionCopy::Stage::probe && probes_ < kMaxProbes) {
             ++probes_;
             start({Kind::probe, 1, moment.now_ms(), moment.now_ms(), {copy}});

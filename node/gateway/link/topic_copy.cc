@@ -42,15 +42,16 @@ void TopicCopy::on_disconnect() {
     for (const auto& copy : partitions_) copy->on_disconnect();
 }
 
-void TopicCopy::poll(Moment& moment, bool is_connected, std::uint64_t refresh_ms) {
+void TopicCopy::poll(Moment& moment, bool is_connected, const Periods& periods) {
     pair_->priority = link_priority(route_.link, pair_->source);
     if (!look_.is_pending() && (is_connected || !route_.is_pull()) && moment.has_reached(look_trouble_.due_ms())) {
         const bool is_watched = is_connected && std::ranges::all_of(partitions_, &PartitionCopy::is_caught_up);
         if (partitions_.size() < pair_->source_partitions || pair_->description_known < pair_->description_wanted ||
-            (!is_watched && moment.has_reached(looked_ms_ + refresh_ms)))
+            look_trouble_.is_failing() || (!is_watched && moment.has_reached(looked_ms_ + periods.source_ms)))
             describe_source();
     }
-    if (is_connected && !partitions_.empty() && !pairing_.is_pending() && may_pair(moment)) describe_target();
+    if (is_connected && !partitions_.empty() && !pairing_.is_pending() && may_pair(moment, periods.target_ms))
+        describe_target();
 }
 
 // --- The source ---
@@ -103,8 +104,9 @@ void TopicCopy::set_ancestors(TopicAncestors& known, const TopicInfo& topic) {
 
 // --- The target ---
 
-bool TopicCopy::may_pair(Moment& moment) {
+bool TopicCopy::may_pair(Moment& moment, std::uint64_t period_ms) {
     const bool is_needed = pair_->target_partitions < partitions_.size() || pair_->is_target_in_doubt ||
+                           pairing_trouble_.is_failing() || moment.has_reached(paired_ms_ + period_ms) ||
                            (pair_->is_limit_too_low && moment.has_reached(paired_ms_ + route_.tuning.max_retry_ms / 4));
     if (!is_needed || !moment.has_reached(pairing_trouble_.due_ms())) return false;
     const Status name = check_topic_name(pair_->target);

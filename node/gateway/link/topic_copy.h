@@ -18,6 +18,11 @@ namespace sedge::gateway::link {
 
 class TopicCopy {
   public:
+    // How often the link describes a source that it is not fetching, and a target, which may have been deleted.
+    struct Periods {
+        std::uint64_t source_ms = 0, target_ms = 0;
+    };
+
     // `is_new`: the runner has listed the source's topics before, without this one.
     TopicCopy(const LinkRoute& route, const ListedTopic& source, bool is_new);
 
@@ -28,9 +33,8 @@ class TopicCopy {
 
     // `source` has this topic's id.
     void on_listed(const ListedTopic& source);
-    // Starts the next request, if one is due. The offsets of a topic that is not being fetched are refreshed every
-    // `refresh_ms`.
-    void poll(Moment& moment, bool is_connected, std::uint64_t refresh_ms);
+    // Starts the next request, if one is due.
+    void poll(Moment& moment, bool is_connected, const Periods& periods);
     std::size_t pending_requests() const { return (look_.is_pending() ? 1U : 0U) + (pairing_.is_pending() ? 1U : 0U); }
     void on_disconnect();
 
@@ -43,7 +47,7 @@ class TopicCopy {
     void on_source(std::uint64_t now_ms, const TopicInfo& source);
     void set_ancestors(TopicAncestors& known, const TopicInfo& topic);
     bool waits_for_records() const;
-    bool may_pair(Moment& moment);
+    bool may_pair(Moment& moment, std::uint64_t period_ms);
     void describe_target();
     void create_target();
     void on_target(const TopicInfo& target);

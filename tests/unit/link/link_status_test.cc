@@ -56,6 +56,35 @@ TEST_CASE("A deleted target is filled again", "[link_status]") {
     CHECK(rig.await(LinkState::caught_up).gaps.records == 0);
 }
 
+TEST_CASE("An idle link notices a deleted target", "[link_status]") {
+    const Way way = GENERATE(Way::push, Way::pull);
+    LinkRig rig(way);
+    rig.create_topic(rig.source, "t");
+    rig.write("t", 3, 10);
+    rig.create(rig.link_of({"t"}));
+    rig.seconds_until("t", 3);
+    rig.await(LinkState::caught_up);
+    rig.world.ask(rig.receiver, DeleteTopicRequest{"t"});
+    CHECK(rig.seconds_until("t", 3 + 3) < (way == Way::push ? 305 : 15));
+}
+
+TEST_CASE("A stall of an idle pull ends with its cause", "[link_status]") {
+    LinkRig rig(Way::pull);
+    rig.create_topic(rig.source, "t");
+    rig.create(rig.link_of({"t"}));
+    rig.await(LinkState::caught_up);
+    replace_responses(rig, FetchManyRequest{}, [](ResponseBody& body) {
+        auto* response = std::get_if<FetchManyResponse>(&body);
+        if (response != nullptr && !response->partitions.empty())
+            response->partitions.front() = {ErrorCode::not_leader, "no leader"};
+        return response != nullptr;
+    });
+    CHECK(await_stall(rig).reason == "not_leader");
+    rig.line.on_response = nullptr;
+    rig.world.pass(16 * kSecondUs);
+    CHECK(rig.status().state == LinkState::caught_up);
+}
+
 TEST_CASE("Patterns and templates in both directions do not breed topics", "[link_status]") {
     LinkRig rig(Way::push);
     rig.create_topic(rig.site, "t");
