@@ -47,7 +47,8 @@ std::vector<AssignedLink> LinkAssignment::unseal_links(Now now) {
     std::vector<AssignedLink> links;
     for (const StoredLink& each : directory_.all()) {
         if (keyring_.can_run(each)) {
-            links.push_back({each.definition, keyring_.unseal(each), keyring_.credentials_of(each)});
+            links.push_back({each.definition, keyring_.unseal(each), keyring_.credentials_of(each),
+                             directory_.value().dropped_filters_of(each.definition)});
             continue;
         }
         const LinkStall stall{"secret_unreadable",

@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <string>
 #include <vector>
 
 #include "node/core/base/effects.h"
@@ -21,6 +22,7 @@ struct AssignedLink {
     std::optional<CurveKey>
         secret_key{};               // unsealed; the identity's, if the definition has a public key. Never log it.
     LinkCredentials credentials{};  // likewise
+    std::vector<std::string> dropped_filters{};  // see DroppedFilter
     bool operator==(const AssignedLink&) const = default;
 };
 

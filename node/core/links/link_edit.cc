@@ -71,7 +71,7 @@ Result<LinkResponse> put_link(const LinkEdit& edit, const LinkKeyring& keyring, 
     if (Status status = check_shared_cursors(link.definition, value); !status.ok()) return status;
     LinkRegister next = value;
     next.set(link);
-    if (encode_link_register(next).size() > LinkRegister::kMaxBytes) {
+    if (!next.make_fit()) {
         return Status{ErrorCode::invalid_config,
                       "the definitions of all links may have " + std::to_string(LinkRegister::kMaxBytes >> 10U) +
                           " KB together, with their certificates; use patterns with '*', or delete a link"};
@@ -90,6 +90,7 @@ Result<LinkResponse> apply_link_edit(const LinkEdit& edit, const LinkKeyring& ke
     StoredLink link = *old;
     if (edit.kind == LinkEdit::Kind::erase) {
         value.erase(edit.name);
+        value.make_fit();
         return LinkResponse{std::move(link.definition)};
     }
     LinkDefinition& altered = link.definition;

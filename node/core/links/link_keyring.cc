@@ -66,6 +66,13 @@ LinkCredentials LinkKeyring::credentials_of(const StoredLink& link) const {
     return codec::read_value(reader, credentials) ? credentials : LinkCredentials{};
 }
 
+bool LinkKeyring::exposes_secret(const StoredLink& link) const {
+    if (std::ranges::all_of(link.secrets, [](const SealedSecret& each) { return each.mesh_key.has_value(); }))
+        return false;
+    const LinkCredentials credentials = credentials_of(link);
+    return !link.definition.public_key.empty() || credentials != LinkCredentials{.ca = credentials.ca};
+}
+
 void LinkKeyring::keep_enrolment(const StoredLink& old, StoredLink& link) const {
     const LinkCredentials credentials = credentials_of(link);
     const std::optional<CurveKey> secret = unseal(old);

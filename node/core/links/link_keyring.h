@@ -30,6 +30,8 @@ class LinkKeyring {
     std::optional<CurveKey> unseal(const StoredLink& link) const;
     LinkCredentials credentials_of(const StoredLink& link) const;
     bool can_run(const StoredLink& link) const { return link.secrets.empty() || unseal(link); }
+    // True if the link has a key or a password, and the mesh stores it as it is.
+    bool exposes_secret(const StoredLink& link) const;
     // If `old` was enrolled under the same name, `link` takes over its identity.
     void keep_enrolment(const StoredLink& old, StoredLink& link) const;
     // Brings the copies of all links up to date with this node's mesh secrets. False if that changes nothing.

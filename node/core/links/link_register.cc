@@ -5,13 +5,16 @@
 #include <utility>
 
 #include "node/core/consensus/register_codec.h"
+#include "schema/batch/crc32c.h"
 #include "schema/codec/link_messages.h"
+#include "schema/mqtt/topic_names.h"
 
 namespace sedge::node {
 namespace {
 
 constexpr std::uint64_t kLinkRegisterFormat = 1;
 constexpr std::uint32_t kLinkRegisterElements = 4, kStoredLinkElements = 2, kSealedSecretElements = 2;
+constexpr std::uint32_t kDroppedFilterElements = 2;
 
 // Each link may gain all but one of its copies later, and a rate, a priority and a pause.
 constexpr std::size_t kLinkGrowthBytes =
@@ -67,21 +70,55 @@ bool read_stored_link(MsgpackReader& reader, StoredLink& out) {
            (size == kStoredLinkElements || read_credentials(reader, size - kStoredLinkElements, out.credentials));
 }
 
+bool read_dropped_filter(MsgpackReader& reader, DroppedFilter& out) {
+    return reader.array() == kDroppedFilterElements && codec::read_value(reader, out.session) &&
+           codec::read_value(reader, out.filter) && mqtt::is_topic_filter(out.filter);
+}
+
 }  // namespace
+
+std::uint32_t session_mark(const LinkDefinition& link) {
+    return crc32c(as_bytes(link.remote.client_id.empty() ? link.name : " " + link.remote.client_id));
+}
 
 const StoredLink* LinkRegister::find(std::string_view name) const {
     const auto found = std::ranges::find(links, name, stored_name);
     return found == links.end() ? nullptr : &*found;
 }
 
+std::vector<std::string> LinkRegister::dropped_filters_of(const LinkDefinition& link) const {
+    std::vector<std::string> filters;
+    for (const DroppedFilter& each : dropped) {
+        if (each.session == session_mark(link)) filters.push_back(each.filter);
+    }
+    return filters;
+}
+
 void LinkRegister::set(StoredLink link) {
     erase(stored_name(link));
+    const LinkDefinition& definition = link.definition;
+    std::erase_if(dropped, [&](const DroppedFilter& each) {
+        return remote_kind_of(definition) == RemoteKind::mqtt && each.session == session_mark(definition) &&
+               std::ranges::count(definition.pull, each.filter) != 0;
+    });
     const auto place = std::ranges::lower_bound(links, stored_name(link), {}, stored_name);
     links.insert(place, std::move(link));
 }
 
 void LinkRegister::erase(std::string_view name) {
+    if (const StoredLink* old = find(name); old != nullptr && remote_kind_of(old->definition) == RemoteKind::mqtt) {
+        for (const std::string& filter : old->definition.pull)
+            dropped.push_back({session_mark(old->definition), filter});
+    }
     std::erase_if(links, [name](const StoredLink& each) { return stored_name(each) == name; });
+}
+
+bool LinkRegister::make_fit() {
+    while (dropped.size() > kMaxDroppedFilters || encode_link_register(*this).size() > kMaxBytes) {
+        if (dropped.empty()) return false;
+        dropped.erase(dropped.begin());
+    }
+    return true;
 }
 
 void LinkRegister::count_change(std::uint64_t change_id) {
@@ -93,13 +130,19 @@ void LinkRegister::count_change(std::uint64_t change_id) {
 Buffer encode_link_register(const LinkRegister& value) {
     Buffer bytes;
     MsgpackWriter writer(bytes);
-    writer.array(kLinkRegisterElements);
+    writer.array(kLinkRegisterElements + (value.dropped.empty() ? 0 : 1));
     writer.uint(kLinkRegisterFormat);
     writer.uint(value.revision);
     writer.array(static_cast<std::uint32_t>(value.changes.size()));
     for (const std::uint64_t id : value.changes) writer.uint(id);
     writer.array(static_cast<std::uint32_t>(value.links.size()));
     for (const StoredLink& link : value.links) write_stored_link(writer, link);
+    if (!value.dropped.empty()) writer.array(static_cast<std::uint32_t>(value.dropped.size()));
+    for (const DroppedFilter& each : value.dropped) {
+        writer.array(kDroppedFilterElements);
+        writer.uint(each.session);
+        writer.str(each.filter);
+    }
     return bytes;
 }
 
@@ -113,7 +156,9 @@ std::optional<LinkRegister> decode_link_register(ByteView bytes) {
         reader.read_array(size) && size >= kLinkRegisterElements && reader.uint() == kLinkRegisterFormat &&
         reader.read_uint(value.revision) && read_link_list(reader, LinkRegister::kMaxChanges, value.changes, read_id) &&
         read_link_list(reader, limits::kMaxLinks, value.links, read_stored_link) &&
-        reader.skip(size - kLinkRegisterElements) &&
+        (size == kLinkRegisterElements ||
+         (read_link_list(reader, LinkRegister::kMaxDroppedFilters, value.dropped, read_dropped_filter) &&
+          reader.skip(size - kLinkRegisterElements - 1))) &&
         std::ranges::adjacent_find(value.links, std::greater_equal<>(), stored_name) == value.links.end();
     if (!is_valid) return std::nullopt;
     return value;

@@ -6,6 +6,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -35,20 +36,35 @@ struct StoredLink {
     bool operator==(const StoredLink&) const = default;
 };
 
+// A filter that a link has pulled from an MQTT broker before it was replaced or deleted. The broker may still have it.
+struct DroppedFilter {
+    std::uint32_t session = 0;  // see session_mark()
+    std::string filter{};
+    bool operator==(const DroppedFilter&) const = default;
+};
+
+// Links with the same mark have the same session at their broker.
+std::uint32_t session_mark(const LinkDefinition& link);
+
 // The default value stands for a register that was never written.
 struct LinkRegister {
     static constexpr std::size_t kMaxChanges = 16;
+    static constexpr std::size_t kMaxDroppedFilters = 2 * limits::kMaxLinkPatterns;
     // For new definitions. The rest of a register's size is kept for the copies that a key rotation adds.
     static constexpr std::size_t kMaxBytes = 40U << 10U;
 
     std::uint64_t revision = 0;            // counts the writes
     std::vector<std::uint64_t> changes{};  // the random ids of the newest writes, so that a proposer knows its own
     std::vector<StoredLink> links{};       // by name
+    std::vector<DroppedFilter> dropped{};  // oldest first; they give way to new definitions
 
     const StoredLink* find(std::string_view name) const;
+    std::vector<std::string> dropped_filters_of(const LinkDefinition& link) const;
     // Adds the link, or replaces the one of its name.
     void set(StoredLink link);
     void erase(std::string_view name);
+    // False if the definitions alone exceed kMaxBytes.
+    bool make_fit();
     void count_change(std::uint64_t change_id);
 
     bool operator==(const LinkRegister&) const = default;

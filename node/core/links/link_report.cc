@@ -9,15 +9,14 @@
 
 namespace sedge::node {
 
-std::string unsealed_secret_text(const StoredLink& link) {
-    if (std::ranges::all_of(link.secrets, [](const SealedSecret& each) { return each.mesh_key.has_value(); }))
-        return {};
+std::string unsealed_secret_text(const StoredLink& link, const LinkKeyring& keyring) {
+    if (!keyring.exposes_secret(link)) return {};
     return "the link's secret key or password is stored unencrypted on every node; the mesh seals it once all nodes "
            "run with --mesh-secret and without --allow-plain";
 }
 
 void add_link_problems(Now now, const LinkDirectory& directory, const LinkStatuses& statuses,
-                       std::vector<HealthProblem>& all) {
+                       const LinkKeyring& keyring, std::vector<HealthProblem>& all) {
     for (const StoredLink& each : directory.all()) {
         const LinkDefinition& link = each.definition;
         const LinkStatus status = statuses.of(link, false);
@@ -50,7 +49,7 @@ void add_link_problems(Now now, const LinkDirectory& directory, const LinkStatus
                      "' is copied both ways, but the far mesh runs release "
                      "0.2, so a key that both sides write may end with different values; upgrade the far mesh"});
         }
-        if (std::string text = unsealed_secret_text(each); !text.empty())
+        if (std::string text = unsealed_secret_text(each, keyring); !text.empty())
             all.push_back({HealthKind("link_secret_unsealed"), link.name, std::move(text)});
     }
 }

@@ -7,17 +7,18 @@
 #include <vector>
 
 #include "node/core/base/metric.h"
+#include "node/core/links/link_keyring.h"
 #include "node/core/links/link_statuses.h"
 #include "schema/response.h"
 
 namespace sedge::node {
 
 void add_link_problems(Now now, const LinkDirectory& directory, const LinkStatuses& statuses,
-                       std::vector<HealthProblem>& all);
+                       const LinkKeyring& keyring, std::vector<HealthProblem>& all);
 // Adds nothing in a mesh without links.
 void add_link_metrics(const LinkDirectory& directory, const LinkStatuses& statuses, bool is_runner,
                       std::vector<Metric>& out);
 // Empty unless the link's secret key is stored as it is.
-std::string unsealed_secret_text(const StoredLink& link);
+std::string unsealed_secret_text(const StoredLink& link, const LinkKeyring& keyring);
 
 }  // namespace sedge::node

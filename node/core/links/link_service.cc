@@ -55,7 +55,7 @@ void LinkService::on_request(Now now, const ConnectionId& from, std::uint64_t co
 void LinkService::propose(Now now, const ConnectionId& from, std::uint64_t correlation_id, LinkEdit edit) {
     Status status = check_link_name(edit.name).ok() ? check_mesh(now) : unknown_link(edit.name);
     if (!status.ok()) return responder_.reject(from, correlation_id, std::move(status));
-    std::string warning = unsealed_secret_text(edit.link);
+    std::string warning = unsealed_secret_text(edit.link, keyring_);
     proposer_.propose(now, from, correlation_id, std::move(edit), std::move(warning));
 }
 

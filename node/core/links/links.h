@@ -60,7 +60,7 @@ class Links final : public Part, public ProblemSource {
             {directory_.next_tick_ms(), proposer_.next_tick_ms(), assignment_.next_tick_ms(), survey_.next_tick_ms()});
     }
     void add_problems(Now now, std::vector<HealthProblem>& all) const override {
-        add_link_problems(now, directory_, statuses_, all);
+        add_link_problems(now, directory_, statuses_, keyring_, all);
         add_origin_problems(now, catalogue_, all);
     }
     void add_limit_uses(std::vector<LimitUse>& out) const {

@@ -63,8 +63,9 @@ void Uplink::follow_enrolment(Moment& moment, LinkStall failure) {
     if (error != nullptr)
         failure = {may_pass ? "unreachable" : "invitation_refused", address() + " responds: " + error->status.message};
     if (!greeting_ && failure.reason == kUnknownKeyReason)
-        failure = {"invitation_refused",
-                   address() + " knows neither the link's key nor its invitation, which may have been deleted"};
+        failure = {"invitation_refused", address() +
+                                             " knows neither the link's key nor its invitation, which may have been "
+                                             "deleted; give the link a new one with `link create --replace`"};
     if (was_invitee && (error != nullptr || !greeting_)) {
         fail(moment.now_ms(), std::move(failure));
     } else {

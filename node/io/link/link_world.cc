@@ -58,6 +58,7 @@ class LinkWorlds::World final : public gateway::link::FarWorld {
         return std::make_unique<Stream>(worlds_, link_, tls_, endpoint);
     }
     const std::string& password() const override { return link_.credentials.password; }
+    const std::vector<std::string>& dropped_filters() const override { return link_.dropped_filters; }
     std::unique_ptr<gateway::link::ScramLogin> begin_scram(ScramMechanism mechanism, std::string_view user) override {
         return std::make_unique<ScramClient>(mechanism, user, link_.credentials.password);
     }

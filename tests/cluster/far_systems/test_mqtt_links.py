@@ -171,6 +171,41 @@ def test_a_message_that_is_too_large_for_the_mesh_is_a_gap(site, broker, version
     assert wait_caught_up(site, "far")["gaps"]["records"] == 1
 
 
+@each_version
+@pytest.mark.parametrize("is_deleted", [False, True])
+def test_the_filter_of_an_earlier_link_cannot_fill_the_queue(site, new_broker, version, is_deleted):
+    broker = new_broker("max_queued_messages 100")
+    options = ["--pull", "plant/#", "--mqtt-version", version]
+    link_to(site, url(broker), *options, "--pull", "noise/#")
+    wait_caught_up(site, "far")
+    if is_deleted:
+        Sedge(site).run("link", "delete", "far")
+    link_to(site, url(broker), *options, "--replace")
+    wait_caught_up(site, "far")
+    Sedge(site).run("link", "pause", "far")
+    publish_records(broker, counted(0, 300, "noise/hum"))
+    records = publish_records(broker, counted(0, 3))
+    Sedge(site).run("link", "resume", "far")
+    assert stored_through(site, records[-1]) == records
+
+
+@each_version
+def test_a_filter_that_another_covers_doubles_nothing(site, broker, version):
+    link_to(site, url(broker), "--pull", "plant/+", "--mqtt-version", version)
+    wait_caught_up(site, "far")
+    link_to(site, url(broker), "--pull", "plant/+", "--pull", "plant/#", "--mqtt-version", version, "--replace")
+    wait_caught_up(site, "far")
+    records = publish_records(broker, counted(0, 3))
+    assert stored_through(site, records[-1]) == records
+
+
+def test_a_link_with_only_a_ca_has_no_secret_to_warn_of(site, certificates):
+    link_to(site, f"mqtts://127.0.0.1:{free_base_port()}", "--pull", "plant/#", "--remote-ca", certificates.ca)
+    assert not Sedge(site).advice("link_secret_unsealed")
+    link_to(site, f"mqtts://127.0.0.1:{free_base_port()}", "--pull", "a", *client_certificate(certificates), name="two")
+    assert Sedge(site).advice("link_secret_unsealed")
+
+
 def test_a_broker_that_has_lost_the_session_is_a_gap(site, broker):
     link_to(site, url(broker), "--pull", "plant/#")
     wait_caught_up(site, "far")
@@ -202,6 +237,18 @@ def test_the_retain_flag_passes_both_ways(site, broker, new_device, version):
         assert {(each.topic, each.payload, each.retain) for each in late.until()} == {
             (topic, b"kept", 1) for topic in retained
         }
+
+
+def test_with_3_1_1_a_newer_message_replaces_the_retained_one(site, broker, new_device):
+    there = new_device(broker)
+    there.publish("down/mode", "old", retain=True)
+    link_to(site, url(broker), "--pull", "down/#", "--mqtt-version", "3.1.1")
+    stored_through(site, ("down/mode", "old"))
+    reader = new_device(site, "down/#")
+    there.publish("down/mode", "new", retain=True)
+    there.publish("down/plain", "passing")
+    received_through(reader, ("down/plain", "passing"))
+    wait_until(lambda: new_device(site, "down/mode").next().payload == b"new", "the newer value is retained")
 
 
 def test_an_empty_retained_message_clears_the_far_one(site, broker, new_device):

@@ -30,12 +30,14 @@ class FarNet::Stream final : public gateway::link::FarStream {
 
 class FarNet::World final : public gateway::link::FarWorld {
   public:
-    World(FarNet& net, std::function<void()> wake) : net_(net), wake_(std::move(wake)) {}
+    World(FarNet& net, std::function<void()> wake, std::vector<std::string> dropped_filters)
+        : net_(net), wake_(std::move(wake)), dropped_filters_(std::move(dropped_filters)) {}
 
     std::unique_ptr<gateway::link::FarStream> connect(const std::string& endpoint) override {
         return std::make_unique<Stream>(net_, net_.connect(endpoint, wake_));
     }
     const std::string& password() const override { return password_; }
+    const std::vector<std::string>& dropped_filters() const override { return dropped_filters_; }
     std::unique_ptr<gateway::link::ScramLogin> begin_scram(ScramMechanism /*mechanism*/,
                                                            std::string_view /*user*/) override {
         return nullptr;
@@ -45,6 +47,7 @@ class FarNet::World final : public gateway::link::FarWorld {
   private:
     FarNet& net_;
     const std::function<void()> wake_;
+    const std::vector<std::string> dropped_filters_;
     const std::string password_;
 };
 
@@ -53,8 +56,9 @@ FarNet::~FarNet() {
     for (const Shared& each : connections_) *each->peer = {};
 }
 
-std::unique_ptr<gateway::link::FarWorld> FarNet::make_world(std::function<void()> wake) {
-    return std::make_unique<World>(*this, std::move(wake));
+std::unique_ptr<gateway::link::FarWorld> FarNet::make_world(std::function<void()> wake,
+                                                            std::vector<std::string> dropped_filters) {
+    return std::make_unique<World>(*this, std::move(wake), std::move(dropped_filters));
 }
 
 FarNet::Shared FarNet::connect(const std::string& endpoint, std::function<void()> wake) {

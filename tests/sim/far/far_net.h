@@ -35,7 +35,8 @@ class FarNet {
     FarNet& operator=(const FarNet&) = delete;
 
     // `wake` is called when a stream has news.
-    std::unique_ptr<gateway::link::FarWorld> make_world(std::function<void()> wake);
+    std::unique_ptr<gateway::link::FarWorld> make_world(std::function<void()> wake,
+                                                        std::vector<std::string> dropped_filters);
 
     void reshape(const LineShape& shape) { shape_ = shape; }
     // All connections die silently, and so do new ones for that long.

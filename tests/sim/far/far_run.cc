@@ -57,6 +57,7 @@ class FarRun {
 
   private:
     void build();
+    void run_earlier_link(LinkDefinition link);
     void write_later();
     void disturb();
     void put_back_later();
@@ -115,7 +116,9 @@ void FarRun::outlast_far_memory() {
 
 void FarRun::build() {
     world_.ledger().ignore();
-    world_.make_far_world = [this](std::function<void()> wake) { return net_.make_world(std::move(wake)); };
+    world_.make_far_world = [this](std::function<void()> wake, std::vector<std::string> dropped_filters) {
+        return net_.make_world(std::move(wake), std::move(dropped_filters));
+    };
     site_ = &world_.add("alpha", random_.one_in(6) ? 3 : 1);
     net_.reshape({random_.magnitude(60'000, 3'000'000), random_.magnitude(2'000, 120'000)});
     partitions_ = static_cast<std::uint32_t>(random_.between(1, 3));
@@ -124,7 +127,16 @@ void FarRun::build() {
     has_letters_ = random_.one_in(3);
     if (has_letters_) link.remote.dead_letter = kLettersTopic;
     if (random_.one_in(5)) link.rate = random_.magnitude(30'000, 1'000'000);
+    if (remote_kind_of(link) == RemoteKind::mqtt && random_.one_in(3)) run_earlier_link(link);
+    world_.ask(*site_, CreateLinkRequest{.link = link, .replace = true});
+}
+
+void FarRun::run_earlier_link(LinkDefinition link) {
+    time_.mark("earlier links");
+    link.pull = {std::string(kDroppedFilter)};
     world_.ask(*site_, CreateLinkRequest{link});
+    world_.pass(random_.magnitude(100'000, 2'000'000));
+    if (random_.one_in(2)) world_.ask(*site_, DeleteLinkRequest{link.name});
 }
 
 std::string FarRun::next_value(std::size_t bytes) {
@@ -206,6 +218,7 @@ std::string FarRun::unfinished() {
         return "the link is " + std::string(to_string(status.state)) + ": " +
                status.stall.value_or(LinkStall{}).message;
     if (status.gaps.records != 0 && !has_old_disk_) violated("the link reports a gap, although nothing was dropped");
+    if (side_->has_dropped_filter()) return "the broker has the filter of an earlier link";
     const ValuesByKey pushed = side_->pushed();
     ValuesByKey stored = read(kPushedTopic);
     std::set<std::string> lost = has_old_disk_ ? written_here_ : std::set<std::string>(), letters;
@@ -264,24 +277,14 @@ std::span<const FarBugName> far_bugs() {
 }
 
 MeshResult run_far(std::uint64_t seed, FarBug bug, bool is_verbose) {
-    Timeline time(seed, is_verbose);
-    MeshResult result;
-    try {
-        FarRun(time, seed % 2 == 1, bug).run();
-    } catch (const Violation& violation) {
-        result.ok = false;
-        result.violation = printable(violation.what);
-    }
-    result.fingerprint = time.fingerprint.value();
-    result.marks = std::move(time.marks);
-    return result;
+    return run_on_timeline(seed, is_verbose, [&](Timeline& time) { FarRun(time, seed % 2 == 1, bug).run(); });
 }
 
 std::span<const std::string_view> far_marks() {
     static constexpr auto kAll = std::to_array<std::string_view>(
         {"Kafka with transactions", "Kafka without transactions", "MQTT brokers", "refusals of MQTT 5", "hang-ups",
-         "dead letters", "fenced transactions", "transactions that time out", "moved leaders", "silent lines",
-         "second runners", "power cuts", "old disks", "commits in doubt", "garbled responses"});
+         "dead letters", "earlier links", "fenced transactions", "transactions that time out", "moved leaders",
+         "silent lines", "second runners", "power cuts", "old disks", "commits in doubt", "garbled responses"});
     return kAll;
 }
 

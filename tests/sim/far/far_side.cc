@@ -131,6 +131,7 @@ class MqttSide final : public FarSide {
     }
     void disturb(FarNet& net) override { net.reset_connections(); }
 
+    bool has_dropped_filter() const override { return model_.has_filter(kDroppedFilter); }
     ValuesByKey pushed() override {
         ValuesByKey values;
         for (const auto& [topic, payload] : model_.received())

@@ -17,6 +17,7 @@ using ValuesByKey = std::map<std::string, std::vector<std::string>>;
 // A value with so many bytes is too large for the far side.
 inline constexpr std::size_t kRefusedValueBytes = 6'000;
 inline constexpr std::string_view kPushedTopic = "up";
+inline constexpr std::string_view kDroppedFilter = "old/#";
 
 class FarSide {
   public:
@@ -36,6 +37,7 @@ class FarSide {
     // A long outage: it forgets what it keeps of an idle link.
     virtual void forget_link() {}
 
+    virtual bool has_dropped_filter() const { return false; }
     virtual ValuesByKey pushed() = 0;
     virtual ValuesByKey to_pull() = 0;
 };

@@ -36,8 +36,13 @@ void MqttModel::on_packet(const std::shared_ptr<Client>& client, const wire::Pac
         std::erase_if(queue_, [&](const Queued& each) { return each.id == puback->id; });
         return deliver();
     }
+    if (const auto* unsubscribe = std::get_if<wire::Unsubscribe>(&packet)) {
+        for (const std::string_view each : unsubscribe->filters) filters_.erase(std::string(each));
+        return send(*client,
+                    wire::Unsuback{unsubscribe->id, std::vector(unsubscribe->filters.size(), wire::Reason::success)});
+    }
     const auto& subscribe = std::get<wire::Subscribe>(packet);
-    for (const wire::SubscribeEntry& each : subscribe.entries) filters_.emplace_back(each.filter, each.no_local);
+    for (const wire::SubscribeEntry& each : subscribe.entries) filters_[std::string(each.filter)] = each.no_local;
     send(*client, wire::Suback{subscribe.id, std::vector(subscribe.entries.size(), wire::Reason::granted_qos_1)});
 }
 

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -30,6 +31,7 @@ class MqttModel {
     void accept(const std::shared_ptr<FarPeer>& peer);
     // From another client. False if the session has no subscription for it.
     bool publish(const Message& message);
+    bool has_filter(std::string_view filter) const { return filters_.contains(filter); }
     // What the link has published, in the order of its arrival.
     const std::vector<Message>& received() const { return received_; }
 
@@ -55,7 +57,7 @@ class MqttModel {
     const FarBug bug_;
     const Terms terms_;
     std::shared_ptr<Client> current_;
-    std::vector<std::pair<std::string, bool>> filters_;  // with No Local
+    std::map<std::string, bool, std::less<>> filters_;  // with No Local
     std::deque<Queued> queue_;
     gateway::mqtt::PacketId last_id_ = 0;
     std::vector<Message> received_;

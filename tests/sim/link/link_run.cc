@@ -313,22 +313,11 @@ std::string LinkRun::unfinished(const LinkTopicStatus& status, Site& from, Site&
 }  // namespace
 
 MeshResult run_links(std::uint64_t seed, LinkBug bug, bool is_verbose) {
-    Timeline time(seed, is_verbose);
-    MeshResult result;
-    try {
-        if (seed % 4 == 3) {
-            LinkedSites world(time, kShortLinkTuning, bug);
-            run_forks(time, world);
-        } else {
-            LinkRun(time, bug).run();
-        }
-    } catch (const Violation& violation) {
-        result.ok = false;
-        result.violation = violation.what;
-    }
-    result.fingerprint = time.fingerprint.value();
-    result.marks = std::move(time.marks);
-    return result;
+    return run_on_timeline(seed, is_verbose, [&](Timeline& time) {
+        if (seed % 4 != 3) return LinkRun(time, bug).run();
+        LinkedSites world(time, kShortLinkTuning, bug);
+        run_forks(time, world);
+    });
 }
 
 std::span<const std::string_view> link_marks() {

@@ -20,7 +20,7 @@ LinkedSites::~LinkedSites() {
     }
 }
 
-Site& LinkedSites::add(const std::string& name, std::size_t nodes, const MeshBackup* image) {
+Site& LinkedSites::add(const std::string& name, std::size_t nodes, const MeshBackup* image, Site::Keys keys) {
     Place& place = places_[name];
     place.line = std::make_unique<Line>(time_, bug_);
     place.hosts.resize(nodes);
@@ -33,6 +33,7 @@ Site& LinkedSites::add(const std::string& name, std::size_t nodes, const MeshBac
         place.hosts[node]->follow_board();
     };
     place.site = std::make_unique<Site>(time_, name, nodes, std::move(hooks));
+    if (keys == Site::Keys::yes) place.site->use_keys();
     for (std::size_t i = 0; i < nodes; ++i) {
         place.site->node(i).forgets_cursors = bug_ == LinkBug::forget_cursors;
         if (image != nullptr) place.site->node(i).put_back(*image);

@@ -38,7 +38,8 @@ class LinkedSites {
 
     // Starts its nodes. The first letter of `name` is a hexadecimal digit of its own, unless the site is
     // one node that starts from `image`.
-    Site& add(const std::string& name, std::size_t nodes, const MeshBackup* image = nullptr);
+    Site& add(const std::string& name, std::size_t nodes, const MeshBackup* image = nullptr,
+              Site::Keys keys = Site::Keys::no);
     Line& line(const Site& site) { return *places_.at(site.name()).line; }
     LinkLedger& ledger() { return ledger_; }
     // The runner of the first node, which must be running.

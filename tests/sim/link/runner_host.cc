@@ -47,7 +47,11 @@ std::unique_ptr<gateway::link::FarSocket> RunnerHost::dial(const LinkDefinition&
 }
 
 std::unique_ptr<gateway::link::FarSystem> RunnerHost::far_system(const gateway::link::FarContext& context) {
-    return make_far_system(context, around_.make_world([this] { wake_at(0); }));
+    std::vector<std::string> dropped_filters;
+    for (const node::AssignedLink& each : around_.site.node(node_).broker().links().assigned()) {
+        if (each.definition.id == context.link.id) dropped_filters = each.dropped_filters;
+    }
+    return make_far_system(context, around_.make_world([this] { wake_at(0); }, std::move(dropped_filters)));
 }
 
 void RunnerHost::on_local_response(Buffer header, Buffer body) {

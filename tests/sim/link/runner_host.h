@@ -25,8 +25,10 @@ class RunnerHost final : public std::enable_shared_from_this<RunnerHost>, privat
         std::function<Site&(const std::string& name)> find_site;
         gateway::link::LinkTuning tuning;
         LinkBug bug;
-        // For a link to another system; its argument wakes the runner.
-        std::function<std::unique_ptr<gateway::link::FarWorld>(std::function<void()>)> make_world{};
+        // For a link to another system; `wake` wakes the runner.
+        std::function<std::unique_ptr<gateway::link::FarWorld>(std::function<void()> wake,
+                                                               std::vector<std::string> dropped_filters)>
+            make_world{};
     };
 
     // Lives as long as the node's process at most.

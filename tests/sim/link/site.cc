@@ -5,12 +5,27 @@
 #include <utility>
 
 #include "node/core/peer/peer_envelope.h"
+#include "schema/util/printable.h"
 #include "tests/sim/violation.h"
 
 namespace sedge::sim {
 
 void Timeline::note(const std::string& what) const {
     if (is_verbose_) std::printf("%10.3f ms  %s\n", static_cast<double>(clock.now_us()) / 1000.0, what.c_str());
+}
+
+MeshResult run_on_timeline(std::uint64_t seed, bool is_verbose, const std::function<void(Timeline&)>& run) {
+    Timeline time(seed, is_verbose);
+    MeshResult result;
+    try {
+        run(time);
+    } catch (const Violation& violation) {
+        result.ok = false;
+        result.violation = printable(violation.what);
+    }
+    result.fingerprint = time.fingerprint.value();
+    result.marks = std::move(time.marks);
+    return result;
 }
 
 Site::Site(Timeline& time, std::string name, std::size_t nodes, Hooks hooks)
@@ -69,8 +84,8 @@ void Site::send_to_peer(std::size_t from, std::size_t to, Frames frames) {
 
 // --- Clients ---
 
-std::string Site::connect(std::size_t index, Receiver receiver) {
-    std::string connection = "c" + std::to_string(++connections_);
+std::string Site::connect(std::size_t index, Receiver receiver, const std::string& login) {
+    std::string connection = login + "c" + std::to_string(++connections_);
     clients_[connection] = {index, std::move(receiver)};
     return connection;
 }

@@ -38,8 +38,12 @@ class Timeline {
     bool is_verbose_;
 };
 
+// Runs one seed, and turns a Violation into its result.
+MeshResult run_on_timeline(std::uint64_t seed, bool is_verbose, const std::function<void(Timeline&)>& run);
+
 class Site {
   public:
+    enum class Keys : std::uint8_t { no, yes };
     // Gets each response of a connection. An empty header means that the node has ended.
     using Receiver = std::function<void(Buffer header, Buffer body)>;
     struct Hooks {
@@ -54,13 +58,14 @@ class Site {
     std::size_t size() const { return nodes_.size(); }
     // Before the nodes start.
     void open_mqtt_ports() { settings_.has_mqtt_ports = true; }
+    void use_keys() { settings_.has_keys = true; }
     MeshNode& node(std::size_t index) { return *nodes_[index]; }
     // The mesh's, as far as the node knows; 0 before its first turn.
     std::uint32_t feature_level(std::size_t index) { return feature_levels_[index]; }
 
     // --- Clients ---
-    // Requires a running node. Returns the connection's name.
-    std::string connect(std::size_t index, Receiver receiver);
+    // Requires a running node. Returns the connection's name. `login`: see principal_of_client().
+    std::string connect(std::size_t index, Receiver receiver, const std::string& login = {});
     void disconnect(const std::string& connection) { clients_.erase(connection); }
     // Does nothing if the node has restarted since. A request still arrives after a disconnect.
     void send(std::size_t index, std::uint64_t nonce, const std::string& connection, Buffer header, Buffer body,

@@ -145,6 +145,7 @@ void MeshNode::start(node::Now now, const std::vector<node::Member>& known, cons
     options.isr_wait_ms = bug_ == MeshBug::lead_without_comparing ? 0 : settings.isr_wait_ms;
     options.feature_level = feature_level;
     if (settings.has_mqtt_ports) options.labels.emplace_back(kMqttLabel, "0");
+    options.security.has_keys = has_keys_ = settings.has_keys;
     options.forgets_eagerly = settings.forgets_eagerly;
     options.restore_leader_ms = 1'500;
     options.replace_voter_ms = 3'000;
@@ -297,7 +298,9 @@ bool MeshNode::turn(node::Now now, std::uint64_t now_us) {
         auto [client, frames, stamp] = std::move(client_inbox_.front());
         client_inbox_.pop_front();
         Message message(std::move(frames));
-        broker_->on_message(now, {client, {}, bug_ == MeshBug::skip_authorization ? node::Principal{} : principal_of_client(client), {}, stamp}, message);
+        node::Principal principal = bug_ == MeshBug::skip_authorization ? node::Principal{} : principal_of_client(client);
+        if (has_keys_ && principal == node::Principal{}) principal.kind = node::Principal::Kind::admin;
+        broker_->on_message(now, {client, {}, principal, {}, stamp}, message);
     }
     if (broker_->next_tick_ms() <= now.monotonic_ms) broker_->on_tick(now);
     carry_out(now, now_us);

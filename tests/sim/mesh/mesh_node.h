@@ -24,9 +24,11 @@ using Frames = std::vector<Buffer>;
 
 inline constexpr std::uint64_t kMostLives = 1'000'000'000'000;  // of one node
 
-// The name of a client that has authenticated as a user. All other clients are anonymous, on nodes without keys.
+// The name of a client that has authenticated as a user. All other clients are anonymous, or on nodes with keys the admin.
 inline std::string client_of_user(std::uint64_t credential) { return "@" + std::to_string(credential); }
+inline std::string client_with_invitation(std::uint64_t credential) { return "?" + std::to_string(credential); }
 inline node::Principal principal_of_client(const std::string& client) {
+    if (client.starts_with('?')) return {node::Principal::Kind::invitation, std::stoull(client.substr(1))};
     return client.starts_with('@') ? node::Principal{node::Principal::Kind::user, std::stoull(client.substr(1))} : node::Principal{};
 }
 
@@ -39,6 +41,7 @@ struct MeshSettings {
     std::uint64_t tombstone_ms = 24ull * 3600 * 1000;
     bool forgets_eagerly = false;
     bool has_mqtt_ports = false;
+    bool has_keys = false;
     std::uint64_t rebuild_after_ms = UINT64_MAX;
     bool replaces_nodes = false;      // the founder may have to join again, too
     bool has_default_timing = false;  // otherwise it is shortened, so that more happens in a run
@@ -139,6 +142,7 @@ class MeshNode {
     std::uint64_t id_;
     std::uint64_t starts_ = 0, lives_ = 0;
     Epoch epoch_;  // of its newest start
+    bool has_keys_ = false;
     std::size_t wanted_voters_ = 0;
     std::unique_ptr<node::Broker> broker_;
     MeshDisk disk_;

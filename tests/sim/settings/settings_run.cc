@@ -339,17 +339,7 @@ std::span<const SettingsBugName> settings_bugs() {
 }
 
 MeshResult run_settings(std::uint64_t seed, SettingsBug bug, bool is_verbose) {
-    Timeline time(seed, is_verbose);
-    MeshResult result;
-    try {
-        SettingsRun(time, bug).run();
-    } catch (const Violation& violation) {
-        result.ok = false;
-        result.violation = violation.what;
-    }
-    result.fingerprint = time.fingerprint.value();
-    result.marks = std::move(time.marks);
-    return result;
+    return run_on_timeline(seed, is_verbose, [bug](Timeline& time) { SettingsRun(time, bug).run(); });
 }
 
 std::span<const std::string_view> settings_marks() {

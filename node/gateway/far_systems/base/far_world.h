@@ -6,6 +6,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "schema/access.h"
 #include "schema/links.h"
@@ -52,6 +53,8 @@ class FarWorld {
     // `endpoint` is "HOST:PORT". Never null.
     virtual std::unique_ptr<FarStream> connect(const std::string& endpoint) = 0;
     virtual const std::string& password() const = 0;
+    // What earlier links have subscribed to in this one's MQTT session.
+    virtual const std::vector<std::string>& dropped_filters() const = 0;
     virtual std::unique_ptr<ScramLogin> begin_scram(ScramMechanism mechanism, std::string_view user) = 0;
     virtual std::uint64_t wall_ms() const = 0;
 };

@@ -129,6 +129,10 @@ void MqttConnection::on_end(const StreamEnd& end) {
     has_hung_up_ = is_open_;
     if (is_open_ || !end.was_connected) {
         failure_ = end.stall;
+        // Many brokers give no reason when another client takes the session.
+        if (is_open_)
+            failure_->message +=
+                "; if that repeats, another client may have the id " + printable(client_id_of(context_));
         return;
     }
     fail(

@@ -13,6 +13,7 @@ namespace sedge::gateway::link {
 namespace {
 
 constexpr std::size_t kMaxIntakeBytes = 4U << 20U, kWaitingMessageBytes = 100, kRoundBytes = 512U << 10U;
+constexpr std::size_t kMaxRetainedTopicBytes = 8U << 20U;
 constexpr std::uint64_t kRulesMaxAgeMs = 5'000;
 constexpr std::string_view kBrokerTopic = "mqtt";
 
@@ -30,7 +31,15 @@ MqttIntake::MqttIntake(const FarContext& context, FarWorld& world)
       trouble_(context.tuning),
       pacer_(context.link, context.tuning) {}
 
-void MqttIntake::add(const mqtt::Publish& publish) {
+bool MqttIntake::counts_as_retained(const mqtt::Publish& publish) {
+    if (!publish.retain) return retained_topics_.contains(publish.topic);
+    if (retained_topic_bytes_ < kMaxRetainedTopicBytes && retained_topics_.emplace(publish.topic).second)
+        retained_topic_bytes_ += publish.topic.size() + kWaitingMessageBytes;
+    return true;
+}
+
+void MqttIntake::add(mqtt::Publish publish, mqtt::Version version) {
+    if (version == mqtt::Version::v311) publish.retain = counts_as_retained(publish);
     const bool has_no_room = is_full() && trouble_.is_failing();
     if (publish.id == 0 && has_no_room) return void(gaps_ = {gaps_.records + 1, world_.wall_ms()});
     if (publish.id != 0 && (has_dropped_ = has_dropped_ || has_no_room)) return;
@@ -39,7 +48,7 @@ void MqttIntake::add(const mqtt::Publish& publish) {
     Message message{{},
                     (link.push.empty() ? mqtt_prefix_of(link, context_.own_mesh) : "") + std::string(publish.topic),
                     publish.id};
-    // The broker's session may still have the filters of a link that this one has replaced.
+    // The broker may have queued messages for the filters of a link that this one has replaced.
     const bool is_wanted =
         std::ranges::any_of(link.pull, [&](const std::string& each) { return mqtt::matches(each, publish.topic); }) &&
         (!link.push.empty() || KeyMatcher(link.keys).matches(as_bytes(publish.topic)));

@@ -8,6 +8,7 @@
 #include <deque>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -27,7 +28,7 @@ class MqttIntake {
   public:
     MqttIntake(const FarContext& context, FarWorld& world);
 
-    void add(const mqtt::Publish& publish);
+    void add(mqtt::Publish publish, mqtt::Version version);
     // Counts a gap, and acknowledges the message in its turn.
     void add_too_large(mqtt::PacketId id);
     // The broker must wait. That is not so while this mesh cannot store, because only the push may free its disk: add()
@@ -56,6 +57,9 @@ class MqttIntake {
     using Slot = std::pair<std::string, PartitionIndex>;
 
     bool is_full() const;
+    // A broker of 3.1.1 flags only what it had retained before the subscription. That value must not outlast newer
+    // ones.
+    bool counts_as_retained(const mqtt::Publish& publish);
     void begin_round(std::uint64_t now_ms);
     void read_rules(std::uint64_t now_ms);
     void describe(const std::string& topic, bool may_create);
@@ -76,6 +80,8 @@ class MqttIntake {
     std::deque<Message> messages_;
     std::size_t waiting_bytes_ = 0;
     std::vector<mqtt::PacketId> stored_;
+    std::set<std::string, std::less<>> retained_topics_;
+    std::size_t retained_topic_bytes_ = 0;
     std::uint64_t copied_records_ = 0;
     bool has_dropped_ = false;  // a message of QoS 1, on this connection
     LinkGaps gaps_;

@@ -2,30 +2,70 @@
 
 #include <algorithm>
 
+#include "schema/mqtt/topic_names.h"
 #include "schema/remote/remote_profiles.h"
 #include "schema/util/printable.h"
 
 namespace sedge::gateway::link {
 
-void MqttSubscriptions::on_open(bool has_session, std::uint64_t wall_ms) {
+void MqttSubscriptions::on_open(bool has_session) {
     asked_.clear();
+    unsubscribing_.clear();
     ask_ms_ = 0;
     is_settled_ = false;
     if (has_session) return;
+    is_tidy_ = true;
     // Nobody knows how many messages the lost session had.
     if (std::ranges::any_of(filters_, [](const auto& each) { return each.second.is_granted; }))
-        gaps_ = {gaps_.records + 1, wall_ms};
+        gaps_ = {gaps_.records + 1, world_.wall_ms()};
     filters_.clear();
 }
 
 void MqttSubscriptions::poll(Moment& moment, MqttConnection& connection) {
-    if (!asked_.empty() || !moment.has_reached(ask_ms_)) return;
+    if (!asked_.empty() || !unsubscribing_.empty()) return;
+    if (moment.has_reached(ask_ms_)) subscribe(connection);
+    // Only then, so that no message falls between an old filter and a new one.
+    if (asked_.empty() && !is_tidy_) unsubscribe(connection);
+}
+
+bool MqttSubscriptions::is_covered(const std::string& filter) const {
+    return std::ranges::any_of(context_.link.pull, [&](const std::string& other) {
+        const auto known = filters_.find(other);
+        return mqtt::covers(other, filter) && !mqtt::covers(filter, other) &&
+               (known == filters_.end() || !known->second.stall);
+    });
+}
+
+void MqttSubscriptions::unsubscribe(MqttConnection& connection) {
+    std::vector<std::string_view> spare(world_.dropped_filters().begin(), world_.dropped_filters().end());
+    for (const std::string& filter : context_.link.pull) {
+        if (is_covered(filter)) spare.push_back(filter);
+    }
+    std::map<mqtt::PacketId, mqtt::Unsubscribe> packets;
+    mqtt::PacketId id = UINT16_MAX;
+    for (const std::string_view filter : spare) {
+        if (packets[id].filters.size() == remote_profile(context_.link.remote.profile).max_filters_per_packet) --id;
+        packets[id].filters.push_back(filter);
+    }
+    for (auto& [packet_id, packet] : packets) {
+        packet.id = packet_id;
+        unsubscribing_.insert(packet_id);
+        connection.queue(packet);
+    }
+    is_tidy_ = packets.empty();
+}
+
+void MqttSubscriptions::on_unsuback(const mqtt::Unsuback& unsuback) {
+    if (unsubscribing_.erase(unsuback.id) != 0) is_tidy_ = unsubscribing_.empty();
+}
+
+void MqttSubscriptions::subscribe(MqttConnection& connection) {
     ask_ms_ = kNeverMs;
     is_settled_ = true;
     const LinkDefinition& link = context_.link;
     mqtt::PacketId id = UINT16_MAX;
     for (const std::string& filter : link.pull) {
-        if (filters_[filter].is_granted) continue;
+        if (filters_[filter].is_granted || is_covered(filter)) continue;
         if (asked_[id].size() == remote_profile(link.remote.profile).max_filters_per_packet) --id;
         asked_[id].push_back(filter);
     }

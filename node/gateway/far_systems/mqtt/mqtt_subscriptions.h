@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -15,14 +16,15 @@ namespace sedge::gateway::link {
 
 class MqttSubscriptions {
   public:
-    explicit MqttSubscriptions(const FarContext& context) : context_(context) {}
+    MqttSubscriptions(const FarContext& context, const FarWorld& world) : context_(context), world_(world) {}
 
     // The broker has accepted a connection.
-    void on_open(bool has_session, std::uint64_t wall_ms);
+    void on_open(bool has_session);
     void poll(Moment& moment, MqttConnection& connection);
     void on_suback(std::uint64_t now_ms, const mqtt::Suback& suback);
+    void on_unsuback(const mqtt::Unsuback& unsuback);
     // True once each filter has had its response on this connection, or needs none.
-    bool is_settled() const { return is_settled_ && asked_.empty(); }
+    bool is_settled() const { return is_settled_ && asked_.empty() && is_tidy_; }
     void add_to(LinkStatus& status) const;
 
   private:
@@ -31,11 +33,19 @@ class MqttSubscriptions {
         std::optional<LinkStall> stall{};
     };
 
+    void subscribe(MqttConnection& connection);
+    void unsubscribe(MqttConnection& connection);
+    // A broker would send a message once for each filter that it matches.
+    bool is_covered(const std::string& filter) const;
+
     const FarContext& context_;
+    const FarWorld& world_;
     std::map<std::string, Filter> filters_;
     std::map<mqtt::PacketId, std::vector<std::string>> asked_;
     std::uint64_t ask_ms_ = 0;
+    std::set<mqtt::PacketId> unsubscribing_;
     bool is_settled_ = false;
+    bool is_tidy_ = false;  // the session has no filter that the link does not need
     LinkGaps gaps_;
 };
 

@@ -67,7 +67,7 @@ void MqttSystem::Socket::advance(Moment& moment) {
 
 void MqttSystem::Socket::follow_opening() {
     if (!connection_.is_open() || std::exchange(is_open_, true)) return;
-    system_.subscriptions_.on_open(connection_.terms().has_session, system_.world_->wall_ms());
+    system_.subscriptions_.on_open(connection_.terms().has_session);
     system_.version_ = connection_.terms().version == mqtt::Version::v5 ? "5" : "3.1.1";
 }
 
@@ -76,10 +76,12 @@ void MqttSystem::Socket::on_packet(std::uint64_t now_ms, const mqtt::Packet& pac
     if (const auto* puback = std::get_if<mqtt::Puback>(&packet)) return push_.on_puback(*puback);
     if (const auto* suback = std::get_if<mqtt::Suback>(&packet))
         return system_.subscriptions_.on_suback(now_ms, *suback);
+    if (const auto* unsuback = std::get_if<mqtt::Unsuback>(&packet))
+        return system_.subscriptions_.on_unsuback(*unsuback);
     if (std::holds_alternative<mqtt::Pingresp>(packet)) return has_greeted_ ? greet() : void();
     const auto* publish = std::get_if<mqtt::Publish>(&packet);
     if (publish != nullptr && publish->qos != mqtt::QoS::exactly_once && !publish->topic.empty())
-        return system_.intake_.add(*publish);
+        return system_.intake_.add(*publish, connection_.terms().version);
     connection_.fail("not_mqtt", "sends a packet that the link has not asked for");
 }
 

@@ -27,7 +27,7 @@ class MqttSystem final : public FarSystem {
     const FarContext context_;
     const std::unique_ptr<FarWorld> world_;
     MqttPushMemory pushed_{context_};
-    MqttSubscriptions subscriptions_{context_};
+    MqttSubscriptions subscriptions_{context_, *world_};
     MqttIntake intake_{context_, *world_};
     std::string version_;  // of the last connection
 };
