@@ -163,6 +163,14 @@ set_tests_properties(sim.far_long PROPERTIES PROCESSORS 2)
 add_test(NAME sim.far_small COMMAND sedge-far-sim --seeds 30)
 set_tests_properties(sim.far_small PROPERTIES TIMEOUT 900 LABELS "sim-small")
 
+# Sites that enrol at one such mesh.
+add_executable(sedge-invitations-sim invitations/invitations_main.cc invitations/invitations_run.cc)
+target_compile_options(sedge-invitations-sim PRIVATE ${SEDGE_SIMULATED_OPTIONS})
+target_link_libraries(sedge-invitations-sim PRIVATE sedge_link_world Threads::Threads)
+add_test(NAME sim.invitations COMMAND sedge-invitations-sim --seeds 500 --marks)
+add_test(NAME sim.invitations_planted_bugs COMMAND sedge-invitations-sim --prove --seeds 200)
+set_tests_properties(sim.invitations sim.invitations_planted_bugs PROPERTIES TIMEOUT 600 LABELS "sim")
+
 # MQTT engines and devices on such a mesh. tests/unit/mqtt and a fuzzer use the same world.
 file(GLOB mqtt_sources CONFIGURE_DEPENDS mqtt/*.cc)
 list(FILTER mqtt_sources EXCLUDE REGEX "mqtt_main.cc$")

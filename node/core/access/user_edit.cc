@@ -146,6 +146,13 @@ Result<std::optional<User>> apply_edit(const UserEdit& edit, const std::optional
     return std::optional(std::move(user));
 }
 
+Status removed_invitee(std::string_view user, const PublicKey& key) {
+    const std::string name(user);
+    return {ErrorCode::not_authorized, "the hub has removed the user '" + name +
+                                           "'; to admit this link again, run there `sedge user add " + name +
+                                           " --public-key='" + to_z85(key) + "'`, and give it its permissions"};
+}
+
 Status unknown_user(std::string_view name) {
     return {ErrorCode::unknown_user, "there is no user '" + std::string(excerpt(name)) + "'"};
 }

@@ -21,6 +21,8 @@ struct UserEdit {
     std::optional<std::vector<ScramVerifier>> password{};
     QuotaChange quota{};
     std::vector<Permission> permissions{};  // of add; sorted
+    // Of an add by invitation: a user that was removed after this revision of its register stays removed.
+    std::uint64_t invited_at_revision = UINT64_MAX;
     // Of add_permission and remove_permission.
     Permission permission{};
     // Of revoke, and of remove in a mesh with client certificates: until when they are void. 0: they stay.
@@ -44,6 +46,7 @@ Result<UserEdit> user_edit_of(const RemovePermissionRequest& request);
 Result<std::optional<User>> apply_edit(const UserEdit& edit, const std::optional<User>& current,
                                        std::uint64_t new_credential);
 
+Status removed_invitee(std::string_view user, const PublicKey& key);
 Status unknown_user(std::string_view name);
 
 }  // namespace sedge::node

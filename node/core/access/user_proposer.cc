@@ -51,7 +51,10 @@ void UserProposer::start_next(Now now, const std::string& user) {
 void UserProposer::attempt(Now now, const Handle& proposal, RegisterValue expected) {
     const UserRecord current = record_in(expected);
     const std::uint64_t change_id = draw_change_id();
-    const Result<std::optional<User>> edited = apply_edit(proposal->edit, current.user, change_id);
+    const UserEdit& edit = proposal->edit;
+    const Result<std::optional<User>> edited = !current.user && current.revision > edit.invited_at_revision
+                                                   ? removed_invitee(edit.user, edit.key.value_or(PublicKey{}))
+                                                   : apply_edit(edit, current.user, change_id);
     proposal->expected = std::move(expected);
     proposal->was_sent = false;
     proposal->floor = cluster_.registers().voters().users_floor;

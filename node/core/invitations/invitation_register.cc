@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "node/core/access/user_edit.h"
 #include "node/core/consensus/register_codec.h"
 #include "node/core/invitations/permission_templates.h"
 #include "schema/codec/invitation_messages.h"
@@ -13,11 +14,11 @@
 namespace sedge::node {
 namespace {
 
-constexpr std::uint32_t kInvitationElements = 6, kOpenClaimElements = 2;
+constexpr std::uint32_t kInvitationElements = 6, kOpenClaimElements = 3;
 constexpr std::size_t kMaxOpenClaims = 256;  // of all invitations
 constexpr std::size_t kMaxDefinitionBytes = 12U << 10U, kMarkBytes = 5;
 static_assert(kMaxDefinitionBytes + limits::kMaxInvitationUses * kMarkBytes +
-                  kMaxOpenClaims * (limits::kMaxUserNameBytes + 16) + 1'024 <
+                  kMaxOpenClaims * (limits::kMaxUserNameBytes + 20) + 1'024 <
               register_limits::kMaxValueBytes);
 
 void write_invitation(MsgpackWriter& writer, const StoredInvitation& invitation) {
@@ -26,10 +27,11 @@ void write_invitation(MsgpackWriter& writer, const StoredInvitation& invitation)
     for (const std::uint64_t each : {invitation.credential, invitation.salt.low, invitation.salt.high})
         writer.uint(each);
     writer.array(static_cast<std::uint32_t>(invitation.open.size()));
-    for (const auto& [user, mark] : invitation.open) {
+    for (const auto& [user, mark, revision] : invitation.open) {
         writer.array(kOpenClaimElements);
         writer.str(user);
         writer.uint(mark);
+        writer.uint(revision);
     }
     codec::write_value(writer, invitation.settled);
 }
@@ -41,9 +43,9 @@ bool read_invitation(MsgpackReader& reader, StoredInvitation& out) {
         !reader.read_array(open) || open > kMaxOpenClaims)
         return false;
     out.open.resize(open);
-    for (auto& [user, mark] : out.open) {
+    for (auto& [user, mark, revision] : out.open) {
         if (reader.array() != kOpenClaimElements || !codec::read_value(reader, user) ||
-            !codec::read_value(reader, mark) || !is_utf8(as_bytes(user)))
+            !codec::read_value(reader, mark) || !reader.read_uint(revision) || !is_utf8(as_bytes(user)))
             return false;
     }
     return codec::read_value(reader, out.settled) && reader.skip(size - kInvitationElements) &&
@@ -76,6 +78,10 @@ Status check_usable(const InvitationInfo& info, std::uint64_t wall_ms) {
     if (info.used < info.uses) return {};
     return {ErrorCode::not_authorized,
             name + " is used up: all of its " + std::to_string(info.uses) + " uses are taken; make a new one"};
+}
+
+std::uint32_t mark_of(const StoredInvitation& invitation, std::string_view user, const PublicKey& key) {
+    return static_cast<std::uint32_t>(hash_key(invitation.salt, as_bytes(to_z85(key).append(user))).low);
 }
 
 }  // namespace
@@ -119,17 +125,17 @@ Status add_invitation(InvitationList& list, const StoredInvitation& added, std::
     return {};
 }
 
-Status claim_invitation(InvitationList& list, std::uint64_t credential, std::string_view user, const PublicKey& key,
-                        std::uint64_t wall_ms) {
+Result<std::uint64_t> claim_invitation(InvitationList& list, std::uint64_t credential, std::string_view user,
+                                       const PublicKey& key, std::uint64_t revision, std::uint64_t wall_ms) {
     const auto invitation = std::ranges::find(list, credential, &StoredInvitation::credential);
     if (invitation == list.end()) return deleted_invitation();
-    const auto mark = static_cast<std::uint32_t>(hash_key(invitation->salt, as_bytes(to_z85(key).append(user))).low);
+    const auto mark = mark_of(*invitation, user, key);
     if (std::ranges::count(invitation->settled, mark) != 0) return removed_invitee(user, key);
     // Of two sites that want one name, the users' register lets only one have it.
     const auto claim = std::ranges::find(invitation->open, user, &OpenClaim::user);
     if (claim != invitation->open.end() && (claim->mark == mark || wall_ms < invitation->info.expires_ms)) {
         claim->mark = mark;
-        return {};
+        return claim->revision;
     }
     if (Status status = check_usable(invitation->info, wall_ms); !status.ok()) return status;
     std::size_t open = 0;
@@ -141,26 +147,24 @@ Status claim_invitation(InvitationList& list, std::uint64_t credential, std::str
             if (!status.ok()) return status;
         }
     }
-    if (open >= kMaxOpenClaims) return {ErrorCode::busy, "too many sites enrol at once; the link tries again"};
-    invitation->open.push_back({std::string(user), mark});
+    if (open >= kMaxOpenClaims) return Status{ErrorCode::busy, "too many sites enrol at once; the link tries again"};
+    invitation->open.push_back({std::string(user), mark, revision});
     ++invitation->info.used;
-    return {};
+    return revision;
 }
 
-void settle_claim(InvitationList& list, std::string_view user) {
+void settle_claim(InvitationList& list, std::string_view user, const std::optional<PublicKey>& key) {
     for (StoredInvitation& each : list) {
         const auto claim = std::ranges::find(each.open, user, &OpenClaim::user);
         if (claim == each.open.end()) continue;
-        each.settled.push_back(claim->mark);
+        const std::uint32_t mark = key ? mark_of(each, user, *key) : claim->mark;
+        // A node that did not know the user yet has let another site claim its name.
+        if (std::ranges::count(each.settled, mark) != 0)
+            --each.info.used;
+        else
+            each.settled.push_back(mark);
         each.open.erase(claim);
     }
-}
-
-Status removed_invitee(std::string_view user, const PublicKey& key) {
-    const std::string name(user);
-    return {ErrorCode::not_authorized, "the hub has removed the user '" + name +
-                                           "'; to admit this link again, run there `sedge user add " + name +
-                                           " --public-key='" + to_z85(key) + "'`, and give it its permissions"};
 }
 
 Status deleted_invitation() { return {ErrorCode::not_authorized, "the invitation was deleted; make a new one"}; }

@@ -20,7 +20,8 @@ inline constexpr std::string_view kInvitationsKey = "invitations";
 
 struct OpenClaim {
     std::string user;
-    std::uint32_t mark = 0;  // a hash of the name and the key, under the invitation's salt
+    std::uint32_t mark = 0;      // a hash of the name and the key, under the invitation's salt
+    std::uint64_t revision = 0;  // of the user's register before the claim
     bool operator==(const OpenClaim&) const = default;
 };
 
@@ -41,11 +42,12 @@ std::optional<InvitationList> decode_invitations(ByteView bytes);
 
 // Each changes the list only if it succeeds. Expired invitations give way to a new one that needs their capacity.
 Status add_invitation(InvitationList& list, const StoredInvitation& added, std::uint64_t wall_ms);
-Status claim_invitation(InvitationList& list, std::uint64_t credential, std::string_view user, const PublicKey& key,
-                        std::uint64_t wall_ms);
-void settle_claim(InvitationList& list, std::string_view user);
+// Returns the claim's revision, which is `revision` unless the name had a claim.
+Result<std::uint64_t> claim_invitation(InvitationList& list, std::uint64_t credential, std::string_view user,
+                                       const PublicKey& key, std::uint64_t revision, std::uint64_t wall_ms);
+// `key`: of the user that has got the name, if that is known.
+void settle_claim(InvitationList& list, std::string_view user, const std::optional<PublicKey>& key);
 
-Status removed_invitee(std::string_view user, const PublicKey& key);
 Status deleted_invitation();
 
 }  // namespace sedge::node

@@ -1,6 +1,7 @@
 #include "node/core/invitations/invitations.h"
 
 #include <algorithm>
+#include <memory>
 #include <utility>
 
 #include "node/core/base/errors.h"
@@ -76,13 +77,21 @@ std::uint64_t Invitations::next_tick_ms() const {
     return std::min({stored_.next_tick_ms(), editor_.next_tick_ms(), settle_ms_});
 }
 
+std::uint64_t Invitations::revision_of(std::string_view user) const {
+    const ChosenValue* known = cluster_.registers().known(user_register(user));
+    return known == nullptr ? 0 : decode_user_record(known->value).value_or(UserRecord{}).revision;
+}
+
 void Invitations::note_claims(Now now) {
     users_version_ = users_.version();
-    std::map<std::string, std::uint64_t, std::less<>> before = std::exchange(known_claims_, {});
+    auto before = std::exchange(known_claims_, {});
     for (const StoredInvitation& invitation : list_) {
         for (const OpenClaim& each : invitation.open) {
             if (auto known = before.extract(each.user)) known_claims_.insert(std::move(known));
-            if (users_.all().contains(each.user)) known_claims_.try_emplace(each.user, now.monotonic_ms);
+            if (const auto user = users_.all().find(each.user); user != users_.all().end())
+                known_claims_.try_emplace(each.user, KnownClaim{now.monotonic_ms, user->second.key});
+            if (revision_of(each.user) > each.revision)
+                known_claims_.try_emplace(each.user, KnownClaim{now.monotonic_ms});
         }
     }
     settle_ms_ = known_claims_.empty() ? UINT64_MAX : std::min(settle_ms_, now.monotonic_ms + kUserSpreadMs);
@@ -90,13 +99,11 @@ void Invitations::note_claims(Now now) {
 
 void Invitations::settle_claims(Now now) {
     settle_ms_ = now.monotonic_ms + kUserSpreadMs;
-    std::vector<std::string> due;
-    for (const auto& [user, since_ms] : known_claims_) {
-        if (now.monotonic_ms >= since_ms + kUserSpreadMs) due.push_back(user);
-    }
+    auto due = known_claims_;
+    std::erase_if(due, [now](const auto& each) { return now.monotonic_ms < each.second.since_ms + kUserSpreadMs; });
     if (due.empty() || !cluster_.has_majority(now) || std::exchange(is_settling_, true)) return;
     const auto settle = edit_of_list([due](InvitationList& list) {
-        for (const std::string& user : due) settle_claim(list, user);
+        for (const auto& [user, known] : due) settle_claim(list, user, known.key);
         return Status{};
     });
     const auto change = [settle](const RegisterValue& current) {
@@ -187,8 +194,8 @@ Result<UserEdit> Invitations::enrolment_of(Now now, const ConnectionId& from, co
         return Status{ErrorCode::not_leader, node_name(options_) + " may not know all users yet; try again"};
     if (users_.all().contains(request.user))
         return Status{ErrorCode::user_exists, "the name '" + edit->user +
-                                                  "' is taken at the hub; choose another with --user. If it is this "
-                                                  "site's, run there: sedge user alter " +
+                                                  "' is taken at the hub; choose another with --user. If it was this "
+                                                  "site's and no other link uses it, run there: sedge user alter " +
                                                   edit->user + " --public-key='" + to_z85(*key) + "'"};
     if (known_claims_.contains(request.user)) return removed_invitee(request.user, *key);
     if (Status status = check_reach(request.user, invitation->info.permissions, users_, catalogue_); !status.ok())
@@ -203,13 +210,17 @@ void Invitations::on_request(Now now, const ConnectionId& from, std::uint64_t co
     if (!edit.ok()) return responder_.reject(from, correlation_id, edit.status());
     if (users_.all().contains(edit->user))
         return responder_.respond(from, correlation_id, UserResponse{{edit->user}, false});
-    const auto claim = [credential = from.principal.credential, user = edit->user,
-                        key = edit->key.value_or(PublicKey{}), now](InvitationList& list) {
-        return claim_invitation(list, credential, user, key, now.wall_ms);
+    const auto claimed = std::make_shared<UserEdit>(*edit);
+    const auto claim = [claimed, credential = from.principal.credential, known = revision_of(edit->user),
+                        now](InvitationList& list) {
+        const auto revision =
+            claim_invitation(list, credential, claimed->user, claimed->key.value_or(PublicKey{}), known, now.wall_ms);
+        if (revision.ok()) claimed->invited_at_revision = *revision;
+        return revision.ok() ? Status{} : revision.status();
     };
     editor_.propose(now, from, correlation_id, edit_of_list(claim),
-                    [this, from, correlation_id, edit](Now later, bool) {
-                        user_service_.on_edit(later, from, correlation_id, edit);
+                    [this, from, correlation_id, claimed](Now later, bool) {
+                        user_service_.on_edit(later, from, correlation_id, *claimed);
                     });
 }
 

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 
 #include "node/core/access/user_service.h"
@@ -36,6 +37,10 @@ class Invitations final : public Part {
 
   private:
     using Edit = std::function<Status(InvitationList&)>;
+    struct KnownClaim {
+        std::uint64_t since_ms = 0;
+        std::optional<PublicKey> key{};  // of its user; nullopt if this node has seen only the removal
+    };
 
     void apply(Now now, ByteView value);
     Status check_creation(Now now, const CreateInvitationRequest& request);
@@ -43,6 +48,7 @@ class Invitations final : public Part {
     void change(Now now, const ConnectionId& from, std::uint64_t correlation_id, const char* event, std::string name,
                 Edit edit);
     InvitationsResponse listing(Now now, bool changed) const;
+    std::uint64_t revision_of(std::string_view user) const;
     void note_claims(Now now);
     void settle_claims(Now now);
 
@@ -58,8 +64,7 @@ class Invitations final : public Part {
     RegisterEditor editor_;
     Random random_;
     InvitationList list_;
-    std::map<std::string, std::uint64_t, std::less<>>
-        known_claims_;  // the open ones whose users this node has seen, and since when
+    std::map<std::string, KnownClaim, std::less<>> known_claims_;  // the open ones whose users were added
     std::uint64_t users_version_ = 0, settle_ms_ = UINT64_MAX;
     bool is_settling_ = false;
 };
