@@ -1,10 +1,10 @@
-"""Other systems that the sites of an upgraded estate push to: one node's Kafka port, and its MQTT port."""
+"""Other systems that the sites of an upgraded estate push to and pull from: one node's Kafka port, and its MQTT port."""
 
 from collections import defaultdict
 
 from harness.node import BIN
 from kafka_support import kafka_address
-from mqtt_support import mqtt_address
+from mqtt_support import Device, mqtt_address
 
 from .place import Place
 from .streams import SENSORS, UPWARD, check_once, first_lacking
@@ -16,6 +16,8 @@ class Cloud:
         self.estate, self.place = estate, Place(estate.made, "cloud", 1, BIN / "sedged")
         self.node = self.place.nodes[0]
         self.dropped = defaultdict(set)  # for each stream
+        self.plans, self.notes = [], 0
+        self.place.sedge.run("topic", "create", "plans")
         for site in estate.sites:
             for topic in UPWARD:
                 self.place.sedge.run("topic", "create", f"{site.name}.{topic}", "-p", 2)
@@ -25,8 +27,36 @@ class Cloud:
             words = ["link", "create", name, "--remote", remote, "--push", "telemetry*", *options]
             site.place.sedge.run(*words, "--keep-until-sent", "--no-wait", "--replace")
 
-        create("kafka", f"kafka://{kafka_address(self.node)}", "--push", "events", "--as", site.name + ".{topic}")
-        create("mqtt", "mqtt://{}:{}".format(*mqtt_address(self.node)), "--as", f"tele/{site.name}/")
+        kafka = f"kafka://{kafka_address(self.node)}"
+        create("kafka", kafka, "--push", "events", "--as", site.name + ".{topic}")
+        site.place.sedge.run("link", "create", "plans", "--remote", kafka, "--pull", "plans", "--no-wait", "--replace")
+        create(
+            "mqtt", "mqtt://{}:{}".format(*mqtt_address(self.node)), "--as", f"tele/{site.name}/", "--pull", "note/#"
+        )
+
+    def send_down(self):
+        self.plans.append(str(len(self.plans)))
+        self.place.sedge.run("produce", "plans", stdin=self.plans[-1].encode())
+
+    def check_pulls(self, site):
+        """The site has each of Kafka's records once, and hears the MQTT broker.
+
+        A broker does not send again what a site has lost with its disk, so only new messages are owed."""
+
+        def difference():
+            stored = [each["value"] for each in site.place.records("plans")]
+            return stored != self.plans and f"{site.name} has the plans {stored} of {len(self.plans)}"
+
+        def silence():
+            device = Device().connect(self.node)
+            device.publish("note/check", str(self.notes))
+            device.disconnect()
+            heard = [each["value"] for each in site.place.records("mqtt")]
+            return str(self.notes) not in heard and f"{site.name} does not hear the broker; {site.place.problems()}"
+
+        settle(difference, self.estate.patience_s)
+        self.notes += 1
+        settle(silence, self.estate.patience_s)
 
     def forgive_unsent(self, streams, checked):
         """The site has dropped a topic. `checked` has the records of each stream that had arrived before."""

@@ -161,6 +161,7 @@ class Estate:
     def send_down(self):
         if self.shared:
             self.shared.write()
+            self.cloud.send_down()
         new = [str(len(self.commands) + number) for number in range(self.draw.randint(1, 5))]
         self.hub.sedge.run("produce", "commands", "-K", "=", stdin="".join(f"cmd/door={n}\n" for n in new).encode())
         self.commands += new
@@ -175,6 +176,8 @@ class Estate:
             site.check_readings()
             site.check_commands(self.draw.choice(site.place.nodes))
             site.check_settings()
+            if self.cloud:
+                self.cloud.check_pulls(site)
             if site.panel:
                 site.panel.check(self.draw.choice(site.place.nodes), self.patience_s)
         if self.shared:

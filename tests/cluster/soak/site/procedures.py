@@ -176,7 +176,7 @@ class Operator:
 
     def recreate_the_links(self):
         site = self._site()
-        for name in ("up", "down", "kafka", "mqtt"):
+        for name in ("up", "down", "kafka", "plans", "mqtt"):
             site.place.sedge.run("link", "delete", name)
         self._let_writers_work()
         site.link()
