@@ -25,6 +25,7 @@ struct BenchArguments {
     std::uint32_t replicas = 1;       // the same
     std::string directory = ".";      // the disk's limits are taken there
     std::string sedged;               // restart: the program; default: the one beside this one
+    std::string consume_limit = "stream";
     bool per_request = false;         // a request for every record
     bool library = false;             // through libsedge, instead of straight on a socket
     bool no_limit = false;            // only the work, without the limit beside it

@@ -97,10 +97,13 @@ void add_bench_commands(CLI::App& app, Context& context) {
     add_work_options(*consume, arguments);
     add_batch_options(*consume, arguments);
     consume->add_flag("--library", arguments->library, "Use libsedge instead of a plain socket");
+    consume->add_option("--limit", arguments->consume_limit, "The limit: stream sends one buffer; log-stream reads a file, and checks it at both ends")
+        ->type_name("stream|log-stream")->capture_default_str()->check(CLI::IsMember({"stream", "log-stream"}));
     consume->add_option("--partitions", arguments->partitions, "Partitions to read at the same time (default: set by the benchmark)");
 
     auto* latency = add_verb(*bench, context, arguments, "latency", "Publish one record at a time", "latency --records 5000", if_accepted<bench_latency>);
     add_work_options(*latency, arguments);
+    latency->add_flag("--library", arguments->library, "Use libsedge instead of a plain socket");
     latency->add_flag("--per-request", arguments->per_request)->group(kHidden);  // it always does
 
     auto* partitions = add_verb(*bench, context, arguments, "partitions", "Publish to many partitions, and to one", "partitions --partitions 1000", if_accepted<bench_partitions>);

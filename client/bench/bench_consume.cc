@@ -190,8 +190,16 @@ int bench_consume(const Context& context, const BenchArguments& arguments) try {
     BenchReport report{"consume", fmt::format("consume, {} B records in batches of {} KB, checked and visited{}", plan.record_bytes, plan.batch_bytes >> 10,
                                               arguments.library ? ", through libsedge" : ""),
                        with_wire("ROUTER to DEALER stream in 64 KB frames", wire_of(context)), Measure::mb_per_s, {}, {}};
+    const bool reads_file = arguments.consume_limit == "log-stream" && !arguments.no_limit;
+    std::optional<WrittenFile> file;
+    if (reads_file) {
+        auto made = WrittenFile::create(arguments.directory, filled->bytes, kDiskPieceBytes);
+        if (!made.ok()) return report_failure(context, "bench consume", made.status());
+        file.emplace(std::move(made).value());
+        report.limit_name += ", read from a file and checksummed at both ends";
+    }
     std::function<Result<Figures>()> limit;
-    if (!arguments.no_limit) limit = [&] { return measure_stream(wire_of(context), filled->bytes, kStreamFrameBytes); };
+    if (!arguments.no_limit) limit = [&] { return measure_stream(wire_of(context), filled->bytes, kStreamFrameBytes, file ? &*file : nullptr); };
     const auto status = take_turns(
         arguments.rounds, limit,
         [&] {

@@ -61,6 +61,25 @@ Result<Figures> publish_by_library(const Context& context, const std::string& to
     return figures;
 }
 
+Result<Figures> publish_singly_by_library(const Context& context, const std::string& topic, const PublishPlan& plan) {
+    Producer producer(context.connect_options(), {.acks = plan.acks, .linger_ms = 0});
+    const std::string value(plan.record_bytes, 'v');
+    const ProducerRecord record{.topic = topic, .value = as_bytes(value)};
+    Status status = producer.submit(record).get().status;  // connecting is not part of the measurement
+    Latencies latencies;
+    latencies.reserve(plan.requests);
+    const auto start = clock_ns();
+    for (std::uint64_t i = 0; i < plan.requests && status.ok(); ++i) {
+        const auto before = clock_ns();
+        status = producer.submit(record).get().status;
+        latencies.add(clock_ns() - before);
+    }
+    if (!status.ok()) return status;
+    Figures figures{plan.requests, plan.requests * plan.record_bytes, static_cast<double>(clock_ns() - start) / kNsPerSecond};
+    latencies.summarise(figures);
+    return figures;
+}
+
 Result<Figures> consume_by_library(const Context& context, const std::string& topic, std::uint64_t records) {
     Consumer consumer(context.connect_options());
     const auto start = clock_ns();

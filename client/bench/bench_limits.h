@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -23,9 +24,6 @@ inline std::string with_wire(const std::string& work, Wire wire) { return wire =
 // Loopback TCP, a zmq context for each side, as two processes would have.
 Result<Figures> measure_echo(Wire wire, std::uint64_t count, std::uint64_t depth, std::size_t bytes);
 
-// A ROUTER sends frames of `frame_bytes` to a DEALER as fast as it takes them, without copying them in.
-Result<Figures> measure_stream(Wire wire, std::uint64_t total_bytes, std::size_t frame_bytes);
-
 // A file in `directory` whose blocks were written before, so that a sync has no blocks to allocate. Gone when closed.
 class WrittenFile {
   public:
@@ -41,12 +39,18 @@ class WrittenFile {
 
     // One of those pieces: the `i`-th.
     Status write_synced_piece(const std::vector<char>& piece, std::uint64_t i) const;
+    // False unless `piece` could be filled from that place.
+    bool read(std::span<std::byte> piece, std::uint64_t at) const;
 
   private:
     WrittenFile(int file, std::uint64_t bytes) : file_(file), bytes_(bytes) {}
     int file_;
     std::uint64_t bytes_;
 };
+
+// A ROUTER sends frames of `frame_bytes` to a DEALER as fast as it takes them, without copying them in. With a `log` of `total_bytes`, each frame is
+// read from it, and checksummed at both ends.
+Result<Figures> measure_stream(Wire wire, std::uint64_t total_bytes, std::size_t frame_bytes, const WrittenFile* log = nullptr);
 
 // One echo of `bytes` at a time, each answered once 4 KB are on the disk: what a request costs at least that must survive a power cut. It takes
 // longer than a sync and a round trip measured apart, as processors fall asleep while the disk works and have to wake up again.

@@ -64,6 +64,10 @@ Status WrittenFile::write_synced_piece(const std::vector<char>& piece, std::uint
     return {};
 }
 
+bool WrittenFile::read(std::span<std::byte> piece, std::uint64_t at) const {
+    return pread(file_, piece.data(), piece.size(), static_cast<off_t>(at)) == std::ssize(piece);
+}
+
 Result<Figures> WrittenFile::write_synced(std::uint64_t total_bytes, std::size_t piece_bytes) const {
     const auto piece = noise(piece_bytes);
     const std::uint64_t pieces = std::max<std::uint64_t>(1, total_bytes / piece_bytes);

@@ -1,5 +1,6 @@
 // The sockets' limits.
 #include <algorithm>
+#include <cstring>
 #include <functional>
 #include <thread>
 #include <zmq.hpp>
@@ -7,6 +8,7 @@
 #include "client/bench/bench_driver.h"
 #include "client/bench/bench_limits.h"
 #include "client/cli/security/new_key_files.h"
+#include "schema/batch/crc32c.h"
 
 namespace sedge::cli {
 namespace {
@@ -53,7 +55,24 @@ void echo(zmq::socket_t router, std::uint64_t count, const EchoWork& work) {
     (void)router.recv(identity);
 }
 
-void stream(zmq::socket_t router, std::uint64_t frames, const std::vector<std::byte>& frame) {
+// A frame of a log ends with the checksum of the rest. It is empty if the file cannot be read.
+zmq::message_t read_frame(const WrittenFile& log, std::size_t bytes, std::uint64_t i) {
+    zmq::message_t frame(bytes);
+    const std::span piece(frame.data<std::byte>(), bytes - sizeof(std::uint32_t));
+    if (!log.read(piece, i * bytes)) return {};
+    const std::uint32_t checksum = crc32c(piece);
+    std::memcpy(piece.data() + piece.size(), &checksum, sizeof checksum);
+    return frame;
+}
+
+bool is_intact(const zmq::message_t& frame) {
+    if (frame.empty()) return false;
+    const ByteView piece(frame.data<std::byte>(), frame.size() - sizeof(std::uint32_t));
+    const std::uint32_t checksum = crc32c(piece);
+    return std::memcmp(piece.data() + piece.size(), &checksum, sizeof checksum) == 0;
+}
+
+void stream(zmq::socket_t router, std::uint64_t frames, const std::vector<std::byte>& frame, const WrittenFile* log) {
     zmq::message_t identity, request;
     (void)router.recv(identity);
     (void)router.recv(request);
@@ -61,7 +80,7 @@ void stream(zmq::socket_t router, std::uint64_t frames, const std::vector<std::b
     for (std::uint64_t i = 0; i < frames; ++i) {
         zmq::message_t to(identity.data(), identity.size());
         // The bytes are lent, not copied, and outlive the context.
-        zmq::message_t body(const_cast<std::byte*>(frame.data()), frame.size(), keep);
+        auto body = log != nullptr ? read_frame(*log, frame.size(), i) : zmq::message_t(const_cast<std::byte*>(frame.data()), frame.size(), keep);
         router.send(to, zmq::send_flags::sndmore);
         router.send(body, zmq::send_flags::none);
     }
@@ -117,14 +136,14 @@ Result<Figures> measure_synced_echo(Wire wire, const WrittenFile& file, std::uin
     return figures;
 }
 
-Result<Figures> measure_stream(Wire wire, std::uint64_t total_bytes, std::size_t frame_bytes) try {
+Result<Figures> measure_stream(Wire wire, std::uint64_t total_bytes, std::size_t frame_bytes, const WrittenFile* log) try {
     const std::vector<std::byte> frame(frame_bytes, std::byte{'s'});
     const std::uint64_t frames = std::max<std::uint64_t>(1, total_bytes / frame_bytes);
     zmq::context_t server_context, client_context;
     const auto keys = keys_for(wire);
     auto router = make_router(server_context, kStreamAhead, keys);
     const auto endpoint = router.get(zmq::sockopt::last_endpoint);
-    std::jthread server(stream, std::move(router), frames, std::cref(frame));
+    std::jthread server(stream, std::move(router), frames, std::cref(frame), log);
     auto dealer = make_dealer(client_context, endpoint, keys);
     dealer.send(zmq::message_t(), zmq::send_flags::none);
 
@@ -132,10 +151,15 @@ Result<Figures> measure_stream(Wire wire, std::uint64_t total_bytes, std::size_t
     zmq::message_t received;
     (void)dealer.recv(received);  // connecting is not part of the measurement
     const auto start = clock_ns();
-    for (std::uint64_t i = 1; i < frames && dealer.recv(received); ++i) figures.bytes += received.size();
+    bool is_whole = true;
+    for (std::uint64_t i = 1; i < frames && dealer.recv(received); ++i) {
+        figures.bytes += received.size();
+        is_whole = is_whole && (log == nullptr || is_intact(received));
+    }
     figures.seconds = static_cast<double>(clock_ns() - start) / kNsPerSecond;
     figures.records = figures.bytes / frame_bytes;
     dealer.send(zmq::message_t(), zmq::send_flags::none);
+    if (!is_whole) return Status{ErrorCode::storage_failed, "stream: a frame could not be read from the file"};
     return figures;
 } catch (const zmq::error_t& error) {
     return Status{ErrorCode::unreachable, std::string("stream: ") + error.what()};

@@ -99,8 +99,8 @@ int bench_latency(const Context& context, const BenchArguments& arguments) try {
     if (!topic.ok()) return report_failure(context, "bench latency", topic.status(), context.nodes.front());
     PublishLoad load(topic->name(), plan);
     return run(context, arguments, "bench latency", [&] { return measure_sync_plus_round_trip(wire_of(context), *file, plan.requests); },
-               [&] { return publish(mesh, load, plan); },
-               {"latency", in_words(plan), with_wire("one fdatasync of 4 KB plus one DEALER to ROUTER round trip", wire_of(context)), Measure::p50_us, {}, {}});
+               [&] { return arguments.library ? publish_singly_by_library(context, topic->name(), plan) : publish(mesh, load, plan); },
+               {"latency", in_words(plan) + by(arguments), with_wire("one fdatasync of 4 KB plus one DEALER to ROUTER round trip", wire_of(context)), Measure::p50_us, {}, {}});
 } catch (const zmq::error_t& error) {
     return report_failure(context, "bench latency", {ErrorCode::unreachable, error.what()});
 }

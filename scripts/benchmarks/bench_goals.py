@@ -1,6 +1,10 @@
-"""The floor and the aim of each row of scripts/bench. A release must reach the floors; tuning goes toward the aims."""
+"""The floor and the aim of each row of the benchmarks. A release must reach the floors; tuning goes toward the aims."""
 
+import argparse
+from collections.abc import Iterable
 from typing import NamedTuple
+
+MISSED = "NO"
 
 
 class Goal(NamedTuple):
@@ -20,20 +24,22 @@ class Goal(NamedTuple):
             return "aim"
         if self.floor is None:
             return ""
-        return "floor" if self._holds(value, self.floor) else "NO"
+        return "floor" if self._holds(value, self.floor) else MISSED
 
     def _holds(self, value: float, bound: float) -> bool:
         return value <= bound if self.less_is_better else value >= bound
 
 
 GOALS = {
-    "P1": Goal(0.5, 0.85),
-    "P2": Goal(0.55, 0.85),
-    "P2 lib": Goal(0.45, 0.8),
+    "P1": Goal(0.5, 0.65),
+    "P2": Goal(0.6, 0.9),
+    "P2 lib": Goal(0.5, 0.85),
     "P2 new": Goal(None, 0.8),
-    "P3": Goal(1.6, 1.1, True),
-    "P4": Goal(0.55, 0.9),
-    "P4 lib": Goal(0.55, 0.9),
+    "P3": Goal(1.3, 1.1, True),
+    "P3 peer": Goal(1, 0.7, True),
+    "P4": Goal(None, 0.9),
+    "P4 lib": Goal(None, 0.9),
+    "P4 log": Goal(0.75, 1),
     "P5": Goal(0.8, 1.5),
     "P6 killed": Goal(0.5, 0.15, True, " s"),
     "P6 silent": Goal(1.5, 0.75, True, " s"),
@@ -48,8 +54,8 @@ GOALS = {
     "P11": Goal(0.5, 0.9),
     "P11 small": Goal(None, 0.9),
     "P12": Goal(2, 1, True),
-    "P13 P1": Goal(0.45, 0.85),
-    "P13 P4": Goal(0.45, 0.85),
+    "P13 P1": Goal(0.6, 0.9),
+    "P13 P4": Goal(0.6, 0.9),
     "P14 publish": Goal(0.5, 2),
     "P14 consume": Goal(0.5, 2),
     "P14 keys": Goal(0.5, 2),
@@ -61,6 +67,14 @@ GOALS = {
     "P15 os": Goal(None, 1.05, True),
     "P16": Goal(0.4, 0.8),
     "P16 replicas": Goal(None, 0.8),
+    "P17 in": Goal(0.9, 1.5),
+    "P17 out": Goal(1, 1.5),
+    "P17 mixed": Goal(0.6, 0.9),
+    "P19 1": Goal(1, 2),
+    "P19 20": Goal(5, 10),
+    "P19 memory": Goal(2, 1, True),
+    "P19 out": Goal(1, 3),
+    "P19 latency": Goal(2, 1, True),
     "P20": Goal(20, 12, True, " MB"),
     "P21 get": Goal(2, 1.2, True),
     "P21 batched": Goal(2, 1.2, True),
@@ -68,3 +82,22 @@ GOALS = {
     "P22 key": Goal(2, 10),
     "P22 hour": Goal(20, 100),
 }
+
+
+def add_check_option(parser: argparse.ArgumentParser) -> None:
+    parser.add_argument("--check", action="store_true", help="exit with 1 if a figure misses its floor")
+
+
+def end_if_missed(names: list[str], checks: bool) -> None:
+    if names and checks:
+        raise SystemExit(f"These miss their floors: {', '.join(names)}")
+
+
+def report_goals(figures: Iterable[tuple[str, str, float]], checks: bool) -> None:
+    """Takes each figure's row, its work in words, and its value."""
+    missed = []
+    for name, work, value in figures:
+        floor, aim, reached = GOALS[name].cells(value)
+        print(f"{name}: {work}: {value:.2f} (floor {floor}, aim {aim}); reached: {reached}")
+        missed += [name] if reached == MISSED else []
+    end_if_missed(missed, checks)

@@ -15,13 +15,15 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
+from bench_goals import add_check_option, report_goals
 from free_ports import free_base_port
 
 BROKERS = ("Sedge", "Mosquitto")
 WINDOWS = (1, 20)  # a device that waits for each PUBACK, and the default of libmosquitto and Paho
 SESSIONS = ("clean", "persistent")
 PATIENCE_S = 120
-Samples = dict[tuple[str, str], list[float]]  # by row and broker
+FAN_OUT_WINDOW = 20  # messages that some subscriber has yet to get
+Samples = dict[tuple[str, str, str], list[float]]  # by goal, if the row has one, by row and by broker
 
 
 @dataclass
@@ -66,11 +68,15 @@ def fresh_broker(name: str, options: argparse.Namespace) -> Iterator[Broker]:
                 process.kill()
 
 
+def run_load(options: argparse.Namespace, *words: object) -> list[float]:
+    command = list(map(str, [options.bin / "mqtt_load", *words]))
+    done = subprocess.run(command, stdout=subprocess.PIPE, timeout=PATIENCE_S + options.seconds, check=True)
+    return list(map(float, done.stdout.split()))
+
+
 def publish(broker: Broker, options: argparse.Namespace, clients: int, window: int, seconds: float) -> list[float]:
     """Returns the PUBACKs, the seconds, and the load generator's processor seconds."""
-    command = [options.bin / "mqtt_load", "publish", broker.port, clients, window, round(seconds * 1000)]
-    done = subprocess.run(list(map(str, command)), stdout=subprocess.PIPE, timeout=PATIENCE_S + seconds, check=True)
-    return list(map(float, done.stdout.split()))
+    return run_load(options, "publish", broker.port, clients, window, round(seconds * 1000))
 
 
 def stored_records(broker: Broker, options: argparse.Namespace) -> int:
@@ -85,10 +91,24 @@ def measure_rate(name: str, window: int, options: argparse.Namespace, samples: S
         messages, seconds, load_s = publish(broker, options, options.publishers, window, options.seconds)
         if name == "Sedge" and stored_records(broker, options) != warm_up + messages:
             raise SystemExit("the topic does not hold exactly the acknowledged messages")
-    samples[f"QoS 1, {options.publishers} publishers, {window} in flight each: messages/s", name].append(
-        messages / seconds
+    row = f"QoS 1, {options.publishers} publishers, {window} in flight each: messages/s"
+    samples[f"P19 {window}", row, name].append(messages / seconds)
+    samples["", f"The load generator meanwhile, {window} in flight: % of a processor", name].append(
+        100 * load_s / seconds
     )
-    samples[f"The load generator meanwhile, {window} in flight: % of a processor", name].append(100 * load_s / seconds)
+
+
+def measure_delivery(name: str, options: argparse.Namespace, samples: Samples) -> None:
+    def deliver(subscribers: int, window: int) -> list[float]:
+        """Returns the deliveries, the seconds, and the median microseconds from a publish to its last delivery."""
+        with fresh_broker(name, options) as broker:
+            publish(broker, options, 1, 1, 0.05)
+            return run_load(options, "deliver", broker.port, subscribers, window, round(options.seconds * 1000))
+
+    deliveries, seconds, _ = deliver(options.subscribers, FAN_OUT_WINDOW)
+    row = f"QoS 0, one publisher to {options.subscribers:,} subscribers: deliveries/s"
+    samples["P19 out", row, name].append(deliveries / seconds)
+    samples["P19 latency", "QoS 0, from a publisher to a subscriber: median µs", name].append(deliver(1, 1)[2])
 
 
 def measure_memory(name: str, session: str, options: argparse.Namespace, samples: Samples) -> None:
@@ -102,20 +122,24 @@ def measure_memory(name: str, session: str, options: argparse.Namespace, samples
             time.sleep(options.seconds / 2)
             after_mb = broker.resident_mb()
     row = f"{options.devices:,} idle devices with a subscription each, {session} sessions"
-    samples[f"{row}: MB added", name].append(after_mb - before_mb)
-    samples[f"{row}: MB resident in all", name].append(after_mb)
+    samples["", f"{row}: MB added", name].append(after_mb - before_mb)
+    samples["P19 memory", f"{row}: MB resident in all", name].append(after_mb)
 
 
-def print_table(samples: Samples) -> None:
+def print_table(samples: Samples, checks: bool) -> None:
     def shown(number: float) -> str:
         return f"{number:,.0f}" if number >= 100 else f"{number:.1f}"
 
     print("| Median (least to most) | Sedge | Mosquitto | Ratio |\n|---|---|---|---|")
-    for row in dict.fromkeys(row for row, _ in samples):
-        columns = [samples[row, name] for name in BROKERS]
+    goals = []
+    for goal, row in dict.fromkeys(key[:2] for key in samples):
+        columns = [samples[goal, row, name] for name in BROKERS]
         ours, theirs = (statistics.median(each) for each in columns)
         cells = [f"{shown(statistics.median(each))} ({shown(min(each))} to {shown(max(each))})" for each in columns]
         print(f"| {row} | {' | '.join(cells)} | {f'{ours / theirs:.2f}' if theirs > 0 else '-'} |")
+        goals += [(goal, row, ours / theirs)] if goal else []
+    print()
+    report_goals(goals, checks)
 
 
 def main() -> None:
@@ -123,11 +147,13 @@ def main() -> None:
     parser.add_argument("--bin", type=Path, required=True, help="the folder of sedged, sedge and mqtt_load")
     parser.add_argument("--dir", type=Path, help="on the disk to measure (default: beside the programs)")
     parser.add_argument("--rounds", type=int, default=3)
-    parser.add_argument("--seconds", type=float, default=2.5, help="of each measurement of a rate")
+    parser.add_argument("--seconds", type=float, default=3, help="of each measurement of a rate")
     parser.add_argument("--publishers", type=int, default=100)
     parser.add_argument("--devices", type=int, default=10_000)
+    parser.add_argument("--subscribers", type=int, default=1_000)
+    add_check_option(parser)
     options = parser.parse_args()
-    if min(options.rounds, options.seconds, options.publishers, options.devices) <= 0:
+    if min(options.rounds, options.seconds, options.publishers, options.subscribers, options.devices) <= 0:
         parser.error("the numbers must be above 0")
     options.dir = options.dir or options.bin.parent
     most_files = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
@@ -139,10 +165,12 @@ def main() -> None:
         for window in WINDOWS:
             for name in order:
                 measure_rate(name, window, options, samples)
+        for name in order:
+            measure_delivery(name, options, samples)
         for session in SESSIONS:
             for name in order:
                 measure_memory(name, session, options, samples)
-    print_table(samples)
+    print_table(samples, options.check)
 
 
 if __name__ == "__main__":

@@ -12,11 +12,13 @@ import time
 from contextlib import ExitStack
 from pathlib import Path
 
-import bench_kafka
+from bench_goals import add_check_option, report_goals
 from bench_mesh import BenchMesh
 from bench_node import Node
 from end_cleanly import end_cleanly
 from free_ports import free_base_port
+from kafka_bench.clusters import java, start_kafka
+from kafka_bench.options import some_of
 
 READY_WITHIN_S = 60
 IDLE_AFTER_S = 1.0
@@ -24,13 +26,26 @@ RECORD_BYTES = 100
 # A batch that holds about a thousand records of 100 B, as the peers' batches do.
 BATCH_BYTES = 112_000
 REPLICAS = 3
-LAZY_SHARE = 4  # what is slow with a sync for every message is measured with a fraction of the records
+KAFKA_DRIVER = Path(__file__).parent / "peers/kafka/KafkaDriver.java"
+WORKS = ("single", "requests", "batches", "consume")
+CACHE_BYTES = 12 << 20  # a node's default for its newest records
+READ_PER_CACHE = 10
 
 # (key, head, unit, is more better)
-COLUMNS = (("requests", "a request a record, 1,000 in flight", "/s", True), ("batches", "batches of 1,000 records", "/s", True),
+COLUMNS = (("requests", "a call a record, not awaited", "/s", True), ("batches", "batches of 1,000 records, the best mode", "/s", True),
+           ("batches atomic", "  NATS's atomic batches", "/s", True), ("batches fast ingest", "  NATS's fast ingest", "/s", True),
            ("single", "one at a time, p50", " us", False), ("consume", "consume", "/s", True), ("idle", "idle memory", " MB", False))
-# (key, peer, how many times its rate Sedge is to reach)
-TARGETS = (("batches", "Redis", 3), ("requests", "Redis", 1), ("consume", "NATS", 3))
+
+
+def wait_listening(address, check_running):
+    deadline = time.monotonic() + READY_WITHIN_S
+    while time.monotonic() < deadline:
+        check_running()
+        try:
+            return socket.create_connection(("127.0.0.1", int(address.split(":")[1])), 1).close()
+        except OSError:
+            time.sleep(0.05)
+    raise SystemExit(f"bench_peers: no server listens at {address}")
 
 
 class Peer:
@@ -44,17 +59,14 @@ class Peer:
         self.port = free_base_port((0,))
         with open(self.directory / "log", "wb") as log:
             self.process = subprocess.Popen(self.command_for(self.directory, self.port), stdin=subprocess.DEVNULL, stdout=log, stderr=log)
-        deadline = time.monotonic() + READY_WITHIN_S
-        while True:
-            try:
-                socket.create_connection(("127.0.0.1", self.port), 1).close()
-                return self
-            except OSError:
-                if time.monotonic() > deadline or self.process.poll() is not None:
-                    text = (self.directory / "log").read_text()
-                    self.__exit__()
-                    raise SystemExit(f"bench_peers: a server did not start:\n{text}") from None
-                time.sleep(0.05)
+        wait_listening(f"127.0.0.1:{self.port}", self.check_running)
+        return self
+
+    def check_running(self):
+        if self.process.poll() is not None:
+            text = (self.directory / "log").read_text()
+            self.__exit__()
+            raise SystemExit(f"bench_peers: a server did not start:\n{text}")
 
     def __exit__(self, *_):
         if self.process.poll() is None:
@@ -94,27 +106,42 @@ def nats_cluster(options, sync):
             for port in ports]
 
 
-def kafka(options, durability, requests, replicas=1):
-    jars = Path(options.peers) / "kafka"
-    return drive(options, "kafka", bench_kafka.broker_commands(jars, free_base_port((0,)), replicas), requests, 1_000,
-                 lambda address: bench_kafka.java(jars, bench_kafka.DRIVER, address, replicas, durability, options.records, requests, 1_000))
+def kafka(options, durability, replicas=1):
+    with ExitStack() as stack:
+        brokers = start_kafka(Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="peer-bench-", dir=options.dir))).resolve(), replicas, stack)
+        wait_listening(brokers[0].address, brokers[0].check_running)
+        time.sleep(IDLE_AFTER_S)
+        idle = brokers[0].memory_mb("VmRSS")
+        return {"idle": idle, **figures_of(java(KAFKA_DRIVER, brokers[0].address, replicas, durability, options.seconds, ",".join(options.work)))}
 
 
-def drive(options, kind, commands, requests, singles, client_for=None):
-    """Starts a server for each command, and talks to the first. `client_for(address)` is the client's command; by default the Go driver."""
+def drive(options, kind, commands):
+    """Starts a server for each command, and talks to the first."""
     with ExitStack() as stack:
         peers = [stack.enter_context(Peer(options, each)) for each in commands]
-        figures = {"idle": peers[0].idle_mb()}
-        address = f"127.0.0.1:{peers[0].port}"
-        driver = [Path(options.peers) / "driver", kind, "--address", address, "--records", str(options.records),
-                  "--requests", str(requests), "--singles", str(singles), "--replicas", str(len(peers))]
-        done = subprocess.run(client_for(address) if client_for else driver, stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False)
-        if done.returncode != 0:
-            raise SystemExit(f"bench_peers: {kind}: {done.stderr}")
-        for line in done.stdout.splitlines():
-            got = json.loads(line)
-            figures[got["work"]] = None if "failure" in got else got["p50_us"] if got["work"] == "single" else got["records_per_s"]
-        return figures
+        driver = [Path(options.peers) / "driver", kind, "--address", f"127.0.0.1:{peers[0].port}", "--seconds", options.seconds,
+                  "--replicas", len(peers), "--work", ",".join(options.work)]
+        return {"idle": peers[0].idle_mb(), **figures_of(driver)}
+
+
+def run_client(command):
+    words = list(map(str, command))
+    done = subprocess.run(words, stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False)
+    if done.returncode != 0:
+        raise SystemExit(f"bench_peers: {words[0]} has failed: {done.stderr}")
+    return [json.loads(line) for line in done.stdout.splitlines()]
+
+
+def figures_of(command):
+    figures = {}
+    for got in run_client(command):
+        if "failure" in got:
+            raise SystemExit(f"bench_peers: {got['work']} {got.get('mode', '')}: {got['failure']}")
+        value = got["p50_us"] if got["work"] == "single" else got["records_per_s"]
+        figures[got["work"]] = max(value, figures.get(got["work"], 0))
+        if "mode" in got:
+            figures[f"{got['work']} {got['mode']}"] = value
+    return figures
 
 
 def sedge(options, durability, replicas=1):
@@ -129,20 +156,25 @@ def sedge(options, durability, replicas=1):
         time.sleep(IDLE_AFTER_S)
         figures = {"idle": node.memory_bytes("VmRSS") / 2**20}
 
-        def bench(*words):
-            command = [Path(options.bin) / "sedge", "-n", node.address, "--json", "bench", *map(str, words), "--no-limit", "--rounds", 1,
-                       "--record-bytes", RECORD_BYTES, "--durability", durability, "--replicas", replicas]
-            done = subprocess.run(list(map(str, command)), stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False)
-            if done.returncode != 0:
-                raise SystemExit(f"bench_peers: {' '.join(map(str, command))}: {done.stderr}")
-            return json.loads(done.stdout)
+        def bench(*words, records, rounds=1):
+            return run_client([Path(options.bin) / "sedge", "-n", node.address, "--json", "bench", *words, "--library", "--no-limit", "--rounds", rounds,
+                               "--records", records, "--record-bytes", RECORD_BYTES, "--durability", durability, "--replicas", replicas])[0]
 
-        batches = ("--batch-bytes", BATCH_BYTES, "--in-flight", 5, "--records", options.records)
-        figures["requests"] = bench("produce", "--per-request", "--records", options.records)["records_per_s"]
-        figures["single"] = bench("latency", "--records", 1000)["p50_us"]
-        figures["batches"] = bench("produce", *batches)["records_per_s"]
-        figures["consume"] = bench("consume", *batches)["records_per_s"]
-        return figures
+        def long_enough(*words):
+            records = 1_000
+            while (got := bench(*words, records=records))["records"] / got["records_per_s"] < options.seconds:
+                records = int(min(20 * records, 1.2 * options.seconds * got["records_per_s"]))
+            return got
+
+        def consume():
+            records = READ_PER_CACHE * CACHE_BYTES // RECORD_BYTES
+            rounds = int(1.2 * options.seconds * bench("consume", *batches, records=records)["records_per_s"] / records) + 1
+            return bench("consume", *batches, records=records, rounds=rounds)["records_per_s"]
+
+        batches = ("--batch-bytes", BATCH_BYTES, "--in-flight", 5)
+        works = {"single": lambda: long_enough("latency")["p50_us"], "requests": lambda: long_enough("produce", "--per-request")["records_per_s"],
+                 "batches": lambda: long_enough("produce", *batches)["records_per_s"], "consume": consume}
+        return {**figures, **{work: works[work]() for work in options.work}}
 
 
 def show(value, unit):
@@ -158,6 +190,8 @@ def print_table(rounds_of, what):
     print(f"\n{what}: 100 B records, one client; medians of {max(map(len, rounds_of.values()))} rounds")
     lines = [["", *names, "Sedge to the best peer"]]
     for key, head, unit, more in COLUMNS:
+        if not any(medians[name][key] for name in names):
+            continue
         line = [head, *(show(medians[name][key], unit) for name in names)]
         peers = [medians[name][key] for name in names if not name.startswith("Sedge") and "lazy" not in name and medians[name][key]]
         ours = medians.get("Sedge", {}).get(key)
@@ -167,15 +201,7 @@ def print_table(rounds_of, what):
     widths = [max(len(line[i]) for line in lines if i < len(line)) for i in range(len(lines[0]))]
     for line in lines:
         print("  ".join(cell.rjust(width) if i else cell.ljust(width) for i, (cell, width) in enumerate(zip(line, widths))).rstrip())
-    print_targets(medians)
-
-
-def print_targets(medians):
-    heads = {key: head for key, head, _, _ in COLUMNS}
-    for key, peer, times in TARGETS:
-        ours, theirs = (medians.get(name, {}).get(key) for name in ("Sedge", peer))
-        if ours and theirs:
-            print(f"  {heads[key]}: {ours / theirs:.2f} x {peer}, target {times} x: {'yes' if ours >= times * theirs else 'NO'}")
+    return medians
 
 
 def main():
@@ -184,41 +210,51 @@ def main():
     parser.add_argument("--bin", default="build/bin")
     parser.add_argument("--peers", default="build/peers")
     parser.add_argument("--dir", default=".")
-    parser.add_argument("--records", type=int, default=200_000)
-    parser.add_argument("--rounds", type=int, default=5)
+    parser.add_argument("--seconds", type=float, default=3, help="the least time of each measurement")
+    parser.add_argument("--rounds", type=int, default=3)
+    parser.add_argument("--work", type=some_of(WORKS), default=",".join(WORKS), help="the rows; consume needs batches")
+    parser.add_argument("--replicas", type=some_of((1, REPLICAS)), default=f"1,{REPLICAS}")
+    parser.add_argument("--lazy", action="store_true", help="add the columns in which a broker does not sync")
+    add_check_option(parser)
     parser.add_argument("--only", default="", help="for example redis,sedge")
     options = parser.parse_args()
-    few = max(1_000, options.records // LAZY_SHARE // 5)
+    if "consume" in options.work and "batches" not in options.work:
+        parser.error("consume reads what batches has written")
     always, lazily = "sync_interval: always", ""
     tables = {
-        "One node": {
-            "Redis": lambda: drive(options, "redis", [redis_command], options.records, 1_000),
-            "NATS": lambda: drive(options, "nats", [nats_command(options, always)], few, 1_000),
-            "NATS lazy": lambda: drive(options, "nats", [nats_command(options, lazily)], options.records, 1_000),
-            "Kafka": lambda: kafka(options, "fsync", few),
-            "Kafka lazy": lambda: kafka(options, "lazy", few),
+        (1, "One node"): {
+            "Redis": lambda: drive(options, "redis", [redis_command]),
+            "NATS": lambda: drive(options, "nats", [nats_command(options, always)]),
+            "NATS lazy": lambda: drive(options, "nats", [nats_command(options, lazily)]),
+            "Kafka": lambda: kafka(options, "fsync"),
+            "Kafka lazy": lambda: kafka(options, "lazy"),
             "Sedge": lambda: sedge(options, "fsync"),
             "Sedge lazy": lambda: sedge(options, "os"),
         },
-        "Three replicas, each answer after all of them": {
-            "NATS": lambda: drive(options, "nats", nats_cluster(options, always), few, 1_000),
-            "NATS lazy": lambda: drive(options, "nats", nats_cluster(options, lazily), options.records, 1_000),
-            "Kafka": lambda: kafka(options, "fsync", few, REPLICAS),
-            "Kafka lazy": lambda: kafka(options, "lazy", few, REPLICAS),
+        (REPLICAS, "Three replicas"): {
+            "NATS": lambda: drive(options, "nats", nats_cluster(options, always)),
+            "NATS lazy": lambda: drive(options, "nats", nats_cluster(options, lazily)),
+            "Kafka": lambda: kafka(options, "fsync", REPLICAS),
+            "Kafka lazy": lambda: kafka(options, "lazy", REPLICAS),
             "Sedge": lambda: sedge(options, "fsync", REPLICAS),
             "Sedge lazy": lambda: sedge(options, "os", REPLICAS),
         },
     }
     only = [word.strip().lower() for word in options.only.split(",") if word.strip()]
-    for what, runs in tables.items():
-        rounds_of = {name: [] for name in runs if not only or name.split()[0].lower() in only}
+    goals = []
+    for (replicas, what), runs in tables.items():
+        names = [name for name in runs if replicas in options.replicas and (options.lazy or "lazy" not in name)]
+        rounds_of = {name: [] for name in names if not only or name.split()[0].lower() in only}
         for number in range(options.rounds):
             for name, rounds in rounds_of.items():
                 rounds.append(runs[name]())
                 print(f"round {number + 1}: {name} done", flush=True)
         if rounds_of:
-            print_table(rounds_of, what)
+            medians = print_table(rounds_of, what)
+            if {"Sedge", "Redis"} <= set(medians) and "single" in options.work:
+                goals.append(("P3 peer", "one at a time, beside Redis", medians["Sedge"]["single"] / medians["Redis"]["single"]))
     print("\nEvery column but those called lazy answers only what was fsynced. lazy: Kafka leaves syncing to the system; NATS syncs every two minutes; Sedge's topics have durability=os.")
+    report_goals(goals, options.check)
 
 
 main()

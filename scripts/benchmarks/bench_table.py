@@ -12,7 +12,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from bench_disk import new_file_mb_per_s
-from bench_goals import GOALS
+from bench_goals import GOALS, MISSED, add_check_option, end_if_missed
 from bench_mesh import BenchMesh
 from bench_node import Node, Peak
 from bench_python import python_rows
@@ -126,10 +126,11 @@ class Bench:
         self.add_ratio("P3", "publish, one 100 B record at a time, fsynced, p50", statistics.median(times), statistics.median(limits), " us")
 
     def p4(self):
-        for name, words in (("P4", ()), ("P4 lib", ("--library",))):
+        more_work = {"P4 lib": ", through libsedge", "P4 log": ", beside a stream that reads and checks a file"}
+        for name, words in (("P4", ()), ("P4 lib", ("--library",)), ("P4 log", ("--limit", "log-stream"))):
             with Node(self.programs, self.directory) as node:
                 got = self.measure("consume", "--size", self.size, *words, node=node, times=SHORT_ROUNDS)
-            self.add(name, "consume, 1 KB records in batches" + (", through libsedge" if words else ""), f"{got['mb_per_s']:,.0f} MB/s",
+            self.add(name, "consume, 1 KB records in batches" + more_work.get(name, ""), f"{got['mb_per_s']:,.0f} MB/s",
                      f"{got['limit']['mb_per_s']:,.0f} MB/s", f"{got['ratio']:.2f}", got["ratio"])
 
     def p5(self):
@@ -311,6 +312,7 @@ def main():
     parser.add_argument("--only", default="", help="for example P1,P3")
     parser.add_argument("--rounds", type=int, default=int(os.environ.get("ROUNDS", "5")))
     parser.add_argument("--size", type=parse_size, default=parse_size(os.environ.get("SIZE", "256MB")), help="of a round, for example 256MB")
+    add_check_option(parser)
     options = parser.parse_args()
     bench = Bench(options)
     rows = {"P1": bench.p1, "P2": bench.p2, "P3": bench.p3, "P4": bench.p4, "P5": bench.p5, "P6": bench.p6, "P7": bench.p7, "P8": bench.p8, "P9": bench.p9, "P10": bench.p10,
@@ -330,6 +332,7 @@ def main():
     bench.print_table()
     if stolen:
         print(f"\nThe host of this virtual machine kept its processors for a part of the time: {', '.join(stolen)}")
+    end_if_missed([row[0] for row in bench.rows if row[-1] == MISSED], options.check)
 
 
 main()

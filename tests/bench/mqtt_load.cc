@@ -3,6 +3,9 @@
 //   mqtt_load publish PORT CLIENTS WINDOW MILLISECONDS
 //       Each client keeps WINDOW messages of 100 bytes in flight, with QoS 1. Prints the PUBACKs, the seconds, and the
 //       processor seconds that this program took.
+//   mqtt_load deliver PORT SUBSCRIBERS WINDOW MILLISECONDS
+//       One client publishes to all others with QoS 0, at most WINDOW messages ahead of them. Prints the deliveries,
+//       the seconds, and the median microseconds from a publish until as many deliveries as subscribers have come.
 //   mqtt_load idle PORT CLIENTS clean|persistent
 //       Each client subscribes to a topic of its own. Prints "ready", and stays until its standard input ends.
 #include <arpa/inet.h>
@@ -10,12 +13,14 @@
 #include <sys/epoll.h>
 #include <sys/socket.h>
 #include <unistd.h>
+#include <algorithm>
 
 #include <array>
 #include <chrono>
 #include <cstdio>
 #include <cstdlib>
 #include <ctime>
+#include <deque>
 #include <span>
 #include <string>
 #include <vector>
@@ -30,6 +35,9 @@ using namespace sedge::gateway::mqtt;
 
 namespace {
 
+using Clock = std::chrono::steady_clock;
+
+constexpr std::string_view kSharedTopic = "site/news";
 constexpr int kPatienceMs = 60'000;
 constexpr std::size_t kPayloadBytes = 100;
 constexpr std::size_t kConnectsAtOnce = 50;  // Mosquitto's listen backlog is 100
@@ -48,18 +56,21 @@ std::size_t number_of(const std::string& text) {
 
 class Fleet {
   public:
+    enum class Subscription : std::uint8_t { none, own, shared };
+
     explicit Fleet(std::size_t port) : port_(static_cast<std::uint16_t>(port)) {}
 
-    void connect(std::size_t count, bool is_persistent, bool subscribes) {
+    void connect(std::size_t count, bool is_persistent, Subscription subscription) {
         while (clients_.size() < count) {
             const std::size_t index = clients_.size();
             const std::string id = "device-" + std::to_string(index);
             clients_.push_back({open_socket(index), "devices/" + id + "/reading"});
             encode(output_, Version::v311, Connect{Version::v311, id, !is_persistent, 600});
-            if (subscribes) {
+            if (subscription == Subscription::own)
                 encode(output_, Version::v311, Subscribe{1, {{"devices/" + id + "/command", QoS::at_least_once}}});
-            }
-            awaited_ += subscribes ? 2 : 1;
+            if (subscription == Subscription::shared)
+                encode(output_, Version::v311, Subscribe{1, {{kSharedTopic, QoS::at_most_once}}});
+            awaited_ += subscription == Subscription::none ? 1 : 2;
             flush(clients_.back());
             while (awaited_ >= kConnectsAtOnce) receive(false);
         }
@@ -71,6 +82,13 @@ class Fleet {
             for (std::size_t i = 0; i < window; ++i) add_publish(client);
             flush(client);
         }
+    }
+
+    // The last client publishes so many messages to all others.
+    void publish_to_all(std::size_t messages) {
+        for (std::size_t i = 0; i < messages; ++i) encode(output_, Version::v311, Publish{kSharedTopic, payload_});
+        awaited_ += messages * (clients_.size() - 1);
+        flush(clients_.back());
     }
 
     // Waits for responses, and replaces each acknowledged message if `publishes`.
@@ -94,6 +112,7 @@ class Fleet {
         while (awaited_ != 0) receive(false);
     }
     std::uint64_t acknowledged() const { return acknowledged_; }
+    std::uint64_t delivered() const { return delivered_; }
 
   private:
     struct Client {
@@ -123,6 +142,8 @@ class Fleet {
             require(!is_failure(connack->reason), "the broker has refused a client");
         } else if (const auto* suback = std::get_if<Suback>(&packet)) {
             require(!is_failure(suback->reasons.front()), "the broker has refused a subscription");
+        } else if (std::holds_alternative<Publish>(packet)) {
+            ++delivered_;
         } else {
             require(std::holds_alternative<Puback>(packet), "the broker has sent an unexpected packet");
             ++acknowledged_;
@@ -151,32 +172,64 @@ class Fleet {
     Buffer input_ = Buffer(64U << 10);
     Buffer output_;
     std::size_t awaited_ = 0;
-    std::uint64_t acknowledged_ = 0;
+    std::uint64_t acknowledged_ = 0, delivered_ = 0;
 };
+
+double seconds_since(Clock::time_point start) { return std::chrono::duration<double>(Clock::now() - start).count(); }
+
+void stay_idle(Fleet& fleet, std::size_t clients, bool is_persistent) {
+    fleet.connect(clients, is_persistent, Fleet::Subscription::own);
+    std::puts("ready");
+    std::fflush(stdout);
+    while (std::getchar() != EOF) continue;
+}
+
+void publish(Fleet& fleet, std::size_t clients, std::size_t window, std::chrono::milliseconds duration) {
+    fleet.connect(clients, false, Fleet::Subscription::none);
+    const Clock::time_point start = Clock::now();
+    const std::clock_t processor_start = std::clock();
+    fleet.fill_windows(window);
+    while (Clock::now() < start + duration) fleet.receive(true);
+    fleet.finish();
+    std::printf("%s %f %f\n", std::to_string(fleet.acknowledged()).c_str(), seconds_since(start),
+                static_cast<double>(std::clock() - processor_start) / CLOCKS_PER_SEC);
+}
+
+void deliver(Fleet& fleet, std::size_t subscribers, std::size_t window, std::chrono::milliseconds duration) {
+    require(subscribers != 0 && window != 0, "there must be a subscriber and a window");
+    fleet.connect(subscribers, false, Fleet::Subscription::shared);
+    fleet.connect(subscribers + 1, false, Fleet::Subscription::none);
+    std::deque<Clock::time_point> under_way;
+    std::vector<double> took_s;
+    const Clock::time_point start = Clock::now();
+    do {
+        const std::size_t more = window - under_way.size();
+        under_way.insert(under_way.end(), more, Clock::now());
+        fleet.publish_to_all(more);
+        fleet.receive(false);
+        for (; took_s.size() < fleet.delivered() / subscribers; under_way.pop_front())
+            took_s.push_back(seconds_since(under_way.front()));
+    } while (Clock::now() < start + duration || took_s.empty());
+    fleet.finish();
+    const double seconds = seconds_since(start);
+    std::ranges::sort(took_s);
+    std::printf("%s %f %f\n", std::to_string(fleet.delivered()).c_str(), seconds, took_s[took_s.size() / 2] * 1e6);
+}
 
 }  // namespace
 
 int main(int count, char** words) {
-    using Clock = std::chrono::steady_clock;
     const std::vector<std::string> arguments(words + 1, words + count);
     const bool is_idle = arguments.size() == 4 && arguments[0] == "idle";
-    require(is_idle || (arguments.size() == 5 && arguments[0] == "publish"),
-            "usage: publish PORT CLIENTS WINDOW MILLISECONDS | idle PORT CLIENTS clean|persistent");
+    require(is_idle || (arguments.size() == 5 && (arguments[0] == "publish" || arguments[0] == "deliver")),
+            "usage: publish|deliver PORT CLIENTS WINDOW MILLISECONDS | idle PORT CLIENTS clean|persistent");
     Fleet fleet(number_of(arguments[1]));
-    fleet.connect(number_of(arguments[2]), arguments[3] == "persistent", is_idle);
+    const std::size_t clients = number_of(arguments[2]);
     if (is_idle) {
-        std::puts("ready");
-        std::fflush(stdout);
-        while (std::getchar() != EOF) continue;
-        return 0;
+        stay_idle(fleet, clients, arguments[3] == "persistent");
+    } else {
+        const auto work = arguments[0] == "publish" ? publish : deliver;
+        work(fleet, clients, number_of(arguments[3]), std::chrono::milliseconds(number_of(arguments[4])));
     }
-    const Clock::time_point start = Clock::now(), end = start + std::chrono::milliseconds(number_of(arguments[4]));
-    const std::clock_t processor_start = std::clock();
-    fleet.fill_windows(number_of(arguments[3]));
-    while (Clock::now() < end) fleet.receive(true);
-    fleet.finish();
-    std::printf("%s %f %f\n", std::to_string(fleet.acknowledged()).c_str(),
-                std::chrono::duration<double>(Clock::now() - start).count(),
-                static_cast<double>(std::clock() - processor_start) / CLOCKS_PER_SEC);
     return 0;
 }

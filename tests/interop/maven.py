@@ -10,7 +10,7 @@ from . import OUTPUT, ROOT
 
 CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "sedge"
 KAFKA_VERSION = "4.1.2"
-NEWEST_KAFKA_VERSION = "4.4.0"  # the far side of links
+NEWEST_KAFKA_VERSION = "4.4.0"  # the far side of links, and the peer of the benchmarks
 # For short runs on few cores, these options save processor time.
 THRIFTY_JVM = ("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC")
 BUILD_TIMEOUT_S = 3600

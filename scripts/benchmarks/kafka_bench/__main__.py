@@ -9,29 +9,30 @@ from contextlib import ExitStack, closing, redirect_stdout
 from dataclasses import asdict
 from pathlib import Path
 
+from bench_goals import report_goals
 from end_cleanly import end_cleanly
 
 from .client import Client
-from .clusters import Broker, start_kafka, start_sedge
+from .clusters import Broker, produce_with_libsedge, start_kafka, start_sedge
 from .options import parse_options
-from .table import Row, print_table
+from .table import Row, goals_of, print_table, row_name
 
 TOPIC_SETTINGS: dict[str, list[str]] = {"sedge": [], "kafka-fsync": ["flush.messages=1"], "kafka": []}
-# What a record costs beside its value, counted in bytes. With it, runs of all sizes take about equally long.
-RECORD_COST = 85
+FIRST_RECORDS = 10_000
 
 
 class Bench:
     def __init__(self, options: argparse.Namespace, client: Client) -> None:
         self.rows: dict[str, Row] = {}
         self._options, self._client = options, client
+        self._records: dict[tuple[str, int, int], int] = {}  # that a round needs to last long enough
 
     def run(self, folder: Path, replicas: int) -> None:
         with ExitStack() as clean_up:
             clusters = self._start(folder, replicas, clean_up)
             nodes = "1 node" if replicas == 1 else f"{replicas} nodes"
             self._note_memory(f"idle memory, {nodes}", "VmRSS", clusters)
-            if {"produce", "consume"} & set(self._options.work):
+            if {"produce", "consume", "mixed"} & set(self._options.work):
                 for number in range(self._options.rounds + 1):
                     print(f"{nodes}: {f'round {number}' if number else 'warming up'}")
                     for size in self._options.sizes:
@@ -55,7 +56,7 @@ class Bench:
         return clusters
 
     def _note(self, name: str, unit: str, system: str, value: float) -> None:
-        row = self.rows.setdefault(name, Row(unit, has_goals=name.startswith("produce")))
+        row = self.rows.setdefault(name, Row(unit))
         row.rounds.setdefault(system, []).append(value)
         print(f"  {name}, {system}: {row.show(value)}")
 
@@ -65,18 +66,31 @@ class Bench:
 
     def _measure_rates(self, system: str, brokers: list[Broker], size: int, is_counted: bool) -> None:
         options, client = self._options, self._client
-        share = (100 + RECORD_COST) / (size + RECORD_COST) / (1 if len(brokers) == 1 else 2)
-        records = max(1, round(options.records * share))
-        topic = client.create_topic(brokers, options.partitions, TOPIC_SETTINGS[system])
-        os.sync()  # what an earlier run left unsynced would slow down this one's syncs
-        rates = {"produce": client.produce(brokers, topic, records, size, options.producer)}
-        if "consume" in options.work:
-            rates["consume"] = client.consume(brokers, topic, records)
+        topic, records, rate = self._produce_long_enough(system, brokers, size)
+        rates = {"produce": rate}
+        if {"consume", "mixed"} & set(options.work):
+            rates["consume"] = client.consume(brokers, topic, records, options.seconds)
         client.delete_topic(brokers, topic)
-        for work, rate in rates.items():
-            if is_counted and work in options.work:
-                copies = "1 replica" if len(brokers) == 1 else f"{len(brokers)} replicas"
-                self._note(f"{work} {size:,} B, {copies}", "/s", system, rate)
+        if "mixed" in options.work and system == "sedge":
+            topic = client.create_topic(brokers, options.partitions, [])
+            written = produce_with_libsedge(brokers, topic, records, size)
+            rates["mixed"] = client.consume(brokers, topic, written, options.seconds)
+            client.delete_topic(brokers, topic)
+        for work, rate in rates.items() if is_counted else ():
+            self._note(row_name(work, size, len(brokers)), "/s", system, rate)
+
+    def _produce_long_enough(self, system: str, brokers: list[Broker], size: int) -> tuple[str, int, float]:
+        """Returns the topic, its records, and their rate."""
+        options, client, run = self._options, self._client, (system, size, len(brokers))
+        while True:
+            records = self._records.get(run, FIRST_RECORDS)
+            topic = client.create_topic(brokers, options.partitions, TOPIC_SETTINGS[system])
+            os.sync()  # what an earlier run left unsynced would slow down this one's syncs
+            rate = client.produce(brokers, topic, records, size, options.producer)
+            if records / rate >= options.seconds:
+                return topic, records, rate
+            self._records[run] = round(1.3 * options.seconds * rate)
+            client.delete_topic(brokers, topic)
 
     def _measure_gaps(self, clusters: dict[str, list[Broker]], number: int) -> None:
         # Syncing has no part in the gap, so one column of Kafka is enough.
@@ -102,6 +116,8 @@ def main() -> None:
     else:
         print(f"\nMedians of {options.rounds} round{'s' if options.rounds > 1 else ''}")
         print_table(bench.rows)
+    with redirect_stdout(sys.stderr if options.json else sys.stdout):
+        report_goals(goals_of(bench.rows, options.sizes), options.check)
 
 
 try:

@@ -56,15 +56,30 @@ class Client:
         """Records a second. The tool counts only the acknowledged ones."""
         work = ["--topic", topic, "--num-records", records, "--record-size", size, "--throughput", -1]
         producer = [f"bootstrap.servers={addresses(brokers)}", "acks=all", *settings]
-        lines = self._ask("produce", *work, "--producer-props", *producer)
+        lines = self._ask("produce", *work, "--command-property", *producer)
         total = re.match(r"(\d+) records sent, ([\d.]+) records/sec.* 99\.9th", lines[-1] if lines else "")
         if not total or int(total[1]) != records:
             raise self._failure(f"not all {records} records were acknowledged", lines)
         return float(total[2])
 
-    def consume(self, brokers: Sequence[Broker], topic: str, records: int) -> float:
-        """Records a second, without the time to join the group."""
-        work = ["--topic", topic, "--group", topic, "--messages", records, "--timeout", 60_000]
+    def consume(self, brokers: Sequence[Broker], topic: str, records: int, seconds: float) -> float:
+        """Records a second, without the time to join a group. Reads the whole topic again until that has taken so long."""
+        times: list[float] = []
+        while sum(times) < seconds:
+            times.append(records / self._consume_once(brokers, topic, records))
+        return records * len(times) / sum(times)
+
+    def _consume_once(self, brokers: Sequence[Broker], topic: str, records: int) -> float:
+        work = [
+            "--topic",
+            topic,
+            "--group",
+            f"group-{next(self._numbers)}",
+            "--num-records",
+            records,
+            "--timeout",
+            60_000,
+        ]
         lines = self._ask("consume", "--bootstrap-server", addresses(brokers), *work)
         table = csv.DictReader([line for line in lines if ", " in line], skipinitialspace=True)
         figures: dict[str, str] = next(table, {})

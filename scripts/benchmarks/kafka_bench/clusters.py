@@ -9,22 +9,25 @@ from contextlib import ExitStack
 from pathlib import Path
 
 from interop.apache_kafka import kafka_class_path, log_level, plan_brokers
+from interop.maven import NEWEST_KAFKA_VERSION
 
 from free_ports import free_base_port
 
 PATIENCE_S = 300
 # As Kafka's own start scripts set them.
 KAFKA_JVM = "-XX:+UseG1GC -XX:MaxGCPauseMillis=20 -XX:InitiatingHeapOccupancyPercent=35 -XX:MaxInlineLevel=15".split()
+LIBSEDGE_BATCH_BYTES = 256 << 10  # its default
 BROKER_HEAP = ("-Xms1G", "-Xmx1G")
 
 
 def java(*words: object) -> list[str]:
-    return ["java", *KAFKA_JVM, log_level("error"), "-cp", kafka_class_path(), *map(str, words)]
+    class_path = kafka_class_path(NEWEST_KAFKA_VERSION, ("kafka_2.13", "kafka-tools"))
+    return ["java", *KAFKA_JVM, log_level("error"), "-cp", class_path, *map(str, words)]
 
 
 class Broker:
-    def __init__(self, address: str, command: Sequence[object], log_path: Path) -> None:
-        self.address = address
+    def __init__(self, address: str, command: Sequence[object], log_path: Path, native_address: str = "") -> None:
+        self.address, self.native_address = address, native_address
         self._command, self._log_path = list(map(str, command)), log_path
         self.start()
 
@@ -66,7 +69,7 @@ def start_sedge(folder: Path, count: int, clean_up: ExitStack) -> list[Broker]:
         address = f"127.0.0.1:{free_base_port((0,))}"
         options = ["--name", f"n{number}", "--data", folder / f"sedge-{number}", "--listen", listen]
         options += ["--kafka-listen", address, *(["--join", native[0]] if number > 1 else [])]
-        brokers.append(Broker(address, [programs / "sedged", *options], folder / f"sedge-{number}.log"))
+        brokers.append(Broker(address, [programs / "sedged", *options], folder / f"sedge-{number}.log", listen))
         clean_up.callback(brokers[-1].kill)
     deadline = time.monotonic() + PATIENCE_S
     while time.monotonic() < deadline:
@@ -78,3 +81,29 @@ def start_sedge(folder: Path, count: int, clean_up: ExitStack) -> list[Broker]:
             return brokers
         time.sleep(0.1)
     raise SystemExit("bench_kafka_tools: Sedge's nodes have not formed a mesh")
+
+
+def produce_with_libsedge(brokers: Sequence[Broker], topic: str, records: int, size: int) -> int:
+    """Returns how many records it has written, which is about `records`."""
+    command = [
+        str(Path(os.environ["SEDGE_BIN"]) / "sedge"),
+        "-n",
+        brokers[0].native_address,
+        "--json",
+        "bench",
+        "produce",
+    ]
+    command += [
+        "--library",
+        "--no-limit",
+        "--rounds",
+        "1",
+        "--topic",
+        topic,
+        "--batch-bytes",
+        str(LIBSEDGE_BATCH_BYTES),
+    ]
+    command += ["--records", str(records), "--record-bytes", str(size)]
+    return int(
+        json.loads(subprocess.run(command, stdout=subprocess.PIPE, timeout=PATIENCE_S, check=True).stdout)["records"]
+    )

@@ -4,7 +4,9 @@ import argparse
 from collections.abc import Callable, Sequence
 from pathlib import Path
 
-WORKS = ("produce", "consume", "gap")
+from bench_goals import add_check_option
+
+WORKS = ("produce", "consume", "mixed", "gap")
 
 
 def positive(text: str) -> int:
@@ -33,16 +35,22 @@ def parse_options() -> argparse.Namespace:
         formatter_class=argparse.ArgumentDefaultsHelpFormatter,
     )
     add = parser.add_argument
-    add("--work", type=some_of(WORKS), default=",".join(WORKS), help="the rows; gap needs three replicas")
+    add(
+        "--work",
+        type=some_of(WORKS),
+        default=",".join(WORKS),
+        help="the rows; mixed consumes what libsedge wrote; gap needs three replicas",
+    )
     add("--replicas", type=some_of((1, 3)), default="1,3", help="each on a node of its own")
     add("--sizes", type=lambda text: list(map(positive, text.split(","))), default="100,1024", help="of a record")
     add("--systems", type=some_of(("sedge", "kafka-fsync", "kafka")), default="sedge,kafka-fsync,kafka", help="columns")
     add("--rounds", type=positive, default=3, help="measured ones")
-    add("--records", type=positive, default=600_000, help="of 100 B on one replica; fewer if larger or replicated")
+    add("--seconds", type=positive, default=3, help="the least time of each measurement")
     add("--partitions", type=positive, default=1, help="of the topic")
     add("--producer", nargs="+", default=[], metavar="KEY=VALUE", help="settings beside acks=all and Java's defaults")
     add("--dir", type=Path, default=Path(__file__).resolve().parents[3] / "build", help="for the brokers' data")
     add("--json", action="store_true", help="print the figures of every round as one document")
+    add_check_option(parser)
     options = parser.parse_args()
     if options.work == ["gap"] and 3 not in options.replicas:
         parser.error("gap needs --replicas 3")

@@ -1,14 +1,19 @@
-// The same work on other brokers: `peers nats|redis --address HOST:PORT [--records N]`. Prints a JSON document for each kind of work.
-// The server is started by scripts/bench_peers; this is its client: one connection, no tricks that its users would not have.
+// The same work on other brokers: `peers nats|redis --address HOST:PORT [--seconds N]`. Prints a JSON document for each kind of work.
+// The server is started by scripts/bench_peers; this is its client, through the library that the broker's makers publish.
 package main
 
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
 	"flag"
 	"fmt"
+	"maps"
 	"os"
+	"slices"
 	"sort"
+	"strings"
+	"sync/atomic"
 	"time"
 )
 
@@ -16,39 +21,84 @@ const (
 	recordBytes  = 100
 	inFlight     = 1000
 	batchRecords = 1000
+	// Batches that are sent but not yet acknowledged.
+	batchesInFlight = 5
 )
 
 // One kind of work and what it came to.
 type result struct {
 	Work          string  `json:"work"` // requests, batches, single, consume
 	RecordsPerS   float64 `json:"records_per_s"`
+	Mode          string  `json:"mode,omitempty"`
 	P50Us         float64 `json:"p50_us,omitempty"`
 	FailureReason string  `json:"failure,omitempty"`
 }
 
 // What each broker's driver offers.
 type broker interface {
-	prepare() error             // an empty stream
-	requests(records int) error // a request for every record, `inFlight` of them unanswered
-	batches(records int) error  // batches of `batchRecords`
-	single() error              // one record, answered
-	consume(records int) error  // from the beginning of what was published
+	prepare() error                                 // an empty stream
+	requests(records int) error                     // a request for every record, `inFlight` of them unanswered
+	batchModes() map[string]func(records int) error // each of its ways to send batches of `batchRecords`
+	single() error                                  // one record, answered
+	consume(records int) error                      // from the beginning of what was published
 }
 
 var payload = bytes.Repeat([]byte("s"), recordBytes)
 
-func timed(work string, records int, run func(int) error) result {
-	start := time.Now()
-	if err := run(records); err != nil {
-		return result{Work: work, FailureReason: err.Error()}
+// Calls `work` so many times, from `workers` goroutines.
+func inParallel(workers, times int, work func() error) error {
+	var left atomic.Int64
+	left.Store(int64(times))
+	ended := make(chan error, workers)
+	for range workers {
+		go func() {
+			var err error
+			for err == nil && left.Add(-1) >= 0 {
+				err = work()
+			}
+			ended <- err
+		}()
 	}
-	return result{Work: work, RecordsPerS: float64(records) / time.Since(start).Seconds()}
+	var all error
+	for range workers {
+		all = errors.Join(all, <-ended)
+	}
+	return all
 }
 
-func singles(records int, b broker) result {
-	took := make([]float64, 0, records)
-	start := time.Now()
-	for i := 0; i < records; i++ {
+// Publishes more and more records into an empty stream, until a round lasts long enough. Returns that round's records too.
+func publishing(work string, seconds float64, b broker, run func(int) error) (result, int) {
+	for records := batchRecords; ; {
+		err := b.prepare()
+		start := time.Now()
+		if err == nil {
+			err = run(records)
+		}
+		took := time.Since(start).Seconds()
+		if err != nil {
+			return result{Work: work, FailureReason: err.Error()}, 0
+		}
+		if took >= seconds {
+			return result{Work: work, RecordsPerS: float64(records) / took}, records
+		}
+		records = (int(float64(records)*min(20, 1.2*seconds/took))/batchRecords + 1) * batchRecords
+	}
+}
+
+// Reads the whole stream again and again.
+func consuming(seconds float64, b broker, stored int) result {
+	read, start := 0, time.Now()
+	for ; time.Since(start).Seconds() < seconds; read += stored {
+		if err := b.consume(stored); err != nil {
+			return result{Work: "consume", FailureReason: err.Error()}
+		}
+	}
+	return result{Work: "consume", RecordsPerS: float64(read) / time.Since(start).Seconds()}
+}
+
+func singles(seconds float64, b broker) result {
+	var took []float64
+	for start := time.Now(); time.Since(start).Seconds() < seconds; {
 		before := time.Now()
 		if err := b.single(); err != nil {
 			return result{Work: "single", FailureReason: err.Error()}
@@ -56,24 +106,20 @@ func singles(records int, b broker) result {
 		took = append(took, float64(time.Since(before).Nanoseconds())/1e3)
 	}
 	sort.Float64s(took)
-	return result{Work: "single", RecordsPerS: float64(records) / time.Since(start).Seconds(), P50Us: took[len(took)/2]}
+	return result{Work: "single", P50Us: took[len(took)/2]}
 }
 
 func main() {
 	if len(os.Args) < 2 {
-		fmt.Fprintln(os.Stderr, "usage: peers nats|redis --address HOST:PORT [--records N] [--singles N] [--replicas N]")
+		fmt.Fprintln(os.Stderr, "usage: peers nats|redis --address HOST:PORT [--seconds N] [--replicas N] [--work A,B]")
 		os.Exit(2)
 	}
 	flags := flag.NewFlagSet("peers", flag.ExitOnError)
 	address := flags.String("address", "", "HOST:PORT")
-	records := flags.Int("records", 100_000, "records of each kind of work")
-	requests := flags.Int("requests", 0, "records sent as a request each; default: as --records")
-	one := flags.Int("singles", 1_000, "records sent one at a time")
+	seconds := flags.Float64("seconds", 3, "the least time for each kind of work")
+	work := flags.String("work", "single,requests,batches,consume", "consume needs batches")
 	replicas := flags.Int("replicas", 1, "copies of the stream (nats)")
 	_ = flags.Parse(os.Args[2:])
-	if *requests == 0 {
-		*requests = *records
-	}
 
 	var b broker
 	var err error
@@ -93,10 +139,24 @@ func main() {
 		os.Exit(1)
 	}
 	print := json.NewEncoder(os.Stdout)
-	stored := *records / batchRecords * batchRecords
-	_ = print.Encode(timed("requests", *requests, b.requests))
-	_ = print.Encode(singles(*one, b))
-	_ = b.prepare()
-	_ = print.Encode(timed("batches", stored, b.batches))
-	_ = print.Encode(timed("consume", stored, b.consume))
+	if strings.Contains(*work, "single") {
+		_ = print.Encode(singles(*seconds, b))
+	}
+	if strings.Contains(*work, "requests") {
+		got, _ := publishing("requests", *seconds, b, b.requests)
+		_ = print.Encode(got)
+	}
+	if !strings.Contains(*work, "batches") {
+		return
+	}
+	var got result
+	stored, modes := 0, b.batchModes()
+	for _, mode := range slices.Sorted(maps.Keys(modes)) {
+		got, stored = publishing("batches", *seconds, b, modes[mode])
+		got.Mode = mode
+		_ = print.Encode(got)
+	}
+	if strings.Contains(*work, "consume") && stored > 0 {
+		_ = print.Encode(consuming(*seconds, b, stored))
+	}
 }

@@ -2,28 +2,24 @@ package main
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"strconv"
 	"time"
 
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
+	"github.com/synadia-io/orbit.go/jetstreamext"
 )
 
 const (
 	stream     = "BENCH"
 	subject    = "bench.records"
 	natsWithin = 60 * time.Second
-	// Batches that are committed but not yet answered.
-	batchesInFlight = 5
 	// A cluster that has just been started has no leader yet for a while.
 	askAgainAfter = 200 * time.Millisecond
 )
 
 type natsBroker struct {
-	conn     *nats.Conn
 	js       jetstream.JetStream
 	replicas int
 }
@@ -33,11 +29,10 @@ func connectNats(address string, replicas int) (broker, error) {
 	if err != nil {
 		return nil, err
 	}
-	js, err := jetstream.New(conn, jetstream.WithPublishAsyncMaxPending(inFlight))
-	return &natsBroker{conn, js, replicas}, err
+	js, err := jetstream.New(conn, jetstream.WithPublishAsyncMaxPending(inFlight), jetstream.WithDefaultTimeout(natsWithin))
+	return &natsBroker{js, replicas}, err
 }
 
-// By hand, since older clients do not know "allow_atomic"; older servers ignore it.
 func (b *natsBroker) prepare() error {
 	deadline := time.Now().Add(natsWithin)
 	for {
@@ -50,31 +45,14 @@ func (b *natsBroker) prepare() error {
 }
 
 func (b *natsBroker) makeStream() error {
-	_, _ = b.conn.Request("$JS.API.STREAM.DELETE."+stream, nil, natsWithin)
-	config, _ := json.Marshal(map[string]any{
-		"name": stream, "subjects": []string{subject}, "storage": "file", "retention": "limits",
-		"num_replicas": b.replicas, "allow_atomic": true,
-	})
-	answer, err := b.conn.Request("$JS.API.STREAM.CREATE."+stream, config, natsWithin)
-	if err != nil {
+	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
+	defer cancel()
+	if err := b.js.DeleteStream(ctx, stream); err != nil && !errors.Is(err, jetstream.ErrStreamNotFound) {
 		return err
 	}
-	return failureIn(answer.Data)
-}
-
-func failureIn(answer []byte) error {
-	var said struct {
-		Error *struct {
-			Description string `json:"description"`
-		} `json:"error"`
-	}
-	if err := json.Unmarshal(answer, &said); err != nil {
-		return fmt.Errorf("not an answer: %q", answer)
-	}
-	if said.Error != nil {
-		return errors.New(said.Error.Description)
-	}
-	return nil
+	_, err := b.js.CreateStream(ctx, jetstream.StreamConfig{Name: stream, Subjects: []string{subject}, Storage: jetstream.FileStorage,
+		Replicas: b.replicas, AllowAtomicPublish: true, AllowBatchPublish: true})
+	return err
 }
 
 func (b *natsBroker) requests(records int) error {
@@ -98,50 +76,35 @@ func (b *natsBroker) requests(records int) error {
 	return nil
 }
 
-// Atomic batches: only the last message of each is answered, once all of it is stored.
-func (b *natsBroker) batches(records int) error {
-	inbox := b.conn.NewRespInbox()
-	answers, err := b.conn.SubscribeSync(inbox)
-	if err != nil {
+func (b *natsBroker) batchModes() map[string]func(int) error {
+	return map[string]func(int) error{"atomic": b.atomicBatches, "fast ingest": b.fastIngest}
+}
+
+// Only the last message of each batch is acknowledged, once all of it is stored.
+func (b *natsBroker) atomicBatches(records int) error {
+	return inParallel(batchesInFlight, records/batchRecords, func() error {
+		batch, err := jetstreamext.NewBatchPublisher(b.js)
+		for i := 1; i < batchRecords && err == nil; i++ {
+			err = batch.Add(subject, payload)
+		}
+		if err == nil {
+			_, err = batch.Commit(context.Background(), subject, payload)
+		}
 		return err
+	})
+}
+
+// Each message is stored as it arrives, and the server acknowledges up to `batchRecords` at once.
+func (b *natsBroker) fastIngest(records int) error {
+	flow := jetstreamext.FastPublishFlowControl{Flow: batchRecords, MaxOutstandingAcks: 3, AckTimeout: natsWithin}
+	publisher, err := jetstreamext.NewFastPublisher(b.js, flow)
+	for i := 1; i < records && err == nil; i++ {
+		_, err = publisher.Add(subject, payload)
 	}
-	defer func() { _ = answers.Unsubscribe() }()
-	await := func() error {
-		answer, err := answers.NextMsg(natsWithin)
-		if err != nil {
-			return err
-		}
-		return failureIn(answer.Data)
+	if err == nil {
+		_, err = publisher.Commit(context.Background(), subject, payload)
 	}
-	open := 0
-	for batch := 0; batch < records/batchRecords; batch++ {
-		id := "b" + strconv.Itoa(batch)
-		for i := 1; i <= batchRecords; i++ {
-			message := nats.NewMsg(subject)
-			message.Data = payload
-			message.Header["Nats-Batch-Id"] = []string{id}
-			message.Header["Nats-Batch-Sequence"] = []string{strconv.Itoa(i)}
-			if i == batchRecords {
-				message.Header["Nats-Batch-Commit"] = []string{"1"}
-				message.Reply = inbox
-			}
-			if err := b.conn.PublishMsg(message); err != nil {
-				return err
-			}
-		}
-		if open++; open == batchesInFlight {
-			if err := await(); err != nil {
-				return err
-			}
-			open--
-		}
-	}
-	for ; open > 0; open-- {
-		if err := await(); err != nil {
-			return err
-		}
-	}
-	return nil
+	return err
 }
 
 func (b *natsBroker) single() error {

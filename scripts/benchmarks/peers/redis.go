@@ -1,163 +1,66 @@
 package main
 
 import (
-	"bufio"
-	"errors"
-	"fmt"
+	"context"
 	"io"
-	"net"
-	"strconv"
-	"strings"
+	"time"
+
+	"github.com/redis/go-redis/v9"
 )
 
 const (
 	key       = "bench"
-	field     = "v"
-	readCount = "1000"
+	readCount = 1000
+	// Pipelines that are under way at once, each on a connection of the client's pool.
+	requestPipelines = 2
 )
 
-// Redis' protocol by hand, so that a client library's habits do not blur the figure.
 type redisBroker struct {
-	in  *bufio.Reader
-	out *bufio.Writer
-	add []byte // the command that adds one record
-}
-
-func command(words ...string) []byte {
-	var text strings.Builder
-	fmt.Fprintf(&text, "*%d\r\n", len(words))
-	for _, word := range words {
-		fmt.Fprintf(&text, "$%d\r\n%s\r\n", len(word), word)
-	}
-	return []byte(text.String())
+	client *redis.Client
+	add    *redis.XAddArgs
 }
 
 func connectRedis(address string) (broker, error) {
-	conn, err := net.Dial("tcp", address)
-	if err != nil {
-		return nil, err
-	}
-	return &redisBroker{bufio.NewReaderSize(conn, 1<<20), bufio.NewWriterSize(conn, 1<<18), command("XADD", key, "*", field, string(payload))}, nil
+	client := redis.NewClient(&redis.Options{Addr: address, ReadTimeout: time.Minute, WriteTimeout: time.Minute})
+	return &redisBroker{client, &redis.XAddArgs{Stream: key, Values: []any{"v", payload}}}, client.Ping(context.Background()).Err()
 }
 
-// Reads one answer, nested or not. Calls text for every string in it.
-func (b *redisBroker) answer(text func([]byte)) error {
-	line, err := b.in.ReadSlice('\n')
-	if err != nil {
-		return err
-	}
-	kind, rest := line[0], string(line[1:len(line)-2])
-	switch kind {
-	case '-':
-		return errors.New(rest)
-	case '$', '*':
-		size, err := strconv.Atoi(rest)
-		if err != nil || size < 0 {
-			return err
-		}
-		if kind == '*' {
-			for i := 0; i < size; i++ {
-				if err := b.answer(text); err != nil {
-					return err
-				}
-			}
-			return nil
-		}
-		return b.bulk(size, text)
-	}
-	return nil
-}
+func (b *redisBroker) prepare() error { return b.client.Del(context.Background(), key).Err() }
 
-func (b *redisBroker) bulk(size int, text func([]byte)) error {
-	value, err := b.in.Peek(size + 2)
-	if err != nil {
-		return err
+func (b *redisBroker) addAll(pipeline redis.Pipeliner, records int) error {
+	for i := 0; i < records; i++ {
+		pipeline.XAdd(context.Background(), b.add)
 	}
-	if text != nil {
-		text(value[:size])
-	}
-	_, err = b.in.Discard(size + 2)
+	_, err := pipeline.Exec(context.Background())
 	return err
 }
 
-func (b *redisBroker) call(words ...string) error {
-	_, _ = b.out.Write(command(words...))
-	_ = b.out.Flush()
-	return b.answer(nil)
-}
-
-func (b *redisBroker) prepare() error { return b.call("DEL", key) }
-
-// A window of commands: what was answered is replaced once half of the window is free, as clients that pipeline do.
 func (b *redisBroker) requests(records int) error {
-	sent, done := 0, 0
-	for done < records {
-		for sent < records && sent-done < inFlight {
-			_, _ = b.out.Write(b.add)
-			sent++
-		}
-		if err := b.out.Flush(); err != nil {
-			return err
-		}
-		for until := min(records, done+inFlight/2); done < until; done++ {
-			if err := b.answer(nil); err != nil {
-				return err
-			}
-		}
-	}
-	return nil
+	const each = inFlight / requestPipelines
+	return inParallel(requestPipelines, records/each, func() error { return b.addAll(b.client.Pipeline(), each) })
 }
 
-// MULTI ... EXEC: what comes nearest to a batch. Some are under way at once.
-func (b *redisBroker) batches(records int) error {
-	const ahead = 5
-	begin, end := command("MULTI"), command("EXEC")
-	batches := records / batchRecords
-	for sent, done := 0, 0; done < batches; {
-		for ; sent < batches && sent-done < ahead; sent++ {
-			_, _ = b.out.Write(begin)
-			for i := 0; i < batchRecords; i++ {
-				_, _ = b.out.Write(b.add)
-			}
-			_, _ = b.out.Write(end)
-		}
-		if err := b.out.Flush(); err != nil {
-			return err
-		}
-		for i := 0; i < batchRecords+2; i++ {
-			if err := b.answer(nil); err != nil {
-				return err
-			}
-		}
-		done++
-	}
-	return nil
+// MULTI ... EXEC: what comes nearest to a batch.
+func (b *redisBroker) batchModes() map[string]func(int) error {
+	return map[string]func(int) error{"MULTI": func(records int) error {
+		return inParallel(batchesInFlight, records/batchRecords, func() error { return b.addAll(b.client.TxPipeline(), batchRecords) })
+	}}
 }
 
-func (b *redisBroker) single() error {
-	_, _ = b.out.Write(b.add)
-	_ = b.out.Flush()
-	return b.answer(nil)
-}
+func (b *redisBroker) single() error { return b.client.XAdd(context.Background(), b.add).Err() }
 
 func (b *redisBroker) consume(records int) error {
-	last, seen := "0-0", 0
-	for seen < records {
-		before := seen
-		_, _ = b.out.Write(command("XREAD", "COUNT", readCount, "STREAMS", key, last))
-		_ = b.out.Flush()
-		err := b.answer(func(text []byte) {
-			if len(text) == recordBytes {
-				seen++
-			} else if string(text) != key && string(text) != field {
-				last = string(text) // all else in the answer are ids
-			}
-		})
+	for last, seen := "0-0", 0; seen < records; {
+		streams, err := b.client.XRead(context.Background(), &redis.XReadArgs{Streams: []string{key, last}, Count: readCount, Block: -1}).Result()
 		if err != nil {
 			return err
 		}
-		if seen == before {
-			return io.ErrUnexpectedEOF
+		for _, message := range streams[0].Messages {
+			if value, _ := message.Values["v"].(string); len(value) != recordBytes {
+				return io.ErrUnexpectedEOF
+			}
+			last = message.ID
+			seen++
 		}
 	}
 	return nil

@@ -1,8 +1,9 @@
 // The workloads of scripts/bench_peers on Kafka, through Kafka's own client. Prints one JSON line for each workload.
-// Arguments: ADDRESS REPLICAS fsync|lazy RECORDS REQUESTS SINGLES
+// Arguments: ADDRESS REPLICAS fsync|lazy SECONDS WORK,...
 
 import java.time.Duration;
-import java.util.Arrays;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
@@ -20,34 +21,56 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
 public final class KafkaDriver {
     private static final byte[] VALUE = "s".repeat(100).getBytes();
     private static final int BATCH_BYTES = 112_000; // about 1,000 records
-    private static final int UNMEASURED_PASSES = 2; // for the JIT compilers of the broker and the client
     private static final Map<String, Object> ONE_RECORD_A_REQUEST = Map.of("batch.size", 0, "linger.ms", 0,
             "enable.idempotence", false, "max.in.flight.requests.per.connection", 1_000);
 
     private final String address;
+    private final short replicas;
+    private final boolean syncs;
+    private final double seconds;
+    private int topics;
+    private String lastTopic;
+    private int lastRecords;
 
-    private KafkaDriver(String address) {
-        this.address = address;
+    private KafkaDriver(String[] arguments) {
+        address = arguments[0];
+        replicas = Short.parseShort(arguments[1]);
+        syncs = arguments[2].equals("fsync");
+        seconds = Double.parseDouble(arguments[3]);
     }
 
+    // Each workload runs twice. The first time is for the JIT compilers of the broker and the client.
     public static void main(String[] arguments) throws Exception {
-        var driver = new KafkaDriver(arguments[0]);
-        short replicas = Short.parseShort(arguments[1]);
-        boolean syncs = arguments[2].equals("fsync");
-        int records = Integer.parseInt(arguments[3]);
-        for (int pass = 0; pass <= UNMEASURED_PASSES; pass++) {
-            String small = driver.createTopic("small-" + pass, replicas, syncs);
-            String large = driver.createTopic("large-" + pass, replicas, syncs);
-            double requests = driver.produce(small, Integer.parseInt(arguments[4]), ONE_RECORD_A_REQUEST);
-            double singleUs = driver.medianLatencyUs(small, Integer.parseInt(arguments[5]));
-            double batches = driver.produce(large, records, Map.of("batch.size", BATCH_BYTES));
-            double consume = driver.consume(large, records);
-            if (pass < UNMEASURED_PASSES) continue;
-            print("requests", "records_per_s", requests);
-            print("single", "p50_us", singleUs);
-            print("batches", "records_per_s", batches);
-            print("consume", "records_per_s", consume);
+        var driver = new KafkaDriver(arguments);
+        for (String work : arguments[4].split(",")) {
+            driver.measure(work);
+            print(work, work.equals("single") ? "p50_us" : "records_per_s", driver.measure(work));
         }
+    }
+
+    private double measure(String work) throws Exception {
+        return switch (work) {
+            case "single" -> medianLatencyUs(createTopic());
+            case "requests" -> produceLongEnough(ONE_RECORD_A_REQUEST);
+            case "batches" -> produceLongEnough(Map.of("batch.size", BATCH_BYTES));
+            case "consume" -> consumeLongEnough();
+            default -> throw new IllegalArgumentException(work);
+        };
+    }
+
+    private double produceLongEnough(Map<String, Object> settings) throws Exception {
+        for (lastRecords = 1_000; ; ) {
+            lastTopic = createTopic();
+            double rate = produce(lastTopic, lastRecords, settings);
+            if (lastRecords / rate >= seconds) return rate;
+            lastRecords = (int) Math.min(20.0 * lastRecords, 1.2 * seconds * rate);
+        }
+    }
+
+    private double consumeLongEnough() {
+        double read = 0, took = 0;
+        for (; took < seconds; read += lastRecords) took += lastRecords / consume(lastTopic, lastRecords);
+        return read / took;
     }
 
     private static void print(String work, String key, double value) {
@@ -58,7 +81,8 @@ public final class KafkaDriver {
         return records * 1e9 / (System.nanoTime() - sinceNs);
     }
 
-    private String createTopic(String name, short replicas, boolean syncs) throws Exception {
+    private String createTopic() throws Exception {
+        String name = "bench-" + ++topics;
         var config = new HashMap<>(Map.of("min.insync.replicas", Short.toString(replicas)));
         if (syncs) config.put("flush.messages", "1");
         try (var admin = Admin.create(Map.of("bootstrap.servers", address))) {
@@ -94,17 +118,17 @@ public final class KafkaDriver {
         }
     }
 
-    private double medianLatencyUs(String topic, int records) throws Exception {
-        var tookUs = new double[records];
+    private double medianLatencyUs(String topic) throws Exception {
+        var tookUs = new ArrayList<Double>();
         try (var producer = connect(topic, ONE_RECORD_A_REQUEST)) {
-            for (int i = 0; i < records; i++) {
+            for (long endNs = System.nanoTime() + (long) (seconds * 1e9); System.nanoTime() < endNs; ) {
                 long startNs = System.nanoTime();
                 producer.send(new ProducerRecord<>(topic, VALUE)).get();
-                tookUs[i] = (System.nanoTime() - startNs) / 1e3;
+                tookUs.add((System.nanoTime() - startNs) / 1e3);
             }
         }
-        Arrays.sort(tookUs);
-        return tookUs[records / 2];
+        Collections.sort(tookUs);
+        return tookUs.get(tookUs.size() / 2);
     }
 
     private double consume(String topic, int records) {
