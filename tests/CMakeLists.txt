@@ -6,7 +6,7 @@ else()
 endif()
 
 # Every folder adds its own tests; a test is named after its folder: unit.schema.msgpack, cluster.kill_under_load, ...
-foreach(folder unit sim contract bench fuzz cluster lint python python_package package compat examples)
+foreach(folder unit sim contract bench fuzz cluster lint python python_package package compat examples release)
     if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${folder}/CMakeLists.txt)
         add_subdirectory(${folder})
     endif()

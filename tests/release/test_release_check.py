@@ -1,0 +1,89 @@
+"""scripts/release_check resumes, names the commit of each result, and leaves no long check out."""
+
+import re
+import subprocess
+
+import pytest
+
+from release.check import ReleaseCheck
+from release.parts import ROOT, all_parts
+
+PARTS = {"sim.good": ["true"], "sim.needy": ["test", "-e", "fix"], "soak": ["true"]}
+
+
+def git(folder, *words):
+    identity = ["-c", "user.name=Test", "-c", "user.email=test@example.com"]
+    return subprocess.run(["git", *identity, *words], cwd=folder, check=True, capture_output=True, text=True).stdout
+
+
+def commit(folder, name, text=""):
+    (folder / name).write_text(text)
+    git(folder, "add", name)
+    git(folder, "commit", "-m", name)
+    return git(folder, "rev-parse", "HEAD")[:8]
+
+
+def rows(check):
+    return {name: cells[:3] for name, *cells in map(str.split, check.table().splitlines()[1:])}
+
+
+@pytest.fixture
+def tree(tmp_path):
+    git(tmp_path, "init")
+    commit(tmp_path, ".gitignore", "build")
+    return tmp_path
+
+
+def test_it_goes_on_with_what_has_not_passed(tree):
+    check, first = ReleaseCheck(tree, PARTS), commit(tree, "feature")
+    for name in check.matching(["sim"]):
+        check.run(name)
+    assert rows(check) == {
+        "sim.good": ["passed", first, "0"],
+        "sim.needy": ["FAILED", first, "0"],
+        "soak": ["NOT", "RUN"],
+    }
+
+    check, second = ReleaseCheck(tree, PARTS), commit(tree, "fix")
+    assert check.due() == ["sim.needy", "soak"]
+    for name in check.due():
+        check.run(name)
+    assert rows(check)["sim.good"] == ["passed", first, "1"]
+    assert rows(check)["sim.needy"] == ["passed", second, "0"]
+    assert (check.due(), check.due(only_head_counts=True)) == ([], ["sim.good"])
+
+
+def test_a_result_of_another_command_or_branch_does_not_count(tree):
+    commit(tree, "feature")
+    ReleaseCheck(tree, PARTS).run("soak")
+    assert "soak" in ReleaseCheck(tree, {"soak": ["true", "--longer"]}).due()
+    git(tree, "reset", "--hard", "HEAD~")
+    assert "soak" in ReleaseCheck(tree, PARTS).due()
+
+
+def test_uncommitted_code_gets_no_result(tree):
+    check = ReleaseCheck(tree, {"edits": ["touch", "edited"]})
+    for _ in ("during the part", "before it"):
+        with pytest.raises(SystemExit, match="commit these first"):
+            check.run("edits")
+        assert check.due() == ["edits"]
+
+
+def test_an_unknown_part_is_named(tree):
+    with pytest.raises(SystemExit, match="no part 'sim.bad'"):
+        ReleaseCheck(tree, PARTS).matching(["soak", "sim.bad"])
+
+
+def test_every_simulator_soak_and_fuzzer_has_a_part():
+    def words_after(script):
+        return {word for command in all_parts().values() if command[0] == script for word in command[1:]}
+
+    simulators = re.findall(r"add_executable\((sedge-[\w-]*sim) ", (ROOT / "tests/sim/CMakeLists.txt").read_text())
+    soaks = re.findall(
+        r"\w+", " ".join(re.findall(r"^#   (\w+(?:, \w+)?)  ", (ROOT / "scripts/soak").read_text(), re.M))
+    )
+    fuzzers = [folder.name for folder in (ROOT / "tests/fuzz/corpus").iterdir()]
+    for script, names in (("simulate", simulators), ("soak", soaks), ("fuzz", fuzzers)):
+        assert len(names) > 5
+        assert set(names) <= words_after(f"scripts/{script}")
+    assert all((ROOT / command[0]).is_file() for command in all_parts().values())
