@@ -11,7 +11,7 @@ def main() -> int:
     parser = argparse.ArgumentParser(
         prog="scripts/release_check",
         description="Runs the parts that have not passed yet, so it goes on where it was stopped. It needs root and a "
-        "machine without other load. The logs are in build/release_check. It exits with 0 only if all parts have passed.",
+        "machine without other load. The logs are in build/release_check. It exits with 0 only if all have passed.",
         epilog="example: scripts/release_check sim 'interop.*_links'",
     )
     choice = parser.add_mutually_exclusive_group()

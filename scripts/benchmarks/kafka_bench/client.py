@@ -63,7 +63,7 @@ class Client:
         return float(total[2])
 
     def consume(self, brokers: Sequence[Broker], topic: str, records: int, seconds: float) -> float:
-        """Records a second, without the time to join a group. Reads the whole topic again until that has taken so long."""
+        """Records a second, without the time to join a group. Reads the topic again and again for so long."""
         times: list[float] = []
         while sum(times) < seconds:
             times.append(records / self._consume_once(brokers, topic, records))

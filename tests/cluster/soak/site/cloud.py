@@ -1,4 +1,4 @@
-"""Other systems that the sites of an upgraded estate push to and pull from: one node's Kafka port, and its MQTT port."""
+"""Other systems that the sites push to and pull from: one node's Kafka port, and its MQTT port."""
 
 from collections import defaultdict
 
