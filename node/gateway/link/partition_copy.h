@@ -94,7 +94,6 @@ class PartitionCopy {
     Offset end() const { return std::max(end_, position_.next); }
     // Fetches through it do not count as asking. The copy clears it whenever the source's log is in doubt.
     ReadAhead& read_ahead() { return read_ahead_; }
-    const ReadAhead& read_ahead() const { return read_ahead_; }
 
     // --- Pieces ---
     bool has_piece(Moment& moment) const;

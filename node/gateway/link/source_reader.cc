@@ -21,7 +21,7 @@ constexpr std::uint64_t kPiecesPerLocalFetch = 32;
 constexpr std::uint64_t kFetchedPartBytes = 100;
 
 // Another system cannot cut its batches, so two ranges would bring the same ones.
-bool reads_ahead(const LinkRoute& route, const PartitionCopy& copy, std::uint64_t max_bytes) {
+bool reads_ahead(const LinkRoute& route, PartitionCopy& copy, std::uint64_t max_bytes) {
     return route.source.side == Side::far &&
            copy.read_ahead().is_useful(copy.end() - std::min(copy.end(), copy.fetch_offset()), max_bytes);
 }
