@@ -38,6 +38,7 @@ inline constexpr std::uint64_t kBatchOutcomeMs = 5'000;
 inline constexpr std::size_t kMaxProducerStreams = 10'000;  // that one connection remembers beside those in flight
 inline constexpr std::size_t kMaxRecordErrors = 1'000;      // in one Produce response
 inline constexpr std::size_t kMaxGapReads = 64;             // further reads of one fetch that has found no record yet
+inline constexpr std::uint64_t kFetchAheadMs = 100;         // so old may the response to a predicted fetch be
 inline constexpr std::size_t kMaxAdminEntries = 10'000;     // topics or other resources in one administrative request
 inline constexpr std::size_t kMaxCreatedByMetadata = 100;
 inline constexpr std::size_t kMaxDescribedBytes = 8U << 20;  // of the members in one DescribeGroups response

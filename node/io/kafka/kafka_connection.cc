@@ -111,17 +111,19 @@ void KafkaConnection::read() {
 
 void KafkaConnection::write() {
     if (is_writing_) return;
-    const std::string_view piece =
-        as_text(session_->output()).substr(0, has_quotas() ? kChargedPieceBytes : kKafkaPieceBytes);
-    if (piece.empty()) return;
+    const std::string_view output = as_text(session_->output());
+    if (output.empty()) return;
     is_writing_ = true;
-    charge_output(piece.size(), [this, piece] {
-        stream().write(piece, [this, self = shared_from_this(), bytes = piece.size()](bool is_ok) {
-            if (!is_ok || is_closed()) return close();
-            is_writing_ = false;
-            session_->on_written(bytes, now_ms());
-            advance();
-        });
+    const auto on_written = [this, self = shared_from_this()](std::size_t bytes) {
+        if (bytes == 0 || is_closed()) return close();
+        is_writing_ = false;
+        session_->on_written(bytes, now_ms());
+        advance();
+    };
+    if (!has_quotas() && !stream().is_tls()) return stream().write_some(output, on_written);
+    const std::string_view piece = output.substr(0, has_quotas() ? kChargedPieceBytes : kKafkaPieceBytes);
+    charge_output(piece.size(), [this, piece, on_written] {
+        stream().write(piece, [on_written, bytes = piece.size()](bool is_ok) { on_written(is_ok ? bytes : 0); });
     });
 }
 

@@ -57,6 +57,13 @@ void ServerStream::write(std::string_view bytes, Done done) {
     asio::async_write(socket_, asio::buffer(bytes), std::move(completion));
 }
 
+void ServerStream::write_some(std::string_view bytes, std::function<void(std::size_t)> done) {
+    socket_.async_write_some(asio::buffer(bytes),
+                             Completion([done = std::move(done)](asio::error_code error, std::size_t written) {
+                                 done(error ? 0 : written);
+                             }));
+}
+
 void ServerStream::end_output(std::shared_ptr<void> owner) {
     if (tls_) return tls_->stream.async_shutdown([owner = std::move(owner)](asio::error_code) {});
     asio::error_code ignored;

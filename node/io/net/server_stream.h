@@ -35,6 +35,8 @@ class ServerStream {
     void read(std::span<char> buffer, std::function<void(std::size_t)> done);
     // Writes all of `bytes`, which must stay valid until `done`.
     void write(std::string_view bytes, Done done);
+    // Writes what the socket takes at once, and reports how much; 0 after an error. Not over TLS.
+    void write_some(std::string_view bytes, std::function<void(std::size_t)> done);
     // Ends the output, when no write is under way. Reading goes on. `owner` is held until that is done.
     void end_output(std::shared_ptr<void> owner);
     // Operations that are under way fail.

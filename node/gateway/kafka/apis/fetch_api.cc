@@ -107,9 +107,29 @@ class FetchCall {
         for (std::size_t i = 0; i < asked_.size(); ++i)
             take_part(*asked_[i], request_.partitions[i], response->partitions[i], batches);
         const bool reads_on = (has_memory && reads_behind_gaps()) || (bytes_ != bytes_before && wants_more());
-        if (!reads_on) return respond();
+        if (!reads_on) {
+            predict_next(*response);
+            return respond();
+        }
         keep_batches();
         send();
+    }
+
+    // Only behind a backlog, for which the next fetch need not wait. A quota would hold its response up anyway.
+    void predict_next(const FetchManyResponse& response) {
+        bool has_backlog = false;
+        for (std::size_t i = 0; i < asked_.size(); ++i)
+            has_backlog = has_backlog || request_.partitions[i].offset < visible_end(response.partitions[i]);
+        if (!has_backlog || bytes_ == 0 || gap_reads_ != 0 || has_errors() ||
+            call_.environment().output_bytes_per_second() != 0)
+            return;
+        for (std::size_t i = 0; i < asked_.size(); ++i)
+            call_.predict(asked_[i]->fields.place_of("offset"),
+                          static_cast<std::int64_t>(request_.partitions[i].offset.value));
+    }
+
+    Offset visible_end(const FetchedPart& part) const {
+        return request_.isolation == Isolation::committed ? part.stable_end : part.high_watermark;
     }
 
     bool reads_behind_gaps() {
@@ -215,8 +235,7 @@ class FetchCall {
             is_stopped = !add_batch(entry, asked, batches.header(), batches.bytes());
             has_stopped_part_ = has_stopped_part_ || is_stopped;
         }
-        const Offset end = request_.isolation == Isolation::committed ? part.stable_end : part.high_watermark;
-        if (is_stopped || !fetched.batches.empty() || asked.offset >= end) fetched.is_within_gap = false;
+        if (is_stopped || !fetched.batches.empty() || asked.offset >= visible_end(part)) fetched.is_within_gap = false;
     }
 
     // False if the partition's records end before this batch.

@@ -9,6 +9,7 @@
 
 #include "node/gateway/kafka/codec/big_endian.h"
 #include "schema/batch/batch_assembly.h"
+#include "schema/batch/batch_layout.h"
 #include "schema/batch/compression.h"
 #include "schema/batch/crc32c.h"
 #include "schema/batch/kafka_records.h"
@@ -91,8 +92,17 @@ void repair_max_timestamp(BatchHeader& header, ByteView body) {
     }
 }
 
+// Both checksums end with the body, and a CRC is linear. Deriving one from the other saves reading the body, and lets
+// the client notice a byte that has changed in this node's memory.
+std::uint32_t derived_checksum(const BatchHeader& header, ByteView native, const OutboundBatch& batch) {
+    const std::uint32_t heads = crc32c(native.first(header.body_at()).subspan(batch_layout::kVersionAt)) ^
+                                crc32c(ByteView(batch.head).subspan(kAttributes.at));
+    return crc32c_join(heads, header.crc, batch.tail.size());
+}
+
 // Fills in the first kKafkaHeaderBytes of `batch.head`. The leader epoch is -1, "unknown", as in every response.
-void write_kafka_header(const BatchHeader& header, OutboundBatch& batch) {
+// `native`: the batch whose body `batch.tail` is, if there is one.
+void write_kafka_header(const BatchHeader& header, OutboundBatch& batch, ByteView native = {}) {
     const auto set = [&batch](HeaderField field, auto value) {
         store_be(batch.head, field.at, field.width, static_cast<std::int64_t>(value));
     };
@@ -113,7 +123,8 @@ void write_kafka_header(const BatchHeader& header, OutboundBatch& batch) {
     set(kProducerEpoch, has_producer ? std::int64_t{header.producer_epoch & INT16_MAX} : -1);
     set(kBaseSequence, has_producer && !is_control ? std::int64_t{header.base_sequence} : -1);
     set(kRecordCount, header.records);
-    set(kChecksum, crc32c(batch.tail, crc32c(ByteView(batch.head).subspan(kAttributes.at))));
+    set(kChecksum, native.empty() ? crc32c(batch.tail, crc32c(ByteView(batch.head).subspan(kAttributes.at)))
+                                  : derived_checksum(header, native, batch));
 }
 
 // The record's key is a version and the marker's type; its value is a version and the coordinator's epoch.
@@ -215,7 +226,7 @@ Result<OutboundBatch> to_kafka_batch(const BatchHeader& header, ByteView batch, 
     if (header.marker != Marker::none) return control_batch(header);
     if (!header.has_kafka_records || header.extension_bytes > 0) return reencoded_batch(header, batch, knows_zstd);
     OutboundBatch converted{Buffer(kKafkaHeaderBytes), batch.first(header.size_bytes).subspan(header.body_at())};
-    write_kafka_header(header, converted);
+    write_kafka_header(header, converted, batch);
     return converted;
 }
 

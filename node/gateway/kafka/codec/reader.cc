@@ -115,6 +115,12 @@ std::int64_t KafkaFields::number(NumberField name) const {
     return field.is_in(encoding_.version) ? load_be(rest, 0, field.width) : field.default_number;
 }
 
+ByteView KafkaFields::place_of(NumberField name) const {
+    ByteView rest;
+    const FieldLayout& field = find(name.text(), rest);
+    return rest.first(field.is_in(encoding_.version) ? field.width : 0);
+}
+
 ByteView KafkaFields::bytes(BytesField name) const {
     ByteView rest;
     const FieldLayout& field = find(name.text(), rest);

@@ -25,6 +25,8 @@ class KafkaFields {
 
     std::int64_t number(NumberField name) const;
     bool flag(NumberField name) const { return number(name) != 0; }
+    // Where the message has the number; empty if its version lacks the field.
+    ByteView place_of(NumberField name) const;
     ByteView bytes(BytesField name) const;  // also of a UUID
     std::string_view text(BytesField name) const { return as_text(bytes(name)); }
     std::vector<KafkaFields> items(ArrayField name) const;

@@ -12,7 +12,8 @@ KafkaCall::KafkaCall(SessionState& session, const KafkaApi& api, Buffer frame, c
       api_(api),
       frame_(std::move(frame)),
       header_(header),
-      request_(request) {}
+      request_(request),
+      correlation_id_(header.correlation_id) {}
 
 void KafkaCall::send(const RequestBody& request, RequestChannel::Handler handler, const RequestStamp& stamp) {
     auto on_reply = [this, inner = std::move(handler)](const Reply& reply) {
@@ -29,6 +30,17 @@ void KafkaCall::report_limit(const Status& status) const {
     const bool is_group_limit = may_add_to_groups && status.code == ErrorCode::invalid_config;
     if (status.code != ErrorCode::busy && status.code != ErrorCode::record_too_large && !is_group_limit) return;
     environment().on_refusal(KafkaRefusal::by_node, std::string(api_.name) + ": " + status.message);
+}
+
+void KafkaCall::predict(ByteView place, std::int64_t number) {
+    if (predicted_.empty()) predicted_ = frame_;
+    store_be(predicted_, static_cast<std::size_t>(place.data() - frame_.data()), place.size(), number);
+}
+
+Buffer KafkaCall::take_response() {
+    Buffer response = std::exchange(response_.value(), {});
+    if (!response.empty()) store_be(response, 4, 4, correlation_id_);
+    return response;
 }
 
 void KafkaCall::respond(const Write& write, std::size_t expected_bytes) {

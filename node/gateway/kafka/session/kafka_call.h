@@ -78,6 +78,9 @@ class KafkaCall final : public ClientCall {
     // While true, no later Produce request begins, because its batches would overtake this call's.
     void hold_back_successors(bool holds) { holds_back_ = holds; }
 
+    // The client will probably repeat this request with that number, which is a field of it; see FetchAhead.
+    void predict(ByteView place, std::int64_t number);
+
     // Each of these ends the call. `expected_bytes` saves copies while a large response grows.
     void respond(const Write& write, std::size_t expected_bytes = 0);
     void respond_with(KafkaError code);
@@ -90,7 +93,10 @@ class KafkaCall final : public ClientCall {
     bool holds_back_successors() const { return holds_back_; }
     bool closes() const { return closes_; }
     std::size_t buffered_bytes() const { return frame_.size() + held_bytes_ + (response_ ? response_->size() : 0); }
-    Buffer take_response() { return std::exchange(response_.value(), {}); }
+    void answer_to(std::int64_t correlation_id) { correlation_id_ = correlation_id; }
+    Buffer take_response();
+    // Empty if there is none.
+    Buffer take_prediction() { return std::exchange(predicted_, {}); }
 
   private:
     void report_limit(const Status& status) const;
@@ -100,6 +106,8 @@ class KafkaCall final : public ClientCall {
     const Buffer frame_;
     const RequestHeader header_;
     const KafkaFields request_;
+    std::int64_t correlation_id_;
+    Buffer predicted_;
     std::vector<std::shared_ptr<void>> held_;
     std::optional<Buffer> response_;
     std::size_t held_bytes_ = 0;

@@ -63,7 +63,7 @@ void KafkaSession::note_progress(std::size_t bytes, std::uint64_t now_ms) {
 }
 
 std::size_t KafkaSession::buffered_bytes() const {
-    std::size_t bytes = input_.buffered_bytes() + output_.buffered_bytes();
+    std::size_t bytes = input_.buffered_bytes() + output_.buffered_bytes() + ahead_.buffered_bytes();
     for (const auto& call : calls_) bytes += call->buffered_bytes();
     return bytes;
 }
@@ -94,7 +94,7 @@ std::uint64_t KafkaSession::poll(std::uint64_t now_ms) {
         if (is_small || has_memory(MemoryUse::input)) input_.make_room();
     }
     if (std::exchange(lacks_memory_, false)) due_ms = std::min(due_ms, now_ms + kMemoryPollMs);
-    return std::min(due_ms, check_deadline(now_ms));
+    return std::min({due_ms, ahead_.poll(now_ms), check_deadline(now_ms)});
 }
 
 bool KafkaSession::has_memory(MemoryUse use) {
@@ -108,6 +108,7 @@ std::uint64_t KafkaSession::run_calls(std::uint64_t now_ms) {
     while (!calls_.empty() && calls_.front()->has_ended()) {
         if (calls_.front()->closes()) takes_requests_ = false;
         output_.push(calls_.front()->take_response());
+        ahead_.follow(*calls_.front(), now_ms);
         calls_.pop_front();
     }
     return due_ms;
@@ -164,6 +165,8 @@ void KafkaSession::begin_request(Buffer frame, std::uint64_t now_ms) {
     const auto request = read_request(*header, api->request, api->encoding(header->version));
     if (!request) return refuse(KafkaRefusal::malformed, name() + " is cut short, or has too many elements");
     state_.environment.on_request();
+    if (std::unique_ptr<KafkaCall> served = ahead_.take(frame, now_ms))
+        return calls_.emplace_back(std::move(served))->answer_to(header->correlation_id);
     serve_call(
         *calls_.emplace_back(std::make_unique<KafkaCall>(state_, *api, std::move(frame), *header, *request, now_ms)));
 }

@@ -11,6 +11,7 @@
 #include <memory>
 #include <string_view>
 
+#include "node/gateway/kafka/session/fetch_ahead.h"
 #include "node/gateway/kafka/session/frame_buffers.h"
 #include "node/gateway/kafka/session/kafka_call.h"
 
@@ -60,6 +61,7 @@ class KafkaSession {
     FrameInput input_;
     FrameOutput output_;
     std::deque<std::unique_ptr<KafkaCall>> calls_;  // one call, or only Produce requests
+    FetchAhead ahead_;
     const std::uint64_t login_deadline_ms_;
     std::uint64_t active_ms_;      // when the client last made progress, or had no reason to
     std::size_t moved_bytes_ = 0;  // since then
