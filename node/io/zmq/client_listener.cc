@@ -13,8 +13,9 @@ namespace sedge::node {
 namespace {
 
 constexpr int kClientBacklog = 128;
-constexpr int kSendQueueMessages = 200'000;       // the ledger's bytes are the real limit
-constexpr std::size_t kSharedHeaderBytes = 1024;  // a header from here on goes without a copy
+constexpr int kSendQueueMessages = 200'000;             // the ledger's bytes are the real limit
+constexpr std::size_t kSharedHeaderBytes = 1024;        // a header from here on goes without a copy
+constexpr std::size_t kWideResponseBytes = 256U << 10;  // more than a unix socket takes by default
 constexpr std::size_t kMostRequestBytes = limits::kMaxHeaderBytes + limits::kMaxFrameBytes;
 
 GatedSocketOptions router_options(const ClientListenerOptions& options) {
@@ -156,6 +157,7 @@ bool ClientListener::book_and_send(const ConnectionId& account, std::size_t repl
         ++counts_.dropped_unread;
         return false;
     }
+    if (wire_bytes >= kWideResponseBytes) router_.widen_for(address.front());
     if (send_frames(address, answer, booking.receipt)) counts_.bytes_sent += wire_bytes;
     return true;
 }

@@ -1,5 +1,7 @@
 #include "node/io/zmq/listening_socket.h"
 
+#include <sys/socket.h>
+
 #include <algorithm>
 #include <cstring>
 #include <utility>
@@ -16,6 +18,9 @@ constexpr int kConnectionEnds = ZMQ_EVENT_DISCONNECTED | ZMQ_EVENT_CLOSED;
 constexpr std::uint64_t kCutOffLogIntervalMs = 10'000;
 // libzmq reports no event when it has no descriptor for a connection.
 constexpr std::uint64_t kAttachTimeoutMs = 10'000;
+// Linux doubles the size. The kernel's buffers are in no budget, so their number is bounded.
+constexpr int kWideInnerBytes = 512 << 10;
+constexpr std::size_t kMaxWidened = 8;
 
 // libzmq reserves routing ids that start with a zero byte.
 constexpr char kRoutingIdPrefix = 'c';
@@ -102,6 +107,7 @@ void ListeningSocket::attach(GateMailbox::Arrival arrival) {
 void ListeningSocket::detach(ConnectionNumber connection) {
     forget_endpoint(connections_.find(connection)->endpoint);
     connections_.remove(connection);
+    widened_.erase(connection);
     gate().on_dropped(connection);
 }
 
@@ -149,6 +155,17 @@ void ListeningSocket::hold_until_sent(std::string_view routing_id, std::size_t l
     if (connection == nullptr || !connection->is_encrypted()) return;
     connection->large_frames_sent += large_frames;
     gate().hold(connection->connection, connection->large_frames_sent, std::move(receipt));
+}
+
+// libzmq sets ZMQ_SNDBUF only for TCP. It may just have closed the descriptor, which another socket can have by now.
+void ListeningSocket::widen_for(std::string_view routing_id) {
+    const auto* const connection = connections_.find(connection_named(routing_id));
+    if (connection == nullptr || widened_.size() >= kMaxWidened || !widened_.insert(connection->connection).second)
+        return;
+    int family = AF_UNSPEC;
+    socklen_t size = sizeof family;
+    if (::getsockopt(connection->fd, SOL_SOCKET, SO_DOMAIN, &family, &size) == 0 && family == AF_UNIX)
+        ::setsockopt(connection->fd, SOL_SOCKET, SO_SNDBUF, &kWideInnerBytes, sizeof kWideInnerBytes);
 }
 
 void ListeningSocket::announce_lookalike(std::string_view routing_id) {

@@ -12,6 +12,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -56,6 +57,9 @@ class ListeningSocket : public GatedSocket {
     void hold_until_sent(std::string_view routing_id, std::size_t large_frames, std::shared_ptr<void> receipt);
     // For a ROUTER with GateOptions::credits_heartbeats: call it before sending a frame of kPongBytes.
     void announce_lookalike(std::string_view routing_id);
+    // For a ROUTER: a large message then passes the unix socket in one step. It serves only a few connections at a
+    // time.
+    void widen_for(std::string_view routing_id);
     // For a ROUTER: see Gate::cut_off_if_not_reading().
     void disconnect_if_not_reading(std::string_view routing_id);
     // For a ROUTER: the peer's address, for the log; empty if the connection has closed.
@@ -83,6 +87,7 @@ class ListeningSocket : public GatedSocket {
     const bool is_router_;
     const SocketSecurity security_;
     ConnectionTable connections_;
+    std::set<ConnectionNumber> widened_;
     zmq::message_t sender_;
     ConnectionNumber sender_connection_ = 0;
     Principal sender_principal_;
