@@ -252,6 +252,11 @@ void EventLoop::report_peer_backlogs() {
     broker_.on_peer_backlogs(std::move(backlogs));
 }
 
+void EventLoop::on_inline_work(BusyPoll::Clock::time_point begun) {
+    const bool is_one_at_a_time = std::exchange(has_answered_, false) && turn_messages_ == 1;
+    if (options_.busy_poll != nullptr && options_.busy_poll->on_commit(begun, BusyPoll::Clock::now(), is_one_at_a_time)) ++counts_.busy_polls;
+}
+
 // A small write with nothing before it. The answers that it lets go are the caller's next effects. True: the write is stored, or with the journal.
 bool EventLoop::commit_inline(JournalWrite& write) {
     if (is_at_disk_ || durable_ < appended_ || write.roll || turn_messages_ > options_.inline_commit_messages) return false;
@@ -260,6 +265,7 @@ bool EventLoop::commit_inline(JournalWrite& write) {
     if (bytes > options_.inline_commit_bytes || now_.monotonic_ms < no_inline_before_ms_) return false;
     JournalWrite own = std::move(write);  // the standby would clear the effects
     const std::uint64_t begun_ms = now_.monotonic_ms;
+    const auto begun = BusyPoll::Clock::now();
     const WriteToken token = appended_ = own.token;
     is_committing_ = true;
     bool is_stored = false;
@@ -269,8 +275,7 @@ bool EventLoop::commit_inline(JournalWrite& write) {
     for (JournalWrite& each : std::exchange(held_, {})) journal_.append(std::move(each));
     if (!is_stored) return true;
     ++counts_.inline_commits;
-    const bool is_one_at_a_time = std::exchange(has_answered_, false) && turn_messages_ == 1;
-    if (options_.busy_poll != nullptr && options_.busy_poll->on_commit(BusyPoll::Clock::now(), is_one_at_a_time)) ++counts_.busy_polls;
+    on_inline_work(begun);
     now_ = clock_.now();
     if (now_.monotonic_ms >= begun_ms + kSlowSyncMs) no_inline_before_ms_ = now_.monotonic_ms + kLeaveToWriterMs;
     report_durable(token);
@@ -285,12 +290,12 @@ bool EventLoop::read_inline() {
     if (is_at_disk_ || turn_messages_ > options_.inline_commit_messages || now_.monotonic_ms < no_inline_read_before_ms_) return false;
     const ReadRecords own = *wanted;  // the standby would clear the effects
     const std::uint64_t begun_ms = now_.monotonic_ms;
+    const auto begun = BusyPoll::Clock::now();
     std::optional<ReadResult> result;
     call_disk([&] { result = journal_.read_inline(own); });
     now_ = clock_.now();
     if (now_.monotonic_ms >= begun_ms + kSlowReadMs) no_inline_read_before_ms_ = now_.monotonic_ms + kLeaveToWriterMs;
-    const bool is_one_at_a_time = std::exchange(has_answered_, false) && turn_messages_ == 1;
-    if (options_.busy_poll != nullptr && options_.busy_poll->on_commit(BusyPoll::Clock::now(), is_one_at_a_time)) ++counts_.busy_polls;
+    on_inline_work(begun);
     result ? broker_.on_read(now_, own.read_id, std::move(*result)) : journal_.read(own);
     return true;
 }

@@ -79,6 +79,7 @@ class EventLoop {
     void tick();
     void look_aside();
     void carry_out();
+    void on_inline_work(BusyPoll::Clock::time_point begun);
     bool commit_inline(JournalWrite& write);
     bool read_inline();
     void call_disk(const auto& call);

@@ -4,8 +4,9 @@
 
 namespace sedge::node {
 
-bool BusyPoll::on_commit(Clock::time_point now, bool is_one_at_a_time) {
-    const bool is_close = now - std::exchange(last_commit_, now) <= kWindow && is_one_at_a_time;
+bool BusyPoll::on_commit(Clock::time_point begun, Clock::time_point now, bool is_one_at_a_time) {
+    const Clock::time_point last = std::exchange(last_commit_, now);
+    const bool is_close = now - last <= kWindow && begun - last <= kLongestTurnaround && is_one_at_a_time;
     close_commits_ = std::clamp(close_commits_ + (is_close ? 1 : -kCloseCommits), 0, 2 * kCloseCommits);
     const bool was_displaced = was_displaced_.exchange(false, std::memory_order_relaxed);
     if (was_displaced && now >= paused_until_) pause(now);

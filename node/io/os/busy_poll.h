@@ -17,8 +17,10 @@ class BusyPoll {
   public:
     using Clock = std::chrono::steady_clock;
 
-    // From one commit to the next. Where that takes longer, waking up is a small part of it.
-    static constexpr std::chrono::microseconds kWindow{500};
+    // From one commit's end to the next one's. Where that takes longer, waking up is a small part of it.
+    static constexpr std::chrono::microseconds kWindow{1'000};
+    // From a commit's end to the next one's start. A client that takes longer has a pace of its own, and does not wait for this node.
+    static constexpr std::chrono::microseconds kLongestTurnaround{500};
     // So many commits in a row have to come within it. After twice as many, one may be late: now and then a sync takes longer.
     static constexpr int kCloseCommits = 8;
     // A thread that has yielded waits for the other's whole time slice, where a sleeping one would have been woken. When a look takes so long,
@@ -29,7 +31,7 @@ class BusyPoll {
 
     // Event loop only. An inline commit has ended. True: threads poll for the next. `is_one_at_a_time`: of a single request that followed an
     // answer. Any other counts as late: several in flight hide each other's waits, and with acks=0 nobody waits.
-    bool on_commit(Clock::time_point now, bool is_one_at_a_time);
+    bool on_commit(Clock::time_point begun, Clock::time_point now, bool is_one_at_a_time);
     // Any thread. Another one has kept its processor for kDisplacedAfter.
     void on_displaced() { was_displaced_.store(true, std::memory_order_relaxed); }
 

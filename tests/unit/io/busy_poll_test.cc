@@ -12,7 +12,10 @@ struct PacedCommits {
     // After how many of `count` commits, `apart` from each other, threads poll.
     int polled_of(int count, BusyPoll::Clock::duration apart, bool is_one_at_a_time = true) {
         int polled = 0;
-        for (int i = 0; i < count; ++i) polled += busy.on_commit(now += apart, is_one_at_a_time) ? 1 : 0;
+        for (int i = 0; i < count; ++i) {
+            now += apart;
+            polled += busy.on_commit(now - sync, now, is_one_at_a_time) ? 1 : 0;
+        }
         return polled;
     }
     // For how long nobody polls once a thread was displaced.
@@ -35,18 +38,27 @@ struct PacedCommits {
     }
 
     BusyPoll busy;
+    BusyPoll::Clock::duration sync = 100us;
     BusyPoll::Clock::time_point now = BusyPoll::Clock::now() + 1h;  // a window that is opened stays open for the test
 };
 
 }  // namespace
 
 TEST_CASE_METHOD(PacedCommits, "nobody polls for a slow disk, a slow client or short bursts", "[busy_poll]") {
-    CHECK(polled_of(1'000, BusyPoll::kWindow + 1us) == 0);
+    CHECK(polled_of(1'000, sync + BusyPoll::kLongestTurnaround + 1us) == 0);
+    sync = BusyPoll::kWindow;
+    CHECK(polled_of(1'000, sync + 1us) == 0);
+    sync = 100us;
     for (int burst = 0; burst < 10; ++burst) {
         CHECK(polled_of(1, 1s) == 0);
         CHECK(polled_of(BusyPoll::kCloseCommits - 1, 200us) == 0);
     }
     CHECK(asked_by_wait(7, 1) == std::vector{7});
+}
+
+TEST_CASE_METHOD(PacedCommits, "the sync does not count as the client's pause", "[busy_poll]") {
+    sync = 400us;
+    CHECK(polled_of(100, sync + BusyPoll::kLongestTurnaround) == 100 - BusyPoll::kCloseCommits);
 }
 
 TEST_CASE_METHOD(PacedCommits, "nobody polls for several requests in flight, or for what peers send", "[busy_poll]") {
