@@ -13,6 +13,7 @@ SIMULATORS = {
     "mesh": "sedge-mesh-sim --seeds 10000",
     "links": "sedge-link-sim --seeds 10000",
     "settings": "sedge-settings-sim --seeds 10000",
+    "growth": "sedge-growth-sim --seeds 10000",
     "far": "sedge-far-sim --seeds 20000",
     "invitations": "sedge-invitations-sim --seeds 10000",
     "mqtt": "sedge-mqtt-sim --seeds 10000",

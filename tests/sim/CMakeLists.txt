@@ -163,6 +163,14 @@ set_tests_properties(sim.far_long PROPERTIES PROCESSORS 2)
 add_test(NAME sim.far_small COMMAND sedge-far-sim --seeds 30)
 set_tests_properties(sim.far_small PROPERTIES TIMEOUT 900 LABELS "sim-small")
 
+# Last values in one such mesh, whose topic gains partitions.
+add_executable(sedge-growth-sim growth/growth_main.cc growth/growth_run.cc)
+target_compile_options(sedge-growth-sim PRIVATE ${SEDGE_SIMULATED_OPTIONS})
+target_link_libraries(sedge-growth-sim PRIVATE sedge_link_world Threads::Threads)
+add_test(NAME sim.growth COMMAND sedge-growth-sim --seeds 150 --marks)
+add_test(NAME sim.growth_planted_bugs COMMAND sedge-growth-sim --prove --seeds 100)
+set_tests_properties(sim.growth sim.growth_planted_bugs PROPERTIES TIMEOUT 600 LABELS "sim")
+
 # Sites that enrol at one such mesh.
 add_executable(sedge-invitations-sim invitations/invitations_main.cc invitations/invitations_run.cc)
 target_compile_options(sedge-invitations-sim PRIVATE ${SEDGE_SIMULATED_OPTIONS})

@@ -27,7 +27,7 @@ void for_each_keyed_record(std::span<const SharedBytes> frames, Offset from, Off
         if (header.records == 0 || header.end_offset() <= from) return true;
         const std::optional<RecordOrigins> origins = read_origins(header, batch.view());
         (void)for_each_record(batch.view(), [&](Offset offset, const RecordView& record) {
-            if (offset >= from && record.key) visit(WalkedRecord{offset, record, header, origins});
+            if (offset >= from && offset < end && record.key) visit(WalkedRecord{offset, record, header, origins});
             return offset + 1 < end;
         });
         return true;

@@ -118,6 +118,20 @@ def test_a_tombstone_stays_while_a_former_partition_has_a_value(new_node):
     assert len(sedge.lines("kv", "list", "t")) == 20
 
 
+def test_a_key_whose_tombstone_is_gone_does_not_get_the_next_record(node):
+    sedge = Sedge(node)
+    sedge.run("topic", "create", "t", *TABLE, "-c", "tombstone_retention=0s")
+    fill(sedge, "t", [("first", "1"), ("deleted", None), ("next", "2")])
+    assert sedge.lines("kv", "get", "t", "first") == ["1"]  # the index now knows the tombstone
+
+    def has_no_tombstone():
+        sedge.run("topic", "compact", "t")
+        return len(sedge.lines("consume", "t", "-e", "--json")) == 2
+
+    wait_until(has_no_tombstone, "the tombstone is gone")
+    assert sedge.run("kv", "get", "t", "deleted", ok=False).stdout == b""
+
+
 def test_an_offset_from_a_former_partition_does_not_pass_a_condition_twice(node):
     sedge, keys = Sedge(node), [f"k{n}" for n in range(6)]
     for key in keys:
