@@ -51,7 +51,7 @@ public final class KafkaDriver {
     private double measure(String work) throws Exception {
         return switch (work) {
             case "single" -> medianLatencyUs(createTopic());
-            case "requests" -> produceLongEnough(ONE_RECORD_A_REQUEST);
+            case "requests" -> produceLongEnough(Map.of("linger.ms", 0));
             case "batches" -> produceLongEnough(Map.of("batch.size", BATCH_BYTES));
             case "consume" -> consumeLongEnough();
             default -> throw new IllegalArgumentException(work);
