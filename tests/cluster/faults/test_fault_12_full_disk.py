@@ -65,10 +65,13 @@ def test_full_disk_writes_again_when_a_topic_is_deleted(full_node):
 
 def test_full_disk_lets_a_group_read(full_node):
     node, _ = full_node
-    sedge = Sedge(node)
-    for _ in range(3):  # each time anew, since nothing can be committed
+    sedge, committed = Sedge(node), 0
+    for _ in range(3):
         read = sedge.run("consume", "fill", "-g", "readers", "-f", r"%o\n", "-n", "5", ok=False)
-        assert read.stdout.split() == [b"0", b"1", b"2", b"3", b"4"], read.stderr
+        assert list(map(int, read.stdout.split())) == list(range(committed, committed + 5)), read.stderr
+        # Now and then a commit still finds room. Otherwise the command says so, and the next one begins anew.
+        if b"is full" not in read.stderr:
+            committed += 5
 
 
 def test_full_disk_survives_kill_and_restart(full_node):
