@@ -241,25 +241,28 @@ std::uint32_t update(std::uint32_t crc, const std::byte* at, std::size_t size) {
 constexpr std::uint32_t times(std::uint32_t a, std::uint32_t b) {
     std::uint32_t product = 0;
     for (; a != 0; a <<= 1) {
-        if ((a & kOne) != 0) product ^= b;
-        b = (b >> 1) ^ ((b & 1) != 0 ? kPolynomial : 0);  // times x
+        product ^= b & (0 - (a >> 31));                // masks, since a branch on these bits is mispredicted
+        b = (b >> 1) ^ (kPolynomial & (0 - (b & 1)));  // times x
     }
     return product;
 }
 
-// [k]: what a checksum is multiplied with when 2^k zero bytes follow.
+// [k][n]: what a checksum is multiplied with when n * 256^k zero bytes follow.
 constexpr auto kZeroBytes = [] {
-    std::array<std::uint32_t, 64> powers{};
-    powers[0] = kOne >> 8;
-    for (std::size_t k = 1; k < powers.size(); ++k) powers[k] = times(powers[k - 1], powers[k - 1]);
+    std::array<std::array<std::uint32_t, 256>, sizeof(std::size_t)> powers{};
+    std::uint32_t step = kOne >> 8;
+    for (auto& row : powers) {
+        row[0] = kOne;
+        for (std::size_t n = 1; n < row.size(); ++n) row[n] = times(row[n - 1], step);
+        step = times(row.back(), step);
+    }
     return powers;
 }();
 
 }  // namespace
 
 std::uint32_t crc32c_join(std::uint32_t a, std::uint32_t b, std::size_t b_bytes) {
-    for (std::size_t k = 0; b_bytes != 0; ++k, b_bytes >>= 1)
-        if ((b_bytes & 1) != 0) a = times(kZeroBytes[k], a);
+    for (std::size_t k = 0; b_bytes != 0; ++k, b_bytes >>= 8) a = times(kZeroBytes[k][b_bytes & 0xFF], a);
     return a ^ b;
 }
 
