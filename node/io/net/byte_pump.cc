@@ -1,6 +1,7 @@
 #include "node/io/net/byte_pump.h"
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 namespace sedge::node {
@@ -13,6 +14,7 @@ constexpr std::size_t kSmallPumpReadBytes = 16u << 10;
 constexpr std::size_t kMinSpliceBytes = 16u << 10;
 // One long run of opaque bytes is usually followed by a short header and the next run.
 constexpr std::size_t kReadAfterSpliceBytes = 2u << 10;
+constexpr std::size_t kMaxPiecesInWrite = 64;  // Asio passes on no more
 
 }  // namespace
 
@@ -35,8 +37,7 @@ void BytePump::finish() {
 
 void BytePump::discard_output() {
     is_discarding_ = true;
-    group_.backlog_bytes -= std::exchange(backlog_bytes_, 0);
-    backlog_.clear();
+    drop_from_backlog(backlog_bytes_);
     if (pipe_) group_.buffers.pipes.give_back(std::move(pipe_));
     wait_for_input();
 }
@@ -96,16 +97,42 @@ void BytePump::copy(std::size_t max_bytes) {
     asio::error_code error;
     const ByteView bytes(scratch.data(), from_.read_some(asio::buffer(scratch, max_bytes), error));
     if (error && error != asio::error::would_block) return finish();
-    if (!bytes.empty() && hooks_.inspect(bytes)) forward(bytes);
+    const SharedBytes piece(nullptr, bytes);
+    if (!bytes.empty() && hooks_.inspect(bytes)) forward({&piece, 1});
 }
 
-void BytePump::forward(ByteView bytes) {
-    if (backlog_.empty() && !is_discarding_) bytes = bytes.subspan(write(bytes));
-    if (bytes.empty() || is_discarding_) return;
-    backlog_.emplace_back(bytes.begin(), bytes.end());
-    backlog_bytes_ += bytes.size();
-    group_.backlog_bytes += bytes.size();
-    wait_for_output();
+// Returns how many bytes the destination has taken.
+template <class Pieces, class BytesOf>
+std::size_t BytePump::write(const Pieces& pieces, BytesOf bytes_of) {
+    std::array<asio::const_buffer, kMaxPiecesInWrite> buffers;
+    const std::size_t count = std::min(pieces.size(), buffers.size());
+    for (std::size_t i = 0; i < count; ++i) {
+        const ByteView bytes = std::invoke(bytes_of, pieces[i]).view();
+        buffers[i] = asio::buffer(bytes.data(), bytes.size());
+    }
+    asio::error_code error;
+    const std::size_t written =
+        count == 1 ? to_.write_some(buffers.front(), error) : to_.write_some(std::span(buffers.data(), count), error);
+    if (error && error != asio::error::would_block) discard_output();
+    written_bytes_ += written;
+    return written;
+}
+
+void BytePump::forward(std::span<const SharedBytes> pieces) {
+    if (pieces.empty() || is_discarding_) return;
+    std::size_t written = backlog_.empty() ? write(pieces, std::identity()) : 0;
+    if (is_discarding_) return;
+    for (const SharedBytes& piece : pieces) {
+        const std::size_t done = std::min(written, piece.size());
+        written -= done;
+        if (done == piece.size()) continue;
+        const SharedBytes rest = piece.part(done, piece.size() - done);
+        const bool is_copy = !rest.owner();
+        backlog_.push_back({is_copy ? SharedBytes::copy_of(rest.view()) : rest, is_copy});
+        backlog_bytes_ += rest.size();
+        if (is_copy) group_.backlog_bytes += rest.size();
+    }
+    if (!backlog_.empty()) wait_for_output();
 }
 
 void BytePump::wait_for_output() {
@@ -119,25 +146,25 @@ void BytePump::wait_for_output() {
 void BytePump::write_backlog() {
     drain_pipe();
     while (!backlog_.empty()) {
-        const std::size_t written = write(ByteView(backlog_.front()).subspan(front_written_bytes_));
+        const std::size_t written = write(backlog_, &Piece::bytes);
         if (is_discarding_) break;
-        backlog_bytes_ -= written;
-        group_.backlog_bytes -= written;
-        front_written_bytes_ += written;
-        if (front_written_bytes_ < backlog_.front().size()) return wait_for_output();
-        backlog_.pop_front();
-        front_written_bytes_ = 0;
+        if (written == 0) return wait_for_output();
+        drop_from_backlog(written);
     }
     wait_for_input();
     end_if_done();
 }
 
-std::size_t BytePump::write(ByteView bytes) {
-    asio::error_code error;
-    const std::size_t written = to_.write_some(asio::buffer(bytes.data(), bytes.size()), error);
-    if (error && error != asio::error::would_block) discard_output();
-    written_bytes_ += written;
-    return written;
+void BytePump::drop_from_backlog(std::size_t bytes) {
+    backlog_bytes_ -= bytes;
+    while (bytes != 0) {
+        Piece& front = backlog_.front();
+        const std::size_t dropped = std::min(bytes, front.bytes.size());
+        bytes -= dropped;
+        if (front.is_copy) group_.backlog_bytes -= dropped;
+        front.bytes = front.bytes.part(dropped, front.bytes.size() - dropped);
+        if (front.bytes.empty()) backlog_.pop_front();
+    }
 }
 
 void BytePump::end_if_done() {

@@ -7,6 +7,7 @@
 #include <deque>
 #include <functional>
 #include <memory>
+#include <span>
 
 #include "node/io/net/pump_buffers.h"
 #include "node/io/net/stream_socket.h"
@@ -47,6 +48,9 @@ class BytePump {
     // Pending handlers keep `owner` alive, which must in turn keep the pump alive.
     void start(std::weak_ptr<void> owner);
     void resume() { wait_for_input(); }
+    // For `inspect`, in the place of the bytes that it drops. A piece with an owner is not copied, and does not count
+    // in the group's backlog.
+    void forward(std::span<const SharedBytes> pieces);
     // Reads no more, but still writes the backlog. Calls `ended` afterwards.
     void finish();
     // Drops the backlog and all further bytes. A failed write has the same effect.
@@ -59,15 +63,21 @@ class BytePump {
     std::uint64_t written_bytes() const { return written_bytes_; }
 
   private:
+    struct Piece {
+        SharedBytes bytes;
+        bool is_copy = false;
+    };
+
     void wait_for_input();
     void read();
     bool splice(std::size_t max_bytes);
     void drain_pipe();
     void copy(std::size_t max_bytes);
-    void forward(ByteView bytes);
     void wait_for_output();
     void write_backlog();
-    std::size_t write(ByteView bytes);
+    template <class Pieces, class BytesOf>
+    std::size_t write(const Pieces& pieces, BytesOf bytes_of);
+    void drop_from_backlog(std::size_t bytes);
     void end_if_done();
 
     StreamSocket& from_;
@@ -75,8 +85,7 @@ class BytePump {
     PumpGroup& group_;
     const Hooks hooks_;
     std::weak_ptr<void> owner_;
-    std::deque<Buffer> backlog_;
-    std::size_t front_written_bytes_ = 0;
+    std::deque<Piece> backlog_;
     std::size_t backlog_bytes_ = 0;
     std::uint64_t written_bytes_ = 0;
     std::unique_ptr<Pipe> pipe_;  // borrowed while it holds bytes; `backlog_` is then empty

@@ -23,6 +23,7 @@ GatedSocketOptions router_options(const ClientListenerOptions& options) {
     socket.gate.max_connections = options.max_connections;
     socket.gate.limits.message_cost = message_cost(kMostRequestBytes, limits::kMaxFramesPerMessage);
     socket.gate.credits_heartbeats = true;
+    socket.gate.takes_lent_frames = true;
     socket.send_queue_messages = kSendQueueMessages;
     socket.handshake_timeout_ms = options.handshake_timeout_ms;
     socket.linger_ms = options.linger_ms;
@@ -33,6 +34,12 @@ GatedSocketOptions router_options(const ClientListenerOptions& options) {
 Admission with_handler(Admission admission, ZapHandler& zap) {
     admission.zap = &zap;
     return admission;
+}
+
+std::size_t size_of(const Send& answer) {
+    std::size_t bytes = answer.header.size();
+    for (const SharedBytes& frame : answer.body) bytes += frame.size();
+    return bytes;
 }
 
 std::size_t count_large_frames(const Send& answer) {
@@ -121,6 +128,8 @@ bool ClientListener::send_frames(std::span<const std::string_view> address, Send
         if (has_keys_ && frame.size() == kPongBytes) router_.announce_lookalike(address.front());
         router_.socket().send(zmq::buffer(frame), zmq::send_flags::sndmore);
     }
+    router_.lend_large_frames(address.front(), address.size(), answer.body, receipt);  // the envelope and the header
+    if (size_of(answer) >= kWideResponseBytes) router_.widen_for(address.front());
     const std::size_t large_frames = has_keys_ ? count_large_frames(answer) : 0;
     if (large_frames != 0) router_.hold_until_sent(address.front(), large_frames, receipt);
     const bool share_header = receipt && (answer.body.empty() || answer.header.size() >= kSharedHeaderBytes);
@@ -148,16 +157,14 @@ bool ClientListener::send(Send&& answer, std::uint64_t now_ms) {
 
 bool ClientListener::book_and_send(const ConnectionId& account, std::size_t reply_bytes,
                                    std::span<const std::string_view> address, Send& answer, std::uint64_t now_ms) {
-    std::size_t wire_bytes = answer.header.size();
+    std::size_t wire_bytes = size_of(answer);
     for (const std::string_view frame : address.subspan(1)) wire_bytes += frame.size();
-    for (const auto& body : answer.body) wire_bytes += body.size();
     const bool wants_receipt = !answer.body.empty() || answer.header.size() >= kSharedHeaderBytes;
     const auto booking = ledger_.book(account, wire_bytes, reply_bytes, wants_receipt, now_ms);
     if (!booking.accepted) {
         ++counts_.dropped_unread;
         return false;
     }
-    if (wire_bytes >= kWideResponseBytes) router_.widen_for(address.front());
     if (send_frames(address, answer, booking.receipt)) counts_.bytes_sent += wire_bytes;
     return true;
 }

@@ -63,6 +63,8 @@ class FrameScanner {
     std::uint64_t large_frames() const { return large_frames_; }
     // The number of complete frames that are neither the handshake nor a command in plain text.
     std::uint64_t message_frames() const { return message_frames_; }
+    // Whether the latest frame to begin is such a one.
+    bool is_message_frame() const { return kind_ == Kind::part || kind_ == Kind::last_part; }
     bool is_version_2() const { return is_version_2_; }
     // Of encrypted frames: whether the latest has the size of a PING, and how many have had that of a PONG.
     bool is_ping_sized() const { return is_encrypted_ && body_bytes_ == kPingBytes + kCurveOverheadBytes; }
@@ -87,7 +89,6 @@ class FrameScanner {
     void on_size(std::uint8_t byte);
     std::size_t on_body(ByteView bytes);  // returns how many of the bytes belong to the frame
     std::uint64_t end_frame();
-    bool is_message_frame() const { return kind_ == Kind::part || kind_ == Kind::last_part; }
     std::uint64_t overhead_bytes() const { return is_encrypted_ ? kCurveOverheadBytes : 0; }
 
     FrameRules rules_;

@@ -53,6 +53,10 @@ BytePump::Hooks GateConnection::output_hooks() {
     BytePump::Hooks hooks;
     hooks.allowance = [this] { return output_rate_.allowance(SIZE_MAX); };
     hooks.inspect = [this](ByteView bytes) {
+        if (lent_frames_ && lent_frames_->has_loans()) {
+            forward_with_lent_frames(bytes);
+            return false;
+        }
         if (meter_) meter_->on_output(bytes);
         output_rate_.on_transferred(bytes.size());
         output_frames_.scan(bytes);
@@ -68,6 +72,13 @@ BytePump::Hooks GateConnection::output_hooks() {
     };
     hooks.ended = [this] { owner_.on_inner_closed(number_); };
     return hooks;
+}
+
+// Only connections with keys have quotas and receipts.
+void GateConnection::forward_with_lent_frames(ByteView bytes) {
+    std::vector<SharedBytes> pieces;
+    if (!lent_frames_->restore(bytes, output_frames_, pieces)) return cut_off();
+    if (owner_.on_output(number_, output_frames_)) output_.forward(pieces);
 }
 
 void GateConnection::greet(const GateOptions& options) {
@@ -151,6 +162,7 @@ void GateConnection::close_outer() {
     input_rate_.detach();
     output_rate_.detach();  // discarded bytes cost the user nothing
     output_.discard_output();
+    if (lent_frames_) lent_frames_->close();
 }
 
 void GateConnection::shut_down_outer() {
@@ -180,6 +192,7 @@ void GateConnection::close() {
     close_timer_.cancel();
     greeter_.reset();
     receipts_.clear();
+    if (lent_frames_) lent_frames_->close();
     asio::error_code ignored;
     outer_.close(ignored);
     inner_.close(ignored);

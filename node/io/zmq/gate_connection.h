@@ -19,6 +19,7 @@
 #include "node/io/quota/user_throttles.h"
 #include "node/io/zmq/delivery_meter.h"
 #include "node/io/zmq/gate_options.h"
+#include "node/io/zmq/lent_frames.h"
 #include "node/io/zmq/zmtp_greeter.h"
 
 namespace sedge::node {
@@ -54,6 +55,8 @@ class GateConnection : public std::enable_shared_from_this<GateConnection> {
     void greet(const GateOptions& options);
     // Before attach(): starts a DeliveryMeter, and returns its count.
     std::shared_ptr<const std::atomic<std::uint64_t>> measure_delivery(std::function<void()> on_progress);
+    // Before attach(): the connection writes the frames that are lent to the result.
+    std::shared_ptr<LentFrames> take_lent_frames() { return lent_frames_ = std::make_shared<LentFrames>(); }
     // Starts relaying.
     void attach(StreamSocket inner);
     void resume() { input_.resume(); }
@@ -87,6 +90,7 @@ class GateConnection : public std::enable_shared_from_this<GateConnection> {
   private:
     BytePump::Hooks input_hooks();
     BytePump::Hooks output_hooks();
+    void forward_with_lent_frames(ByteView bytes);
     void continue_greeting(std::size_t sent_bytes);
     void hand_over_greeting(const ZmtpGreeter& greeter);
     void start_pumps();
@@ -105,6 +109,7 @@ class GateConnection : public std::enable_shared_from_this<GateConnection> {
     asio::steady_timer close_timer_;
     std::unique_ptr<ZmtpGreeter> greeter_;  // from greet() until attach()
     std::shared_ptr<DeliveryMeter> meter_;
+    std::shared_ptr<LentFrames> lent_frames_;
     FrameScanner output_frames_;  // finds large frames; output that it cannot follow is simply copied
     std::deque<std::pair<std::uint64_t, std::shared_ptr<void>>> receipts_;
     std::pair<std::uint64_t, int> output_seen_{};  // the bytes written to the outer socket, and those still in it

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "node/io/config/socket_security.h"
+#include "node/io/zmq/lent_frames.h"
 #include "node/io/zmq/receive_budget.h"
 
 namespace sedge::node {
@@ -48,6 +49,8 @@ class GateMailbox {
         std::shared_ptr<const std::atomic<std::uint64_t>> delivered_frames = nullptr;
         // Set, with has_news(), when a peer has completed a handshake of ZMTP 2, for which libzmq has no event.
         std::shared_ptr<const std::atomic<bool>> has_old_handshake = nullptr;
+        // With GateOptions::takes_lent_frames, for a connection in plain text.
+        std::shared_ptr<LentFrames> lent_frames = nullptr;
     };
     // The cost of messages that the event loop has taken from a connection.
     struct Credit {

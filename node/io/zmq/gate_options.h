@@ -23,6 +23,8 @@ struct GateOptions {
     std::size_t max_unsent_bytes = 0;
     // For a socket that only sends: see GateMailbox::Arrival::delivered_frames.
     bool measures_delivery = false;
+    // For a ROUTER, whose owner must then pass every message through ListeningSocket::lend_large_frames().
+    bool takes_lent_frames = false;
 };
 
 }  // namespace sedge::node

@@ -80,7 +80,9 @@ void GatePort::on_greeted(ConnectionNumber number, std::optional<Protection> pro
     const auto wake = [mailbox = mailbox_] { mailbox->wake_event_loop(); };
     mailbox_->add_arrival(
         {number, entry.listener->endpoint(), entry.connection->address(), *protection, entry.admission,
-         options_.measures_delivery ? entry.connection->measure_delivery(wake) : nullptr, entry.has_old_handshake});
+         options_.measures_delivery ? entry.connection->measure_delivery(wake) : nullptr, entry.has_old_handshake,
+         options_.takes_lent_frames && protection == Protection::plain ? entry.connection->take_lent_frames()
+                                                                       : nullptr});
 }
 
 GatePort::Entry& GatePort::add(ConnectionNumber number, StreamSocket outer) {

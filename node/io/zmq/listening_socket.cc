@@ -157,6 +157,12 @@ void ListeningSocket::hold_until_sent(std::string_view routing_id, std::size_t l
     gate().hold(connection->connection, connection->large_frames_sent, std::move(receipt));
 }
 
+void ListeningSocket::lend_large_frames(std::string_view routing_id, std::size_t leading_frames,
+                                        std::vector<SharedBytes>& body, const std::shared_ptr<void>& receipt) {
+    const auto* const connection = connections_.find(connection_named(routing_id));
+    if (connection != nullptr && connection->lent_frames) connection->lent_frames->lend(leading_frames, body, receipt);
+}
+
 // libzmq sets ZMQ_SNDBUF only for TCP. It may just have closed the descriptor, which another socket can have by now.
 void ListeningSocket::widen_for(std::string_view routing_id) {
     const auto* const connection = connections_.find(connection_named(routing_id));

@@ -55,6 +55,10 @@ class ListeningSocket : public GatedSocket {
     // instead. This keeps `receipt` until the message just sent, with `large_frames` frames of
     // FrameScanner::kLargeFrameBytes or more, has left libzmq. Must be called for each message with such frames.
     void hold_until_sent(std::string_view routing_id, std::size_t large_frames, std::shared_ptr<void> receipt);
+    // For a ROUTER with GateOptions::takes_lent_frames: call it once libzmq has taken a message's routing id. See
+    // LentFrames::lend(). It does nothing under CURVE.
+    void lend_large_frames(std::string_view routing_id, std::size_t leading_frames, std::vector<SharedBytes>& body,
+                           const std::shared_ptr<void>& receipt);
     // For a ROUTER with GateOptions::credits_heartbeats: call it before sending a frame of kPongBytes.
     void announce_lookalike(std::string_view routing_id);
     // For a ROUTER: a large message then passes the unix socket in one step. It serves only a few connections at a

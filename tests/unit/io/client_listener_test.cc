@@ -248,3 +248,22 @@ TEST_CASE_METHOD(ListenerWorld, "a client of large messages does not stall one o
         }
     }
 }
+
+TEST_CASE_METHOD(ListenerWorld, "frames of all sizes keep their places for a client that reads late", "[client_listener]") {
+    const auto listener = open();
+    ZmqPeer peer(listener->address(), "", options.security.keys);
+    peer.send({"hello"});
+    ConnectionId from;
+    InboundMessage* message = nullptr;
+    REQUIRE(receive(*listener, from, message));
+    const std::vector<std::size_t> sizes{0, 1, 256, LentFrames::kLeastBytes - 1, LentFrames::kLeastBytes, 0, 300'000};
+    std::vector<std::vector<std::string>> sent;
+    for (std::size_t answer = 0, frame = 0; answer < 50; ++answer) {
+        std::vector<std::string> body;
+        for (; body.size() < answer % 8; ++frame) body.emplace_back(sizes[frame % sizes.size()], static_cast<char>(frame));
+        REQUIRE(listener->send(answer_to(from, std::to_string(answer), body), 0));
+        body.insert(body.begin(), std::to_string(answer));
+        sent.push_back(std::move(body));
+    }
+    for (const auto& frames : sent) REQUIRE((peer.receive() == frames));
+}
