@@ -82,6 +82,7 @@ inline constexpr auto kDaemonVariables = std::to_array<std::string_view>({
     "SEDGE_MQTT_PLAINTEXT",
     "SEDGE_MQTT_ANONYMOUS_USER",
     "SEDGE_MQTT_REFUSED_PUBLISH",
+    "SEDGE_MQTT_EARLY_DELIVERY",
     "SEDGE_MQTT_MAX_CONNECTIONS",
     "SEDGE_MQTT_MAX_PACKET",
     "SEDGE_MQTT_MAX_SESSIONS",

@@ -46,12 +46,12 @@ class Broker:
 
 
 @contextlib.contextmanager
-def fresh_broker(name: str, options: argparse.Namespace) -> Iterator[Broker]:
+def fresh_broker(name: str, options: argparse.Namespace, *sedge_options: str) -> Iterator[Broker]:
     port, address = free_base_port(), f"127.0.0.1:{free_base_port()}"
     with tempfile.TemporaryDirectory(prefix="bench-mqtt-", dir=options.dir) as folder:
         if name == "Sedge":
             command = [options.bin / "sedged", "--config", os.devnull, "--data", f"{folder}/data", "--listen", address]
-            command += ["--mqtt-listen", f"127.0.0.1:{port}"]
+            command += ["--mqtt-listen", f"127.0.0.1:{port}", *sedge_options]
         else:
             settings = Path(folder, "mosquitto.conf")
             settings.write_text(
@@ -99,16 +99,19 @@ def measure_rate(name: str, window: int, options: argparse.Namespace, samples: S
 
 
 def measure_delivery(name: str, options: argparse.Namespace, samples: Samples) -> None:
-    def deliver(subscribers: int, window: int) -> list[float]:
+    def deliver(subscribers: int, window: int, *sedge_options: str) -> list[float]:
         """Returns the deliveries, the seconds, and the median microseconds from a publish to its last delivery."""
-        with fresh_broker(name, options) as broker:
+        with fresh_broker(name, options, *sedge_options) as broker:
             publish(broker, options, 1, 1, 0.05)
             return run_load(options, "deliver", broker.port, subscribers, window, round(options.seconds * 1000))
 
     deliveries, seconds, _ = deliver(options.subscribers, FAN_OUT_WINDOW)
     row = f"QoS 0, one publisher to {options.subscribers:,} subscribers: deliveries/s"
     samples["P19 out", row, name].append(deliveries / seconds)
-    samples["P19 latency", "QoS 0, from a publisher to a subscriber: median µs", name].append(deliver(1, 1)[2])
+    row = "QoS 0, from a publisher to a subscriber"
+    samples["", f"{row}, synced first: median µs", name].append(deliver(1, 1)[2])
+    early_us = deliver(1, 1, "--mqtt-early-delivery", "true")[2]
+    samples["P19 latency", f"{row}, with --mqtt-early-delivery: median µs", name].append(early_us)
 
 
 def measure_memory(name: str, session: str, options: argparse.Namespace, samples: Samples) -> None:

@@ -32,6 +32,8 @@ struct MqttOptions {
     std::size_t max_retained_bytes = 32U << 20;
     // Before version 5, a forbidden publish is acknowledged instead of ending the connection.
     bool drops_forbidden_publishes = false;
+    // Clean sessions at this node may get a message of QoS 0 before it is stored; see EarlyLanes.
+    bool delivers_early = false;
     std::string version = "sedge";  // for $SYS/broker/version
 };
 
@@ -74,6 +76,7 @@ struct MqttCounters {
     std::uint64_t rejected_wills = 0;     // at kMaxTotalWillBytes
     std::uint64_t dropped_publishes = 0;  // see drops_forbidden_publishes
     std::uint64_t unstored_messages = 0;  // of QoS 0, which were only relayed
+    std::uint64_t early_deliveries = 0;   // see delivers_early
     std::uint64_t gaps = 0;               // that subscribers have skipped
     std::uint64_t received_bytes = 0, sent_bytes = 0;
     // At present. The sessions and the retained messages are those of the whole mesh.

@@ -90,6 +90,13 @@ Status set_mqtt_refused_publish(NodeConfig& config, std::string_view value) {
     return {};
 }
 
+Status set_mqtt_early_delivery(NodeConfig& config, std::string_view value) {
+    const auto is_on = parse_bool(value);
+    if (!is_on.ok()) return is_on.status();
+    config.mqtt.engine.delivers_early = *is_on;
+    return {};
+}
+
 Status set_mqtt_count(std::size_t& count, std::string_view value, std::uint64_t most) {
     const auto number = parse_number(value, 1, most);
     if (!number.ok()) return number.status();
@@ -138,6 +145,10 @@ constexpr std::array kMqttOptions{
         "mqtt_refused_publish", "--mqtt-refused-publish", ConfigOption::Kind::one, "close|drop",
         "what a forbidden publish of MQTT 3.1 or 3.1.1 gets (default: close)", set_mqtt_refused_publish,
         [](const NodeConfig& c) { return mqtt_quoted(c.mqtt.engine.drops_forbidden_publishes ? "drop" : "close"); }},
+    ConfigOption{"mqtt_early_delivery", "--mqtt-early-delivery", ConfigOption::Kind::one, "true|false",
+                 "deliver messages of QoS 0 to this node's clean sessions before they are stored (default: false)",
+                 set_mqtt_early_delivery,
+                 [](const NodeConfig& c) { return std::string(c.mqtt.engine.delivers_early ? "true" : "false"); }},
     ConfigOption{"mqtt_max_connections", "--mqtt-max-connections", ConfigOption::Kind::one, "N",
                  "MQTT clients connected at once (default: 20000)",
                  [](NodeConfig& c, std::string_view value) {

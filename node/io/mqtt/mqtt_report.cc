@@ -105,6 +105,8 @@ void MqttReport::add_metrics(std::vector<Metric>& metrics) const {
                 now.dropped_publishes);
     add_counter(metrics, "sedge_mqtt_unstored_messages_total", "Messages of QoS 0 that were relayed and not stored.",
                 now.unstored_messages);
+    add_counter(metrics, "sedge_mqtt_early_deliveries_total", "Messages to MQTT clients before they were stored.",
+                now.early_deliveries);
     add_counter(metrics, "sedge_mqtt_expired_sessions_total", "MQTT sessions that expired.", now.expired_sessions);
     for (std::size_t reason = 0; reason < tallies_.size(); ++reason) {
         metrics.push_back({"sedge_mqtt_problems_total",

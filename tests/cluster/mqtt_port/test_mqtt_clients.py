@@ -231,3 +231,16 @@ def test_a_subscription_outlasts_the_purge_deletion_and_growth_of_its_topic(new_
     sedge.run("topic", "alter", "mqtt", "partitions=4")
     sedge.run("produce", "mqtt", "-p", "3", "-k", "t", stdin=b"grown")
     assert device.payloads(1) == [b"grown"]
+
+
+def test_early_messages_are_delivered_once_and_stored(new_node):
+    node = with_mqtt(new_node(), "--mqtt-early-delivery", "true").start()
+    subscriber, publisher = Device("panel").connect(node).subscribe("valve/#"), Device("sensor").connect(node)
+    sent = [str(number) for number in range(20)]
+    for payload in sent:
+        publisher.publish("valve/1", payload, qos=0)
+        assert subscriber.next().payload.decode() == payload
+    publisher.publish("valve/1", "end")
+    assert list(subscriber.until()) == []
+    assert [value for _, value in stored(node)] == [*sent, "end"]
+    wait_until(lambda: 0 < node.metric("sedge_mqtt_early_deliveries_total") < len(sent), "some, but not the first")

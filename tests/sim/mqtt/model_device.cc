@@ -109,6 +109,7 @@ void ModelDevice::publish_next() {
     if (role_ != Role::publisher || is_winding_down_ || outgoing_.size() >= kDeviceWindow) return;
     const std::uint64_t qos = random_.below(3);
     const std::string topic = (qos > 0 && random_.one_in(4) ? "r/" : "t/") + name_ + "/" + std::to_string(qos);
+    streams_[topic].connections.push_back(attempt_);
     publish(topic, std::to_string(++streams_[topic].sent), static_cast<mq::QoS>(qos));
 }
 

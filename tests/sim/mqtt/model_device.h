@@ -20,6 +20,7 @@ namespace sedge::sim {
 struct DeviceStream {
     std::uint64_t sent = 0;
     std::uint64_t acknowledged = 0;
+    std::vector<std::uint64_t> connections{};  // in which each number was first sent
 };
 using DeviceStreams = std::map<std::string, DeviceStream>;  // of all devices, by topic
 

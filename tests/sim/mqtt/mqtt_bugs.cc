@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "node/gateway/mqtt/base/engine_limits.h"
+#include "node/gateway/mqtt/base/message.h"
 #include "schema/mqtt/session_record.h"
 #include "schema/record_batch.h"
 
@@ -23,6 +24,7 @@ std::span<const MqttBugName> mqtt_bugs() {
         MqttBugName{MqttBug::keep_will, "keep_will"},
         MqttBugName{MqttBug::skip_ahead, "skip_ahead"},
         MqttBugName{MqttBug::retain_first_value, "retain_first_value"},
+        MqttBugName{MqttBug::forget_number, "forget_number"},
     };
     return kAll;
 }
@@ -40,6 +42,8 @@ void MqttBugPlanter::plant(gateway::EncodedRequest& encoded) {
     if (fetch != nullptr && bug_ == MqttBug::read_uncommitted && fetch->topic != mq::kSessionsTopic) {
         fetch->isolation = Isolation::uncommitted;
     }
+    if (const auto* one = std::get_if<ProduceRequest>(&request.body); one != nullptr && bug_ == MqttBug::forget_number)
+        encoded.body = with_bug(one->topic, encoded.body);
     if (auto* many = std::get_if<ProduceManyRequest>(&request.body)) {
         const Buffer body = std::exchange(encoded.body, {});
         ByteView rest = body;
@@ -78,6 +82,8 @@ Buffer MqttBugPlanter::with_bug(std::string_view topic, ByteView batch) {
             }
             record.value = value;
         }
+        if (bug_ == MqttBug::forget_number && record.timestamp_ms % 3 == 0)
+            std::erase_if(record.headers, [](const RecordHeader& each) { return each.name == mq::kNumberHeader; });
         builder.add(record.timestamp_ms, record.key, record.value, record.headers);
         return true;
     });

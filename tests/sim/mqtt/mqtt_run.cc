@@ -8,6 +8,7 @@
 #include "tests/sim/mqtt/log_listing.h"
 #include "tests/sim/mqtt/mesh_restore.h"
 #include "tests/sim/mqtt/model_device.h"
+#include "tests/sim/mqtt/model_watcher.h"
 #include "tests/sim/violation.h"
 
 namespace sedge::sim {
@@ -20,6 +21,7 @@ mq::MqttOptions options_of_seed(std::uint64_t seed) {
     mq::MqttOptions options;
     options.partitions = static_cast<std::uint32_t>(1 + seed % 3);
     if (seed % 2 == 0) options.rules = {{"t/+/2", "exact"}, {"w/#", "status"}};
+    options.delivers_early = seed % 13 < 5;
     return options;
 }
 
@@ -51,6 +53,7 @@ class MqttRun {
     void settle();
     void audit_stream(const std::string& topic, const DeviceStream& stream, const std::vector<std::string>& logged);
     void audit_wills(const ModelDevice& device, const std::vector<std::string>& logged);
+    void audit_watchers(const Log& log);
     void audit_retained(Log& log);
 
     MqttWorld world_;
@@ -59,6 +62,7 @@ class MqttRun {
     const std::uint64_t restores_;
     DeviceStreams streams_;
     std::list<ModelDevice> devices_;
+    std::list<ModelWatcher> watchers_;
     bool is_calm_ = false;
 };
 
@@ -70,6 +74,8 @@ void MqttRun::run() {
         // With more members, one that goes leaves its messages to others that have newer ones.
         if (role == Role::share_member && count == 1) devices_.back().demand_order();
     }
+    while (world_.around.options.delivers_early && watchers_.size() < 3)
+        watchers_.emplace_back(world_, streams_, watchers_.size() + 1);
     world_.pass(random_.magnitude(100, 2'000));
     for (std::uint64_t done = 0; done < restores_; ++done) {
         run_faults(random_.between(1'000, kMqttFaultsMs));
@@ -78,15 +84,20 @@ void MqttRun::run() {
     run_faults(kMqttFaultsMs);
     settle();
     Log log;
+    bool had_outage = false;
     for (const char* topic : kMessageTopics) {
         for (LoggedRecord& record : world_.read_all(topic)) {
             // Such a record was never acknowledged, and reaches nobody.
             const auto is_late = [](const auto& header) { return header.first == "mqtt.late"; };
+            had_outage |=
+                std::ranges::any_of(record.headers, [](const auto& each) { return each.first == "mqtt.relayed"; });
             if (std::ranges::none_of(record.headers, is_late)) log[record.key].push_back(std::move(record.value));
         }
     }
     for (const auto& [topic, stream] : streams_) audit_stream(topic, stream, log[topic]);
     for (const ModelDevice& device : devices_) audit_wills(device, log["w/" + device.name()]);
+    // A relayed message overtakes older ones of QoS 0, which are then dropped.
+    if (!had_outage) audit_watchers(log);
     audit_retained(log);
 }
 
@@ -169,10 +180,12 @@ void MqttRun::restore() {
         device->leave();
         world_.pass(random_.magnitude(1, 1'000));
     }
+    for (ModelWatcher& watcher : watchers_) watcher.leave();
     world_.site.heal();
     world_.pass(kRestMs);
     restore_onto_new_mesh(world_);
     for (ModelDevice& device : devices_) device.come_back();
+    for (ModelWatcher& watcher : watchers_) watcher.come_back();
 }
 
 // --- After the faults ---
@@ -221,8 +234,10 @@ void MqttRun::settle() {
             if (host == nullptr || host->broker().counters().buffered_bytes > kPingBytes)
                 problem = "a node is not idle";
             if (host != nullptr) connections += host->broker().counters().connections;
+            if (host != nullptr && host->broker().counters().early_deliveries != 0) time().mark("early deliveries");
         }
-        if (connections > devices_.size() - (has_death ? 1 : 0)) problem = "a dead connection is still open";
+        if (connections > devices_.size() + watchers_.size() - (has_death ? 1 : 0))
+            problem = "a dead connection is still open";
         quiet_ms = problem.empty() ? quiet_ms + kLookEveryMs : 0;
         if (!problem.empty()) why = problem;
     }
@@ -272,6 +287,16 @@ void MqttRun::audit_wills(const ModelDevice& device, const std::vector<std::stri
     }
 }
 
+// A long poll that the faults have lost holds a watcher up until its time-out.
+void MqttRun::audit_watchers(const Log& log) {
+    for (const ModelWatcher& watcher : watchers_) {
+        for (const auto& stream : log) {
+            const auto missing = [&] { return watcher.missing_of(stream.first, stream.second); };
+            if (!world_.until([&] { return missing().empty(); })) violated(missing());
+        }
+    }
+}
+
 // With QoS 1 a node may store its copy of a message after the device has repeated it elsewhere and gone on.
 void MqttRun::audit_retained(Log& log) {
     std::map<std::string, std::string> retained;
@@ -317,7 +342,9 @@ MeshResult run_mqtt(std::uint64_t seed, MqttBug bug, bool is_verbose) {
 }
 
 std::span<const std::string_view> mqtt_marks() {
-    static constexpr std::array<std::string_view, 12> kAll{"rules or partitions change",
+    static constexpr std::array<std::string_view, 14> kAll{"rules or partitions change",
+                                                           "early deliveries",
+                                                           "watchers checked",
                                                            "restores",
                                                            "sessions resumed",
                                                            "publishes repeated by devices",

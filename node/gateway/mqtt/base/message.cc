@@ -102,6 +102,8 @@ MqttMessage::MqttMessage(RecordView stored)
             is_late = true;
         } else if (header.name == kRelayedHeader) {
             relayed_at = parse_whole_number(value);
+        } else if (header.name == kNumberHeader) {
+            number = parse_whole_number(value).value_or(0);
         } else if (header.name == kRetainHeader) {
             retain = value == "1";
         } else if (header.name == kNoLocalHeader) {

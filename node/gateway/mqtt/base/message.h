@@ -23,6 +23,8 @@ inline constexpr std::string_view kSeamHeader = "mqtt.seam";
 inline constexpr std::string_view kLateHeader = "mqtt.late";
 // The message has reached its node's subscribers during an outage, when the sessions' log had this length.
 inline constexpr std::string_view kRelayedHeader = "mqtt.relayed";
+// From a node that delivers early: the record's number among those that the node has queued for the partition.
+inline constexpr std::string_view kNumberHeader = "mqtt.number";
 
 // Of a retained message whose timestamp is not above the version of the one that it replaces: a number that is.
 inline constexpr std::string_view kVersionHeader = "mqtt.version";
@@ -49,6 +51,8 @@ struct MqttMessage {
     MqttMessage() = default;
     explicit MqttMessage(RecordView stored);
 
+    // No subscriber has a promise about it, so one may get it before it is stored.
+    bool may_be_early() const { return qos == QoS::at_most_once && !retain; }
     bool is_expired(std::uint64_t wall_ms) const;
     // Without QoS, flags, packet id and subscription ids. It leaves out headers that MQTT cannot express.
     Publish to_publish(Version protocol, std::uint64_t wall_ms) const;
@@ -59,6 +63,7 @@ struct MqttMessage {
     std::optional<std::uint32_t> expiry_s;  // from the record's timestamp
     QoS qos = QoS::exactly_once;            // so a record from another protocol gets the subscription's QoS
     std::optional<std::uint64_t> relayed_at;
+    std::uint64_t number = 0;   // see kNumberHeader
     std::uint64_t version = 0;  // of two retained messages in linked meshes, the higher one stays
     bool is_copied = false;
     bool retain = false;

@@ -149,6 +149,7 @@ Handling ClientSession::on_packet(const Packet& packet) {
         SubscriptionSet& set = delivery().subscriptions();
         const Handling handling =
             is_bridge_ ? set.on_subscribe(with_bridge_options(*subscribe)) : set.on_subscribe(*subscribe);
+        delivery_->on_subscribed();
         delivery_->advance();  // the retained messages, before an UNSUBSCRIBE that may follow
         return handling;
     }

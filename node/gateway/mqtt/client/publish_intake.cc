@@ -10,6 +10,7 @@ namespace sedge::gateway::mqtt {
 namespace {
 
 constexpr std::size_t kSmallPublishBytes = 4U << 10;
+constexpr std::size_t kNumberHeaderBytes = 48, kMaxUsedQueues = 64;
 
 }  // namespace
 
@@ -83,7 +84,8 @@ Handling PublishIntake::take(const Publish& publish, bool marks_local) {
         return is_down && publish.qos == QoS::at_most_once ? relay_only(record) : core_.wait();
     }
     if (!services.layout.may_write(topic)) return core_.wait();
-    if (batch_bytes_of(record) > topic.max_batch_bytes()) {
+    const std::size_t added_bytes = core_.context().options.delivers_early ? kNumberHeaderBytes : 0;
+    if (batch_bytes_of(record) + added_bytes > topic.max_batch_bytes()) {
         if (topic.raise_batch_limit() || !topic.is_current(lookup_ticket_))
             return core_.wait();  // the limit may have been raised
         return refuse(publish, Reason::quota_exceeded, MqttProblem::too_large,
@@ -114,6 +116,7 @@ Handling PublishIntake::store(const Publish& publish, MappedTopic& topic, const 
     if (pending.is_staged) {
         // Half of the budget stays for the other kind, which must go on while transactions cannot.
         if (services.context.memory.queued_bytes >= kMaxTotalQueuedBytes / 2) return core_.wait();
+        used_queues_.clear();
         core_.lease->stage(
             {&topic, pack_record(record), publish.retain, publish.id, !publish.retain || core_.may_retain(record)});
     } else if (const Handling handling = enqueue(publish, topic, record, pending); !pending.stored.batch) {
@@ -155,9 +158,27 @@ Handling PublishIntake::enqueue(const Publish& publish, MappedTopic& topic, cons
         if (!burst.empty()) copy.headers.push_back({kBurstHeader, as_bytes(burst)});
         pending.retained = copies->add(copy, core_.task.number(), nullptr);
     }
-    pending.stored = queue.add(record, core_.task.number(), pending.retained.batch);
+    pending.stored = services.context.options.delivers_early
+                         ? queue_numbered(queue, topic, record, pending.retained.batch)
+                         : queue.add(record, core_.task.number(), pending.retained.batch);
     if (copies != nullptr) services.bursts.on_queued(publish.topic, pending.stored.batch);
     return Handling::done;
+}
+
+PublishTicket PublishIntake::queue_numbered(PartitionQueue& queue, const MappedTopic& topic, RecordView record,
+                                            const OutcomeRef& after) {
+    SessionServices& services = core_.services;
+    const std::uint64_t routes = services.mesh.routes().version();
+    if (std::exchange(routes_version_, routes) != routes) used_queues_.clear();
+    const bool is_first = std::ranges::count(used_queues_, &queue) == 0;
+    if (is_first && used_queues_.size() < kMaxUsedQueues) used_queues_.push_back(&queue);
+    const std::string number = std::to_string(queue.take_number());
+    record.headers.push_back({kNumberHeader, as_bytes(number)});
+    const MqttMessage message(std::move(record));
+    const bool may_be_early = message.may_be_early() && !is_first && !message.follows_seam && !queue.is_down();
+    for (const auto& [task, reader] : services.feeds.index().find(message.topic))
+        reader->target().offer_queued(message, topic.name(), queue.partition(), may_be_early);
+    return queue.add(message.record, core_.task.number(), after);
 }
 
 Handling PublishIntake::relay_only(const RecordView& record) {

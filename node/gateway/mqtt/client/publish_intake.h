@@ -6,6 +6,9 @@
 //
 // While its topic cannot be written, a publish of QoS 0 is relayed to this node's subscribers, and queued if there is
 // room.
+//
+// With MqttOptions::delivers_early, the subscribers hear of each publish when it is queued. The first one that a
+// connection queues for a partition is never early: a will, a staged publish or a seam may precede it in the log.
 #pragma once
 
 #include <cstddef>
@@ -51,6 +54,8 @@ class PublishIntake {
     bool handle_repeat(PacketId id);
     Handling store(const Publish& publish, MappedTopic& topic, const RecordView& record);
     Handling enqueue(const Publish& publish, MappedTopic& topic, const RecordView& record, Pending& pending);
+    PublishTicket queue_numbered(PartitionQueue& queue, const MappedTopic& topic, RecordView record,
+                                 const OutcomeRef& after);
     Handling relay_only(const RecordView& record);
     Handling refuse(const Publish& publish, Reason reason, MqttProblem problem, const std::string& cause);
     void add_pending(Pending pending);
@@ -61,6 +66,8 @@ class PublishIntake {
     std::vector<Pending> pending_;
     std::vector<PacketId> received_;
     std::vector<std::string> aliases_;
+    std::vector<const PartitionQueue*> used_queues_;  // since the last staged publish, under these routes
+    std::uint64_t routes_version_ = 0;
     std::uint32_t lookup_ticket_ = 0;  // while a publish waits for its topic's present limit
     std::uint32_t seam_ticket_ = 0;
     bool is_closing_ = false;  // the last of pending_ will close the connection

@@ -64,6 +64,8 @@ bool SessionDelivery::may_have_got(const MqttMessage& message) const {
 
 // QoS 0 is not kept for a client that is away. That also keeps a successor with older cursors from repeating it.
 bool SessionDelivery::offer(const MqttMessage& message, const RecordPlace& place, bool is_backlog) {
+    if (early_ && early_->on_read({place.feed->name(), place.partition}, message.number) && message.may_be_early())
+        return true;
     const std::optional<DeliveryTerms> terms = subscriptions_.terms_for(message, place);
     if (!terms || (is_backlog && terms->qos == QoS::at_most_once) || may_have_got(message)) return true;
     if (!may_deliver() || window_.next_repeat() != nullptr || is_cut_open_) return false;
@@ -75,10 +77,31 @@ bool SessionDelivery::offer(const MqttMessage& message, const RecordPlace& place
 }
 
 void SessionDelivery::offer_relayed(const MqttMessage& message, std::string_view topic) {
+    if (early_ && early_->has_taken(message.number) && message.may_be_early()) return;
     const std::optional<DeliveryTerms> terms = subscriptions_.terms_for(message, {});
     if (!terms || !core_.wire.is_accepted() || !core_.rights->allows(Operation::read, topic, message.record.key))
         return;
     if (window_.has_capacity(QoS::at_most_once)) window_.send(message, *terms, {});
+}
+
+// A persistent session could move to another node before the record is stored, and get it again there.
+void SessionDelivery::offer_queued(const MqttMessage& message, std::string_view topic, std::uint32_t partition,
+                                   bool may_be_early) {
+    if (core_.is_persistent()) return;
+    const std::optional<DeliveryTerms> terms = subscriptions_.terms_for(message, {});
+    if (!terms) return;
+    const FeedReader& reader = *subscriptions_.reader();
+    const bool is_possible = may_be_early && reader.is_fitted() && !reader.is_behind() && !subscriptions_.has_scans() &&
+                             may_deliver() && window_.has_capacity(QoS::at_most_once) &&
+                             core_.rights->allows(Operation::read, topic, message.record.key);
+    if (!early_) early_ = std::make_unique<EarlyLanes>();
+    if (!early_->take({topic, partition}, message.number, is_possible)) return;
+    window_.send(message, *terms, {});
+    ++core_.context().counters.early_deliveries;
+}
+
+void SessionDelivery::on_subscribed() {
+    if (early_) early_->on_subscribed();
 }
 
 // A member is checked for the topics of the present rules. It skips what it may not read of former ones, and

@@ -4,7 +4,9 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 
+#include "node/gateway/mqtt/client/early_lanes.h"
 #include "node/gateway/mqtt/client/subscription_set.h"
 
 namespace sedge::gateway::mqtt {
@@ -23,6 +25,7 @@ class SessionDelivery final : private FeedTarget, private ShareMember {
     void on_tick();
     // The client has completed a delivery.
     void on_progress() { has_changed_ = true; }
+    void on_subscribed();
     void on_access_changed() { must_check_shares_ = true; }
     // The connection has ended.
     void suspend();
@@ -33,6 +36,8 @@ class SessionDelivery final : private FeedTarget, private ShareMember {
   private:
     bool offer(const MqttMessage& message, const RecordPlace& place, bool is_backlog) override;
     void offer_relayed(const MqttMessage& message, std::string_view topic) override;
+    void offer_queued(const MqttMessage& message, std::string_view topic, std::uint32_t partition,
+                      bool may_be_early) override;
     Outcome offer_shared(std::string_view share, const MqttMessage& message, const ShareReceipt& receipt) override;
 
     bool may_deliver();
@@ -48,6 +53,7 @@ class SessionDelivery final : private FeedTarget, private ShareMember {
     SessionCore& core_;
     SendWindow window_;
     SubscriptionSet subscriptions_;
+    std::unique_ptr<EarlyLanes> early_;  // from the first offer_queued()
     std::uint64_t stored_progress_ = 0;
     std::uint64_t next_checkpoint_ms_ = 0;
     std::uint64_t checked_routes_ = 0;  // their version

@@ -36,6 +36,10 @@ class FeedTarget {
     virtual bool offer(const MqttMessage& message, const RecordPlace& place, bool is_backlog) = 0;
     // A message of QoS 0 that has passed no log, and belongs into `topic`. It is not offered again.
     virtual void offer_relayed(const MqttMessage& message, std::string_view topic) = 0;
+    // A message with a number has been queued for that partition. The target may deliver it now if `may_be_early`, and
+    // must then skip its record.
+    virtual void offer_queued(const MqttMessage& /*message*/, std::string_view /*topic*/, std::uint32_t /*partition*/,
+                              bool /*may_be_early*/) {}
 
   protected:
     ~FeedTarget() = default;

@@ -47,6 +47,11 @@ PublishTicket PartitionQueue::add(const RecordView& record, TaskNumber waiter, c
     return {batch.outcome, position};
 }
 
+std::uint64_t PartitionQueue::take_number() {
+    if (last_number_ == 0) last_number_ = context_.random_number() >> 2U;
+    return ++last_number_;
+}
+
 void PartitionQueue::poll() {
     if (batches_.empty()) return;
     watch_for_outage();

@@ -55,6 +55,9 @@ class PartitionQueue {
     // Copies the record, and wakes `waiter` at the outcome. The record is sent only when `after` is done, if it is
     // given; those of all calls must come from one queue.
     PublishTicket add(const RecordView& record, TaskNumber waiter, const OutcomeRef& after);
+    // For kNumberHeader. They count up from a random number.
+    std::uint64_t take_number();
+    std::uint32_t partition() const { return writer_.partition().value; }
     bool empty() const { return batches_.empty(); }
     std::uint64_t oldest_batch_ms() const { return batches_.empty() ? kNeverMs : batches_.front().begun_ms; }
     // The disk is full, or nothing has been stored for kOutageMs. OnStranded has got the records that were queued then.
@@ -102,6 +105,7 @@ class PartitionQueue {
     bool is_down_ = false, is_disk_full_ = false;
     std::optional<LogTail::SyncTicket> sync_;
     std::uint64_t synced_ms_ = 0;
+    std::uint64_t last_number_ = 0;
 };
 
 class PublishQueues {
