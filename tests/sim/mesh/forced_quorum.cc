@@ -190,7 +190,9 @@ class ForcedQuorumWorld {
         if (random_.one_in(4)) request_at(any_of(lost_));
         // After a lost response, the mesh has a majority again and refuses.
         demand("no quorum can be forced", [&] {
-            const Status status = status_in(mesh_.call(any_of(survivors_), ForceQuorumRequest{true}));
+            const Response response = mesh_.call(any_of(survivors_), ForceQuorumRequest{true});
+            if (const auto* forced = std::get_if<ForceQuorumResponse>(&response.body)) left_out_ = forced->fenced;
+            const Status status = status_in(response);
             mesh_.note("the operator is told: " + status.message);
             return status.ok() || status.code == ErrorCode::invalid_config;
         });
@@ -222,6 +224,18 @@ class ForcedQuorumWorld {
         });
     }
 
+    // The only surviving replica was down when the quorum was forced. Like any restarted one, it then waits to compare
+    // its log, and health must ask for the command that ends the wait.
+    void follow_health() {
+        if (mesh_.until(kSettleWithinUs, [this] { return !promised_.empty(); })) return;
+        const Response response = mesh_.call(survivors_.front(), ClusterHealthRequest{});
+        const auto* health = std::get_if<ClusterHealthResponse>(&response.body);
+        const auto is_wait = [](const auto& each) { return each.kind == "waiting_for_isr" && each.subject == "t/0"; };
+        if (health == nullptr || std::ranges::none_of(health->problems, is_wait)) return;
+        mark("survivors that came too late");
+        mesh_.call(survivors_.front(), RecoverTopicRequest{"t", {}, true});
+    }
+
     void go_on() {
         mesh_.set_faults(false);
         mesh_.pass(3'000'000);  // a concurrent request may still be listening for its survivors
@@ -231,6 +245,10 @@ class ForcedQuorumWorld {
         is_settled_ = true;
         const auto holds = [this](std::size_t index) { return view(index, "t") && view(index, "t")->is_kept; };
         if (!has_rivals_ && std::ranges::any_of(survivors_, holds)) {
+            const auto took_part = [&](std::size_t index) {
+                return holds(index) && std::ranges::count(left_out_, mesh_.node(index).name()) == 0;
+            };
+            if (std::ranges::none_of(survivors_, took_part)) follow_health();
             demand("a partition with a surviving replica takes no records", [this] { return !promised_.empty(); });
         }
         mesh_.set_faults(true);
@@ -319,6 +337,7 @@ class ForcedQuorumWorld {
     const std::uint64_t count_;
     std::map<std::string, std::uint64_t, std::less<>> marks_;
     std::vector<std::size_t> survivors_, lost_;
+    std::vector<std::string> left_out_;  // of the forced quorum, as far as the operator was told
     std::uint32_t replicas_ = 2;
     node::Generation forced_;
     bool are_producers_running_ = true;
