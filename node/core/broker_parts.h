@@ -151,7 +151,7 @@ struct Broker::Parts {
     FetchService fetch{context, responder, reads, replicas, integrity, authorizer, directory};
     ProduceManyService produce_many{responder, authorizer, client_facts, forwarder, router, produce};
     FetchManyService fetch_many{context, responder, authorizer, forwarder, router, fetch, link_cycles};
-    GetKeyService get_key{context, responder, authorizer, forwarder, router, key_lookups};
+    GetKeyService get_key{context, responder, cluster, authorizer, forwarder, router, key_lookups};
     QuorumService quorum{context, cluster, responder, survey, recovery};
     MetadataService metadata{context, responder, cluster, fencing, directory, describer, forwarder, router, authorizer};
     MoveService moves{catalogue, responder, cluster, proposer, replicas.moves(), forwarder, router, authorizer};

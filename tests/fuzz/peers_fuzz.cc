@@ -1,6 +1,7 @@
 // What peers say to each other, and what registers hold: envelopes, gossip, joining, registers' calls and news, replication, voter sets,
 // partition registers, topic descriptions.
 #include "node/core/balance/load_messages.h"
+#include "node/core/consensus/register_checks.h"
 #include "node/core/membership/retirements.h"
 #include "node/core/log/checkpoint.h"
 #include "node/core/log/catalogue.h"
@@ -47,6 +48,8 @@ void registers(ByteView bytes) {
     again(decode_register_digest(bytes), encode_register_digest, decode_register_digest);
     again(decode_acceptor_record(bytes), encode_acceptor_record, decode_acceptor_record);
     again(decode_fence_record(bytes), encode_fence_record, decode_fence_record);
+    again(decode_check_question(bytes), encode_check_question, decode_check_question);
+    again(decode_check_answer(bytes), encode_check_answer, decode_check_answer);
     again(decode_vote_request(bytes), encode_vote_request, decode_vote_request);
     again(decode_vote_page(bytes), encode_vote_page, decode_vote_page);
     again(decode_survey_page(bytes), encode_survey_page, decode_survey_page);

@@ -186,6 +186,15 @@ void Cluster::read_register(Now now, RegisterKey key, Continuation then, std::sh
     change_register(now, std::move(key), decline, std::move(then), std::move(is_cancelled));
 }
 
+void Cluster::refresh_register(Now now, const RegisterKey& key, Continuation then,
+                               const std::shared_ptr<const bool>& is_cancelled) {
+    if (feature_level_ < kFeatureLevel3) return read_register(now, key, std::move(then), is_cancelled);
+    const auto done = [this, then = std::move(then)](const Registers::Outcome& outcome) {
+        finished_.push_back({then, outcome.chosen.value});
+    };
+    registers_->refresh(now.monotonic_ms, key, done, is_cancelled);
+}
+
 std::vector<RegisterKey> Cluster::take_updates() {
     for (auto& [key, chosen] : registers_->take_news()) updates_.push_back(std::move(key));
     return std::exchange(updates_, {});

@@ -98,6 +98,9 @@ class Cluster final : public PeerAddresses, public Part {
                          std::shared_ptr<const bool> is_cancelled = nullptr);
     // A change that declines, and so learns the value from a majority of the voters.
     void read_register(Now now, RegisterKey key, Continuation then, std::shared_ptr<const bool> is_cancelled = nullptr);
+    // The same by Registers::refresh().
+    void refresh_register(Now now, const RegisterKey& key, Continuation then,
+                          const std::shared_ptr<const bool>& is_cancelled);
     // The keys whose newest known values have yet to be applied. A key may come twice.
     std::vector<RegisterKey> take_updates();
     // The update could not be applied for lack of disk capacity. The next take_updates() returns it again.

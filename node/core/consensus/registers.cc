@@ -340,6 +340,16 @@ bool Registers::on_message(std::uint64_t now_ms, NodeId from, PeerKind kind, Byt
             if (page) s.on_vote_page(now_ms, from, *page);
             return page.has_value();
         }
+        case PeerKind::check_question: {
+            const auto question = decode_check_question(payload);
+            if (question) s.on_check_question(from, *question);
+            return question.has_value();
+        }
+        case PeerKind::check_answer: {
+            const auto answer = decode_check_answer(payload);
+            if (answer) s.checks.on_answer(now_ms, *answer);
+            return answer.has_value();
+        }
         default: return false;
     }
 }
@@ -369,6 +379,7 @@ void Registers::on_tick(std::uint64_t now_ms) {
     if (now_ms >= s.next_digest_ms) s.tick_digest(now_ms);
     s.read_doubtful(now_ms);
     s.tick_voters(now_ms);
+    if (now_ms >= s.checks.next_tick_ms()) s.send_check_questions(now_ms);
 }
 
 std::uint64_t Registers::next_tick_ms() const {
@@ -378,7 +389,7 @@ std::uint64_t Registers::next_tick_ms() const {
         next = std::min(next, s.doubts_due.begin()->first);
     for (const auto& [key, running] : s.running) next = std::min(next, running.next_tick_ms());
     if (s.voter_change) next = std::min(next, s.voter_change->resend_ms);
-    return next;
+    return std::min(next, s.checks.next_tick_ms());
 }
 
 // --- What is known ---

@@ -92,6 +92,8 @@ class Registers {
     // called from within on_reply(), on_tick() or change() of this class. It may call change().
     // Once `*is_over` is true nobody waits for it any more: it is given up, without `done`. What others accepted by then may still be chosen.
     void change(std::uint64_t now_ms, RegisterKey key, Change change, Done done, std::shared_ptr<const bool> is_over = nullptr);
+    // Like a change that declines, but it writes nothing if the known value is the newest. Requires feature level 3, and `is_over`.
+    void refresh(std::uint64_t now_ms, const RegisterKey& key, const Done& done, const std::shared_ptr<const bool>& is_over);
     bool is_changing(const RegisterKey& key) const;
     std::size_t changes() const;  // under way or waiting for their turn
     const ChosenValue* known(const RegisterKey& key) const;

@@ -6,6 +6,7 @@
 
 #include "node/core/base/set_digest.h"
 #include "node/core/consensus/forgetting.h"
+#include "node/core/consensus/register_checks.h"
 #include "node/core/consensus/registers.h"
 #include "node/core/peer/link_times.h"
 
@@ -99,6 +100,10 @@ struct Registers::State {
     void read(std::uint64_t now_ms, const RegisterKey& key);
     void read_doubtful(std::uint64_t now_ms);
 
+    // --- register_refresh.cc ---
+    void send_check_questions(std::uint64_t now_ms);
+    void on_check_question(NodeId from, const CheckQuestion& question);
+
     // --- vote_copy.cc ---
     void request_votes(std::uint64_t now_ms, NodeId from, VoteCopy& copy);
     void on_vote_request(NodeId from, const VoteRequest& request);
@@ -146,6 +151,7 @@ struct Registers::State {
     std::set<std::pair<std::uint64_t, RegisterKey>> doubts_due;  // the same, by time
     std::size_t doubts_under_way = 0;
     Forgetting forgetting{*this};
+    RegisterChecks checks{options.start_nonce};
     Output output;
 };
 

@@ -57,6 +57,8 @@ bool PeerDispatcher::dispatch(Now now, const PeerEnvelope& envelope, InboundMess
         case PeerKind::register_news:
         case PeerKind::register_digest:
         case PeerKind::register_summary:
+        case PeerKind::check_question:
+        case PeerKind::check_answer:
         case PeerKind::vote_request:
         case PeerKind::vote_page: return on_register_message(now, envelope);
         case PeerKind::survey_request: return to_.survey.on_request(envelope);

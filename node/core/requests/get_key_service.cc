@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "node/core/base/errors.h"
+#include "node/core/log/topic_register.h"
 #include "node/core/requests/many/parts.h"
 #include "schema/keys/key_order.h"
 #include "schema/topics/partitioner.h"
@@ -13,12 +14,19 @@ namespace {
 
 constexpr std::uint32_t kPartitionsAskedAtOnce = 32;
 
+Status growth_unknown(const std::string& topic) {
+    return {ErrorCode::not_leader, "this node cannot tell whether topic '" + topic +
+                                       "' has gained partitions, because a majority of the voters does not answer; a "
+                                       "topic with partitions_fixed=true needs none"};
+}
+
 }  // namespace
 
-GetKeyService::GetKeyService(const CoreContext& context, Responder& responder, Authorizer& authorizer,
+GetKeyService::GetKeyService(const CoreContext& context, Responder& responder, Cluster& cluster, Authorizer& authorizer,
                              Forwarder& forwarder, const RequestRouter& router, KeyLookups& lookups)
     : catalogue_(context.catalogue),
       responder_(responder),
+      cluster_(cluster),
       authorizer_(authorizer),
       forwarder_(forwarder),
       router_(router),
@@ -37,12 +45,46 @@ void GetKeyService::on_request(Now now, const ConnectionId& from, std::uint64_t 
     if (!responder_.accounts().begin_wait(from))
         return responder_.reject(from, correlation_id,
                                  {ErrorCode::busy, "too many requests wait; wait for their answers first"});
-    const TopicDescription& description = topic->description;
+    Held held{from, correlation_id, topic->description.name, {request.key.begin(), request.key.end()}};
+    if (topic->description.config.partitions_fixed || cluster_.decides_alone())
+        return gather(now, held, topic->description);
+    hold(now, std::make_shared<Held>(std::move(held)));
+}
+
+void GetKeyService::hold(Now now, const std::shared_ptr<Held>& held) {
+    if (!cluster_.has_majority(now)) return reject(*held, growth_unknown(held->topic));
+    held->deadline_ms = now.monotonic_ms + cluster_.query_timeout_ms();
+    held_.push_back(held);
+    const auto then = [this, held](Now later, const RegisterValue& newest) {
+        if (!held->is_over) release(later, *held, newest);
+    };
+    cluster_.refresh_register(now, topic_key(held->topic), then, {held, &held->is_over});
+}
+
+void GetKeyService::release(Now now, Held& held, const RegisterValue& newest) {
+    const Topic* topic = catalogue_.find(held.topic);
+    if (topic == nullptr) return reject(held, no_topic(held.topic));
+    const auto agreed = decode_topic_register(newest);
+    if (agreed && (agreed->deleted || agreed->topic.id != topic->description.id ||
+                   agreed->topic.partitions > topic->description.partitions))
+        return reject(held, {ErrorCode::busy, "this node has yet to apply a change of topic '" + held.topic + "'"});
+    gather(now, held, topic->description);
+    while (!held_.empty() && held_.front()->is_over) held_.pop_front();
+}
+
+void GetKeyService::reject(Held& held, Status status) {
+    held.is_over = true;
+    responder_.accounts().end_wait(held.from);
+    responder_.reject(held.from, held.correlation_id, std::move(status));
+}
+
+void GetKeyService::gather(Now now, Held& held, const TopicDescription& description) {
+    held.is_over = true;
     const std::uint64_t number = next_number_++;
-    gatherings_.emplace(number, Gathering{from,
-                                          correlation_id,
+    gatherings_.emplace(number, Gathering{held.from,
+                                          held.correlation_id,
                                           description.name,
-                                          {request.key.begin(), request.key.end()},
+                                          std::move(held.key),
                                           description.config.compacts,
                                           description.config.grown_from,
                                           {std::nullopt, {}, description.partitions}});
@@ -50,7 +92,15 @@ void GetKeyService::on_request(Now now, const ConnectionId& from, std::uint64_t 
 }
 
 void GetKeyService::on_tick(Now now) {
+    for (; !held_.empty() && held_.front()->deadline_ms <= now.monotonic_ms; held_.pop_front()) {
+        if (Held& oldest = *held_.front(); !oldest.is_over) reject(oldest, growth_unknown(oldest.topic));
+    }
     for (const std::uint64_t number : std::exchange(marked_, {})) ask_more(now, number);
+}
+
+std::uint64_t GetKeyService::next_tick_ms() const {
+    if (!marked_.empty()) return 0;
+    return held_.empty() ? UINT64_MAX : held_.front()->deadline_ms;
 }
 
 // An error ends the gathering from within ask().

@@ -2,14 +2,19 @@
 // partitions, and because some clients choose partitions in their own way. schema/keys/key_order.h picks the result.
 //
 // Without an index, the key's own partition is searched first. The others then need only records that are not older.
+//
+// This node may have missed that the topic has grown, so it first asks the voters.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <map>
+#include <memory>
 #include <string>
 #include <vector>
 
+#include "node/core/cluster/cluster.h"
 #include "node/core/keys/key_lookups.h"
 #include "node/core/requests/request_router.h"
 
@@ -17,13 +22,13 @@ namespace sedge::node {
 
 class GetKeyService final : public PartListener, public Part {
   public:
-    GetKeyService(const CoreContext& context, Responder& responder, Authorizer& authorizer, Forwarder& forwarder,
-                  const RequestRouter& router, KeyLookups& lookups);
+    GetKeyService(const CoreContext& context, Responder& responder, Cluster& cluster, Authorizer& authorizer,
+                  Forwarder& forwarder, const RequestRouter& router, KeyLookups& lookups);
 
     void on_request(Now now, const ConnectionId& from, std::uint64_t correlation_id, const GetKeyRequest& request);
     // Asks further partitions for the requests that have had responses.
     void on_tick(Now now) override;
-    std::uint64_t next_tick_ms() const override { return marked_.empty() ? UINT64_MAX : 0; }
+    std::uint64_t next_tick_ms() const override;
 
     void on_part(std::uint64_t correlation_id, const ResponseBody& response) override;
     void on_encoded_part(Send response) override;
@@ -42,6 +47,20 @@ class GetKeyService final : public PartListener, public Part {
         std::uint32_t answered = 0;
     };
 
+    // A request that waits for the voters.
+    struct Held {
+        ConnectionId from;
+        std::uint64_t correlation_id = 0;
+        std::string topic;
+        Buffer key;
+        std::uint64_t deadline_ms = 0;
+        bool is_over = false;
+    };
+
+    void hold(Now now, const std::shared_ptr<Held>& held);
+    void release(Now now, Held& held, const RegisterValue& newest);
+    void reject(Held& held, Status status);
+    void gather(Now now, Held& held, const TopicDescription& description);
     void ask_more(Now now, std::uint64_t number);
     void ask(Now now, std::uint64_t number, const ConnectionId& from, const GetKeyRequest& part);
     static void take(Gathering& gathering, const GetKeyResponse& part);
@@ -49,11 +68,13 @@ class GetKeyService final : public PartListener, public Part {
 
     const Catalogue& catalogue_;
     Responder& responder_;
+    Cluster& cluster_;
     Authorizer& authorizer_;
     Forwarder& forwarder_;
     const RequestRouter& router_;
     KeyLookups& lookups_;
 
+    std::deque<std::shared_ptr<Held>> held_;         // oldest first
     std::map<std::uint64_t, Gathering> gatherings_;  // by PartId::request
     std::vector<std::uint64_t> marked_;
     std::uint64_t next_number_ = 1;

@@ -118,7 +118,8 @@ void GrowthRun::check(const std::string& key, const GetKeyResponse& response) {
     const std::string value(record && record->value ? as_text(*record->value) : kNoValue);
     if (record) {
         time_.note("a get of " + key + " finds " + std::string(as_text(record->key)) + " = " + value + " at " +
-                   std::to_string(record->partition.value) + "/" + std::to_string(record->offset.value));
+                   std::to_string(record->partition.value) + "/" + std::to_string(record->offset.value) + ", among " +
+                   std::to_string(response.partitions) + " partitions");
     }
     const Key& known = keys_[key];
     if (value != known.last && !known.in_doubt.contains(value))

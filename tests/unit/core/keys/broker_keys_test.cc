@@ -1,4 +1,5 @@
 // Gets and conditional writes at the moments that a simulation meets only by chance.
+#include "schema/topics/partitioner.h"
 #include "tests/unit/core/support/secured_mesh.h"
 
 namespace sedge::node {
@@ -21,8 +22,16 @@ class TableMesh : public SecuredMesh {
         return request;
     }
     std::size_t head() { return leader("t").value_or(0); }
-    std::string value_at(std::size_t at) {
-        const TestAnswer answer = ask_as(kAdminPrincipal, at, GetKeyRequest{"t", as_bytes("k")});
+    // Of a topic with one replica.
+    std::size_t holder_of(std::string_view topic) {
+        const auto name =
+            body_of<TopicResponse>(ask(0, DescribeTopicRequest{topic})).topic.partitions[0].replicas.at(0);
+        std::size_t index = 0;
+        while (node(index).name != name) ++index;
+        return index;
+    }
+    std::string value_at(std::size_t at, std::string_view topic = "t", std::string_view key = "k") {
+        const TestAnswer answer = ask_as(kAdminPrincipal, at, GetKeyRequest{topic, as_bytes(key)});
         if (error(answer) != ErrorCode::ok) return std::string(to_string(error(answer)));
         return std::string(
             as_text(body_of<GetKeyResponse>(answer).record.value_or(KeyRecord{}).value.value_or(Buffer())));
@@ -41,6 +50,47 @@ TEST_CASE("a deposed leader gives no old value, and judges no condition", "[keys
     CHECK((code != ErrorCode::ok && code != ErrorCode::condition_failed));
     mesh.cut.clear();
     CHECK(mesh.until([&] { return mesh.value_at(old) == "second"; }));
+}
+
+TEST_CASE("a node that has missed a topic's growth gives no old value", "[keys]") {
+    TableMesh mesh;
+    mesh.administer(CreateTopicRequest{"grows", 1, 1, {{"cleanup", "compact"}}});
+    std::string key = "k";
+    while (partition_of_key(as_bytes(key), 2).value != 1) key += 'k';
+    const auto put = [&](std::size_t at, std::uint32_t partition, std::string_view value) {
+        ProduceRequest request = TableMesh::put(value, {}, key);
+        request.topic = "grows";
+        request.partition = PartitionIndex{partition};
+        return mesh.until([&] { return MeshShell::error(mesh.ask(at, request)) == ErrorCode::ok; });
+    };
+    const auto get = [&](std::size_t at) { return mesh.value_at(at, "grows", key); };
+    REQUIRE(put(0, 0, "old"));
+    const std::size_t holder = mesh.holder_of("grows"), other = (holder + 1) % 3;
+    mesh.isolate(holder);
+    CHECK(get(holder) == "not_leader");  // at its deadline
+    mesh.pass(5'000);
+    mesh.administer(AlterTopicRequest{"grows", {{"partitions", "2"}}}, other);
+    REQUIRE(put(other, 1, "new"));
+    CHECK(get(holder) == "not_leader");
+    mesh.cut.clear();
+    std::string value;
+    REQUIRE(mesh.until([&] { return (value = get(holder)) == "old" || value == "new"; }));
+    CHECK(value == "new");
+}
+
+TEST_CASE("a get asks the voters without a write, and not at all with fixed partitions", "[keys]") {
+    TableMesh mesh;
+    mesh.administer(CreateTopicRequest{"may_grow", 1, 1, {{"cleanup", "compact"}}});
+    mesh.administer(CreateTopicRequest{"fixed", 1, 1, {{"cleanup", "compact"}, {"partitions_fixed", "true"}}});
+    mesh.pass(10'000);
+    const auto writes = [&] { return mesh.node(0).stored.size() + mesh.node(1).stored.size(); };
+    const std::size_t before = writes();
+    for (std::size_t round = 0; round < 30; ++round) CHECK(mesh.value_at(round % 3, "may_grow").empty());
+    CHECK(writes() == before);
+    const std::size_t holder = mesh.holder_of("fixed");
+    mesh.isolate(holder);
+    mesh.pass(5'000);
+    CHECK(mesh.value_at(holder, "fixed").empty());
 }
 
 TEST_CASE("a refusal waits until the write that it names is committed", "[keys]") {
