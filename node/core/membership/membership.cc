@@ -48,7 +48,10 @@ void Membership::on_message(std::uint64_t now_ms, NodeId from, const GossipMessa
         if (const auto relay = relays_.find(ack->sequence); relay != relays_.end()) {
             send(relay->second.asker, {Ack{relay->second.asked_sequence}, {}});
             relays_.erase(relay);
-        } else if (probes_.erase(ack->sequence) > 0) {
+        } else if (const auto probe = probes_.extract(ack->sequence)) {
+            // A node that is prompt again must not stay slow for seconds: the others need its confirmations to replace a leader.
+            const bool is_prompt = !probe.mapped().asked_others && now_ms < probe.mapped().started_ms + options_.ping_timeout_ms;
+            if (is_prompt && health_.stretch(1) > 1) next_probe_ms_ = std::min(next_probe_ms_, now_ms + options_.ping_timeout_ms);
             health_.better();
         }
     } else if (const auto* nack = std::get_if<Nack>(&message.body)) {

@@ -161,6 +161,21 @@ TEST_CASE("three nodes: a silent death is known to the others in time for a new 
     }
 }
 
+TEST_CASE("a node that was cut off soon helps to detect a failure as fast as before", "[membership]") {
+    for (std::uint64_t seed = 1; seed <= 50; ++seed) {
+        INFO("seed " << seed);
+        GossipWorld world(seed, 3, 0);
+        REQUIRE(world.run_until(60'000, [&] { return world.all_alive(); }));
+        world.cut_off({2});
+        world.run_until(2'000 + 20 * seed, [] { return false; });
+        world.cut_off({});
+        REQUIRE(world.run_until(60'000, [&] { return world.all_alive(); }));
+        world.run_until(1'000, [] { return false; });
+        world.kill(3);
+        CHECK(world.run_until(1'300, [&] { return world.all_see(3, MemberState::dead); }));
+    }
+}
+
 TEST_CASE("a lost connection makes a death known faster than silence", "[membership]") {
     GossipWorld world(1, 3, 0);
     REQUIRE(world.run_until(60'000, [&] { return world.all_alive(); }));
