@@ -4,12 +4,14 @@
 #include <utility>
 
 #include "node/core/consensus/register_codec.h"
+#include "node/core/peer/link_times.h"
 #include "schema/msgpack.h"
 
 namespace sedge::node {
 namespace {
 
 constexpr std::uint32_t kCheckQuestionFields = 8, kCheckAnswerFields = 4;
+constexpr std::uint64_t kCheckAgainMs = 100;
 
 }  // namespace
 
@@ -54,19 +56,31 @@ std::optional<CheckAnswer> decode_check_answer(ByteView bytes) {
     return is_valid ? std::optional(answer) : std::nullopt;
 }
 
-std::vector<CheckQuestion> RegisterChecks::take_questions(std::uint64_t now_ms, std::uint64_t repeat_ms) {
+void RegisterChecks::ask(std::uint64_t now_ms, std::uint64_t quorum_round_trip_ms) {
     std::erase_if(checks_, [](const auto& each) { return *each.second.check.is_over; });
-    std::vector<CheckQuestion> questions;
     for (auto& [number, running] : checks_) {
         if (now_ms < running.ask_ms) continue;
-        running.ask_ms = now_ms + repeat_ms;
+        running.ask_ms = now_ms + scaled_timeout_ms(kCheckAgainMs, quorum_round_trip_ms, RoundTrips::prompt);
         const Check& check = running.check;
         for (const AcceptorId voter : check.voters.everyone()) {
-            if (!running.agreed.contains(voter))
-                questions.push_back({nonce_, number, voter, check.voters.number, check.known, check.key});
+            const auto home = homes_.find(voter);
+            if (home == homes_.end() || running.agreed.contains(voter)) continue;
+            Buffer payload;
+            encode_check_question({nonce_, number, voter, check.voters.number, check.known, check.key}, payload);
+            outbox_.push_back({home->second, PeerKind::check_question, std::move(payload)});
         }
     }
-    return questions;
+}
+
+// The answer need not wait for the disk: a vote that is not durable yet only causes a read.
+void RegisterChecks::on_question(NodeId from, const CheckQuestion& question, const Acceptor& acceptor,
+                                 const VoterSet& voters) {
+    const auto record = acceptor.records().find(question.key);
+    const bool has_newer = std::max(voters.number, acceptor.fence()) > question.voter_set ||
+                           (record != acceptor.records().end() && record->second.accepted > question.known);
+    Buffer payload;
+    encode_check_answer({question.nonce, question.number, question.acceptor, has_newer}, payload);
+    outbox_.push_back({from, PeerKind::check_answer, std::move(payload)});
 }
 
 void RegisterChecks::on_answer(std::uint64_t now_ms, const CheckAnswer& answer) {

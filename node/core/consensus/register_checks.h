@@ -12,8 +12,7 @@
 #include <set>
 #include <vector>
 
-#include "node/core/consensus/register_messages.h"
-#include "node/core/consensus/voter_set.h"
+#include "node/core/consensus/registers.h"
 
 namespace sedge::node {
 
@@ -49,11 +48,16 @@ class RegisterChecks {
         std::shared_ptr<const bool> is_over;  // once it is true, the check ends without `done`
     };
 
-    explicit RegisterChecks(std::uint64_t nonce) : nonce_(nonce) {}
+    // `homes` says where the living acceptors are. It and `outbox` must outlive this object.
+    RegisterChecks(std::uint64_t nonce, const std::map<AcceptorId, NodeId>& homes,
+                   std::vector<Registers::Message>& outbox)
+        : nonce_(nonce), homes_(homes), outbox_(outbox) {}
 
     void begin(Check check) { checks_.emplace(++last_number_, Running{std::move(check)}); }
-    // Those for new checks, and for voters that have not answered within `repeat_ms`.
-    std::vector<CheckQuestion> take_questions(std::uint64_t now_ms, std::uint64_t repeat_ms);
+    // Asks for the new checks, and again where voters have not answered in time.
+    void ask(std::uint64_t now_ms, std::uint64_t quorum_round_trip_ms);
+    // For a question to this node's acceptor.
+    void on_question(NodeId from, const CheckQuestion& question, const Acceptor& acceptor, const VoterSet& voters);
     void on_answer(std::uint64_t now_ms, const CheckAnswer& answer);
     std::uint64_t next_tick_ms() const;
 
@@ -65,6 +69,8 @@ class RegisterChecks {
     };
 
     const std::uint64_t nonce_;
+    const std::map<AcceptorId, NodeId>& homes_;
+    std::vector<Registers::Message>& outbox_;
     std::uint64_t last_number_ = 0;
     std::map<std::uint64_t, Running> checks_;
 };

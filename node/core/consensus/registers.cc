@@ -108,6 +108,18 @@ void Registers::change(std::uint64_t now_ms, RegisterKey key, Change change, Don
     state_->enqueue(now_ms, std::move(key), {std::move(change), std::move(done), false, std::move(is_over)});
 }
 
+void Registers::refresh(std::uint64_t now_ms, const RegisterKey& key, const Done& done, const std::shared_ptr<const bool>& is_over) {
+    const auto on_checked = [this, key, done, is_over](std::uint64_t later_ms, bool is_newest) {
+        const ChosenValue* newest = is_newest ? known(key) : nullptr;
+        if (newest != nullptr) return done({*newest});
+        change(later_ms, key, [](const RegisterValue&) { return std::nullopt; }, done, is_over);
+    };
+    const ChosenValue* chosen = known(key);
+    if (chosen == nullptr || state_->voters.number == 0) return on_checked(now_ms, false);
+    state_->checks.begin({key, chosen->ballot, state_->voters, on_checked, is_over});
+    state_->checks.ask(now_ms, quorum_round_trip_ms());
+}
+
 bool Registers::is_changing(const RegisterKey& key) const { return state_->running.contains(key) || state_->queued.contains(key); }
 
 std::size_t Registers::changes() const {
@@ -342,7 +354,7 @@ bool Registers::on_message(std::uint64_t now_ms, NodeId from, PeerKind kind, Byt
         }
         case PeerKind::check_question: {
             const auto question = decode_check_question(payload);
-            if (question) s.on_check_question(from, *question);
+            if (question && question->acceptor == s.id && !s.is_silent) s.checks.on_question(from, *question, s.acceptor, s.voters);
             return question.has_value();
         }
         case PeerKind::check_answer: {
@@ -379,7 +391,7 @@ void Registers::on_tick(std::uint64_t now_ms) {
     if (now_ms >= s.next_digest_ms) s.tick_digest(now_ms);
     s.read_doubtful(now_ms);
     s.tick_voters(now_ms);
-    if (now_ms >= s.checks.next_tick_ms()) s.send_check_questions(now_ms);
+    if (now_ms >= s.checks.next_tick_ms()) s.checks.ask(now_ms, s.quorum_round_trip_ms());
 }
 
 std::uint64_t Registers::next_tick_ms() const {

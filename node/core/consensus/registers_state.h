@@ -100,10 +100,6 @@ struct Registers::State {
     void read(std::uint64_t now_ms, const RegisterKey& key);
     void read_doubtful(std::uint64_t now_ms);
 
-    // --- register_refresh.cc ---
-    void send_check_questions(std::uint64_t now_ms);
-    void on_check_question(NodeId from, const CheckQuestion& question);
-
     // --- vote_copy.cc ---
     void request_votes(std::uint64_t now_ms, NodeId from, VoteCopy& copy);
     void on_vote_request(NodeId from, const VoteRequest& request);
@@ -151,8 +147,8 @@ struct Registers::State {
     std::set<std::pair<std::uint64_t, RegisterKey>> doubts_due;  // the same, by time
     std::size_t doubts_under_way = 0;
     Forgetting forgetting{*this};
-    RegisterChecks checks{options.start_nonce};
     Output output;
+    RegisterChecks checks{options.start_nonce, homes, output.messages};
 };
 
 JournalEntry record_entry(const AcceptorRecord& record);
