@@ -97,7 +97,7 @@ endforeach()
 
 # Disk budgets and purges.
 add_test(NAME sim.budget COMMAND sedge-mesh-sim --scenario budget --seeds 30)
-add_test(NAME sim.full_tables COMMAND sedge-mesh-sim --scenario full_tables --seeds 60)
+add_test(NAME sim.full_tables COMMAND sedge-mesh-sim --scenario full_tables --seeds 120)
 set_tests_properties(sim.budget sim.full_tables PROPERTIES TIMEOUT 600 LABELS "sim")
 
 # Compacted topics.
