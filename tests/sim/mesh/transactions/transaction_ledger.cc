@@ -66,6 +66,7 @@ void TransactionLedger::on_read(const Place& place, std::uint64_t from, std::uin
     };
     for (const auto& [offset, label] : records) {
         pass_over(offset);
+        if (!records_.contains(label)) violated("a record that nobody wrote is shown at " + place_text(place, offset));
         const Record& record = records_.at(label);
         on_outcome(record.number, true, "a reader was shown a record of it");
         if (record.stored_at != std::pair(place, offset)) {
