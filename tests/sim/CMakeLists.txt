@@ -28,11 +28,11 @@ target_link_libraries(sedge-mesh-sim PRIVATE sedge_mesh_world Threads::Threads)
 add_test(NAME sim.mesh COMMAND sedge-mesh-sim --seeds 300 --jobs 2 --marks)
 add_test(NAME sim.mesh_long COMMAND sedge-mesh-sim --seeds 100 --from 50000 --ms 20000 --jobs 2)
 add_test(NAME sim.mesh_determinism COMMAND sedge-mesh-sim --repeat --seeds 5)
-add_test(NAME sim.mesh_planted_bugs COMMAND sedge-mesh-sim --prove --seeds 1000)
+add_test(NAME sim.mesh_planted_bugs COMMAND sedge-mesh-sim --prove --seeds 2000)
 add_test(NAME sim.mesh_small COMMAND sedge-mesh-sim --seeds 20)
 set_tests_properties(sim.mesh_small PROPERTIES TIMEOUT 900 LABELS "sim-small")
 set_tests_properties(sim.mesh sim.mesh_long PROPERTIES PROCESSORS 2)
-set_tests_properties(sim.mesh sim.mesh_long sim.mesh_determinism sim.mesh_planted_bugs PROPERTIES TIMEOUT 900 LABELS "sim")
+set_tests_properties(sim.mesh sim.mesh_long sim.mesh_determinism sim.mesh_planted_bugs PROPERTIES TIMEOUT 1500 LABELS "sim")
 
 # Faults that the project promises to survive, by their numbers: worlds that lean towards one of them, and fail unless it has happened.
 foreach(fault 02_isr_of_one 03_power_beside_paused 04_empty_disk 05_forgotten_promises 06_voters_change 07_fail_twice 08_damage_last
