@@ -55,6 +55,26 @@ Status check_option_kinds(const RemoteOptions& options, RemoteKind kind) {
                                 : only("this profile", profile.kind == RemoteKind::mqtt ? "mqtts://" : "kafkas://");
 }
 
+// A broker may send a message once for each subscription that matches it. A link subscribes only to the filters that no
+// wider one covers, so those must not overlap.
+Status check_no_mqtt_overlap(const std::vector<std::string>& filters) {
+    std::vector<std::string_view> subscribed;
+    for (const std::string& filter : filters) {
+        const auto is_wider = [&](const std::string& other) {
+            return mqtt::covers(other, filter) && !mqtt::covers(filter, other);
+        };
+        if (std::ranges::any_of(filters, is_wider)) continue;
+        for (const std::string_view earlier : subscribed) {
+            if (earlier == filter || !mqtt::overlaps(earlier, filter)) continue;
+            return bad_remote("pull: a broker would send a message twice that matches both '" +
+                              printable(excerpt(earlier)) + "' and '" + printable(excerpt(filter)) +
+                              "'; give filters that do not overlap, or one that covers both");
+        }
+        subscribed.push_back(filter);
+    }
+    return {};
+}
+
 Status check_mqtt_link(const LinkDefinition& link) {
     const RemoteOptions& options = link.remote;
     const RemoteProfile profile = remote_profile(options.profile);
@@ -63,6 +83,7 @@ Status check_mqtt_link(const LinkDefinition& link) {
             return bad_remote("pull: '" + printable(excerpt(filter)) + "' is not an MQTT filter such as 'plant/#': " +
                               std::string(problem.value_or("a link cannot share a subscription")));
     }
+    if (Status status = check_no_mqtt_overlap(link.pull); !status.ok()) return status;
     const std::string prefix = mqtt_prefix_of(link, kAnyMeshId);
     if (link.as.size() > limits::kMaxTopicNameBytes || prefix.find_first_of("{}") != std::string::npos ||
         !mqtt::is_topic_name(prefix + "k")) {

@@ -199,6 +199,18 @@ def test_a_filter_that_another_covers_doubles_nothing(site, broker, version):
     assert stored_through(site, records[-1]) == records
 
 
+def test_filters_that_overlap_in_part_are_refused(site, broker):
+    filters = ["--pull", "plant/+", "--pull", "+/heat"]
+    done = Sedge(site).run("link", "create", "far", "--remote", url(broker), *filters, ok=False)
+    assert done.returncode == 2
+    assert "twice that matches both 'plant/+' and '+/heat'" in done.stderr.decode()
+
+    link_to(site, url(broker), *filters, "--pull", "+/+")
+    wait_caught_up(site, "far")
+    records = publish_records(broker, counted(0, 3))
+    assert stored_through(site, records[-1]) == records
+
+
 def test_a_link_with_only_a_ca_has_no_secret_to_warn_of(site, certificates):
     link_to(site, f"mqtts://127.0.0.1:{free_base_port()}", "--pull", "plant/#", "--remote-ca", certificates.ca)
     assert not Sedge(site).advice("link_secret_unsealed")
