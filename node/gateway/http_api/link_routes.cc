@@ -1,4 +1,4 @@
-// The routes about links to other meshes.
+// The routes about links.
 #include <charconv>
 #include <string>
 #include <vector>
@@ -50,6 +50,41 @@ std::vector<TopicPriority> read_topic_priorities(Arguments& arguments) {
     return priorities;
 }
 
+RemoteOptions read_remote_options(Arguments& arguments) {
+    arguments.flatten("remote_options");
+    const auto text = [&arguments](const std::string& field) {
+        return std::string(arguments.text("remote_options." + field).value_or(""));
+    };
+    const auto message_rate = arguments.number("remote_options.message_rate", 0, UINT32_MAX);
+    return {.user = text("user"),
+            .client_id = text("client_id"),
+            .mechanism = text("mechanism"),
+            .mqtt_version = text("mqtt_version"),
+            .profile = text("profile"),
+            .message_rate = static_cast<std::uint32_t>(message_rate.value_or(0)),
+            .dead_letter = text("dead_letter"),
+            .proxy = text("proxy"),
+            .proxy_user = text("proxy_user")};
+}
+
+std::string_view read_link_secret(ApiCall& call, const std::string& name) {
+    const std::string_view secret = call.arguments().secret(name).value_or("");
+    if (!secret.empty() && !call.request().peer.is_private())
+        call.arguments().refuse(name, "came in clear text from another machine; make another, and send it over TLS");
+    return secret;
+}
+
+LinkCredentials read_link_credentials(ApiCall& call) {
+    Arguments& arguments = call.arguments();
+    arguments.flatten("credentials");
+    return {.password = std::string(read_link_secret(call, "credentials.password")),
+            .ca = std::string(arguments.text("credentials.ca").value_or("")),
+            .certificate = std::string(arguments.text("credentials.certificate").value_or("")),
+            .key = std::string(read_link_secret(call, "credentials.key")),
+            .proxy_password = std::string(read_link_secret(call, "credentials.proxy_password")),
+            .invitation_key = std::string(read_link_secret(call, "credentials.invitation_key"))};
+}
+
 void create_link(ApiCall& call) {
     Arguments& arguments = call.arguments();
     CreateLinkRequest request{{std::string(arguments.required_text("link"))}};
@@ -69,11 +104,9 @@ void create_link(ApiCall& call) {
     link.paused = arguments.flag("paused");
     link.remote_mesh_key = arguments.text("remote_mesh_key").value_or("");
     link.public_key = arguments.text("public_key").value_or("");
-    request.secret_key = arguments.secret("secret_key").value_or("");
-    if (!request.secret_key.empty() && !call.request().peer.is_private()) {
-        arguments.refuse("secret_key",
-                         "came in clear text from another machine; make another key, and send it over TLS");
-    }
+    link.remote = read_remote_options(arguments);
+    request.secret_key = read_link_secret(call, "secret_key");
+    request.credentials = read_link_credentials(call);
     request.replace = arguments.flag("replace");
     change_link(call, request, 201);
 }

@@ -23,7 +23,7 @@ from far_systems.broker_support import (
 from harness import Mesh, Sedge, wait_until
 from harness.mosquitto import Mosquitto, password_line
 from harness.node import free_base_port
-from http_client import Certificates
+from http_client import Api, Certificates
 from link_support import wait_caught_up, wait_for_link, wait_stalled
 from mqtt_support import Device, mosquitto, stored, with_mqtt
 from uplink_proxy import UplinkProxy
@@ -402,6 +402,22 @@ def test_a_wrong_password_is_named_until_it_is_replaced(site, new_broker, new_de
     link_to(site, *link, secret_file(tmp_path / "password", PASSWORD), "--replace")
     assert received_through(reader, records[-1]) == records
     wait_until(lambda: Sedge(site).health()["healthy"], "health is good again")
+
+
+def test_a_link_with_a_login_is_created_over_http(site, new_broker, new_device, tmp_path):
+    (tmp_path / "passwords").write_text(password_line("oslo", PASSWORD))
+    broker = new_broker(f"password_file {tmp_path / 'passwords'}")
+    reader, api = new_device(broker, "#"), Api(site)
+    records = write_records(site, "t", counted(0, 3))
+    options = {"user": "oslo", "mqtt_version": "3.1.1", "message_rate": 500, "dead_letter": "refused"}
+    link = {"link": "far", "remotes": [url(broker)], "push": ["t"], "remote_options": options}
+    assert "not in the URL" in api.refusal("POST", "/links?credentials.password=a", link)
+    assert "pasword" in api.refusal("POST", "/links", {**link, "credentials": {"pasword": PASSWORD}})
+
+    created = api.ok("POST", "/links", {**link, "credentials": {"password": PASSWORD}})
+    assert created["remote_options"].items() >= options.items()
+    assert received_through(reader, records[-1]) == records
+    assert PASSWORD not in json.dumps([created, api.get("/links/far")]) + site.log()
 
 
 @pytest.mark.parametrize(
