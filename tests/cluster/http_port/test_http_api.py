@@ -47,7 +47,7 @@ def test_each_route_takes_the_arguments_that_openapi_describes(api):
             described = {each["name"] for each in operation.get("parameters", []) if each["in"] != "header"}
             body = operation.get("requestBody", {}).get("content", {}).get("application/json", {"schema": {}})
             for name, field in resolved(body["schema"]).get("properties", {}).items():
-                described |= {name, *(f"{name}.{inner}" for inner in field.get("properties", {}))}
+                described |= {name, *(f"{name}.{inner}" for inner in resolved(field).get("properties", {}))}
             refusal = api.refusal(method.upper(), re.sub(r"\{\w+\}", "0", pattern) + "?zzzzzz=1")
             taken = re.fullmatch("400 bad_request: there is no argument 'zzzzzz'; this request takes: (.*)", refusal)
             assert taken and set(taken[1].split(", ")) - {"none"} == described, f"{method} {pattern}: {refusal}"
