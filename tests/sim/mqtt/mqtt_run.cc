@@ -85,6 +85,10 @@ void MqttRun::run() {
     settle();
     Log log;
     bool had_outage = false;
+    for (std::size_t node = 0; node < world_.site.size(); ++node) {
+        EngineHost* const host = world_.host(node);
+        had_outage |= host != nullptr && host->broker().counters().unstored_messages != 0;
+    }
     for (const char* topic : kMessageTopics) {
         for (LoggedRecord& record : world_.read_all(topic)) {
             // Such a record was never acknowledged, and reaches nobody.

@@ -22,6 +22,24 @@ void leave_behind(MqttWorld& world, std::size_t node, bool is_paused, std::uint6
 
 }  // namespace
 
+TEST_CASE("a subscriber that came before its node had read the sessions begins a new topic at the seam", "[seams]") {
+    const std::uint64_t seed = GENERATE(range(1U, 11U));
+    CAPTURE(seed);
+    MqttWorld world(seed, 3);
+    ScriptedClient(world, lasting_connect("p"), 2).publish("t/a", "before");
+    for (const std::size_t node : {0U, 1U, 2U}) world.end(node, true);
+    for (const std::size_t node : {0U, 1U, 2U}) world.site.start(node);
+    REQUIRE(world.until([&] { return world.host(0) != nullptr; }));
+    ScriptedClient subscriber(world, clean_connect(""), 0);
+    subscriber.subscribe({"t/#", kQos1});
+    ScriptedClient publisher(world, lasting_connect("p"), 2);
+    world.pass(10'000);
+    world.site.isolate(0, 1'000'000);
+    send_to(world, 2, AddMqttRuleRequest{"t/#", "moved"});
+    publisher.publish("t/a", "1");
+    CHECK(subscriber.take(1) == Texts{"1"});
+}
+
 TEST_CASE("a subscriber misses nothing at a node that was away while a rule came and went", "[seams]") {
     const std::uint64_t seed = GENERATE(range(1U, 41U));
     CAPTURE(seed);

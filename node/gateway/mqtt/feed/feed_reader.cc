@@ -71,7 +71,10 @@ bool FeedReader::fit_routes() {
     Fitting& fitting = *fitting_;
     const std::uint64_t version = feeds_.routes().version();
     if (std::exchange(fitting.version, version) != version) {
-        fitting.skips_seams |= !std::exchange(knew_seams_, feeds_.knows_seams());
+        // Loading the sessions changes the routes only if it finds a seam.
+        const bool knew_seams =
+            std::exchange(knew_seams_, feeds_.knows_seams()) || feeds_.knew_seams_at(fitted_version_);
+        fitting.skips_seams |= !knew_seams;
         fitting.missing = needed_feeds(SIZE_MAX);
         detach_all_but(fitting.missing);
         fitting.ends.reset();

@@ -39,6 +39,7 @@ void MqttFeeds::dispatch(TopicFeed& feed, std::uint32_t partition, const RecordC
 }
 
 void MqttFeeds::poll() {
+    seams_known_from_ = knows_seams() ? std::min(seams_known_from_, routes().version()) : UINT64_MAX;
     for (auto& [name, feed] : feeds_) feed.poll();
 }
 

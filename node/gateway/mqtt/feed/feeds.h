@@ -25,6 +25,8 @@ class MqttFeeds {
     bool seems_missing(std::string_view topic);
     // Whether the routes have all seams that were stored when the engine started.
     bool knows_seams() const { return sessions_.is_loaded() || mesh_.sessions_topic().seen_id_tag() == 0U; }
+    // Whether that has held since the routes had this version.
+    bool knew_seams_at(std::uint64_t version) const { return seams_known_from_ <= version; }
     // nullptr if no rule has named the topic.
     TopicFeed* find(std::string_view topic);
     // Adds those that may hold a message for the filter, unless the list has them.
@@ -42,6 +44,7 @@ class MqttFeeds {
     MeshView& mesh_;
     LogTail& sessions_;
     std::set<TaskNumber> awaiting_progress_;
+    std::uint64_t seams_known_from_ = UINT64_MAX;  // a version of the routes
     ChunkCache cache_;
     FilterIndex index_;
     std::map<std::string_view, TopicFeed> feeds_;
