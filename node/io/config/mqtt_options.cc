@@ -156,7 +156,7 @@ constexpr std::array kMqttOptions{
                  },
                  [](const NodeConfig& c) { return std::to_string(c.mqtt.max_connections); }},
     ConfigOption{"mqtt_max_packet", "--mqtt-max-packet", ConfigOption::Kind::one, "SIZE",
-                 "the largest packet that an MQTT client may send (default: 1MB)",
+                 "the largest packet that an MQTT client may send (default: 4MB)",
                  [](NodeConfig& c, std::string_view value) {
                      return set_mqtt_size(c.mqtt.engine.max_packet_bytes, value, gateway::mqtt::kMinPacketBytes,
                                           gateway::mqtt::kMaxPacketBytes);
