@@ -27,6 +27,9 @@ def stored_bytes(mesh):
 
 
 def refilled(nodes, options):
+    needed, free = 3.3 * options.size, shutil.disk_usage(nodes.folder).free
+    if free < needed:
+        raise SystemExit(f"refilled: three replicas need {needed / 1e9:.0f} GB, and --dir has {free / 1e9:.0f} GB free")
     mesh = Mesh(nodes.make, 3, segment_bytes="256MB").start()
     fill(mesh, options.size, BATCH_BYTES)
     mesh.create_topic("live", min_insync="2")
