@@ -10,7 +10,7 @@
 namespace sedge {
 namespace {
 
-constexpr std::uint32_t kListingWaitMs = 500;
+constexpr std::uint32_t kListingWaitMs = 500, kUnexplainedKeyMs = 2'000;
 
 }  // namespace
 
@@ -22,6 +22,8 @@ Status KeyListingReader::read() {
     for (const PartitionInfo& each : topic_.partitions) {
         if (Status status = read_partition(each); !status.ok()) return status;
     }
+    if (const std::optional<Buffer>& key = table_.unexplained_key())
+        connection_.call_until(GetKeyRequest{topic_.name, *key}, std::min(timeout_ms_, kUnexplainedKeyMs));
     return {};
 }
 

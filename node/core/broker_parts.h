@@ -17,6 +17,7 @@
 #include "node/core/health/member_health.h"
 #include "node/core/health/partition_health.h"
 #include "node/core/keys/key_settler.h"
+#include "node/core/keys/stray_keys.h"
 #include "node/core/log/compacted/compacted_copies.h"
 #include "node/core/replication/leader/write_completion.h"
 #include "node/core/startup/checkpointer.h"
@@ -140,18 +141,19 @@ struct Broker::Parts {
     KeyLookups key_lookups{context, responder, reads, replicas, key_indexes};
     KeySettler key_settler{context, reads, appender, replicas, key_indexes};
     LinkCycles link_cycles{context, cluster, topics};
+    StrayKeys stray_keys{context, reads, cluster, topics};
 
     // --- Requests ---
     ClientFacts client_facts{catalogue, authorizer};
     Forwarder forwarder{tickets, peers, responder, cluster, authorizer};
     RequestRouter router{options, catalogue, responder, writes, cluster, directory, forwarder};
     AbortFence abort_fence;
-    ProduceService produce{context, responder, writes,      appender,      replicas,
-                           router,  cluster,   abort_fence, key_conditions};
+    ProduceService produce{context, responder, writes,      appender,       replicas,
+                           router,  cluster,   abort_fence, key_conditions, stray_keys};
     FetchService fetch{context, responder, reads, replicas, integrity, authorizer, directory};
     ProduceManyService produce_many{responder, authorizer, client_facts, forwarder, router, produce};
     FetchManyService fetch_many{context, responder, authorizer, forwarder, router, fetch, link_cycles};
-    GetKeyService get_key{context, responder, cluster, authorizer, forwarder, router, key_lookups};
+    GetKeyService get_key{context, responder, cluster, authorizer, forwarder, router, key_lookups, stray_keys};
     QuorumService quorum{context, cluster, responder, survey, recovery};
     MetadataService metadata{context, responder, cluster, fencing, directory, describer, forwarder, router, authorizer};
     MoveService moves{catalogue, responder, cluster, proposer, replicas.moves(), forwarder, router, authorizer};
@@ -216,7 +218,8 @@ struct Broker::Parts {
         &revocations,    &user_proposer, &access_log,  &recovery,    &group_log, &transactions, &balancer,
         &links,          &health,        &integrity,   &monitor,     &limits,    &fetch,        &fetch_many,
         &retention,      &purges,        &compactor,   &compactions, &reclaimer, &mqtt_rules,   &key_indexes,
-        &key_conditions, &key_lookups,   &key_settler, &link_cycles, &get_key,   &tombstones,   &invitations};
+        &key_conditions, &key_lookups,   &key_settler, &link_cycles, &get_key,   &tombstones,   &invitations,
+        &stray_keys};
 };
 
 }  // namespace sedge::node

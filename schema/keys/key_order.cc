@@ -1,9 +1,9 @@
 #include "schema/keys/key_order.h"
 
 #include <algorithm>
-#include <numeric>
 #include <tuple>
 
+#include "schema/batch/crc32c.h"
 #include "schema/topics/partitioner.h"
 
 namespace sedge {
@@ -16,7 +16,7 @@ struct PartitionCountRange {
     bool follows(const PartitionCountRange& other) const { return other.greatest != 0 && least > other.greatest; }
 };
 
-PartitionCountRange counts_for(ByteView key, PartitionIndex partition, const PartitionCounts& counts) {
+PartitionCountRange counts_for(ByteView key, PartitionIndex partition, const PartitionHistory& counts) {
     PartitionCountRange range;
     for (const std::uint32_t count : counts) {
         if (partition_of_key(key, count) == partition) range = {range.least == 0 ? count : range.least, count};
@@ -26,29 +26,36 @@ PartitionCountRange counts_for(ByteView key, PartitionIndex partition, const Par
 
 }  // namespace
 
-bool is_later_sighting(ByteView key, const PartitionCounts& counts, const KeySighting& one, const KeySighting& other) {
-    PartitionCountRange first = counts_for(key, one.partition, counts);
-    PartitionCountRange second = counts_for(key, other.partition, counts);
-    if (first.greatest == 0 || second.greatest == 0) {
-        PartitionCounts all(counts.back());
-        std::iota(all.begin(), all.end(), 1U);
-        first = counts_for(key, one.partition, all);
-        second = counts_for(key, other.partition, all);
-    }
-    if (first.follows(second) || second.follows(first)) return first.follows(second);
+KeySighting sighting_of(PartitionIndex partition, std::uint64_t timestamp_ms,
+                        const std::optional<RecordOrigin>& origin) {
+    if (!origin) return {partition, timestamp_ms};
+    return {partition, timestamp_ms,
+            1 + std::uint64_t{crc32c(as_bytes(origin->topic), crc32c(as_bytes(origin->mesh_id)))}};
+}
+
+bool is_later_sighting(ByteView key, const PartitionHistory& counts, const KeySighting& one, const KeySighting& other) {
+    const PartitionCountRange first = counts_for(key, one.partition, counts);
+    const PartitionCountRange second = counts_for(key, other.partition, counts);
+    if (one.source == other.source && (first.follows(second) || second.follows(first))) return first.follows(second);
     return std::tie(one.timestamp_ms, first.greatest, one.partition) >
            std::tie(other.timestamp_ms, second.greatest, other.partition);
 }
 
-std::vector<PartitionIndex> partitions_before(ByteView key, const PartitionCounts& counts, PartitionIndex partition) {
-    const std::uint32_t greatest = counts_for(key, partition, counts).greatest;
-    std::vector<PartitionIndex> before;
-    for (const std::uint32_t count : counts) {
-        if (count >= greatest) break;
-        const PartitionIndex earlier = partition_of_key(key, count);
-        if (earlier != partition && std::ranges::count(before, earlier) == 0) before.push_back(earlier);
+bool is_stray_key(ByteView key, const PartitionHistory& counts, PartitionIndex partition) {
+    return std::none_of(counts.rbegin(), counts.rend(),
+                        [&](std::uint32_t count) { return partition_of_key(key, count) == partition; });
+}
+
+std::vector<PartitionIndex> other_partitions_of(ByteView key, std::string_view grown_from, std::uint32_t partitions,
+                                                PartitionIndex partition) {
+    std::vector<bool> may_hold(partitions, grown_from == kUnknownGrowth);
+    for (const std::uint32_t count : partition_counts_of(grown_from, partitions))
+        may_hold[partition_of_key(key, count).value] = true;
+    std::vector<PartitionIndex> others;
+    for (PartitionIndex each{0}; each.value < partitions; ++each.value) {
+        if (may_hold[each.value] && each != partition) others.push_back(each);
     }
-    return before;
+    return others;
 }
 
 }  // namespace sedge

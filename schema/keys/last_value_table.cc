@@ -4,7 +4,7 @@
 #include <iterator>
 #include <utility>
 
-#include "schema/keys/key_order.h"
+#include "schema/topics/topic_cleanup.h"
 #include "schema/topics/topic_settings.h"
 #include "schema/util/utf8.h"
 
@@ -51,16 +51,26 @@ std::optional<RecordOrigin> origin_of(const KeyRecord& record) {
     return RecordOrigin{record.origin->mesh_id, record.origin->topic, record.origin->partition, record.origin->offset};
 }
 
+KeySighting sighting_of(const KeyRecord& record) {
+    return sighting_of(record.partition, record.timestamp_ms, origin_of(record));
+}
+
+PartitionHistory partition_counts_of(const TopicInfo& topic) {
+    return partition_counts_of(listed_setting(topic, kGrownFrom), static_cast<std::uint32_t>(topic.partitions.size()));
+}
+
 LastValueTable::LastValueTable(const TopicInfo& topic)
-    : counts_(partition_counts_of(listed_setting(topic, kGrownFrom),
-                                  static_cast<std::uint32_t>(topic.partitions.size()))) {}
+    : counts_(partition_counts_of(topic)),
+      may_lose_tombstones_(is_compacted(topic) && listed_setting(topic, kGrownFrom) != kUnknownGrowth) {}
 
 void LastValueTable::add(KeyRecord record) {
     const auto [place, is_new] = records_.try_emplace(std::string(as_text(record.key)));
     KeyRecord& last = place->second;
+    if (!is_new && record.partition != last.partition && may_lose_tombstones_ && !unexplained_key_ &&
+        (is_stray_key(record.key, counts_, record.partition) || is_stray_key(record.key, counts_, last.partition)))
+        unexplained_key_ = record.key;
     const bool replaces = is_new || record.partition == last.partition ||
-                          is_later_sighting(record.key, counts_, {record.partition, record.timestamp_ms},
-                                            {last.partition, last.timestamp_ms});
+                          is_later_sighting(record.key, counts_, sighting_of(record), sighting_of(last));
     if (!replaces) return;
     bytes_ = bytes_ + listed_bytes_of(record) - (is_new ? 0 : listed_bytes_of(last));
     last = std::move(record);

@@ -6,7 +6,7 @@
 #include <optional>
 #include <string>
 
-#include "schema/keys/partition_counts.h"
+#include "schema/keys/key_order.h"
 #include "schema/last_values.h"
 #include "schema/record_batch.h"
 #include "schema/record_origin.h"
@@ -26,6 +26,9 @@ KeyRecord key_record_of(PartitionIndex partition, Offset offset, const RecordVie
 // The results point into `record`.
 RecordView view_of(const KeyRecord& record);
 std::optional<RecordOrigin> origin_of(const KeyRecord& record);
+KeySighting sighting_of(const KeyRecord& record);
+
+PartitionHistory partition_counts_of(const TopicInfo& topic);
 
 class LastValueTable {
   public:
@@ -43,9 +46,14 @@ class LastValueTable {
     Records take() { return std::move(records_); }
     // About the memory that the records take.
     std::size_t bytes() const { return bytes_; }
+    // A key with records in two partitions that the topic's past does not explain. The reader should get it once, since
+    // the mesh then keeps the tombstones that hide such records.
+    const std::optional<Buffer>& unexplained_key() const { return unexplained_key_; }
 
   private:
-    const PartitionCounts counts_;
+    const PartitionHistory counts_;
+    const bool may_lose_tombstones_;
+    std::optional<Buffer> unexplained_key_;
     Records records_;
     std::size_t bytes_ = 0;
 };

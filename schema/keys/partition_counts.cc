@@ -1,6 +1,7 @@
 #include "schema/keys/partition_counts.h"
 
 #include <algorithm>
+#include <iterator>
 
 #include "schema/limits.h"
 #include "schema/util/quantity.h"
@@ -21,8 +22,8 @@ std::string text_of_runs(const std::vector<CountRun>& runs) {
 
 }  // namespace
 
-std::optional<PartitionCounts> parse_partition_counts(std::string_view text) {
-    PartitionCounts counts;
+std::optional<PartitionHistory> parse_partition_counts(std::string_view text) {
+    PartitionHistory counts;
     if (text == kNeverGrown) return counts;
     for (std::size_t begin = 0; begin <= text.size();) {
         const std::string_view run = text.substr(begin, text.find(',', begin) - begin);
@@ -38,7 +39,7 @@ std::optional<PartitionCounts> parse_partition_counts(std::string_view text) {
     return counts;
 }
 
-std::string format_partition_counts(const PartitionCounts& counts) {
+std::string format_partition_counts(const PartitionHistory& counts) {
     if (counts.empty()) return std::string(kNeverGrown);
     std::vector<CountRun> runs;
     for (const std::uint32_t count : counts) {
@@ -56,11 +57,20 @@ std::string format_partition_counts(const PartitionCounts& counts) {
     return text_of_runs(runs);
 }
 
-PartitionCounts partition_counts_of(std::string_view grown_from, std::uint32_t partitions) {
-    PartitionCounts counts = parse_partition_counts(grown_from).value_or(PartitionCounts());
+PartitionHistory partition_counts_of(std::string_view grown_from, std::uint32_t partitions) {
+    PartitionHistory counts = parse_partition_counts(grown_from).value_or(PartitionHistory());
     counts.erase(std::ranges::lower_bound(counts, partitions), counts.end());
     counts.push_back(partitions);
     return counts;
+}
+
+std::string merge_grown_from(std::string_view one, std::string_view other, std::uint32_t partitions) {
+    if (one == kUnknownGrowth || other == kUnknownGrowth) return std::string(kUnknownGrowth);
+    PartitionHistory counts;
+    std::ranges::set_union(partition_counts_of(one, partitions), partition_counts_of(other, partitions),
+                           std::back_inserter(counts));
+    counts.pop_back();
+    return format_partition_counts(counts);
 }
 
 }  // namespace sedge

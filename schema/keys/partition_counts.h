@@ -11,14 +11,22 @@ namespace sedge {
 
 inline constexpr std::string_view kGrownFrom = "grown_from";
 inline constexpr std::string_view kNeverGrown = "none";
+// A key may lie in any partition. The setting keeps this value when the topic grows.
+inline constexpr std::string_view kUnknownGrowth = "unknown";
 
-using PartitionCounts = std::vector<std::uint32_t>;  // rising
+inline bool names_counts(std::string_view grown_from) {
+    return grown_from != kNeverGrown && grown_from != kUnknownGrowth;
+}
 
-std::optional<PartitionCounts> parse_partition_counts(std::string_view text);
+using PartitionHistory = std::vector<std::uint32_t>;  // rising
+
+std::optional<PartitionHistory> parse_partition_counts(std::string_view text);
 // The text fits a setting. Where it would not, it also names the numbers in the smallest gaps.
-std::string format_partition_counts(const PartitionCounts& counts);
+std::string format_partition_counts(const PartitionHistory& counts);
 
 // The numbers in `grown_from` that are below `partitions`, and then that one.
-PartitionCounts partition_counts_of(std::string_view grown_from, std::uint32_t partitions);
+PartitionHistory partition_counts_of(std::string_view grown_from, std::uint32_t partitions);
+// The setting of a topic that grows to `partitions`, and holds the records of topics with these two settings.
+std::string merge_grown_from(std::string_view one, std::string_view other, std::uint32_t partitions);
 
 }  // namespace sedge

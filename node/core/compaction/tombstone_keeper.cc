@@ -6,7 +6,7 @@
 #include "node/core/base/frames.h"
 #include "node/core/log/replica_log.h"
 #include "node/core/requests/many/parts.h"
-#include "schema/keys/key_order.h"
+#include "schema/keys/last_value_table.h"
 
 namespace sedge::node {
 namespace {
@@ -56,9 +56,8 @@ void TombstoneKeeper::on_tick(Now now) {
     if (step_ && !step_->is_reading) {
         const Topic* topic = catalogue_.find(step_->partition.topic);
         step_->has_failed = step_->has_failed || topic == nullptr || lifecycle_.is_shutting_down();
-        for (; !step_->has_failed && !step_->unasked.empty() && step_->asked.size() < kTombstonesAskedAtOnce;
-             step_->unasked.pop_front())
-            ask(now, *topic, step_->unasked.front());
+        while (!step_->has_failed && !step_->unasked.empty() && step_->asked.size() < kTombstonesAskedAtOnce)
+            ask_next(now, *topic, *step_);
         if (step_->asked.empty()) end_step(now);
     }
     if (!step_) begin_step(now);
@@ -100,12 +99,11 @@ void TombstoneKeeper::on_read(Now /*now*/, std::uint64_t /*read_id*/, ReadResult
     step.has_failed = result.outcome != ReadResult::Outcome::found || result.batches.empty();
     if (step.has_failed) return;
     step.end = std::min(step.end, end_of_batches(log.checked_to, result.batches));
-    const sedge::PartitionCounts counts = partition_counts_of(log.basis.grown_from, log.basis.partitions);
     for_each_keyed_record(result.batches, log.checked_to, step.end, [&](const WalkedRecord& each) {
         const ByteView key = *each.record.key;
         if (each.record.value || key.size() > limits::kMaxLookupKeyBytes) return;
-        for (const PartitionIndex former : partitions_before(key, counts, step.partition.partition))
-            step.unasked.push_back({each.offset, {key.begin(), key.end()}, former});
+        const KeySighting sighting = sighting_of(step.partition.partition, each.record.timestamp_ms, each.origin());
+        step.unasked.push_back({each.offset, {key.begin(), key.end()}, sighting});
     });
 }
 
@@ -117,22 +115,29 @@ void TombstoneKeeper::end_step(Now now) {
         return;
     }
     std::ranges::sort(step.kept);
-    log.kept.insert(log.kept.end(), step.kept.begin(), step.kept.end());
+    log.kept.insert(log.kept.end(), step.kept.begin(), std::unique(step.kept.begin(), step.kept.end()));
     log.checked_to = step.end;
 }
 
 // --- Asking ---
 
-void TombstoneKeeper::ask(Now now, const Topic& topic, const Question& question) {
-    if (!step_) return;
-    const GetKeyRequest request{topic.description.name, question.key, question.former};
+void TombstoneKeeper::ask_next(Now now, const Topic& topic, Step& step) {
+    const Tombstone tombstone = step.unasked.front();
+    const Basis& basis = logs_.at(step.partition).basis;
+    if (step.others.empty())
+        step.others = other_partitions_of(tombstone.key, basis.grown_from, basis.partitions, step.partition.partition);
+    if (step.others.size() <= 1) step.unasked.pop_front();
+    if (step.others.empty()) return;
+    const PartitionIndex other = step.others.back();
+    step.others.pop_back();
+    const GetKeyRequest request{topic.description.name, tombstone.key, other};
     const std::uint64_t id = next_id_++;
-    step_->asked.emplace(id, question.tombstone);
-    const auto leader = topic.is_local ? std::nullopt : router_.remote_leader(topic, question.former);
+    step.asked.emplace(id, tombstone);
+    const auto leader = topic.is_local ? std::nullopt : router_.remote_leader(topic, other);
     // A node that does not lead the partition rejects the request, which fails the step.
     if (!leader || !forwarder_.has_capacity_for(1))
         return lookups_.on_request(now, ConnectionId::internal().as_part_of(PartOf::tombstone_check), id, request);
-    step_->correlation_ids.emplace(
+    step.correlation_ids.emplace(
         forwarder_.query(now.monotonic_ms + kFormerLeaderPatienceMs, {*leader}, id, request, *this), id);
 }
 
@@ -153,7 +158,12 @@ void TombstoneKeeper::on_part(std::uint64_t correlation_id, const ResponseBody& 
     due_ms_ = 0;
     const auto* found = std::get_if<GetKeyResponse>(&response);
     step_->has_failed = step_->has_failed || found == nullptr;
-    if (found != nullptr && found->record && found->record->value) step_->kept.push_back(asked.mapped());
+    if (found == nullptr || !found->record || !found->record->value) return;
+    const Tombstone& tombstone = asked.mapped();
+    const Basis& basis = logs_.at(step_->partition).basis;
+    const auto counts = partition_counts_of(basis.grown_from, basis.partitions);
+    if (is_later_sighting(tombstone.key, counts, tombstone.sighting, sighting_of(*found->record)))
+        step_->kept.push_back(tombstone.offset);
 }
 
 }  // namespace sedge::node

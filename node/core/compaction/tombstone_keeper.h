@@ -1,7 +1,7 @@
-// Finds the tombstones that compaction must keep beyond their time: those that hide a value in a partition which their
-// key had before the topic grew. Without them that value would be the key's last one again.
+// Finds the tombstones that compaction must keep beyond their time: those that hide a value in another partition, such
+// as one that their key had before the topic grew. Without them that value would be the key's last one again.
 //
-// Each replica checks the tombstones that a pass has left, by asking the leaders of the former partitions. The result
+// Each replica checks the tombstones that a pass has left, by asking the leaders of those partitions. The result
 // is not stored. Until a tombstone is checked, it stays.
 #pragma once
 
@@ -14,6 +14,7 @@
 #include "node/core/keys/key_lookups.h"
 #include "node/core/log/log_holds.h"
 #include "node/core/requests/request_router.h"
+#include "schema/keys/key_order.h"
 
 namespace sedge::node {
 
@@ -49,18 +50,19 @@ class TombstoneKeeper final : public Part,
         std::vector<Offset> kept{};
         std::uint64_t retry_ms = 0;
     };
-    struct Question {
-        Offset tombstone;
+    struct Tombstone {
+        Offset offset;
         Buffer key;
-        PartitionIndex former;
+        KeySighting sighting;
     };
     // The check of one read. Only one runs at a time.
     struct Step {
         PartitionId partition;
         bool is_reading = true, has_failed = false;
         Offset end{};
-        std::deque<Question> unasked{};
-        std::map<std::uint64_t, Offset> asked{};                   // the tombstones, by correlation id
+        std::deque<Tombstone> unasked{};
+        std::vector<PartitionIndex> others{};        // that are still to be asked about the first of those
+        std::map<std::uint64_t, Tombstone> asked{};  // by correlation id
         std::map<std::uint64_t, std::uint64_t> correlation_ids{};  // by query
         std::vector<Offset> kept{};
     };
@@ -68,7 +70,7 @@ class TombstoneKeeper final : public Part,
     static Basis basis_of(const Topic& topic, const Partition& partition);
     void begin_step(Now now);
     void on_read(Now now, std::uint64_t read_id, ReadResult& result) override;
-    void ask(Now now, const Topic& topic, const Question& question);
+    void ask_next(Now now, const Topic& topic, Step& step);
     void on_query_response(std::uint64_t query, NodeId node, ByteView response) override;
     void end_step(Now now);
 

@@ -113,8 +113,9 @@ Status set_ancestors(TopicConfig& config, std::string_view value) {
 
 Status set_grown_from(TopicConfig& config, std::string_view value) {
     const auto counts = parse_partition_counts(value);
-    if (!counts) return wrong(kGrownFrom, value, "rising numbers of partitions such as 1,4, or none");
-    config.grown_from = format_partition_counts(*counts);
+    if (!counts && value != kUnknownGrowth)
+        return wrong(kGrownFrom, value, "rising numbers of partitions such as 1,4, none or unknown");
+    config.grown_from = counts ? format_partition_counts(*counts) : std::string(kUnknownGrowth);
     return {};
 }
 

@@ -6,6 +6,9 @@
 
 #include "node/core/requests/offset_gaps.h"
 #include "schema/batch/batch_assembly.h"
+#include "schema/keys/key_order.h"
+#include "schema/topics/partitioner.h"
+#include "schema/util/printable.h"
 
 namespace sedge::node {
 namespace {
@@ -54,8 +57,12 @@ std::uint64_t size_allowance_bytes(const ClientBatch& batch) {
     return copy_bytes + (batch.header.has_kafka_records ? kKafkaAllowanceBytes : 0);
 }
 
-Status check_client_records(ClientBatch& batch, ByteView bytes, const Topic& topic, bool is_restored) {
+Status check_client_records(ClientBatch& batch, ByteView bytes, const Topic& topic, const ProduceRequest& request) {
     BatchHeader& header = batch.header;
+    const bool is_restored = request.at_offset.has_value();
+    const bool refuses_strays = refuses_stray_keys(topic.description.config) && !is_restored && !batch.extension.step;
+    const PartitionHistory counts = request.partition ? counts_to_check(topic.description) : PartitionHistory();
+    const PartitionIndex partition = request.partition.value_or(PartitionIndex{});
     std::uint64_t latest_ms = 0;
     bool lacks_key = false;
     std::size_t largest_bytes = 0;
@@ -63,6 +70,9 @@ Status check_client_records(ClientBatch& batch, ByteView bytes, const Topic& top
         latest_ms = std::max(latest_ms, record.timestamp_ms);
         lacks_key = lacks_key || !record.key;
         if (header.has_kafka_records) largest_bytes = std::max(largest_bytes, content_bytes(record));
+        if (!counts.empty() && !batch.stray_key && record.key && (record.value || header.has_kafka_records) &&
+            is_stray_key(*record.key, counts, partition))
+            batch.stray_key.emplace(record.key->begin(), record.key->end());
         return true;
     };
     if (Status status = for_each_record(bytes, note); !status.ok()) return status;
@@ -75,6 +85,8 @@ Status check_client_records(ClientBatch& batch, ByteView bytes, const Topic& top
     if (largest_bytes > kMaxKafkaRecordBytes)
         return {ErrorCode::record_too_large,
                 "a record in Kafka's encoding can hold at most " + std::to_string(kMaxKafkaRecordBytes) + " bytes"};
+    if (batch.stray_key && refuses_strays)
+        return stray_key_refused(topic, *batch.stray_key, partition, header.has_kafka_records);
     return topic.description.config.compacts && !is_restored && lacks_key ? needs_key(topic) : Status{};
 }
 
@@ -95,7 +107,7 @@ Result<ClientBatch> check_client_batch(ByteView bytes, const Topic& topic, const
     const TopicConfig& config = topic.description.config;
     if (header->size_bytes > config.max_batch_bytes + size_allowance_bytes(batch)) return too_large_for_topic(topic);
     Status status = header->version == 1 ? Status{} : check_version_2_header(*header, batch.extension, request);
-    if (status.ok()) status = check_client_records(batch, bytes, topic, request.at_offset.has_value());
+    if (status.ok()) status = check_client_records(batch, bytes, topic, request);
     if (!status.ok()) return status;
     return batch;
 }
@@ -104,6 +116,23 @@ Status check_sparse_end(Offset base, const BatchHeader& header) {
     if (header.records == header.count || (base <= kMaxSkippedTo && base + header.count <= kMaxSkippedTo)) return {};
     return {ErrorCode::bad_request, "a batch with offsets that hold no record must end at offset " +
                                         std::to_string(kMaxSkippedTo.value) + " at most"};
+}
+
+PartitionHistory counts_to_check(const TopicDescription& topic) {
+    const bool matters =
+        topic.partitions > 1 && (refuses_stray_keys(topic.config) || names_counts(topic.config.grown_from));
+    return matters ? partition_counts_of(topic.config.grown_from, topic.partitions) : PartitionHistory();
+}
+
+bool refuses_stray_keys(const TopicConfig& config) { return config.compacts && config.partitions_fixed; }
+
+Status stray_key_refused(const Topic& topic, ByteView key, PartitionIndex partition, bool is_from_kafka) {
+    const PartitionIndex own = partition_of_key(key, topic.description.partitions);
+    return {is_from_kafka ? ErrorCode::invalid_record : ErrorCode::bad_request,
+            "topic '" + topic.description.name + "' has partitions_fixed=true, and the key '" +
+                printable(excerpt(as_text(key))) + "' belongs into partition " + std::to_string(own.value) + ", not " +
+                std::to_string(partition.value) + "; " +
+                (is_from_kafka ? "librdkafka needs partitioner=murmur2_random" : "let the key choose the partition")};
 }
 
 Buffer with_header(const BatchHeader& header, ByteView batch) {

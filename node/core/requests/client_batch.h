@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 
 #include "node/core/log/catalogue.h"
 #include "schema/batch/batch_assembly.h"
@@ -14,6 +15,7 @@ struct ClientBatch {
     BatchExtension extension{};
     // As in Kafka, the leader corrects the header of a Kafka producer's batch. `header` has the right time already.
     bool has_wrong_max_timestamp = false;
+    std::optional<Buffer> stray_key{};  // the first one, if counts_to_check() has any
 };
 
 // Parses every record, so that no consumer meets a malformed one. A request with `at_offset` restores records as they
@@ -21,6 +23,13 @@ struct ClientBatch {
 Result<ClientBatch> check_client_batch(ByteView bytes, const Topic& topic, const ProduceRequest& request);
 // Keeps a batch that skips offsets, and would begin at `base`, from exhausting them.
 Status check_sparse_end(Offset base, const BatchHeader& header);
+
+// The numbers of partitions by which a leader looks for stray keys (key_order.h); none where those do no harm.
+PartitionHistory counts_to_check(const TopicDescription& topic);
+// A condition holds only if its partition has all writes of the key. Tombstones of Sedge's clients are exempt, since a
+// delete must reach every partition that has a value.
+bool refuses_stray_keys(const TopicConfig& config);
+Status stray_key_refused(const Topic& topic, ByteView key, PartitionIndex partition, bool is_from_kafka);
 
 // The checked batch in version 2, with `header` in place of its own.
 Buffer with_header(const BatchHeader& header, ByteView batch);

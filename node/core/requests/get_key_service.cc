@@ -6,7 +6,7 @@
 #include "node/core/base/errors.h"
 #include "node/core/log/topic_register.h"
 #include "node/core/requests/many/parts.h"
-#include "schema/keys/key_order.h"
+#include "schema/keys/last_value_table.h"
 #include "schema/topics/partitioner.h"
 
 namespace sedge::node {
@@ -23,14 +23,15 @@ Status growth_unknown(const std::string& topic) {
 }  // namespace
 
 GetKeyService::GetKeyService(const CoreContext& context, Responder& responder, Cluster& cluster, Authorizer& authorizer,
-                             Forwarder& forwarder, const RequestRouter& router, KeyLookups& lookups)
+                             Forwarder& forwarder, const RequestRouter& router, KeyLookups& lookups, StrayKeys& strays)
     : catalogue_(context.catalogue),
       responder_(responder),
       cluster_(cluster),
       authorizer_(authorizer),
       forwarder_(forwarder),
       router_(router),
-      lookups_(lookups) {}
+      lookups_(lookups),
+      strays_(strays) {}
 
 void GetKeyService::on_request(Now now, const ConnectionId& from, std::uint64_t correlation_id,
                                const GetKeyRequest& request) {
@@ -84,9 +85,10 @@ void GetKeyService::gather(Now now, Held& held, const TopicDescription& descript
     gatherings_.emplace(number, Gathering{held.from,
                                           held.correlation_id,
                                           description.name,
+                                          description.id,
                                           std::move(held.key),
                                           description.config.compacts,
-                                          description.config.grown_from,
+                                          partition_counts_of(description.config.grown_from, description.partitions),
                                           {std::nullopt, {}, description.partitions}});
     ask_more(now, number);
 }
@@ -158,10 +160,13 @@ void GetKeyService::on_part(std::uint64_t correlation_id, const ResponseBody& re
 void GetKeyService::take(Gathering& gathering, const GetKeyResponse& part) {
     GetKeyResponse& all = gathering.response;
     all.values.insert(all.values.end(), part.values.begin(), part.values.end());
-    const auto sighting_of = [](const KeyRecord& record) { return KeySighting{record.partition, record.timestamp_ms}; };
     if (!part.record) return;
-    if (!all.record || is_later_sighting(gathering.key, partition_counts_of(gathering.grown_from, all.partitions),
-                                         sighting_of(*part.record), sighting_of(*all.record)))
+    // Without an index and without earlier counts, the setting would change nothing.
+    if ((gathering.has_index || gathering.counts.size() > 1) &&
+        is_stray_key(gathering.key, gathering.counts, part.record->partition))
+        strays_.on_stray(gathering.topic_id, part.record->partition, gathering.key);
+    if (!all.record ||
+        is_later_sighting(gathering.key, gathering.counts, sighting_of(*part.record), sighting_of(*all.record)))
         all.record = part.record;
 }
 

@@ -16,6 +16,7 @@
 
 #include "node/core/cluster/cluster.h"
 #include "node/core/keys/key_lookups.h"
+#include "node/core/keys/stray_keys.h"
 #include "node/core/requests/request_router.h"
 
 namespace sedge::node {
@@ -23,7 +24,7 @@ namespace sedge::node {
 class GetKeyService final : public PartListener, public Part {
   public:
     GetKeyService(const CoreContext& context, Responder& responder, Cluster& cluster, Authorizer& authorizer,
-                  Forwarder& forwarder, const RequestRouter& router, KeyLookups& lookups);
+                  Forwarder& forwarder, const RequestRouter& router, KeyLookups& lookups, StrayKeys& strays);
 
     void on_request(Now now, const ConnectionId& from, std::uint64_t correlation_id, const GetKeyRequest& request);
     // Asks further partitions for the requests that have had responses.
@@ -38,9 +39,10 @@ class GetKeyService final : public PartListener, public Part {
         ConnectionId from;
         std::uint64_t correlation_id = 0;
         std::string topic;
+        TopicId topic_id;
         Buffer key;
         bool has_index = false;
-        std::string grown_from;
+        PartitionHistory counts;
         GetKeyResponse response{};
         Status incomplete{};      // of a search that has ended early
         std::uint32_t asked = 0;  // partitions, counted from the key's own
@@ -63,7 +65,7 @@ class GetKeyService final : public PartListener, public Part {
     void gather(Now now, Held& held, const TopicDescription& description);
     void ask_more(Now now, std::uint64_t number);
     void ask(Now now, std::uint64_t number, const ConnectionId& from, const GetKeyRequest& part);
-    static void take(Gathering& gathering, const GetKeyResponse& part);
+    void take(Gathering& gathering, const GetKeyResponse& part);
     void finish(std::uint64_t number, Status status);
 
     const Catalogue& catalogue_;
@@ -73,6 +75,7 @@ class GetKeyService final : public PartListener, public Part {
     Forwarder& forwarder_;
     const RequestRouter& router_;
     KeyLookups& lookups_;
+    StrayKeys& strays_;
 
     std::deque<std::shared_ptr<Held>> held_;         // oldest first
     std::map<std::uint64_t, Gathering> gatherings_;  // by PartId::request

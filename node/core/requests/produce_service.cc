@@ -10,6 +10,7 @@
 #include "node/core/requests/offset_gaps.h"
 #include "node/core/requests/writer_stamp.h"
 #include "node/core/topics/internal_topics.h"
+#include "schema/keys/key_order.h"
 #include "schema/msgpack.h"
 
 namespace sedge::node {
@@ -73,7 +74,8 @@ std::optional<Buffer> key_of_single_record(const ClientBatch& batch, ByteView by
 
 ProduceService::ProduceService(const CoreContext& context, Responder& responder, WriteQueue& writes,
                                LogAppender& appender, ReplicaManager& replicas, const RequestRouter& router,
-                               const Cluster& cluster, AbortFence& abort_fence, KeyConditions& conditions)
+                               const Cluster& cluster, AbortFence& abort_fence, KeyConditions& conditions,
+                               StrayKeys& strays)
     : options_(context.options),
       lifecycle_(context.lifecycle),
       catalogue_(context.catalogue),
@@ -84,7 +86,8 @@ ProduceService::ProduceService(const CoreContext& context, Responder& responder,
       router_(router),
       cluster_(cluster),
       abort_fence_(abort_fence),
-      conditions_(conditions) {}
+      conditions_(conditions),
+      strays_(strays) {}
 
 void ProduceService::on_produce(Now now, const ConnectionId& from, const Request& request, InboundMessage& message) {
     ++counters_.requests;
@@ -143,6 +146,9 @@ Status ProduceService::produce_record(const Call& call, Topic& topic) {
     if (headers_.size() > limits::kMaxRecordHeaders) return too_many_headers_to_stamp();
     if (request.headers || !headers_.empty()) record.headers = &headers_;
     if (!record.key && topic.description.config.compacts) return needs_key(topic);
+    if (request.partition && request.key && request.value) {
+        if (Status status = check_key_place(topic, request); !status.ok()) return status;
+    }
     const std::size_t batch_bytes = kBatchHeaderBytes + Coalescer::size_bytes(record);
     if (batch_bytes > topic.description.config.max_batch_bytes) return too_large_for_topic(topic);
     if (!writes_.segment().is_storable(batch_bytes)) return too_large_for_segment(options_);
@@ -206,6 +212,7 @@ Status ProduceService::produce_batch(const Call& call, Topic& topic, InboundMess
         if (auto outcome = compare_cursor(call, topic, partition, *batch)) return std::move(*outcome);
     }
     if (Status status = appender_.open_transactions().admit(partition, header); !status.ok()) return status;
+    report_strays(call, topic, partition, *batch);
     auto amended = amend(call, topic, partition, *batch, bytes);
     if (!amended.ok()) return amended.status();
     std::optional<Buffer>& changed = *amended;
@@ -220,6 +227,29 @@ Status ProduceService::produce_batch(const Call& call, Topic& topic, InboundMess
     if (!appended.ok()) return appended.status();
     acknowledge(call, topic, partition, appended->base_offset, appended->end_offset(), false);
     return {};
+}
+
+Status ProduceService::check_key_place(const Topic& topic, const ProduceRequest& request) {
+    const PartitionHistory counts = counts_to_check(topic.description);
+    const ByteView key = request.key.value_or(ByteView());
+    const PartitionIndex partition = request.partition.value_or(PartitionIndex{});
+    if (counts.empty() || !is_stray_key(key, counts, partition)) return {};
+    if (refuses_stray_keys(topic.description.config)) return stray_key_refused(topic, key, partition, false);
+    strays_.on_stray(topic.description.id, partition, key);
+    return {};
+}
+
+void ProduceService::report_strays(const Call& call, const Topic& topic, const Partition& partition,
+                                   const ClientBatch& batch) {
+    if (!names_counts(topic.description.config.grown_from)) return;
+    const auto& [topic_id, index] = partition.id;
+    const std::optional<CursorStep>& step = batch.extension.step;
+    if (batch.stray_key && step) strays_.on_stray_copy(call.now, topic_id, index, *batch.stray_key);
+    if (batch.stray_key && !step) strays_.on_stray(topic_id, index, *batch.stray_key);
+    const OriginTable* origins = partition.origins.get();
+    if (step && origins != nullptr && origins->find(*step) == nullptr &&
+        !origins->cursors_below(partition.end, step->mesh_id, step->topic).empty())
+        strays_.on_new_source(topic_id);
 }
 
 Result<std::optional<Buffer>> ProduceService::amend(const Call& call, const Topic& topic, const Partition& partition,

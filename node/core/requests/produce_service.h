@@ -14,6 +14,7 @@
 #include "node/core/base/core_context.h"
 #include "node/core/base/lifecycle.h"
 #include "node/core/keys/key_conditions.h"
+#include "node/core/keys/stray_keys.h"
 #include "node/core/log/log_appender.h"
 #include "node/core/replication/replica_manager.h"
 #include "node/core/requests/abort_fence.h"
@@ -30,7 +31,7 @@ class ProduceService {
 
     ProduceService(const CoreContext& context, Responder& responder, WriteQueue& writes, LogAppender& appender,
                    ReplicaManager& replicas, const RequestRouter& router, const Cluster& cluster,
-                   AbortFence& abort_fence, KeyConditions& conditions);
+                   AbortFence& abort_fence, KeyConditions& conditions, StrayKeys& strays);
 
     // Requires that the request is a ProduceRequest which the router has left to this node.
     void on_produce(Now now, const ConnectionId& from, const Request& request, InboundMessage& message);
@@ -56,6 +57,9 @@ class ProduceService {
     Status produce(const Call& call, InboundMessage& message, std::size_t header_bytes);
     Status produce_record(const Call& call, Topic& topic);
     Status produce_batch(const Call& call, Topic& topic, InboundMessage& message, std::size_t frame, std::size_t at);
+    // Of a single record whose client has chosen the partition.
+    Status check_key_place(const Topic& topic, const ProduceRequest& request);
+    void report_strays(const Call& call, const Topic& topic, const Partition& partition, const ClientBatch& batch);
     // The batch as it is to be stored, if that differs from what the client has sent.
     Result<std::optional<Buffer>> amend(const Call& call, const Topic& topic, const Partition& partition,
                                         const ClientBatch& batch, ByteView bytes) const;
@@ -87,6 +91,7 @@ class ProduceService {
     const Cluster& cluster_;
     AbortFence& abort_fence_;
     KeyConditions& conditions_;
+    StrayKeys& strays_;
 
     std::vector<RecordHeader> headers_;  // of the record at hand; a member so that its memory is reused
     Counters counters_;

@@ -60,10 +60,9 @@ Status grow_partitions(std::uint32_t partitions, MeshSnapshot& mesh, TopicDescri
                     " partitions, and their number can only grow",
                 ErrorReason::partition_count};
     }
-    if (partitions > topic.partitions) {
-        std::string& grown_from = topic.config.grown_from;
-        grown_from = format_partition_counts(mesh.notes_growth ? partition_counts_of(grown_from, topic.partitions)
-                                                               : PartitionCounts());
+    if (std::string& grown_from = topic.config.grown_from; partitions > topic.partitions) {
+        grown_from = mesh.notes_growth ? merge_grown_from(grown_from, std::to_string(topic.partitions), partitions)
+                                       : std::string(kNeverGrown);
     }
     const bool follows_ring = ring_fits_mesh(topic, mesh);
     while (topic.partitions < partitions) {
@@ -90,6 +89,14 @@ Status reshape(const TopicChange& change, MeshSnapshot& mesh, TopicDescription& 
     Status status = change.replicas ? change_replicas(*change.replicas, mesh, topic) : Status{};
     if (status.ok() && change.partitions) status = grow_partitions(*change.partitions, mesh, topic);
     return status.ok() ? check_placement_size(topic) : status;
+}
+
+Status check_grown_from(const TopicChange& change, const TopicDescription& topic) {
+    const auto counts = parse_partition_counts(topic.config.grown_from).value_or(PartitionHistory());
+    const bool is_set = std::ranges::any_of(change.settings, [](const auto& each) { return each.first == kGrownFrom; });
+    if (!is_set || counts.empty() || counts.back() < topic.partitions) return {};
+    return {ErrorCode::invalid_config, "grown_from=" + topic.config.grown_from + ": the topic has " +
+                                           std::to_string(topic.partitions) + " partition(s), and had fewer before"};
 }
 
 std::size_t fewest_replicas(const TopicDescription& topic) {
@@ -130,6 +137,7 @@ Status apply_topic_change(const TopicChange& change, std::optional<MeshSnapshot>
     }
     if (mesh)
         if (Status status = reshape(change, *mesh, topic); !status.ok()) return status;
+    if (Status status = check_grown_from(change, topic); !status.ok()) return status;
     return topic.config.min_insync > min_insync_before ? check_min_insync(topic.config, fewest_replicas(topic))
                                                        : Status{};
 }

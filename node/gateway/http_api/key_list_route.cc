@@ -42,6 +42,7 @@ class KeyListing : public std::enable_shared_from_this<KeyListing> {
     void read(std::size_t index);
     Status take_batches(Source& source, const Reply& reply);
     void take_record(KeyRecord record);
+    void finish();
     void respond();
 
     ApiCall& call_;
@@ -77,7 +78,7 @@ void KeyListing::on_topic(const TopicInfo& topic) {
 
 // Only a leader that has proved itself tells the end. It lies behind open transactions, so that no value is stale.
 void KeyListing::begin(std::size_t index) {
-    if (index == sources_.size()) return respond();
+    if (index == sources_.size()) return finish();
     const ListOffsetsRequest request{
         call_.name(),          sources_[index].progress.partition, ListOffsetsRequest::At::end, 0, false,
         Isolation::uncommitted};
@@ -146,6 +147,12 @@ void KeyListing::take_record(KeyRecord record) {
     while (table_->records().size() > limit_ ||
            (table_->records().size() > 1 && table_->bytes() > http_limits::kMaxReadBytes))
         next_page_ = table_->drop_last();
+}
+
+void KeyListing::finish() {
+    const std::optional<Buffer>& key = table_->unexplained_key();
+    if (!key) return respond();
+    call_.send(GetKeyRequest{call_.name(), *key}, [self = shared_from_this()](const Reply&) { self->respond(); });
 }
 
 void KeyListing::respond() {

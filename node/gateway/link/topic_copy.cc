@@ -159,6 +159,7 @@ void TopicCopy::on_target(const TopicInfo& target) {
         pair_->target_partitions = 0;
         for (const auto& copy : partitions_) copy->start_over();
     }
+    target_grown_from_ = listed_setting(target, kGrownFrom);
     const std::uint64_t limit = max_batch_bytes_of(target);
     if (std::exchange(pair_->max_batch_bytes, limit) != limit) pair_->is_limit_too_low = false;
     pair_->is_target_in_doubt = false;
@@ -190,11 +191,16 @@ void TopicCopy::find_earlier_copy(std::uint32_t partition, std::uint32_t target_
 void TopicCopy::adopt_target(std::uint32_t target_partitions) {
     does_target_fit_ = true;
     pair_->target_partitions = target_partitions;
-    if (target_partitions >= pair_->source_partitions) return pairing_trouble_.on_success();
-    const std::string wanted = std::to_string(pair_->source_partitions);
+    // A listing may tell of more partitions than `config_` knows the past of.
+    const auto described = static_cast<std::uint32_t>(partitions_.size());
+    if (target_partitions >= described) return pairing_trouble_.on_success();
+    const std::string wanted = std::to_string(described);
     AlterTopicRequest request{pair_->target, {{"partitions", wanted}}};
+    std::string grown_from;
     for (const auto& [key, value] : config_) {
-        if (key == kGrownFrom && !route_.receiver.is_release_0_2) request.config.emplace_back(key, value);
+        if (key != kGrownFrom || route_.receiver.is_release_0_2) continue;
+        grown_from = merge_grown_from(value, target_grown_from_, described);
+        request.config.emplace_back(key, grown_from);
     }
     pairing_.start(request, [this](const Reply& reply) {
         const auto* response = std::get_if<TopicResponse>(&reply.body);

@@ -62,6 +62,7 @@ class TopicCopy {
     bool is_source_empty_ = true;
     std::uint64_t looked_ms_ = 0, paired_ms_ = 0;
     TopicId target_id_;
+    std::string target_grown_from_;
     bool does_target_fit_ = false;
     RequestChannel::Call look_, pairing_;
     Trouble look_trouble_, pairing_trouble_;

@@ -8,6 +8,7 @@
 
 #include "schema/keys/partition_counts.h"
 #include "schema/topics/partitioner.h"
+#include "schema/topics/topic_settings.h"
 #include "tests/sim/link/linked_sites.h"
 #include "tests/sim/violation.h"
 
@@ -37,6 +38,8 @@ class GrowthRun {
     void write(const std::string& key);
     void check(const std::string& key, const GetKeyResponse& response);
     void grow();
+    void write_stray();
+    bool is_growth_unknown();
     void compact(std::uint32_t partition);
     void disturb();
 
@@ -48,6 +51,8 @@ class GrowthRun {
     std::map<std::string, Key> keys_;
     std::uint32_t partitions_ = 1;
     std::uint64_t written_ = 0;
+    const bool has_stray_writer_ = random_.one_in(3);
+    bool is_scattering_ = false;  // the writers choose any partition, once the mesh has noticed a stray key
 };
 
 void GrowthRun::run() {
@@ -69,6 +74,8 @@ void GrowthRun::run() {
         world_.pass(2'000'000);
         for (std::uint32_t partition = 0; partition < partitions_; ++partition) compact(partition);
     }
+    if (!has_stray_writer_ && bug_ == GrowthBug::none && is_growth_unknown())
+        violated("the topic's past is unknown, although no key is stray");
     for (const auto& [key, known] : keys_)
         check(key, std::get<GetKeyResponse>(world_.ask(site_, GetKeyRequest{kGrowingTopic, as_bytes(key)})));
 }
@@ -90,6 +97,7 @@ void GrowthRun::step() {
     const std::uint64_t kind = random_.below(30);
     if (kind == 0) return grow();
     if (kind < 3) return disturb();
+    if (kind == 3 && has_stray_writer_ && partitions_ > 1) return write_stray();
     if (kind < 11) return compact(static_cast<std::uint32_t>(random_.below(partitions_)));
     if (kind < 21) return write(key);
     if (const auto response = attempt(GetKeyRequest{kGrowingTopic, as_bytes(key)}))
@@ -103,7 +111,9 @@ void GrowthRun::write(const std::string& key) {
     batch.add(time_.clock.wall_ms(), as_bytes(key), deletes ? std::nullopt : std::optional(as_bytes(value)));
     ProduceRequest request;
     request.topic = kGrowingTopic;
-    const PartitionIndex partition = partition_of_key(as_bytes(key), partitions_);
+    const PartitionIndex partition = is_scattering_
+                                         ? PartitionIndex{static_cast<std::uint32_t>(random_.below(partitions_))}
+                                         : partition_of_key(as_bytes(key), partitions_);
     request.partition = partition;
     const bool is_stored = attempt(request, batch.finish()).has_value();
     time_.note(key + " = " + value + " in " + std::to_string(partition.value) + (is_stored ? "" : ", perhaps"));
@@ -137,6 +147,25 @@ void GrowthRun::grow() {
     time_.mark("topics that grow");
 }
 
+void GrowthRun::write_stray() {
+    is_scattering_ = is_scattering_ || is_growth_unknown();
+    if (is_scattering_) time_.mark("stray keys that are noticed");
+    // No smaller number of partitions has the last one.
+    ProduceRequest request;
+    request.topic = kGrowingTopic;
+    request.partition = PartitionIndex{partitions_ - 1};
+    std::string key = "stray";
+    while (partition_of_key(as_bytes(key), partitions_) == request.partition) key += '+';
+    BatchBuilder batch;
+    batch.add(time_.clock.wall_ms(), as_bytes(key), as_bytes(key));
+    attempt(request, batch.finish());
+}
+
+bool GrowthRun::is_growth_unknown() {
+    const auto described = attempt(DescribeTopicRequest{kGrowingTopic});
+    return described && listed_setting(std::get<TopicResponse>(*described).topic, kGrownFrom) == kUnknownGrowth;
+}
+
 void GrowthRun::compact(std::uint32_t partition) {
     if (attempt(CompactRequest{kGrowingTopic, PartitionIndex{partition}})) time_.mark("compactions");
 }
@@ -164,8 +193,9 @@ MeshResult run_growth(std::uint64_t seed, GrowthBug bug, bool is_verbose) {
 }
 
 std::span<const std::string_view> growth_marks() {
-    static constexpr auto kAll = std::to_array<std::string_view>(
-        {"topics that grow", "compactions", "tombstones that hide a value", "power cuts"});
+    static constexpr auto kAll =
+        std::to_array<std::string_view>({"topics that grow", "compactions", "tombstones that hide a value",
+                                         "stray keys that are noticed", "power cuts"});
     return kAll;
 }
 
