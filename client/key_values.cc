@@ -5,6 +5,7 @@
 #include <random>
 #include <utility>
 
+#include "client/consume/key_changes.h"
 #include "client/consume/key_listing.h"
 #include "client/net/connection.h"
 #include "schema/keys/key_writes.h"
@@ -38,7 +39,8 @@ class KeyValues::Impl {
 
     KeyChange change(std::string_view topic, ByteView key, std::optional<ByteView> value,
                      const KeyCondition& condition);
-    Result<KeyWatch> watch(std::string_view topic, std::vector<std::string> filters);
+    // Without `follows`, the result has no changes.
+    Result<KeyWatch> watch(std::string_view topic, std::vector<std::string> filters, bool follows);
     const std::string& node() const { return node_; }
 
   private:
@@ -118,20 +120,21 @@ KeyChange KeyValues::Impl::write(std::string_view topic, const RecordView& recor
     return {reply.status, partition};
 }
 
-Result<KeyWatch> KeyValues::Impl::watch(std::string_view topic, std::vector<std::string> filters) {
+Result<KeyWatch> KeyValues::Impl::watch(std::string_view topic, std::vector<std::string> filters, bool follows) {
     if (Status status = check_key_filters(filters); !status.ok()) return status;
     const auto described = ask<TopicResponse>(DescribeTopicRequest{topic, Operation::read});
     if (!described.ok()) return described.status();
     const RecordFilter filter{std::move(filters)};
     KeyListingReader reader(connection_, described->topic, filter, timeout_ms_);
     if (Status status = reader.read(); !status.ok()) return status;
+    if (!follows) return KeyWatch{reader.take_listing(), nullptr};
     ConsumerOptions options;
     options.filter = filter;
     options.follows_new_log = true;
-    KeyWatch watch{reader.take_listing(), std::make_unique<Consumer>(connection_.options(), std::move(options))};
-    if (Status status = watch.changes->assign(reader.positions(), timeout_ms_); !status.ok()) return status;
-    watch.changes->follow_topic(topic);
-    return watch;
+    auto changes =
+        std::make_unique<KeyChanges::Impl>(connection_.options(), std::move(options), described->topic, reader.table());
+    if (Status status = changes->start(reader.positions(), timeout_ms_); !status.ok()) return status;
+    return KeyWatch{reader.take_listing(), std::make_unique<KeyChanges>(std::move(changes))};
 }
 
 KeyValues::KeyValues(ConnectOptions connect, std::uint32_t timeout_ms)
@@ -154,13 +157,13 @@ KeyChange KeyValues::remove(std::string_view topic, ByteView key, const KeyCondi
 }
 
 Result<KeyListing> KeyValues::list(std::string_view topic, std::vector<std::string> filters) {
-    Result<KeyWatch> watch = impl_->watch(topic, std::move(filters));
+    Result<KeyWatch> watch = impl_->watch(topic, std::move(filters), false);
     if (!watch.ok()) return watch.status();
     return std::move(watch->present);
 }
 
 Result<KeyWatch> KeyValues::watch(std::string_view topic, std::vector<std::string> filters) {
-    return impl_->watch(topic, std::move(filters));
+    return impl_->watch(topic, std::move(filters), true);
 }
 
 std::string KeyValues::last_node() const { return impl_->node(); }

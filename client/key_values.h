@@ -37,10 +37,32 @@ struct KeyListing {
     std::vector<ConsumerProblem> problems{};  // records that are damaged or lost
 };
 
+struct KeyUpdates {
+    std::vector<KeyRecord> records{};  // one without a value deletes its key
+    std::vector<ConsumerProblem> problems{};
+};
+
+// The records that follow a listing. After a key has moved to another partition, its older records may be read last;
+// those are left out. One thread at a time may use it.
+class KeyChanges {
+  public:
+    class Impl;
+    explicit KeyChanges(std::unique_ptr<Impl> impl);
+    ~KeyChanges();
+    KeyChanges(const KeyChanges&) = delete;
+    KeyChanges& operator=(const KeyChanges&) = delete;
+
+    // As Consumer::poll(). A key that has moved costs one request, which may take two seconds more.
+    KeyUpdates poll(std::uint32_t timeout_ms);
+    Consumer::Trouble trouble() const;
+
+  private:
+    std::unique_ptr<Impl> impl_;
+};
+
 struct KeyWatch {
     KeyListing present;
-    // Returns every later record of the keys, tombstones included.
-    std::unique_ptr<Consumer> changes;
+    std::unique_ptr<KeyChanges> changes;
 };
 
 // One thread at a time may use it. Every call repeats what may succeed later until `timeout_ms` have passed.

@@ -18,6 +18,7 @@ class KeyListingReader {
 
     // Sees every write that was acknowledged before the call.
     Status read();
+    const LastValueTable& table() const { return table_; }
     KeyListing take_listing();
     const std::vector<Assignment>& positions() const { return positions_; }
 

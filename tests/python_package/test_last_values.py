@@ -121,6 +121,15 @@ def test_a_listing_knows_which_numbers_of_partitions_a_topic_has_had(node, admin
     assert values(store.list(name)) == [b"new"] * 40
 
 
+def test_a_listing_tells_the_mesh_of_a_key_in_two_partitions(node, admin, store, name):
+    admin.create_topic(name, partitions=2, config={"cleanup": "compact"})
+    with sedge.Producer(node.address) as producer:
+        for partition in (1, 0):
+            producer.send(name, str(partition), "k", partition=partition, timestamp_ms=2000 - partition)
+    assert values(store.list(name)) == [b"0"]
+    wait_until(lambda: admin.describe_topic(name).config.get("grown_from") == "unknown", "the mesh has noted it")
+
+
 def test_values_in_former_partitions(node, admin, store, name):
     admin.create_topic(name, config={"cleanup": "compact"})
     changed, deleted, kept = [key for key in numbers(20) if sedge.partition_for_key(key, 2) == 1][:3]
@@ -196,6 +205,25 @@ def test_a_watch_misses_and_repeats_nothing(store, settings):
                 assert values(take(watch, len(expected))) == expected
             store.put(settings, "counter/b", "new")
             assert pairs(take(watch, 1)) == [(b"counter/b", b"new")]
+
+
+def test_a_watch_leaves_out_what_a_moved_key_has_replaced(node, admin, store, name):
+    admin.create_topic(name, partitions=2, config={"cleanup": "compact", "compaction_lag": "1h"})
+    keys = numbers(60)
+    with store.watch(name) as watch:
+        watch.pause((name, 0))
+        for value, partitions in ((b"old", 3), (b"last", 3)):
+            with sedge.Producer(node.address) as producer:
+                for key in keys:
+                    producer.send(name, value, key)
+            admin.alter_topic(name, partitions=partitions)
+        in_first = sum(sedge.partition_for_key(key, 3) == 0 for key in keys)
+        seen = {}
+        for expected in (len(keys) - in_first, len(keys)):
+            while list(seen.values()).count(b"last") < expected:
+                seen.update(pairs(take(watch, 1)))
+            watch.resume((name, 0))
+        assert set(seen.values()) == {b"last"}
 
 
 def test_asyncio_and_serializers(node, store, settings):

@@ -62,6 +62,8 @@ int report_kv_failure(const Context& context, const KeyValues& store, const std:
         Admin admin(context.connect_options(), context.timeout_ms);
         status = with_suggestion(admin, std::move(status), topic);
     }
+    if (status.code == ErrorCode::unknown_api)
+        status = {ErrorCode::invalid_config, "a node of the mesh is too old for last values; upgrade all nodes first"};
     const int code = report_failure(context, what, status, store.last_node());
     // A script must not take this for a key without a value.
     return status.code == ErrorCode::search_incomplete ? kLeftUndone : code;
@@ -114,16 +116,15 @@ void tell_of_omissions(const KeyListing& listing, const std::string& topic) {
     }
 }
 
-int follow_changes(const Context& context, const KvArguments& arguments, const KeyPrinter& printer, Consumer& changes) {
+int follow_changes(const Context& context, const KvArguments& arguments, const KeyPrinter& printer,
+                   KeyChanges& changes) {
     int code = kDone;
     for (bool has_told = false; stop_signals() == 0;) {
-        const Records records = changes.poll(kWatchPollMs);
+        const KeyUpdates updates = changes.poll(kWatchPollMs);
         std::string text;
-        for (const ConsumerRecord& record : records) {
-            if (record.key) printer.append(record, text);
-        }
+        for (const KeyRecord& record : updates.records) printer.append(record, text);
         if (!print(text)) break;
-        for (const ConsumerProblem& problem : records.problems()) {
+        for (const ConsumerProblem& problem : updates.problems) {
             if (problem.stopped) return report_failure(context, "watch " + arguments.topic, problem.status);
             tell_of_skipped(problem);
             code = kLeftUndone;

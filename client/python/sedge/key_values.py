@@ -21,6 +21,7 @@ class Watch(WatchBase, Consumer):
                 settings[record.key] = record.value  # None if the key was deleted
 
     No write is missed or repeated between the two. Before the first read, positions() are the offsets that divide them.
+    After a key has moved to another partition, the watch leaves out its older records that are read last.
     """
 
     def __enter__(self) -> Watch:

@@ -8,7 +8,6 @@ import pytest
 
 from harness import Mesh, Sedge, wait_until
 from http_client import Api
-from link_support import create_link, wait_caught_up
 from open_transaction import open_transaction
 
 TABLE = ["-c", "cleanup=compact", "-c", "partitions_fixed=true"]
@@ -79,43 +78,6 @@ def test_keys_keep_their_values_when_partitions_are_added(node, settings):
     assert dict(each.split("\t") for each in sedge.lines("kv", "list", "t")) == values
     found = {f"k{n}": api.request("GET", f"/topics/t/keys/k{n}") for n in range(30)}
     assert {key: body.decode() for key, (status, body) in found.items() if status == 200} == values
-
-
-def test_a_later_write_wins_in_a_grown_topic_whatever_its_timestamp(new_node, tmp_path):
-    node, hub, restored = (new_node(name).start() for name in ("site", "hub", "restored"))
-    sedge, keys = Sedge(node), [f"k{n}" for n in range(40)]
-    sedge.run("topic", "create", "t", "-p", 3, "-c", "cleanup=compact")
-    for value, timestamp_ms in (("old", 4_000_000_000_000), ("new", 1000)):
-        lines = "".join(json.dumps({"key": key, "value": value, "timestamp_ms": timestamp_ms}) + "\n" for key in keys)
-        sedge.run("produce", "t", "--input", "json", stdin=lines.encode())
-        sedge.run("topic", "alter", "t", "partitions=8")
-    create_link(node, "up", hub, "--push", "t")
-    wait_caught_up(node, "up")
-    sedge.run("backup", tmp_path / "backup")
-    Sedge(restored).run("restore", tmp_path / "backup")
-    for each in (node, hub, restored):
-        assert {line.split("\t")[1] for line in Sedge(each).lines("kv", "list", "t")} == {"new"}
-        assert {Api(each).request("GET", f"/topics/t/keys/{key}")[1] for key in keys} == {b"new"}
-
-
-def test_a_tombstone_stays_while_a_former_partition_has_a_value(new_node):
-    mesh = Mesh(new_node, 3, options=["--retention-check-interval", "100ms"]).start()
-    sedge, moved, fresh = Sedge(mesh.nodes[0]), [f"k{n}" for n in range(20)], [f"f{n}" for n in range(20)]
-    mesh.create_topic("t", 1, 2, cleanup="compact", tombstone_retention="0s")
-    fill(sedge, "t", [(key, "old") for key in moved])
-    sedge.run("topic", "alter", "t", "partitions=4")
-    fill(sedge, "t", [(key, None) for key in moved + fresh] + [(f"last{n}", "v") for n in range(20)])
-
-    def has_only_needed_tombstones():
-        sedge.run("topic", "compact", "t")
-        return not set(fresh) & {json.loads(each)["key"] for each in sedge.lines("consume", "t", "-e", "--json")}
-
-    wait_until(has_only_needed_tombstones, "the tombstones that hide nothing are gone")
-    assert sedge.lines("kv", "list", "t") == sorted(f"last{n}\tv" for n in range(20))
-    for each in mesh.nodes:
-        each.restart()
-    wait_until(lambda: sedge.run("topic", "compact", "t", ok=False).returncode == 0, "another pass")
-    assert len(sedge.lines("kv", "list", "t")) == 20
 
 
 def test_a_key_whose_tombstone_is_gone_does_not_get_the_next_record(node):

@@ -120,7 +120,7 @@ class ConsumerBase(Client):
         interval = check_int("commit_every_ms", commit_every_ms, 1) / 1000 if auto_commit else None
         options = self._check_group(group, instance, session_ms, interval, wanted)
 
-        router = self._new_router(direct)
+        self._router = router = self._new_router(direct)
         self._fetcher = Fetcher(router, self._inbox, reading)
         self._member: Member | None = None
         if options is not None:

@@ -22,6 +22,8 @@ def deserialization_error(record: Record, cause: Exception) -> DeserializationEr
 class Handout:
     def __init__(self, inbox: Inbox, key: Deserializer | None, value: Deserializer | None) -> None:
         self.deserializes = key is not None or value is not None
+        self.sift: Callable[[list[Record]], list[Record] | None] | None = None
+        """Chooses the records to hand out. If it returns None, it is asked again after the news."""
         self._inbox, self._key, self._value = inbox, key, value
         self._unfinished: list[Cursor] = []
         self._decoding: tuple[Batch, Iterator[list[Record]]] | None = None
@@ -127,6 +129,13 @@ class Handout:
                 skipped = item.progress.skip_to(Position(batch.end_offset, batch.epoch))
                 if skipped.finished_position() != skipped.handed_position():
                     self._unfinished.append(skipped)
+                continue
+            end = Position(records[-1].offset + 1, batch.epoch)
+            if self.sift is not None and not (records := self.sift(records)):
+                if records is None:
+                    inbox.has_news = True
+                    return False
+                self._unfinished.append(item.progress.skip_to(end))
                 continue
             cursor = Cursor(records, batch.epoch, start, previous.finished_position())
             inbox.current.release_records()

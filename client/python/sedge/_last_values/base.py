@@ -14,22 +14,39 @@ from .._producing.record_parts import Data, to_bytes
 from .._runtime.client import DEFAULT_TIMEOUT_S, Client
 from .._runtime.io_thread import NoBackgroundWork
 from .._wire import limits
+from ..errors import ClosedError, SedgeError
 from ..records import Delivery, KeyListing, Record
-from .listing import Snapshot, read_snapshot
+from .changes import ChangeSieve
+from .key_order import sighting_of
+from .listing import Snapshot, describe, read_snapshot
 from .lookup import look_up
 from .writer import Condition, KeyWriter
+
+_GROWTH_QUESTION_S = 2.0
 
 
 class WatchBase(ConsumerBase):
     def __init__(self, target: Target, topic: str, snapshot: Snapshot, **options: Any) -> None:
         self.present = snapshot.listing
         """The values when the watch began."""
-        self._marks = snapshot.marks
+        self._topic, self._marks = topic, snapshot.marks
+        self._sieve = ChangeSieve(snapshot.topic_id, {key: sighting_of(each) for key, each in snapshot.last.items()})
         super().__init__(target, topic, **options)
 
     def _on_created(self) -> None:
         self._partitions.update(self._marks)
+        self._handout.sift = self._sieve.sift
         super()._on_created()
+
+    async def _handle_news(self) -> None:
+        if self._sieve.needs_topic:
+            try:
+                self._sieve.on_described(await self._run(describe(self._router, self._topic, _GROWTH_QUESTION_S)))
+            except ClosedError:
+                raise
+            except SedgeError:
+                self._sieve.on_described(None)
+        await super()._handle_news()
 
 
 WatchT = TypeVar("WatchT", bound=WatchBase)
@@ -93,8 +110,9 @@ class KeyValuesBase(Client):
         return kind(target, topic, snapshot, keys=filters, **options)
 
     async def _read_snapshot(self, topic: str, keys: KeyFilters | None) -> Snapshot:
-        listing, marks = await self._run(read_snapshot(self._router, check_topic(topic), check_record_filter(keys)))
-        return Snapshot(dataclasses.replace(listing, records=tuple(map(self._deserialize, listing))), marks)
+        snapshot = await self._run(read_snapshot(self._router, check_topic(topic), check_record_filter(keys)))
+        records = tuple(map(self._deserialize, snapshot.listing))
+        return snapshot._replace(listing=dataclasses.replace(snapshot.listing, records=records))
 
     def _deserialize(self, record: Record) -> Record:
         if self._deserializer is None:

@@ -1,5 +1,6 @@
 """Reads the last value of each key of a topic, and notes where that reading has ended."""
 
+import contextlib
 from time import monotonic
 from typing import NamedTuple
 
@@ -13,26 +14,35 @@ from .._runtime.logs import log
 from .._wire import limits
 from .._wire.batches import Batch, decode_records
 from ..descriptions import TopicInfo
-from ..errors import DamagedError, OffsetOutOfRangeError, TransactionPendingError, UnknownTopicError
+from ..errors import DamagedError, OffsetOutOfRangeError, SedgeError, TransactionPendingError, UnknownTopicError
 from ..records import Gap, KeyListing, Record, TopicPartition
-from .key_order import is_later, partition_counts
+from .key_order import is_later, is_stray, partition_counts, sighting_of
 
 LISTED_OFFSETS = 1_000_000
 """Of a topic that is not compacted, a listing reads so many of each partition's newest offsets."""
 # Compaction may have replaced a record by one behind the end at which a listing aimed, so it aims at newer ends.
 _MOST_ENDS = 4
 _WAIT_MS = 500
+_UNEXPLAINED_KEY_S = 2.0
 
 
 class Snapshot(NamedTuple):
     listing: KeyListing
     marks: dict[TopicPartition, Mark]
+    topic_id: bytes
+    last: dict[bytes, Record]
+    """With the tombstones."""
 
 
 async def read_snapshot(router: Router, topic: str, wanted: RecordFilter) -> Snapshot:
     """Sees every write that was acknowledged before the call. The router's timeout bounds each pause, not the whole."""
-    response = await router.call("describe_topic", {"topic": topic, "operation": "read"}, expects_topic=True)
-    return await _Reader(router, decode_topic(response.fields.child("topic")), wanted).read()
+    return await _Reader(router, await describe(router, topic), wanted).read()
+
+
+async def describe(router: Router, topic: str, timeout: float | None = None) -> TopicInfo:
+    fields = {"topic": topic, "operation": "read"}
+    response = await router.call("describe_topic", fields, timeout=timeout, expects_topic=True)
+    return decode_topic(response.fields.child("topic"))
 
 
 class _Reader:
@@ -42,14 +52,27 @@ class _Reader:
         self._counts = partition_counts(topic)
         self._gaps: list[Gap] = []
         self._is_complete = True
+        self._unexplained_key: bytes | None = None
 
     async def read(self) -> Snapshot:
         marks = {}
         for each in self._topic.partitions:
             partition = TopicPartition(self._topic.name, each.partition)
             marks[partition] = Mark(await self._read_partition(partition, each.start), self._topic.id)
+        await self._report_unexplained_key()
         records = tuple(record for _, record in sorted(self._last.items()) if record.value is not None)
-        return Snapshot(KeyListing(records, self._is_complete, tuple(self._gaps)), marks)
+        return Snapshot(KeyListing(records, self._is_complete, tuple(self._gaps)), marks, self._topic.id, self._last)
+
+    async def _report_unexplained_key(self) -> None:
+        """A get makes the mesh keep the tombstones that hide records in unexpected partitions."""
+        config, fields = self._topic.config, {"topic": self._topic.name, "key": self._unexplained_key}
+        if (
+            fields["key"] is not None
+            and "compact" in config.get("cleanup", "")
+            and config.get("grown_from") != "unknown"
+        ):
+            with contextlib.suppress(SedgeError):
+                await self._router.call("get_key", fields, timeout=_UNEXPLAINED_KEY_S)
 
     async def _read_partition(self, partition: TopicPartition, start: int) -> Position:
         end = await resolve_start(self._router, partition, "end", "uncommitted")
@@ -110,4 +133,8 @@ class _Reader:
         return Position(batch.end_offset, batch.epoch)
 
     def _replaces(self, record: Record, last: Record | None) -> bool:
-        return last is None or last.partition == record.partition or is_later(record, last, self._counts)
+        if last is None or last.partition == record.partition:
+            return True
+        if self._unexplained_key is None and (is_stray(record, self._counts) or is_stray(last, self._counts)):
+            self._unexplained_key = record.key
+        return is_later(record.key, sighting_of(record), sighting_of(last), self._counts)
