@@ -102,7 +102,7 @@ void MeshProducer::make_batch() {
     for (std::uint64_t n = random_.between(1, 4); n > 0; --n) {
         values_.push_back(name_ + ":" + std::to_string(made_++));
         if (topic_.compacts)
-            add_keyed_record(builder, values_.back(), random_);
+            add_keyed_record(builder, values_.back(), random_, topic_, PartitionIndex{partition_});
         else
             builder.add(1'000, std::nullopt, as_bytes(values_.back()));
     }
