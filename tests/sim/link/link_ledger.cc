@@ -46,6 +46,7 @@ void LinkLedger::observe(const std::string& mesh_id, MeshNode& node) {
             Log& log = logs_[name];
             if (log.topic.empty()) log = {topic_name, topic->description.config.compacts};
             log.start = std::max(log.start, partition->start);
+            log.appended = std::max(log.appended, partition->end);
             while (log.end < partition->high_watermark) {
                 const ByteView batch = stored_batch(node.disk(), partition->id, log.end);
                 const BatchHeader header = read_batch_header(batch).value();
@@ -211,7 +212,7 @@ std::uint64_t LinkLedger::missed(const LogName& source, const LogName& target) c
 
 std::uint64_t LinkLedger::offsets(const std::string& mesh_id, const std::string& topic) const {
     std::uint64_t count = 0;
-    for (const auto& [name, log] : logs_) count += name.first == mesh_id && log.topic == topic ? log.end.value : 0;
+    for (const auto& [name, log] : logs_) count += name.first == mesh_id && log.topic == topic ? log.appended.value : 0;
     return count;
 }
 

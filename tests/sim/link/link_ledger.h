@@ -42,6 +42,7 @@ class LinkLedger {
     std::uint64_t missed(const LogName& source, const LogName& target) const;
     // In all logs of a topic of that name.
     std::uint64_t records(const std::string& mesh_id, const std::string& topic) const;
+    // These include uncommitted ones, which a leader has acknowledged if the producer did not ask for acks=all.
     std::uint64_t offsets(const std::string& mesh_id, const std::string& topic) const;
     // Of all logs.
     std::uint64_t batches() const { return batches_; }
@@ -70,6 +71,7 @@ class LinkLedger {
         std::vector<Entry> entries{};
         std::map<std::pair<ProducerId, std::uint32_t>, std::vector<std::size_t>> transactions{};
         std::map<LogName, std::vector<Progress>> sources{};
+        Offset appended{};  // the highest end of any replica
     };
 
     void add_original(const LogName& name, Log& log, const BatchHeader& header, ByteView batch);
