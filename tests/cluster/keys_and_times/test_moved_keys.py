@@ -79,23 +79,16 @@ def test_a_later_write_wins_in_a_grown_topic_whatever_its_timestamp(new_node, tm
 
 
 def test_a_tombstone_stays_while_a_former_partition_has_a_value(new_node):
-    mesh = Mesh(new_node, 3, options=["--retention-check-interval", "100ms"]).start()
-    sedge, moved, fresh = Sedge(mesh.nodes[0]), [f"k{n}" for n in range(20)], [f"f{n}" for n in range(20)]
+    mesh = Mesh(new_node, 3, options=QUICK_CLEANING).start()
+    node, sedge = mesh.nodes[0], Sedge(mesh.nodes[0])
     mesh.create_topic("t", 1, 2, cleanup="compact", tombstone_retention="0s")
-    fill(sedge, "t", [(key, "old") for key in moved])
-    sedge.run("topic", "alter", "t", "partitions=4")
-    fill(sedge, "t", [(key, None) for key in moved + fresh] + [(f"last{n}", "v") for n in range(20)])
-
-    def has_only_needed_tombstones():
-        sedge.run("topic", "compact", "t")
-        return not set(fresh) & {json.loads(each)["key"] for each in sedge.lines("consume", "t", "-e", "--json")}
-
-    wait_until(has_only_needed_tombstones, "the tombstones that hide nothing are gone")
-    assert sedge.lines("kv", "list", "t") == sorted(f"last{n}\tv" for n in range(20))
+    set_all(node, "old")
+    grow(node, 4)
+    assert_tombstones_hide_everything(node)
     for each in mesh.nodes:
         each.restart()
     wait_until(lambda: sedge.run("topic", "compact", "t", ok=False).returncode == 0, "another pass")
-    assert len(sedge.lines("kv", "list", "t")) == 20
+    assert len(sedge.lines("kv", "list", "t")) == 40
 
 
 @pytest.fixture
