@@ -28,8 +28,8 @@
 #include "node/io/own_host.h"
 #include "node/io/security_report.h"
 #include "node/io/shell_metrics.h"
-#include "node/io/storage/lmdb_check.h"
-#include "node/io/storage/segment_writer.h"
+#include "node/io/storage/segment/lmdb_check.h"
+#include "node/io/storage/segment/segment_writer.h"
 
 namespace sedge::node {
 namespace {

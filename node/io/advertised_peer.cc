@@ -7,7 +7,7 @@
 
 #include "node/core/membership/member_codec.h"
 #include "node/io/storage/manifest.h"
-#include "node/io/storage/segment_scan.h"
+#include "node/io/storage/segment/segment_scan.h"
 
 namespace sedge::node {
 

@@ -10,7 +10,7 @@
 #include <mutex>
 #include <string>
 
-#include "node/io/storage/segment_writer.h"
+#include "node/io/storage/segment/segment_writer.h"
 #include "tests/contract/journal_contract.h"
 #include "tests/temporary_directory.h"
 

@@ -26,7 +26,7 @@
 #include "node/gateway/far_systems/base/cursor_book.h"
 #include "node/gateway/kafka/codec/batches.h"
 #include "node/io/storage/manifest.h"
-#include "node/io/storage/segment_format.h"
+#include "node/io/storage/segment/segment_format.h"
 #include "schema/batch/batch_assembly.h"
 #include "schema/batch/compression.h"
 #include "schema/batch/kafka_records.h"

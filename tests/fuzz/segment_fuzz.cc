@@ -6,9 +6,9 @@
 
 #include "node/io/storage/batch_run_reader.h"
 #include "node/io/storage/manifest.h"
-#include "node/io/storage/segment_index.h"
-#include "node/io/storage/segment_rebuild.h"
-#include "node/io/storage/segment_scan.h"
+#include "node/io/storage/segment/segment_index.h"
+#include "node/io/storage/segment/segment_rebuild.h"
+#include "node/io/storage/segment/segment_scan.h"
 #include "schema/batch/crc32c.h"
 #include "schema/util/little_endian.h"
 #include "tests/fuzz/fuzz_input.h"

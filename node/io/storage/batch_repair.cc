@@ -8,7 +8,7 @@
 #include <cerrno>
 #include <new>
 
-#include "node/io/storage/segment_format.h"
+#include "node/io/storage/segment/segment_format.h"
 #include "schema/record_batch.h"
 
 namespace sedge::node {

@@ -8,8 +8,8 @@
 #include <cstdio>
 #include <cstring>
 
-#include "node/io/storage/segment_succession.h"
-#include "node/io/storage/segment_writer.h"
+#include "node/io/storage/segment/segment_succession.h"
+#include "node/io/storage/segment/segment_writer.h"
 
 namespace sedge::node {
 namespace {

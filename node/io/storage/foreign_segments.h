@@ -17,7 +17,7 @@
 #include "node/io/os/health_board.h"
 #include "node/io/storage/durable_mark.h"
 #include "node/io/storage/manifest.h"
-#include "node/io/storage/segment_scan.h"
+#include "node/io/storage/segment/segment_scan.h"
 
 namespace sedge::node {
 

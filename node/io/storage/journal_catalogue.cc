@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "node/io/storage/manifest.h"
-#include "node/io/storage/segment_rebuild.h"
-#include "node/io/storage/segment_scan.h"
+#include "node/io/storage/segment/segment_rebuild.h"
+#include "node/io/storage/segment/segment_scan.h"
 
 namespace sedge::node {
 namespace {

@@ -16,8 +16,8 @@
 #include "node/io/os/health_board.h"
 #include "node/io/os/open_files.h"
 #include "node/io/storage/manifest.h"
-#include "node/io/storage/segment_index.h"
-#include "node/io/storage/segment_writer.h"
+#include "node/io/storage/segment/segment_index.h"
+#include "node/io/storage/segment/segment_writer.h"
 #include "schema/keys/record_matcher.h"
 
 namespace sedge::node {

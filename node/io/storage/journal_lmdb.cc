@@ -17,8 +17,8 @@
 #include "node/io/storage/journal_recovery.h"
 #include "node/io/storage/journal_writer.h"
 #include "node/io/storage/read_pool.h"
-#include "node/io/storage/segment_cleaner.h"
-#include "node/io/storage/segment_store.h"
+#include "node/io/storage/segment/segment_cleaner.h"
+#include "node/io/storage/segment/segment_store.h"
 #include "node/io/storage/set_aside_watch.h"
 #include "node/io/storage/space/oldest_records.h"
 

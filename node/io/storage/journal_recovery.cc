@@ -6,9 +6,9 @@
 #include <cerrno>
 #include <cstring>
 
-#include "node/io/storage/segment_acquittal.h"
-#include "node/io/storage/segment_rebuild.h"
-#include "node/io/storage/segment_writer.h"
+#include "node/io/storage/segment/segment_acquittal.h"
+#include "node/io/storage/segment/segment_rebuild.h"
+#include "node/io/storage/segment/segment_writer.h"
 
 namespace sedge::node {
 namespace {

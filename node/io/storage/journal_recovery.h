@@ -19,7 +19,7 @@
 #include "node/io/storage/journal.h"
 #include "node/io/storage/journal_catalogue.h"
 #include "node/io/storage/manifest.h"
-#include "node/io/storage/segment_scan.h"
+#include "node/io/storage/segment/segment_scan.h"
 #include "node/io/storage/space/disk_space.h"
 
 namespace sedge::node {

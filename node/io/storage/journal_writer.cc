@@ -11,8 +11,8 @@
 #include <utility>
 
 #include "node/core/log/compacted/compacted_log.h"
-#include "node/io/storage/segment_databases.h"
-#include "node/io/storage/segment_scan.h"
+#include "node/io/storage/segment/segment_databases.h"
+#include "node/io/storage/segment/segment_scan.h"
 
 namespace sedge::node {
 namespace {

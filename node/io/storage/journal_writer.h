@@ -18,8 +18,8 @@
 #include "node/io/storage/journal.h"
 #include "node/io/storage/journal_catalogue.h"
 #include "node/io/storage/manifest.h"
-#include "node/io/storage/segment_store.h"
-#include "node/io/storage/segment_writer.h"
+#include "node/io/storage/segment/segment_store.h"
+#include "node/io/storage/segment/segment_writer.h"
 #include "node/io/storage/topic_table.h"
 
 namespace sedge::node {

@@ -1,4 +1,4 @@
-"""What a node has on its disk, read without the node. The layout is told in node/io/storage/segment_format.h."""
+"""What a node has on its disk, read without the node. The layout is told in node/io/storage/segment/segment_format.h."""
 
 import mmap
 import struct

@@ -6,7 +6,7 @@
 #include <catch2/catch.hpp>
 
 #include "node/io/storage/manifest.h"
-#include "node/io/storage/segment_scan.h"
+#include "node/io/storage/segment/segment_scan.h"
 #include "schema/batch/batch_assembly.h"
 #include "schema/batch/crc32c.h"
 #include "tests/contract/journal_directory.h"

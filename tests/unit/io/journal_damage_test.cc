@@ -7,8 +7,8 @@
 
 #include "node/io/storage/durable_mark.h"
 #include "node/io/storage/manifest.h"
-#include "node/io/storage/segment_scan.h"
-#include "node/io/storage/segment_writer.h"
+#include "node/io/storage/segment/segment_scan.h"
+#include "node/io/storage/segment/segment_writer.h"
 #include "schema/util/to_size.h"
 #include "tests/contract/journal_directory.h"
 #include "tests/contract/journal_process.h"

@@ -8,8 +8,8 @@
 #include <filesystem>
 #include <mutex>
 
-#include "node/io/storage/segment_scan.h"
-#include "node/io/storage/segment_writer.h"
+#include "node/io/storage/segment/segment_scan.h"
+#include "node/io/storage/segment/segment_writer.h"
 #include "schema/record_batch.h"
 #include "tests/contract/journal_directory.h"
 #include "tests/contract/journal_process.h"

@@ -1,8 +1,8 @@
 // How many bytes the journal writes for small records, and which pages it may write again.
 #include <fcntl.h>
 
-#include "node/io/storage/segment_scan.h"
-#include "node/io/storage/segment_store.h"
+#include "node/io/storage/segment/segment_scan.h"
+#include "node/io/storage/segment/segment_store.h"
 #include "tests/contract/journal_directory.h"
 #include "tests/contract/journal_process.h"
 

@@ -1,8 +1,8 @@
-#include "node/io/storage/lmdb_check.h"
+#include "node/io/storage/segment/lmdb_check.h"
 
 #include <catch2/catch.hpp>
 
-#include "node/io/storage/segment_writer.h"
+#include "node/io/storage/segment/segment_writer.h"
 #include "schema/util/to_size.h"
 
 namespace sedge::node {

@@ -1,13 +1,13 @@
 // What lives beside dead records gets a file of its own size, and nobody who reads it notices.
-#include "node/io/storage/segment_cleaner.h"
+#include "node/io/storage/segment/segment_cleaner.h"
 
 #include <fcntl.h>
 
 #include <catch2/catch.hpp>
 #include <filesystem>
 
-#include "node/io/storage/segment_scan.h"
-#include "node/io/storage/segment_writer.h"
+#include "node/io/storage/segment/segment_scan.h"
+#include "node/io/storage/segment/segment_writer.h"
 #include "tests/contract/journal_directory.h"
 #include "tests/contract/journal_process.h"
 

@@ -1,5 +1,5 @@
 // The named databases of sealed segments, read with LMDB itself.
-#include "node/io/storage/segment_databases.h"
+#include "node/io/storage/segment/segment_databases.h"
 
 #include <fcntl.h>
 #include <sys/resource.h>
@@ -11,7 +11,7 @@
 #include "node/core/base/log_entries.h"
 #include "node/core/log/checkpoint.h"
 #include "node/io/storage/journal_catalogue.h"
-#include "node/io/storage/segment_builder.h"
+#include "node/io/storage/segment/segment_builder.h"
 #include "tests/contract/journal_directory.h"
 #include "tests/contract/journal_process.h"
 

@@ -1,4 +1,4 @@
-#include "node/io/storage/segment_index.h"
+#include "node/io/storage/segment/segment_index.h"
 
 #include <fcntl.h>
 #include <sys/mman.h>

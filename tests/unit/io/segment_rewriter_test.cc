@@ -1,4 +1,4 @@
-#include "node/io/storage/segment_rewriter.h"
+#include "node/io/storage/segment/segment_rewriter.h"
 
 #include <fcntl.h>
 #include <unistd.h>

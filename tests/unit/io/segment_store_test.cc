@@ -1,4 +1,4 @@
-#include "node/io/storage/segment_store.h"
+#include "node/io/storage/segment/segment_store.h"
 
 #include <fcntl.h>
 

@@ -1,12 +1,12 @@
-#include "node/io/storage/segment_writer.h"
+#include "node/io/storage/segment/segment_writer.h"
 
 #include <fcntl.h>
 
 #include <algorithm>
 #include <catch2/catch.hpp>
 
-#include "node/io/storage/segment_scan.h"
-#include "node/io/storage/segment_store.h"
+#include "node/io/storage/segment/segment_scan.h"
+#include "node/io/storage/segment/segment_store.h"
 #include "schema/util/to_size.h"
 #include "tests/sim/random.h"
 #include "tests/temporary_directory.h"

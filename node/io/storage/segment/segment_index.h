@@ -17,7 +17,7 @@
 #include <vector>
 
 #include "node/io/os/file.h"
-#include "node/io/storage/segment_format.h"
+#include "node/io/storage/segment/segment_format.h"
 #include "schema/record_batch.h"
 
 namespace sedge::node {

@@ -15,8 +15,8 @@
 
 #include "node/io/storage/journal_catalogue.h"
 #include "node/io/storage/manifest.h"
-#include "node/io/storage/segment_builder.h"
-#include "node/io/storage/segment_scan.h"
+#include "node/io/storage/segment/segment_builder.h"
+#include "node/io/storage/segment/segment_scan.h"
 #include "node/io/storage/topic_table.h"
 
 namespace sedge::node {

@@ -1,4 +1,4 @@
-#include "node/io/storage/lmdb_file.h"
+#include "node/io/storage/segment/lmdb_file.h"
 
 #include <unistd.h>
 
@@ -10,7 +10,7 @@
 #include <utility>
 
 #include "node/io/os/file.h"
-#include "node/io/storage/segment_format.h"
+#include "node/io/storage/segment/segment_format.h"
 
 namespace sedge::node {
 namespace {

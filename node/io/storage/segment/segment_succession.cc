@@ -1,8 +1,8 @@
-#include "node/io/storage/segment_succession.h"
+#include "node/io/storage/segment/segment_succession.h"
 
 #include <algorithm>
 
-#include "node/io/storage/segment_scan.h"
+#include "node/io/storage/segment/segment_scan.h"
 #include "node/io/storage/topic_table.h"
 #include "schema/record_batch.h"
 #include "schema/util/to_size.h"

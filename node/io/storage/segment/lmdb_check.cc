@@ -1,4 +1,4 @@
-#include "node/io/storage/lmdb_check.h"
+#include "node/io/storage/segment/lmdb_check.h"
 
 #include <lmdb.h>
 #include <sys/mman.h>
@@ -9,8 +9,8 @@
 #include <string>
 
 #include "node/io/os/scratch_file.h"
-#include "node/io/storage/segment_scan.h"
-#include "node/io/storage/segment_writer.h"
+#include "node/io/storage/segment/segment_scan.h"
+#include "node/io/storage/segment/segment_writer.h"
 
 namespace sedge::node {
 namespace {

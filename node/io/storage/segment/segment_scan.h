@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "node/io/os/file.h"
-#include "node/io/storage/segment_format.h"
+#include "node/io/storage/segment/segment_format.h"
 
 namespace sedge::node {
 

@@ -1,9 +1,9 @@
-#include "node/io/storage/segment_acquittal.h"
+#include "node/io/storage/segment/segment_acquittal.h"
 
 #include <algorithm>
 
-#include "node/io/storage/segment_rebuild.h"
-#include "node/io/storage/segment_scan.h"
+#include "node/io/storage/segment/segment_rebuild.h"
+#include "node/io/storage/segment/segment_scan.h"
 #include "schema/util/to_size.h"
 
 namespace sedge::node {

@@ -1,4 +1,4 @@
-#include "node/io/storage/segment_rebuild.h"
+#include "node/io/storage/segment/segment_rebuild.h"
 
 #include "schema/record_batch.h"
 

@@ -1,4 +1,4 @@
-#include "node/io/storage/segment_copy.h"
+#include "node/io/storage/segment/segment_copy.h"
 
 #include <fcntl.h>
 

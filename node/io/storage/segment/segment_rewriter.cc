@@ -1,4 +1,4 @@
-#include "node/io/storage/segment_rewriter.h"
+#include "node/io/storage/segment/segment_rewriter.h"
 
 #include <fcntl.h>
 #include <unistd.h>
@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "node/io/os/log.h"
-#include "node/io/storage/segment_rebuild.h"
+#include "node/io/storage/segment/segment_rebuild.h"
 #include "schema/util/to_size.h"
 
 namespace sedge::node {

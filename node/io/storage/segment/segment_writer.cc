@@ -1,4 +1,4 @@
-#include "node/io/storage/segment_writer.h"
+#include "node/io/storage/segment/segment_writer.h"
 
 #include <sys/mman.h>
 #include <unistd.h>

@@ -1,4 +1,4 @@
-#include "node/io/storage/segment_cleaner.h"
+#include "node/io/storage/segment/segment_cleaner.h"
 
 #include <fcntl.h>
 #include <unistd.h>

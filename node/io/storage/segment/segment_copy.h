@@ -13,8 +13,8 @@
 #include "node/io/os/file.h"
 #include "node/io/storage/journal_catalogue.h"
 #include "node/io/storage/manifest.h"
-#include "node/io/storage/segment_builder.h"
-#include "node/io/storage/segment_index.h"
+#include "node/io/storage/segment/segment_builder.h"
+#include "node/io/storage/segment/segment_index.h"
 
 namespace sedge::node {
 

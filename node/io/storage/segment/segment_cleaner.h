@@ -28,9 +28,9 @@
 #include "node/io/storage/journal.h"
 #include "node/io/storage/journal_catalogue.h"
 #include "node/io/storage/manifest.h"
-#include "node/io/storage/segment_copy.h"
-#include "node/io/storage/segment_rewriter.h"
-#include "node/io/storage/segment_store.h"
+#include "node/io/storage/segment/segment_copy.h"
+#include "node/io/storage/segment/segment_rewriter.h"
+#include "node/io/storage/segment/segment_store.h"
 
 namespace sedge::node {
 

@@ -5,9 +5,9 @@
 
 #include <cstdint>
 
-#include "node/io/storage/lmdb_file.h"
 #include "node/io/storage/manifest.h"
-#include "node/io/storage/segment_index.h"
+#include "node/io/storage/segment/lmdb_file.h"
+#include "node/io/storage/segment/segment_index.h"
 #include "node/io/storage/topic_table.h"
 
 namespace sedge::node {

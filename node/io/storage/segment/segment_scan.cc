@@ -1,4 +1,4 @@
-#include "node/io/storage/segment_scan.h"
+#include "node/io/storage/segment/segment_scan.h"
 
 #include <algorithm>
 

@@ -1,4 +1,4 @@
-#include "node/io/storage/segment_store.h"
+#include "node/io/storage/segment/segment_store.h"
 
 #include <unistd.h>
 
@@ -12,7 +12,7 @@
 #include "node/core/base/disk_layout.h"
 #include "node/io/os/file.h"
 #include "node/io/os/log.h"
-#include "node/io/storage/segment_writer.h"
+#include "node/io/storage/segment/segment_writer.h"
 
 namespace sedge::node {
 namespace {

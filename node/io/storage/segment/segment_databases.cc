@@ -1,4 +1,4 @@
-#include "node/io/storage/segment_databases.h"
+#include "node/io/storage/segment/segment_databases.h"
 
 #include <algorithm>
 #include <array>

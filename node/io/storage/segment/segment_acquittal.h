@@ -4,7 +4,7 @@
 
 #include "node/io/os/file.h"
 #include "node/io/storage/manifest.h"
-#include "node/io/storage/segment_index.h"
+#include "node/io/storage/segment/segment_index.h"
 
 namespace sedge::node {
 

@@ -9,9 +9,9 @@
 #include <string>
 
 #include "node/io/os/file.h"
-#include "node/io/storage/lmdb_file.h"
 #include "node/io/storage/manifest.h"
-#include "node/io/storage/segment_index.h"
+#include "node/io/storage/segment/lmdb_file.h"
+#include "node/io/storage/segment/segment_index.h"
 #include "node/io/storage/space/disk_space.h"
 #include "node/io/storage/topic_table.h"
 

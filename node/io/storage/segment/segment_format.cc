@@ -1,4 +1,4 @@
-#include "node/io/storage/segment_format.h"
+#include "node/io/storage/segment/segment_format.h"
 
 #include <algorithm>
 #include <array>

@@ -1,11 +1,11 @@
-#include "node/io/storage/segment_builder.h"
+#include "node/io/storage/segment/segment_builder.h"
 
 #include <fcntl.h>
 #include <unistd.h>
 
 #include <algorithm>
 
-#include "node/io/storage/segment_databases.h"
+#include "node/io/storage/segment/segment_databases.h"
 
 namespace sedge::node {
 

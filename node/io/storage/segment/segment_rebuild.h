@@ -4,8 +4,8 @@
 #include <cstdint>
 #include <vector>
 
-#include "node/io/storage/segment_index.h"
-#include "node/io/storage/segment_scan.h"
+#include "node/io/storage/segment/segment_index.h"
+#include "node/io/storage/segment/segment_scan.h"
 
 namespace sedge::node {
 

@@ -13,8 +13,8 @@
 #include "node/io/os/direct_file.h"
 #include "node/io/os/file.h"
 #include "node/io/os/range_sync.h"
-#include "node/io/storage/lmdb_file.h"
-#include "node/io/storage/segment_format.h"
+#include "node/io/storage/segment/lmdb_file.h"
+#include "node/io/storage/segment/segment_format.h"
 #include "schema/status.h"
 
 namespace sedge::node {
