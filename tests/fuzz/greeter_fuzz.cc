@@ -2,7 +2,7 @@
 // what is not configured.
 #include <algorithm>
 
-#include "node/io/zmq/zmtp_greeter.h"
+#include "node/io/zmq/gate/zmtp_greeter.h"
 #include "tests/fuzz/fuzz_input.h"
 
 using namespace sedge;

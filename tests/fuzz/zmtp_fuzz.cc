@@ -1,5 +1,5 @@
 // Any bytes as what a connection sends: where reads end changes neither where messages do, nor what is rejected.
-#include "node/io/zmq/frame_scanner.h"
+#include "node/io/zmq/gate/frame_scanner.h"
 #include "tests/fuzz/fuzz_input.h"
 
 using namespace sedge;

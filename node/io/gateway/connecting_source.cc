@@ -10,7 +10,7 @@
 #include <utility>
 
 #include "node/gateway/session/retry.h"
-#include "node/io/zmq/gate_dialer.h"
+#include "node/io/zmq/gate/gate_dialer.h"
 
 namespace sedge::node {
 namespace {

@@ -6,7 +6,7 @@
 #include <vector>
 #include <zmq.hpp>
 
-#include "node/io/zmq/gate.h"
+#include "node/io/zmq/gate/gate.h"
 
 namespace sedge::node {
 

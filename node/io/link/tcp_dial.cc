@@ -11,7 +11,7 @@
 #include <system_error>
 #include <utility>
 
-#include "node/io/zmq/gate_dialer.h"
+#include "node/io/zmq/gate/gate_dialer.h"
 
 namespace sedge::node {
 namespace {

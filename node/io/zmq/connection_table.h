@@ -13,7 +13,7 @@
 
 #include "node/io/config/socket_security.h"
 #include "node/io/zmq/admission.h"
-#include "node/io/zmq/gate.h"
+#include "node/io/zmq/gate/gate.h"
 #include "node/io/zmq/refusals.h"
 
 namespace sedge::node {

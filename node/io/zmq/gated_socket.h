@@ -9,7 +9,7 @@
 #include <zmq.hpp>
 
 #include "node/io/config/socket_security.h"
-#include "node/io/zmq/gate.h"
+#include "node/io/zmq/gate/gate.h"
 
 namespace sedge::node {
 

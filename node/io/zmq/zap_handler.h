@@ -11,7 +11,7 @@
 #include <vector>
 #include <zmq.hpp>
 
-#include "node/io/zmq/receive_budget.h"
+#include "node/io/zmq/gate/receive_budget.h"
 #include "schema/z85.h"
 
 namespace sedge::node {

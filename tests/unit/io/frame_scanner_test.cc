@@ -1,4 +1,4 @@
-#include "node/io/zmq/frame_scanner.h"
+#include "node/io/zmq/gate/frame_scanner.h"
 
 #include <catch2/catch.hpp>
 

@@ -1,4 +1,4 @@
-#include "node/io/zmq/receive_budget.h"
+#include "node/io/zmq/gate/receive_budget.h"
 
 #include <catch2/catch.hpp>
 #include <vector>

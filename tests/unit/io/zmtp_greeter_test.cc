@@ -1,9 +1,9 @@
-#include "node/io/zmq/zmtp_greeter.h"
+#include "node/io/zmq/gate/zmtp_greeter.h"
 
 #include <catch2/catch.hpp>
 
 #include "node/io/zmq/dial_plan.h"
-#include "node/io/zmq/heartbeat_credit.h"
+#include "node/io/zmq/gate/heartbeat_credit.h"
 #include "tests/unit/io/own_network.h"
 #include "tests/unit/io/zmtp_bytes.h"
 

@@ -1,4 +1,4 @@
-#include "node/io/zmq/delivery_meter.h"
+#include "node/io/zmq/gate/delivery_meter.h"
 
 #include <linux/sockios.h>
 #include <sys/ioctl.h>

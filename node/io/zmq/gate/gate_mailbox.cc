@@ -1,4 +1,4 @@
-#include "node/io/zmq/gate_mailbox.h"
+#include "node/io/zmq/gate/gate_mailbox.h"
 
 #include <sys/eventfd.h>
 #include <unistd.h>

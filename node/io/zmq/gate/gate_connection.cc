@@ -1,4 +1,4 @@
-#include "node/io/zmq/gate_connection.h"
+#include "node/io/zmq/gate/gate_connection.h"
 
 #include <linux/sockios.h>
 #include <sys/ioctl.h>

@@ -10,7 +10,7 @@
 #include <optional>
 #include <string_view>
 
-#include "node/io/zmq/inner_listener.h"
+#include "node/io/zmq/gate/inner_listener.h"
 
 namespace sedge::node {
 

@@ -1,4 +1,4 @@
-#include "node/io/zmq/inner_listener.h"
+#include "node/io/zmq/gate/inner_listener.h"
 
 #include <sys/socket.h>
 #include <unistd.h>

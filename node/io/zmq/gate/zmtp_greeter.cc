@@ -1,4 +1,4 @@
-#include "node/io/zmq/zmtp_greeter.h"
+#include "node/io/zmq/gate/zmtp_greeter.h"
 
 #include <sodium.h>
 

@@ -5,7 +5,7 @@
 
 #include "node/io/config/socket_security.h"
 #include "node/io/net/tcp_options.h"
-#include "node/io/zmq/receive_budget.h"
+#include "node/io/zmq/gate/receive_budget.h"
 
 namespace sedge::node {
 

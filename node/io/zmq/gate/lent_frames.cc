@@ -1,4 +1,4 @@
-#include "node/io/zmq/lent_frames.h"
+#include "node/io/zmq/gate/lent_frames.h"
 
 #include <algorithm>
 #include <iterator>

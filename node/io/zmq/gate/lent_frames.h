@@ -13,7 +13,7 @@
 #include <mutex>
 #include <vector>
 
-#include "node/io/zmq/frame_scanner.h"
+#include "node/io/zmq/gate/frame_scanner.h"
 #include "schema/bytes.h"
 
 namespace sedge::node {

@@ -17,10 +17,10 @@
 #include "node/io/net/byte_pump.h"
 #include "node/io/quota/throttle.h"
 #include "node/io/quota/user_throttles.h"
-#include "node/io/zmq/delivery_meter.h"
-#include "node/io/zmq/gate_options.h"
-#include "node/io/zmq/lent_frames.h"
-#include "node/io/zmq/zmtp_greeter.h"
+#include "node/io/zmq/gate/delivery_meter.h"
+#include "node/io/zmq/gate/gate_options.h"
+#include "node/io/zmq/gate/lent_frames.h"
+#include "node/io/zmq/gate/zmtp_greeter.h"
 
 namespace sedge::node {
 

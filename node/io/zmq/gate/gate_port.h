@@ -10,10 +10,10 @@
 
 #include "node/io/net/network_thread.h"
 #include "node/io/os/allocator.h"
-#include "node/io/zmq/gate_connection.h"
-#include "node/io/zmq/gate_dialer.h"
-#include "node/io/zmq/gate_mailbox.h"
-#include "node/io/zmq/heartbeat_credit.h"
+#include "node/io/zmq/gate/gate_connection.h"
+#include "node/io/zmq/gate/gate_dialer.h"
+#include "node/io/zmq/gate/gate_mailbox.h"
+#include "node/io/zmq/gate/heartbeat_credit.h"
 #include "schema/util/to_size.h"
 
 namespace sedge::node {

@@ -12,7 +12,7 @@
 #include <memory>
 
 #include "node/io/net/byte_pump.h"
-#include "node/io/zmq/frame_scanner.h"
+#include "node/io/zmq/gate/frame_scanner.h"
 
 namespace sedge::node {
 

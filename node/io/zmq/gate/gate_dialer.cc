@@ -1,4 +1,4 @@
-#include "node/io/zmq/gate_dialer.h"
+#include "node/io/zmq/gate/gate_dialer.h"
 
 #include <fcntl.h>
 

@@ -1,11 +1,11 @@
-#include "node/io/zmq/gate.h"
+#include "node/io/zmq/gate/gate.h"
 
 #include <sys/socket.h>
 #include <unistd.h>
 
 #include <utility>
 
-#include "node/io/zmq/gate_port.h"
+#include "node/io/zmq/gate/gate_port.h"
 
 namespace sedge::node {
 namespace {

@@ -16,7 +16,7 @@
 #include <string_view>
 #include <vector>
 
-#include "node/io/zmq/frame_scanner.h"
+#include "node/io/zmq/gate/frame_scanner.h"
 
 namespace sedge::node {
 

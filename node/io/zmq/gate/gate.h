@@ -19,8 +19,8 @@
 #include "node/io/net/listener.h"
 #include "node/io/net/network_thread.h"
 #include "node/io/quota/user_throttles.h"
-#include "node/io/zmq/gate_mailbox.h"
-#include "node/io/zmq/gate_options.h"
+#include "node/io/zmq/gate/gate_mailbox.h"
+#include "node/io/zmq/gate/gate_options.h"
 
 namespace sedge::node {
 

@@ -12,8 +12,8 @@
 #include <vector>
 
 #include "node/io/config/socket_security.h"
-#include "node/io/zmq/lent_frames.h"
-#include "node/io/zmq/receive_budget.h"
+#include "node/io/zmq/gate/lent_frames.h"
+#include "node/io/zmq/gate/receive_budget.h"
 
 namespace sedge::node {
 

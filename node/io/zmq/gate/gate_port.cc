@@ -1,4 +1,4 @@
-#include "node/io/zmq/gate_port.h"
+#include "node/io/zmq/gate/gate_port.h"
 
 #include <algorithm>
 #include <chrono>
