@@ -9,7 +9,7 @@
 #include "node/core/links/link_register.h"
 #include "node/core/log/catalogue.h"
 #include "node/core/log/checkpoint.h"
-#include "node/core/log/placement.h"
+#include "node/core/log/topic/placement.h"
 #include "node/core/membership/gossip_message.h"
 #include "node/core/groups/group_records.h"
 #include "node/core/membership/join_message.h"

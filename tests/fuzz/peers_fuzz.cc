@@ -16,7 +16,7 @@
 #include "node/core/consensus/register_codec.h"
 #include "node/core/replication/repair/repair_messages.h"
 #include "node/core/log/replica_messages.h"
-#include "node/core/log/topic_register.h"
+#include "node/core/log/topic/topic_register.h"
 #include "node/core/replication/stream/stream_messages.h"
 #include "node/core/consensus/survey_messages.h"
 #include "node/core/consensus/voter_set.h"

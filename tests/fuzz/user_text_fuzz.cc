@@ -1,5 +1,5 @@
 // Any bytes as text that a user typed: a size, a duration, a topic setting, or a name in a message.
-#include "node/core/log/topic_config.h"
+#include "node/core/log/topic/topic_config.h"
 #include "schema/util/printable.h"
 #include "schema/util/quantity.h"
 #include "schema/util/utf8.h"

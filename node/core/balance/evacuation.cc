@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "node/core/log/placement.h"
+#include "node/core/log/topic/placement.h"
 #include "node/core/planning/eligible_nodes.h"
 #include "node/core/topics/internal_topics.h"
 

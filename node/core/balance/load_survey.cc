@@ -5,7 +5,7 @@
 
 #include "node/core/base/disk_layout.h"
 #include "node/core/base/mesh_limits.h"
-#include "node/core/log/placement.h"
+#include "node/core/log/topic/placement.h"
 
 namespace sedge::node {
 namespace {

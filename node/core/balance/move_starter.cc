@@ -4,8 +4,8 @@
 #include <span>
 #include <utility>
 
-#include "node/core/log/placement.h"
-#include "node/core/log/topic_register.h"
+#include "node/core/log/topic/placement.h"
+#include "node/core/log/topic/topic_register.h"
 
 namespace sedge::node {
 

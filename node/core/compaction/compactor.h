@@ -18,7 +18,7 @@
 #include "node/core/base/part.h"
 #include "node/core/compaction/pass_runner.h"
 #include "node/core/log/compacted/pass_deadlines.h"
-#include "node/core/log/log_holds.h"
+#include "node/core/log/retention/log_holds.h"
 #include "node/core/topics/space_reclaimer.h"
 
 namespace sedge::node {

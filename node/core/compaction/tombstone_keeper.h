@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "node/core/keys/key_lookups.h"
-#include "node/core/log/log_holds.h"
+#include "node/core/log/retention/log_holds.h"
 #include "node/core/requests/request_router.h"
 #include "schema/keys/key_order.h"
 

@@ -5,8 +5,8 @@
 #include "node/core/base/feature_level.h"
 #include "node/core/base/health_kinds.h"
 #include "node/core/base/random.h"
-#include "node/core/log/placement.h"
 #include "node/core/log/replica_log.h"
+#include "node/core/log/topic/placement.h"
 
 namespace sedge::node {
 namespace {

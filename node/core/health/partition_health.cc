@@ -5,9 +5,9 @@
 #include <utility>
 
 #include "node/core/base/health_text.h"
-#include "node/core/log/placement.h"
 #include "node/core/log/replica_log.h"
 #include "node/core/log/replica_role.h"
+#include "node/core/log/topic/placement.h"
 #include "schema/request.h"
 
 namespace sedge::node {

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "node/core/keys/record_walk.h"
-#include "node/core/log/topic_register.h"
+#include "node/core/log/topic/topic_register.h"
 #include "schema/keys/key_order.h"
 
 namespace sedge::node {

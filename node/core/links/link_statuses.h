@@ -9,8 +9,8 @@
 #include <optional>
 
 #include "node/core/links/link_directory.h"
-#include "node/core/log/log_holds.h"
-#include "node/core/log/sent_offsets.h"
+#include "node/core/log/retention/log_holds.h"
+#include "node/core/log/retention/sent_offsets.h"
 
 namespace sedge::node {
 

@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "node/core/log/partition.h"
-#include "node/core/log/topic_config.h"
-#include "node/core/log/topic_placement.h"
+#include "node/core/log/topic/topic_config.h"
+#include "node/core/log/topic/topic_placement.h"
 #include "schema/bytes.h"
 #include "schema/ids.h"
 

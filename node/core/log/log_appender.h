@@ -15,7 +15,7 @@
 #include "node/core/log/coalescer.h"
 #include "node/core/log/origins/origin_index.h"
 #include "node/core/log/recent_cache.h"
-#include "node/core/log/record_clock.h"
+#include "node/core/log/retention/record_clock.h"
 #include "node/core/log/transactions/open_transactions.h"
 
 namespace sedge::node {

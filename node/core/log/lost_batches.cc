@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "node/core/log/record_clock.h"
 #include "node/core/log/replica_log.h"
+#include "node/core/log/retention/record_clock.h"
 
 namespace sedge::node {
 

@@ -15,7 +15,7 @@
 #include "node/core/log/origins/origin_table.h"
 #include "node/core/log/partition_register.h"
 #include "node/core/log/producer_table.h"
-#include "node/core/log/retention.h"
+#include "node/core/log/retention/retention.h"
 #include "node/core/log/transactions/transaction_log.h"
 #include "schema/bytes.h"
 #include "schema/ids.h"

@@ -3,7 +3,7 @@
 #include <set>
 #include <utility>
 
-#include "node/core/log/placement.h"
+#include "node/core/log/topic/placement.h"
 #include "node/core/planning/eligible_nodes.h"
 
 namespace sedge::node {

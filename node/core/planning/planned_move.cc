@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "node/core/log/placement.h"
+#include "node/core/log/topic/placement.h"
 #include "schema/limits.h"
 
 namespace sedge::node {

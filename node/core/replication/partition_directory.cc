@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "node/core/base/mesh_limits.h"
-#include "node/core/log/placement.h"
-#include "node/core/log/topic_register.h"
+#include "node/core/log/topic/placement.h"
+#include "node/core/log/topic/topic_register.h"
 #include "node/core/replication/own_replica.h"
 
 namespace sedge::node {

@@ -4,7 +4,7 @@
 
 #include "node/core/base/mesh_limits.h"
 #include "node/core/log/replica_role.h"
-#include "node/core/log/topic_register.h"
+#include "node/core/log/topic/topic_register.h"
 
 namespace sedge::node {
 

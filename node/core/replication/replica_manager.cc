@@ -5,8 +5,8 @@
 #include <memory>
 #include <utility>
 
-#include "node/core/log/placement.h"
-#include "node/core/log/topic_register.h"
+#include "node/core/log/topic/placement.h"
+#include "node/core/log/topic/topic_register.h"
 #include "node/core/replication/own_replica.h"
 
 namespace sedge::node {

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "node/core/base/errors.h"
-#include "node/core/log/topic_register.h"
+#include "node/core/log/topic/topic_register.h"
 #include "node/core/requests/many/parts.h"
 #include "schema/keys/last_value_table.h"
 #include "schema/topics/partitioner.h"

@@ -7,7 +7,7 @@
 #include "node/core/base/errors.h"
 #include "node/core/base/feature_level.h"
 #include "node/core/base/mesh_limits.h"
-#include "node/core/log/placement.h"
+#include "node/core/log/topic/placement.h"
 
 namespace sedge::node {
 namespace {

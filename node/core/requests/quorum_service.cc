@@ -9,7 +9,7 @@
 #include "node/core/base/health_text.h"
 #include "node/core/base/log_entries.h"
 #include "node/core/base/mesh_limits.h"
-#include "node/core/log/topic_register.h"
+#include "node/core/log/topic/topic_register.h"
 #include "node/core/topics/forced_registers.h"
 
 namespace sedge::node {

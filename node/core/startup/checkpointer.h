@@ -4,7 +4,7 @@
 #include "node/core/cluster/acceptor_store.h"
 #include "node/core/cluster/member_store.h"
 #include "node/core/log/log_appender.h"
-#include "node/core/log/sent_offsets.h"
+#include "node/core/log/retention/sent_offsets.h"
 #include "node/core/startup/disk_history.h"
 
 namespace sedge::node {

@@ -6,9 +6,9 @@
 
 #include "node/core/base/log_entries.h"
 #include "node/core/log/checkpoint.h"
-#include "node/core/log/placement.h"
 #include "node/core/log/replica_log.h"
-#include "node/core/log/topic_register.h"
+#include "node/core/log/topic/placement.h"
+#include "node/core/log/topic/topic_register.h"
 
 namespace sedge::node {
 namespace {

@@ -1,7 +1,7 @@
 #include "node/core/topics/dead_register_rules.h"
 
 #include "node/core/access/user_forgetting.h"
-#include "node/core/log/topic_register.h"
+#include "node/core/log/topic/topic_register.h"
 
 namespace sedge::node {
 

@@ -5,9 +5,9 @@
 #include <utility>
 
 #include "node/core/log/epoch_jump.h"
-#include "node/core/log/placement.h"
 #include "node/core/log/replica_log.h"
-#include "node/core/log/topic_register.h"
+#include "node/core/log/topic/placement.h"
+#include "node/core/log/topic/topic_register.h"
 #include "node/core/startup/node_life.h"
 
 namespace sedge::node {

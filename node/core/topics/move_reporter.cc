@@ -5,7 +5,7 @@
 #include <string_view>
 #include <utility>
 
-#include "node/core/log/placement.h"
+#include "node/core/log/topic/placement.h"
 
 namespace sedge::node {
 namespace {

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "node/core/base/mesh_limits.h"
-#include "node/core/log/topic_register.h"
+#include "node/core/log/topic/topic_register.h"
 
 namespace sedge::node {
 namespace {

@@ -12,8 +12,8 @@
 #include "node/core/journal/write_queue.h"
 #include "node/core/log/catalogue.h"
 #include "node/core/log/log_appender.h"
-#include "node/core/log/log_holds.h"
-#include "node/core/log/record_clock.h"
+#include "node/core/log/retention/log_holds.h"
+#include "node/core/log/retention/record_clock.h"
 #include "schema/response.h"
 
 namespace sedge::node {

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "node/core/log/placement.h"
+#include "node/core/log/topic/placement.h"
 
 namespace sedge::node {
 namespace {

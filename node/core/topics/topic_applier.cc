@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "node/core/base/mesh_limits.h"
-#include "node/core/log/placement.h"
+#include "node/core/log/topic/placement.h"
 
 namespace sedge::node {
 namespace {

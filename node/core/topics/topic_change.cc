@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <set>
 
-#include "node/core/log/placement.h"
+#include "node/core/log/topic/placement.h"
 #include "schema/util/quantity.h"
 
 namespace sedge::node {

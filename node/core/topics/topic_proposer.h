@@ -13,7 +13,7 @@
 #include "node/core/base/part.h"
 #include "node/core/cluster/cluster.h"
 #include "node/core/cluster/voter_manager.h"
-#include "node/core/log/topic_register.h"
+#include "node/core/log/topic/topic_register.h"
 #include "node/core/peer/responder.h"
 
 namespace sedge::node {

@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "node/core/base/health_kinds.h"
-#include "node/core/log/topic_config.h"
+#include "node/core/log/topic/topic_config.h"
 #include "node/gateway/kafka/kafka_limits.h"
 #include "node/io/kafka/kafka_connection.h"
 #include "node/io/os/process.h"

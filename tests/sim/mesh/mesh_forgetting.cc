@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "node/core/access/user_forgetting.h"
-#include "node/core/log/topic_register.h"
+#include "node/core/log/topic/topic_register.h"
 #include "tests/sim/mesh/mesh_checks.h"
 #include "tests/sim/violation.h"
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "node/core/log/partition_register.h"
-#include "node/core/log/topic_register.h"
+#include "node/core/log/topic/topic_register.h"
 #include "schema/record_batch.h"
 #include "tests/sim/mesh/mesh_faults.h"
 #include "tests/sim/mesh/mesh_losses.h"

@@ -4,7 +4,7 @@
 #include "node/core/base/log_entries.h"
 #include "node/core/groups/group_records.h"
 #include "node/core/log/replica_messages.h"
-#include "node/core/log/topic_register.h"
+#include "node/core/log/topic/topic_register.h"
 #include "schema/record_batch.h"
 #include "tests/sim/mesh/mesh_checks.h"
 #include "tests/sim/mesh/mesh_mover.h"

@@ -9,7 +9,7 @@
 #include "node/core/log/checkpoint.h"
 #include "node/core/log/epoch_jump.h"
 #include "node/core/log/filtering/filtered_scan.h"
-#include "node/core/log/placement.h"
+#include "node/core/log/topic/placement.h"
 #include "node/core/replication/repair/scrubber.h"
 #include "schema/record_batch.h"
 #include "schema/topics/mqtt_topics.h"

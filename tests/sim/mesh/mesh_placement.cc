@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "node/core/log/topic_register.h"
+#include "node/core/log/topic/topic_register.h"
 #include "tests/sim/mesh/mesh_history.h"
 #include "tests/sim/violation.h"
 

@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-#include "node/core/log/placement.h"
+#include "node/core/log/topic/placement.h"
 #include "tests/sim/mesh/mesh_topics.h"
 
 namespace sedge::sim {

@@ -5,7 +5,7 @@
 //  - once the faults are over, every retirement ends, and a removed node that runs stops by itself.
 #include <algorithm>
 
-#include "node/core/log/topic_register.h"
+#include "node/core/log/topic/topic_register.h"
 #include "tests/sim/mesh/mesh_faults.h"
 #include "tests/sim/mesh/mesh_operator.h"
 #include "tests/sim/mesh/mesh_scaling.h"

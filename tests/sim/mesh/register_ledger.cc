@@ -5,7 +5,7 @@
 #include "node/core/access/user_forgetting.h"
 #include "node/core/base/log_entries.h"
 #include "node/core/consensus/registers.h"
-#include "node/core/log/topic_register.h"
+#include "node/core/log/topic/topic_register.h"
 
 namespace sedge::sim {
 

@@ -5,7 +5,7 @@
 #include "node/core/access/user_record.h"
 #include "node/core/log/epoch_jump.h"
 #include "node/core/log/partition_register.h"
-#include "node/core/log/topic_register.h"
+#include "node/core/log/topic/topic_register.h"
 #include "node/core/membership/retirements.h"
 
 namespace sedge::sim {

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "node/core/log/record_clock.h"
+#include "node/core/log/retention/record_clock.h"
 #include "schema/record_batch.h"
 #include "schema/util/quantity.h"
 #include "tests/sim/mesh/mesh_history.h"

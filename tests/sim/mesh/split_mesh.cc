@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "node/core/consensus/survey_messages.h"
-#include "node/core/log/topic_register.h"
+#include "node/core/log/topic/topic_register.h"
 #include "schema/record_batch.h"
 #include "tests/sim/effects_fingerprint.h"
 #include "tests/sim/violation.h"

@@ -5,7 +5,7 @@
 #include <span>
 
 #include "node/core/base/peer_codec_parts.h"
-#include "node/core/log/retention.h"
+#include "node/core/log/retention/retention.h"
 #include "schema/msgpack.h"
 #include "schema/util/little_endian.h"
 

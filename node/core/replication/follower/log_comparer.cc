@@ -7,7 +7,7 @@
 #include "node/core/base/errors.h"
 #include "node/core/base/health_text.h"
 #include "node/core/base/mesh_limits.h"
-#include "node/core/log/placement.h"
+#include "node/core/log/topic/placement.h"
 #include "node/core/replication/own_replica.h"
 
 namespace sedge::node {

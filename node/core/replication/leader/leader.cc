@@ -9,7 +9,7 @@
 #include "node/core/base/frames.h"
 #include "node/core/log/checkpoint.h"
 #include "node/core/log/lost_batches.h"
-#include "node/core/log/placement.h"
+#include "node/core/log/topic/placement.h"
 
 namespace sedge::node {
 namespace {

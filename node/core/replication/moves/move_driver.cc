@@ -5,7 +5,7 @@
 
 #include "node/core/base/health_text.h"
 #include "node/core/base/mesh_limits.h"
-#include "node/core/log/topic_register.h"
+#include "node/core/log/topic/topic_register.h"
 #include "node/core/replication/own_replica.h"
 
 namespace sedge::node {

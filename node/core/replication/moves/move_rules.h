@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-#include "node/core/log/placement.h"
+#include "node/core/log/topic/placement.h"
 
 namespace sedge::node {
 

@@ -1,6 +1,6 @@
 // What a start believes of the others while damage has taken what it knew.
 #include "node/core/consensus/register_codec.h"
-#include "node/core/log/topic_register.h"
+#include "node/core/log/topic/topic_register.h"
 #include "tests/unit/core/support/three_nodes.h"
 
 using namespace sedge;

@@ -3,8 +3,8 @@
 #include <catch2/catch.hpp>
 
 #include "node/core/log/epoch_jump.h"
-#include "node/core/log/placement.h"
-#include "node/core/log/topic_register.h"
+#include "node/core/log/topic/placement.h"
+#include "node/core/log/topic/topic_register.h"
 
 namespace sedge::node {
 namespace {

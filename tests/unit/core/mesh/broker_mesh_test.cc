@@ -3,7 +3,7 @@
 #include "node/core/peer/peer_envelope.h"
 #include "node/core/consensus/register_codec.h"
 #include "node/core/log/replica_messages.h"
-#include "node/core/log/topic_register.h"
+#include "node/core/log/topic/topic_register.h"
 #include "tests/unit/core/support/mesh_shell.h"
 
 using namespace sedge;

@@ -3,10 +3,10 @@
 
 #include "node/core/membership/join_message.h"
 #include "node/core/peer/peer_envelope.h"
-#include "node/core/log/placement.h"
+#include "node/core/log/topic/placement.h"
 #include "node/core/replication/election/recover_messages.h"
 #include "node/core/log/replica_messages.h"
-#include "node/core/log/topic_register.h"
+#include "node/core/log/topic/topic_register.h"
 #include "schema/msgpack.h"
 
 using namespace sedge;

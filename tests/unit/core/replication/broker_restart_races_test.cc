@@ -1,7 +1,7 @@
 // Races around a restart that the mesh simulator once found, each played step by step.
 #include "node/core/consensus/register_codec.h"
 #include "node/core/log/replica_messages.h"
-#include "node/core/log/topic_register.h"
+#include "node/core/log/topic/topic_register.h"
 #include "node/core/startup/check_in.h"
 #include "tests/unit/core/support/restarted_mesh.h"
 

@@ -1,5 +1,5 @@
 // A node gets a disk of when it was a partition's only replica, or a whole mesh gets its old disks.
-#include "node/core/log/placement.h"
+#include "node/core/log/topic/placement.h"
 #include "tests/unit/core/support/restarted_mesh.h"
 
 using namespace sedge;

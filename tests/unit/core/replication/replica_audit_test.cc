@@ -1,5 +1,5 @@
 // The scrub compares the replicas, and a move checks the log that it keeps.
-#include "node/core/log/placement.h"
+#include "node/core/log/topic/placement.h"
 #include "tests/unit/core/support/mesh_shell.h"
 
 using namespace sedge;

@@ -1,5 +1,5 @@
 // Partitions move between the nodes of a mesh in memory.
-#include "node/core/log/placement.h"
+#include "node/core/log/topic/placement.h"
 #include "node/core/replication/moves/move_driver.h"
 #include "tests/unit/core/support/secured_mesh.h"
 

@@ -6,7 +6,7 @@
 #include "node/core/base/random.h"
 #include "node/core/consensus/register_codec.h"
 #include "node/core/log/lineage.h"
-#include "node/core/log/topic_register.h"
+#include "node/core/log/topic/topic_register.h"
 #include "node/core/replication/moves/move_throttle.h"
 #include "tests/unit/core/support/three_replicas.h"
 

@@ -1,4 +1,4 @@
-#include "node/core/log/placement.h"
+#include "node/core/log/topic/placement.h"
 
 #include <catch2/catch.hpp>
 

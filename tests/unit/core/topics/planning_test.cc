@@ -6,7 +6,7 @@
 
 #include "node/core/balance/load_messages.h"
 #include "node/core/base/random.h"
-#include "node/core/log/placement.h"
+#include "node/core/log/topic/placement.h"
 #include "node/core/planning/leader_balance.h"
 #include "node/core/planning/node_chooser.h"
 #include "node/core/planning/planned_move.h"

@@ -1,4 +1,4 @@
-#include "node/core/log/retention.h"
+#include "node/core/log/retention/retention.h"
 
 #include <algorithm>
 

@@ -8,7 +8,7 @@
 #include <algorithm>
 #include <cstdint>
 
-#include "node/core/log/retention.h"
+#include "node/core/log/retention/retention.h"
 
 namespace sedge::node {
 

@@ -10,7 +10,7 @@
 #include "node/core/cluster/cluster.h"
 #include "node/core/journal/write_queue.h"
 #include "node/core/log/catalogue.h"
-#include "node/core/log/running_clock.h"
+#include "node/core/log/retention/running_clock.h"
 
 namespace sedge::node {
 

@@ -1,4 +1,4 @@
-#include "node/core/log/sent_offsets.h"
+#include "node/core/log/retention/sent_offsets.h"
 
 #include <algorithm>
 

@@ -1,4 +1,4 @@
-#include "node/core/log/topic_config_names.h"
+#include "node/core/log/topic/topic_config_names.h"
 
 #include <array>
 #include <vector>

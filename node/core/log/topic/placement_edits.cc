@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "node/core/consensus/register_codec.h"
-#include "node/core/log/placement.h"
+#include "node/core/log/topic/placement.h"
 #include "schema/limits.h"
 
 namespace sedge::node {

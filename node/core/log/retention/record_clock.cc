@@ -1,4 +1,4 @@
-#include "node/core/log/record_clock.h"
+#include "node/core/log/retention/record_clock.h"
 
 #include <string>
 #include <utility>

@@ -1,4 +1,4 @@
-#include "node/core/log/topic_register.h"
+#include "node/core/log/topic/topic_register.h"
 
 #include <charconv>
 

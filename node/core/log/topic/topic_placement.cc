@@ -1,4 +1,4 @@
-#include "node/core/log/topic_placement.h"
+#include "node/core/log/topic/topic_placement.h"
 
 #include <algorithm>
 #include <set>
