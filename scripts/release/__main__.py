@@ -3,7 +3,7 @@
 import argparse
 import sys
 
-from .check import ReleaseCheck
+from .check import RESULTS, ReleaseCheck
 from .parts import ROOT, all_parts
 
 
@@ -11,12 +11,13 @@ def main() -> int:
     parser = argparse.ArgumentParser(
         prog="scripts/release_check",
         description="Runs the parts that have not passed yet, so it goes on where it was stopped. It needs root and a "
-        "machine without other load. The logs are in build/release_check. It exits with 0 only if all have passed.",
+        f"machine without other load. Commit {RESULTS} to go on elsewhere. The logs are in build/release_check. "
+        "It exits with 0 only if all have passed.",
         epilog="example: scripts/release_check sim 'interop.*_links'",
     )
     choice = parser.add_mutually_exclusive_group()
     choice.add_argument("parts", nargs="*", default=[], metavar="PART", help="run these, also if they have passed")
-    choice.add_argument("--head", action="store_true", help="also repeat what has passed at an earlier commit")
+    choice.add_argument("--head", action="store_true", help="also repeat what has passed with earlier code")
     choice.add_argument("--table", action="store_true", help="run nothing")
     options = parser.parse_args()
     check = ReleaseCheck(ROOT, all_parts())

@@ -8,11 +8,15 @@ from pathlib import Path
 from .parts import Parts
 from .results import Result, Results
 
+RESULTS = "tests/release/results.jsonl"
+# A change of the results or of the manual outdates no result.
+CODE = ("--", ".", f":!{RESULTS}", ":!*.md")
+
 
 class ReleaseCheck:
     def __init__(self, root: Path, parts: Parts) -> None:
         self._root, self._parts = root, parts
-        self._results = Results(root / "build/release_check")
+        self._results = Results(root / RESULTS)
 
     def matching(self, patterns: list[str]) -> list[str]:
         """A pattern is a part's name, the group before its dot, or has wildcards."""
@@ -26,34 +30,34 @@ class ReleaseCheck:
         return [name for name in self._parts if any(matches(name, pattern) for pattern in patterns)]
 
     def due(self, only_head_counts: bool = False) -> list[str]:
-        head = self._git("rev-parse", "HEAD")
         return [
             name
             for name in self._parts
             if not (result := self._result_of(name))
             or not result.has_passed
-            or (only_head_counts and result.commit != head)
+            or (only_head_counts and self._commits_since(result.commit) > 0)
         ]
 
     def run(self, name: str) -> None:
         commit, began, command = self._clean_commit(), time.monotonic(), self._parts[name]
         print(f"{name}: {' '.join(command)}", flush=True)
-        self._results.forget(name)
-        with self._results.log_of(name).open("wb") as log:
+        log_path = self._root / f"build/release_check/{name}.log"
+        log_path.parent.mkdir(parents=True, exist_ok=True)
+        with log_path.open("wb") as log:
             done = subprocess.run(
                 command, cwd=self._root, stdin=subprocess.DEVNULL, stdout=log, stderr=log, check=False
             )
-        if self._clean_commit() != commit:
-            raise SystemExit(f"release_check: the commit has changed while {name} ran")
-        self._results.store(name, Result(command, commit, done.returncode == 0, time.monotonic() - began))
+        if self._git("diff", "--name-only", commit, self._clean_commit(), *CODE):
+            raise SystemExit(f"release_check: the code has changed while {name} ran")
+        self._results.store(Result(name, done.returncode == 0, commit, round(time.monotonic() - began), command))
         if done.returncode != 0:
-            print(f"  failed; see {self._results.log_of(name)}", flush=True)
+            print(f"  failed; see {log_path}", flush=True)
 
     def table(self) -> str:
         rows = [("part", "result", "commit", "commits since", "minutes")]
         for name in self._parts:
             if result := self._result_of(name):
-                since = self._git("rev-list", "--count", f"{result.commit}..HEAD")
+                since = str(self._commits_since(result.commit))
                 verdict = "passed" if result.has_passed else "FAILED"
                 rows.append((name, verdict, result.commit[:8], since, f"{result.seconds / 60:.1f}"))
             else:
@@ -73,8 +77,11 @@ class ReleaseCheck:
             else None
         )
 
+    def _commits_since(self, commit: str) -> int:
+        return int(self._git("rev-list", "--count", f"{commit}..HEAD", *CODE))
+
     def _clean_commit(self) -> str:
-        if changes := self._git("status", "--porcelain"):
+        if changes := self._git("status", "--porcelain", "--untracked-files=all", *CODE):
             raise SystemExit(f"release_check: a result names its commit, so commit these first:\n{changes}")
         return self._git("rev-parse", "HEAD")
 

@@ -1,4 +1,4 @@
-"""The last result of each part, kept in a folder beside the parts' logs."""
+"""The last result of each part. The file has a line for each, so git can merge the runs of several machines."""
 
 import json
 from dataclasses import asdict, dataclass
@@ -7,33 +7,33 @@ from pathlib import Path
 
 @dataclass(frozen=True)
 class Result:
-    command: list[str]
-    commit: str
+    part: str
     has_passed: bool
-    seconds: float
+    commit: str
+    seconds: int
+    command: list[str]
 
 
 class Results:
-    def __init__(self, folder: Path) -> None:
-        self._folder = folder
-
-    def log_of(self, part: str) -> Path:
-        self._folder.mkdir(parents=True, exist_ok=True)
-        return self._folder / f"{part}.log"
+    def __init__(self, path: Path) -> None:
+        self._path = path
 
     def find(self, part: str, command: list[str]) -> Result | None:
         """None unless this very command has run to its end."""
-        try:
-            result = Result(**json.loads(self._path_of(part).read_text()))
-        except (OSError, ValueError, TypeError):
-            return None
-        return result if result.command == command else None
+        result = self._read().get(part)
+        return result if result and result.command == command else None
 
-    def forget(self, part: str) -> None:
-        self._path_of(part).unlink(missing_ok=True)
+    def store(self, result: Result) -> None:
+        results = self._read() | {result.part: result}
+        self._path.parent.mkdir(parents=True, exist_ok=True)
+        self._path.write_text("".join(json.dumps(asdict(results[part])) + "\n" for part in sorted(results)))
 
-    def store(self, part: str, result: Result) -> None:
-        self._path_of(part).write_text(json.dumps(asdict(result)))
-
-    def _path_of(self, part: str) -> Path:
-        return self._folder / f"{part}.json"
+    def _read(self) -> dict[str, Result]:
+        results = {}
+        for number, line in enumerate(self._path.read_text().splitlines() if self._path.exists() else [], 1):
+            try:
+                result = Result(**json.loads(line))
+            except (ValueError, TypeError):
+                raise SystemExit(f"release_check: line {number} of {self._path} is no result; delete it") from None
+            results[result.part] = result
+        return results

@@ -5,7 +5,7 @@ import subprocess
 
 import pytest
 
-from release.check import ReleaseCheck
+from release.check import RESULTS, ReleaseCheck
 from release.parts import ROOT, all_parts
 
 PARTS = {"sim.good": ["true"], "sim.needy": ["test", "-e", "fix"], "soak": ["true"]}
@@ -51,6 +51,27 @@ def test_it_goes_on_with_what_has_not_passed(tree):
     assert rows(check)["sim.good"] == ["passed", first, "1"]
     assert rows(check)["sim.needy"] == ["passed", second, "0"]
     assert (check.due(), check.due(only_head_counts=True)) == ([], ["sim.good"])
+
+
+def test_another_clone_goes_on_with_the_committed_results(tree, tmp_path_factory):
+    tested = commit(tree, "feature")
+    ReleaseCheck(tree, PARTS).run("soak")
+    git(tree, "add", RESULTS)
+    commit(tree, "CHANGELOG.md")
+    clone = tmp_path_factory.mktemp("clone")
+    git(tree, "clone", ".", clone)
+    check = ReleaseCheck(clone, PARTS)
+    assert rows(check)["soak"] == ["passed", tested, "0"]
+    assert check.due(only_head_counts=True) == ["sim.good", "sim.needy"]
+
+
+def test_the_rest_of_a_merge_conflict_is_named(tree):
+    check = ReleaseCheck(tree, PARTS)
+    check.run("soak")
+    with (tree / RESULTS).open("a") as results:
+        results.write("=======\n")
+    with pytest.raises(SystemExit, match="line 2 of .* is no result"):
+        check.due()
 
 
 def test_a_result_of_another_command_or_branch_does_not_count(tree):
