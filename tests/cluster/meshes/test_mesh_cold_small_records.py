@@ -2,7 +2,7 @@
 
 import shutil
 
-from harness import Client, Mesh, wait_until
+from harness import Client, Mesh, Sedge, wait_until
 
 RECORDS = 700  # each synced by itself; more than a message may have frames, many times
 
@@ -23,7 +23,10 @@ def test_many_small_commits_are_read_and_copied_from_the_disk(new_node):
     for node in mesh.nodes[:-1]:
         node.wait_ready()
     emptied.start()
-    mesh.wait_in_sync("t", 3)
+    # Until a leader is elected, the ISR still names the erased log.
+    for node in mesh.nodes:
+        Sedge(node).run("cluster", "wait")
+    assert mesh.check_replicas_equal("t") == RECORDS
 
     leader = mesh.leader("t")
     for node in mesh.nodes:
