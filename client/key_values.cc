@@ -132,7 +132,7 @@ Result<KeyWatch> KeyValues::Impl::watch(std::string_view topic, std::vector<std:
     options.filter = filter;
     options.follows_new_log = true;
     auto changes =
-        std::make_unique<KeyChanges::Impl>(connection_.options(), std::move(options), described->topic, reader.table());
+        std::make_unique<KeyChanges::Impl>(connection_.options(), std::move(options), reader.topic(), reader.table());
     if (Status status = changes->start(reader.positions(), timeout_ms_); !status.ok()) return status;
     return KeyWatch{reader.take_listing(), std::make_unique<KeyChanges>(std::move(changes))};
 }

@@ -64,6 +64,8 @@ struct GetKeyResponse {
     // gained partitions since the key was first written.
     std::vector<KeyPlace> values{};
     std::uint32_t partitions = 0;  // of the topic
+    // Keys lie where none of the topic's numbers of partitions puts them, so timestamps order a key's records.
+    bool has_stray_keys = false;
 };
 
 }  // namespace sedge

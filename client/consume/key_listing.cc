@@ -14,17 +14,23 @@ constexpr std::uint32_t kListingWaitMs = 500, kUnexplainedKeyMs = 2'000;
 
 }  // namespace
 
-KeyListingReader::KeyListingReader(Connection& connection, const TopicInfo& topic, const RecordFilter& filter,
+KeyListingReader::KeyListingReader(Connection& connection, TopicInfo topic, const RecordFilter& filter,
                                    std::uint32_t timeout_ms)
-    : connection_(connection), topic_(topic), filter_(filter), timeout_ms_(timeout_ms), table_(topic) {}
+    : connection_(connection), topic_(std::move(topic)), filter_(filter), timeout_ms_(timeout_ms), table_(topic_) {}
 
 Status KeyListingReader::read() {
     for (const PartitionInfo& each : topic_.partitions) {
         if (Status status = read_partition(each); !status.ok()) return status;
     }
-    if (const std::optional<Buffer>& key = table_.unexplained_key())
+    const std::optional<Buffer>& key = table_.unexplained_key();
+    if (!key) return {};
+    const Reply reply =
         connection_.call_until(GetKeyRequest{topic_.name, *key}, std::min(timeout_ms_, kUnexplainedKeyMs));
-    return {};
+    if (!reply.status.ok() || !correct_past(topic_, std::get<GetKeyResponse>(reply.body))) return {};
+    table_ = LastValueTable(topic_);
+    listing_ = {};
+    positions_.clear();
+    return read();
 }
 
 Status KeyListingReader::read_partition(const PartitionInfo& partition) {

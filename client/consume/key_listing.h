@@ -12,12 +12,12 @@ namespace sedge {
 
 class KeyListingReader {
   public:
-    // The arguments outlive the reader.
-    KeyListingReader(Connection& connection, const TopicInfo& topic, const RecordFilter& filter,
-                     std::uint32_t timeout_ms);
+    // The references outlive the reader.
+    KeyListingReader(Connection& connection, TopicInfo topic, const RecordFilter& filter, std::uint32_t timeout_ms);
 
     // Sees every write that was acknowledged before the call.
     Status read();
+    const TopicInfo& topic() const { return topic_; }
     const LastValueTable& table() const { return table_; }
     KeyListing take_listing();
     const std::vector<Assignment>& positions() const { return positions_; }
@@ -28,7 +28,7 @@ class KeyListingReader {
     Status take(PartitionIndex partition, const std::vector<SharedBytes>& frames, ReadPosition& position);
 
     Connection& connection_;
-    const TopicInfo& topic_;
+    TopicInfo topic_;
     const RecordFilter& filter_;
     const std::uint32_t timeout_ms_;
     LastValueTable table_;

@@ -138,10 +138,10 @@ struct Broker::Parts {
     // --- Keys ---
     KeyIndexes key_indexes{context, reads, replicas, integrity};
     KeyConditions key_conditions{context, responder, appender, replicas, key_indexes};
-    KeyLookups key_lookups{context, responder, reads, replicas, key_indexes};
+    StrayKeys stray_keys{context, reads, cluster, topics};
+    KeyLookups key_lookups{context, responder, reads, replicas, key_indexes, stray_keys};
     KeySettler key_settler{context, reads, appender, replicas, key_indexes};
     LinkCycles link_cycles{context, cluster, topics};
-    StrayKeys stray_keys{context, reads, cluster, topics};
 
     // --- Requests ---
     ClientFacts client_facts{catalogue, authorizer};

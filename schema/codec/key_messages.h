@@ -40,8 +40,8 @@ inline constexpr auto kFields<KeyPlace> =
     Table{required("partition", &KeyPlace::partition), required("offset", &KeyPlace::offset)};
 
 template <>
-inline constexpr auto kFields<GetKeyResponse> =
-    Table{always("record", &GetKeyResponse::record), optional("values", &GetKeyResponse::values),
-          always("partitions", &GetKeyResponse::partitions)};
+inline constexpr auto kFields<GetKeyResponse> = Table{
+    always("record", &GetKeyResponse::record), optional("values", &GetKeyResponse::values),
+    always("partitions", &GetKeyResponse::partitions), optional("has_stray_keys", &GetKeyResponse::has_stray_keys)};
 
 }  // namespace sedge::codec

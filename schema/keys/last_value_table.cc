@@ -18,6 +18,11 @@ std::size_t listed_bytes_of(const KeyRecord& record) {
     return bytes;
 }
 
+bool is_unexplained(const PartitionHistory& counts, const KeyRecord& one, const KeyRecord& other) {
+    return is_stray_key(one.key, counts, one.partition) || is_stray_key(one.key, counts, other.partition) ||
+           is_later_record(counts, one, other) != is_later_record({counts.back()}, one, other);
+}
+
 }  // namespace
 
 KeyRecord key_record_of(PartitionIndex partition, Offset offset, const RecordView& record,
@@ -55,8 +60,20 @@ KeySighting sighting_of(const KeyRecord& record) {
     return sighting_of(record.partition, record.timestamp_ms, origin_of(record));
 }
 
+bool is_later_record(const PartitionHistory& counts, const KeyRecord& one, const KeyRecord& other) {
+    return is_later_sighting(one.key, counts, sighting_of(one), sighting_of(other));
+}
+
 PartitionHistory partition_counts_of(const TopicInfo& topic) {
     return partition_counts_of(listed_setting(topic, kGrownFrom), static_cast<std::uint32_t>(topic.partitions.size()));
+}
+
+bool correct_past(TopicInfo& topic, const GetKeyResponse& response) {
+    if (!response.has_stray_keys || partition_counts_of(topic).size() == 1) return false;
+    for (auto& [setting, value] : topic.config) {
+        if (setting == kGrownFrom) value = kUnknownGrowth;
+    }
+    return true;
 }
 
 LastValueTable::LastValueTable(const TopicInfo& topic)
@@ -67,10 +84,9 @@ void LastValueTable::add(KeyRecord record) {
     const auto [place, is_new] = records_.try_emplace(std::string(as_text(record.key)));
     KeyRecord& last = place->second;
     if (!is_new && record.partition != last.partition && may_lose_tombstones_ && !unexplained_key_ &&
-        (is_stray_key(record.key, counts_, record.partition) || is_stray_key(record.key, counts_, last.partition)))
+        is_unexplained(counts_, record, last))
         unexplained_key_ = record.key;
-    const bool replaces = is_new || record.partition == last.partition ||
-                          is_later_sighting(record.key, counts_, sighting_of(record), sighting_of(last));
+    const bool replaces = is_new || record.partition == last.partition || is_later_record(counts_, record, last);
     if (!replaces) return;
     bytes_ = bytes_ + listed_bytes_of(record) - (is_new ? 0 : listed_bytes_of(last));
     last = std::move(record);

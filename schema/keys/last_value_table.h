@@ -27,8 +27,12 @@ KeyRecord key_record_of(PartitionIndex partition, Offset offset, const RecordVie
 RecordView view_of(const KeyRecord& record);
 std::optional<RecordOrigin> origin_of(const KeyRecord& record);
 KeySighting sighting_of(const KeyRecord& record);
+// Of one key's records in two partitions.
+bool is_later_record(const PartitionHistory& counts, const KeyRecord& one, const KeyRecord& other);
 
 PartitionHistory partition_counts_of(const TopicInfo& topic);
+// True if the response shows that the topic's past is unknown, although `topic` named it. A listing must begin again.
+bool correct_past(TopicInfo& topic, const GetKeyResponse& response);
 
 class LastValueTable {
   public:
@@ -46,13 +50,13 @@ class LastValueTable {
     Records take() { return std::move(records_); }
     // About the memory that the records take.
     std::size_t bytes() const { return bytes_; }
-    // A key with records in two partitions that the topic's past does not explain. The reader should get it once, since
-    // the mesh then keeps the tombstones that hide such records.
+    // A key with records in two partitions, of which one is stray or the earlier one has the later timestamp. The
+    // reader should get it once, since the mesh then looks for stray keys, and pass the response to correct_past().
     const std::optional<Buffer>& unexplained_key() const { return unexplained_key_; }
 
   private:
-    const PartitionHistory counts_;
-    const bool may_lose_tombstones_;
+    PartitionHistory counts_;
+    bool may_lose_tombstones_;
     std::optional<Buffer> unexplained_key_;
     Records records_;
     std::size_t bytes_ = 0;

@@ -130,6 +130,17 @@ def test_a_listing_tells_the_mesh_of_a_key_in_two_partitions(node, admin, store,
     wait_until(lambda: admin.describe_topic(name).config.get("grown_from") == "unknown", "the mesh has noted it")
 
 
+def test_a_listing_learns_of_a_stray_key_outside_its_filter(node, admin, store, name):
+    admin.create_topic(name, partitions=2, config={"cleanup": "compact", "compaction_lag": "1h"})
+    key_in = {sedge.partition_for_key(key, 2): key for key in numbers(20)}
+    with sedge.Producer(node.address) as producer:
+        producer.send(name, bytes(200_000), key_in[1], timestamp_ms=1000).result()  # more than a node samples
+        producer.send(name, b"stray", key_in[0], partition=1)
+        producer.send(name, b"new", key_in[1], partition=0)
+    admin.alter_topic(name, {"grown_from": "1"})
+    assert values(store.list(name, key_in[1].decode())) == [b"new"]
+
+
 def test_values_in_former_partitions(node, admin, store, name):
     admin.create_topic(name, config={"cleanup": "compact"})
     changed, deleted, kept = [key for key in numbers(20) if sedge.partition_for_key(key, 2) == 1][:3]

@@ -105,6 +105,9 @@ void TombstoneKeeper::on_read(Now /*now*/, std::uint64_t /*read_id*/, ReadResult
         const KeySighting sighting = sighting_of(step.partition.partition, each.record.timestamp_ms, each.origin());
         step.unasked.push_back({each.offset, {key.begin(), key.end()}, sighting});
     });
+    // A stray key in any partition voids the counts, so every leader is asked once.
+    if (step.unasked.empty() || !names_counts(log.basis.grown_from)) return;
+    for (PartitionIndex each{0}; each.value < log.basis.partitions; ++each.value) step.others.push_back(each);
 }
 
 void TombstoneKeeper::end_step(Now now) {
@@ -157,10 +160,13 @@ void TombstoneKeeper::on_part(std::uint64_t correlation_id, const ResponseBody& 
     if (!asked) return;
     due_ms_ = 0;
     const auto* found = std::get_if<GetKeyResponse>(&response);
-    step_->has_failed = step_->has_failed || found == nullptr;
-    if (found == nullptr || !found->record || !found->record->value) return;
-    const Tombstone& tombstone = asked.mapped();
     const Basis& basis = logs_.at(step_->partition).basis;
+    step_->has_failed =
+        step_->has_failed || found == nullptr || (found->has_stray_keys && names_counts(basis.grown_from));
+    if (found == nullptr || !found->record || !found->record->value ||
+        found->record->partition == step_->partition.partition)
+        return;
+    const Tombstone& tombstone = asked.mapped();
     const auto counts = partition_counts_of(basis.grown_from, basis.partitions);
     if (is_later_sighting(tombstone.key, counts, tombstone.sighting, sighting_of(*found->record)))
         step_->kept.push_back(tombstone.offset);

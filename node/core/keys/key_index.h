@@ -11,6 +11,7 @@
 
 #include "node/core/keys/key_map.h"
 #include "node/core/keys/winners.h"
+#include "schema/keys/partition_counts.h"
 
 namespace sedge::node {
 
@@ -19,10 +20,22 @@ struct LastRecord {
     bool has_value = false;
 };
 
+// The keys that belong into a log. Without counts, all do.
+struct ExpectedKeys {
+    PartitionHistory counts;
+    PartitionIndex partition;
+};
+
+struct StrayKey {
+    Buffer key;
+    bool is_copy = false;  // a link has brought it
+};
+
 class KeyIndex {
   public:
     // `offsets`: how many the log has now. With `own_mesh_id` the index also follows the winners.
-    KeyIndex(Offset start, std::uint64_t offsets, KeyHash secret, std::optional<std::string_view> own_mesh_id);
+    KeyIndex(Offset start, std::uint64_t offsets, KeyHash secret, std::optional<std::string_view> own_mesh_id,
+             ExpectedKeys expected);
 
     Offset end() const { return end_; }
     // Takes the records from end() to `until` of these verified batches, in which aborted ones are emptied.
@@ -31,6 +44,8 @@ class KeyIndex {
     void pass_to(Offset to) { end_ = std::max(end_, to); }
 
     std::optional<LastRecord> find(ByteView key) const;
+    // The first key that was not expected.
+    const std::optional<StrayKey>& stray() const { return stray_; }
     // Null unless it follows them.
     Winners* winners() { return winners_ ? &*winners_ : nullptr; }
     std::size_t bytes() const { return last_.bytes() + (winners_ ? winners_->bytes() : 0); }
@@ -39,6 +54,8 @@ class KeyIndex {
     KeyMap last_;  // twice the offset, plus one for a value
     std::optional<Winners> winners_;
     Offset end_;
+    const ExpectedKeys expected_;
+    std::optional<StrayKey> stray_;
 };
 
 }  // namespace sedge::node

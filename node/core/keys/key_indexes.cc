@@ -23,6 +23,11 @@ CompactionMark mark_of(const Partition& partition) {
     return partition.compacted == nullptr ? CompactionMark{} : partition.compacted->mark;
 }
 
+ExpectedKeys expected_keys_of(const TopicDescription& topic, const Partition& partition) {
+    if (!names_counts(topic.config.grown_from)) return {};
+    return {partition_counts_of(topic.config.grown_from, topic.partitions), partition.id.partition};
+}
+
 }  // namespace
 
 KeyIndexes::KeyIndexes(const CoreContext& context, DiskReads& disk, ReplicaManager& replicas, DamageListener& damage)
@@ -48,17 +53,23 @@ bool KeyIndexes::is_outdated(const Entry& entry, const Topic& topic, const Parti
     const LogIdentity identity{partition.life, partition.log == nullptr ? 0 : partition.log->id.value};
     const CompactionMark mark = mark_of(partition);
     const bool may_miss_tombstones = mark.version != entry.compaction_version && mark.horizon > entry.index->end();
-    return identity != entry.identity || partition.end < entry.index->end() || may_miss_tombstones ||
-           topic.description.config.linked_both_ways != (entry.index->winners() != nullptr);
+    const std::string& grown_from = topic.description.config.grown_from;
+    const bool expects_other_keys = names_counts(grown_from) && (grown_from != entry.grown_from ||
+                                                                 topic.description.partitions != entry.partitions);
+    return expects_other_keys || identity != entry.identity || partition.end < entry.index->end() ||
+           may_miss_tombstones || topic.description.config.linked_both_ways != (entry.index->winners() != nullptr);
 }
 
 void KeyIndexes::begin(Entry& entry, const Topic& topic, const Partition& partition) {
     bytes_ -= entry.bytes;
     const auto own_mesh =
         topic.description.config.linked_both_ways ? std::optional<std::string_view>(options_.mesh_id) : std::nullopt;
-    entry = {.index = std::make_unique<KeyIndex>(partition.start, partition.end - partition.start, secret_, own_mesh),
+    entry = {.index = std::make_unique<KeyIndex>(partition.start, partition.end - partition.start, secret_, own_mesh,
+                                                 expected_keys_of(topic.description, partition)),
              .identity = {partition.life, partition.log == nullptr ? 0 : partition.log->id.value},
              .compaction_version = mark_of(partition).version,
+             .partitions = topic.description.partitions,
+             .grown_from = topic.description.config.grown_from,
              .used_ms = entry.used_ms};
     ++builds_;
 }

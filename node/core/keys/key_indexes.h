@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <string>
 #include <vector>
 
 #include "node/core/base/core_context.h"
@@ -57,6 +58,8 @@ class KeyIndexes final : public Part, public TopicListener, private ReadOwner {
         std::unique_ptr<KeyIndex> index{};  // null: it does not fit
         LogIdentity identity{};
         std::uint64_t compaction_version = 0;
+        std::uint32_t partitions = 0;  // with grown_from, the past by which it looks for a stray key
+        std::string grown_from{};
         std::size_t bytes = 0;
         std::uint64_t used_ms = 0;
         std::uint64_t read_id = 0;  // 0: no read is running

@@ -12,13 +12,14 @@
 namespace sedge::node {
 
 KeyLookups::KeyLookups(const CoreContext& context, Responder& responder, DiskReads& disk, ReplicaManager& replicas,
-                       KeyIndexes& indexes)
+                       KeyIndexes& indexes, StrayKeys& strays)
     : options_(context.options),
       lifecycle_(context.lifecycle),
       catalogue_(context.catalogue),
       responder_(responder),
       replicas_(replicas),
       indexes_(indexes),
+      strays_(strays),
       reads_(context.catalogue, disk) {}
 
 void KeyLookups::on_request(Now now, const ConnectionId& from, std::uint64_t correlation_id,
@@ -79,6 +80,12 @@ KeyLookups::Step KeyLookups::advance_by_index(Now now, Lookup& lookup, const Top
     const Result<KeyIndex*> index = indexes_.advance(now, topic, partition);
     if (!index.ok()) return reject(lookup, index.status());
     if ((*index)->end() < lookup.end) return wait_for_end(now, lookup, topic, partition);
+    if (const auto& stray = (*index)->stray(); stray && names_counts(topic.description.config.grown_from)) {
+        lookup.has_met_stray = true;
+        const auto& [topic_id, number] = partition.id;
+        stray->is_copy ? strays_.on_stray_copy(now, topic_id, number, stray->key)
+                       : strays_.on_stray(topic_id, number, stray->key);
+    }
     const std::optional<LastRecord> last = (*index)->find(lookup.key);
     if (!last || last->offset < partition.start) return respond(lookup, std::nullopt);
     lookup.search.reset();
@@ -142,7 +149,8 @@ void KeyLookups::on_read(Now now, std::uint64_t read_id, ReadResult& result) {
 KeyLookups::Step KeyLookups::respond(const Lookup& lookup, std::optional<KeyRecord> record) {
     if (!responder_.accounts().may_ask(lookup.from)) return reject(lookup, unread_answers());
     const TopicDescription& topic = catalogue_.find(lookup.partition.topic)->description;
-    GetKeyResponse response{std::move(record), {}, topic.partitions};
+    GetKeyResponse response{
+        std::move(record), {}, topic.partitions, lookup.has_met_stray || topic.config.grown_from == kUnknownGrowth};
     if (topic.config.compacts && response.record && response.record->value)
         response.values.push_back({response.record->partition, response.record->offset});
     responder_.accounts().end_wait(lookup.from);

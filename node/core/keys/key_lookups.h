@@ -13,6 +13,7 @@
 
 #include "node/core/keys/key_indexes.h"
 #include "node/core/keys/key_search.h"
+#include "node/core/keys/stray_keys.h"
 #include "node/core/log/filtering/filtered_reads.h"
 #include "schema/request.h"
 
@@ -21,7 +22,7 @@ namespace sedge::node {
 class KeyLookups final : public Part, private ReadOwner {
   public:
     KeyLookups(const CoreContext& context, Responder& responder, DiskReads& disk, ReplicaManager& replicas,
-               KeyIndexes& indexes);
+               KeyIndexes& indexes, StrayKeys& strays);
 
     // Requires that the request names its partition. The response never leaves from within this call, unless it is an
     // error.
@@ -42,6 +43,7 @@ class KeyLookups final : public Part, private ReadOwner {
         std::uint64_t deadline_ms = 0;  // of its wait for the index or a transaction; 0: not set yet
         LastRecord indexed{};           // while that record is read
         std::optional<KeySearch> search{};
+        bool has_met_stray = false;
     };
     enum class Step : std::uint8_t { waits, has_left };
 
@@ -62,6 +64,7 @@ class KeyLookups final : public Part, private ReadOwner {
     Responder& responder_;
     ReplicaManager& replicas_;
     KeyIndexes& indexes_;
+    StrayKeys& strays_;
     FilteredReads reads_;
 
     std::list<Lookup> waiting_;

@@ -2,8 +2,8 @@
 // "unknown". Gets, lists and watches then order a key's records by their timestamps (schema/keys/key_order.h).
 //
 // A stray key has one of three causes: a writer with another partitioner, a growth that release 0.2 did not note, or a
-// link's source with another past. Writes and gets report the keys that they meet. This part also reads the oldest
-// records of a topic that has grown, since a forgotten number of partitions shows there.
+// link's source with another past. Writes, gets and indexes report the keys that they meet. This part also reads the
+// oldest records of a topic that has grown, since a forgotten number of partitions shows there.
 #pragma once
 
 #include <cstdint>

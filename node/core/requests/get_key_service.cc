@@ -20,6 +20,14 @@ Status growth_unknown(const std::string& topic) {
                                        "topic with partitions_fixed=true needs none"};
 }
 
+Status change_not_applied(const std::string& node, const std::string& topic) {
+    return {ErrorCode::busy, node + " has yet to apply a change of topic '" + topic + "'"};
+}
+
+void keep_later_record(std::optional<KeyRecord>& last, const KeyRecord& record, const PartitionHistory& counts) {
+    if (!last || is_later_record(counts, record, *last)) last = record;
+}
+
 }  // namespace
 
 GetKeyService::GetKeyService(const CoreContext& context, Responder& responder, Cluster& cluster, Authorizer& authorizer,
@@ -48,7 +56,7 @@ void GetKeyService::on_request(Now now, const ConnectionId& from, std::uint64_t 
                                  {ErrorCode::busy, "too many requests wait; wait for their answers first"});
     Held held{from, correlation_id, topic->description.name, {request.key.begin(), request.key.end()}};
     if (topic->description.config.partitions_fixed || cluster_.decides_alone())
-        return gather(now, held, topic->description);
+        return gather(now, held, topic->description, topic->description.config.grown_from);
     hold(now, std::make_shared<Held>(std::move(held)));
 }
 
@@ -68,8 +76,8 @@ void GetKeyService::release(Now now, Held& held, const RegisterValue& newest) {
     const auto agreed = decode_topic_register(newest);
     if (agreed && (agreed->deleted || agreed->topic.id != topic->description.id ||
                    agreed->topic.partitions > topic->description.partitions))
-        return reject(held, {ErrorCode::busy, "this node has yet to apply a change of topic '" + held.topic + "'"});
-    gather(now, held, topic->description);
+        return reject(held, change_not_applied("this node", held.topic));
+    gather(now, held, topic->description, (agreed ? agreed->topic : topic->description).config.grown_from);
     while (!held_.empty() && held_.front()->is_over) held_.pop_front();
 }
 
@@ -79,7 +87,7 @@ void GetKeyService::reject(Held& held, Status status) {
     responder_.reject(held.from, held.correlation_id, std::move(status));
 }
 
-void GetKeyService::gather(Now now, Held& held, const TopicDescription& description) {
+void GetKeyService::gather(Now now, Held& held, const TopicDescription& description, std::string_view grown_from) {
     held.is_over = true;
     const std::uint64_t number = next_number_++;
     gatherings_.emplace(number, Gathering{held.from,
@@ -88,8 +96,8 @@ void GetKeyService::gather(Now now, Held& held, const TopicDescription& descript
                                           description.id,
                                           std::move(held.key),
                                           description.config.compacts,
-                                          partition_counts_of(description.config.grown_from, description.partitions),
-                                          {std::nullopt, {}, description.partitions}});
+                                          partition_counts_of(grown_from, description.partitions),
+                                          {std::nullopt, {}, description.partitions, grown_from == kUnknownGrowth}});
     ask_more(now, number);
 }
 
@@ -150,7 +158,11 @@ void GetKeyService::on_part(std::uint64_t correlation_id, const ResponseBody& re
         if (error->status.code != ErrorCode::search_incomplete) return finish(number, error->status);
         if (gathering.incomplete.ok()) gathering.incomplete = error->status;
     } else {
-        take(gathering, std::get<GetKeyResponse>(response));
+        const auto& part = std::get<GetKeyResponse>(response);
+        // A leader that has missed a growth takes the keys of the new number of partitions for stray ones.
+        if (part.has_stray_keys && part.partitions < gathering.response.partitions)
+            return finish(number, change_not_applied("a leader", gathering.topic));
+        take(gathering, part);
     }
     if (++gathering.answered >= gathering.response.partitions)
         return finish(number, gathering.response.record ? Status{} : gathering.incomplete);
@@ -160,14 +172,14 @@ void GetKeyService::on_part(std::uint64_t correlation_id, const ResponseBody& re
 void GetKeyService::take(Gathering& gathering, const GetKeyResponse& part) {
     GetKeyResponse& all = gathering.response;
     all.values.insert(all.values.end(), part.values.begin(), part.values.end());
+    all.has_stray_keys = all.has_stray_keys || part.has_stray_keys;
     if (!part.record) return;
     // Without an index and without earlier counts, the setting would change nothing.
     if ((gathering.has_index || gathering.counts.size() > 1) &&
         is_stray_key(gathering.key, gathering.counts, part.record->partition))
         strays_.on_stray(gathering.topic_id, part.record->partition, gathering.key);
-    if (!all.record ||
-        is_later_sighting(gathering.key, gathering.counts, sighting_of(*part.record), sighting_of(*all.record)))
-        all.record = part.record;
+    keep_later_record(all.record, *part.record, gathering.counts);
+    if (gathering.counts.size() > 1) keep_later_record(gathering.last_by_time, *part.record, {all.partitions});
 }
 
 void GetKeyService::finish(std::uint64_t number, Status status) {
@@ -177,6 +189,8 @@ void GetKeyService::finish(std::uint64_t number, Status status) {
         status = authorizer_.check_key(gathering.from, "get_key", Operation::read, gathering.topic, gathering.key);
     if (status.ok() && !responder_.accounts().may_ask(gathering.from)) status = unread_answers();
     if (!status.ok()) return responder_.reject(gathering.from, gathering.correlation_id, std::move(status));
+    if (gathering.response.has_stray_keys && gathering.last_by_time)
+        gathering.response.record = std::move(gathering.last_by_time);
     std::ranges::sort(gathering.response.values, {}, &KeyPlace::partition);
     responder_.respond(gathering.from, gathering.correlation_id, std::move(gathering.response));
 }

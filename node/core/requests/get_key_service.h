@@ -44,8 +44,9 @@ class GetKeyService final : public PartListener, public Part {
         bool has_index = false;
         PartitionHistory counts;
         GetKeyResponse response{};
-        Status incomplete{};      // of a search that has ended early
-        std::uint32_t asked = 0;  // partitions, counted from the key's own
+        std::optional<KeyRecord> last_by_time{};  // the result if a leader reports stray keys
+        Status incomplete{};                      // of a search that has ended early
+        std::uint32_t asked = 0;                  // partitions, counted from the key's own
         std::uint32_t answered = 0;
     };
 
@@ -62,7 +63,7 @@ class GetKeyService final : public PartListener, public Part {
     void hold(Now now, const std::shared_ptr<Held>& held);
     void release(Now now, Held& held, const RegisterValue& newest);
     void reject(Held& held, Status status);
-    void gather(Now now, Held& held, const TopicDescription& description);
+    void gather(Now now, Held& held, const TopicDescription& description, std::string_view grown_from);
     void ask_more(Now now, std::uint64_t number);
     void ask(Now now, std::uint64_t number, const ConnectionId& from, const GetKeyRequest& part);
     void take(Gathering& gathering, const GetKeyResponse& part);

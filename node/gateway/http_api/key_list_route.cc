@@ -37,7 +37,7 @@ class KeyListing : public std::enable_shared_from_this<KeyListing> {
         std::uint32_t ends_followed = 0, waits = 0;
     };
 
-    void on_topic(const TopicInfo& topic);
+    void read_all();
     void begin(std::size_t index);
     void read(std::size_t index);
     Status take_batches(Source& source, const Reply& reply);
@@ -49,7 +49,7 @@ class KeyListing : public std::enable_shared_from_this<KeyListing> {
     const RecordFilter filter_;
     const std::optional<std::string_view> after_;
     const std::uint64_t limit_;
-    TopicId id_;
+    TopicInfo topic_;
     std::vector<Source> sources_;
     std::vector<SkippedOffsets> skipped_;
     std::unique_ptr<LastValueTable> table_;
@@ -59,16 +59,20 @@ class KeyListing : public std::enable_shared_from_this<KeyListing> {
 };
 
 void KeyListing::start() {
-    choose_partitions(
-        call_, call_.name(), Operation::read, std::nullopt,
-        [self = shared_from_this()](const TopicInfo& topic, const PartitionList&) { self->on_topic(topic); });
+    choose_partitions(call_, call_.name(), Operation::read, std::nullopt,
+                      [self = shared_from_this()](const TopicInfo& topic, const PartitionList&) {
+                          self->topic_ = topic;
+                          self->read_all();
+                      });
 }
 
-void KeyListing::on_topic(const TopicInfo& topic) {
-    id_ = topic.id;
-    table_ = std::make_unique<LastValueTable>(topic);
-    for (const PartitionInfo& each : topic.partitions) {
-        const bool is_too_long = !is_compacted(topic) && each.high_watermark > each.start + kListedOffsets;
+void KeyListing::read_all() {
+    sources_.clear();
+    skipped_.clear();
+    next_page_.reset();
+    table_ = std::make_unique<LastValueTable>(topic_);
+    for (const PartitionInfo& each : topic_.partitions) {
+        const bool is_too_long = !is_compacted(topic_) && each.high_watermark > each.start + kListedOffsets;
         is_complete_ = is_complete_ && !is_too_long;
         sources_.push_back(
             {{each.partition, is_too_long ? Offset{each.high_watermark.value - kListedOffsets} : each.start}});
@@ -117,7 +121,7 @@ void KeyListing::read(std::size_t index) {
 
 Status KeyListing::take_batches(Source& source, const Reply& reply) {
     const auto& fetched = std::get<FetchResponse>(reply.body);
-    if (fetched.topic_id != id_)
+    if (fetched.topic_id != topic_.id)
         return {ErrorCode::unknown_topic, "the topic was deleted and created again during the read"};
     ReadProgress& progress = source.progress;
     progress.high_watermark = fetched.high_watermark;
@@ -152,7 +156,10 @@ void KeyListing::take_record(KeyRecord record) {
 void KeyListing::finish() {
     const std::optional<Buffer>& key = table_->unexplained_key();
     if (!key) return respond();
-    call_.send(GetKeyRequest{call_.name(), *key}, [self = shared_from_this()](const Reply&) { self->respond(); });
+    call_.send(GetKeyRequest{call_.name(), *key}, [self = shared_from_this()](const Reply& reply) {
+        const auto* response = std::get_if<GetKeyResponse>(&reply.body);
+        response != nullptr&& correct_past(self->topic_, *response) ? self->read_all() : self->respond();
+    });
 }
 
 void KeyListing::respond() {
@@ -170,7 +177,8 @@ void KeyListing::respond() {
     }
     KeyPage page{is_complete_};
     if (next_page_) page.after = table_->records().rbegin()->first;
-    call_.respond(records_json({call_.name(), id_, cursor_text(cursor), progress, skipped_, std::move(page)}, records));
+    call_.respond(
+        records_json({call_.name(), topic_.id, cursor_text(cursor), progress, skipped_, std::move(page)}, records));
 }
 
 void list_keys(ApiCall& call) { std::make_shared<KeyListing>(call)->start(); }

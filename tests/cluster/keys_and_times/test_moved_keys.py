@@ -152,8 +152,31 @@ def test_another_partitioner_after_a_growth_leaves_the_order_to_timestamps(new_n
     grow(node, 5)
     set_all(node, "old")
     set_all_with_kcat(node, "new")
-    wait_unknown(node)
     assert_all_are(node, "new")
+    wait_unknown(node)
+
+
+@pytest.mark.parametrize(
+    "read",
+    [
+        lambda node, key: Api(node).request("GET", f"/topics/t/keys/{key}")[1].decode(),
+        lambda node, key: Sedge(node).lines("kv", "list", "t", key)[0].split()[1],
+        lambda node, key: Api(node).get(f"/topics/t/keys?key={key}")["records"][0]["value"],
+    ],
+    ids=["get", "list", "http_list"],
+)
+def test_the_first_read_finds_a_stray_key_that_the_mesh_has_not_noted(node, read):
+    sedge = Sedge(node)
+    sedge.run("topic", "create", "t", "-p", 2, "-c", "cleanup=compact", "-c", "compaction_lag=1h")
+    set_all(node, "old" * 4000, timestamp_ms=1000)  # more than the oldest records that a node samples
+    key_in = {each["partition"]: each["key"] for each in map(json.loads, sedge.lines("consume", "t", "-e", "--json"))}
+    sedge.run("produce", "t", "-k", key_in[0], "-p", 1, stdin=b"stray\n")
+    sedge.run("produce", "t", "-k", key_in[1], "-p", 0, stdin=b"new\n")
+    sedge.run("topic", "alter", "t", "grown_from=1")
+    node.restart()
+    assert grown_from(node) == "1"
+    assert read(node, key_in[1]) == "new"
+    wait_unknown(node)
 
 
 def test_a_topic_for_conditions_refuses_another_partitioner(new_node):

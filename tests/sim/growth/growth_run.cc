@@ -5,6 +5,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 
 #include "schema/keys/partition_counts.h"
 #include "schema/topics/partitioner.h"
@@ -18,6 +19,13 @@ namespace {
 constexpr std::string_view kGrowingTopic = "settings", kNoValue = "nothing";
 constexpr std::uint64_t kGrowingKeys = 6, kGrowthSteps = 120;
 constexpr std::uint32_t kMostGrownPartitions = 5;
+
+bool may_belong_into(const std::string& key, PartitionIndex partition) {
+    for (std::uint32_t count = 1; count <= kMostGrownPartitions; ++count) {
+        if (partition_of_key(as_bytes(key), count) == partition) return true;
+    }
+    return false;
+}
 
 class GrowthRun {
   public:
@@ -52,7 +60,7 @@ class GrowthRun {
     std::uint32_t partitions_ = 1;
     std::uint64_t written_ = 0;
     const bool has_stray_writer_ = random_.one_in(3);
-    bool is_scattering_ = false;  // the writers choose any partition, once the mesh has noticed a stray key
+    bool is_scattering_ = false;  // the writers choose any partition, once a stray key is stored
 };
 
 void GrowthRun::run() {
@@ -148,17 +156,20 @@ void GrowthRun::grow() {
 }
 
 void GrowthRun::write_stray() {
-    is_scattering_ = is_scattering_ || is_growth_unknown();
-    if (is_scattering_) time_.mark("stray keys that are noticed");
-    // No smaller number of partitions has the last one.
+    if (is_growth_unknown()) time_.mark("stray keys that are noticed");
     ProduceRequest request;
     request.topic = kGrowingTopic;
     request.partition = PartitionIndex{partitions_ - 1};
     std::string key = "stray";
-    while (partition_of_key(as_bytes(key), partitions_) == request.partition) key += '+';
+    while (may_belong_into(key, PartitionIndex{partitions_ - 1})) key += '+';
     BatchBuilder batch;
     batch.add(time_.clock.wall_ms(), as_bytes(key), as_bytes(key));
-    attempt(request, batch.finish());
+    if (!attempt(request, batch.finish()) || std::exchange(is_scattering_, true) || random_.one_in(2)) return;
+    // Every node forgets what it has only suspected.
+    for (std::size_t node = 0; node < site_.size(); ++node) {
+        site_.end(node, false);
+        site_.restart_later(node);
+    }
 }
 
 bool GrowthRun::is_growth_unknown() {

@@ -1,6 +1,7 @@
 """Reads the last value of each key of a topic, and notes where that reading has ended."""
 
 import contextlib
+from dataclasses import replace
 from time import monotonic
 from typing import NamedTuple
 
@@ -59,12 +60,14 @@ class _Reader:
         for each in self._topic.partitions:
             partition = TopicPartition(self._topic.name, each.partition)
             marks[partition] = Mark(await self._read_partition(partition, each.start), self._topic.id)
-        await self._report_unexplained_key()
+        if await self._has_stray_keys() and len(self._counts) > 1:
+            topic = replace(self._topic, config={**self._topic.config, "grown_from": "unknown"})
+            return await _Reader(self._router, topic, self._wanted).read()
         records = tuple(record for _, record in sorted(self._last.items()) if record.value is not None)
         return Snapshot(KeyListing(records, self._is_complete, tuple(self._gaps)), marks, self._topic.id, self._last)
 
-    async def _report_unexplained_key(self) -> None:
-        """A get makes the mesh keep the tombstones that hide records in unexpected partitions."""
+    async def _has_stray_keys(self) -> bool:
+        """The get also makes the mesh keep the tombstones that hide records in unexpected partitions."""
         config, fields = self._topic.config, {"topic": self._topic.name, "key": self._unexplained_key}
         if (
             fields["key"] is not None
@@ -72,7 +75,9 @@ class _Reader:
             and config.get("grown_from") != "unknown"
         ):
             with contextlib.suppress(SedgeError):
-                await self._router.call("get_key", fields, timeout=_UNEXPLAINED_KEY_S)
+                response = await self._router.call("get_key", fields, timeout=_UNEXPLAINED_KEY_S)
+                return response.fields.get("has_stray_keys", bool, False)
+        return False
 
     async def _read_partition(self, partition: TopicPartition, start: int) -> Position:
         end = await resolve_start(self._router, partition, "end", "uncommitted")
@@ -135,6 +140,12 @@ class _Reader:
     def _replaces(self, record: Record, last: Record | None) -> bool:
         if last is None or last.partition == record.partition:
             return True
-        if self._unexplained_key is None and (is_stray(record, self._counts) or is_stray(last, self._counts)):
+        pair = record.key, sighting_of(record), sighting_of(last)
+        replaces = is_later(*pair, self._counts)
+        if self._unexplained_key is None and (
+            is_stray(record, self._counts)
+            or is_stray(last, self._counts)
+            or replaces != is_later(*pair, self._counts[-1:])
+        ):
             self._unexplained_key = record.key
-        return is_later(record.key, sighting_of(record), sighting_of(last), self._counts)
+        return replaces
