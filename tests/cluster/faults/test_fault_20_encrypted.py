@@ -86,8 +86,10 @@ def test_records_pass_and_other_clients_do_not(node):
         Client(node, keys=False) as plain,
         Encrypted(node.keys, node.port, curve_serverkey=zmq.curve_keypair()[0]) as wrong_key,
     ):
-        plain.send("hello")
-        wrong_key.send("hello")
+        for refused in (plain, wrong_key):
+            # Once libzmq has seen the other mechanism, the socket has no peer, and a send would wait for ever.
+            with contextlib.suppress(zmq.Again):
+                refused.socket.send(HELLO, zmq.DONTWAIT)
         wait_until(lambda: node.metric("sedge_handshakes_failed_total") >= 2, "both handshakes fail")
     assert node.metric("sedge_messages_received_total") == 0
     with Encrypted(node.keys, node.port) as client:
