@@ -208,6 +208,8 @@ namespace {
 void take(Reply&& newer, Reply& reply) {
     const bool is_late = newer.status.code == ErrorCode::timed_out && is_maybe_done(reply.status.code);
     const bool maybe_done = reply.maybe_done || newer.maybe_done;
+    if (newer.status.code == ErrorCode::timed_out && !reply.status.ok() && !reply.node.empty())
+        newer.status.message += "; the attempt before failed: " + reply.status.message;
     if (!is_late) reply = std::move(newer);
     if (is_late) reply.maybe_done = maybe_done;
 }

@@ -65,7 +65,8 @@ int report_kv_failure(const Context& context, const KeyValues& store, const std:
     if (status.code == ErrorCode::unknown_api)
         status = {ErrorCode::invalid_config, "a node of the mesh is too old for last values; upgrade all nodes first"};
     const int code = report_failure(context, what, status, store.last_node());
-    // A script must not take this for a key without a value.
+    // A script must not take these for a key without a value, or for a failed condition.
+    if (code == kRefused && is_retriable(status.code)) return kTimedOut;
     return status.code == ErrorCode::search_incomplete ? kLeftUndone : code;
 }
 

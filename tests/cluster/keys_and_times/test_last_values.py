@@ -219,3 +219,17 @@ def test_an_open_transaction_makes_no_answer_stale(node):
         assert "transaction_pending" in api.refusal("GET", "/topics/t/keys")
         assert Sedge(node, timeout="1s").run("kv", "get", "t", "k", ok=False).stdout == b""
     assert api.values("/topics/t/keys") == sedge.lines("kv", "get", "t", "k") == ["new"]
+
+
+def test_without_a_majority_no_read_passes_for_an_absent_key_and_each_names_the_cause(new_node):
+    mesh = Mesh(new_node, 3).start()
+    mesh.create_topic("t", cleanup="compact")
+    leader = mesh.leader("t")
+    Sedge(leader).run("kv", "put", "t", "k", "v")
+    for each in set(mesh.nodes) - {leader}:
+        each.kill()
+    wait_until(lambda: sum(each["state"] == "dead" for each in mesh.info(leader)) == 2, "the leader misses both")
+    sedge = Sedge(leader, timeout="12s")
+    with ThreadPoolExecutor() as pool:
+        for said in pool.map(lambda words: refusal(sedge, "kv", *words, code=4), [("get", "t", "k"), ("list", "t")]):
+            assert "majority of the voters" in said

@@ -10,7 +10,9 @@ namespace sedge::node {
 namespace {
 
 Status may_be_deposed(const BrokerOptions& options) {
-    return {ErrorCode::not_leader, node_name(options) + " cannot tell whether it still leads the partition; try again"};
+    return {ErrorCode::not_leader, node_name(options) +
+                                       " cannot tell whether it still leads the partition, because neither its "
+                                       "followers nor a majority of the voters answer; try again"};
 }
 
 }  // namespace
