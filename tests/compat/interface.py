@@ -6,6 +6,7 @@ import re
 import shlex
 import subprocess
 import tomllib
+import urllib.error
 import urllib.request
 
 from harness import Sedge, wait_until
@@ -49,7 +50,27 @@ COMMANDS = [
     "topic create v -p many",
     "no-such-command",
 ]
+# Not every release has these. Only those that succeed are recorded.
+LATER_COMMANDS = [
+    "--json topic create s -c cleanup=compact",
+    "--json topic compact s",
+    "--json user add pump --public-key " + "a" * 40,
+    "--json acl allow pump read --topic t",
+    "--json acl list",
+    "--json user list",
+    "--json transaction list",
+    "--json link list",
+    "--json cluster wait",
+    "--json mqtt rule add plant/# t",
+    "--json mqtt rule list",
+    "--json kv put s k v",
+    "--json kv get s k",
+    "--json kv list s",
+    "--json kv delete s k",
+    "consume t -e --key boiler",
+]
 INPUT = b"boiler:71.5\npump:\xff\xfe\n"
+HTTP_METHODS = {"get", "put", "post", "patch", "delete"}
 
 # A valid value, other than the default, for each configuration key.
 SETTINGS = {
@@ -93,8 +114,10 @@ def json_documents(text):
 
 def observe_commands(node):
     seen = {}
-    for command in COMMANDS:
+    for command in COMMANDS + LATER_COMMANDS:
         done = Sedge(node).run(*shlex.split(command), stdin=INPUT, ok=False)
+        if command in LATER_COMMANDS and done.returncode != 0:
+            continue
         seen[command] = {"exit": done.returncode}
         if command.startswith("--json"):
             seen[command]["json"] = [shape_of(each) for each in json_documents(done.stdout.decode())]
@@ -106,23 +129,16 @@ def observe_commands(node):
     return seen
 
 
-def flags_in_help(program, *command):
-    done = run(program, *command, "--help")
+def observe_flags(*command):
+    """The flags in the help of the command, and of all commands below it."""
+    done = run(*command, "--help")
     assert done.returncode == 0, done.stderr
     options = re.findall(r"^ +((?:\w+,)?-[-\w]+(?:, ?-[-\w]+)*)", done.stdout, re.MULTILINE)
-    return dict.fromkeys(re.findall(r"(?<![\w-])--?\w[-\w]*", " ".join(options)), True)
-
-
-def observe_flags():
-    verbs = {
-        "topic": "create list describe alter delete recover",
-        "group": "list describe seek delete",
-        "cluster": "info health voters",
-        "bench": "limits produce consume latency partitions restart",
-    }
-    commands = ["sedged", "sedge", "sedge produce", "sedge consume"]
-    commands += [f"sedge {noun} {verb}" for noun in verbs for verb in verbs[noun].split()]
-    return {command: flags_in_help(*command.split()) for command in commands}
+    seen = {" ".join(command): dict.fromkeys(re.findall(r"(?<![\w-])--?\w[-\w]*", " ".join(options)), True)}
+    listed = "".join(re.findall(r"^(?:Commands|Subcommands):\n((?:.+\n)+)", done.stdout, re.MULTILINE))
+    for verb in re.findall(r"^  ([a-z][-\w]*)", listed, re.MULTILINE):
+        seen |= observe_flags(*command, verb)
+    return seen
 
 
 def spellings(key, value):
@@ -160,7 +176,12 @@ def observe_http(node):
 
     wait_until(lambda: node.metric("sedge_messages_received_total") >= len(COMMANDS), "the metrics are current")
     metrics = get("/metrics")[1]
+    try:
+        routes = json.loads(get("/api/v1/openapi.json")[1])["paths"]
+    except urllib.error.HTTPError:  # release 0.1
+        routes = {}
     return {
+        "routes": {path: dict.fromkeys(sorted(HTTP_METHODS & each.keys()), True) for path, each in routes.items()},
         "/healthz": get("/healthz")[0],
         "/metrics": dict(re.findall(r"^# TYPE (\S+) (\S+)$", metrics, re.MULTILINE)),
     }
@@ -173,6 +194,6 @@ def observe(new_node, folder):
         "commands": observe_commands(node),
         "http": observe_http(node),
         "exit after SIGTERM": node.stop(),
-        "flags": observe_flags(),
+        "flags": observe_flags("sedged") | observe_flags("sedge"),
         "configuration": observe_configuration(folder),
     }

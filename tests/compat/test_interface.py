@@ -12,6 +12,7 @@ RAISED_LIMITS = {'"mqtt_max_packet": "1MB"': '"mqtt_max_packet": "4MB"'}
 def test_nothing_was_removed_or_changed(new_node, tmp_path):
     observed = interface.observe(new_node, tmp_path)
     assert VERSIONS
+    assert set(interface.LATER_COMMANDS) <= observed["commands"].keys()
     for version in VERSIONS:
         text = (version / "interface.json").read_text()
         for old, new in RAISED_LIMITS.items():
