@@ -1,5 +1,6 @@
 """The program behind write_samples: fills real nodes, ends them, and packs their data directories."""
 
+import contextlib
 import json
 import socket
 import sys
@@ -9,6 +10,7 @@ from pathlib import Path
 
 from zmq.utils import z85
 
+import fleet
 import gateways
 import histories
 import interface
@@ -143,82 +145,85 @@ def pack(sample, scratch, nodes, contents):
 
 
 def write_sample(sample, count, kill, users=False):
-    with tempfile.TemporaryDirectory() as scratch:
+    with scratch_nodes() as nodes:
+        mesh = start_mesh(nodes, count)
+        if users:
+            write_users(mesh.nodes[0])  # first, so that they pass through checkpoints and the cleaner
+        open_transactions = None if sample.parent.name == "v1" else {}
+        values = fill(mesh, open_transactions)
+        if sample.parent.name not in ("v1", "v2"):
+            mesh.create_topic("lagging", 1, count, cleanup="compact", max_compaction_lag="36500d")
+        contents = read_contents(mesh.nodes[0], users)
+        if open_transactions is not None:
+            contents["streams"] = {"contents": streams.read(mesh.nodes[0]), "open": open_transactions}
+            streams.check_as_written(contents["streams"]["contents"])
+        for node in mesh.nodes:
+            wait_until(lambda node=node: not node.metric("sedge_journal_non_lmdb_segments"), "the rewrites end")
+        for node in mesh.nodes:
+            node.process.kill() if kill else node.process.terminate()
+        assert [node.wait_end() for node in mesh.nodes] == [-9 if kill else 0] * count
+        partitions = [each for topic in contents["topics"].values() for each in topic["partitions"]]
+        read = [record[3] for each in partitions for record in each["records"] if record[3] is not None]
+        assert sorted(read) == sorted(value.decode("latin-1") for value in values)
+        pack(sample, nodes.folder, mesh.nodes, contents)
+
+
+@contextlib.contextmanager
+def scratch_nodes():
+    with tempfile.TemporaryDirectory() as scratch, contextlib.ExitStack() as stack:
         nodes = Nodes(scratch)
-        try:
-            mesh = start_mesh(nodes, count)
-            if users:
-                write_users(mesh.nodes[0])  # first, so that they pass through checkpoints and the cleaner
-            open_transactions = None if sample.parent.name == "v1" else {}
-            values = fill(mesh, open_transactions)
-            if sample.parent.name not in ("v1", "v2"):
-                mesh.create_topic("lagging", 1, count, cleanup="compact", max_compaction_lag="36500d")
-            contents = read_contents(mesh.nodes[0], users)
-            if open_transactions is not None:
-                contents["streams"] = {"contents": streams.read(mesh.nodes[0]), "open": open_transactions}
-                streams.check_as_written(contents["streams"]["contents"])
-            for node in mesh.nodes:
-                wait_until(lambda node=node: not node.metric("sedge_journal_non_lmdb_segments"), "the rewrites end")
-            for node in mesh.nodes:
-                node.process.kill() if kill else node.process.terminate()
-            assert [node.wait_end() for node in mesh.nodes] == [-9 if kill else 0] * count
-            partitions = [each for topic in contents["topics"].values() for each in topic["partitions"]]
-            read = [record[3] for each in partitions for record in each["records"] if record[3] is not None]
-            assert sorted(read) == sorted(value.decode("latin-1") for value in values)
-            pack(sample, Path(scratch), mesh.nodes, contents)
-        finally:
-            nodes.clean_up(show_logs=False)
+        stack.callback(nodes.clean_up, show_logs=False)
+        yield nodes
+
+
+def writing_node(nodes, name):
+    node = nodes.make(name, port=WRITER_PORT)
+    node.address = f"{WRITER_HOSTS[name]}:{WRITER_PORT}"
+    node.options = ["--name", name, "--segment-bytes", "8MB", *OPTIONS]
+    return node
 
 
 def node_and_far_node(nodes):
-    node, far = (nodes.make(name, port=WRITER_PORT) for name in ("n1", "n2"))
-    for each in (node, far):
-        each.address = f"{WRITER_HOSTS[each.data.name]}:{WRITER_PORT}"
-        each.options = ["--name", each.data.name, "--segment-bytes", "8MB", *OPTIONS]
-    return node, far.start()
+    return writing_node(nodes, "n1"), writing_node(nodes, "n2").start()
 
 
 def write_history_sample(sample):
-    with tempfile.TemporaryDirectory() as scratch:
-        nodes = Nodes(scratch)
-        try:
-            node, far = node_and_far_node(nodes)
-            histories.write(gateways.with_gateways(node).start(), far, nodes.folder)
-            contents = histories.read(node)
-            node.kill()
-            pack(sample, nodes.folder, [node], contents)
-        finally:
-            nodes.clean_up(show_logs=False)
+    with scratch_nodes() as nodes:
+        node, far = node_and_far_node(nodes)
+        histories.write(gateways.with_gateways(node).start(), far, nodes.folder)
+        contents = histories.read(node)
+        node.kill()
+        pack(sample, nodes.folder, [node], contents)
 
 
 def write_gateway_sample(sample):
-    with tempfile.TemporaryDirectory() as scratch:
-        nodes = Nodes(scratch)
-        try:
-            node, far = node_and_far_node(nodes)
-            node.keys = gateways.own_keys(nodes.folder)
-            gateways.create_link_with_key(node.start(), "sealed", far, nodes.folder)
-            node.keys = None
-            gateways.create_link_with_key(gateways.with_gateways(node).restart(), "unsealed", far, nodes.folder)
-            meters = [gateways.write(node, far, "early")]
-            meters.append(gateways.write(node.restart(), far, "late"))
-            contents = gateways.read(node)
-            wait_until(lambda: not node.metric("sedge_journal_non_lmdb_segments"), "the rewrites end")
-            node.kill()
-            for meter in meters:
-                meter.close()
-            pack(sample, nodes.folder, [node], contents)
-        finally:
-            nodes.clean_up(show_logs=False)
+    with scratch_nodes() as nodes:
+        node, far = node_and_far_node(nodes)
+        node.keys = gateways.own_keys(nodes.folder)
+        gateways.create_link_with_key(node.start(), "sealed", far, nodes.folder)
+        node.keys = None
+        gateways.create_link_with_key(gateways.with_gateways(node).restart(), "unsealed", far, nodes.folder)
+        meters = [gateways.write(node, far, "early")]
+        meters.append(gateways.write(node.restart(), far, "late"))
+        contents = gateways.read(node)
+        wait_until(lambda: not node.metric("sedge_journal_non_lmdb_segments"), "the rewrites end")
+        node.kill()
+        for meter in meters:
+            meter.close()
+        pack(sample, nodes.folder, [node], contents)
+
+
+def write_fleet_sample(sample):
+    with scratch_nodes() as nodes:
+        node = fleet.secured(writing_node(nodes, "n1"), nodes.folder).start()
+        contents = {"invitation": fleet.write(node, nodes.folder), "shown": fleet.read(node)}
+        node.kill()
+        pack(sample, nodes.folder, [node], contents)
 
 
 def write_interface(path):
-    with tempfile.TemporaryDirectory() as scratch:
-        nodes = Nodes(scratch)
-        try:
-            path.write_text(json.dumps(interface.observe(nodes.make, Path(scratch)), indent=1) + "\n")
-        finally:
-            nodes.clean_up(show_logs=False)
+    with scratch_nodes() as nodes:
+        path.write_text(json.dumps(interface.observe(nodes.make, nodes.folder), indent=1) + "\n")
 
 
 def main(folder):
@@ -234,6 +239,7 @@ def main(folder):
         writers[gateways.SAMPLE_NAME] = write_gateway_sample
     if folder.name not in ("v1", "v2"):
         writers[histories.SAMPLE_NAME] = write_history_sample
+        writers[fleet.SAMPLE_NAME] = write_fleet_sample
     for name, write in writers.items():
         existed = (folder / name).exists()
         if not existed:
