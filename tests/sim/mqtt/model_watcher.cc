@@ -72,8 +72,8 @@ void ModelWatcher::on_publish(const mq::Publish& publish) {
     if (!is_new) violated(what + " twice");
     const std::vector<std::uint64_t>& connections = streams_.at(topic).connections;
     const auto later = std::next(place);
-    if (later != numbers.end() && connections.at(*later - 1) == connections.at(number - 1))
-        violated(what + " out of order");
+    const auto connection_of = [&](std::uint64_t each) { return connections.at(static_cast<std::size_t>(each - 1)); };
+    if (later != numbers.end() && connection_of(*later) == connection_of(number)) violated(what + " out of order");
 }
 
 std::string ModelWatcher::missing_of(const std::string& topic, const std::vector<std::string>& logged) const {
