@@ -8,6 +8,7 @@ from harness import Sedge
 from .waiting import settle
 
 YEAR_MS = 365 * 86_400_000
+SHOWN_RECORDS = 200
 KEYS = ("alarm", "limit", "mode")
 
 
@@ -45,6 +46,13 @@ class SharedKeys:
         for site in self.estate.sites:
             self.hub.sedge.run("kv", "put", "orders", f"for/{site.name}/last", self.count)
 
+    def show_logs(self):
+        """A seed does not repeat a run's timing, so a failure must bring its own evidence."""
+        for place in self.estate.places():
+            print(place.name, place.sedge.json("topic", "describe", "shared"), place.problems())
+            for record in place.records("shared")[-SHOWN_RECORDS:]:
+                print(place.name, json.dumps(record), flush=True)
+
     def check(self):
         def difference():
             values = {place.name: place.sedge.lines("kv", "list", "shared") for place in self.estate.places()}
@@ -56,7 +64,11 @@ class SharedKeys:
                     return f"{site.name} has the orders {orders!r}"
             return None
 
-        settle(difference, self.estate.patience_s)
+        try:
+            settle(difference, self.estate.patience_s)
+        except AssertionError:
+            self.show_logs()
+            raise
         topic = f"{self.draw.choice(self.estate.sites).name}.events"
         times = sorted((records := self.hub.records(topic)), key=lambda each: each["timestamp_ms"])
         if len(times) > 1:
