@@ -492,7 +492,7 @@ std::optional<Piece> PartitionCopy::take_piece(std::uint64_t now_ms, std::uint64
         gap_ms_ = now_ms;
     } else if (piece->header.records != 0) {
         ratio_ = std::min(piece->plain_bytes / piece->body.size() + 1, kMaxExpectedRatio);
-        sealed = seal(*piece);
+        sealed = seal(*piece, verdict.may_leave_gaps);
     } else if (!is_behind()) {
         writing_.on_success();
     }
@@ -502,7 +502,7 @@ std::optional<Piece> PartitionCopy::take_piece(std::uint64_t now_ms, std::uint64
     return sealed;
 }
 
-Piece PartitionCopy::seal(const BatchPiece& cut_records) {
+Piece PartitionCopy::seal(const BatchPiece& cut_records, bool may_leave_gaps) {
     if (!track_.id()) attach(history_.id_for_fork(name(), track_.fork(), position_.last_epoch));
     const OriginCursor to{position_.next, position_.last_epoch, missed_};
     const CursorStep step{
@@ -523,8 +523,8 @@ Piece PartitionCopy::seal(const BatchPiece& cut_records) {
         extension.origin->source = inherited.source != 0 ? inherited.source : name().tag();
         extension.origin->epoch = inherited.source != 0 ? inherited.epoch : header.epoch;
     }
-    // The piece lacks the other keys of its offsets. If it named them, the receiver would refuse them on another route.
-    if (extension.origin && !route_.link.keys.empty() && header.records < header.count) {
+    // If the piece named its source, the receiver would refuse on another route the records that were left out.
+    if (extension.origin && (may_leave_gaps || (!route_.link.keys.empty() && header.records < header.count))) {
         extension.origin->source = 0;
         extension.origin->epoch = {};
     }

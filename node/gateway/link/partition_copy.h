@@ -128,7 +128,7 @@ class PartitionCopy {
     bool continues_position(std::uint64_t now_ms, const BatchHeader& first);
     void on_records(std::uint64_t now_ms, const BatchRun& run, Buffer batches);
     void on_probe(std::uint64_t now_ms, const FetchedPart& part, const BatchHeader* batch);
-    Piece seal(const BatchPiece& cut_records);
+    Piece seal(const BatchPiece& cut_records, bool may_leave_gaps = false);
     bool owes_step(Moment& moment) const;
 
     const LinkRoute& route_;

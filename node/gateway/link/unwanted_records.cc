@@ -5,6 +5,14 @@
 namespace sedge::gateway::link {
 namespace {
 
+// What an ancestor of the target had from others is in its backup, or their links send it again. That does not hold
+// for a compacted topic, in which another mesh's repeat may have replaced the origin's record.
+bool is_left_to_origin(const BatchPiece& piece, const TopicPair& pair, const TopicAncestor& ancestor) {
+    const auto& origin = piece.extension.origin;
+    return !pair.is_source_compacted && origin && origin->mesh_id != ancestor.mesh_id &&
+           piece.extension.has_been_in(ancestor.mesh_id);
+}
+
 // A restored target is another mesh than the one that it replaces, but has that one's records. The number of the
 // piece's offsets that are such echoes.
 std::uint64_t count_restored_echoes(const BatchPiece& piece, const TopicPair& pair) {
@@ -18,10 +26,7 @@ std::uint64_t count_restored_echoes(const BatchPiece& piece, const TopicPair& pa
                                     : origin->mesh_id == ancestor.mesh_id && origin->topic == pair.target;
         const Offset end = ancestor.end_of(origin->partition).end;
         if (is_its_own && origin->base_offset < end) return end - origin->base_offset;
-        // What it had from others is in its backup, or their links send it again.
-        if (origin->mesh_id != ancestor.mesh_id && piece.extension.has_been_in(ancestor.mesh_id) &&
-            stored_ms < ancestor.restored_ms)
-            return header.count;
+        if (is_left_to_origin(piece, pair, ancestor) && stored_ms < ancestor.restored_ms) return header.count;
     }
     return 0;
 }
@@ -47,7 +52,12 @@ PieceVerdict judge_piece(const BatchPiece& piece, const TopicPair& pair, const R
         if (known && known->first > range.first) wanted = std::min(wanted, known->first - range.first);
     }
     const std::uint64_t count = unwanted != 0 ? unwanted : wanted;
-    return {count < piece.header.count ? base + count : piece.next, unwanted == 0};
+    // Timestamps, unlike append times, come in any order.
+    const bool is_judged_by_timestamp =
+        piece.header.append_time_ms == 0 && std::ranges::any_of(pair.target_ancestors, [&](const TopicAncestor& each) {
+            return is_left_to_origin(piece, pair, each);
+        });
+    return {count < piece.header.count ? base + count : piece.next, unwanted == 0, is_judged_by_timestamp};
 }
 
 }  // namespace sedge::gateway::link

@@ -12,6 +12,8 @@ namespace sedge::gateway::link {
 struct PieceVerdict {
     Offset until;
     bool is_wanted = true;
+    // The link may leave out neighbours of these records, which their origin must still be able to send.
+    bool may_leave_gaps = false;
 };
 
 // `source` is 0 if epochs do not name the source's records. The source's offsets below `floor` are not wanted.

@@ -140,3 +140,52 @@ def test_retained_messages_agree_across_a_link_and_survive_a_restore(new_node, t
     Sedge(hub).run("backup", tmp_path / "backup")
     Sedge(restored).run("restore", tmp_path / "backup")
     assert retained(restored) == expected
+
+
+class Star:
+    """Two sites that share a topic through a hub, whose backup has none of the records."""
+
+    def __init__(self, new_node, backup, cleanup):
+        self.hub, self.relay, self.writer = (new_node(name).start() for name in ("hub", "relay", "writer"))
+        self.backup = backup
+        for node in (self.hub, self.relay, self.writer):
+            Sedge(node).run("topic", "create", "settings", "-c", f"cleanup={cleanup}")
+        Sedge(self.hub).run("backup", backup)
+        for site in (self.relay, self.writer):
+            create_link(site, "up", self.hub, "--push", "settings", "--pull", "settings")
+
+    def restore_hub_and_resume_relay(self):
+        for site in (self.relay, self.writer):
+            Sedge(site).run("link", "pause", "up")
+        self.hub.kill()
+        shutil.rmtree(self.hub.data)
+        Sedge(self.hub.start()).run("restore", self.backup)
+        Sedge(self.relay).run("link", "resume", "up")
+
+
+def wait_value(node, value):
+    wait_until(lambda: value in Sedge(node).lines("consume", "settings", "-e"), f"{node.data.name} has {value!r}")
+
+
+def test_a_restored_hub_gets_a_last_value_that_its_writer_does_not_send_again(new_node, tmp_path):
+    star = Star(new_node, tmp_path / "backup", "compact")
+    put(star.relay, "first", 999)
+    wait_agreed([star.writer], "first")
+    put(star.writer, "last", 1000)
+    wait_agreed([star.relay], "last")
+    star.restore_hub_and_resume_relay()
+    wait_agreed([star.hub, star.relay], "last")
+
+
+def test_a_restored_hub_gets_a_record_between_two_from_the_future(new_node, tmp_path):
+    star = Star(new_node, tmp_path / "backup", "delete")
+    for value, timestamp_ms in (("first", 2 * NOW_MS), ("second", 1000), ("third", 2 * NOW_MS)):
+        put(star.writer, value, timestamp_ms)
+        wait_value(star.relay, value)
+        put(star.relay, f"after the {value}", 1000)
+    star.restore_hub_and_resume_relay()
+    wait_value(star.hub, "after the third")
+    put(star.writer, "end", 1000)
+    Sedge(star.writer).run("link", "resume", "up")
+    wait_value(star.hub, "end")
+    assert {"first", "second", "third"} <= set(Sedge(star.hub).lines("consume", "settings", "-e"))
