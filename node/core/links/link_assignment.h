@@ -40,6 +40,10 @@ class LinkAssignment final : public LinkBoard {
     void on_last_end(const FinalEnd& end) {
         if (!assigned_.empty() && last_ends_.size() < kMaxLastEnds) last_ends_.push_back(end);
     }
+    std::vector<FreshDeletion> take_deletions() override { return std::exchange(deletions_, {}); }
+    void on_deletion(FreshDeletion deletion) {
+        if (!assigned_.empty() && deletions_.size() < kMaxLastEnds) deletions_.push_back(std::move(deletion));
+    }
 
   private:
     std::vector<AssignedLink> unseal_links(Now now);
@@ -56,6 +60,7 @@ class LinkAssignment final : public LinkBoard {
     bool is_running_ = false;
     std::vector<AssignedLink> assigned_;
     std::vector<FinalEnd> last_ends_;
+    std::vector<FreshDeletion> deletions_;
     std::uint64_t version_ = 0;
     std::uint64_t reviewed_version_ = 0;  // of the directory
     std::uint64_t next_review_ms_ = UINT64_MAX;

@@ -32,6 +32,13 @@ struct FinalEnd {
     Offset end;
 };
 
+// A topic that had records, and was deleted just now while this link pushed it.
+struct FreshDeletion {
+    std::uint64_t link = 0;
+    TopicId topic;
+    std::string name;
+};
+
 class LinkBoard {
   public:
     virtual ~LinkBoard() = default;
@@ -51,6 +58,8 @@ class LinkBoard {
     virtual void report(Now now, LinkStatus status) = 0;
     // Those of pushed topics that have come since the last call. Cheap enough for each loop iteration.
     virtual std::vector<FinalEnd> take_last_ends() = 0;
+    // Likewise. One deletion comes several times.
+    virtual std::vector<FreshDeletion> take_deletions() = 0;
 };
 
 }  // namespace sedge::node

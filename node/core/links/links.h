@@ -54,10 +54,11 @@ class Links final : public Part, public ProblemSource {
         proposer_.on_tick(now);
         assignment_.on_tick(now);
         survey_.on_tick(now);
+        last_ends_.on_tick(now);
     }
     std::uint64_t next_tick_ms() const override {
-        return std::min(
-            {directory_.next_tick_ms(), proposer_.next_tick_ms(), assignment_.next_tick_ms(), survey_.next_tick_ms()});
+        return std::min({directory_.next_tick_ms(), proposer_.next_tick_ms(), assignment_.next_tick_ms(),
+                         survey_.next_tick_ms(), last_ends_.next_tick_ms()});
     }
     void add_problems(Now now, std::vector<HealthProblem>& all) const override {
         add_link_problems(now, directory_, statuses_, keyring_, all);

@@ -12,6 +12,7 @@ constexpr std::uint64_t kReportDeletedForMs = 3'600'000;
 
 // The two figures may count the same records, since a copy forgets its end when the topic seems shorter.
 std::uint64_t DeletedSources::Deleted::unsent_records() const {
+    if (is_unseen) return 1;
     std::uint64_t records = 0;
     for (std::size_t i = 0; i < last_ends.size(); ++i)
         records += last_ends[i] - std::min(last_ends[i], i < seen_ends.size() ? seen_ends[i] : Offset{});
@@ -37,6 +38,14 @@ void DeletedSources::add(std::uint64_t now_ms, const TopicCopy& topic, bool is_u
     deleted->at_ms = now_ms;
     deleted->lag_records = std::max<std::uint64_t>(topic.unsent_records(), is_unwatched ? 1 : 0);
     for (const auto& copy : topic.partitions()) deleted->seen_ends.push_back(copy->end());
+}
+
+void DeletedSources::add_unseen(std::uint64_t now_ms, const TopicId& id, const std::string& name) {
+    Deleted* deleted = find(id, true);
+    if (deleted == nullptr || !deleted->name.empty()) return;
+    deleted->name = name;
+    deleted->at_ms = now_ms;
+    deleted->is_unseen = true;
 }
 
 void DeletedSources::on_last_end(const PartitionId& partition, Offset end, bool is_copied) {

@@ -62,9 +62,16 @@ void Flow::survey(Moment& moment, bool is_connected, std::size_t other_partition
     }
 }
 
+bool Flow::is_copied(const TopicId& topic) const {
+    return std::ranges::any_of(topics_, [&](const auto& entry) { return entry.second.pair().source_id == topic; });
+}
+
 void Flow::on_last_end(const PartitionId& partition, Offset end) {
-    const auto is_it = [&](const auto& entry) { return entry.second.pair().source_id == partition.topic; };
-    deleted_.on_last_end(partition, end, std::ranges::any_of(topics_, is_it));
+    deleted_.on_last_end(partition, end, is_copied(partition.topic));
+}
+
+void Flow::on_deletion(std::uint64_t now_ms, const TopicId& topic, const std::string& name) {
+    if (!is_copied(topic)) deleted_.add_unseen(now_ms, topic, name);
 }
 
 void Flow::adopt(std::uint64_t now_ms, const std::vector<ListedTopic>& listed, std::size_t other_partitions) {

@@ -28,6 +28,9 @@ class Link {
     void on_last_end(const PartitionId& partition, Offset end) {
         if (flows_[0]) flows_[0]->on_last_end(partition, end);
     }
+    void on_deletion(std::uint64_t now_ms, const TopicId& topic, const std::string& name) {
+        if (flows_[0]) flows_[0]->on_deletion(now_ms, topic, name);
+    }
     // `rivals`: of the other links.
     void poll(Moment& moment, const Backlogs& rivals);
     Backlogs backlogs() const;

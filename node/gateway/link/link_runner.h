@@ -7,6 +7,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <string>
 #include <vector>
 
 #include "node/gateway/link/far_socket.h"
@@ -30,6 +31,8 @@ class LinkRunner {
     void set_links(const std::vector<LinkDefinition>& links);
     // A partition of a deleted topic of this mesh has ended there.
     void on_last_end(const PartitionId& partition, Offset end);
+    // A topic that the link pushes has just been deleted with its records. The link may never have seen it.
+    void on_deletion(std::uint64_t now_ms, std::uint64_t link, const TopicId& topic, const std::string& name);
 
     // Reads the sockets and starts requests; take those from `local` afterwards. Call it after set_links(), after
     // responses on `local`, when a socket has news, and at the latest at the monotonic time that it returns.

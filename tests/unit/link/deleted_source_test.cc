@@ -6,10 +6,12 @@ namespace {
 
 class Plant {
   public:
-    explicit Plant(std::uint64_t seed)
+    // 0 replicas: one or three.
+    explicit Plant(std::uint64_t seed, std::uint32_t replicas = 0)
         : time_(seed, false), hub_(world_.add("centre", 1)), site_(world_.add("edge", 3)) {
         world_.pass(3 * kSecondUs);
-        world_.ask(site_, CreateTopicRequest{"t", 3, time_.random.one_in(2) ? 3U : 1U, {}});
+        if (replicas == 0) replicas = time_.random.one_in(2) ? 3 : 1;
+        create_topic(replicas);
         LinkDefinition link{"up", {"centre:1"}, {"t"}};
         world_.ask(site_, CreateLinkRequest{link});
         world_.ask(site_, produce_request(), batch());
@@ -23,6 +25,15 @@ class Plant {
         site_.start(node);
         world_.pass(time_.random.between(2 * kSecondUs, 8 * kSecondUs));  // the link runs again
     }
+
+    // The first node runs the links.
+    void kill_the_runner() { site_.end(0, false); }
+    void start_the_runner() { site_.start(0); }
+    void pass(std::uint64_t us) { world_.pass(us); }
+    void pass_up_to(std::uint64_t us) { world_.pass(time_.random.between(1, us)); }
+    void delete_topic() { world_.ask(site_, DeleteTopicRequest{"t"}); }
+    void create_topic(std::uint32_t replicas) { world_.ask(site_, CreateTopicRequest{"t", 3, replicas, {}}); }
+    void write() { world_.ask(site_, produce_request(), batch()); }
 
     void cut_the_line() {
         world_.line(site_).go_down(1'000 * kSecondUs);
@@ -78,6 +89,51 @@ TEST_CASE("A mesh tells of the last record of a topic that it deletes", "[delete
     if (has_restart) plant.restart_a_node();
     plant.cut_the_line();
     if (plant.write_and_delete(at_once)) CHECK(plant.gap_records() >= 1);
+}
+
+TEST_CASE("A topic that is deleted while the links move is a gap", "[deleted_source]") {
+    const std::uint64_t seed = GENERATE(range(1U, 41U));
+    CAPTURE(seed);
+    Plant plant(seed, 3);
+    plant.cut_the_line();
+    plant.write();
+    plant.kill_the_runner();
+    if (seed % 2 == 0) {
+        plant.pass(5 * kSecondUs);
+        plant.start_the_runner();
+    }
+    plant.pass_up_to(kSecondUs);
+    plant.delete_topic();
+    plant.pass(10 * kSecondUs);
+    CHECK(plant.gap_records() >= 1);
+}
+
+TEST_CASE("A topic that is deleted before its link has listed it is a gap", "[deleted_source]") {
+    const std::uint64_t seed = GENERATE(range(1U, 21U));
+    CAPTURE(seed);
+    Plant plant(seed);
+    plant.delete_topic();
+    plant.pass(15 * kSecondUs);
+    REQUIRE(plant.gap_records() == 0);
+    plant.cut_the_line();
+    plant.create_topic(seed % 2 == 0 ? 3 : 1);
+    plant.write();
+    plant.delete_topic();
+    plant.pass(5 * kSecondUs);
+    CHECK(plant.gap_records() == 1);
+}
+
+TEST_CASE("A node that learns late of a deletion reports no gap", "[deleted_source]") {
+    const std::uint64_t seed = GENERATE(range(1U, 21U));
+    CAPTURE(seed);
+    Plant plant(seed, 3);
+    plant.kill_the_runner();
+    plant.pass(15 * kSecondUs);
+    plant.delete_topic();
+    plant.pass(15 * kSecondUs);
+    plant.start_the_runner();
+    plant.pass(15 * kSecondUs);
+    CHECK(plant.gap_records() == 0);
 }
 
 }  // namespace sedge::sim
