@@ -1,6 +1,7 @@
 // `sedge mqtt rule ...`: the work.
 #include "client/cli/backup/mesh_calls.h"
 #include "client/cli/mqtt/commands.h"
+#include "client/cli/output/complaint.h"
 #include "client/cli/output/output.h"
 #include "client/cli/output/table.h"
 #include "schema/text/mqtt_json.h"
@@ -9,6 +10,18 @@
 namespace sedge::cli {
 namespace {
 
+// A link keeps the order within a topic, and a rule moves an MQTT topic to another one.
+void warn_of_backlogs(backup::MeshCalls& calls) {
+    const Reply reply = calls.call({}, ListLinksRequest{});
+    if (!reply.status.ok()) return;
+    for (const LinkInfo& each : std::get<ListLinksResponse>(reply.body).links) {
+        if (each.link.push.empty() || each.status.lag_records == 0) continue;
+        complain("warning: the link '" + each.link.name + "' has a lag of " + std::to_string(each.status.lag_records) +
+                 " records, which the next messages of a moved MQTT topic may overtake; publish their retained "
+                 "messages again once the lag is 0");
+    }
+}
+
 // Without `done` it prints the table of rules.
 int request_mqtt_rules(const Context& context, const RequestBody& request, const std::string& what,
                        const std::string& done, const std::string& unchanged) {
@@ -16,9 +29,11 @@ int request_mqtt_rules(const Context& context, const RequestBody& request, const
         return report_failure(context, what, cluster.status());
     Context patient = context;
     patient.timeout_given = true;
-    const Reply reply = backup::MeshCalls(patient).call({}, request);
+    backup::MeshCalls calls(patient);
+    const Reply reply = calls.call({}, request);
     if (!reply.status.ok()) return report_failure(context, what, reply.status);
     const auto& response = std::get<MqttRulesResponse>(reply.body);
+    if (response.changed) warn_of_backlogs(calls);
     Table table({"FILTER", "TOPIC", "FROM"});
     for (const auto& [list, source] : {std::pair(&response.rules, "mesh"), std::pair(&response.file_rules, "file")}) {
         for (const MqttRule& rule : *list) table.row({rule.filter, rule.topic, source});

@@ -25,25 +25,6 @@ std::uint64_t offsets_between(Offset from, Offset end) { return end > from ? end
 
 }  // namespace
 
-Result<BatchRun> verify_run(ByteView batches, Offset wanted) {
-    BatchRun run;
-    const SharedBytes frame(nullptr, batches);
-    BatchCursor cursor({&frame, 1});
-    for (bool is_first = true; cursor.next(); is_first = false) {
-        const BatchHeader& header = cursor.header();
-        const bool is_in_place =
-            is_first ? header.base_offset <= wanted && wanted < header.end_offset() : header.base_offset == run.end;
-        if (!is_in_place || header.is_lost)
-            return Status{ErrorCode::corrupt_batch, "a fetch has returned other offsets than were requested"};
-        if (is_first) run.first = header;
-        if (!run.hole && header.records < header.count && header.marker == Marker::none)
-            run.hole = std::max(header.base_offset, wanted);
-        run.end = header.end_offset();
-    }
-    if (!cursor.status().ok()) return cursor.status();
-    return run;
-}
-
 PartitionCopy::PartitionCopy(const LinkRoute& route, std::shared_ptr<TopicPair> pair, const PartitionInfo& source)
     : route_(route),
       pair_(std::move(pair)),
@@ -60,7 +41,7 @@ PartitionCopy::PartitionCopy(const LinkRoute& route, std::shared_ptr<TopicPair> 
 
 bool PartitionCopy::may_act(Moment& moment) const {
     if (pair_->max_batch_bytes == too_large_for_bytes_ && !moment.has_reached(too_large_until_ms_)) return false;
-    return index_.value < pair_->target_partitions &&
+    return index_.value < pair_->target_partitions && !held_key() &&
            moment.has_reached(std::max(reading_.due_ms(), writing_.due_ms()));
 }
 
@@ -78,6 +59,7 @@ void PartitionCopy::start_over() {
     stage_ = Stage::cursor;
     is_asking_ = false;
     pieces_in_flight_ = 0;
+    moved_key_ = {};
     search_.reset();
     ancestors_history_.reset();
     drop_batches();
@@ -240,6 +222,7 @@ void PartitionCopy::on_searched(std::uint64_t now_ms, const HistorySearch::Found
 
 void PartitionCopy::resume_at(const ReadPosition& position) {
     const std::uint64_t missed_before = std::exchange(missed_, 0);
+    if (position.next < track_.sent()) pair_->growth.start_over();
     position_ = position;
     track_ = CursorTrack(position);
     if (const CursorHistory* known = history_.cursor_at(name(), position)) attach(known->topic_id);
@@ -467,6 +450,15 @@ std::optional<Piece> PartitionCopy::take_piece(std::uint64_t now_ms, std::uint64
                               inherited_range(pair_->source_ancestors, index_, piece->header.base_offset), floor_);
         if (verdict.until < piece->next) piece = cut(verdict.until);
     }
+    if (const auto moved = piece.ok() && verdict.is_wanted ? pair_->growth.find_held(*piece, index_) : std::nullopt) {
+        if (moved->offset == piece->header.base_offset) {
+            pair_->growth.on_held(moved_key_ = *moved);
+            drop_batches();  // they would take the memory in which the older partitions must be read
+            read_ahead_.clear();
+            return std::nullopt;
+        }
+        piece = cut(moved->offset);
+    }
     if (!piece.ok()) {
         pair_->is_limit_too_low = true;
         too_large_for_bytes_ = pair_->max_batch_bytes;
@@ -475,6 +467,7 @@ std::optional<Piece> PartitionCopy::take_piece(std::uint64_t now_ms, std::uint64
         drop_batches();
         return std::nullopt;
     }
+    moved_key_ = {};
     work_bytes += piece->work_bytes;
     if (skipped_ == 0) skipped_since_ms_ = now_ms;
     skipped_ += piece->next - position_.next;
@@ -559,9 +552,19 @@ void PartitionCopy::on_piece_reply(const Reply& reply, const OriginCursor& to, s
 
 std::uint64_t PartitionCopy::unsent_bytes() const { return offsets_between(position_.next, end_) * bytes_per_offset_; }
 
+Offset PartitionCopy::delivered_to() const {
+    return track_.is_settled() ? position_.next : std::min(track_.sent(), position_.next);
+}
+
+bool PartitionCopy::has_delivered(Offset until) const {
+    if (held_key() && track_.is_settled()) return true;
+    // The end of a partition without a leader may be too low.
+    return is_located_ && stage_ == Stage::records && !reading_.is_failing() &&
+           delivered_to() >= std::min(until, end());
+}
+
 std::uint64_t PartitionCopy::lag_records() const {
-    const Offset done = track_.is_settled() ? position_.next : std::min(track_.sent(), position_.next);
-    return std::max(offsets_between(std::max({done, start_, floor_}), end_), lag_before_doubt_);
+    return std::max(offsets_between(std::max({delivered_to(), start_, floor_}), end_), lag_before_doubt_);
 }
 
 void PartitionCopy::add_to(LinkTopicStatus& status, std::uint64_t now_ms, std::uint64_t wall_ms) const {

@@ -20,6 +20,7 @@
 #include <string>
 #include <vector>
 
+#include "node/gateway/link/batch_run.h"
 #include "node/gateway/link/cursor_track.h"
 #include "node/gateway/link/history_search.h"
 #include "node/gateway/link/missed_deletes.h"
@@ -29,14 +30,6 @@
 #include "schema/batch/piece_cutting.h"
 
 namespace sedge::gateway::link {
-
-struct BatchRun {
-    BatchHeader first;
-    Offset end;
-    std::optional<Offset> hole{};  // the first batch with offsets that hold no record begins here
-};
-// Fails unless `batches` are intact and contiguous, and the first one holds `wanted`. `batches` is not empty.
-Result<BatchRun> verify_run(ByteView batches, Offset wanted);
 
 // A batch for the receiver.
 struct Piece {
@@ -57,7 +50,7 @@ class PartitionCopy {
     PartitionIndex index() const { return index_; }
     Stage stage() const { return stage_; }
     std::uint64_t round() const { return round_; }
-    // False while the target is not ready, and during the pause after a failure.
+    // False while the target is not ready, at the barrier, and during the pause after a failure.
     bool may_act(Moment& moment) const;
     // A copy has one request for its cursor, a question, a probe or records at a time.
     bool is_asking() const { return is_asking_; }
@@ -101,6 +94,14 @@ class PartitionCopy {
     std::optional<Piece> take_piece(std::uint64_t now_ms, std::uint64_t max_bytes, std::uint64_t& work_bytes);
     void on_piece_reply(const Reply& reply, const OriginCursor& to, std::uint64_t origin);
 
+    // --- The GrowthBarrier ---
+    // The copy's next record, if that waits.
+    std::optional<MovedKey> held_key() const {
+        return pair_->growth.holds_back(moved_key_) ? std::optional(moved_key_) : std::nullopt;
+    }
+    // True if the receiver has all that precedes `until`, or the record that waits at the barrier.
+    bool has_delivered(Offset until) const;
+
     // Its place in the FairQueue.
     std::uint64_t turn() const { return turn_; }
     void set_turn(std::uint64_t turn) { turn_ = turn; }
@@ -130,6 +131,7 @@ class PartitionCopy {
     void on_probe(std::uint64_t now_ms, const FetchedPart& part, const BatchHeader* batch);
     Piece seal(const BatchPiece& cut_records, bool may_leave_gaps = false);
     bool owes_step(Moment& moment) const;
+    Offset delivered_to() const;
 
     const LinkRoute& route_;
     const std::shared_ptr<TopicPair> pair_;
@@ -149,7 +151,8 @@ class PartitionCopy {
     // A record that is too large is not fetched again before then, unless the target's limit rises.
     std::uint64_t too_large_until_ms_ = 0;
     std::uint64_t too_large_for_bytes_ = 0;
-    Offset refused_;  // the receiver has refused the record there, so a piece ends before it
+    Offset refused_;      // the receiver has refused the record there, so a piece ends before it
+    MovedKey moved_key_;  // the last one that had to wait
 
     ReadPosition position_;
     bool is_located_ = false, was_located_ = false;

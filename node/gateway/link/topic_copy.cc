@@ -44,6 +44,7 @@ void TopicCopy::on_disconnect() {
 
 void TopicCopy::poll(Moment& moment, bool is_connected, const Periods& periods) {
     pair_->priority = link_priority(route_.link, pair_->source);
+    barrier_.poll(*pair_, partitions_);
     if (!look_.is_pending() && (is_connected || !route_.is_pull()) && moment.has_reached(look_trouble_.due_ms())) {
         const bool is_watched = is_connected && std::ranges::all_of(partitions_, &PartitionCopy::is_caught_up);
         if (partitions_.size() < pair_->source_partitions || pair_->description_known < pair_->description_wanted ||
@@ -83,6 +84,8 @@ void TopicCopy::on_source(std::uint64_t now_ms, const TopicInfo& source) {
     }
     const auto compacts = [](const auto& each) { return each.first == "cleanup" && each.second != "delete"; };
     pair_->is_source_compacted = std::ranges::any_of(source.config, compacts);
+    pair_->growth.set_counts(
+        partition_counts_of(listed_setting(source, kGrownFrom), static_cast<std::uint32_t>(source.partitions.size())));
     set_ancestors(pair_->source_ancestors, source);
     for (const PartitionInfo& info : source.partitions) {
         is_source_empty_ = is_source_empty_ && info.end == Offset{};
@@ -157,6 +160,7 @@ void TopicCopy::on_target(const TopicInfo& target) {
     if (std::exchange(target_id_, target.id) != target.id) {
         does_target_fit_ = false;
         pair_->target_partitions = 0;
+        pair_->growth.start_over();
         for (const auto& copy : partitions_) copy->start_over();
     }
     target_grown_from_ = listed_setting(target, kGrownFrom);

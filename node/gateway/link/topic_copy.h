@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "node/gateway/link/growth_barrier.h"
 #include "node/gateway/link/partition_copy.h"
 #include "node/gateway/link/route.h"
 #include "node/gateway/link/topic_survey.h"
@@ -58,6 +59,7 @@ class TopicCopy {
     const LinkRoute& route_;
     const std::shared_ptr<TopicPair> pair_;
     PartitionCopies partitions_;
+    GrowthBarrier barrier_;
     std::vector<std::pair<std::string, std::string>> config_;  // that a new target inherits
     bool is_source_empty_ = true;
     std::uint64_t looked_ms_ = 0, paired_ms_ = 0;

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <string>
 
+#include "node/gateway/link/source_growth.h"
 #include "schema/topics/topic_ancestors.h"
 
 namespace sedge::gateway::link {
@@ -25,6 +26,7 @@ struct TopicPair {
     TopicAncestors source_ancestors{}, target_ancestors{};
     // The source's descriptions are numbered. A partition that wants a new one waits until it has arrived.
     std::uint64_t descriptions_asked = 0, description_wanted = 0, description_known = 0;
+    SourceGrowth growth{};
 };
 
 }  // namespace sedge::gateway::link

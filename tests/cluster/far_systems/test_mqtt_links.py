@@ -102,6 +102,29 @@ def wait_for_position(site, offset):
 # --- Delivery ---
 
 
+def test_an_mqtt_topic_keeps_its_order_when_its_topic_grows_in_an_outage(site, broker, uplink, new_device):
+    names = [f"plant/{number}" for number in range(8)]
+    reader, device = new_device(broker, "plant/#"), new_device(site)
+    device.publish("plant/first", "0")
+    link_to(site, url(uplink), "--push", "mqtt")
+    received_through(reader, ("plant/first", "0"))
+    uplink.cut()
+    write_records(site, "mqtt", counted(0, 3000, "backlog"))
+    for value, partitions in (("old", 2), ("newer", 6), ("last", 6)):
+        for name in names:
+            device.publish(name, value, retain=True)
+        Sedge(site).run("topic", "alter", "mqtt", f"partitions={partitions}")
+    wait_for_link(site, "far", lambda shown: shown["lag_records"] > 0, "a lag")
+    assert b"may overtake" in Sedge(site).run("mqtt", "rule", "add", "other/#", "other").stderr
+    uplink.restore()
+    found = []
+    while not {(name, "last") for name in names} <= set(found):
+        message = reader.next()
+        found.append((message.topic, message.payload.decode()))
+    for name in names:
+        assert [value for topic, value in first_arrivals(found) if topic == name] == ["old", "newer", "last"]
+
+
 @each_version
 def test_a_push_keeps_its_order_through_restarts_of_both_sides(site, broker, uplink, new_device, version):
     reader = new_device(broker, "plant/#")
