@@ -27,6 +27,19 @@ RegisterEditor::Edit edit_of_list(std::function<Status(InvitationList&)> edit) {
     };
 }
 
+// The key may be the revoked one, so the remedy must not simply admit it again.
+Status taken_name(const std::string& user, const PublicKey& key, bool is_revoked) {
+    const std::string cause =
+        is_revoked ? "the user '" + user +
+                         "' was revoked at the hub. Delete this link and create it again, which makes a new key. "
+                         "Only if you have done so since"
+                   : "the name '" + user +
+                         "' is taken at the hub; choose another with --user. If it was this site's and no other link "
+                         "uses it";
+    return {ErrorCode::user_exists,
+            cause + ", run there: sedge user alter " + user + " --public-key='" + to_z85(key) + "'"};
+}
+
 }  // namespace
 
 Invitations::Invitations(const CoreContext& context, Responder& responder, WriteQueue& writes, Cluster& cluster,
@@ -192,11 +205,8 @@ Result<UserEdit> Invitations::enrolment_of(Now now, const ConnectionId& from, co
         return Status{ErrorCode::bad_request, "a user needs a key of its own"};
     if (!user_service_.knows_users(now))
         return Status{ErrorCode::not_leader, node_name(options_) + " may not know all users yet; try again"};
-    if (users_.all().contains(request.user))
-        return Status{ErrorCode::user_exists, "the name '" + edit->user +
-                                                  "' is taken at the hub; choose another with --user. If it was this "
-                                                  "site's and no other link uses it, run there: sedge user alter " +
-                                                  edit->user + " --public-key='" + to_z85(*key) + "'"};
+    if (const auto user = users_.all().find(request.user); user != users_.all().end())
+        return taken_name(edit->user, *key, !user->second.key && users_.revoked_until_ms(edit->user) != 0);
     if (known_claims_.contains(request.user)) return removed_invitee(request.user, *key);
     if (Status status = check_reach(request.user, invitation->info.permissions, users_, catalogue_); !status.ok())
         return status;
