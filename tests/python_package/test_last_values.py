@@ -218,6 +218,18 @@ def test_a_watch_misses_and_repeats_nothing(store, settings):
             assert pairs(take(watch, 1)) == [(b"counter/b", b"new")]
 
 
+def test_a_watch_of_a_deleted_topic_keeps_failing(admin, store, name):
+    admin.create_topic(name, config=SETTINGS)
+    store.put(name, "mode", "old")
+    with store.watch(name) as watch:
+        admin.delete_topic(name)
+        admin.create_topic(name, config=SETTINGS)
+        store.put(name, "mode", "new")
+        for timeout in (PATIENCE_S, 0):
+            with pytest.raises(sedge.UnknownTopicError):
+                watch.poll(timeout=timeout)
+
+
 def test_a_watch_leaves_out_what_a_moved_key_has_replaced(node, admin, store, name):
     admin.create_topic(name, partitions=2, config={"cleanup": "compact", "compaction_lag": "1h"})
     keys = numbers(60)

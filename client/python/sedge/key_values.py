@@ -22,6 +22,7 @@ class Watch(WatchBase, Consumer):
 
     No write is missed or repeated between the two. Before the first read, positions() are the offsets that divide them.
     After a key has moved to another partition, the watch leaves out its older records that are read last.
+    Once the topic has been deleted, every read raises UnknownTopicError; begin a new watch then.
     """
 
     def __enter__(self) -> Watch:

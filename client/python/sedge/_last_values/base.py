@@ -7,6 +7,7 @@ from typing import Any, TypeVar
 from .._arguments import check_callables, check_int, check_topic, wrong_type
 from .._consuming.base import ConsumerBase
 from .._consuming.handout import Deserializer, deserialization_error
+from .._consuming.progress import Cursor
 from .._filters import KeyFilters, check_key_filters, check_record_filter
 from .._net.keys import KeyPath
 from .._net.target import Nodes, Target
@@ -14,7 +15,8 @@ from .._producing.record_parts import Data, to_bytes
 from .._runtime.client import DEFAULT_TIMEOUT_S, Client
 from .._runtime.io_thread import NoBackgroundWork
 from .._wire import limits
-from ..errors import ClosedError, SedgeError
+from .._wire.messages import restate
+from ..errors import ClosedError, SedgeError, UnknownTopicError
 from ..records import Delivery, KeyListing, Record
 from .changes import ChangeSieve
 from .key_order import sighting_of
@@ -31,12 +33,23 @@ class WatchBase(ConsumerBase):
         """The values when the watch began."""
         self._topic, self._marks = topic, snapshot.marks
         self._sieve = ChangeSieve(snapshot.topic_id, {key: sighting_of(each) for key, each in snapshot.last.items()})
+        self._deletion: UnknownTopicError | None = None
         super().__init__(target, topic, **options)
 
     def _on_created(self) -> None:
         self._partitions.update(self._marks)
         self._handout.sift = self._sieve.sift
         super()._on_created()
+
+    async def _wait_for_cursor(self, deadline: float) -> Cursor | None:
+        """Once the topic is gone, silence would pass for values that do not change."""
+        if self._deletion is not None:
+            raise restate(self._deletion)
+        try:
+            return await super()._wait_for_cursor(deadline)
+        except UnknownTopicError as error:
+            self._deletion = error
+            raise
 
     async def _handle_news(self) -> None:
         if self._sieve.needs_topic:
