@@ -115,6 +115,12 @@ bool is_title(std::span<const Row> rows, std::size_t width) {
     if (width == 1) return (is_remark(row) || rows[1].line > row.line + 1) && !has_data(rows[1]);
     if (row.extent() == 1) return true;
     if (spans(row, width) && has_data(rows[1]) && !is_remark(rows[1]) && !has_data(row)) return false;
+    // "#name,city" heads a table of texts. To take it for a remark would lose the first record.
+    const std::string& first = row.cells.front();
+    const bool is_marked_name = first.starts_with('#') && !first.starts_with("# ") && row.extent() == width;
+    if (is_marked_name && !has_data(row) && !is_remark(rows[1]) && rows[1].line == row.line + 1 &&
+        std::ranges::none_of(rows, has_data))
+        return false;
     if (is_remark(row)) return true;
     // The rows of a preamble end at a blank line, or at the first row that spans the table.
     for (std::size_t next = 1; next < rows.size(); ++next) {

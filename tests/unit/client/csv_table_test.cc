@@ -57,6 +57,11 @@ TEST_CASE("a table reads alike however it was saved", "[csv_table]") {
           Values{R"({"id":"å","temp":71.5,"day":"2025-03-01"})", R"({"id":"b","temp":1200,"day":"2025-03-14"})"});
 }
 
+TEST_CASE("a header of a table of texts may begin with #", "[csv_table]") {
+    CHECK(values_of_file("#name,city\nbob,oslo\nal,rome\n").size() == 2);
+    CHECK(values_of_file("# by hand, today\nname,city\nbob,oslo\n") == Values{R"({"name":"bob","city":"oslo"})"});
+}
+
 TEST_CASE("a file of one column keeps its decimal commas", "[csv_table]") {
     const std::string file =
         GENERATE(as<std::string>(), "t\n71.5\n72.25\n", "t\n71,5\n72,25\n", "Log\n\nt\n71,5\n72,25");
