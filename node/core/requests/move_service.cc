@@ -132,7 +132,8 @@ void MoveService::on_request(Now now, const ConnectionId& from, std::uint64_t co
             count_move(response, outline_of_move(chosen->topic, partition));
         responder_.respond(from, correlation_id, std::move(response));
     };
-    proposer_.propose(now, from, correlation_id, {request.topic, change, then});
+    proposer_.propose(now, from, correlation_id,
+                      {.topic = request.topic, .change = change, .then = then, .is_move = true});
 }
 
 // --- cancel_moves ---

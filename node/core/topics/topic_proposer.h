@@ -29,6 +29,7 @@ class TopicProposer final : public Part {
         // Runs once this node has tried to apply the chosen value, and must respond to the client.
         std::function<void(Now, const Value& chosen)> then;
         std::uint32_t new_partitions = 0;
+        bool is_move = false;
     };
     struct Totals {
         std::size_t topics = 0, partitions = 0;
@@ -53,10 +54,16 @@ class TopicProposer final : public Part {
         std::uint32_t new_partitions = 0;
     };
 
+    void notice_pause(Now now);
+    void confirm_retirements(Now now, const Pending& pending, const std::function<void(Now)>& then);
+
     Responder& responder_;
     Cluster& cluster_;
     const VoterManager& voters_;
     std::deque<Pending> pending_;  // by deadline
+    std::uint64_t ran_ms_ = 0;
+    // Of this node's pauses: how many there were, and how many it has read the retirements after.
+    std::uint64_t pauses_ = 0, confirmed_pauses_ = 0;
 };
 
 }  // namespace sedge::node

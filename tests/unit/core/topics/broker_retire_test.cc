@@ -276,3 +276,21 @@ TEST_CASE("a dead node of release 0.1 can be removed, which lets the feature lev
     REQUIRE(mesh.until([&] { return !mesh.runs(2); }, 30'000));
     CHECK_THAT(mesh.node(2).last_words, Contains("was removed"));
 }
+
+// Mesh seed 7947.
+TEST_CASE("a node that was drained in its pause places no replica on itself", "[broker_retire]") {
+    RetiringMesh mesh(3);
+    const bool is_drained = GENERATE(true, false);
+    mesh.paused.insert(2);
+    mesh.pass(5'000);
+    if (is_drained) {
+        REQUIRE(mesh.error(mesh.ask(0, DrainNodeRequest{"c"})) == ErrorCode::ok);
+        REQUIRE(mesh.soon([&] { return mesh.stage(0, "c") == "drained"; }));
+    }
+    mesh.paused.clear();
+    const ErrorCode error = mesh.error(mesh.ask(2, CreateTopicRequest{"t", 1, 3, {}}));
+    REQUIRE(error == (is_drained ? ErrorCode::busy : ErrorCode::ok));
+    if (!is_drained) return;
+    REQUIRE(mesh.error(mesh.ask(2, CreateTopicRequest{"t", 1, 2, {}})) == ErrorCode::ok);
+    CHECK(mesh.soon([&] { return mesh.replicas(0, "t") == "ab"; }));
+}
