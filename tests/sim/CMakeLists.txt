@@ -175,7 +175,7 @@ set_tests_properties(sim.growth sim.growth_planted_bugs PROPERTIES TIMEOUT 600 L
 add_executable(sedge-invitations-sim invitations/invitations_main.cc invitations/invitations_run.cc)
 target_compile_options(sedge-invitations-sim PRIVATE ${SEDGE_SIMULATED_OPTIONS})
 target_link_libraries(sedge-invitations-sim PRIVATE sedge_link_world Threads::Threads)
-add_test(NAME sim.invitations COMMAND sedge-invitations-sim --seeds 500 --marks)
+add_test(NAME sim.invitations COMMAND sedge-invitations-sim --seeds 1000 --marks)
 add_test(NAME sim.invitations_planted_bugs COMMAND sedge-invitations-sim --prove --seeds 200)
 set_tests_properties(sim.invitations sim.invitations_planted_bugs PROPERTIES TIMEOUT 600 LABELS "sim")
 

@@ -101,10 +101,12 @@ void Invitations::note_claims(Now now) {
     for (const StoredInvitation& invitation : list_) {
         for (const OpenClaim& each : invitation.open) {
             if (auto known = before.extract(each.user)) known_claims_.insert(std::move(known));
-            if (const auto user = users_.all().find(each.user); user != users_.all().end())
-                known_claims_.try_emplace(each.user, KnownClaim{now.monotonic_ms, user->second.key});
-            if (revision_of(each.user) > each.revision)
-                known_claims_.try_emplace(each.user, KnownClaim{now.monotonic_ms});
+            const auto user = users_.all().find(each.user);
+            const bool is_user = user != users_.all().end();
+            if (!is_user && revision_of(each.user) <= each.revision) continue;
+            KnownClaim& known = known_claims_.try_emplace(each.user, KnownClaim{now.monotonic_ms}).first->second;
+            // The user's register may be known before the directory has it. The claim's own mark may be a rival's.
+            if (is_user && !known.key) known.key = user->second.key;
         }
     }
     settle_ms_ = known_claims_.empty() ? UINT64_MAX : std::min(settle_ms_, now.monotonic_ms + kUserSpreadMs);
