@@ -206,10 +206,10 @@ def test_a_taken_name_is_refused_until_the_user_gets_the_links_key(hub, site):
 
 
 def test_a_revoked_site_is_told_to_make_a_new_key(hub, site):
-    link(site, invite(hub, "revoked").file, "vardo")
-    expect_pushed(hub, "vardo")
-    Sedge(hub).run("user", "revoke", "vardo")
-    wait_refused(site, "vardo", "was revoked at the hub. Delete this link and create it again")
+    link(site, invite(hub, "revoked").file, "floro")
+    expect_pushed(hub, "floro")
+    Sedge(hub).run("user", "revoke", "floro")
+    wait_refused(site, "floro", "was revoked at the hub. Delete this link and create it again")
 
 
 def test_a_site_that_has_lost_its_key_goes_on_where_it_was(hub, site):
