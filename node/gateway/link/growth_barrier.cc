@@ -10,9 +10,19 @@ namespace {
 std::uint32_t next_awaited_count(const SourceGrowth& growth, const PartitionCopies& copies) {
     std::uint32_t lowest = 0;
     for (const auto& copy : copies) {
-        if (const auto key = copy->held_key(); key && (lowest == 0 || key->count < lowest)) lowest = key->count;
+        const auto key = growth.held_in(copy->index());
+        if (key && (lowest == 0 || key->count < lowest)) lowest = key->count;
     }
     return lowest != 0 && growth.needs_dates() ? MovedKey::kUndated : lowest;
+}
+
+// True if the receiver has all that precedes `until`, or the record that waits at the barrier.
+bool has_delivered(const SourceGrowth& growth, const PartitionCopy& copy, Offset until) {
+    if (const auto key = growth.held_in(copy.index())) until = std::min(until, key->offset);
+    // The end of a partition that cannot be read may be too low.
+    const bool knows_end = copy.is_behind() || copy.may_wait();
+    return copy.stage() == PartitionCopy::Stage::records && knows_end &&
+           copy.lag_records() <= copy.end() - std::min(until, copy.end());
 }
 
 }  // namespace
@@ -31,9 +41,9 @@ void GrowthBarrier::poll(TopicPair& pair, const PartitionCopies& copies) {
         for (const auto& copy : copies) {
             const std::uint32_t index = copy->index().value;
             const bool is_awaited = is_dating ? index >= growth.first_count() : index < growth.count_before(count);
-            if (is_awaited && !copy->has_delivered(ends_[index])) return;
+            if (is_awaited && !has_delivered(growth, *copy, ends_[index])) return;
         }
-        is_dating ? growth.on_dated() : growth.on_passed(count);
+        growth.open(count);
     }
 }
 

@@ -41,7 +41,7 @@ PartitionCopy::PartitionCopy(const LinkRoute& route, std::shared_ptr<TopicPair> 
 
 bool PartitionCopy::may_act(Moment& moment) const {
     if (pair_->max_batch_bytes == too_large_for_bytes_ && !moment.has_reached(too_large_until_ms_)) return false;
-    return index_.value < pair_->target_partitions && !held_key() &&
+    return index_.value < pair_->target_partitions && !pair_->growth.held_in(index_) &&
            moment.has_reached(std::max(reading_.due_ms(), writing_.due_ms()));
 }
 
@@ -59,7 +59,7 @@ void PartitionCopy::start_over() {
     stage_ = Stage::cursor;
     is_asking_ = false;
     pieces_in_flight_ = 0;
-    moved_key_ = {};
+    pair_->growth.release(index_);
     search_.reset();
     ancestors_history_.reset();
     drop_batches();
@@ -452,7 +452,7 @@ std::optional<Piece> PartitionCopy::take_piece(std::uint64_t now_ms, std::uint64
     }
     if (const auto moved = piece.ok() && verdict.is_wanted ? pair_->growth.find_held(*piece, index_) : std::nullopt) {
         if (moved->offset == piece->header.base_offset) {
-            pair_->growth.on_held(moved_key_ = *moved);
+            pair_->growth.hold(index_, {position_.next, moved->count, moved->timestamp_ms});
             drop_batches();  // they would take the memory in which the older partitions must be read
             read_ahead_.clear();
             return std::nullopt;
@@ -467,7 +467,6 @@ std::optional<Piece> PartitionCopy::take_piece(std::uint64_t now_ms, std::uint64
         drop_batches();
         return std::nullopt;
     }
-    moved_key_ = {};
     work_bytes += piece->work_bytes;
     if (skipped_ == 0) skipped_since_ms_ = now_ms;
     skipped_ += piece->next - position_.next;
@@ -552,19 +551,9 @@ void PartitionCopy::on_piece_reply(const Reply& reply, const OriginCursor& to, s
 
 std::uint64_t PartitionCopy::unsent_bytes() const { return offsets_between(position_.next, end_) * bytes_per_offset_; }
 
-Offset PartitionCopy::delivered_to() const {
-    return track_.is_settled() ? position_.next : std::min(track_.sent(), position_.next);
-}
-
-bool PartitionCopy::has_delivered(Offset until) const {
-    if (held_key() && track_.is_settled()) return true;
-    // The end of a partition without a leader may be too low.
-    return is_located_ && stage_ == Stage::records && !reading_.is_failing() &&
-           delivered_to() >= std::min(until, end());
-}
-
 std::uint64_t PartitionCopy::lag_records() const {
-    return std::max(offsets_between(std::max({delivered_to(), start_, floor_}), end_), lag_before_doubt_);
+    const Offset done = track_.is_settled() ? position_.next : std::min(track_.sent(), position_.next);
+    return std::max(offsets_between(std::max({done, start_, floor_}), end_), lag_before_doubt_);
 }
 
 void PartitionCopy::add_to(LinkTopicStatus& status, std::uint64_t now_ms, std::uint64_t wall_ms) const {

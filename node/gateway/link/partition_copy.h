@@ -94,14 +94,6 @@ class PartitionCopy {
     std::optional<Piece> take_piece(std::uint64_t now_ms, std::uint64_t max_bytes, std::uint64_t& work_bytes);
     void on_piece_reply(const Reply& reply, const OriginCursor& to, std::uint64_t origin);
 
-    // --- The GrowthBarrier ---
-    // The copy's next record, if that waits.
-    std::optional<MovedKey> held_key() const {
-        return pair_->growth.holds_back(moved_key_) ? std::optional(moved_key_) : std::nullopt;
-    }
-    // True if the receiver has all that precedes `until`, or the record that waits at the barrier.
-    bool has_delivered(Offset until) const;
-
     // Its place in the FairQueue.
     std::uint64_t turn() const { return turn_; }
     void set_turn(std::uint64_t turn) { turn_ = turn; }
@@ -131,7 +123,6 @@ class PartitionCopy {
     void on_probe(std::uint64_t now_ms, const FetchedPart& part, const BatchHeader* batch);
     Piece seal(const BatchPiece& cut_records, bool may_leave_gaps = false);
     bool owes_step(Moment& moment) const;
-    Offset delivered_to() const;
 
     const LinkRoute& route_;
     const std::shared_ptr<TopicPair> pair_;
@@ -151,8 +142,7 @@ class PartitionCopy {
     // A record that is too large is not fetched again before then, unless the target's limit rises.
     std::uint64_t too_large_until_ms_ = 0;
     std::uint64_t too_large_for_bytes_ = 0;
-    Offset refused_;      // the receiver has refused the record there, so a piece ends before it
-    MovedKey moved_key_;  // the last one that had to wait
+    Offset refused_;  // the receiver has refused the record there, so a piece ends before it
 
     ReadPosition position_;
     bool is_located_ = false, was_located_ = false;

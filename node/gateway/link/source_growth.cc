@@ -36,7 +36,21 @@ std::uint32_t SourceGrowth::awaited_count(ByteView key, std::uint64_t timestamp_
     return awaited;
 }
 
-void SourceGrowth::on_held(const MovedKey& key) {
+std::optional<MovedKey> SourceGrowth::held_in(PartitionIndex partition) const {
+    const auto found = held_.find(partition);
+    return found == held_.end() ? std::nullopt : std::optional(found->second);
+}
+
+void SourceGrowth::open(std::uint32_t count) {
+    if (count == MovedKey::kUndated)
+        dated_ = counts_.back();
+    else
+        passed_ = count;
+    std::erase_if(held_, [this](const auto& each) { return !holds_back(each.second); });
+}
+
+void SourceGrowth::hold(PartitionIndex partition, const MovedKey& key) {
+    held_[partition] = key;
     if (key.count == MovedKey::kUndated) return;
     std::uint64_t& grown_ms = grown_ms_.try_emplace(key.count, key.timestamp_ms).first->second;
     grown_ms = std::min(grown_ms, key.timestamp_ms);

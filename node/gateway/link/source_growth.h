@@ -33,27 +33,31 @@ class SourceGrowth {
 
     // False once no record can have to wait.
     bool is_ahead() const { return counts_.size() > 1 && passed_ < counts_.back(); }
-    bool holds_back(const MovedKey& key) const {
-        return key.count == MovedKey::kUndated ? needs_dates() : key.count > passed_;
-    }
     // The piece's first record that must wait.
     std::optional<MovedKey> find_held(const BatchPiece& piece, PartitionIndex partition) const;
+    // The partition's copy has stopped at the key's offset, until that record may be sent or the copy is released.
+    void hold(PartitionIndex partition, const MovedKey& key);
+    void release(PartitionIndex partition) { held_.erase(partition); }
+    std::optional<MovedKey> held_in(PartitionIndex partition) const;
 
     // After two growths a key can return. The first records of the newer partitions then date the growths.
     bool needs_dates() const { return counts_.size() > 2 && dated_ < counts_.back(); }
-    void on_held(const MovedKey& key);
-    void on_dated() { dated_ = counts_.back(); }
-    void on_passed(std::uint32_t count) { passed_ = count; }
+    // Lets the records go that wait for this count, or with kUndated for the dates.
+    void open(std::uint32_t count);
     std::uint32_t first_count() const { return counts_.front(); }
     std::uint32_t count_before(std::uint32_t count) const;
 
   private:
+    bool holds_back(const MovedKey& key) const {
+        return key.count == MovedKey::kUndated ? needs_dates() : key.count > passed_;
+    }
     // 0 if the record need not wait for any growth.
     std::uint32_t awaited_count(ByteView key, std::uint64_t timestamp_ms, PartitionIndex partition) const;
 
     PartitionHistory counts_;
     std::uint32_t passed_ = 0, dated_ = 0;
     std::map<std::uint32_t, std::uint64_t> grown_ms_;  // by count: the timestamp of the earliest moved key
+    std::map<PartitionIndex, MovedKey> held_;
 };
 
 }  // namespace sedge::gateway::link
