@@ -43,7 +43,7 @@ void GrowthBarrier::poll(TopicPair& pair, const PartitionCopies& copies) {
             const bool is_awaited = is_dating ? index >= growth.first_count() : index < growth.count_before(count);
             if (is_awaited && !has_delivered(growth, *copy, ends_[index])) return;
         }
-        growth.open(count);
+        growth.let_go(count);
     }
 }
 

@@ -41,7 +41,7 @@ std::optional<MovedKey> SourceGrowth::held_in(PartitionIndex partition) const {
     return found == held_.end() ? std::nullopt : std::optional(found->second);
 }
 
-void SourceGrowth::open(std::uint32_t count) {
+void SourceGrowth::let_go(std::uint32_t count) {
     if (count == MovedKey::kUndated)
         dated_ = counts_.back();
     else

@@ -43,7 +43,7 @@ class SourceGrowth {
     // After two growths a key can return. The first records of the newer partitions then date the growths.
     bool needs_dates() const { return counts_.size() > 2 && dated_ < counts_.back(); }
     // Lets the records go that wait for this count, or with kUndated for the dates.
-    void open(std::uint32_t count);
+    void let_go(std::uint32_t count);
     std::uint32_t first_count() const { return counts_.front(); }
     std::uint32_t count_before(std::uint32_t count) const;
 
