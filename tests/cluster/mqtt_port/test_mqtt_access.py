@@ -163,10 +163,20 @@ def test_byte_quotas_slow_a_user_down_and_lose_nothing(secured, certificates):
     add_user(secured, "slow", "--max-bytes-in", "100KB", "--max-bytes-out", "50KB")
     client, payload = log_in(secured, "slow", certificates.client()), bytes(range(256)) * 500
     assert client.subscribed("open/slow") == [0]
-    assert client.send(wire.publish("open/slow", payload)).expect(wire.PUBLISH).endswith(payload)
-    for direction in ("in", "out"):
-        name = f'sedge_quota_throttled_seconds_total{{user="slow",direction="{direction}"}}'
-        wait_until(lambda name=name: secured.metric(name) > 0, name)
+
+    def in_and_out(name):
+        return [secured.metric(f'sedge_quota_{name}_total{{user="slow",direction="{way}"}}') for way in ("in", "out")]
+
+    def send_and_look():  # A busy machine can be slower than the quota, so one message need not wait.
+        before = in_and_out("bytes")
+        assert client.send(wire.publish("open/slow", payload)).expect(wire.PUBLISH).endswith(payload)
+        wait_until(
+            lambda: all(b - a >= len(payload) for a, b in zip(before, in_and_out("bytes"), strict=True)),
+            "each byte counts",
+        )
+        return all(in_and_out("throttled_seconds"))
+
+    wait_until(send_and_look, "a wait in each direction")
 
 
 def test_devices_with_an_old_password_do_not_lock_out_their_fleet(secured):
