@@ -13,6 +13,15 @@ namespace {
 // With more members than this the dead are forgotten in any case.
 constexpr std::size_t kManyMembers = limits::kMaxNodes / 2;
 
+// Makes `peer` the next of the round. The others keep their order.
+void give_next_turn(std::vector<NodeId>& round, std::size_t& next, NodeId peer) {
+    const auto found = std::ranges::find(round, peer);
+    if (found == round.end()) return;
+    if (static_cast<std::size_t>(found - round.begin()) < next) --next;
+    round.erase(found);
+    round.insert(round.begin() + static_cast<std::ptrdiff_t>(next), peer);
+}
+
 }  // namespace
 
 Membership::Membership(Member self, MembershipOptions options, std::uint64_t seed)
@@ -35,7 +44,12 @@ void Membership::meet(std::uint64_t now_ms, const std::vector<Member>& others) {
 
 void Membership::on_message(std::uint64_t now_ms, NodeId from, const GossipMessage& message) {
     discount_own_stall(now_ms);
-    for (const Member& rumour : message.rumours) learn(now_ms, rumour, from);
+    bool is_worth_probing = false;  // the sender, if this node's time-outs are stretched
+    for (const Member& rumour : message.rumours) {
+        learn(now_ms, rumour, from);
+        is_worth_probing |= rumour.state == MemberState::suspect && rumour.id != self_id_ &&
+                            link_times_.round_trip_ms(from) < options_.ping_timeout_ms;
+    }
     if (const auto* ping = std::get_if<Ping>(&message.body)) {
         if (ping->target == self_id_) answer_ping(from, *ping, message.rumours);
     } else if (const auto* indirect = std::get_if<IndirectPing>(&message.body)) {
@@ -49,9 +63,7 @@ void Membership::on_message(std::uint64_t now_ms, NodeId from, const GossipMessa
             send(relay->second.asker, {Ack{relay->second.asked_sequence}, {}});
             relays_.erase(relay);
         } else if (const auto probe = probes_.extract(ack->sequence)) {
-            // A node that is prompt again must not stay slow for seconds: the others need its confirmations to replace a leader.
-            const bool is_prompt = !probe.mapped().asked_others && now_ms < probe.mapped().started_ms + options_.ping_timeout_ms;
-            if (is_prompt && health_.stretch(1) > 1) next_probe_ms_ = std::min(next_probe_ms_, now_ms + options_.ping_timeout_ms);
+            is_worth_probing = !probe.mapped().asked_others && now_ms < probe.mapped().started_ms + options_.ping_timeout_ms;
             health_.better();
         }
     } else if (const auto* nack = std::get_if<Nack>(&message.body)) {
@@ -61,6 +73,12 @@ void Membership::on_message(std::uint64_t now_ms, NodeId from, const GossipMessa
         if (digest->fingerprint != fingerprint()) send_everything(from, true);
     } else if (std::get<FullState>(message.body).answer_wanted) {
         send_everything(from, false);
+    }
+    // A node that is prompt again must not stay slow for seconds: the others need its confirmations to replace a leader.
+    // Only an answered probe helps, and the next node of the round may be that silent leader.
+    if (is_worth_probing && health_.stretch(1) > 1) {
+        give_next_turn(round_, next_in_round_, from);
+        next_probe_ms_ = std::min(next_probe_ms_, now_ms + options_.ping_timeout_ms);
     }
     measure_link(now_ms, from);
 }

@@ -176,6 +176,23 @@ TEST_CASE("a node that was cut off soon helps to detect a failure as fast as bef
     }
 }
 
+TEST_CASE("a node that has just returned confirms a failure before an unconfirmed suspicion ends", "[membership]") {
+    for (std::uint64_t seed = 1; seed <= 50; ++seed) {
+        INFO("seed " << seed);
+        GossipWorld world(seed, 3, 0);
+        REQUIRE(world.run_until(60'000, [&] { return world.all_alive(); }));
+        for (int outage = 0; outage < 3; ++outage) {
+            world.cut_off({2});
+            world.run_until(2'000 + 20 * seed, [] { return false; });
+            world.cut_off({});
+            REQUIRE(world.run_until(60'000, [&] { return world.all_alive(); }));
+        }
+        world.kill(3);
+        REQUIRE(world.run_until(5'000, [&] { return world.all_see(3, MemberState::suspect); }));
+        CHECK(world.run_until(1'000, [&] { return world.all_see(3, MemberState::dead); }));
+    }
+}
+
 TEST_CASE("a lost connection makes a death known faster than silence", "[membership]") {
     GossipWorld world(1, 3, 0);
     REQUIRE(world.run_until(60'000, [&] { return world.all_alive(); }));
