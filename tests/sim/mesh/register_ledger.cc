@@ -55,7 +55,10 @@ void RegisterLedger::on_stored(std::size_t at, const JournalEntry& entry) {
     proposed(record->key, record->accepted, record->value, 0);
     auto& proposals = registers_[record->key].proposals;
     const auto is_newer = [&](const auto& later) { return later.second.stored_by.contains(disk.memory); };
-    if (copied_.contains(disk.memory) && std::any_of(proposals.upper_bound(record->accepted), proposals.end(), is_newer)) return;
+    // Votes that waited for room follow the checkpoint of a newer one on the same disk. That is no disk going back.
+    Ballot& newest = disk.newest_accepted[record->key];
+    newest = std::max(newest, record->accepted);
+    if (copied_.contains(disk.memory) && std::any_of(proposals.upper_bound(newest), proposals.end(), is_newer)) return;
     Proposal& proposal = proposals[record->accepted];
     if (!proposal.stored_by.insert(disk.memory).second || proposal.is_chosen) return;
     // The only voter asks nobody.

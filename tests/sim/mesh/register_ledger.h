@@ -89,6 +89,7 @@ class RegisterLedger {
         node::AcceptorId memory;
         node::VoterSet voters;  // as its fence has them
         std::map<node::RegisterKey, node::Ballot> votes;
+        std::map<node::RegisterKey, node::Ballot> newest_accepted;
     };
     Proposal& begun(const node::RegisterKey& key, const node::Ballot& ballot);
     void proposed(const node::RegisterKey& key, const node::Ballot& ballot, const node::RegisterValue& value, std::uint64_t voters);
