@@ -53,7 +53,7 @@ std::optional<ForwardHeader> decode_forward_header(ByteView bytes) {
     RequestStamp stamp{connection, sequence, sent_after_ms, static_cast<std::uint32_t>(client), raises_epoch != 0};
     if (const auto with_user = read_leading_numbers<kFieldsWithUser>(bytes)) {
         stamp.user = (*with_user)[kForwardHeaderFields];
-        stamp.manages = with_user->back() != 0;
+        stamp.manages = stamp.user != 0 && with_user->back() != 0;
     }
     if (const auto with_view = read_leading_numbers<kFieldsWithView>(bytes); with_view && stamp.user != 0)
         stamp.view = with_view->back();
