@@ -8,7 +8,7 @@
 #include "node/gateway/kafka/codec/messages.h"
 #include "node/gateway/kafka/codec/sasl_tokens.h"
 #include "node/gateway/kafka/codec/writer.h"
-#include "node/gateway/link/partition_copy.h"
+#include "node/gateway/link/partition/partition_copy.h"
 #include "node/gateway/link/proxy_connect.h"
 #include "schema/batch/crc32c.h"
 #include "tests/fuzz/fuzz_input.h"

@@ -7,7 +7,7 @@
 #include <map>
 #include <utility>
 
-#include "node/gateway/link/partition_copy.h"
+#include "node/gateway/link/partition/partition_copy.h"
 
 namespace sedge::gateway::link {
 

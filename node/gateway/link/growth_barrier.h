@@ -9,7 +9,7 @@
 #include <cstdint>
 #include <vector>
 
-#include "node/gateway/link/partition_copy.h"
+#include "node/gateway/link/partition/partition_copy.h"
 #include "node/gateway/link/topic_pair.h"
 
 namespace sedge::gateway::link {

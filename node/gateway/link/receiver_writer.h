@@ -8,7 +8,7 @@
 
 #include "node/gateway/link/fair_queue.h"
 #include "node/gateway/link/pacer.h"
-#include "node/gateway/link/partition_copy.h"
+#include "node/gateway/link/partition/partition_copy.h"
 #include "node/gateway/session/call_set.h"
 
 namespace sedge::gateway::link {

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "node/gateway/link/growth_barrier.h"
-#include "node/gateway/link/partition_copy.h"
+#include "node/gateway/link/partition/partition_copy.h"
 #include "node/gateway/link/route.h"
 #include "node/gateway/link/topic_survey.h"
 

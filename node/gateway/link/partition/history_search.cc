@@ -1,4 +1,4 @@
-#include "node/gateway/link/history_search.h"
+#include "node/gateway/link/partition/history_search.h"
 
 #include <algorithm>
 #include <utility>

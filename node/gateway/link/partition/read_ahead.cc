@@ -1,4 +1,4 @@
-#include "node/gateway/link/read_ahead.h"
+#include "node/gateway/link/partition/read_ahead.h"
 
 #include <algorithm>
 #include <utility>

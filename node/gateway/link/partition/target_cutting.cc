@@ -1,4 +1,4 @@
-#include "node/gateway/link/target_cutting.h"
+#include "node/gateway/link/partition/target_cutting.h"
 
 #include <algorithm>
 #include <string>

@@ -1,4 +1,4 @@
-#include "node/gateway/link/batch_run.h"
+#include "node/gateway/link/partition/batch_run.h"
 
 #include <algorithm>
 

@@ -1,10 +1,10 @@
-#include "node/gateway/link/partition_copy.h"
+#include "node/gateway/link/partition/partition_copy.h"
 
 #include <algorithm>
 #include <utility>
 
-#include "node/gateway/link/target_cutting.h"
-#include "node/gateway/link/unwanted_records.h"
+#include "node/gateway/link/partition/target_cutting.h"
+#include "node/gateway/link/partition/unwanted_records.h"
 #include "node/gateway/session/fetching.h"
 #include "schema/topics/shipped_source.h"
 #include "schema/util/to_size.h"

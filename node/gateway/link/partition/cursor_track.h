@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <optional>
 
-#include "node/gateway/link/receiver_history.h"
+#include "node/gateway/link/partition/receiver_history.h"
 
 namespace sedge::gateway::link {
 

@@ -2,7 +2,7 @@
 // start. Pure.
 #pragma once
 
-#include "node/gateway/link/receiver_history.h"
+#include "node/gateway/link/partition/receiver_history.h"
 #include "node/gateway/link/topic_pair.h"
 #include "schema/batch/piece_cutting.h"
 

@@ -1,4 +1,4 @@
-#include "node/gateway/link/receiver_history.h"
+#include "node/gateway/link/partition/receiver_history.h"
 
 #include <algorithm>
 #include <map>

@@ -20,11 +20,11 @@
 #include <string>
 #include <vector>
 
-#include "node/gateway/link/batch_run.h"
-#include "node/gateway/link/cursor_track.h"
-#include "node/gateway/link/history_search.h"
-#include "node/gateway/link/missed_deletes.h"
-#include "node/gateway/link/read_ahead.h"
+#include "node/gateway/link/partition/batch_run.h"
+#include "node/gateway/link/partition/cursor_track.h"
+#include "node/gateway/link/partition/history_search.h"
+#include "node/gateway/link/partition/missed_deletes.h"
+#include "node/gateway/link/partition/read_ahead.h"
 #include "node/gateway/link/route.h"
 #include "node/gateway/link/topic_pair.h"
 #include "schema/batch/piece_cutting.h"

@@ -1,4 +1,4 @@
-#include "node/gateway/link/unwanted_records.h"
+#include "node/gateway/link/partition/unwanted_records.h"
 
 #include <algorithm>
 
