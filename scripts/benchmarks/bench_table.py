@@ -134,18 +134,17 @@ class Bench:
                      f"{got['limit']['mb_per_s']:,.0f} MB/s", f"{got['ratio']:.2f}", got["ratio"])
 
     def p5(self):
-        words = ("produce", "--no-limit", "--record-bytes", 100, "--size", self.size, "--rounds", self.rounds, "--warm-up", WARM_UP_ROUNDS)
-        with Node(self.programs, self.directory) as node:
-            alone = self.sedge(*words, node=node)[0]
-        with BenchMesh(self.programs, self.directory) as mesh:
+        words = ("produce", "--no-limit", "--record-bytes", 100, "--size", self.size, "--rounds", 1)
+        alone, together = [], []
+        with Node(self.programs, self.directory) as node, BenchMesh(self.programs, self.directory) as mesh:
             mesh.create_topic("p5")
             leader = mesh.leader("p5")
             mesh.ask("topic", "delete", "p5")  # the next topic's leader is the same node
-            together = self.sedge(*words, "--replicas", 3, node=leader)[0]
-        third = alone["records_per_s"] / 3
-        ratio = together["records_per_s"] / third
-        self.add("P5", "publish, 100 B records, client batches, three replicas, fsynced on all", f"{together['records_per_s']:,.0f}/s",
-                 f"{third:,.0f}/s", f"{ratio:.2f}", ratio)
+            for _ in range(WARM_UP_ROUNDS + self.rounds):
+                alone.append(self.sedge(*words, node=node)[0]["records_per_s"])
+                together.append(self.sedge(*words, "--replicas", 3, node=leader)[0]["records_per_s"])
+        self.add_ratio("P5", "publish, 100 B records, client batches, three replicas, fsynced on all",
+                       statistics.median(together[WARM_UP_ROUNDS:]), statistics.median(alone[WARM_UP_ROUNDS:]) / 3, "/s")
 
     def p6(self):
         with BenchMesh(self.programs, self.directory) as mesh:
