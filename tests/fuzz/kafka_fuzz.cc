@@ -12,6 +12,10 @@ using namespace sedge::gateway::kafka;
 
 namespace {
 
+// The mock's log has no end, so a fetch would collect its min_bytes from tens of thousands of small batches. Later
+// responses therefore take time, which ends the fetch's wait.
+constexpr int kPromptResponses = 256;
+
 // The length and the checksum are made right, since a fuzzer would not get past them.
 void convert_batch(ByteView input) {
     constexpr std::size_t kLengthAt = 8, kChecksumAt = 17, kCheckedAt = 21, kRecordsAt = 61;
@@ -55,10 +59,12 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     KafkaRig rig(has_bit(1));
     if (has_bit(2)) rig.sasl_step = {{ErrorCode::not_authorized, "no"}};
     const ErrorCode failure = has_bit(5) ? ErrorCode::busy : ErrorCode::unknown_topic;
+    int responses = 0;
     while (!rig.session.has_ended()) {
         input = input.subspan(rig.send(input, has_bit(3) ? 7 : 4096));
         fuzz_require(rig.requests.empty() || rig.session.is_logged_in(), "only a client that has logged in is served");
         if (!rig.requests.empty()) {
+            if (++responses > kPromptResponses) rig.now_ms += kafka_limits::kRetryMs;
             rig.respond(rig.requests.size() - 1, has_bit(4) ? failing_with(failure) : plausible_reply);
         } else if (!rig.session.has_ended()) {
             fuzz_require(rig.due_ms != kNeverMs, "every state has a time limit");
