@@ -1,6 +1,7 @@
 """The structs in a release's public headers that a structured binding can unpack, as clang sees them."""
 
 import json
+import re
 import subprocess
 from collections.abc import Iterator
 from pathlib import Path
@@ -49,7 +50,15 @@ def structs_below(declaration: Declaration, scope: str) -> Iterator[tuple[str, l
             yield from structs_below(member, name)
 
 
+def tuple_sizes(tree: Path) -> dict[str, int]:
+    """The structs that unpack into only their first fields at every API level, and the number of those fields."""
+    text = "".join(header.read_text() for header in tree.rglob("*.h"))
+    found = re.findall(r"std::tuple_size<(sedge::\w+)> : std::integral_constant<std::size_t, (\d+)>", text)
+    return {f"::{struct}": int(size) for struct, size in found}
+
+
 def public_structs(tree: Path) -> dict[str, list[str]]:
     """The names of the fields, by the qualified name of their struct. `tree` has the folders client and schema."""
     namespaces = [each for each in declarations_in(tree) if each["kind"] == "NamespaceDecl" and each["name"] == "sedge"]
-    return dict(struct for namespace in namespaces for struct in structs_below(namespace, ""))
+    sizes = tuple_sizes(tree)
+    return {name: fields[: sizes.get(name)] for each in namespaces for name, fields in structs_below(each, "")}

@@ -24,6 +24,11 @@ class Release:
         return HERE / f"v{self.storage_format}"
 
     @property
+    def has_older_format(self) -> bool:
+        """Whether today's programs write a newer storage format. Each format has a folder of samples."""
+        return (HERE / f"v{self.storage_format + 1}").is_dir()
+
+    @property
     def api_level(self) -> int:
         return int(self.version.split(".")[1])
 

@@ -28,7 +28,7 @@ def build(source: Path, program: Path, release: Release, prefix: Path) -> None:
 def test_the_manuals_examples_build(release: Release, prefix: Path, tmp_path: Path) -> None:
     """A block of C++ is a whole program, or the body of its main()."""
     release.unpack(tmp_path, "*.md")
-    text = "".join(page.read_text() for page in [tmp_path / "README.md", *tmp_path.glob("docs/library.md")])
+    text = "".join(page.read_text() for page in [tmp_path / "README.md", *tmp_path.glob("docs/**/library.md")])
     blocks = re.findall(r"^```cpp\n(.*?)^```$", text, re.DOTALL | re.MULTILINE)
     assert blocks
     source = "#include <sedge/sedge.h>\n#include <iostream>\nint main() {}\n"

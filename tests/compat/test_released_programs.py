@@ -14,7 +14,7 @@ from releases import RELEASES, Release
 NewNode = Callable[..., Node]
 OPTIONS = ["--segment-bytes", "8MB"]
 IDENTITIES = ("identity", "identity.copy")
-each_release = pytest.mark.parametrize("release", RELEASES, ids=str)
+each_older_format = pytest.mark.parametrize("release", [each for each in RELEASES if each.has_older_format], ids=str)
 
 
 def running(node: Node, release: Release | None) -> Node:
@@ -54,7 +54,7 @@ def check_refused(node: Node, release: Release) -> None:
     assert files_in(node.data) == before
 
 
-@each_release
+@each_older_format
 @pytest.mark.parametrize("is_upgraded", [False, True])
 def test_a_release_refuses_todays_directory(new_node: NewNode, release: Release, is_upgraded: bool) -> None:
     node = new_node(options=OPTIONS)
@@ -67,7 +67,7 @@ def test_a_release_refuses_todays_directory(new_node: NewNode, release: Release,
     assert problems_of(node) == set()
 
 
-@each_release
+@each_older_format
 def test_a_crash_between_the_copies_of_the_identity_harms_no_release(new_node: NewNode, release: Release) -> None:
     node = new_node(options=OPTIONS)
     write_and_end(running(node, release), "first")
@@ -92,7 +92,7 @@ def small_disk(tmp_path: Path) -> Iterator[SmallDisk]:
     disk.clean_up()
 
 
-@each_release
+@each_older_format
 def test_an_upgrade_on_a_full_disk_shuts_the_release_out(
     small_disk: SmallDisk, new_node: NewNode, release: Release
 ) -> None:

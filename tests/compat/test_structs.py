@@ -9,6 +9,13 @@ from application import CXX, ROOT, run
 from public_structs import HEADERS, public_structs
 from releases import RELEASES, Release
 
+Structs = dict[str, list[str]]
+
+
+@pytest.fixture(scope="module")
+def released(tmp_path_factory: pytest.TempPathFactory) -> dict[Release, Structs]:
+    return {each: public_structs(each.unpack(tmp_path_factory.mktemp("tree"), "client", "schema")) for each in RELEASES}
+
 
 @pytest.fixture(scope="module")
 def include(tmp_path_factory: pytest.TempPathFactory) -> Path:
@@ -31,6 +38,11 @@ def check_of(number: int, struct: str, fields: list[str]) -> str:
     """
 
 
+def checks_of(structs: Structs) -> str:
+    includes = "".join(f"#include <sedge/{name.replace('client/sedge', 'sedge')}>\n" for name in HEADERS)
+    return includes + "".join(check_of(number, *struct) for number, struct in enumerate(structs.items()))
+
+
 def errors_of(compiler: str, include: Path, source: str, level: int | None) -> list[str]:
     options = ["-std=c++20", "-fsyntax-only", f"-I{include}", *([f"-DSEDGE_API_LEVEL={level}"] if level else [])]
     done = subprocess.run([compiler, *options, "-x", "c++", "-"], input=source, capture_output=True, text=True)
@@ -40,14 +52,14 @@ def errors_of(compiler: str, include: Path, source: str, level: int | None) -> l
 
 
 @pytest.mark.parametrize("release", RELEASES, ids=str)
-def test_every_struct_unpacks_as_it_did(release: Release, include: Path, tmp_path: Path) -> None:
-    structs = public_structs(release.unpack(tmp_path, "client", "schema"))
+def test_every_struct_unpacks_as_it_did(release: Release, released: dict[Release, Structs], include: Path) -> None:
+    structs = released[release]
     assert {"::sedge::RecordHeader", "::sedge::Consumer::Trouble", "::sedge::FetchRequest"} <= structs.keys()
-    source = "".join(f"#include <sedge/{name.replace('client/sedge', 'sedge')}>\n" for name in HEADERS)
-    source += "".join(check_of(number, *struct) for number, struct in enumerate(structs.items()))
-    assert errors_of("clang++", include, source, release.api_level) == []
-    # Only the programs of 0.1 need to name their level.
-    assert errors_of(CXX, include, source, 1 if release.api_level == 1 else None) == []
+    assert errors_of("clang++", include, checks_of(structs), release.api_level) == []
+    if release.api_level == 1:
+        assert errors_of(CXX, include, checks_of(structs), 1) == []
+    else:  # without a level, the structs that 0.2 had unpack as they did there
+        assert errors_of(CXX, include, checks_of(structs | released[RELEASES[1]]), None) == []
 
 
 def test_a_header_alone_has_the_level(include: Path) -> None:

@@ -128,7 +128,7 @@ def test_a_rolling_upgrade_loses_nothing(mesh: Mesh, release: Release, old_clien
         if node is mesh.nodes[0] and open_transactions:
             with Client(node) as client:
                 open_transactions |= streams.write(client, "late")
-        if node is mesh.nodes[-1]:
+        if node is mesh.nodes[-1] and release.has_older_format:
             wait_until(lambda: has_left_level_of(mesh, release), "the mesh raises its feature level")
         # The other release takes over from a crashed node: first today's from an old one, then the reverse.
         crashing = mesh.nodes[1] if node is mesh.nodes[0] else mesh.nodes[0]
