@@ -250,7 +250,7 @@ SPOILERS: dict[str, tuple[Callable[[Path], object], str]] = {
 
 def test_a_bad_backup_fails_verification_and_changes_nothing(target: Sedge, topic: str, backup: Path) -> None:
     without_mesh = Sedge()
-    without_mesh.nodes = f"ipc://{backup.parent}/nobody"
+    without_mesh.nodes = "ipc://nobody"  # relative, because the path of a socket has at most 107 bytes
     assert without_mesh.json("backup", backup, "--verify")["records"] == 100
     for name, (spoil, reason) in SPOILERS.items():
         spoiled = shutil.copytree(backup, backup.parent / name / "backup")
