@@ -21,8 +21,10 @@ def test_links_and_sessions_go_on_where_they_were(sample, tmp_path, new_node, fo
     wait_until(lambda: not missing_from(histories.read(node), expected), "the node shows what its writer did")
     assert len(expected["past"]) == 1
     assert len(expected["clients"][1]["subscriptions"]) == 31
-    Sedge(node).run("topic", "alter", "pushed", "retention=1s")
-    wait_until(lambda: Sedge(node).lines("consume", "pushed", "-e") == ["unsent"], "only the sent record expires")
+    sedge = Sedge(node)
+    sedge.run("topic", "alter", "pushed", "retention=1s")
+    wait_until(lambda: sedge.json("topic", "describe", "pushed")["partitions"][1]["start"], "the sent record expires")
+    assert sedge.lines("consume", "pushed", "-e") == ["unsent"]
 
     absent = Device("absent", expiry_s=gateways.FOR_EVER_S).connect(node)
     got = [(each.topic, each.payload) for each in (absent.next() for _ in histories.MESSAGES)]
