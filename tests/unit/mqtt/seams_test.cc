@@ -163,3 +163,23 @@ TEST_CASE("two nodes that take each other for dead do not fight over a share", "
     world.pass(10'000);
     CHECK(world.read_all("__mqtt_sessions").back().offset < 300);
 }
+
+TEST_CASE("a rule's deleted topic does not hold up the next seam", "[seams]") {
+    const std::uint32_t nodes = GENERATE(1U, 3U);
+    MqttWorld world(1, nodes, {.rules = {{"r/#", "ruled"}}, .partitions = 2});
+    ScriptedClient publisher(world, lasting_connect("p"));
+    REQUIRE(publisher.publish("r/a", "deleted"));
+    REQUIRE(world.ask(DeleteTopicRequest{"ruled"}).error() == nullptr);
+    send_to(world, 0, AddMqttRuleRequest{"t/#", "moved"});
+    world.pass(3'000);
+    REQUIRE(world.read_all("__mqtt_sessions").back().offset < 30);
+
+    ScriptedClient subscriber(world, lasting_connect("s"), nodes - 1);
+    subscriber.subscribe({"t/#", kQos1});
+    CHECK(publisher.publish("t/a", "1"));
+    CHECK(subscriber.take(1) == Texts{"1"});
+    subscriber.subscribe({"r/#", kQos1});
+    CHECK(publisher.publish("r/a", "2"));
+    CHECK(publisher.publish("r/a", "3"));
+    CHECK(subscriber.take(2) == Texts{"2", "3"});
+}

@@ -182,6 +182,7 @@ bool LayoutKeeper::check_layout() {
             if (recorded != 0) topic->set_written_partitions(std::min(recorded, topic->written_partitions()));
             context_.tasks.wake_waiting();
         }
+        if (topic->seen_id_tag() == 0U) continue;  // no seam can record a deleted topic
         is_stored = is_stored && topic->written_partitions() == std::max(recorded, 1U);
         uses_all = uses_all && topic->written_partitions() == topic->partitions();
     }
