@@ -113,7 +113,7 @@ bool is_loopback(const std::string& host) {
 
 bool hold_connections(int fd, bool held) {
     const int unused = 0;
-    if (!held && ::setsockopt(fd, SOL_SOCKET, SO_DETACH_FILTER, &unused, sizeof unused) == 0) return true;
+    if (!held && (::setsockopt(fd, SOL_SOCKET, SO_DETACH_FILTER, &unused, sizeof unused) == 0 || errno == ENOENT)) return true;
     // qemu-user cannot detach a filter, so there one that passes every packet takes its place.
     sock_filter keep_bytes{BPF_RET | BPF_K, 0, 0, held ? 0 : UINT32_MAX};
     const sock_fprog program{1, &keep_bytes};

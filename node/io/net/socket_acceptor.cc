@@ -58,6 +58,8 @@ void SocketAcceptor::accept() {
         return;
     }
     if (fd >= 0) {
+        // A connection that was established just as a pause began has inherited the filter, and would receive nothing.
+        hold_connections(fd, false);
         StreamSocket socket(context_);
         asio::error_code error;
         socket.assign({address.ss_family, 0}, fd, error);
