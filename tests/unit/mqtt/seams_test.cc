@@ -1,6 +1,8 @@
 // Messages that move to another topic while a node is behind. The races are narrow, so each test tries several worlds.
+#include <functional>
 #include <set>
 
+#include "schema/mqtt/session_record.h"
 #include "tests/unit/mqtt/scripted_client.h"
 
 using namespace sedge;
@@ -80,6 +82,9 @@ TEST_CASE("a node does not write in the old way once another has moved", "[seams
     send_to(world, ahead, AddMqttRuleRequest{"t/#", "moved"});
     REQUIRE(world.until([&] { return first.publish("t/a", "new") && !world.read_all("moved").empty(); }, 4'000));
     world.end(down, false);
+    const bool changes_again = GENERATE(false, true);
+    CAPTURE(changes_again);
+    if (changes_again) send_to(world, ahead, AddMqttRuleRequest{"u/#", "moved"});
     world.pass(5'000);
     ScriptedClient second(world, lasting_connect("b"), behind);
     second.socket->send(mq::Publish{"t/a", as_bytes("late"), kQos1, false, false, 77});
@@ -91,6 +96,12 @@ TEST_CASE("a node does not write in the old way once another has moved", "[seams
         REQUIRE(world.until([&] { return second.responses.contains(77); }));
         CHECK(world.read_all("moved").back().value == "late");
         CHECK(counters_of(world, behind).gaps == 0);
+    }
+    SECTION("it keeps waiting while it is out of touch") {
+        leave_behind(world, behind, false, 3'500);
+        world.site.start(down);
+        REQUIRE(world.until([&] { return second.responses.contains(77); }));
+        CHECK(world.read_all("moved").back().value == "late");
     }
     SECTION("it goes on in the end, and tells health") {
         REQUIRE(world.until([&] { return second.responses.contains(77); }));
@@ -130,11 +141,23 @@ TEST_CASE("a client keeps its order when it comes from a node that has not moved
     ScriptedClient(world, lasting_connect("p"), 0).publish("t/a", "2");
     const auto is_seam = [](const LoggedRecord& each) { return each.key.starts_with("w/n2@"); };
     const auto seams_before = std::ranges::count_if(world.read_all("__mqtt_sessions"), is_seam);
-    ScriptedClient(world, lasting_connect("p"), 1).publish("t/a", "3");
-    CHECK(std::ranges::count_if(world.read_all("__mqtt_sessions"), is_seam) == seams_before + 1);
+    ScriptedClient newcomer(world, clean_connect(""), 1);
+    const bool is_out_of_touch = GENERATE(false, true);
+    CAPTURE(is_out_of_touch);
+    if (is_out_of_touch) {
+        leave_behind(world, 1, false, 4'000);
+        world.pass(3'500);
+    }
+    newcomer.publish("t/a", "3");
     Texts got = ScriptedClient(world, lasting_connect("s"), 2).take(4);
     std::erase(got, "other");
     CHECK(got == Texts{"1", "2", "3"});
+    std::vector<LoggedRecord> seams = world.read_all("__mqtt_sessions");
+    std::erase_if(seams, std::not_fn(is_seam));
+    REQUIRE(std::ssize(seams) == seams_before + 1);
+    const mqtt::Seam last = mqtt::decode_seam(as_bytes(seams.back().value)).value_or(mqtt::Seam());
+    CHECK(last.ends.size() == 2);
+    for (const mqtt::TopicOffsets& ends : last.ends) CHECK(ends.offsets.at(0) == (ends.topic == "moved" ? 1 : 2));
 }
 
 TEST_CASE("a seam waits until the node has listed its topics", "[seams]") {

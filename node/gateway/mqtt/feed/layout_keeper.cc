@@ -41,7 +41,7 @@ bool LayoutKeeper::admits(std::uint32_t& ticket) {
         ticket = wanted_seams_ = begun_seams_ + 1;
         wake();
     }
-    if (ticket == kAdmitted || ticket <= settled_seams_) ticket = kAdmitted;
+    if (ticket == kAdmitted || ticket <= std::max(settled_seams_, owed_seams_)) ticket = kAdmitted;
     return ticket == kAdmitted;
 }
 
@@ -52,9 +52,13 @@ bool LayoutKeeper::has_laggards() {
     });
 }
 
+// Out of touch, newcomers may publish, so that QoS 0 is relayed. Their messages are stored behind the seam.
 void LayoutKeeper::cover_newcomers() {
     if (wanted_seams_ <= settled_seams_) return;
-    if (!has_laggards() || !table_.tail().in_touch_since_ms() || context_.is_due(laggards_until_ms_)) {
+    if (!table_.tail().in_touch_since_ms() && std::exchange(owed_seams_, wanted_seams_) != wanted_seams_)
+        context_.tasks.wake_waiting();
+    if (owed_seams_ > settled_seams_) return;
+    if (!has_laggards() || context_.is_due(laggards_until_ms_)) {
         settled_seams_ = begun_seams_ = wanted_seams_;
         context_.tasks.wake_waiting();
     } else if (step_ == Step::idle && context_.is_due(next_cover_ms_)) {
@@ -99,13 +103,17 @@ bool LayoutKeeper::is_overtaken(const Routes::Rules& wanted) const {
         return topic != nullptr && topic->is_known() && topic->is_written() && topic->tag() == ends.tag &&
                topic->written_partitions() < std::min<std::size_t>(ends.offsets.size(), topic->partitions());
     };
+    // The rules may have changed again since the other node moved.
+    const auto has_moved = [&](const Routes::StoredSeam& each) {
+        return routes.rules() != wanted && each.seam.rules != routes.rules() &&
+               (each.seam.rules == wanted || !own_ || each.number > own_->number);
+    };
     const auto is_ahead = [&](const Routes::StoredSeam& each) {
         return each.node != context_.options.node_name && routes.has_mqtt_port(each.node) &&
-               ((each.seam.rules == wanted && routes.rules() != wanted) ||
-                std::ranges::any_of(each.seam.ends, has_grown)) &&
+               (has_moved(each) || std::ranges::any_of(each.seam.ends, has_grown)) &&
                routes.last_seam_of(each.node) == &each;
     };
-    return table_.tail().in_touch_since_ms() && std::ranges::any_of(routes.seams(), is_ahead);
+    return std::ranges::any_of(routes.seams(), is_ahead);
 }
 
 bool LayoutKeeper::waits_while(bool is_overtaken) {
@@ -173,7 +181,8 @@ std::uint32_t LayoutKeeper::recorded_partitions(const MappedTopic& topic) const 
 // Sets is_layout_stored. Returns whether the node also uses all partitions.
 bool LayoutKeeper::check_layout() {
     const Routes::Rules& used = mesh_.routes().rules();
-    bool is_stored = feeds_.knows_seams() && !is_in_doubt_ && (own_ ? own_->seam.rules == used : used.empty());
+    bool is_stored = feeds_.knows_seams() && !is_in_doubt_ && owed_seams_ <= settled_seams_ &&
+                     (own_ ? own_->seam.rules == used : used.empty());
     bool uses_all = true;
     for (MappedTopic* topic : mesh_.topics_of(used)) {
         if (topic->partitions() <= 1) continue;

@@ -75,6 +75,7 @@ class LayoutKeeper final : private EngineTask {
     std::uint64_t needed_ms_ = kNeverMs, deadline_ms_ = 0, foreign_until_ms_ = 0, marks_until_ms_ = 0;
     std::uint64_t laggards_until_ms_ = 0, next_cover_ms_ = 0;
     std::uint32_t begun_seams_ = 0, wanted_seams_ = 0, settled_seams_ = 0;
+    std::uint32_t owed_seams_ = 0;  // wanted by connections that publish already
     std::uint32_t listing_ = 0;
     Step step_ = Step::idle;
     bool has_rules_ = false, is_paused_ = true, has_written_ = false;
