@@ -80,7 +80,8 @@ void MqttReport::add_problems(const std::string& node, std::vector<HealthProblem
     }
     if (last_gap_ms_ && now_ms < *last_gap_ms_ + kMqttGapToldMs) {
         problems.push_back({HealthKind("mqtt_gap"), node,
-                            "MQTT subscribers have missed messages that had expired, were deleted or lost, or that a "
+                            "MQTT subscribers have missed messages that had expired, were deleted or lost, were "
+                            "skipped during an outage, or that a "
                             "rule hides; the node's log (mqtt_problem) names the topic and the cause. A longer "
                             "retention keeps more for absent devices"});
     }

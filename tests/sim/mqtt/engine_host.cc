@@ -175,6 +175,9 @@ void EngineHost::close(mq::ConnectionNumber connection) {
 void EngineHost::on_problem(mq::MqttProblem problem, mq::ConnectionNumber /*connection*/, std::string_view detail) {
     ++around_.problems[problem];
     if (detail.starts_with("the will of the client")) ++around_.dropped_wills;
+    constexpr std::string_view kOvertaken = "subscribers skip a message of QoS 0 of '";
+    if (detail.starts_with(kOvertaken))
+        around_.overtaken.emplace(node_, detail.substr(kOvertaken.size(), detail.rfind('\'') - kOvertaken.size()));
     around_.time.note(around_.site.node(node_).name() + " reports: " + std::string(detail));
 }
 

@@ -6,7 +6,9 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "node/gateway/mqtt/codec/packet_decoder.h"
@@ -68,7 +70,8 @@ struct MqttSurroundings {
     std::map<mq::MqttProblem, std::uint64_t> problems{};
     std::uint64_t produce_requests = 0;
     bool fails_metadata = false;
-    std::uint64_t dropped_wills = 0;  // that a node has reported
+    std::uint64_t dropped_wills = 0;                            // that a node has reported
+    std::set<std::pair<std::size_t, std::string>> overtaken{};  // nodes, and the MQTT topics that they have reported
 };
 
 class EngineHost final : public std::enable_shared_from_this<EngineHost>, private mq::MqttEnvironment {

@@ -33,6 +33,7 @@ void ModelWatcher::connect() {
     EngineHost* const host = world_.host(node);
     if (host == nullptr) return;
     world_.time.note(name_ + " dials n" + std::to_string(node + 1));
+    node_ = node;
     at_suback_.reset();
     received_.clear();
     dialed_ms_ = heard_ms_ = world_.time.clock.now_ms();
@@ -78,6 +79,7 @@ void ModelWatcher::on_publish(const mq::Publish& publish) {
 
 std::string ModelWatcher::missing_of(const std::string& topic, const std::vector<std::string>& logged) const {
     if (!socket_ || !at_suback_ || is_provisional_ || !topic.starts_with("t/") || !topic.ends_with('0')) return {};
+    if (world_.around.overtaken.contains({node_, topic})) return {};
     const std::uint64_t before = at_suback_->contains(topic) ? at_suback_->at(topic).sent : 0;
     for (const std::string& payload : logged) {
         const std::uint64_t number = std::stoull(payload);

@@ -20,7 +20,8 @@ class ModelWatcher {
     // Closes the connection, and makes no other until come_back().
     void leave();
     void come_back() { is_away_ = false; }
-    // It must get those of the stream's messages that were sent after its last SUBACK. Empty if it has.
+    // It must get those of the stream's messages that were sent after its last SUBACK, unless its node has told health
+    // that a relayed one has overtaken some. Empty if it has.
     std::string missing_of(const std::string& topic, const std::vector<std::string>& logged) const;
 
   private:
@@ -37,6 +38,7 @@ class ModelWatcher {
     std::uint64_t heard_ms_ = 0, dialed_ms_ = 0;
     bool is_away_ = false, is_provisional_ = false;
     // Of the present connection.
+    std::size_t node_ = 0;
     std::optional<DeviceStreams> at_suback_;
     std::map<std::string, std::set<std::uint64_t>> received_;
 };

@@ -17,10 +17,14 @@ namespace {
 constexpr std::uint64_t kMqttFaultsMs = 10'000;
 constexpr std::uint64_t kMqttSettleMs = 90'000;
 
+// A rule names it, and no device writes to it, so it can be deleted without a loss.
+bool has_spare_topic(std::uint64_t seed) { return seed % 17 < 4; }
+
 mq::MqttOptions options_of_seed(std::uint64_t seed) {
     mq::MqttOptions options;
     options.partitions = static_cast<std::uint32_t>(1 + seed % 3);
     if (seed % 2 == 0) options.rules = {{"t/+/2", "exact"}, {"w/#", "status"}};
+    if (has_spare_topic(seed)) options.rules.push_back({"t/none/#", "spare"});
     options.delivers_early = seed % 13 < 5;
     return options;
 }
@@ -31,6 +35,7 @@ class MqttRun {
         : world_(seed, seed % 7 == 0 ? 1 : 3, options_of_seed(seed), bug, is_verbose),
           random_(world_.time.random.fork()),
           moves_messages_(seed % 5 < 2),
+          deletes_topic_(has_spare_topic(seed)),
           restores_(seed % 11 == 0  ? 2
                     : seed % 11 < 3 ? 1
                                     : 0) {}
@@ -49,6 +54,7 @@ class MqttRun {
     void crash(std::size_t node);
     void compact();
     void move_messages(std::size_t node);
+    void operate(std::size_t node, const RequestBody& request);
     std::string missing_delivery() const;
     void settle();
     void audit_stream(const std::string& topic, const DeviceStream& stream, const std::vector<std::string>& logged);
@@ -59,6 +65,7 @@ class MqttRun {
     MqttWorld world_;
     Random random_;
     const bool moves_messages_;  // rules change, and topics grow
+    const bool deletes_topic_;
     const std::uint64_t restores_;
     DeviceStreams streams_;
     std::list<ModelDevice> devices_;
@@ -84,24 +91,16 @@ void MqttRun::run() {
     run_faults(kMqttFaultsMs);
     settle();
     Log log;
-    bool had_outage = false;
-    for (std::size_t node = 0; node < world_.site.size(); ++node) {
-        EngineHost* const host = world_.host(node);
-        had_outage |= host != nullptr && host->broker().counters().unstored_messages != 0;
-    }
     for (const char* topic : kMessageTopics) {
         for (LoggedRecord& record : world_.read_all(topic)) {
             // Such a record was never acknowledged, and reaches nobody.
             const auto is_late = [](const auto& header) { return header.first == "mqtt.late"; };
-            had_outage |=
-                std::ranges::any_of(record.headers, [](const auto& each) { return each.first == "mqtt.relayed"; });
             if (std::ranges::none_of(record.headers, is_late)) log[record.key].push_back(std::move(record.value));
         }
     }
     for (const auto& [topic, stream] : streams_) audit_stream(topic, stream, log[topic]);
     for (const ModelDevice& device : devices_) audit_wills(device, log["w/" + device.name()]);
-    // A relayed message overtakes older ones of QoS 0, which are then dropped.
-    if (!had_outage) audit_watchers(log);
+    audit_watchers(log);
     audit_retained(log);
 }
 
@@ -125,6 +124,10 @@ void MqttRun::inject(std::uint64_t until_ms) {
     const auto node = static_cast<std::size_t>(random_.below(world_.site.size()));
     const std::uint64_t duration_us = random_.magnitude(300'000, 7'000'000);
     if (moves_messages_ && random_.one_in(3)) return move_messages(node);
+    if (deletes_topic_ && random_.one_in(6)) {
+        time().mark("topics deleted");
+        return operate(node, DeleteTopicRequest{"spare"});
+    }
     switch (random_.below(13)) {
         case 0:
         case 1:
@@ -169,12 +172,15 @@ void MqttRun::move_messages(std::size_t node) {
     const std::array<RequestBody, 3> requests{
         AddMqttRuleRequest{filter, "moved"}, RemoveMqttRuleRequest{filter},
         AlterTopicRequest{random_.one_in(2) ? "moved" : "exact", {{"partitions", partitions}}}};
-    const RequestBody& request = requests.at(static_cast<std::size_t>(random_.below(requests.size())));
+    operate(node, requests.at(static_cast<std::size_t>(random_.below(requests.size()))));
+    time().mark("rules or partitions change");
+}
+
+void MqttRun::operate(std::size_t node, const RequestBody& request) {
     Buffer header;
     encode_request(1, request, header);
     world_.site.send(node, world_.site.node(node).nonce(), "operator", std::move(header), {});
     time().note(std::string(api_name(request)) + " at n" + std::to_string(node + 1));
-    time().mark("rules or partitions change");
 }
 
 // The devices leave one by one, so the backup has backlogs and unfinished messages. It has all that they were told.
@@ -346,7 +352,8 @@ MeshResult run_mqtt(std::uint64_t seed, MqttBug bug, bool is_verbose) {
 }
 
 std::span<const std::string_view> mqtt_marks() {
-    static constexpr std::array<std::string_view, 14> kAll{"rules or partitions change",
+    static constexpr std::array<std::string_view, 15> kAll{"rules or partitions change",
+                                                           "topics deleted",
                                                            "early deliveries",
                                                            "watchers checked",
                                                            "restores",

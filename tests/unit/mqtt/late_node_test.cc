@@ -120,6 +120,38 @@ TEST_CASE("QoS 0 behind an open transaction belongs to the backlog", "[late_node
     CHECK(ScriptedClient(world, lasting_connect("s")).take(1) == Texts{"owed"});
 }
 
+TEST_CASE("health hears of QoS 0 that a relayed message has overtaken, and of nothing else", "[late_node]") {
+    const bool is_held_up = GENERATE(false, true);
+    MqttWorld world(4, 3);
+    ScriptedClient publisher(world, clean_connect("")), subscriber(world, clean_connect(""));
+    subscriber.subscribe({"t/#"});
+    if (is_held_up) open_transaction(world, "mqtt", 5'000);
+    publisher.socket->send(mq::Publish{"t/a", as_bytes("1")});
+    world.pass(500);
+    world.site.isolate(0, 5'000'000);
+    publisher.socket->send(mq::Publish{"t/a", as_bytes("2")});
+    world.pass(4'000);
+    publisher.socket->send(mq::Publish{"t/a", as_bytes("3")});
+    publisher.publish("t/a", "4");
+    const Texts expected = is_held_up ? Texts{"2", "3", "4"} : Texts{"1", "2", "3", "4"};
+    CHECK(subscriber.take(expected.size()) == expected);
+    CHECK(counters_of(world).gaps == (is_held_up ? 1 : 0));
+}
+
+TEST_CASE("health hears of relayed messages that a slow subscriber misses", "[late_node]") {
+    MqttWorld world(4, 3);
+    ScriptedClient publisher(world, clean_connect("")), subscriber(world, clean_connect(""));
+    subscriber.subscribe({"t/#"});
+    subscriber.socket->set_reading(false);
+    world.site.isolate(0, 5'000'000);
+    const std::string payload(100'000, 'x');
+    for (int sent = 0; sent < 8; ++sent) publisher.socket->send(mq::Publish{"t/a", as_bytes(payload)});
+    publisher.publish("other", "stored again");
+    subscriber.socket->set_reading(true);
+    const std::uint64_t gaps = counters_of(world).gaps;
+    CHECK(subscriber.take(8).size() + gaps == 8);
+}
+
 TEST_CASE("a share's only member gets nothing while one slot is still another node's", "[late_node]") {
     MqttWorld world(5, 3);
     ScriptedClient publisher(world, lasting_connect("p"), 0);

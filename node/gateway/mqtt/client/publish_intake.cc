@@ -146,10 +146,7 @@ Handling PublishIntake::enqueue(const Publish& publish, MappedTopic& topic, cons
                              (queue.empty() && services.context.is_storing_down);
         return is_down && is_relayable ? relay_only(record) : core_.wait();
     }
-    if (queue.is_down() && is_relayable) {
-        if (!services.relay.note(record)) return relay_only(record);
-        services.relay.deliver(record);
-    }
+    if (queue.is_down() && is_relayable && !services.relay.deliver_queued(record)) return relay_only(record);
     if (copies != nullptr) {
         RecordView copy = core_.may_retain(record) ? as_retained(record) : as_cleared(record);
         const std::string place = stored_in(topic.name(), topic.id_tag()),
@@ -182,8 +179,7 @@ PublishTicket PublishIntake::queue_numbered(PartitionQueue& queue, const MappedT
 }
 
 Handling PublishIntake::relay_only(const RecordView& record) {
-    core_.services.relay.note(record);
-    core_.services.relay.deliver(record);
+    core_.services.relay.deliver_unstored(record);
     ++core_.context().counters.received_messages;
     ++core_.context().counters.unstored_messages;
     return Handling::done;

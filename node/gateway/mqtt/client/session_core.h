@@ -39,8 +39,7 @@ struct SessionServices {
     LocalRelay relay{context, mesh, feeds, retained};
     SystemTopics figures;
     PublishQueues queues{context, writer.table().tail(), [this](const RecordView& record) {
-                             if (MqttMessage(record).qos == QoS::at_most_once && relay.note(record))
-                                 relay.deliver(record);
+                             if (MqttMessage(record).qos == QoS::at_most_once) relay.deliver_queued(record);
                          }};
     OrphanWatch orphans{context, writer.table(), queues};
     RetainedBursts bursts{context, mesh.retained_topic(), queues};

@@ -81,7 +81,12 @@ void SessionDelivery::offer_relayed(const MqttMessage& message, std::string_view
     const std::optional<DeliveryTerms> terms = subscriptions_.terms_for(message, {});
     if (!terms || !core_.wire.is_accepted() || !core_.rights->allows(Operation::read, topic, message.record.key))
         return;
-    if (window_.has_capacity(QoS::at_most_once)) window_.send(message, *terms, {});
+    if (window_.has_capacity(QoS::at_most_once)) {
+        window_.send(message, *terms, {});
+    } else if (!message.topic.starts_with("$SYS/")) {
+        core_.context().report_gap("a subscriber misses a message of QoS 0 of '" + std::string(excerpt(message.topic)) +
+                                   "', because it reads too slowly during an outage");
+    }
 }
 
 // A persistent session could move to another node before the record is stored, and get it again there.
