@@ -77,6 +77,10 @@ void MqttReport::add_problems(const std::string& node, std::vector<HealthProblem
         problems.push_back({HealthKind("mqtt_not_stored"), node,
                             "MQTT messages of QoS 0 reach only this node's subscribers, and are not stored, because "
                             "their topic cannot be written; the other problems tell why"});
+    } else if (counters_.is_stalled) {
+        problems.push_back({HealthKind("mqtt_not_stored"), node,
+                            "MQTT publishes wait, because this node cannot store them; the other problems or the "
+                            "node's log (mqtt_problem) tell why"});
     }
     if (last_gap_ms_ && now_ms < *last_gap_ms_ + kMqttGapToldMs) {
         problems.push_back({HealthKind("mqtt_gap"), node,

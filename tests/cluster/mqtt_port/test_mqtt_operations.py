@@ -171,9 +171,11 @@ def test_clean_sessions_switch_the_lights_without_a_majority(new_node):
     switch = Device("switch").connect(alone).subscribe("lamp/set", 0)
     switch.publish("lamp/set", "on", qos=0)
     assert lamp.payloads(1) == switch.payloads(1) == [b"on"]
+    wait_until(lambda: "MQTT publishes wait" in str(Sedge(alone).health()), "health tells of the queue", timeout_s=60)
     for node in others:
         node.start()
     switch.publish("lamp/set", "end")
+    wait_until(lambda: "mqtt_not_stored" not in str(Sedge(alone).health()), "the problem ends")
     assert list(lamp.until()) == []
 
 

@@ -243,6 +243,7 @@ void MqttRun::settle() {
             const EngineHost* host = world_.host(node);
             if (host == nullptr || host->broker().counters().buffered_bytes > kPingBytes)
                 problem = "a node is not idle";
+            if (host != nullptr && host->broker().counters().is_stalled) problem = "health says that publishes wait";
             if (host != nullptr) connections += host->broker().counters().connections;
             if (host != nullptr && host->broker().counters().early_deliveries != 0) time().mark("early deliveries");
         }

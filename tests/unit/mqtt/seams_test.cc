@@ -206,3 +206,23 @@ TEST_CASE("a rule's deleted topic does not hold up the next seam", "[seams]") {
     CHECK(publisher.publish("r/a", "3"));
     CHECK(subscriber.take(2) == Texts{"2", "3"});
 }
+
+TEST_CASE("health hears of publishes that wait for a seam in a whole mesh", "[seams]") {
+    const mq::QoS qos = GENERATE(kQos1, kQos2);
+    MqttWorld world(1, 1);
+    ScriptedClient(world, lasting_connect("p")).publish("t/a", "1");
+    world.end(0, false);
+    world.around.options.rules = {{"t/#", "moved"}};
+    world.around.fails_metadata = true;
+    world.site.start(0);
+    ScriptedClient publisher(world, lasting_connect("p"));
+    publisher.socket->send(mq::Publish{"t/a", as_bytes("2"), qos, false, false, 77});
+    world.pass(15'000);
+    CHECK_FALSE(counters_of(world).is_stalled);
+    world.pass(6'000);
+    REQUIRE_FALSE(publisher.responses.contains(77));
+    CHECK(counters_of(world).is_stalled);
+    world.around.fails_metadata = false;
+    REQUIRE(world.until([&] { return publisher.responses.contains(77); }));
+    CHECK_FALSE(counters_of(world).is_stalled);
+}

@@ -28,6 +28,7 @@ bool LayoutKeeper::is_ready() {
         needed_ms_ = context_.now_ms();
         advance();
     }
+    if (is_paused_ || !context_.is_layout_stored) awaited_ms_ = std::min(awaited_ms_, context_.now_ms());
     return !is_paused_;
 }
 
@@ -74,6 +75,7 @@ void LayoutKeeper::on_access_changed() {
 
 void LayoutKeeper::advance() {
     const bool is_paused = must_pause();
+    if (!is_paused && context_.is_layout_stored) awaited_ms_ = kNeverMs;
     if (std::exchange(is_paused_, is_paused) && !is_paused) context_.tasks.wake_waiting();
 }
 

@@ -34,6 +34,8 @@ class LayoutKeeper final : private EngineTask {
     bool admits(std::uint32_t& ticket);
     // Whether other nodes may not have read this node's last seam yet.
     bool follows_seam() const { return context_.now_ms() < marks_until_ms_ || !context_.is_layout_stored; }
+    // Since when a client has waited for the rules or a seam, or kNeverMs.
+    std::uint64_t awaited_ms() const { return awaited_ms_; }
 
     void on_access_changed();
     void poll() { advance(); }
@@ -73,7 +75,7 @@ class LayoutKeeper final : private EngineTask {
     SessionBallot ballot_;
     std::uint64_t read_version_ = 0, next_expiry_ms_ = 0;
     std::uint64_t needed_ms_ = kNeverMs, deadline_ms_ = 0, foreign_until_ms_ = 0, marks_until_ms_ = 0;
-    std::uint64_t laggards_until_ms_ = 0, next_cover_ms_ = 0;
+    std::uint64_t laggards_until_ms_ = 0, next_cover_ms_ = 0, awaited_ms_ = kNeverMs;
     std::uint32_t begun_seams_ = 0, wanted_seams_ = 0, settled_seams_ = 0;
     std::uint32_t owed_seams_ = 0;  // wanted by connections that publish already
     std::uint32_t listing_ = 0;
