@@ -150,7 +150,7 @@ MqttCounters MqttParts::counters() {
     result.subscription_bytes = memory.subscription_bytes;
     result.will_bytes = memory.will_bytes;
     const std::uint64_t since_ms = std::min(services.layout.awaited_ms(), services.queues.oldest_batch_ms());
-    result.is_stalled = since_ms != kNeverMs && services.context.now_ms() >= since_ms + kStalledMs;
+    result.waited_ms = services.context.now_ms() - std::min(since_ms, services.context.now_ms());
     return result;
 }
 

@@ -90,7 +90,7 @@ struct MqttCounters {
     std::uint64_t shares = 0;
     std::uint64_t subscription_bytes = 0;
     std::uint64_t will_bytes = 0;
-    bool is_stalled = false;  // a publish has waited kStalledMs for a seam or for its partition
+    std::uint64_t waited_ms = 0;  // by the oldest publish, for a seam or for its partition
 };
 
 // No method may call the engine before it returns. After close(), and after MqttBroker::on_closed(), the engine does

@@ -14,6 +14,7 @@ namespace {
 constexpr std::size_t kMaxLoggedDetailBytes = 512;
 // For how long health tells of each.
 constexpr std::uint64_t kUnstoredToldMs = 10'000, kMqttGapToldMs = 3'600'000;
+constexpr std::uint64_t kMqttStalledMs = 20'000;  // longer than any wait that ends by itself
 
 }  // namespace
 
@@ -77,7 +78,7 @@ void MqttReport::add_problems(const std::string& node, std::vector<HealthProblem
         problems.push_back({HealthKind("mqtt_not_stored"), node,
                             "MQTT messages of QoS 0 reach only this node's subscribers, and are not stored, because "
                             "their topic cannot be written; the other problems tell why"});
-    } else if (counters_.is_stalled) {
+    } else if (counters_.waited_ms >= kMqttStalledMs) {
         problems.push_back({HealthKind("mqtt_not_stored"), node,
                             "MQTT publishes wait, because this node cannot store them; the other problems or the "
                             "node's log (mqtt_problem) tell why"});

@@ -243,7 +243,7 @@ void MqttRun::settle() {
             const EngineHost* host = world_.host(node);
             if (host == nullptr || host->broker().counters().buffered_bytes > kPingBytes)
                 problem = "a node is not idle";
-            if (host != nullptr && host->broker().counters().is_stalled) problem = "health says that publishes wait";
+            if (host != nullptr && host->broker().counters().waited_ms != 0) problem = "a publish or a will waits";
             if (host != nullptr) connections += host->broker().counters().connections;
             if (host != nullptr && host->broker().counters().early_deliveries != 0) time().mark("early deliveries");
         }
@@ -311,14 +311,15 @@ void MqttRun::audit_watchers(const Log& log) {
 // With QoS 1 a node may store its copy of a message after the device has repeated it elsewhere and gone on.
 void MqttRun::audit_retained(Log& log) {
     std::map<std::string, std::string> retained;
+    std::string surplus;
     bool is_done = false;
     const auto socket = world_.host(static_cast<std::size_t>(random_.below(world_.site.size())))->dial(mq::Version::v5);
     socket->on_packet = [&](const mq::Packet& packet) {
         is_done = is_done || std::holds_alternative<mq::Unsuback>(packet);
         const auto* publish = std::get_if<mq::Publish>(&packet);
         if (publish == nullptr) return;
-        require(publish->retain && retained.emplace(publish->topic, as_text(publish->payload)).second,
-                "a new subscriber gets each retained message once, and nothing else");
+        if (!publish->retain || !retained.emplace(publish->topic, as_text(publish->payload)).second)
+            surplus = std::string(publish->topic) + " '" + std::string(as_text(publish->payload)) + "'";
     };
     socket->send(mq::Connect{});
     socket->send(mq::Subscribe{1, {{"#"}}});
@@ -326,6 +327,7 @@ void MqttRun::audit_retained(Log& log) {
     socket->send(mq::Unsubscribe{2, {"#"}});
     require(world_.until([&] { return is_done; }), "a new subscriber is served");
     socket->vanish();
+    if (!surplus.empty()) violated("beside the retained messages, a new subscriber gets " + surplus);
     for (const auto& [topic, payloads] : log) {
         if (topic.starts_with("t/") || payloads.empty()) continue;
         const bool is_right = topic.starts_with("r/") && topic.ends_with('1') ? retained.contains(topic)

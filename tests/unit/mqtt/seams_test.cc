@@ -217,12 +217,10 @@ TEST_CASE("health hears of publishes that wait for a seam in a whole mesh", "[se
     world.site.start(0);
     ScriptedClient publisher(world, lasting_connect("p"));
     publisher.socket->send(mq::Publish{"t/a", as_bytes("2"), qos, false, false, 77});
-    world.pass(15'000);
-    CHECK_FALSE(counters_of(world).is_stalled);
-    world.pass(6'000);
+    world.pass(21'000);
     REQUIRE_FALSE(publisher.responses.contains(77));
-    CHECK(counters_of(world).is_stalled);
+    CHECK(counters_of(world).waited_ms >= 20'000);
     world.around.fails_metadata = false;
     REQUIRE(world.until([&] { return publisher.responses.contains(77); }));
-    CHECK_FALSE(counters_of(world).is_stalled);
+    CHECK(counters_of(world).waited_ms == 0);
 }

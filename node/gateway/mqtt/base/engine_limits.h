@@ -61,8 +61,6 @@ inline constexpr std::uint64_t kSubscribeTimeoutMs = 15'000;  // until SUBACK
 inline constexpr std::uint64_t kBatchLifeMs = 1'000;
 // A change of leader takes less. Then QoS 0 reaches the node's subscribers without being stored first.
 inline constexpr std::uint64_t kOutageMs = 3'000;
-// Longer than any wait that ends by itself. Then health tells that publishes wait.
-inline constexpr std::uint64_t kStalledMs = 20'000;
 // For so long after its seam, a node marks its records as following one.
 inline constexpr std::uint64_t kSeamMarksMs = 5'000;
 // The same with an abandoned transaction. Then a clean session connects without being stored first.
