@@ -152,6 +152,25 @@ TEST_CASE("health hears of relayed messages that a slow subscriber misses", "[la
     CHECK(subscriber.take(8).size() + gaps == 8);
 }
 
+TEST_CASE("a new subscriber gets no old messages from a seam that its node reads late", "[late_node]") {
+    MqttWorld world(4, 3);
+    ScriptedClient publisher(world, lasting_connect("p"));
+    ScriptedClient(world, lasting_connect("other"), 2).subscribe({"t/#", kQos1});
+    REQUIRE(world.ask(CreateTopicRequest{"moved", 1, 3, {}}).error() == nullptr);
+    world.pass(2'000);
+    open_transaction(world, kMqttSessionsTopic, 5'000);
+    BatchBuilder batch;
+    const mqtt::Seam seam{world.time.clock.wall_ms(), {}, {{"t/#", "moved"}}, {}};
+    batch.add(seam.wall_ms, as_bytes(mqtt::encode_session_key({"w/n2", {1, 1}})), mqtt::encode_seam(seam));
+    append(world, kMqttSessionsTopic, batch);
+    produce_natively(world, "moved", "t/a", "old");
+    ScriptedClient subscriber(world, clean_connect(""), 2);
+    subscriber.subscribe({"t/#", kQos1});
+    world.pass(10'000);
+    publisher.publish("t/a", "new");
+    CHECK(subscriber.take(1) == Texts{"new"});
+}
+
 TEST_CASE("a share's only member gets nothing while one slot is still another node's", "[late_node]") {
     MqttWorld world(5, 3);
     ScriptedClient publisher(world, lasting_connect("p"), 0);

@@ -10,11 +10,12 @@ SubscriptionStart::Outcome SubscriptionStart::advance(const std::vector<std::str
                                                       const std::vector<std::string_view>& retaining) {
     SessionServices& services = core_.services;
     const Outcome open = !has_matches_ && services.context.now_ms() >= deadline_ms_ ? Outcome::late : Outcome::pending;
+    const Outcome found = has_read_seams() ? Outcome::found : Outcome::pending;
     if (!retaining.empty()) services.retained.need();
     std::vector<TopicFeed*> feeds;
     for (const std::string_view filter : filters) services.feeds.add_feeds_of(filter, feeds);
     if (!services.layout.is_ready() || !has_ends(feeds) || !ends_) return open;
-    if (retaining.empty()) return Outcome::found;
+    if (retaining.empty()) return found;
     if (!cut_)
         cut_ = std::make_shared<RetainedCut>(services.context, services.retained, services.copies, std::move(feeds),
                                              ends_->offsets());
@@ -23,7 +24,15 @@ SubscriptionStart::Outcome SubscriptionStart::advance(const std::vector<std::str
                        return may_have_retained(filter);
                    });
     if (!has_matches_) cut_.reset();
-    return !cut_ || cut_->is_done(core_.task) ? Outcome::found : Outcome::pending;
+    return !cut_ || cut_->is_done(core_.task) ? found : Outcome::pending;
+}
+
+// A reader begins a topic that it hears of later at that topic's seam, which must not be older than the subscription.
+bool SubscriptionStart::has_read_seams() {
+    LogTail& sessions = core_.services.writer.table().tail();
+    if (core_.services.mesh.is_only_member() || !sessions.is_loaded()) return true;
+    if (!sync_) sync_ = sessions.request_sync();
+    return sessions.is_synced(*sync_) || core_.context().now_ms() >= deadline_ms_;
 }
 
 bool SubscriptionStart::has_ends(const std::vector<TopicFeed*>& feeds) {
