@@ -24,7 +24,8 @@ mq::MqttOptions options_of_seed(std::uint64_t seed) {
     mq::MqttOptions options;
     options.partitions = static_cast<std::uint32_t>(1 + seed % 3);
     if (seed % 2 == 0) options.rules = {{"t/+/2", "exact"}, {"w/#", "status"}};
-    if (has_spare_topic(seed)) options.rules.push_back({"t/none/#", "spare"});
+    // Its readers, if it has any, create it again.
+    if (has_spare_topic(seed)) options.rules.push_back({seed % 17 < 2 ? "t/none/#" : "unread/#", "spare"});
     options.delivers_early = seed % 13 < 5;
     return options;
 }
@@ -83,6 +84,7 @@ void MqttRun::run() {
     }
     while (world_.around.options.delivers_early && watchers_.size() < 3)
         watchers_.emplace_back(world_, streams_, watchers_.size() + 1);
+    if (deletes_topic_) operate(0, CreateTopicRequest{"spare", 2, static_cast<std::uint32_t>(world_.site.size()), {}});
     world_.pass(random_.magnitude(100, 2'000));
     for (std::uint64_t done = 0; done < restores_; ++done) {
         run_faults(random_.between(1'000, kMqttFaultsMs));
