@@ -14,7 +14,7 @@ SubscriptionStart::Outcome SubscriptionStart::advance(const std::vector<std::str
     if (!retaining.empty()) services.retained.need();
     std::vector<TopicFeed*> feeds;
     for (const std::string_view filter : filters) services.feeds.add_feeds_of(filter, feeds);
-    if (!services.layout.is_ready() || !has_ends(feeds) || !ends_) return open;
+    if (!services.layout.is_ready() || !has_ends(feeds) || !ends_ || !services.feeds.knows_seams()) return open;
     if (retaining.empty()) return found;
     if (!cut_)
         cut_ = std::make_shared<RetainedCut>(services.context, services.retained, services.copies, std::move(feeds),
