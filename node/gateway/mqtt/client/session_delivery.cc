@@ -19,7 +19,8 @@ DeliveryTerms terms_of_one(const StoredSubscription& subscription, const MqttMes
 SessionDelivery::SessionDelivery(SessionCore& core, DeliveryState stored)
     : core_(core),
       window_(core, std::move(stored.in_flight), stored.last_id),
-      subscriptions_(core, *this, *this, std::move(stored.subscriptions), std::move(stored.cursors)) {
+      subscriptions_(core, *this, *this, std::move(stored.subscriptions), std::move(stored.cursors)),
+      begun_wall_ms_(core.context().wall_ms()) {
     is_cut_open_ = subscriptions_.has_scans();
 }
 
@@ -77,6 +78,9 @@ bool SessionDelivery::offer(const MqttMessage& message, const RecordPlace& place
 }
 
 void SessionDelivery::offer_relayed(const MqttMessage& message, std::string_view topic) {
+    // It may be stored, with only its acknowledgement late, and have reached an earlier connection at another node.
+    const bool is_older = message.record.timestamp_ms < begun_wall_ms_ && begun_wall_ms_ <= core_.context().wall_ms();
+    if (is_older && core_.is_persistent()) return;
     if (early_ && early_->has_taken(message.number) && message.may_be_early()) return;
     const std::optional<DeliveryTerms> terms = subscriptions_.terms_for(message, {});
     if (!terms || !core_.wire.is_accepted() || !core_.rights->allows(Operation::read, topic, message.record.key))

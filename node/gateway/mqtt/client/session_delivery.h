@@ -54,6 +54,7 @@ class SessionDelivery final : private FeedTarget, private ShareMember {
     SendWindow window_;
     SubscriptionSet subscriptions_;
     std::unique_ptr<EarlyLanes> early_;  // from the first offer_queued()
+    const std::uint64_t begun_wall_ms_;
     std::uint64_t stored_progress_ = 0;
     std::uint64_t next_checkpoint_ms_ = 0;
     std::uint64_t checked_routes_ = 0;  // their version
