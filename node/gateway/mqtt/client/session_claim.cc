@@ -167,13 +167,14 @@ SessionClaim::Outcome SessionClaim::acquire() {
 }
 
 // The client's last publishes may still be on their way from its former node, and must not follow its next ones.
+// That holds for a node that seems dead too, since gossip may not have heard that it is back.
 bool SessionClaim::may_have_late_batch(const SessionHeader& holder) {
     EngineContext& context = core_.context();
     MeshView& mesh = core_.services.mesh;
     const bool is_own = holder.node == context.options.node_name && holder.incarnation == context.incarnation();
     if (holder.kind != SessionHeader::Kind::connected || is_own || !mesh.has_living_peers()) return false;
     if (!settled_ms_) settled_ms_ = context.now_ms();
-    return context.now_ms() < *settled_ms_ + kBatchLifeMs && mesh.dead_for_ms(holder.node, 0) < kBatchLifeMs;
+    return context.now_ms() < *settled_ms_ + kBatchLifeMs;
 }
 
 SessionClaim::Outcome SessionClaim::confirm() {
