@@ -183,6 +183,11 @@ void EngineHost::on_problem(mq::MqttProblem problem, mq::ConnectionNumber /*conn
 
 void EngineHost::on_response(Buffer header, Buffer body) {
     if (header.empty()) return;
+    if (const auto delay = delays_us_.extract(response_correlation_id(header).value_or(0))) {
+        return around_.time.later(delay.mapped(), [alive = weak_from_this(), header, body] {
+            if (const auto host = alive.lock()) host->on_response(header, body);
+        });
+    }
     planter_.plant_in_response(header);
     post([this, head = std::move(header), rest = SharedBytes::take(std::move(body))](mq::MqttBroker&) {
         channel_.on_response(around_.time.clock.now_ms(), head,
@@ -196,6 +201,8 @@ bool EngineHost::responds_itself(const gateway::EncodedRequest& request) {
         std::holds_alternative<ProduceManyRequest>(decoded.body)) {
         ++around_.produce_requests;
     }
+    if (const std::uint64_t delay_us = around_.response_delay_us ? around_.response_delay_us(node_, decoded.body) : 0)
+        delays_us_[decoded.correlation_id] = delay_us;
     if (around_.fails_metadata && std::holds_alternative<MetadataRequest>(decoded.body)) {
         Buffer header;
         encode_response(decoded.correlation_id, ErrorResponse{{ErrorCode::timed_out, "not now"}, {}, {}, {}}, header);

@@ -70,6 +70,7 @@ struct MqttSurroundings {
     std::map<mq::MqttProblem, std::uint64_t> problems{};
     std::uint64_t produce_requests = 0;
     bool fails_metadata = false;
+    std::function<std::uint64_t(std::size_t node, const RequestBody&)> response_delay_us{};
     std::uint64_t dropped_wills = 0;                            // that a node has reported
     std::set<std::pair<std::size_t, std::string>> overtaken{};  // nodes, and the MQTT topics that they have reported
 };
@@ -122,6 +123,7 @@ class EngineHost final : public std::enable_shared_from_this<EngineHost>, privat
     mq::MqttBroker broker_;
     std::map<mq::ConnectionNumber, Connection> connections_;
     std::vector<Event> events_;
+    std::map<std::uint64_t, std::uint64_t> delays_us_;  // by correlation id
     mq::ConnectionNumber last_connection_ = 0;
     std::uint64_t wake_us_ = kNever;
     std::uint64_t access_version_ = 0;

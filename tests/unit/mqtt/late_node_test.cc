@@ -1,5 +1,6 @@
 // A node whose gossip or whose reading of the sessions' log is behind.
 #include "node/core/peer/peer_envelope.h"
+#include "node/gateway/mqtt/base/engine_limits.h"
 #include "node/gateway/mqtt/base/routes.h"
 #include "schema/topics/mqtt_topics.h"
 #include "tests/sim/mqtt/mesh_restore.h"
@@ -35,6 +36,16 @@ void open_transaction(MqttWorld& world, std::string_view topic, std::uint32_t ti
     batch.set_transactional();
     batch.add(world.time.clock.wall_ms(), as_bytes("x"), as_bytes("x"));
     append(world, topic, batch);
+}
+
+template <typename Kind>
+void delay_responses(MqttWorld& world, std::size_t node, std::string_view topic, std::uint64_t duration_ms) {
+    const std::uint64_t until_us = world.time.clock.now_us() + duration_ms * 1000;
+    world.around.response_delay_us = [=, &world](std::size_t asking, const RequestBody& body) -> std::uint64_t {
+        const auto* request = std::get_if<Kind>(&body);
+        if (asking != node || request == nullptr || request->topic != topic) return 0;
+        return until_us - std::min(until_us, world.time.clock.now_us());
+    };
 }
 
 }  // namespace
@@ -211,4 +222,49 @@ TEST_CASE("a node whose fetch is lost soon learns that its session has gone", "[
     const ScriptedClient second(world, lasting_connect("d"), (at + 1) % 3);
     CHECK(world.until([&] { return !first.socket->is_open(); }, 4'000));
     world.site.tamper_with_peers({});
+}
+
+TEST_CASE("a subscriber misses nothing at a node that loads the sessions late", "[late_node]") {
+    MqttWorld world(4, 3, {.rules = {{"t/#", "moved"}}});
+    ScriptedClient publisher(world, lasting_connect("p"));
+    publisher.publish("t/a", "before");
+    world.end(2, false);
+    world.around.options.rules.clear();
+    delay_responses<FetchRequest>(world, 2, kMqttSessionsTopic, 7'000);
+    world.site.start(2);
+    ScriptedClient subscriber(world, clean_connect(""), 2);
+    REQUIRE(subscriber.subscribe({"t/#", kQos1}) == mq::Reason{1});
+    publisher.publish("t/a", "after");
+    CHECK(subscriber.take(1) == Texts{"after"});
+}
+
+TEST_CASE("a session that moves gets no relayed copy of what it has got from the log", "[late_node]") {
+    MqttWorld world(4, 3);
+    ScriptedClient publisher(world, lasting_connect("p"), 2), subscriber(world, lasting_connect("s"));
+    subscriber.subscribe({"t/#", kQos1});
+    publisher.publish("other", "x");
+    delay_responses<ProduceRequest>(world, 2, "mqtt", 5'000);
+    publisher.socket->send(mq::Publish{"t/a", as_bytes("once")});
+    REQUIRE(subscriber.take(1) == Texts{"once"});
+    subscriber.disconnect();
+    ScriptedClient moved(world, lasting_connect("s"), 2);
+    publisher.publish("t/a", "next");
+    CHECK(moved.take(1) == Texts{"next"});
+}
+
+// Gossip may be wrong about it, and its client's last batch on its way.
+TEST_CASE("a session is taken from a node that seems dead only after its batches have expired", "[late_node]") {
+    MqttWorld world(4, 3);
+    ScriptedClient(world, lasting_connect("other")).publish("t/a", "x");
+    world.end(2, false);
+    world.pass(10'000);
+    mqtt::StoredSession state;
+    state.terms.is_connected = true;
+    state.terms.expiry_s = 3600;
+    append_session(world, "c/earlier", "n3", &state);
+    world.pass(10'000);
+    append_session(world, "c/p", "n3", &state);
+    const std::uint64_t begun_ms = world.time.clock.now_ms();
+    CHECK(ScriptedClient(world, lasting_connect("p")).session_present);
+    CHECK(world.time.clock.now_ms() - begun_ms >= mq::kBatchLifeMs);
 }
