@@ -203,7 +203,8 @@ bool EngineHost::responds_itself(const gateway::EncodedRequest& request) {
     }
     if (const std::uint64_t delay_us = around_.response_delay_us ? around_.response_delay_us(node_, decoded.body) : 0)
         delays_us_[decoded.correlation_id] = delay_us;
-    if (around_.fails_metadata && std::holds_alternative<MetadataRequest>(decoded.body)) {
+    const auto* listing = std::get_if<MetadataRequest>(&decoded.body);
+    if (around_.fails_metadata && listing != nullptr && !listing->topics.empty()) {
         Buffer header;
         encode_response(decoded.correlation_id, ErrorResponse{{ErrorCode::timed_out, "not now"}, {}, {}, {}}, header);
         on_response(std::move(header), {});

@@ -69,7 +69,7 @@ struct MqttSurroundings {
     std::map<std::string, std::vector<Permission>, std::less<>> users{};
     std::map<mq::MqttProblem, std::uint64_t> problems{};
     std::uint64_t produce_requests = 0;
-    bool fails_metadata = false;
+    bool fails_metadata = false;  // as at a node that may not know all topics yet
     std::function<std::uint64_t(std::size_t node, const RequestBody&)> response_delay_us{};
     std::uint64_t dropped_wills = 0;                            // that a node has reported
     std::set<std::pair<std::size_t, std::string>> overtaken{};  // nodes, and the MQTT topics that they have reported

@@ -268,3 +268,18 @@ TEST_CASE("a session is taken from a node that seems dead only after its batches
     CHECK(ScriptedClient(world, lasting_connect("p")).session_present);
     CHECK(world.time.clock.now_ms() - begun_ms >= mq::kBatchLifeMs);
 }
+
+TEST_CASE("a node that cannot list its topics yet delivers by the rules of the others", "[late_node]") {
+    MqttWorld world(4, 3);
+    world.end(0, false);
+    world.around.options.rules = {{"t/#", "moved"}};
+    world.site.start(0);
+    ScriptedClient(world, lasting_connect("s")).subscribe({"t/#", kQos1});
+    world.pass(30'000);
+    ScriptedClient(world, lasting_connect("p")).publish("t/a", "1");
+    world.end(2, false);
+    world.around.options.rules.clear();
+    world.around.fails_metadata = true;
+    world.site.start(2);
+    CHECK(ScriptedClient(world, lasting_connect("s"), 2).take(1) == Texts{"1"});
+}

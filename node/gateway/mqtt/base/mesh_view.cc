@@ -187,7 +187,11 @@ void MappedTopic::on_reply(const Reply& reply) {
 // --- The mesh ---
 
 MeshView::MeshView(EngineContext& context)
-    : context_(context), routes_(context.options.rules), rules_call_(context.channel), call_(context.channel) {
+    : context_(context),
+      routes_(context.options.rules),
+      rules_call_(context.channel),
+      call_(context.channel),
+      nodes_call_(context.channel) {
     const auto add_own = [&](std::string_view name) {
         return &topics_.try_emplace(std::string(name), context, std::string(name), own_topic_spec()).first->second;
     };
@@ -360,7 +364,7 @@ void MeshView::on_metadata(const Reply& reply) {
     const auto* metadata = std::get_if<MetadataResponse>(&reply.body);
     next_metadata_ms_ =
         std::min(next_metadata_ms_, context_.now_ms() + (metadata != nullptr ? kMetadataEveryMs : kTickMs));
-    if (metadata == nullptr) return;
+    if (metadata == nullptr) return list_nodes();
     on_nodes(metadata->nodes);
     for (const TopicInfo& info : metadata->topics) {
         if (const auto found = topics_.find(info.name); found != topics_.end())
@@ -370,6 +374,15 @@ void MeshView::on_metadata(const Reply& reply) {
         if (const auto found = topics_.find(name); found != topics_.end()) found->second.on_missing();
     }
     follow_routes();
+}
+
+// Until a node knows all topics, it refuses a listing that names a missing one. But subscribers need the members at
+// once, to know whose rules are in use.
+void MeshView::list_nodes() {
+    constexpr std::string_view kBehindAllTopics = "~";
+    nodes_call_.start(MetadataRequest{{}, kBehindAllTopics}, [this](const Reply& reply) {
+        if (const auto* metadata = std::get_if<MetadataResponse>(&reply.body)) on_nodes(metadata->nodes);
+    });
 }
 
 void MeshView::on_nodes(const std::vector<NodeInfo>& nodes) {

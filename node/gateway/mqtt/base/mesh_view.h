@@ -171,6 +171,7 @@ class MeshView {
 
   private:
     void on_metadata(const Reply& reply);
+    void list_nodes();
     void on_nodes(const std::vector<NodeInfo>& nodes);
     void on_rules(const Reply& reply);
     void follow_routes();
@@ -190,7 +191,7 @@ class MeshView {
     MappedTopic* sessions_;
     MappedTopic* retained_;
     MappedTopic* default_ = nullptr;
-    RequestChannel::Call call_;
+    RequestChannel::Call call_, nodes_call_;
     std::uint64_t next_metadata_ms_ = 0;
     std::vector<std::string> living_;  // sorted
     std::map<std::string, std::uint64_t, std::less<>> dead_since_ms_;
