@@ -111,7 +111,7 @@ TEST_CASE("a node does not write in the old way once another has moved", "[seams
 }
 
 TEST_CASE("a client keeps its order when the only node that has used a rule dies", "[seams]") {
-    const std::uint64_t seed = GENERATE(range(1U, 7U));
+    const std::uint64_t seed = GENERATE(range(1U, 31U));
     CAPTURE(seed);
     MqttWorld world(seed, 3);
     ScriptedClient(world, lasting_connect("s"), 0).subscribe({"t/#", kQos1});
@@ -128,7 +128,7 @@ TEST_CASE("a client keeps its order when the only node that has used a rule dies
 }
 
 TEST_CASE("a client keeps its order when it comes from a node that has not moved yet", "[seams]") {
-    const std::uint64_t seed = GENERATE(range(1U, 7U));
+    const std::uint64_t seed = GENERATE(range(1U, 10U));
     CAPTURE(seed);
     MqttWorld world(seed, 3);
     ScriptedClient(world, lasting_connect("s"), 0).subscribe({"t/#", kQos1});
@@ -137,6 +137,10 @@ TEST_CASE("a client keeps its order when it comes from a node that has not moved
     world.around.options.rules = {{"t/#", "moved"}};
     world.site.start(1);
     ScriptedClient(world, lasting_connect("other"), 1).publish("t/b", "other");
+    if (seed > 6) {
+        world.end(1, false);
+        world.site.start(1);
+    }
     world.pass(5'000);
     ScriptedClient(world, lasting_connect("p"), 0).publish("t/a", "2");
     const auto is_seam = [](const LoggedRecord& each) { return each.key.starts_with("w/n2@"); };
@@ -152,6 +156,7 @@ TEST_CASE("a client keeps its order when it comes from a node that has not moved
     Texts got = ScriptedClient(world, lasting_connect("s"), 2).take(4);
     std::erase(got, "other");
     CHECK(got == Texts{"1", "2", "3"});
+    world.until([&] { return std::ranges::count_if(world.read_all("__mqtt_sessions"), is_seam) > seams_before; });
     std::vector<LoggedRecord> seams = world.read_all("__mqtt_sessions");
     std::erase_if(seams, std::not_fn(is_seam));
     REQUIRE(std::ssize(seams) == seams_before + 1);

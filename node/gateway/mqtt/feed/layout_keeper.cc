@@ -68,6 +68,18 @@ void LayoutKeeper::cover_newcomers() {
     }
 }
 
+// Gossip may bring a topic of another node's rules after the seam that should have had its end.
+void LayoutKeeper::cover_late_topics() {
+    if (!own_ || step_ != Step::idle) return;
+    for (const Routes::Rules& rules : mesh_.routes().rules_in_use()) {
+        for (const MappedTopic* topic : mesh_.topics_of(rules)) {
+            const bool is_late =
+                topic->exists() && !topic->is_written() && find_offsets(own_->seam.ends, topic->name()) == nullptr;
+            is_in_doubt_ = is_in_doubt_ || is_late;
+        }
+    }
+}
+
 void LayoutKeeper::on_access_changed() {
     mesh_.on_access_changed();
     is_paused_ = true;
@@ -90,6 +102,7 @@ bool LayoutKeeper::must_pause() {
     if (read_version_ != mesh_.routes().version() || context_.now_ms() >= next_expiry_ms_) read_seams();
     review_foreign_seams(*wanted);
     cover_newcomers();
+    cover_late_topics();
     const bool is_switching = needs_seam(*wanted) || step_ != Step::idle;
     if (is_switching) take_steps(*wanted);
     const bool waits = waits_while(is_switching && is_overtaken(*wanted));
@@ -108,7 +121,7 @@ bool LayoutKeeper::is_overtaken(const Routes::Rules& wanted) const {
     // The rules may have changed again since the other node moved.
     const auto has_moved = [&](const Routes::StoredSeam& each) {
         return routes.rules() != wanted && each.seam.rules != routes.rules() &&
-               (each.seam.rules == wanted || !own_ || each.number > own_->number);
+               (each.seam.rules == wanted || each.number > own_move_);
     };
     const auto is_ahead = [&](const Routes::StoredSeam& each) {
         return each.node != context_.options.node_name && routes.has_mqtt_port(each.node) &&
@@ -141,8 +154,13 @@ void LayoutKeeper::read_seams() {
     routes.expire_before(context_.wall_ms() - std::min(context_.wall_ms(), life_ms));
     next_expiry_ms_ = context_.now_ms() + kSeamExpiryEveryMs;
     const Routes::StoredSeam* own = routes.last_seam_of(context_.options.node_name);
+    // The node may have moved just before its restart.
+    if (own != nullptr && !own_ && own->ballot != ballot_) laggards_until_ms_ = context_.now_ms() + kLaggardsMs;
     own_ = own != nullptr ? std::optional(*own) : std::nullopt;
+    own_move_ = 0;
     for (const Routes::StoredSeam& each : routes.seams()) {
+        if (each.node == context_.options.node_name && (own_move_ == 0 || each.seam.former_rules != each.seam.rules))
+            own_move_ = each.number;
         if (each.number <= read_version_ || (own != nullptr && each.number <= own->number)) continue;
         foreign_.push_back(each.seam);
         foreign_until_ms_ = context_.now_ms() + kForeignSeamMs;

@@ -49,6 +49,7 @@ class LayoutKeeper final : private EngineTask {
     bool waits_while(bool is_overtaken);
     bool has_laggards();
     void cover_newcomers();
+    void cover_late_topics();
     void read_seams();
     void review_foreign_seams(const Routes::Rules& wanted);
     bool lags_behind(const Seam& foreign, const Routes::Rules& wanted);
@@ -73,6 +74,7 @@ class LayoutKeeper final : private EngineTask {
     std::optional<EndsQuery> ends_;
     std::optional<std::uint64_t> overtaken_until_ms_;  // 0 once the wait has ended
     SessionBallot ballot_;
+    std::uint64_t own_move_ = 0;  // the number of the seam since which this node has its rules
     std::uint64_t read_version_ = 0, next_expiry_ms_ = 0;
     std::uint64_t needed_ms_ = kNeverMs, deadline_ms_ = 0, foreign_until_ms_ = 0, marks_until_ms_ = 0;
     std::uint64_t laggards_until_ms_ = 0, next_cover_ms_ = 0, awaited_ms_ = kNeverMs;
