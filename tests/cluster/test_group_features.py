@@ -150,6 +150,17 @@ def test_a_commit_beyond_the_end_warns_and_its_group_expires(new_node: Any) -> N
     assert sedge.json("group", "list")["groups"] == []
 
 
+def test_every_node_refuses_a_commit_for_what_does_not_exist(new_node):
+    mesh = Mesh(new_node, 3).start()
+    mesh.create_topic("t")
+    for node in mesh.nodes:
+        with GroupClient(node) as client:
+            client.ask("commit_offsets", group="g", classic=True, offsets=[["t", 0, 0]])
+            for topic, code in (("t", "unknown_partition"), ("gone", "unknown_topic")):
+                with pytest.raises(RequestFailed, match=code):
+                    client.ask("commit_offsets", group="g", classic=True, offsets=[["t", 0, 0], [topic, 5, 0]])
+
+
 def test_a_classic_group_outlives_its_coordinator(new_node: Any) -> None:
     mesh = Mesh(new_node, 3).start()
     mesh.create_topic("t")
