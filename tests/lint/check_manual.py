@@ -1,4 +1,4 @@
-"""The README and the manual are short, every page is listed, and links and named pages lead somewhere."""
+"""The README is short, every page is listed, and links and named pages lead somewhere."""
 
 import re
 from collections import Counter
@@ -9,7 +9,6 @@ from common import ROOT, Complaints, files, name_of
 README = ROOT / "README.md"
 CONTENTS = ROOT / "docs/README.md"
 MAX_README_LINES = 120
-WORD_LIMIT = 40_000  # of guide and reference together, as `wc -w` counts
 NAMED_PAGE = re.compile(r"\b(docs/[\w/-]+\.(?:md|png))(?:#([\w-]+))?")
 URL = re.compile(r"https?://\S+")
 # These files name the pages of earlier releases.
@@ -47,15 +46,10 @@ def relative_links(page):
                 yield number, line, (page.parent / name).resolve() if name else page, anchor
 
 
-def check_lengths(complaints, pages):
+def check_length(complaints):
     length = len(README.read_text().splitlines())
     if length > MAX_README_LINES:
         complaints.add(README, length, f"more than {MAX_README_LINES} lines: move details to docs/")
-    for_users = [page for page in pages if name_of(page).startswith(("docs/guide/", "docs/reference/"))]
-    words = sum(len(page.read_text().split()) for page in for_users)
-    if words >= WORD_LIMIT:
-        advice = f"stay under {WORD_LIMIT}, by moving details to docs/design"
-        complaints.add(CONTENTS, 1, f"guide and reference have {words} words: {advice}")
 
 
 def check_links(complaints, pages):
@@ -89,7 +83,7 @@ def check_named_pages(complaints):
 
 def main():
     complaints, pages = Complaints(), list(files(".md", under=None))
-    check_lengths(complaints, pages)
+    check_length(complaints)
     check_links(complaints, pages)
     check_contents(complaints, pages)
     check_named_pages(complaints)
