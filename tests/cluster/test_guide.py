@@ -1,8 +1,10 @@
-"""The shell examples of each page of the guide, typed word for word after the README's quick start."""
+"""The shell examples of each page of the guide, typed word for word by a reader who has installed Sedge."""
+
+import re
 
 import pytest
 
-from harness.examples import ROOT, Reader, shell_blocks
+from harness.examples import DEFAULT_PORT, ROOT, Reader, client_port, commands_of, shell_blocks, starts_node
 from harness.net import Net, network_missing
 
 GUIDE = ROOT / "docs/guide"
@@ -38,25 +40,79 @@ def own_network():
 
 
 @pytest.fixture
-def reader(own_network, tmp_path):
+def reader(tmp_path):
     reader = Reader(tmp_path)
     yield reader
     reader.clean_up()
 
 
 @pytest.mark.parametrize("page", PAGES)
-def test_examples(reader, page):
-    *quick_start, _run_tests = shell_blocks(ROOT / "README.md")
-    for block in quick_start + blocks_to_run(page):
-        reader.type_in(block)
+def test_examples(own_network, reader, page):
+    reader.follow(blocks_to_run(page))
 
 
-@pytest.mark.parametrize("block", ["false\ntrue\n", "false | true\n", 'echo a  # prints "b"\n'])
+@pytest.mark.parametrize(
+    "block",
+    [
+        "false\ntrue\n",
+        "false | true\n",
+        "false && true\n",
+        'echo a  # prints "b"\n',
+        'echo a; echo b  # prints "a"\n',
+        'echo a; echo b >&2  # prints "a"\n',
+        'echo a; echo b  # prints "b" and "a"\n',
+        'echo a\ntrue  # prints "a"\n',
+        'echo a\n# prints "b"\n',
+        "echo a  # prints nothing\n",
+        'echo a  # among its lines: "a"\n',
+        'echo ab; echo c  # among its lines: "a"\n',
+    ],
+)
 def test_a_wrong_example_fails(reader, block):
     with pytest.raises(AssertionError):
         reader.type_in(block)
 
 
+def test_a_right_example_passes(reader):
+    reader.type_in(
+        "cat > lines <<END  # prints nothing\na\nb\nEND\n"
+        'cat \\\n    lines  # prints "a" and "b"\n'
+        'for i in 1 2; do\n    echo $i\ndone  # among its lines: "2"\n'
+        'mkfifo pipe\ncat pipe &  # prints "late"\n'
+        "echo late > pipe\n"
+    )
+    reader.wait_for_background_output()
+
+
 def test_each_reason_excuses_one_block():
     for page, text, reason in NOT_RUN:
         assert reason and sum(text in block for block in shell_blocks(GUIDE / page)) == 1, (page, text)
+
+
+def test_only_the_page_on_installing_needs_the_checkout():
+    path_in_checkout = re.compile(r"(?<![\w/.-])(?:\./|\$PWD/)?(?:scripts|build|client|node|schema|tests)/\S*")
+    found = [
+        (page.name, path)
+        for page in GUIDE.glob("*.md")
+        if page.name != "install.md"
+        for block in shell_blocks(page)
+        for path in path_in_checkout.findall(block)
+    ]
+    assert not found
+
+
+def topics_created_on_the_running_node(blocks):
+    """A page leaves that node when it starts one of its own on the same port. `sedge -n` talks to another node."""
+    topics = set()
+    for line in "".join(blocks).replace("\\\n", "").splitlines():
+        if line.strip() and starts_node(line) and client_port(line) == DEFAULT_PORT:
+            break
+        topics.update(re.findall(r"\bsedge topic create ([\w.-]+)", line))
+    return topics
+
+
+def test_pages_that_share_the_running_node_create_different_topics():
+    creators = {topic: "README.md" for topic in topics_created_on_the_running_node(shell_blocks(ROOT / "README.md"))}
+    for page in PAGES:
+        for topic in topics_created_on_the_running_node(blocks_to_run(page)):
+            assert creators.setdefault(topic, page) == page, f"{page} and {creators[topic]} both create {topic}"
