@@ -10,7 +10,7 @@ PAGE = ROOT / "docs/reference/health.md"
 
 def main():
     complaints = Complaints()
-    problems, notices, notes = re.split(r"^## (?:Notices|Notes)$", PAGE.read_text(), flags=re.M)
+    problems, notices, notes = re.split(r"^## (?:Notices|Configuration notes)$", PAGE.read_text(), flags=re.M)
     sections = {"problem": problems, "notice": notices, "note": notes}
     rows = re.findall(r'HealthRow\{"(\w+)", Severity::(\w+)', TABLE.read_text())
     assert rows
