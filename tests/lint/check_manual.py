@@ -1,4 +1,4 @@
-"""The README is short, every page is listed, and links and named pages lead somewhere."""
+"""The README is short, every page is listed, links lead somewhere, and the pages for users keep to their wording."""
 
 import re
 from collections import Counter
@@ -14,6 +14,19 @@ URL = re.compile(r"https?://\S+")
 # These files name the pages of earlier releases.
 HISTORICAL = ("tests/compat/", "tests/lint/released_files.list")
 LINK = re.compile(r"\]\(([^)\s]+)[^)]*\)")
+FOR_USERS = ("README.md", "docs/README.md", "docs/guide/", "docs/reference/")
+UPGRADING = ROOT / "docs/guide/upgrading.md"
+# A bare 0.1 or 0.2 may be a figure, so the word before or after it identifies a release.
+OLD_RELEASE = r"0\.[12](?![.,]?\d)"
+BEFORE_A_RELEASE = r"releases?|versions?|sedge|runs?|needs?|than|since|before|under|from|for|of|to"
+UNIT = r"\s*(?:%|(?:[mµn]?s|[KMG]?B|seconds?|times|of)\b)"
+WORDING = (
+    (r"\bwith(?:out)?\s+keys\b", 'call a node or mesh "secured" or "open", and say that records "have no key"'),
+    (
+        rf"\b(?:{BEFORE_A_RELEASE})\s+{OLD_RELEASE}(?!{UNIT})|\b{OLD_RELEASE}\s+(?:or\s+later|node|client|program)",
+        f"move remarks about earlier releases to {name_of(UPGRADING)}",
+    ),
+)
 
 
 def prose_lines(page):
@@ -68,6 +81,18 @@ def check_contents(complaints, pages):
             complaints.add(page, 1, f"is missing from the tables of {name_of(CONTENTS)}")
 
 
+def check_wording(complaints, pages):
+    """A phrase counts also if a line break or a link divides it."""
+    for page in pages:
+        if not name_of(page).startswith(FOR_USERS) or page == UPGRADING:
+            continue
+        text = LINK.sub("", page.read_text()).replace("[", "")
+        for pattern, advice in WORDING:
+            for found in re.finditer(pattern, text, re.IGNORECASE):
+                phrase = " ".join(found[0].split())
+                complaints.add(page, text.count("\n", 0, found.start()) + 1, f'has "{phrase}": {advice}')
+
+
 def check_named_pages(complaints):
     """Comments, messages and scripts name pages by their path from the root."""
     for path in files(under=None):
@@ -86,6 +111,7 @@ def main():
     check_length(complaints)
     check_links(complaints, pages)
     check_contents(complaints, pages)
+    check_wording(complaints, pages)
     check_named_pages(complaints)
     complaints.exit(f"{len(pages)} pages")
 
