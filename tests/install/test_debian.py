@@ -99,9 +99,10 @@ def test_completions_are_where_the_shells_look(system):
         system.sh(f"sedge completion {shell} | cmp - /usr/share/{path}")
 
 
-def test_cpp_example_of_the_readme(system):
+def test_first_cpp_program_of_the_guide(system):
     system.install("/packages/libsedge-dev_*.deb g++")
-    system.write("/home/operator1/main.cc", code_block("README.md", "#include <sedge/sedge.h>"))
+    as_user(system, code_block("docs/guide/clients.md", "sedge topic create"))
+    system.write("/home/operator1/main.cc", code_block("docs/guide/clients.md", "#include <sedge/sedge.h>"))
     assert (
         "71.5"
         in as_user(system, code_block("docs/reference/library.md", "pkg-config --cflags") + "./a.out").splitlines()

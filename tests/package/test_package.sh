@@ -23,7 +23,7 @@ flags=$(PKG_CONFIG_PATH="$pc_dir" pkg-config --cflags --libs sedge)
 "$compiler" -std=c++20 "$scratch/app/hello.cc" $flags -o "$scratch/by_pkg_config"
 "$scratch/by_pkg_config"
 
-# The README's example builds, too.
-sed -n '/^```cpp$/,/^```$/{//!p}' "$here/../../README.md" > "$scratch/app/readme.cc"
+# The guide's first program builds, too.
+sed -n '/^```cpp$/,/^```$/{//!p}' "$here/../../docs/guide/clients.md" > "$scratch/app/first.cc"
 # shellcheck disable=SC2086
-"$compiler" -std=c++20 "$scratch/app/readme.cc" $flags -o "$scratch/readme"
+"$compiler" -std=c++20 "$scratch/app/first.cc" $flags -o "$scratch/first"
