@@ -6,7 +6,7 @@ import pytest
 from debian_root import PROJECT, run
 
 from harness import Net
-from harness.examples import promised_lines, shell_blocks
+from harness.examples import commands_of, keeps_promise, promised_lines, shell_blocks
 from harness.net import ip
 
 MACHINES = {"laptop": 100, "box1": 1, "box2": 2, "box3": 3, "hub": 9}
@@ -54,9 +54,10 @@ def machines(empty_box):
 def test_tutorial(machines, tarball):
     laptop, blocks = machines["laptop"], shell_blocks(PROJECT / "docs/guide/tutorial.md")
     shutil.copy(tarball, laptop.file("/home/operator1"))
-    screens = laptop.sh("cd\n" + f"echo {END}\n".join(blocks), **USER).split(END)
+    commands = [command for block in blocks for command in commands_of(block)]
+    screens = laptop.sh("cd\n" + f"echo {END}\n".join(commands), **USER).split(END + "\n")
     print(*screens)
     assert len(promised_lines("".join(blocks))) >= 6
-    for block, screen in zip(blocks, screens, strict=True):
-        assert set(promised_lines(block)) <= set(screen.splitlines()), block + screen
+    for command, screen in zip(commands, screens, strict=True):
+        assert keeps_promise(command, screen), command + screen
     assert "".join(screens).count("159 F") == 1
