@@ -4,7 +4,7 @@ import re
 
 import pytest
 
-from harness.examples import DEFAULT_PORT, ROOT, Reader, client_port, commands_of, shell_blocks, starts_node
+from harness.examples import DEFAULT_PORT, ROOT, Reader, client_port, shell_blocks, starts_node
 from harness.net import Net, network_missing
 
 GUIDE = ROOT / "docs/guide"
@@ -18,6 +18,7 @@ NOT_RUN = [
     ("operations.md", "--new-identity", "needs the installed systemd service"),
     ("operations.md", "force-quorum", "is rejected unless a mesh has lost its majority"),
     ("recipes.md", "cryptsetup", "erases a partition, and needs the kernel's device mapper"),
+    ("uplinks.md", "kafka-acls.sh", "needs a Kafka cluster and its tools"),
 ]
 
 
@@ -112,7 +113,7 @@ def topics_created_on_the_running_node(blocks):
 
 
 def test_pages_that_share_the_running_node_create_different_topics():
-    creators = {topic: "README.md" for topic in topics_created_on_the_running_node(shell_blocks(ROOT / "README.md"))}
+    creators = dict.fromkeys(topics_created_on_the_running_node(shell_blocks(ROOT / "README.md")), "README.md")
     for page in PAGES:
         for topic in topics_created_on_the_running_node(blocks_to_run(page)):
             assert creators.setdefault(topic, page) == page, f"{page} and {creators[topic]} both create {topic}"

@@ -1,4 +1,4 @@
-"""Runs the pandas and DuckDB recipe of the manual after the quick start. scripts/test_python_install calls this."""
+"""Runs the pandas and DuckDB recipe of the manual. scripts/test_python_install calls this."""
 
 import os
 import re
@@ -17,7 +17,7 @@ def block_with(page, text):
 
 
 programs, folder = Path(os.environ["SEDGE_BIN"]).resolve(), sys.argv[1]
-commands = block_with("README.md", "sedge produce") + block_with("docs/guide/recipes.md", "> readings.jsonl")
+commands = block_with("docs/guide/recipes.md", "> rooms.jsonl")
 with Node(programs, folder, "--segment-bytes", "16MB") as node:
     environment = {"PATH": f"{programs}:{os.environ['PATH']}", "SEDGE_NODES": node.address}
     subprocess.check_output(["bash", "-e", "-c", commands], cwd=folder, env=environment, timeout=300)
