@@ -110,6 +110,7 @@ void Context::prefer_node(const std::string& address) {
 Status with_suggestion(Admin& admin, Status status, const std::string& name) {
     std::vector<std::string> names;
     if (status.code == ErrorCode::unknown_topic) {
+        if (Status invalid = check_topic_name(name); !invalid.ok() && !name.empty()) status = std::move(invalid);
         if (const auto topics = admin.list_topics(); topics.ok())
             for (const TopicInfo& topic : *topics) names.push_back(topic.name);
     } else if (status.code == ErrorCode::unknown_group) {

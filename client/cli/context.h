@@ -38,6 +38,7 @@ struct Context {
 // `node` may be empty: then the addresses that were tried are named instead, unless the input was at fault.
 int report_failure(const Context& context, std::string_view what, const Status& status, std::string_view node = {});
 // For unknown_topic and unknown_group: adds the existing name that is closest to `name`, if one is close.
+// A name that no topic can have becomes invalid_topic_name, so that no hint advises creating it.
 Status with_suggestion(Admin& admin, Status status, const std::string& name);
 // What a command says of a partition that a topic with so many does not have.
 Status no_such_partition(std::uint32_t partition, std::size_t partitions);

@@ -7,6 +7,7 @@
 
 #include "client/cli/clocks.h"
 #include "client/cli/commands/group_plan.h"
+#include "client/cli/mqtt/topic_advice.h"
 #include "client/cli/output/complaint.h"
 #include "client/cli/parse.h"
 #include "schema/text/parse_time.h"
@@ -137,7 +138,7 @@ Result<ConsumePlan> plan_consume(const ConsumeArguments& arguments, bool json) {
 Result<ChosenPartitions> choose_partitions(const Context& context, Admin& admin, const ConsumeArguments& arguments,
                                            StartAt start, const std::string& topic) {
     const auto described = admin.describe_topic_for(Operation::read, topic);
-    if (!described.ok()) return with_suggestion(admin, described.status(), topic);
+    if (!described.ok()) return with_mqtt_advice(context, with_suggestion(admin, described.status(), topic), topic);
     ChosenPartitions chosen;
     chosen.has_held_records = std::ranges::any_of(
         described->partitions, [](const PartitionInfo& each) { return each.stable_end.has_value(); });
