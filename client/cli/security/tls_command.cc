@@ -107,7 +107,8 @@ std::string describe_certificates(const std::filesystem::path& directory,
                                   const std::vector<WrittenCertificate>& written,
                                   const std::vector<std::string>& hosts) {
     std::string text, steps, nodes = "for the nodes at ";
-    for (const std::string& host : hosts) nodes += host + ", ";
+    for (const std::string& host : hosts)
+        if (host != "localhost") nodes += host + ", ";
     nodes += "localhost, and no other host";
     for (const WrittenCertificate& each : written) {
         const std::string purpose = each.name == "ca"     ? "the CA; keep its key off the nodes"

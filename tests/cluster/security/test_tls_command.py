@@ -93,3 +93,7 @@ def test_a_mistake_is_named_and_changes_nothing(issue, folder, damage, words, ca
     done = issue(*words, ok=False)
     assert done.returncode == 2 and cause in done.stderr.decode()
     assert contents(folder) == before
+
+
+def test_localhost_is_listed_once(issue):
+    assert b"the nodes at edge1, localhost, and no other host" in issue("--host", "localhost", "edge1").stdout
