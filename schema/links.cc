@@ -117,7 +117,7 @@ Status check_link_priorities(const LinkDefinition& link) {
 Status check_link_keys(const LinkDefinition& link) {
     const bool awaits_identity = !link.remote.user.empty() && link.public_key.empty();
     if (link.remote_mesh_key.empty() != link.public_key.empty() && !awaits_identity)
-        return bad_link("a link to a mesh with keys needs both that mesh's key and an identity");
+        return bad_link("a link to a secured mesh needs both that mesh's key and an identity");
     if (link.remote_mesh_key.empty()) return {};
     if (!key_from_z85(link.remote_mesh_key)) return bad_link("remote_mesh_key must be 40 characters of Z85");
     if (!awaits_identity && !key_from_z85(link.public_key)) return bad_link("public_key must be 40 characters of Z85");

@@ -1,4 +1,4 @@
-// The limits on MQTT packets. docs/design/mqtt-port.md lists them.
+// The limits on MQTT packets. docs/reference/mqtt.md lists them.
 #pragma once
 
 #include <cstddef>

@@ -79,7 +79,7 @@ int invite_create(const Context& context, const InviteArguments& arguments) {
     }
     const ConnectOptions connect = context.connect_options();
     if (!connect.keys)
-        return refuse_usage("an invitation needs a mesh with keys; connect with --mesh-key and the admin's --identity");
+        return refuse_usage("an invitation needs a secured mesh; connect with --mesh-key and the admin's --identity");
     const std::filesystem::path out(arguments.out);
     if (std::error_code error; !out.has_filename() || std::filesystem::exists(out, error))
         return refuse_usage("--out: '" + arguments.out + "' exists already, or is no file's name");

@@ -13,7 +13,7 @@ std::vector<HealthProblem> HealthNotes::all() const {
     std::vector<HealthProblem> notes;
     if (!security.has_keys && security.listens_beyond_loopback) {
         notes.push_back({HealthKind("no_keys"), options_.node_name,
-                         "the node listens beyond loopback without keys, so anyone who reaches its ports can read, "
+                         "the node is open and listens beyond loopback, so anyone who reaches its ports can read, "
                          "write and delete everything, or join the mesh; run `sedge security init DIR`, and start "
                          "every node with --mesh-secret and --admin-key"});
     }

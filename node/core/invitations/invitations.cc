@@ -144,7 +144,7 @@ void Invitations::on_request(Now now, const ConnectionId& from, std::uint64_t co
 
 Status Invitations::check_creation(Now now, const CreateInvitationRequest& request) {
     if (!options_.security.has_keys)
-        return {ErrorCode::invalid_config, "a mesh without keys admits every link; secure it before you invite sites"};
+        return {ErrorCode::invalid_config, "an open mesh admits every link; secure it before you invite sites"};
     if (!check_link_name(request.name).ok())
         return {ErrorCode::bad_request, "an invitation's name has 1 to 64 of the characters a-z A-Z 0-9 . _ -"};
     const auto key = key_from_z85(request.public_key);

@@ -77,7 +77,7 @@ std::optional<HttpResponse> check_access(const HttpPolicy& policy, const HttpPee
     }
     if (!peer.is_loopback && !policy.has_keys && policy.api != Api::open) {
         return forbidden(head,
-                         "a node without keys serves only its own machine; use an SSH tunnel, give the mesh keys, or "
+                         "an open node serves only its own machine; use an SSH tunnel, secure the mesh, or "
                          "let everybody in with --http-api open");
     }
     if (auto refusal = check_host(policy, peer, head)) return refusal;

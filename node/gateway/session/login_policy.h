@@ -20,7 +20,7 @@ enum class LoginDemand : std::uint8_t {
     certificate,  // refused
 };
 
-inline constexpr const char* kNeedsTlsText = "a node with keys serves other machines only over TLS";
+inline constexpr const char* kNeedsTlsText = "a secured node serves other machines only over TLS";
 inline constexpr const char* kNeedsCertificateText =
     "this node serves only clients with a certificate of its --tls-client-ca";
 

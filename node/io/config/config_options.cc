@@ -352,8 +352,8 @@ const std::array kOptions{
     ConfigOption{"http", "--http", Kind::one, "true|false", "whether to serve HTTP", set_flag<&N::http>,
                  show_flag<&N::http>},
     ConfigOption{"http_api", "--http-api", Kind::one, "auto|local|open|off",
-                 "who gets the console and the JSON API; auto: this machine, and with keys and TLS others too; open: "
-                 "others even without keys",
+                 "who gets the console and the JSON API; auto: this machine, and others if secured with TLS; open: "
+                 "others even if the node is not secured",
                  set_http_api, show_http_api},
     ConfigOption{"http_hosts", "--http-host", Kind::list, "NAME",
                  "a further DNS name of the console and the API, as behind a proxy (repeatable)", add_http_host,
@@ -374,7 +374,7 @@ const std::array kOptions{
                  [](N& c, std::string_view value) { return set_kafka_flag(c.kafka.is_proxy, value); },
                  [](const N& c) { return std::string(c.kafka.is_proxy ? "true" : "false"); }},
     ConfigOption{"kafka_plaintext", "--kafka-plaintext", Kind::one, "true|false",
-                 "with keys, Kafka clients on other machines may log in without TLS (default: false)",
+                 "on a secured node, Kafka clients on other machines may log in without TLS (default: false)",
                  [](N& c, std::string_view value) { return set_kafka_flag(c.kafka.allows_plaintext, value); },
                  [](const N& c) { return std::string(c.kafka.allows_plaintext ? "true" : "false"); }},
     ConfigOption{"auto_create_topics", "--auto-create-topics", Kind::one, "true|false",
@@ -382,7 +382,7 @@ const std::array kOptions{
                  [](N& c, std::string_view value) { return set_kafka_flag(c.kafka.creates_topics, value); },
                  [](const N& c) { return std::string(c.kafka.creates_topics ? "true" : "false"); }},
     ConfigOption{"default_partitions", "--default-partitions", Kind::one, "N",
-                 "the partitions of a topic for which a Kafka client names no number (default: 1)",
+                 "the partitions of a topic that MQTT or a Kafka client creates (default: 1)",
                  set_default_partitions, [](const N& c) { return std::to_string(c.kafka.default_partitions); }},
     ConfigOption{"tls_cert", "--tls-cert", Kind::one, "FILE",
                  "the node's TLS certificate and its chain, as PEM; read again when it changes (default: none)",

@@ -30,7 +30,7 @@ Result<CurveKeys> own_keys_of(const gateway::ZmqEntry& entry, const SocketSecuri
 
 Result<CurveKey> server_key_of(const gateway::ZmqEntry& entry) {
     if (entry.server_key.empty()) {
-        return invalid_config(std::string(entry.curve ? "CURVE needs" : "the node has keys, so the socket needs") +
+        return invalid_config(std::string(entry.curve ? "CURVE needs" : "the node is secured, so the socket needs") +
                               " the peer's public key: add server_key = \"FILE\", or curve = false for plain text");
     }
     // A path of 40 characters can be valid Z85 too.
@@ -75,7 +75,7 @@ std::string exposure_note(const gateway::ZmqEntry& entry, const EntrySecurity& s
         return "the entry has curve = false, so its records travel as plain text, and any peer can " + access;
     }
     if (!entry.binds || is_local) return {};
-    return "the node has no keys, so anyone who reaches the port can " + access;
+    return "the node is open, so anyone who reaches the port can " + access;
 }
 
 }  // namespace sedge::node

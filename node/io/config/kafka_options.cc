@@ -67,7 +67,7 @@ Status check_kafka_options(const NodeConfig& config) {
     const bool needs_tls = config.security.keys && !config.security.allows_plain && !kafka.allows_plaintext;
     if (needs_tls && !config.tls && !names_this_machine(*kafka.listen)) {
         return invalid_config(
-            "a node with keys serves Kafka clients on other machines only over TLS; give --tls-cert and --tls-key, "
+            "a secured node serves Kafka clients on other machines only over TLS; give --tls-cert and --tls-key, "
             "listen on 127.0.0.1, or accept unencrypted passwords and records with --kafka-plaintext true");
     }
     return {};

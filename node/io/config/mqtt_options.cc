@@ -135,11 +135,11 @@ constexpr std::array kMqttOptions{
                  "a site whose pages may use that port without a password (repeatable)", add_mqtt_origin,
                  show_mqtt_origins, [](NodeConfig& c) { c.mqtt.origins.clear(); }},
     ConfigOption{"mqtt_plaintext", "--mqtt-plaintext", ConfigOption::Kind::one, "true|false",
-                 "with keys, MQTT clients on other machines may connect without TLS (default: false)",
+                 "on a secured node, MQTT clients on other machines may connect without TLS (default: false)",
                  set_mqtt_plaintext,
                  [](const NodeConfig& c) { return std::string(c.mqtt.allows_plaintext ? "true" : "false"); }},
     ConfigOption{"mqtt_anonymous_user", "--mqtt-anonymous-user", ConfigOption::Kind::one, "USER",
-                 "with keys, the user of MQTT clients that do not log in (default: none, they are refused)",
+                 "on a secured node, the user of MQTT clients that do not log in (default: none; refused)",
                  set_mqtt_anonymous_user, [](const NodeConfig& c) { return mqtt_quoted(c.mqtt.anonymous_user); }},
     ConfigOption{
         "mqtt_refused_publish", "--mqtt-refused-publish", ConfigOption::Kind::one, "close|drop",
@@ -206,13 +206,13 @@ Status check_mqtt_options(const NodeConfig& config, std::vector<std::string>& wa
     }
     if (!config.security.keys) {
         if (mqtt.anonymous_user.empty()) return {};
-        return invalid_config("--mqtt-anonymous-user needs --mesh-secret; a mesh without keys has no users");
+        return invalid_config("--mqtt-anonymous-user needs --mesh-secret; an open mesh has no users");
     }
     const bool needs_tls = !config.security.allows_plain && !mqtt.allows_plaintext &&
                            (serves_other_machines(mqtt.listen) || serves_other_machines(mqtt.websocket_listen));
     if (needs_tls && !config.tls) {
         return invalid_config(
-            "a node with keys serves MQTT clients on other machines only over TLS; give --tls-cert and --tls-key, "
+            "a secured node serves MQTT clients on other machines only over TLS; give --tls-cert and --tls-key, "
             "listen on 127.0.0.1, or accept unencrypted passwords and messages with --mqtt-plaintext true");
     }
     return {};

@@ -44,7 +44,7 @@ void HttpListener::on_attached(Broker& broker, const std::string& /*mesh_id*/) {
     if (policy_.api != gateway::HttpPolicy::Api::open || policy_.has_keys || policy_.has_client_ca || !is_exposed())
         return;
     broker.on_notes("http", {{HealthKind("http_open"), policy_.node_name,
-                              "--http-api open without keys: everybody who reaches the HTTP port can read, write and "
+                              "--http-api open, not secured: everybody who reaches the HTTP port can read, write and "
                               "delete everything"}});
 }
 

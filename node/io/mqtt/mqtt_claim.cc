@@ -40,7 +40,7 @@ std::variant<Claim, MqttVerdict> mqtt_claim_of(const gateway::LoginRules& rules,
     if (peer.certificate) return Claim::of(*peer.certificate);
     if (!anonymous_user.empty()) return Claim{anonymous_user, Claim::Configured{}};
     if (demand == LoginDemand::optional) return MqttVerdict{};
-    return failed_login(Reason::not_authorized, "a node with keys needs a user's password or certificate");
+    return failed_login(Reason::not_authorized, "a secured node needs a user's password or certificate");
 }
 
 MqttVerdict mqtt_verdict_of(const LoginOutcome& outcome) {

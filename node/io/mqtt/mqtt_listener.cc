@@ -65,7 +65,7 @@ void MqttListener::on_attached(Broker& broker, const std::string& /*mesh_id*/) {
     const NodeConfig& config = surroundings().config;
     if (is_exposed() && !config.security.keys && config.tls_files.client_ca.empty()) {
         broker.on_notes("mqtt", {{HealthKind("mqtt_open"), surroundings().node_name,
-                                  "an MQTT port without keys: everybody who reaches it can publish and subscribe"}});
+                                  "an open node's MQTT port: everybody who reaches it can publish and subscribe"}});
     } else if (is_exposed() && config.security.keys && config.mqtt.allows_plaintext) {
         broker.on_notes("mqtt", {{HealthKind("mqtt_plaintext"), surroundings().node_name,
                                   "--mqtt-plaintext: MQTT clients may send passwords and messages unencrypted"}});

@@ -166,6 +166,6 @@ def test_a_node_on_its_network_address_serves_its_own_machine(net, new_node, loo
 def test_a_refused_browser_gets_a_page(new_box):
     box = new_box(1).start()
     status, page = Api(box).request("GET", "//", Accept="text/html,*/*")
-    assert status == 403 and b"without keys" in page and b"ssh -N -L 7780:127.0.0.1:7780 10.77.0.2<" in page
+    assert status == 403 and b"an open node" in page and b"ssh -N -L 7780:127.0.0.1:7780 10.77.0.2<" in page
     assert b"script" not in Api(box).request("GET", "//", Accept="text/html", Host="<script>:<script>")[1]
     assert Api(box).request("GET", "//")[1]["error"] == "not_authorized"
