@@ -65,9 +65,10 @@ void KafkaListener::on_attached(Broker& broker, const std::string& mesh_id) {
     policy_.mesh_id = mesh_id;
     std::vector<HealthProblem> notes;
     if (is_exposed() && !policy_.has_keys && config.tls_files.client_ca.empty()) {
-        notes.push_back({HealthKind("kafka_open"), policy_.node_name,
-                         "--kafka-listen on an open node: everybody who reaches the Kafka port can read, write and delete "
-                         "everything"});
+        notes.push_back(
+            {HealthKind("kafka_open"), policy_.node_name,
+             "--kafka-listen on an open node: everybody who reaches the Kafka port can read, write and delete "
+             "everything"});
     } else if (is_exposed() && policy_.has_keys && config.kafka.allows_plaintext) {
         notes.push_back({HealthKind("kafka_plaintext"), policy_.node_name,
                          "--kafka-plaintext: Kafka clients may send passwords and records unencrypted"});
