@@ -16,7 +16,7 @@ from functools import cache
 from itertools import groupby
 from pathlib import Path
 
-FILES_PER_BATCH = 64
+FILES_PER_BATCH = 64  # then it takes no further folder
 ENTRY_POINTS = ("main", "LLVMFuzzerTestOneInput")
 LIBRARIES = ("libzmq", "spdlog", "fuse3")
 PASSED_UNITS = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "sedge/clang-tidy"
@@ -39,15 +39,22 @@ def is_application(path: Path) -> bool:
 
 
 def batches_of(root: Path, paths: list[Path]) -> list[list[Path]]:
+    """A batch holds whole folders, so that a new file rarely moves others out of a unit that has passed."""
+
     def part_of(path: Path) -> tuple[str, ...]:
         folders = path.relative_to(root).parent.parts
         return folders[: 2 if folders[0] in ("node", "tests") else 1]
 
     batches = [[path] for path in paths if is_application(path)]
-    others = sorted((path for path in paths if [path] not in batches), key=lambda path: (part_of(path), path))
-    for _, group in groupby(others, key=part_of):
-        files = list(group)
-        batches += [files[first : first + FILES_PER_BATCH] for first in range(0, len(files), FILES_PER_BATCH)]
+    others = sorted((path for path in paths if [path] not in batches), key=lambda path: (path.parent, path))
+    open_batches: dict[tuple[str, ...], list[Path]] = {}
+    for _, folder in groupby(others, key=lambda path: path.parent):
+        files = list(folder)
+        part = part_of(files[0])
+        if part not in open_batches or len(open_batches[part]) >= FILES_PER_BATCH:
+            open_batches[part] = []
+            batches.append(open_batches[part])
+        open_batches[part] += files
     return batches
 
 
