@@ -18,8 +18,8 @@ target_link_libraries(sedge_gateway PUBLIC sedge_options sedge_schema sedge_text
 sedge_precompile(sedge_gateway)
 find_path(BEAST_INCLUDE_DIR boost/beast/http/parser.hpp REQUIRED)
 target_include_directories(sedge_gateway SYSTEM PRIVATE ${BEAST_INCLUDE_DIR})
-# The first two are slow to compile and the third changes with the console, so each is compiled alone.
-set_source_files_properties(${http_api}/http_parser.cc ${http_api}/json_views.cc ${CMAKE_CURRENT_BINARY_DIR}/served_files.cc
+# The first includes Boost and the second changes with the console, so each is compiled alone.
+set_source_files_properties(${http_api}/http_parser.cc ${CMAKE_CURRENT_BINARY_DIR}/served_files.cc
     PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 
 # io: everything that touches the world, and the node that is made of it.

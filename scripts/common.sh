@@ -11,9 +11,9 @@ python=/usr/bin/python3
 say() { printf '\n== %s\n' "$*"; }
 die() { printf '%s: %s\n' "$(basename "$0")" "$*" >&2; exit 1; }
 
-# As many compilers as there are processors, and as fit into memory: one takes up to 500 MB.
+# As many compilers as there are processors, and as fit into memory: one takes up to 1.2 GB.
 jobs="$(awk -v most="$(nproc 2>/dev/null || echo 2)" \
-    '/^MemAvailable/ { fit = int($2 / 500000); print fit < 1 ? 1 : fit < most ? fit : most }' /proc/meminfo)"
+    '/^MemAvailable/ { fit = int($2 / 1200000); print fit < 1 ? 1 : fit < most ? fit : most }' /proc/meminfo)"
 
 # configure PRESET [options]: makes the build directory of that preset.
 # Debian's ninja is named outright: another one that comes first on PATH may be a broken wrapper.
