@@ -2,9 +2,10 @@
 find_program(SEDGE_PYTHON python3 PATHS /usr/bin NO_DEFAULT_PATH REQUIRED)
 
 if(TARGET sedged AND TARGET sedge_cli)
-    add_test(NAME bench.table
+    sedge_test(NAME bench.table
              COMMAND ${SEDGE_PYTHON} -B ${CMAKE_SOURCE_DIR}/scripts/benchmarks/bench_table.py --bin ${CMAKE_RUNTIME_OUTPUT_DIRECTORY}
-                     --dir ${CMAKE_CURRENT_BINARY_DIR} --rounds 1 --size 2MB)
+                     --dir ${CMAKE_CURRENT_BINARY_DIR} --rounds 1 --size 2MB
+             NEEDS sedged sedge_cli)
     set_tests_properties(bench.table PROPERTIES TIMEOUT 600 RUN_SERIAL TRUE LABELS "bench;long"
                          ENVIRONMENT "PYTHONPATH=${CMAKE_SOURCE_DIR}/scripts")
 endif()
@@ -15,5 +16,5 @@ target_link_libraries(mqtt_load PRIVATE sedge_options sedge_gateway)
 
 add_executable(msgpack_cost msgpack_cost.cc)
 target_link_libraries(msgpack_cost PRIVATE sedge_options sedge_schema)
-add_test(NAME bench.msgpack_cost COMMAND msgpack_cost)
+sedge_test(NAME bench.msgpack_cost COMMAND msgpack_cost)
 set_tests_properties(bench.msgpack_cost PROPERTIES TIMEOUT 120 LABELS bench)

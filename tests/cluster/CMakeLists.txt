@@ -4,20 +4,18 @@ find_program(SEDGE_PYTHON python3 PATHS /usr/bin NO_DEFAULT_PATH REQUIRED)
 # The disk that loses power needs FUSE; its tests say so and are skipped without it.
 pkg_check_modules(fuse3 IMPORTED_TARGET fuse3)
 set(environment "SEDGE_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY}" "PYTHONDONTWRITEBYTECODE=1")
-# scripts/test builds this target first, and compiles the other tests while the integration tests run.
-add_custom_target(cluster_programs)
-add_dependencies(cluster_programs sedged sedge_cli)
+set(test_needs sedged sedge_cli)
 if(fuse3_FOUND)
     add_executable(powerfs powerfs.cc power_disk.cc)
     target_link_libraries(powerfs PRIVATE sedge_options PkgConfig::fuse3 Threads::Threads)
-    add_dependencies(cluster_programs powerfs)
+    list(APPEND test_needs powerfs)
     list(APPEND environment "SEDGE_POWERFS=$<TARGET_FILE:powerfs>")
 endif()
 
 # Short ones that cover most of the code run under the sanitizers too.
 set(sanitized start_and_stop fault_20_hostile_frames)
 
-# scripts/test runs two integration tests at a time. These run alone: they need idle cores, saturate the cores or the
+# scripts/test runs several integration tests at a time. These run alone: they need idle cores, saturate the cores or the
 # kernel's socket buffers, or use ports that free_base_port() has not reserved.
 set(alone busy_poll fault_19_slow_node fault_19_slow_replica fault_20_encrypted fault_20_raw_connections fault_20_refused_peers fault_20_storming_clients join wide_topic)
 
@@ -28,7 +26,7 @@ foreach(story ${stories})
     if(NOT name STREQUAL "powerfs" AND NOT (TARGET sedged AND TARGET sedge_cli))
         continue()  # a story needs the programs
     endif()
-    add_test(NAME cluster.${name}
+    sedge_test(NAME cluster.${name}
              COMMAND ${SEDGE_PYTHON} -m pytest -q --tb=short -rs -p no:cacheprovider --basetemp=${CMAKE_CURRENT_BINARY_DIR}/${name} ${story}
              WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
     set(labels cluster)
@@ -50,7 +48,7 @@ set_tests_properties(cluster.fault_10_paused_leader PROPERTIES COST 100)
 
 # `scripts/soak site` begins on release 0.2, so it runs with the long tests.
 function(sedge_site_test name)
-    add_test(NAME soak.${name} COMMAND ${SEDGE_PYTHON} -m soak site --dir ${CMAKE_CURRENT_BINARY_DIR} ${ARGN})
+    sedge_test(NAME soak.${name} COMMAND ${SEDGE_PYTHON} -m soak site --dir ${CMAKE_CURRENT_BINARY_DIR} ${ARGN})
     set(paths "${CMAKE_CURRENT_SOURCE_DIR}:${PROJECT_SOURCE_DIR}/scripts:${PROJECT_SOURCE_DIR}/client/python")
     set_tests_properties(soak.${name} PROPERTIES TIMEOUT 900 LABELS long FIXTURES_REQUIRED releases
                          ENVIRONMENT "${environment};PYTHONPATH=${paths}")

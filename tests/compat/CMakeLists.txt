@@ -3,6 +3,7 @@ find_program(SEDGE_PYTHON python3 PATHS /usr/bin NO_DEFAULT_PATH REQUIRED)
 
 add_executable(compat_recode recode.cc)
 target_link_libraries(compat_recode PRIVATE sedge_options sedge_schema)
+set(test_needs sedged sedge_cli compat_recode)
 
 # compat.NAME runs test_NAME.py, unless further arguments tell pytest what to run.
 function(sedge_compat_test name labels)
@@ -10,7 +11,7 @@ function(sedge_compat_test name labels)
     if(ARGN)
         set(selection ${ARGN})
     endif()
-    add_test(NAME compat.${name}
+    sedge_test(NAME compat.${name}
              COMMAND ${SEDGE_PYTHON} -B -m pytest -q --tb=short -rs -p no:cacheprovider
                      --basetemp=${CMAKE_CURRENT_BINARY_DIR}/${name} ${selection}
              WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
@@ -30,7 +31,7 @@ sedge_compat_test(vectors compat)
 sedge_compat_test(version_1_readers cluster test_version_1_readers.py -k "not released_command")
 
 # These run the programs of releases.list, which a machine builds once.
-add_test(NAME compat.build_releases COMMAND ${SEDGE_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/releases.py)
+sedge_test(NAME compat.build_releases COMMAND ${SEDGE_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/releases.py)
 set_tests_properties(compat.build_releases PROPERTIES TIMEOUT 3600 LABELS long FIXTURES_SETUP releases COST 1000)
 function(sedge_release_test name)
     sedge_compat_test(${name} long ${ARGN})

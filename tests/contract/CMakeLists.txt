@@ -5,7 +5,7 @@ target_link_libraries(journal_contract PUBLIC sedge_options sedge_core)
 function(sedge_contract_test name)
     add_executable(contract_${name} ${name}_test.cc)
     target_link_libraries(contract_${name} PRIVATE journal_contract Catch2::Catch2WithMain ${ARGN})
-    add_test(NAME contract.${name} COMMAND contract_${name})
+    sedge_test(NAME contract.${name} COMMAND contract_${name})
     set_tests_properties(contract.${name} PROPERTIES TIMEOUT 600 LABELS "contract")
 endfunction()
 

@@ -9,12 +9,11 @@ get_directory_property(examples DIRECTORY ${PROJECT_SOURCE_DIR}/client/examples/
 set_target_properties(${examples} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_RUNTIME_OUTPUT_DIRECTORY}/examples)
 foreach(example ${examples})
     target_link_libraries(${example} PRIVATE sedge_options)
-    target_compile_options(${example} PRIVATE -O0)  # compiles faster
 endforeach()
-add_dependencies(cluster_programs ${examples})
+set(test_needs sedged sedge_cli ${examples})
 
 foreach(name delivery libraries ship_log)
-    add_test(NAME examples.${name}
+    sedge_test(NAME examples.${name}
              COMMAND ${SEDGE_PYTHON} -B -m pytest -q --tb=short -p no:cacheprovider
                      --basetemp=${CMAKE_CURRENT_BINARY_DIR}/${name} test_${name}.py
              WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})

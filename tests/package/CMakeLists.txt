@@ -1,6 +1,7 @@
 # The installed libsedge, as an application's build sees it. A sanitized build would need its runtime in the application, too.
+set(test_needs sedged sedge_cli)
 if(NOT CMAKE_CXX_FLAGS_DEBUG MATCHES "sanitize" OR NOT CMAKE_BUILD_TYPE STREQUAL "Debug")
-    add_test(NAME package.client
+    sedge_test(NAME package.client
         COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/test_package.sh ${CMAKE_BINARY_DIR} ${CMAKE_CXX_COMPILER})
     set_tests_properties(package.client PROPERTIES TIMEOUT 300 LABELS "package")
 endif()
@@ -9,7 +10,7 @@ endif()
 find_program(SEDGE_PYTHON python3 PATHS /usr/bin NO_DEFAULT_PATH REQUIRED)
 if(TEST package.client)
     foreach(name installed from_source)
-        add_test(NAME package.${name}
+        sedge_test(NAME package.${name}
                  COMMAND ${SEDGE_PYTHON} -B -m pytest -q --tb=short -p no:cacheprovider
                          --basetemp=${CMAKE_CURRENT_BINARY_DIR}/${name} test_${name}.py
                  WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})

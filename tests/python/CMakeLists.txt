@@ -3,12 +3,13 @@ find_program(SEDGE_PYTHON python3 PATHS /usr/bin NO_DEFAULT_PATH REQUIRED)
 
 set(pytest ${SEDGE_PYTHON} -m pytest -q --tb=short -rs -p no:cacheprovider)
 
-add_test(NAME python.vectors COMMAND ${pytest} test_vectors.py WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
+sedge_test(NAME python.vectors COMMAND ${pytest} test_vectors.py WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
 set_tests_properties(python.vectors PROPERTIES TIMEOUT 120 LABELS python ENVIRONMENT "PYTHONDONTWRITEBYTECODE=1")
 
 # And against a node.
 if(TARGET sedged)
-    add_test(NAME python.client
+    set(test_needs sedged sedge_cli)
+    sedge_test(NAME python.client
              COMMAND ${pytest} --basetemp=${CMAKE_CURRENT_BINARY_DIR}/client
                      test_independent_client.py test_independent_producer.py test_independent_errors.py test_independent_direct.py
                      test_independent_group.py test_independent_many.py

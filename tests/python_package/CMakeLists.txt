@@ -7,12 +7,14 @@ foreach(file ${files})
     string(REGEX REPLACE "^test_" "" name ${name})
     if(name STREQUAL "formats")
         set(label python)
+        set(test_needs "")
     elseif(TARGET sedged AND TARGET sedge_cli)
         set(label cluster)
+        set(test_needs sedged sedge_cli)
     else()
         continue()
     endif()
-    add_test(NAME python_package.${name}
+    sedge_test(NAME python_package.${name}
              COMMAND ${SEDGE_PYTHON} -m pytest -q --tb=short -rs -p no:cacheprovider
                      --basetemp=${CMAKE_CURRENT_BINARY_DIR}/${name} ${file}
              WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})

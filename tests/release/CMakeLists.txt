@@ -1,6 +1,6 @@
 find_program(SEDGE_PYTHON python3 PATHS /usr/bin NO_DEFAULT_PATH REQUIRED)
 
-add_test(NAME release.release_check
+sedge_test(NAME release.release_check
          COMMAND ${SEDGE_PYTHON} -B -m pytest -q --tb=short -p no:cacheprovider
                  --basetemp=${CMAKE_CURRENT_BINARY_DIR}/trees test_release_check.py
          WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})

@@ -5,14 +5,14 @@ add_executable(sedge-sim ${sources})
 target_compile_options(sedge-sim PRIVATE ${SEDGE_SIMULATED_OPTIONS})
 target_link_libraries(sedge-sim PRIVATE sedge_options sedge_core Threads::Threads)
 
-add_test(NAME sim.seeds COMMAND sedge-sim --seeds 2000 --jobs 2)
-add_test(NAME sim.long COMMAND sedge-sim --seeds 60 --from 50000 --steps 40000 --jobs 2)
-add_test(NAME sim.determinism COMMAND sedge-sim --repeat --seeds 20)
+sedge_test(NAME sim.seeds COMMAND sedge-sim --seeds 2000 --jobs 2)
+sedge_test(NAME sim.long COMMAND sedge-sim --seeds 60 --from 50000 --steps 40000 --jobs 2)
+sedge_test(NAME sim.determinism COMMAND sedge-sim --repeat --seeds 20)
 # What a failing seed tells to type.
-add_test(NAME sim.replay COMMAND sedge-sim --seed 1 --steps 3000 --verbose)
-add_test(NAME sim.planted_bugs COMMAND sedge-sim --prove --seeds 400)
+sedge_test(NAME sim.replay COMMAND sedge-sim --seed 1 --steps 3000 --verbose)
+sedge_test(NAME sim.planted_bugs COMMAND sedge-sim --prove --seeds 400)
 # For builds with sanitizers, which are ten times slower.
-add_test(NAME sim.small COMMAND sedge-sim --seeds 200)
+sedge_test(NAME sim.small COMMAND sedge-sim --seeds 200)
 set_tests_properties(sim.small PROPERTIES TIMEOUT 900 LABELS "sim-small")
 set_tests_properties(sim.seeds sim.long PROPERTIES PROCESSORS 2)
 set_tests_properties(sim.seeds sim.long sim.determinism sim.replay sim.planted_bugs PROPERTIES TIMEOUT 900 LABELS "sim")
@@ -25,11 +25,11 @@ target_compile_options(sedge_mesh_world PRIVATE ${SEDGE_SIMULATED_OPTIONS})
 target_link_libraries(sedge_mesh_world PUBLIC sedge_options sedge_core)
 add_executable(sedge-mesh-sim mesh/mesh_main.cc)
 target_link_libraries(sedge-mesh-sim PRIVATE sedge_mesh_world Threads::Threads)
-add_test(NAME sim.mesh COMMAND sedge-mesh-sim --seeds 300 --jobs 2 --marks)
-add_test(NAME sim.mesh_long COMMAND sedge-mesh-sim --seeds 100 --from 50000 --ms 20000 --jobs 2)
-add_test(NAME sim.mesh_determinism COMMAND sedge-mesh-sim --repeat --seeds 5)
-add_test(NAME sim.mesh_planted_bugs COMMAND sedge-mesh-sim --prove --seeds 2000)
-add_test(NAME sim.mesh_small COMMAND sedge-mesh-sim --seeds 20)
+sedge_test(NAME sim.mesh COMMAND sedge-mesh-sim --seeds 300 --jobs 2 --marks)
+sedge_test(NAME sim.mesh_long COMMAND sedge-mesh-sim --seeds 100 --from 50000 --ms 20000 --jobs 2)
+sedge_test(NAME sim.mesh_determinism COMMAND sedge-mesh-sim --repeat --seeds 5)
+sedge_test(NAME sim.mesh_planted_bugs COMMAND sedge-mesh-sim --prove --seeds 2000)
+sedge_test(NAME sim.mesh_small COMMAND sedge-mesh-sim --seeds 20)
 set_tests_properties(sim.mesh_small PROPERTIES TIMEOUT 900 LABELS "sim-small")
 set_tests_properties(sim.mesh sim.mesh_long PROPERTIES PROCESSORS 2)
 set_tests_properties(sim.mesh sim.mesh_long sim.mesh_determinism sim.mesh_planted_bugs PROPERTIES TIMEOUT 1500 LABELS "sim")
@@ -43,84 +43,84 @@ foreach(fault 02_isr_of_one 03_power_beside_paused 04_empty_disk 05_forgotten_pr
     if(scenario STREQUAL "damage_last")
         set(seeds 300)  # a replica that has what is given up is rare
     endif()
-    add_test(NAME sim.fault_${fault} COMMAND sedge-mesh-sim --scenario ${scenario} --seeds ${seeds})
+    sedge_test(NAME sim.fault_${fault} COMMAND sedge-mesh-sim --scenario ${scenario} --seeds ${seeds})
     set_tests_properties(sim.fault_${fault} PROPERTIES TIMEOUT 600 LABELS "sim" COST ${seeds})
 endforeach()
 
 # One disk that loses synced writes, and one clock that is a year off.
-add_test(NAME sim.fault_01_lying_disk COMMAND sedge-mesh-sim --scenario lying_disk --seeds 60)
-add_test(NAME sim.wrong_clock COMMAND sedge-mesh-sim --scenario wrong_clock --seeds 30)
+sedge_test(NAME sim.fault_01_lying_disk COMMAND sedge-mesh-sim --scenario lying_disk --seeds 60)
+sedge_test(NAME sim.wrong_clock COMMAND sedge-mesh-sim --scenario wrong_clock --seeds 30)
 # Replicas that are damaged in different places.
-add_test(NAME sim.rot COMMAND sedge-mesh-sim --scenario rot --seeds 40)
+sedge_test(NAME sim.rot COMMAND sedge-mesh-sim --scenario rot --seeds 40)
 # Partitions that go quiet between faults.
-add_test(NAME sim.idle COMMAND sedge-mesh-sim --scenario idle --seeds 60)
+sedge_test(NAME sim.idle COMMAND sedge-mesh-sim --scenario idle --seeds 60)
 set_tests_properties(sim.idle sim.fault_01_lying_disk sim.wrong_clock sim.rot PROPERTIES TIMEOUT 600 LABELS "sim")
 
 # The stream port fails, and the two lanes of replication overtake each other.
 foreach(scenario blocked_stream overtaking)
-    add_test(NAME sim.${scenario} COMMAND sedge-mesh-sim --scenario ${scenario} --seeds 30)
+    sedge_test(NAME sim.${scenario} COMMAND sedge-mesh-sim --scenario ${scenario} --seeds 30)
     set_tests_properties(sim.${scenario} PROPERTIES TIMEOUT 600 LABELS "sim")
 endforeach()
 
 # Long lossy links, and a wide topic on slow nodes.
-add_test(NAME sim.long_links COMMAND sedge-mesh-sim --scenario long_links --seeds 12)
-add_test(NAME sim.wide_topic COMMAND sedge-mesh-sim --scenario wide_topic --seeds 2)
+sedge_test(NAME sim.long_links COMMAND sedge-mesh-sim --scenario long_links --seeds 12)
+sedge_test(NAME sim.wide_topic COMMAND sedge-mesh-sim --scenario wide_topic --seeds 2)
 set_tests_properties(sim.long_links sim.wide_topic PROPERTIES TIMEOUT 600 LABELS "sim")
 
 # Backups put back, and copies beside their originals.
-add_test(NAME sim.old_disks COMMAND sedge-mesh-sim --scenario old_disks --seeds 40)
+sedge_test(NAME sim.old_disks COMMAND sedge-mesh-sim --scenario old_disks --seeds 40)
 set_tests_properties(sim.old_disks PROPERTIES TIMEOUT 600 LABELS "sim")
 
 # Groups whose members are fenced.
 foreach(scenario static_members classic_members)
-    add_test(NAME sim.${scenario} COMMAND sedge-mesh-sim --scenario ${scenario} --seeds 20)
+    sedge_test(NAME sim.${scenario} COMMAND sedge-mesh-sim --scenario ${scenario} --seeds 20)
     set_tests_properties(sim.${scenario} PROPERTIES TIMEOUT 600 LABELS "sim")
 endforeach()
 
 # Transactions under all faults.
-add_test(NAME sim.transactions COMMAND sedge-mesh-sim --scenario transactions --seeds 30)
+sedge_test(NAME sim.transactions COMMAND sedge-mesh-sim --scenario transactions --seeds 30)
 set_tests_properties(sim.transactions PROPERTIES TIMEOUT 600 LABELS "sim")
 
 # Partitions that move.
-add_test(NAME sim.moves COMMAND sedge-mesh-sim --scenario moves --seeds 80)
-add_test(NAME sim.moving_groups COMMAND sedge-mesh-sim --scenario moving_groups --seeds 10)
-add_test(NAME sim.restored_coordinator COMMAND sedge-mesh-sim --scenario restored_coordinator --seeds 30)
-add_test(NAME sim.restored_sole COMMAND sedge-mesh-sim --scenario restored_sole --seeds 300)
-add_test(NAME sim.damaged_moves COMMAND sedge-mesh-sim --scenario damaged_moves --seeds 40)
-add_test(NAME sim.growing COMMAND sedge-mesh-sim --scenario growing --seeds 15)
+sedge_test(NAME sim.moves COMMAND sedge-mesh-sim --scenario moves --seeds 80)
+sedge_test(NAME sim.moving_groups COMMAND sedge-mesh-sim --scenario moving_groups --seeds 10)
+sedge_test(NAME sim.restored_coordinator COMMAND sedge-mesh-sim --scenario restored_coordinator --seeds 30)
+sedge_test(NAME sim.restored_sole COMMAND sedge-mesh-sim --scenario restored_sole --seeds 300)
+sedge_test(NAME sim.damaged_moves COMMAND sedge-mesh-sim --scenario damaged_moves --seeds 40)
+sedge_test(NAME sim.growing COMMAND sedge-mesh-sim --scenario growing --seeds 15)
 set_tests_properties(sim.moves sim.moving_groups sim.restored_coordinator sim.restored_sole sim.damaged_moves sim.growing PROPERTIES TIMEOUT 600 LABELS "sim")
 # Deleted topics are forgotten, and a quorum is forced.
 foreach(scenario forgetting force_quorum)
-    add_test(NAME sim.${scenario} COMMAND sedge-mesh-sim --scenario ${scenario} --seeds 40)
+    sedge_test(NAME sim.${scenario} COMMAND sedge-mesh-sim --scenario ${scenario} --seeds 40)
     set_tests_properties(sim.${scenario} PROPERTIES TIMEOUT 600 LABELS "sim")
 endforeach()
 
 # Disk budgets and purges.
-add_test(NAME sim.budget COMMAND sedge-mesh-sim --scenario budget --seeds 30)
-add_test(NAME sim.full_tables COMMAND sedge-mesh-sim --scenario full_tables --seeds 120)
+sedge_test(NAME sim.budget COMMAND sedge-mesh-sim --scenario budget --seeds 30)
+sedge_test(NAME sim.full_tables COMMAND sedge-mesh-sim --scenario full_tables --seeds 120)
 set_tests_properties(sim.budget sim.full_tables PROPERTIES TIMEOUT 600 LABELS "sim")
 
 # Compacted topics.
-add_test(NAME sim.compaction COMMAND sedge-mesh-sim --scenario compaction --seeds 30)
+sedge_test(NAME sim.compaction COMMAND sedge-mesh-sim --scenario compaction --seeds 30)
 set_tests_properties(sim.compaction PROPERTIES TIMEOUT 600 LABELS "sim")
 
 # Gets and conditional writes are linearizable.
-add_test(NAME sim.keys COMMAND sedge-mesh-sim --scenario keys --seeds 30)
+sedge_test(NAME sim.keys COMMAND sedge-mesh-sim --scenario keys --seeds 30)
 set_tests_properties(sim.keys PROPERTIES TIMEOUT 600 LABELS "sim")
 
 # Skipped offsets, and appends at named offsets.
-add_test(NAME sim.restore COMMAND sedge-mesh-sim --scenario restore --seeds 30)
+sedge_test(NAME sim.restore COMMAND sedge-mesh-sim --scenario restore --seeds 30)
 set_tests_properties(sim.restore PROPERTIES TIMEOUT 600 LABELS "sim")
 
-add_test(NAME sim.many_partitions COMMAND sedge-mesh-sim --scenario many_partitions --seeds 20)
+sedge_test(NAME sim.many_partitions COMMAND sedge-mesh-sim --scenario many_partitions --seeds 20)
 set_tests_properties(sim.many_partitions PROPERTIES TIMEOUT 600 LABELS "sim")
 
 # Users, keys and permissions.
-add_test(NAME sim.users COMMAND sedge-mesh-sim --scenario users --seeds 30)
+sedge_test(NAME sim.users COMMAND sedge-mesh-sim --scenario users --seeds 30)
 set_tests_properties(sim.users PROPERTIES TIMEOUT 600 LABELS "sim")
 
 # Nodes are drained, removed, replaced and rebuilt.
-add_test(NAME sim.retirements COMMAND sedge-mesh-sim --scenario retirements --seeds 40)
+sedge_test(NAME sim.retirements COMMAND sedge-mesh-sim --scenario retirements --seeds 40)
 set_tests_properties(sim.retirements PROPERTIES TIMEOUT 600 LABELS "sim")
 
 # Links between meshes. tests/unit/link uses the same world.
@@ -131,23 +131,23 @@ target_compile_options(sedge_link_world PRIVATE ${SEDGE_SIMULATED_OPTIONS})
 target_link_libraries(sedge_link_world PUBLIC sedge_mesh_world sedge_gateway)
 add_executable(sedge-link-sim link/link_main.cc)
 target_link_libraries(sedge-link-sim PRIVATE sedge_link_world Threads::Threads)
-add_test(NAME sim.links COMMAND sedge-link-sim --seeds 150 --marks)
-add_test(NAME sim.links_determinism COMMAND sedge-link-sim --repeat --seeds 5)
-add_test(NAME sim.links_planted_bugs COMMAND sedge-link-sim --prove --seeds 300)
+sedge_test(NAME sim.links COMMAND sedge-link-sim --seeds 150 --marks)
+sedge_test(NAME sim.links_determinism COMMAND sedge-link-sim --repeat --seeds 5)
+sedge_test(NAME sim.links_planted_bugs COMMAND sedge-link-sim --prove --seeds 300)
 set_tests_properties(sim.links sim.links_determinism sim.links_planted_bugs PROPERTIES TIMEOUT 600 LABELS "sim")
-add_test(NAME sim.links_small COMMAND sedge-link-sim --seeds 12)
+sedge_test(NAME sim.links_small COMMAND sedge-link-sim --seeds 12)
 set_tests_properties(sim.links_small PROPERTIES TIMEOUT 900 LABELS "sim-small")
 
 # Three such meshes that write the same keys.
 add_executable(sedge-settings-sim settings/settings_main.cc settings/settings_run.cc)
 target_compile_options(sedge-settings-sim PRIVATE ${SEDGE_SIMULATED_OPTIONS})
 target_link_libraries(sedge-settings-sim PRIVATE sedge_link_world Threads::Threads)
-add_test(NAME sim.settings COMMAND sedge-settings-sim --seeds 300 --marks)
-add_test(NAME sim.settings_planted_bugs COMMAND sedge-settings-sim --prove --seeds 100)
-add_test(NAME sim.settings_long COMMAND sedge-settings-sim --seeds 3000 --jobs 2)
+sedge_test(NAME sim.settings COMMAND sedge-settings-sim --seeds 300 --marks)
+sedge_test(NAME sim.settings_planted_bugs COMMAND sedge-settings-sim --prove --seeds 100)
+sedge_test(NAME sim.settings_long COMMAND sedge-settings-sim --seeds 3000 --jobs 2)
 set_tests_properties(sim.settings sim.settings_planted_bugs sim.settings_long PROPERTIES TIMEOUT 1800 LABELS "sim")
 set_tests_properties(sim.settings_long PROPERTIES PROCESSORS 2)
-add_test(NAME sim.settings_small COMMAND sedge-settings-sim --seeds 20)
+sedge_test(NAME sim.settings_small COMMAND sedge-settings-sim --seeds 20)
 set_tests_properties(sim.settings_small PROPERTIES TIMEOUT 900 LABELS "sim-small")
 
 # One such mesh with a link to a model of Kafka or of an MQTT broker.
@@ -155,28 +155,28 @@ file(GLOB far_sources CONFIGURE_DEPENDS far/*.cc)
 add_executable(sedge-far-sim ${far_sources})
 target_compile_options(sedge-far-sim PRIVATE ${SEDGE_SIMULATED_OPTIONS})
 target_link_libraries(sedge-far-sim PRIVATE sedge_link_world Threads::Threads)
-add_test(NAME sim.far COMMAND sedge-far-sim --seeds 300 --marks)
-add_test(NAME sim.far_planted_bugs COMMAND sedge-far-sim --prove --seeds 600)
-add_test(NAME sim.far_long COMMAND sedge-far-sim --seeds 2000 --jobs 2)
+sedge_test(NAME sim.far COMMAND sedge-far-sim --seeds 300 --marks)
+sedge_test(NAME sim.far_planted_bugs COMMAND sedge-far-sim --prove --seeds 600)
+sedge_test(NAME sim.far_long COMMAND sedge-far-sim --seeds 2000 --jobs 2)
 set_tests_properties(sim.far sim.far_planted_bugs sim.far_long PROPERTIES TIMEOUT 1800 LABELS "sim")
 set_tests_properties(sim.far_long PROPERTIES PROCESSORS 2)
-add_test(NAME sim.far_small COMMAND sedge-far-sim --seeds 30)
+sedge_test(NAME sim.far_small COMMAND sedge-far-sim --seeds 30)
 set_tests_properties(sim.far_small PROPERTIES TIMEOUT 900 LABELS "sim-small")
 
 # Last values in one such mesh, whose topic gains partitions.
 add_executable(sedge-growth-sim growth/growth_main.cc growth/growth_run.cc)
 target_compile_options(sedge-growth-sim PRIVATE ${SEDGE_SIMULATED_OPTIONS})
 target_link_libraries(sedge-growth-sim PRIVATE sedge_link_world Threads::Threads)
-add_test(NAME sim.growth COMMAND sedge-growth-sim --seeds 150 --marks)
-add_test(NAME sim.growth_planted_bugs COMMAND sedge-growth-sim --prove --seeds 100)
+sedge_test(NAME sim.growth COMMAND sedge-growth-sim --seeds 150 --marks)
+sedge_test(NAME sim.growth_planted_bugs COMMAND sedge-growth-sim --prove --seeds 100)
 set_tests_properties(sim.growth sim.growth_planted_bugs PROPERTIES TIMEOUT 600 LABELS "sim")
 
 # Sites that enrol at one such mesh.
 add_executable(sedge-invitations-sim invitations/invitations_main.cc invitations/invitations_run.cc)
 target_compile_options(sedge-invitations-sim PRIVATE ${SEDGE_SIMULATED_OPTIONS})
 target_link_libraries(sedge-invitations-sim PRIVATE sedge_link_world Threads::Threads)
-add_test(NAME sim.invitations COMMAND sedge-invitations-sim --seeds 1000 --marks)
-add_test(NAME sim.invitations_planted_bugs COMMAND sedge-invitations-sim --prove --seeds 200)
+sedge_test(NAME sim.invitations COMMAND sedge-invitations-sim --seeds 1000 --marks)
+sedge_test(NAME sim.invitations_planted_bugs COMMAND sedge-invitations-sim --prove --seeds 200)
 set_tests_properties(sim.invitations sim.invitations_planted_bugs PROPERTIES TIMEOUT 600 LABELS "sim")
 
 # MQTT engines and devices on such a mesh. tests/unit/mqtt and a fuzzer use the same world.
@@ -188,11 +188,11 @@ target_compile_options(sedge_mqtt_world PRIVATE ${SEDGE_SIMULATED_OPTIONS})
 target_link_libraries(sedge_mqtt_world PUBLIC sedge_link_world)
 add_executable(sedge-mqtt-sim mqtt/mqtt_main.cc)
 target_link_libraries(sedge-mqtt-sim PRIVATE sedge_mqtt_world Threads::Threads)
-add_test(NAME sim.mqtt COMMAND sedge-mqtt-sim --seeds 150 --marks)
-add_test(NAME sim.mqtt_determinism COMMAND sedge-mqtt-sim --repeat --seeds 5)
-add_test(NAME sim.mqtt_planted_bugs COMMAND sedge-mqtt-sim --prove --seeds 300)
+sedge_test(NAME sim.mqtt COMMAND sedge-mqtt-sim --seeds 150 --marks)
+sedge_test(NAME sim.mqtt_determinism COMMAND sedge-mqtt-sim --repeat --seeds 5)
+sedge_test(NAME sim.mqtt_planted_bugs COMMAND sedge-mqtt-sim --prove --seeds 300)
 set_tests_properties(sim.mqtt sim.mqtt_determinism sim.mqtt_planted_bugs PROPERTIES TIMEOUT 600 LABELS "sim")
-add_test(NAME sim.mqtt_small COMMAND sedge-mqtt-sim --seeds 12)
+sedge_test(NAME sim.mqtt_small COMMAND sedge-mqtt-sim --seeds 12)
 set_tests_properties(sim.mqtt_small PROPERTIES TIMEOUT 900 LABELS "sim-small")
 
 # The Kafka gateway and its clients on such a mesh.
@@ -200,11 +200,11 @@ file(GLOB kafka_sources CONFIGURE_DEPENDS kafka/*.cc)
 add_executable(sedge-kafka-sim ${kafka_sources})
 target_compile_options(sedge-kafka-sim PRIVATE ${SEDGE_SIMULATED_OPTIONS})
 target_link_libraries(sedge-kafka-sim PRIVATE sedge_link_world Threads::Threads)
-add_test(NAME sim.kafka COMMAND sedge-kafka-sim --seeds 100 --marks)
-add_test(NAME sim.kafka_determinism COMMAND sedge-kafka-sim --repeat --seeds 5)
-add_test(NAME sim.kafka_planted_bugs COMMAND sedge-kafka-sim --prove --seeds 300)
+sedge_test(NAME sim.kafka COMMAND sedge-kafka-sim --seeds 100 --marks)
+sedge_test(NAME sim.kafka_determinism COMMAND sedge-kafka-sim --repeat --seeds 5)
+sedge_test(NAME sim.kafka_planted_bugs COMMAND sedge-kafka-sim --prove --seeds 300)
 set_tests_properties(sim.kafka sim.kafka_determinism sim.kafka_planted_bugs PROPERTIES TIMEOUT 600 LABELS "sim")
-add_test(NAME sim.kafka_small COMMAND sedge-kafka-sim --seeds 8)
+sedge_test(NAME sim.kafka_small COMMAND sedge-kafka-sim --seeds 8)
 set_tests_properties(sim.kafka_small PROPERTIES TIMEOUT 900 LABELS "sim-small")
 
 # These run in scripts/test --long.

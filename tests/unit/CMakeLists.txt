@@ -15,14 +15,12 @@ function(sedge_unit_tests part)
     endif()
     add_executable(unit_${part} ${sources} ${helpers})
     target_link_libraries(unit_${part} PRIVATE sedge_options ${catch_main} ${ARGN})
-    # Compiles in half the time; what is tested is optimized as always.
-    target_compile_options(unit_${part} PRIVATE -O0)
     sedge_precompile(unit_${part} <catch2/catch.hpp>)
     foreach(source ${sources})
         get_filename_component(name ${source} NAME_WE)
         string(REGEX REPLACE "_test$" "" name ${name})
         # With -#, Catch2 tags each test with the name of its file. Tests with the tag [.] are tools, and run only on request.
-        add_test(NAME unit.${part}.${name} COMMAND unit_${part} "-#" "[#${name}_test]~[.]" ${fail_without_tests})
+        sedge_test(NAME unit.${part}.${name} COMMAND unit_${part} "-#" "[#${name}_test]~[.]" ${fail_without_tests})
         set_tests_properties(unit.${part}.${name} PROPERTIES TIMEOUT 600 LABELS "unit")
     endforeach()
 endfunction()
@@ -43,7 +41,8 @@ target_link_options(unit_io PRIVATE -Wl,--wrap=pread,--wrap=pread64)  # refusing
 sedge_unit_tests(client sedge_cli_parts sedge_core PkgConfig::zmq)
 
 # The one place that knows where the sources are, so that all else compiles to the same in every clone.
-set_source_files_properties(source_file.cc PROPERTIES COMPILE_DEFINITIONS "SEDGE_SOURCE_DIR=\"${CMAKE_SOURCE_DIR}\"")
+set_source_files_properties(source_file.cc PROPERTIES COMPILE_DEFINITIONS "SEDGE_SOURCE_DIR=\"${CMAKE_SOURCE_DIR}\""
+    SKIP_UNITY_BUILD_INCLUSION ON)
 target_sources(unit_schema PRIVATE source_file.cc)
 target_sources(unit_core PRIVATE source_file.cc)
 target_sources(unit_io PRIVATE source_file.cc)
