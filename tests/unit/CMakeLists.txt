@@ -39,6 +39,8 @@ sedge_unit_tests(io sedge_io)
 target_sources(unit_io PRIVATE io/refusing_disk.cc)
 target_link_options(unit_io PRIVATE -Wl,--wrap=pread,--wrap=pread64)  # refusing_disk.h
 sedge_unit_tests(client sedge_cli_parts sedge_core PkgConfig::zmq)
+# With -Og, g++ inlines msgpack's operator delete but not its operator new, and takes the two for a mismatch.
+target_compile_options(unit_client PRIVATE $<$<CXX_COMPILER_ID:GNU>:-Wno-mismatched-new-delete>)
 
 # The one place that knows where the sources are, so that all else compiles to the same in every clone.
 set_source_files_properties(source_file.cc PROPERTIES COMPILE_DEFINITIONS "SEDGE_SOURCE_DIR=\"${CMAKE_SOURCE_DIR}\""
