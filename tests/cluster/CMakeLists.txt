@@ -35,7 +35,7 @@ foreach(story ${stories})
     endif()
     set_tests_properties(cluster.${name} PROPERTIES TIMEOUT 600 LABELS "${labels}" ENVIRONMENT "${environment}")
     # A process in a network namespace holds copies of all mounts, so a file system cannot be mounted anew beside it.
-    file(STRINGS ${story} uses_mounts REGEX "import.*(Net|CutDisk)|cut_disk")
+    file(STRINGS ${story} uses_mounts REGEX "import.*(Net|CutDisk)|cut_disk|own_network")
     if(uses_mounts)
         set_tests_properties(cluster.${name} PROPERTIES RESOURCE_LOCK mounts)
     endif()

@@ -6,7 +6,7 @@ import subprocess
 
 import pytest
 
-from harness import CutDisk, Keys, Nodes, PowerFs, SmallDisk, powerfs_missing
+from harness import CutDisk, Keys, Net, Nodes, PowerFs, SmallDisk, network_missing, powerfs_missing
 from harness.plain import Sockets
 
 
@@ -41,6 +41,16 @@ def sockets():
     opened = Sockets()
     yield opened
     opened.close()
+
+
+@pytest.fixture
+def own_network():
+    """A loopback on which every port is free, and from which nothing else is within reach."""
+    if reason := network_missing():
+        pytest.skip(reason)
+    net = Net(0)
+    yield
+    net.clean_up()
 
 
 @pytest.fixture

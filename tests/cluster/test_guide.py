@@ -5,7 +5,6 @@ import re
 import pytest
 
 from harness.examples import DEFAULT_PORT, ROOT, Reader, client_port, shell_blocks, starts_node
-from harness.net import Net, network_missing
 
 GUIDE = ROOT / "docs/guide"
 # These start from empty machines, and have tests of their own.
@@ -28,16 +27,6 @@ def blocks_to_run(page):
 
 
 PAGES = sorted(page.name for page in GUIDE.glob("*.md") if page.name not in OTHER_PAGES and blocks_to_run(page.name))
-
-
-@pytest.fixture
-def own_network():
-    """The default ports are free in it, and nothing else is within reach."""
-    if reason := network_missing():
-        pytest.skip(reason)
-    net = Net(0)
-    yield
-    net.clean_up()
 
 
 @pytest.fixture

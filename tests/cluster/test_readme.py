@@ -8,20 +8,9 @@ import pytest
 
 from harness import wait_until
 from harness.examples import ROOT, Reader, make_checkout, promised_lines, shell_blocks
-from harness.net import Net, network_missing
 from harness.node import PATIENCE_S
 
 README = ROOT / "README.md"
-
-
-@pytest.fixture
-def own_network():
-    """The README's ports are free in it, and nothing else is within reach."""
-    if reason := network_missing():
-        pytest.skip(reason)
-    net = Net(0)
-    yield
-    net.clean_up()
 
 
 @pytest.fixture

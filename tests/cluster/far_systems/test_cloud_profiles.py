@@ -15,7 +15,7 @@ from far_systems.broker_support import (
     write_records,
 )
 from far_systems.mock_brokers import KB, V5, V311, AwsIotCore, AzureIotHub, OldBroker
-from harness import Net, Sedge, network_missing, wait_until
+from harness import Sedge, wait_until
 from http_client import Certificates
 from link_support import wait_caught_up, wait_for_link, wait_stalled
 from mqtt_support import stored
@@ -59,16 +59,6 @@ def as_thing(certificates):
 def as_device(certificates, tmp_path):
     token = secret_file(tmp_path / "token", AzureIotHub.TOKEN)
     return ["--remote-ca", certificates.ca, "--remote-user", AZURE_USER, "--remote-password-file", token]
-
-
-@pytest.fixture
-def own_network():
-    """A loopback on which port 443 is free."""
-    if reason := network_missing():
-        pytest.skip(reason)
-    made = Net(0)
-    yield
-    made.clean_up()
 
 
 def expect_messages(mock, records):
