@@ -6,6 +6,22 @@
 
 namespace sedge {
 
+// Of a produce, or of a list_offsets that seals a partition; see node/core/log/write_fence.h. A leader below feature
+// level 4 ignores it.
+struct StampedFence {
+    static constexpr std::uint64_t kAnyTerm = 0;  // the request only raises the floor
+    static constexpr std::uint64_t kUnknownTerm = 1;
+    // As `needs`: the writers' log has lost the floor's position, so the leader shall begin a new term.
+    static constexpr std::uint64_t kEndsTerm = UINT64_MAX;
+
+    std::uint64_t term = kAnyTerm;
+    std::uint64_t valid_to = 0;  // nothing below this position outdates the batch
+    std::uint64_t needs = 0;     // the floor rises to this position
+
+    bool is_set() const { return term != kAnyTerm || needs != 0; }
+    bool operator==(const StampedFence&) const = default;
+};
+
 struct RequestStamp {
     std::uint64_t connection = 0;  // random for each client connection; 0: the request has no place in any order
     std::uint64_t sequence = 0;    // rises with each request of that connection
@@ -20,6 +36,9 @@ struct RequestStamp {
     std::uint64_t user = 0;
     bool manages = false;    // the group, or the topic
     std::uint64_t view = 0;  // a hash of the user's limits on the keys that it reads; 0: it has none
+    StampedFence fence{};
+    // Of describe_topic and list_mqtt_rules: the response reflects every change that the mesh has made before.
+    bool asks_voters = false;
 
     bool is_ordered() const { return connection != 0; }
     bool operator==(const RequestStamp&) const = default;

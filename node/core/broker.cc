@@ -154,6 +154,7 @@ void Broker::take_effects(Now now, Effects& out) {
     out.clear();
     std::swap(out, p.effects);  // both keep their memory
     out.feature_level = p.cluster.feature_level();
+    out.age_clock = p.clock.age_clock(now);
 }
 
 void Broker::take_probes(Now now, std::vector<SendPeer>& out) {

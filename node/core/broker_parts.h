@@ -7,6 +7,7 @@
 #include "node/core/balance/balancer.h"
 #include "node/core/base/random.h"
 #include "node/core/broker.h"
+#include "node/core/cluster/voter_lookups.h"
 #include "node/core/compaction/compactor.h"
 #include "node/core/compaction/tombstone_keeper.h"
 #include "node/core/dispatch/peer_dispatcher.h"
@@ -88,6 +89,7 @@ struct Broker::Parts {
     FeatureUpgrade upgrade{context, cluster};
     DiskHistory disks{options, cluster, writes};
     VoterManager voters{options, lifecycle, cluster, disks, upgrade};
+    VoterLookups voter_lookups{catalogue, cluster};
     SurvivorSurvey survey{options, lifecycle, cluster, peers};
 
     // --- Users and permissions ---
@@ -128,7 +130,7 @@ struct Broker::Parts {
     StaleTopics stale_topics{context, cluster, reads, writes, applier};
     TopicDescriber describer{options, cluster, directory};
     TopicProposer proposer{responder, cluster, voters};
-    MqttRules mqtt_rules{context, responder, writes, cluster, voters};
+    MqttRules mqtt_rules{context, responder, writes, cluster, voters, voter_lookups};
     TopicManager topics{context, responder, writes, cluster, directory, describer, proposer, mqtt_rules, events};
     MoveReporter move_reporter{catalogue, replicas.counters(), effects.remarks};
     RetentionEnforcer retention{options, catalogue, writes, clock, appender};
@@ -148,14 +150,17 @@ struct Broker::Parts {
     Forwarder forwarder{tickets, peers, responder, cluster, authorizer};
     RequestRouter router{options, catalogue, responder, writes, cluster, directory, forwarder};
     AbortFence abort_fence;
-    ProduceService produce{context, responder, writes,      appender,       replicas,
-                           router,  cluster,   abort_fence, key_conditions, stray_keys};
+    WriteFences write_fences{context, responder, appender, replicas};
+    ProduceService produce{context, responder,   writes,       appender,       replicas,  router,
+                           cluster, abort_fence, write_fences, key_conditions, stray_keys};
     FetchService fetch{context, responder, reads, replicas, integrity, authorizer, directory};
     ProduceManyService produce_many{responder, authorizer, client_facts, forwarder, router, produce};
     FetchManyService fetch_many{context, responder, authorizer, forwarder, router, fetch, link_cycles};
-    GetKeyService get_key{context, responder, cluster, authorizer, forwarder, router, key_lookups, stray_keys};
+    GetKeyService get_key{context,   responder, cluster,     voter_lookups, authorizer,
+                          forwarder, router,    key_lookups, stray_keys};
     QuorumService quorum{context, cluster, responder, survey, recovery};
-    MetadataService metadata{context, responder, cluster, fencing, directory, describer, forwarder, router, authorizer};
+    MetadataService metadata{context,   responder, cluster,   voter_lookups, fencing,
+                             directory, describer, forwarder, router,        authorizer};
     MoveService moves{catalogue, responder, cluster, proposer, replicas.moves(), forwarder, router, authorizer};
     WriteCompletion completion{catalogue, acceptor, disks, replicas, fetch_many};
 
@@ -201,7 +206,8 @@ struct Broker::Parts {
                                                                fetch,        metadata,    groups,       health,
                                                                user_service, diagnostics, balancer,     quorum,
                                                                purges,       compactions, produce_many, fetch_many,
-                                                               links,        mqtt_rules,  get_key,      invitations}};
+                                                               links,        mqtt_rules,  get_key,      invitations,
+                                                               write_fences}};
     PeerDispatcher peer_messages{
         context,
         notes,
@@ -213,13 +219,13 @@ struct Broker::Parts {
 
     // Every Part, in the order in which they start and tick.
     const std::vector<Part*> in_order{
-        &gossiper,       &cluster,       &voters,      &applier,     &collector, &stale_topics, &quorum,
-        &stream,         &replicas,      &fencing,     &forwarder,   &proposer,  &topics,       &user_applier,
-        &revocations,    &user_proposer, &access_log,  &recovery,    &group_log, &transactions, &balancer,
-        &links,          &health,        &integrity,   &monitor,     &limits,    &fetch,        &fetch_many,
-        &retention,      &purges,        &compactor,   &compactions, &reclaimer, &mqtt_rules,   &key_indexes,
-        &key_conditions, &key_lookups,   &key_settler, &link_cycles, &get_key,   &tombstones,   &invitations,
-        &stray_keys};
+        &gossiper,       &cluster,       &voters,      &applier,     &collector,     &stale_topics, &quorum,
+        &stream,         &replicas,      &fencing,     &forwarder,   &proposer,      &topics,       &user_applier,
+        &revocations,    &user_proposer, &access_log,  &recovery,    &group_log,     &transactions, &balancer,
+        &links,          &health,        &integrity,   &monitor,     &limits,        &fetch,        &fetch_many,
+        &retention,      &purges,        &compactor,   &compactions, &reclaimer,     &mqtt_rules,   &key_indexes,
+        &key_conditions, &key_lookups,   &key_settler, &link_cycles, &voter_lookups, &get_key,      &tombstones,
+        &invitations,    &stray_keys};
 };
 
 }  // namespace sedge::node

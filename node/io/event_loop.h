@@ -67,6 +67,7 @@ class EventLoop {
         std::uint64_t turns = 0, sleeps = 0, inline_commits = 0, busy_polls = 0, writes = 0;
     };
     const Statistics& statistics() const { return counts_; }
+    const AgeClock& age_clock() const { return effects_.age_clock; }
 
   private:
     bool turn();

@@ -17,8 +17,9 @@ class EffectsFingerprint {
     explicit EffectsFingerprint(Fingerprint& into) : into_(into) {}
 
     void add(const node::Effects& effects) {
-        const auto& [writes, reads, sends, releases, peer_sends, stream, remarks, feature_level] = effects;
+        const auto& [writes, reads, sends, releases, peer_sends, stream, remarks, feature_level, age_clock] = effects;
         fold_all(writes, reads, sends, releases, peer_sends, stream, remarks, feature_level);
+        fold_all(age_clock.wall_offset_ms, age_clock.running_offset_ms, age_clock.running_clock);
     }
 
   private:

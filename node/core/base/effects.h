@@ -8,6 +8,7 @@
 #include <variant>
 #include <vector>
 
+#include "node/core/base/age_clock.h"
 #include "node/core/base/connection_id.h"
 #include "node/core/base/journal_write.h"
 #include "node/core/base/member.h"
@@ -128,6 +129,7 @@ struct Effects {
     std::vector<StreamEffect> stream;  // in order
     std::vector<Remark> remarks;
     std::uint32_t feature_level = 0;  // the mesh's, at the end of this iteration; see feature_level.h
+    AgeClock age_clock{};             // likewise
 
     bool empty() const {
         return writes.empty() && reads.empty() && sends.empty() && releases.empty() && peer_sends.empty() && stream.empty() && remarks.empty();

@@ -22,7 +22,9 @@ inline constexpr std::uint32_t kFirstFeatureLevel = 1;  // Sedge 0.1
 inline constexpr std::uint32_t kFeatureLevel2 = 2;
 // Sedge 0.3: docs/design/replication.md lists what it adds.
 inline constexpr std::uint32_t kFeatureLevel3 = 3;
-inline constexpr std::uint32_t kNewestFeatureLevel = kFeatureLevel3;
+// Leaders enforce the fences of writes (log/write_fence.h), and the MQTT engines share one layout.
+inline constexpr std::uint32_t kFeatureLevel4 = 4;
+inline constexpr std::uint32_t kNewestFeatureLevel = kFeatureLevel4;
 
 // The register that holds the agreed level, as a number of log_entries.h.
 inline constexpr std::string_view kFeatureLevelKey = "feature_level";

@@ -107,6 +107,7 @@ inline constexpr std::array kRows{
     HealthRow{"mqtt_rules_differ", Severity::problem, Witness::mesh, Names::nothing},
     HealthRow{"mqtt_not_stored", Severity::problem, Witness::node, Names::nothing},
     HealthRow{"mqtt_gap", Severity::notice, Witness::node, Names::nothing, false, kFeatureLevel3},
+    HealthRow{"mqtt_moved_during_upgrade", Severity::notice, Witness::node, Names::nothing, false, kFeatureLevel4},
     // Links
     HealthRow{"link_stalled", Severity::problem, Witness::mesh, Names::any_topic},
     HealthRow{"link_gap", Severity::notice, Witness::mesh, Names::any_topic},

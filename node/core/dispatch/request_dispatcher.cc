@@ -76,7 +76,9 @@ void RequestDispatcher::serve(Now now, const ConnectionId& from, const Request& 
             [&](const ProduceManyRequest&) { to_.produce_many.on_request(now, from, request, message); },
             [&](const FetchManyRequest& body) { to_.fetch_many.on_request(now, from, id, body); },
             [&](const ListOffsetsRequest& body) {
-                if (admit_other(from, id)) to_.fetch.on_list_offsets(now, from, id, body);
+                if (!admit_other(from, id)) return;
+                if (from.stamp.fence.is_set()) return to_.fences.on_seal(now, from, id, body);
+                to_.fetch.on_list_offsets(now, from, id, body);
             },
             [&](const GetKeyRequest& body) {
                 if (admit_other(from, id)) to_.get_key.on_request(now, from, id, body);

@@ -53,6 +53,7 @@ struct RequestReceivers {
     MqttRules& mqtt_rules;
     GetKeyService& get_key;
     Invitations& invitations;
+    WriteFences& fences;
 };
 
 class RequestDispatcher {

@@ -4,6 +4,7 @@
 
 #include "node/core/log/replica_log.h"
 #include "node/core/log/replica_role.h"
+#include "node/core/log/write_fence.h"
 
 namespace sedge::node {
 namespace {

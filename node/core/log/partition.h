@@ -25,6 +25,7 @@ namespace sedge::node {
 
 struct ReplicaLog;
 class ReplicaRole;
+class WriteFence;
 
 struct RecentBatch {
     Offset base;
@@ -80,6 +81,8 @@ struct Partition {
     // Present once compaction has changed the log, here or on a node that it was copied from. LogAppender maintains it.
     std::unique_ptr<CompactedLog> compacted;
 
+    // Present once a request with a fence has come to this node as the leader. WriteFences maintains it.
+    std::unique_ptr<WriteFence> fence;
     // Of a topic that converges: compaction ends here, because later records may not be settled. KeySettler maintains it.
     Offset winners_last_to;
 

@@ -10,7 +10,7 @@ namespace sedge::node {
 namespace {
 
 constexpr std::uint32_t kForwardHeaderFields = 8;  // so it is longer than a bare ticket
-constexpr std::uint32_t kFieldsWithUser = 10, kFieldsWithView = 11;
+constexpr std::uint32_t kFieldsWithUser = 10, kFieldsWithView = 11, kFieldsWithFence = 14;
 constexpr std::uint32_t kClockReadingFields = 2;
 // No clock runs for so long, and sums of such times cannot overflow.
 constexpr std::uint64_t kLatestPeerTimeMs = std::uint64_t{1} << 56U;
@@ -36,11 +36,16 @@ Buffer encode_forward_header(const ForwardHeader& header) {
     }
     const RequestStamp& stamp = header.stamp;
     MsgpackWriter writer(out);
-    writer.array(stamp.user == 0 ? kForwardHeaderFields : stamp.view == 0 ? kFieldsWithUser : kFieldsWithView);
+    const std::uint32_t fields_without_fence = stamp.user == 0   ? kForwardHeaderFields
+                                               : stamp.view == 0 ? kFieldsWithUser
+                                                                 : kFieldsWithView;
+    const std::uint32_t fields = stamp.fence.is_set() ? kFieldsWithFence : fields_without_fence;
+    writer.array(fields);
     write_uints(writer, {header.ticket, header.deadline->nonce, header.deadline->ms, stamp.connection, stamp.sequence,
                          stamp.sent_after_ms, stamp.client, stamp.raises_epoch ? 1U : 0U});
-    if (stamp.user != 0) write_uints(writer, {stamp.user, stamp.manages ? 1U : 0U});
-    if (stamp.user != 0 && stamp.view != 0) writer.uint(stamp.view);
+    if (fields >= kFieldsWithUser) write_uints(writer, {stamp.user, stamp.manages ? 1U : 0U});
+    if (fields >= kFieldsWithView) writer.uint(stamp.view);
+    if (fields >= kFieldsWithFence) write_uints(writer, {stamp.fence.term, stamp.fence.valid_to, stamp.fence.needs});
     return out;
 }
 
@@ -57,6 +62,10 @@ std::optional<ForwardHeader> decode_forward_header(ByteView bytes) {
     }
     if (const auto with_view = read_leading_numbers<kFieldsWithView>(bytes); with_view && stamp.user != 0)
         stamp.view = with_view->back();
+    if (const auto all = read_leading_numbers<kFieldsWithFence>(bytes)) {
+        const StampedFence fence{(*all)[kFieldsWithView], (*all)[kFieldsWithView + 1], all->back()};
+        if (fence.is_set()) stamp.fence = fence;
+    }
     return ForwardHeader{ticket, PeerTime{nonce, deadline_ms}, stamp};
 }
 

@@ -34,7 +34,8 @@ ForwardFence::Deadline deadline_for(const ConnectionId& from, const Request& req
             [&](const OneOf<FetchRequest, FetchManyRequest, ListOffsetsRequest, OriginCursorsRequest,
                             OriginHistoryRequest, ListGroupsRequest, DescribeGroupRequest, ListTransactionsRequest,
                             ClassicHeartbeatRequest, DiagnosticsRequest> auto&) {
-                return from.stamp.is_ordered() || from.stamp.user != 0 ? Deadline::patient : Deadline::none;
+                const bool has_stamp = from.stamp.is_ordered() || from.stamp.user != 0 || from.stamp.fence.is_set();
+                return has_stamp ? Deadline::patient : Deadline::none;
             },
             [](const auto&) { return Deadline::soon; },
         },

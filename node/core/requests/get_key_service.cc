@@ -30,11 +30,13 @@ void keep_later_record(std::optional<KeyRecord>& last, const KeyRecord& record, 
 
 }  // namespace
 
-GetKeyService::GetKeyService(const CoreContext& context, Responder& responder, Cluster& cluster, Authorizer& authorizer,
-                             Forwarder& forwarder, const RequestRouter& router, KeyLookups& lookups, StrayKeys& strays)
+GetKeyService::GetKeyService(const CoreContext& context, Responder& responder, const Cluster& cluster,
+                             VoterLookups& voters, Authorizer& authorizer, Forwarder& forwarder,
+                             const RequestRouter& router, KeyLookups& lookups, StrayKeys& strays)
     : catalogue_(context.catalogue),
       responder_(responder),
       cluster_(cluster),
+      voters_(voters),
       authorizer_(authorizer),
       forwarder_(forwarder),
       router_(router),
@@ -57,38 +59,27 @@ void GetKeyService::on_request(Now now, const ConnectionId& from, std::uint64_t 
     Held held{from, correlation_id, topic->description.name, {request.key.begin(), request.key.end()}};
     if (topic->description.config.partitions_fixed || cluster_.decides_alone())
         return gather(now, held, topic->description, topic->description.config.grown_from);
-    hold(now, std::make_shared<Held>(std::move(held)));
+    voters_.look_up(now, topic_key(request.topic),
+                    [this, held](Now later, const RegisterValue* newest) mutable { release(later, held, newest); });
 }
 
-void GetKeyService::hold(Now now, const std::shared_ptr<Held>& held) {
-    if (!cluster_.has_majority(now)) return reject(*held, growth_unknown(held->topic));
-    held->deadline_ms = now.monotonic_ms + cluster_.query_timeout_ms();
-    held_.push_back(held);
-    const auto then = [this, held](Now later, const RegisterValue& newest) {
-        if (!held->is_over) release(later, *held, newest);
-    };
-    cluster_.refresh_register(now, topic_key(held->topic), then, {held, &held->is_over});
-}
-
-void GetKeyService::release(Now now, Held& held, const RegisterValue& newest) {
+void GetKeyService::release(Now now, Held& held, const RegisterValue* newest) {
+    if (newest == nullptr) return reject(held, growth_unknown(held.topic));
     const Topic* topic = catalogue_.find(held.topic);
     if (topic == nullptr) return reject(held, no_topic(held.topic));
-    const auto agreed = decode_topic_register(newest);
+    const auto agreed = decode_topic_register(*newest);
     if (agreed && (agreed->deleted || agreed->topic.id != topic->description.id ||
                    agreed->topic.partitions > topic->description.partitions))
         return reject(held, change_not_applied("this node", held.topic));
     gather(now, held, topic->description, (agreed ? agreed->topic : topic->description).config.grown_from);
-    while (!held_.empty() && held_.front()->is_over) held_.pop_front();
 }
 
 void GetKeyService::reject(Held& held, Status status) {
-    held.is_over = true;
     responder_.accounts().end_wait(held.from);
     responder_.reject(held.from, held.correlation_id, std::move(status));
 }
 
 void GetKeyService::gather(Now now, Held& held, const TopicDescription& description, std::string_view grown_from) {
-    held.is_over = true;
     const std::uint64_t number = next_number_++;
     gatherings_.emplace(number, Gathering{held.from,
                                           held.correlation_id,
@@ -102,16 +93,10 @@ void GetKeyService::gather(Now now, Held& held, const TopicDescription& descript
 }
 
 void GetKeyService::on_tick(Now now) {
-    for (; !held_.empty() && held_.front()->deadline_ms <= now.monotonic_ms; held_.pop_front()) {
-        if (Held& oldest = *held_.front(); !oldest.is_over) reject(oldest, growth_unknown(oldest.topic));
-    }
     for (const std::uint64_t number : std::exchange(marked_, {})) ask_more(now, number);
 }
 
-std::uint64_t GetKeyService::next_tick_ms() const {
-    if (!marked_.empty()) return 0;
-    return held_.empty() ? UINT64_MAX : held_.front()->deadline_ms;
-}
+std::uint64_t GetKeyService::next_tick_ms() const { return marked_.empty() ? UINT64_MAX : 0; }
 
 // An error ends the gathering from within ask().
 void GetKeyService::ask_more(Now now, std::uint64_t number) {

@@ -8,13 +8,11 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <deque>
 #include <map>
-#include <memory>
 #include <string>
 #include <vector>
 
-#include "node/core/cluster/cluster.h"
+#include "node/core/cluster/voter_lookups.h"
 #include "node/core/keys/key_lookups.h"
 #include "node/core/keys/stray_keys.h"
 #include "node/core/requests/request_router.h"
@@ -23,8 +21,9 @@ namespace sedge::node {
 
 class GetKeyService final : public PartListener, public Part {
   public:
-    GetKeyService(const CoreContext& context, Responder& responder, Cluster& cluster, Authorizer& authorizer,
-                  Forwarder& forwarder, const RequestRouter& router, KeyLookups& lookups, StrayKeys& strays);
+    GetKeyService(const CoreContext& context, Responder& responder, const Cluster& cluster, VoterLookups& voters,
+                  Authorizer& authorizer, Forwarder& forwarder, const RequestRouter& router, KeyLookups& lookups,
+                  StrayKeys& strays);
 
     void on_request(Now now, const ConnectionId& from, std::uint64_t correlation_id, const GetKeyRequest& request);
     // Asks further partitions for the requests that have had responses.
@@ -56,12 +55,9 @@ class GetKeyService final : public PartListener, public Part {
         std::uint64_t correlation_id = 0;
         std::string topic;
         Buffer key;
-        std::uint64_t deadline_ms = 0;
-        bool is_over = false;
     };
 
-    void hold(Now now, const std::shared_ptr<Held>& held);
-    void release(Now now, Held& held, const RegisterValue& newest);
+    void release(Now now, Held& held, const RegisterValue* newest);
     void reject(Held& held, Status status);
     void gather(Now now, Held& held, const TopicDescription& description, std::string_view grown_from);
     void ask_more(Now now, std::uint64_t number);
@@ -71,14 +67,14 @@ class GetKeyService final : public PartListener, public Part {
 
     const Catalogue& catalogue_;
     Responder& responder_;
-    Cluster& cluster_;
+    const Cluster& cluster_;
+    VoterLookups& voters_;
     Authorizer& authorizer_;
     Forwarder& forwarder_;
     const RequestRouter& router_;
     KeyLookups& lookups_;
     StrayKeys& strays_;
 
-    std::deque<std::shared_ptr<Held>> held_;         // oldest first
     std::map<std::uint64_t, Gathering> gatherings_;  // by PartId::request
     std::vector<std::uint64_t> marked_;
     std::uint64_t next_number_ = 1;

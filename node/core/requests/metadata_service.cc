@@ -43,14 +43,15 @@ std::size_t metadata_bytes(const TopicDescription& topic) {
 }  // namespace
 
 MetadataService::MetadataService(const CoreContext& context, Responder& responder, const Cluster& cluster,
-                                 const StartupFencing& fencing, const PartitionDirectory& directory,
-                                 const TopicDescriber& describer, Forwarder& forwarder, const RequestRouter& router,
-                                 const Authorizer& authorizer)
+                                 VoterLookups& voters, const StartupFencing& fencing,
+                                 const PartitionDirectory& directory, const TopicDescriber& describer,
+                                 Forwarder& forwarder, const RequestRouter& router, const Authorizer& authorizer)
     : options_(context.options),
       lifecycle_(context.lifecycle),
       catalogue_(context.catalogue),
       responder_(responder),
       cluster_(cluster),
+      voters_(voters),
       fencing_(fencing),
       directory_(directory),
       describer_(describer),
@@ -151,6 +152,17 @@ void MetadataService::on_metadata(const ConnectionId& from, std::uint64_t correl
 
 void MetadataService::on_describe_topic(Now now, const ConnectionId& from, std::uint64_t correlation_id,
                                         const DescribeTopicRequest& request) {
+    if (!from.stamp.asks_voters) return describe(now, from, correlation_id, request);
+    const std::string name(request.topic);
+    const auto then = [this, from, correlation_id, name, operation = request.operation](Now later, Status status) {
+        if (!status.ok()) return responder_.reject(from, correlation_id, std::move(status));
+        describe(later, from, correlation_id, {name, operation});
+    };
+    voters_.confirm_topic(now, name, then);
+}
+
+void MetadataService::describe(Now now, const ConnectionId& from, std::uint64_t correlation_id,
+                               const DescribeTopicRequest& request) {
     const Topic* topic = catalogue_.find(request.topic);
     if (topic == nullptr) return responder_.reject(from, correlation_id, no_topic(request.topic));
     const std::vector<NodeId> leaders = from.is_client() ? remote_leaders(*topic) : std::vector<NodeId>();

@@ -13,6 +13,7 @@
 #include "node/core/access/authorizer.h"
 #include "node/core/base/core_context.h"
 #include "node/core/base/lifecycle.h"
+#include "node/core/cluster/voter_lookups.h"
 #include "node/core/requests/forwarder.h"
 #include "node/core/requests/request_router.h"
 #include "node/core/startup/startup_fencing.h"
@@ -22,7 +23,7 @@ namespace sedge::node {
 
 class MetadataService final : private QueryListener {
   public:
-    MetadataService(const CoreContext& context, Responder& responder, const Cluster& cluster,
+    MetadataService(const CoreContext& context, Responder& responder, const Cluster& cluster, VoterLookups& voters,
                     const StartupFencing& fencing, const PartitionDirectory& directory, const TopicDescriber& describer,
                     Forwarder& forwarder, const RequestRouter& router, const Authorizer& authorizer);
 
@@ -52,6 +53,7 @@ class MetadataService final : private QueryListener {
     std::vector<NodeInfo> nodes(const ConnectionId& client) const;
     bool list_topics(const ConnectionId& client, std::optional<std::string_view> after,
                      std::set<std::string_view>& names) const;
+    void describe(Now now, const ConnectionId& from, std::uint64_t correlation_id, const DescribeTopicRequest& request);
     std::vector<NodeId> remote_leaders(const Topic& topic) const;
     void on_query_response(std::uint64_t query, NodeId node, ByteView response) override;
     void finish(const PendingDescription& description);
@@ -61,6 +63,7 @@ class MetadataService final : private QueryListener {
     const Catalogue& catalogue_;
     Responder& responder_;
     const Cluster& cluster_;
+    VoterLookups& voters_;
     const StartupFencing& fencing_;
     const PartitionDirectory& directory_;
     const TopicDescriber& describer_;

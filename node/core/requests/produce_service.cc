@@ -74,8 +74,8 @@ std::optional<Buffer> key_of_single_record(const ClientBatch& batch, ByteView by
 
 ProduceService::ProduceService(const CoreContext& context, Responder& responder, WriteQueue& writes,
                                LogAppender& appender, ReplicaManager& replicas, const RequestRouter& router,
-                               const Cluster& cluster, AbortFence& abort_fence, KeyConditions& conditions,
-                               StrayKeys& strays)
+                               const Cluster& cluster, AbortFence& abort_fence, WriteFences& fences,
+                               KeyConditions& conditions, StrayKeys& strays)
     : options_(context.options),
       lifecycle_(context.lifecycle),
       catalogue_(context.catalogue),
@@ -86,6 +86,7 @@ ProduceService::ProduceService(const CoreContext& context, Responder& responder,
       router_(router),
       cluster_(cluster),
       abort_fence_(abort_fence),
+      fences_(fences),
       conditions_(conditions),
       strays_(strays) {}
 
@@ -200,6 +201,7 @@ Status ProduceService::produce_batch(const Call& call, Topic& topic, InboundMess
             return {};
         }
     }
+    if (call.from.stamp.fence.is_set() && !fences_.admit(call.from, call.correlation_id, partition)) return {};
     if (const auto& expected = call.request.at_offset; expected && *expected != partition.end)
         return reject_by_log(call, partition, ends_elsewhere(partition, *expected));
     if (!call.request.condition.empty()) {

@@ -20,6 +20,7 @@
 #include "node/core/requests/abort_fence.h"
 #include "node/core/requests/copy_rules.h"
 #include "node/core/requests/request_router.h"
+#include "node/core/requests/write_fences.h"
 
 namespace sedge::node {
 
@@ -31,7 +32,7 @@ class ProduceService {
 
     ProduceService(const CoreContext& context, Responder& responder, WriteQueue& writes, LogAppender& appender,
                    ReplicaManager& replicas, const RequestRouter& router, const Cluster& cluster,
-                   AbortFence& abort_fence, KeyConditions& conditions, StrayKeys& strays);
+                   AbortFence& abort_fence, WriteFences& fences, KeyConditions& conditions, StrayKeys& strays);
 
     // Requires that the request is a ProduceRequest which the router has left to this node.
     void on_produce(Now now, const ConnectionId& from, const Request& request, InboundMessage& message);
@@ -90,6 +91,7 @@ class ProduceService {
     const RequestRouter& router_;
     const Cluster& cluster_;
     AbortFence& abort_fence_;
+    WriteFences& fences_;
     KeyConditions& conditions_;
     StrayKeys& strays_;
 

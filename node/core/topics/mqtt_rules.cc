@@ -30,12 +30,13 @@ std::optional<std::vector<MqttRule>> decode_mqtt_rules(ByteView bytes) {
 }
 
 MqttRules::MqttRules(const CoreContext& context, Responder& responder, WriteQueue& writes, Cluster& cluster,
-                     const VoterManager& voters)
+                     const VoterManager& voters, VoterLookups& lookups)
     : options_(context.options),
       remarks_(context.remarks),
       responder_(responder),
       writes_(writes),
       cluster_(cluster),
+      lookups_(lookups),
       stored_(cluster, kMqttRulesKey, encode_mqtt_rules({})),
       editor_(responder, cluster, voters, kMqttRulesKey, "MQTT rules") {}
 
@@ -84,9 +85,16 @@ void MqttRules::add_problems(Now /*now*/, std::vector<HealthProblem>& all) const
 
 // --- Requests ---
 
-void MqttRules::on_request(Now /*now*/, const ConnectionId& from, std::uint64_t correlation_id,
+void MqttRules::on_request(Now now, const ConnectionId& from, std::uint64_t correlation_id,
                            const ListMqttRulesRequest& /*request*/) {
-    responder_.respond(from, correlation_id, MqttRulesResponse{rules_, options_.mqtt_file_rules});
+    if (!from.stamp.asks_voters || cluster_.decides_alone())
+        return responder_.respond(from, correlation_id, MqttRulesResponse{rules_, options_.mqtt_file_rules});
+    lookups_.look_up(now, RegisterKey(kMqttRulesKey), [this, from, correlation_id](Now, const RegisterValue* newest) {
+        if (newest == nullptr)
+            return responder_.reject(from, correlation_id, no_answer_from_voters("which MQTT rules the mesh has"));
+        auto rules = newest->empty() ? std::nullopt : decode_mqtt_rules(*newest);
+        responder_.respond(from, correlation_id, MqttRulesResponse{rules.value_or(rules_), options_.mqtt_file_rules});
+    });
 }
 
 void MqttRules::on_request(Now now, const ConnectionId& from, std::uint64_t correlation_id,

@@ -13,6 +13,7 @@
 #include "node/core/base/part.h"
 #include "node/core/cluster/register_editor.h"
 #include "node/core/cluster/stored_register.h"
+#include "node/core/cluster/voter_lookups.h"
 #include "node/core/journal/write_queue.h"
 #include "schema/mqtt_rules.h"
 
@@ -27,7 +28,7 @@ std::optional<std::vector<MqttRule>> decode_mqtt_rules(ByteView bytes);
 class MqttRules final : public Part, public ProblemSource {
   public:
     MqttRules(const CoreContext& context, Responder& responder, WriteQueue& writes, Cluster& cluster,
-              const VoterManager& voters);
+              const VoterManager& voters, VoterLookups& lookups);
 
     void on_start(const Startup& startup) override { load(startup.now); }
     // Again after a forced quorum.
@@ -60,6 +61,7 @@ class MqttRules final : public Part, public ProblemSource {
     Responder& responder_;
     WriteQueue& writes_;
     Cluster& cluster_;
+    VoterLookups& lookups_;
     StoredRegister stored_;
     RegisterEditor editor_;
     std::vector<MqttRule> rules_;

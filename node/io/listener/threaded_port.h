@@ -53,6 +53,11 @@ class ThreadedPort final : public ClientPort {
     void report_drained();
     // As of the event loop's last iteration.
     std::uint32_t feature_level() const { return feature_level_.load(std::memory_order_relaxed); }
+    AgeClock age_clock() const {
+        const std::uint64_t running_clock = running_clock_.load(std::memory_order_acquire);
+        return {wall_offset_ms_.load(std::memory_order_relaxed), running_offset_ms_.load(std::memory_order_relaxed),
+                running_clock};
+    }
 
     // --- On the event loop ---
     // Before the loop runs. `broker` must outlive the port.
@@ -69,6 +74,11 @@ class ThreadedPort final : public ClientPort {
     void maintain() override {}
     void on_access_changed() override;
     void on_feature_level(std::uint32_t level) override { feature_level_.store(level, std::memory_order_relaxed); }
+    void on_age_clock(const AgeClock& clock) override {
+        wall_offset_ms_.store(clock.wall_offset_ms, std::memory_order_relaxed);
+        running_offset_ms_.store(clock.running_offset_ms, std::memory_order_relaxed);
+        running_clock_.store(clock.running_clock, std::memory_order_release);
+    }
     void on_turn(Now now) override;
     std::uint64_t next_turn_ms() const override { return has_tasks_.load() ? 0 : UINT64_MAX; }
     void begin_drain() override { gateway_thread_.post(hooks_.on_drain); }
@@ -103,6 +113,7 @@ class ThreadedPort final : public ClientPort {
     std::atomic<bool> has_requests_{false};
     std::atomic<bool> has_tasks_{false};
     std::atomic<std::uint32_t> feature_level_{0};
+    std::atomic<std::uint64_t> wall_offset_ms_{0}, running_offset_ms_{0}, running_clock_{0};
 
     // Event loop only:
     Broker* broker_ = nullptr;

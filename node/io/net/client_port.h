@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "node/core/base/age_clock.h"
 #include "node/core/broker.h"
 
 namespace sedge::node {
@@ -44,6 +45,7 @@ class ClientPort {
     virtual void on_access_changed() {}
     // The mesh's feature level, after each loop iteration.
     virtual void on_feature_level(std::uint32_t /*level*/) {}
+    virtual void on_age_clock(const AgeClock& /*clock*/) {}
     // For a port that makes requests of its own. Called at the start of each loop iteration, and by next_turn_ms().
     virtual void on_turn(Now /*now*/) {}
     virtual std::uint64_t next_turn_ms() const { return UINT64_MAX; }

@@ -35,6 +35,11 @@ class RecordClock {
     void on_clock_report(Now now, NodeId from, std::uint64_t wall_ms);
     void on_members_changed(Now now);
 
+    AgeClock age_clock(Now now) const {
+        return {is_wall_confirmed(now) ? now.wall_ms - now.monotonic_ms : 0, running_ms(now) - now.monotonic_ms,
+                options_.node_id.value};
+    }
+
     // --- Running time ---
     std::uint64_t running_ms(Now now) const { return running_.now_ms(now.monotonic_ms); }
     // The newest mark, which dates appends.

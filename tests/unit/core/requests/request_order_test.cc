@@ -78,5 +78,14 @@ TEST_CASE("a forwarded request without a deadline has the header of release 0.2"
     CHECK_FALSE(decode_forward_header(encode_clock_reading({1, 2})));
 }
 
+TEST_CASE("a forwarded request keeps its fence, with a user and without one", "[request_order]") {
+    for (const std::uint64_t user : {0U, 9U}) {
+        ForwardHeader header{1, PeerTime{3, 4}};
+        header.stamp.user = user;
+        header.stamp.fence = {77, 20, StampedFence::kEndsTerm};
+        CHECK(decode_forward_header(encode_forward_header(header)) == header);
+    }
+}
+
 }  // namespace
 }  // namespace sedge::node

@@ -1,0 +1,66 @@
+#include "node/core/cluster/voter_lookups.h"
+
+#include <cassert>
+#include <utility>
+
+#include "node/core/base/errors.h"
+#include "node/core/log/topic/topic_register.h"
+
+namespace sedge::node {
+
+Status no_answer_from_voters(const std::string& what) {
+    return {ErrorCode::not_leader,
+            "this node cannot tell " + what + ", because a majority of the voters does not answer"};
+}
+
+void VoterLookups::look_up(Now now, const RegisterKey& key, OnValue then) {
+    if (!cluster_.has_majority(now)) return then(now, nullptr);
+    const auto lookup =
+        std::make_shared<Lookup>(Lookup{std::move(then), now.monotonic_ms + cluster_.query_timeout_ms()});
+    lookups_.push_back(lookup);
+    const auto on_value = [this, lookup](Now later, const RegisterValue& newest) {
+        if (!lookup->is_over) finish(later, *lookup, &newest);
+    };
+    cluster_.refresh_register(now, key, on_value, {lookup, &lookup->is_over});
+}
+
+void VoterLookups::finish(Now now, Lookup& lookup, const RegisterValue* newest) {
+    assert(!lookup.is_over);
+    lookup.is_over = true;
+    const OnValue then = std::move(lookup.then);
+    while (!lookups_.empty() && lookups_.front()->is_over) lookups_.pop_front();
+    then(now, newest);
+}
+
+void VoterLookups::confirm_topic(Now now, std::string name, OnTopic then) {
+    if (cluster_.decides_alone()) return then(now, compare_topic(name, {}));
+    const RegisterKey key = topic_key(name);
+    look_up(now, key, [this, topic = std::move(name), next = std::move(then)](Now later, const RegisterValue* newest) {
+        next(later, newest != nullptr ? compare_topic(topic, *newest)
+                                      : no_answer_from_voters("whether topic '" + topic + "' has changed"));
+    });
+}
+
+// A topic that a single node has created may have no register yet.
+Status VoterLookups::compare_topic(const std::string& name, const RegisterValue& newest) const {
+    const Topic* topic = catalogue_.find(name);
+    const auto agreed = decode_topic_register(newest);
+    if (topic == nullptr && (!agreed || agreed->deleted)) return no_topic(name);
+    const bool is_late = agreed && (topic == nullptr || agreed->deleted || agreed->topic.id != topic->description.id ||
+                                    agreed->topic.partitions > topic->description.partitions);
+    if (is_late) return {ErrorCode::not_leader, "this node has yet to apply a change of topic '" + name + "'"};
+    return {};
+}
+
+void VoterLookups::on_tick(Now now) {
+    while (!lookups_.empty() && lookups_.front()->deadline_ms <= now.monotonic_ms) {
+        const std::shared_ptr<Lookup> oldest = lookups_.front();
+        finish(now, *oldest, nullptr);
+    }
+}
+
+std::uint64_t VoterLookups::next_tick_ms() const {
+    return lookups_.empty() ? UINT64_MAX : lookups_.front()->deadline_ms;
+}
+
+}  // namespace sedge::node
