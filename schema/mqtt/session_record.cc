@@ -2,90 +2,20 @@
 
 #include <algorithm>
 #include <charconv>
-#include <limits>
 #include <utility>
 
 #include "schema/mqtt/mqtt_rule.h"
 #include "schema/mqtt/packed_record.h"
+#include "schema/mqtt/session_archive.h"
 #include "schema/mqtt/topic_names.h"
-#include "schema/msgpack.h"
 
 namespace sedge::mqtt {
 namespace {
 
-constexpr std::uint64_t kSessionFormat = 1;
 constexpr std::string_view kDeltaKeyPrefix = "d/";
 constexpr std::uint32_t kMaxSubscriptionIdentifier = 268'435'455;
 // An ended session is stored for so long if another node may still write an older state of it.
 constexpr std::uint64_t kEndedSessionKeptMs = 60'000;
-
-// The two archives below let one function list a struct's fields for both directions.
-class SessionOut {
-  public:
-    explicit SessionOut(Buffer& out) : writer_(out) {}
-
-    template <class Number>
-    void number(const Number& value, std::uint64_t /*most*/ = 0) {
-        writer_.uint(static_cast<std::uint64_t>(value));
-    }
-    void text(std::string_view value) { writer_.str(value); }
-    void bytes(const Buffer& value) { writer_.bin(value); }
-    void maybe_text(const std::optional<std::string>& value) { value ? writer_.str(*value) : writer_.nil(); }
-    template <class List, class Fields>
-    void list(const List& items, Fields fields) {
-        number(items.size());
-        for (const auto& item : items) fields(item);
-    }
-    template <class Map, class Fields>
-    void map(const Map& items, Fields fields) {
-        list(items, [&](const auto& item) {
-            text(item.first);
-            fields(item.second);
-        });
-    }
-
-  private:
-    MsgpackWriter writer_;
-};
-
-class SessionIn {
-  public:
-    explicit SessionIn(ByteView in) : reader_(in) {}
-
-    bool ok() const { return !reader_.failed() && is_in_range_; }
-
-    template <class Number>
-    void number(Number& value, std::uint64_t most = std::numeric_limits<Number>::max()) {
-        const std::uint64_t read = reader_.uint().value_or(0);
-        is_in_range_ = is_in_range_ && read <= most;
-        value = static_cast<Number>(std::min(read, most));
-    }
-    template <class Text>
-    void text(Text& value) {
-        value = reader_.str().value_or("");
-    }
-    void bytes(Buffer& value) {
-        const ByteView read = reader_.bin().value_or(ByteView());
-        value.assign(read.begin(), read.end());
-    }
-    void maybe_text(std::optional<std::string>& value) {
-        if (!reader_.nil()) text(value.emplace());
-    }
-    template <class List, class Fields>
-    void list(List& items, Fields fields) {
-        for (std::uint64_t left = reader_.uint().value_or(0); left > 0 && ok(); --left) fields(items.emplace_back());
-    }
-    template <class Map, class Fields>
-    void map(Map& items, Fields fields) {
-        for (std::uint64_t left = reader_.uint().value_or(0); left > 0 && ok(); --left) {
-            fields(items[std::string(reader_.str().value_or(""))]);
-        }
-    }
-
-  private:
-    MsgpackReader reader_;
-    bool is_in_range_ = true;
-};
 
 void header_fields(auto& archive, auto& format, auto& header) {
     archive.number(format, kSessionFormat);
@@ -133,22 +63,43 @@ void state_fields(auto& archive, auto& state) {
     archive.number(state.delivery.last_id);
 }
 
+void moment_fields(auto& archive, auto& moment) {
+    archive.number(moment.wall_ms);
+    archive.number(moment.clock);
+    archive.number(moment.running_ms);
+}
+
+void epochs_fields(auto& archive, auto& list) {
+    for (auto& each : list) archive.list(each.epochs, [&](auto& epoch) { archive.number(epoch); });
+}
+
+// These end a state or a delta, unless release 0.2 or 0.3 has written it.
+void added_fields(auto& archive, auto& state) {
+    moment_fields(archive, state.terms.closed);
+    archive.number(state.terms.keep_alive_s);
+    archive.number(state.terms.revocation);
+    archive.text(state.former_node);
+    for (auto& [filter, subscription] : state.delivery.subscriptions) epochs_fields(archive, subscription.since);
+    epochs_fields(archive, state.delivery.cursors);
+    for (auto& each : state.delivery.in_flight) archive.number(each.epoch);
+}
+
+void read_added_fields(SessionIn& in, StoredSession& state) {
+    state.terms.closed.wall_ms = state.terms.closed_wall_ms;
+    if (!in.is_at_end()) added_fields(in, state);
+}
+
 void seam_fields(auto& archive, auto& format, auto& seam) {
     archive.number(format, kSessionFormat);
     archive.number(seam.wall_ms);
-    for (auto* rules : {&seam.former_rules, &seam.rules}) {
-        archive.list(*rules, [&](auto& each) {
-            archive.text(each.filter);
-            archive.text(each.topic);
-        });
-    }
+    rules_fields(archive, seam.former_rules);
+    rules_fields(archive, seam.rules);
     offsets_fields(archive, seam.ends);
 }
 
 std::uint64_t due_wall_ms_of(const SessionTerms& terms) {
     if (terms.is_connected) return 0;
-    if (!terms.will.empty()) return terms.will_wall_ms();
-    return terms.end_wall_ms() + (terms.expiry_s == 0 ? kEndedSessionKeptMs : 0);
+    return terms.closed_wall_ms + terms.due_after_ms();
 }
 
 // The admin, or anybody in a mesh without keys, can write to the topic.
@@ -170,6 +121,7 @@ void apply_delta(ByteView value, StoredSession& state) {
     header_fields(in, format, header);
     state_fields(in, delta.state);
     in.list(delta.removed, [&](std::string& filter) { in.text(filter); });
+    read_added_fields(in, delta.state);
     if (!in.ok()) return;
     for (const std::string& filter : delta.removed) state.delivery.subscriptions.erase(filter);
     delta.state.delivery.subscriptions.merge(state.delivery.subscriptions);
@@ -192,8 +144,11 @@ const TopicOffsets* find_offsets(const std::vector<TopicOffsets>& list, std::str
     return found == list.end() ? nullptr : &*found;
 }
 
-std::uint64_t SessionTerms::will_wall_ms() const {
-    return closed_wall_ms + std::uint64_t{std::min(will_delay_s, expiry_s)} * 1000;
+std::uint64_t SessionTerms::will_after_ms() const { return std::uint64_t{std::min(will_delay_s, expiry_s)} * 1000; }
+
+std::uint64_t SessionTerms::due_after_ms() const {
+    if (!will.empty()) return will_after_ms();
+    return expiry_s == 0 ? kEndedSessionKeptMs : end_after_ms();
 }
 
 std::string encode_session_key(const SessionKey& key) {
@@ -208,13 +163,16 @@ std::optional<SessionKey> decode_session_key(std::string_view text) {
         text.remove_prefix(kDeltaKeyPrefix.size());
         return text.starts_with(kClientIdPrefix) ? std::optional(SessionKey{text, ballot, true}) : std::nullopt;
     }
+    if (text == kLayoutId || text == kTakeoverId) return SessionKey{text, ballot};
     if (!text.starts_with(kClientIdPrefix) && !text.starts_with(kSlotIdPrefix) && !text.starts_with(kSeamIdPrefix))
         return std::nullopt;
     return SessionKey{text, ballot};
 }
 
-Buffer encode_session(std::string_view node, std::uint64_t incarnation, std::string_view user,
-                      const StoredSession* state) {
+namespace {
+
+Buffer encode_first_fields(std::string_view node, std::uint64_t incarnation, std::string_view user,
+                           const StoredSession* state) {
     SessionHeader header{SessionHeader::Kind::claim, node, incarnation, user};
     if (state != nullptr) {
         header.kind = state->terms.is_connected ? SessionHeader::Kind::connected : SessionHeader::Kind::offline;
@@ -227,6 +185,16 @@ Buffer encode_session(std::string_view node, std::uint64_t incarnation, std::str
     SessionOut out(value);
     header_fields(out, kSessionFormat, header);
     if (state != nullptr) state_fields(out, *state);
+    return value;
+}
+
+}  // namespace
+
+Buffer encode_session(std::string_view node, std::uint64_t incarnation, std::string_view user,
+                      const StoredSession* state) {
+    Buffer value = encode_first_fields(node, incarnation, user, state);
+    SessionOut out(value);
+    if (state != nullptr) added_fields(out, *state);
     return value;
 }
 
@@ -245,6 +213,7 @@ std::optional<StoredSession> decode_session_state(ByteView value, ByteView delta
     std::uint64_t format = 0;
     header_fields(in, format, header);
     state_fields(in, state);
+    read_added_fields(in, state);
     if (!delta.empty()) apply_delta(delta, state);
     if (!in.ok() || header.kind == SessionHeader::Kind::claim || !is_usable_state(state)) return std::nullopt;
     state.terms.user = header.user;
@@ -253,9 +222,10 @@ std::optional<StoredSession> decode_session_state(ByteView value, ByteView delta
 }
 
 Buffer encode_session_delta(std::string_view node, std::uint64_t incarnation, const SessionDelta& delta) {
-    Buffer value = encode_session(node, incarnation, {}, &delta.state);
+    Buffer value = encode_first_fields(node, incarnation, {}, &delta.state);
     SessionOut out(value);
     out.list(delta.removed, [&](const std::string& filter) { out.text(filter); });
+    added_fields(out, delta.state);
     return value;
 }
 
@@ -263,6 +233,7 @@ Buffer encode_seam(const Seam& seam) {
     Buffer value;
     SessionOut out(value);
     seam_fields(out, kSessionFormat, seam);
+    moment_fields(out, seam.made);
     return value;
 }
 
@@ -271,6 +242,8 @@ std::optional<Seam> decode_seam(ByteView value) {
     Seam seam;
     std::uint64_t format = 0;
     seam_fields(in, format, seam);
+    seam.made.wall_ms = seam.wall_ms;
+    if (!in.is_at_end()) moment_fields(in, seam.made);
     const auto is_valid = [](const MqttRule& rule) { return check_rule(rule).ok(); };
     if (!in.ok() || !std::ranges::all_of(seam.former_rules, is_valid) || !std::ranges::all_of(seam.rules, is_valid))
         return std::nullopt;

@@ -18,12 +18,34 @@ namespace sedge::mqtt {
 // A session's id is one of these, followed by the client id or by "SLOT/$share/NAME/FILTER".
 inline constexpr std::string_view kClientIdPrefix = "c/";
 inline constexpr std::string_view kSlotIdPrefix = "s/";
+// The id of the layout's records; see layout_record.h.
+inline constexpr std::string_view kLayoutId = "l/";
+// A record with this id follows each claim that has taken a connected session. It always has the ballot 0.
+inline constexpr std::string_view kTakeoverId = "t/";
+
+// A time from which something ages, by the clocks that retention uses.
+struct Moment {
+    std::uint64_t wall_ms = 0;  // 0: the wall clock was not confirmed
+    std::uint64_t clock = 0;    // tells one node's running time from all others; 0: there is none
+    std::uint64_t running_ms = 0;
+    bool operator==(const Moment&) const = default;
+};
 
 // An offset for each partition of a topic. A partition beyond the list has offset 0.
 struct TopicOffsets {
     std::string topic{};
     std::uint64_t tag = 0;  // see tag_of()
     std::vector<std::uint64_t> offsets{};
+    // The logs' history: no record below an offset had a higher leader epoch. 0, or none: not known.
+    std::vector<std::uint32_t> epochs{};
+
+    std::uint32_t epoch_of(std::size_t partition) const { return partition < epochs.size() ? epochs[partition] : 0; }
+    // Takes the offset and the epoch of that partition, which both must have.
+    void take_from(const TopicOffsets& other, std::size_t partition) {
+        offsets[partition] = other.offsets[partition];
+        epochs.resize(offsets.size());
+        epochs[partition] = other.epoch_of(partition);
+    }
     bool operator==(const TopicOffsets&) const = default;
 };
 // nullptr if the list has no such topic.
@@ -50,6 +72,7 @@ struct InFlightMessage {
     std::uint64_t tag = 0;
     std::uint32_t partition = 0;
     std::uint64_t offset = 0;  // of a retained message: its timestamp
+    std::uint32_t epoch = 0;   // of its record; 0: not known
     bool operator==(const InFlightMessage&) const = default;
 };
 
@@ -63,15 +86,21 @@ struct DeliveryState {
 
 struct SessionTerms {
     std::string user{};
-    Buffer will{};  // see pack_record(); empty: none
-    std::uint64_t closed_wall_ms = 0;
+    Buffer will{};                     // see pack_record(); empty: none
+    std::uint64_t closed_wall_ms = 0;  // for people, and for nodes of release 0.3
     std::uint32_t expiry_s = 0;
     std::uint32_t will_delay_s = 0;
     bool is_connected = false;
+    std::uint16_t keep_alive_s = 0;
+    Moment closed{};
+    // One more than the time of the user's last revocation before the login; 0: not known.
+    std::uint64_t revocation = 0;
 
-    // These require !is_connected.
-    std::uint64_t end_wall_ms() const { return closed_wall_ms + std::uint64_t{expiry_s} * 1000; }
-    std::uint64_t will_wall_ms() const;
+    // These count from the end of the connection.
+    std::uint64_t end_after_ms() const { return std::uint64_t{expiry_s} * 1000; }
+    std::uint64_t will_after_ms() const;
+    // Then some node must publish the will, or remove the session.
+    std::uint64_t due_after_ms() const;
     bool operator==(const SessionTerms&) const = default;
 };
 
@@ -79,6 +108,9 @@ struct StoredSession {
     SessionTerms terms{};
     std::vector<PacketId> received{};  // of QoS 2 publishes that are stored, and whose PUBREL has not arrived
     DeliveryState delivery{};
+    // The client's last messages went through this node and by its rules, and no seam is known to follow them. Empty:
+    // they went through the record's node.
+    std::string former_node{};
     bool operator==(const StoredSession&) const = default;
 };
 
@@ -124,16 +156,17 @@ struct SessionDelta {
 };
 Buffer encode_session_delta(std::string_view node, std::uint64_t incarnation, const SessionDelta& delta);
 
-// A node has changed where it writes messages: its rules, or the number of a topic's partitions. What it wrote before
+// A writer has changed where it puts messages: its rules, or the number of a topic's partitions. What it wrote before
 // lies below the ends, and what it writes afterwards behind them.
 struct Seam {
     std::uint64_t wall_ms = 0;
     std::vector<MqttRule> former_rules{};
     std::vector<MqttRule> rules{};
-    std::vector<TopicOffsets> ends{};  // of the topics that existed
+    std::vector<TopicOffsets> ends{};  // of the topics that messages leave or enter, as far as they existed
+    Moment made{};
     bool operator==(const Seam&) const = default;
 };
-// The id in its key is this, followed by the node's name. The ballot orders the seams of a node.
+// The id in its key is this, followed by the writer's name. The ballot orders the seams of a writer.
 inline constexpr std::string_view kSeamIdPrefix = "w/";
 Buffer encode_seam(const Seam& seam);
 std::optional<Seam> decode_seam(ByteView value);

@@ -1,5 +1,6 @@
 // What the MQTT engine reads from its own topics and from the register of rules.
 #include "node/core/topics/mqtt_rules.h"
+#include "schema/mqtt/layout_record.h"
 #include "schema/mqtt/packed_record.h"
 #include "schema/mqtt/stored_client.h"
 #include "tests/fuzz/fuzz_input.h"
@@ -13,6 +14,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     }
     if (const auto seam = mqtt::decode_seam(bytes))
         fuzz_require(mqtt::decode_seam(mqtt::encode_seam(*seam)) == seam, "a seam survives");
+    if (const auto layout = mqtt::decode_layout(bytes))
+        fuzz_require(mqtt::decode_layout(mqtt::encode_layout(*layout)) == layout, "a layout survives");
     if (const auto rules = node::decode_mqtt_rules(bytes))
         fuzz_require(node::decode_mqtt_rules(node::encode_mqtt_rules(*rules)) == rules, "rules survive");
 

@@ -64,6 +64,7 @@ std::vector<std::pair<std::string, Buffer>> SeamRestore::records(std::uint64_t b
     for (const auto& [node, found] : last) {
         if (node.starts_with(mqtt::kRestoredSeamMark)) continue;
         mqtt::Seam closing{backup_ms, found->seam.rules, found->seam.rules};
+        closing.made.wall_ms = backup_ms;
         name_all_topics(closing);
         add_record(closing);
     }

@@ -5,7 +5,12 @@ namespace sedge::cli::backup {
 void SessionsRestore::add(const RecordView& record) {
     const auto key = mqtt::decode_session_key(as_text(record.key.value_or(ByteView())));
     if (!key) return;
-    key->id.starts_with(mqtt::kSeamIdPrefix) ? seams_.add(*key, record.value) : rows_.apply(*key, record.value);
+    const bool is_seam = key->id.starts_with(mqtt::kSeamIdPrefix);
+    if (is_seam || key->id == mqtt::kLayoutId) {
+        if (layouts_.apply(*key, record.value) && is_seam) seams_.add(*key, record.value);
+    } else if (key->id != mqtt::kTakeoverId) {
+        rows_.apply(*key, record.value);
+    }
 }
 
 // Each session gets the lowest ballot, so a device that has connected meanwhile keeps its present one.

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "client/cli/backup/seam_restore.h"
+#include "schema/mqtt/layout_record.h"
 #include "schema/mqtt/session_rows.h"
 #include "schema/record_batch.h"
 
@@ -24,6 +25,7 @@ class SessionsRestore {
 
   private:
     mqtt::SessionRows rows_;
+    mqtt::LayoutLog layouts_;  // only to leave out the void seams: the restored mesh makes its own layout
     SeamRestore seams_;
 };
 
