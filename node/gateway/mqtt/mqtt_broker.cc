@@ -22,6 +22,10 @@ struct MqttParts {
     // Each part may make work for those behind it. Only tasks make work for those before.
     void poll_once() {
         services.mesh.follow_seams();
+        mesh_version = services.mesh.version();
+        services.table.tail().poll();
+        services.placement.poll();
+        services.queues.follow_layout();
         services.layout.poll();
         if (std::exchange(routes_version, services.mesh.routes().version()) != routes_version) host.wake_all();
         services.context.tasks.run();
@@ -31,23 +35,23 @@ struct MqttParts {
         if (services.context.tasks.has_ready()) return;  // their writes can join the same batches
         services.writer.poll();
         services.bursts.poll();
-        services.orphans.poll();
         services.queues.poll();
         services.context.is_storing_down = services.queues.is_any_down();
-        services.relay.poll(services.context.is_storing_down);
+        if (services.relay.has_notes() && !services.queues.holds_relayed()) services.relay.review_notes();
         services.copies.poll();
         services.retained.poll();
         services.feeds.poll();
         services.rights.poll();
         services.owners.poll();
         services.mesh.poll();
+        services.table.tail().poll();  // the parts above may have asked for a sync
     }
     bool has_work() const {
-        return services.context.tasks.has_ready() || routes_version != services.mesh.routes().version();
+        return services.context.tasks.has_ready() || routes_version != services.mesh.routes().version() ||
+               mesh_version != services.mesh.version();
     }
 
-    std::uint64_t routes_version = 0;
-    std::uint64_t due_ms = kNeverMs;  // of the next poll
+    std::uint64_t routes_version = 0, mesh_version = 0;
     SessionServices services;
     SessionHost host{services};
 };
@@ -99,15 +103,13 @@ std::uint64_t MqttBroker::poll() {
     EngineContext& context = parts_->services.context;
     context.read_clock();
     context.take_next_poll_ms();
-    if (parts_->due_ms != kNeverMs && context.now_ms() > parts_->due_ms + kBatchLifeMs / 2)
-        context.resumed_ms = context.now_ms();
     context.tasks.wake_yielded();
     do {
         parts_->poll_once();
     } while (parts_->has_work());
     parts_->services.feeds.trim();
     if (context.tasks.has_yielded()) context.is_due(context.now_ms() + 1);
-    return parts_->due_ms = context.take_next_poll_ms();
+    return context.take_next_poll_ms();
 }
 
 // As after a crash of the node: the clients reconnect, and the new incarnation finishes the old one's sessions.
@@ -140,12 +142,12 @@ MqttCounters MqttParts::counters() {
     MqttCounters result = services.context.counters;
     result.connections = host.connections();
     result.subscriptions = memory.subscriptions;
-    result.sessions = services.writer.table().client_sessions();
+    result.sessions = services.table.client_sessions();
     result.retained_messages = services.retained.size();
     result.retained_bytes = services.retained.size_bytes();
     result.buffered_bytes = memory.input_bytes + memory.unsent_bytes + memory.queued_bytes;
-    result.session_bytes = services.writer.table().size_bytes();
-    result.max_session_bytes = services.writer.table().max_bytes();
+    result.session_bytes = services.table.size_bytes();
+    result.max_session_bytes = services.table.max_bytes();
     result.shares = services.shares.size();
     result.subscription_bytes = memory.subscription_bytes;
     result.will_bytes = memory.will_bytes;

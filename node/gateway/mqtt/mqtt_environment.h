@@ -34,12 +34,19 @@ struct MqttOptions {
     bool drops_forbidden_publishes = false;
     // Clean sessions at this node may get a message of QoS 0 before it is stored; see EarlyLanes.
     bool delivers_early = false;
+    // Users have permissions. On an open node everybody may write every topic.
+    bool is_secured = false;
     std::string version = "sedge";  // for $SYS/broker/version
 };
 
 struct MqttTime {
     std::uint64_t monotonic_ms = 0;
-    std::uint64_t wall_ms = 0;  // Unix time
+    std::uint64_t wall_ms = 0;  // Unix time, as the machine has it
+    // The clocks by which things age: the wall clock while the mesh confirms it, or 0; and the time that this node has
+    // run, over all its starts.
+    std::uint64_t confirmed_wall_ms = 0;
+    std::uint64_t running_ms = 0;
+    std::uint64_t running_clock = 0;  // tells that one from other nodes'
 };
 
 // The outcome of a login.
@@ -78,6 +85,7 @@ struct MqttCounters {
     std::uint64_t unstored_messages = 0;  // of QoS 0, which were only relayed
     std::uint64_t early_deliveries = 0;   // see delivers_early
     std::uint64_t gaps = 0;               // that subscribers have skipped
+    std::uint64_t unfenced_moves = 0;     // to new rules or partitions, while a node ran an older release
     std::uint64_t received_bytes = 0, sent_bytes = 0;
     // At present. The sessions and the retained messages are those of the whole mesh.
     std::uint64_t connections = 0;
@@ -100,6 +108,8 @@ class MqttEnvironment {
     virtual ~MqttEnvironment() = default;
 
     virtual MqttTime now() = 0;
+    // Whether the mesh has agreed on feature level 4, at which all leaders enforce fences.
+    virtual bool are_writes_fenced() = 0;
     // A CONNECT has arrived. Respond with MqttBroker::on_login(), also if there is nothing to check.
     virtual void authenticate(ConnectionNumber connection, std::optional<std::string_view> user,
                               std::optional<std::string_view> password) = 0;

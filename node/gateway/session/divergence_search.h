@@ -22,6 +22,9 @@ class DivergenceSearch {
     // Where to continue reading. Requires is_done().
     Offset result() const { return is_same_log_ ? std::max(start_, high_) : start_; }
 
+    // No record below it has a higher epoch than the last one that was read. Requires is_done().
+    Offset shared_end() const { return high_; }
+
     // The outcomes of the probe:
     void on_batch(const BatchHeader& batch) {
         is_same_log_ = is_same_log_ || batch.epoch >= last_epoch_;

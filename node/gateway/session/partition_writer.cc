@@ -39,6 +39,11 @@ std::uint32_t PartitionWriter::pop() {
 WriteOutcome PartitionWriter::on_reply(const Reply& reply, std::size_t max_batch_bytes) {
     WriteOutcome outcome{reply.status()};
     const ErrorCode code = outcome.status.code;
+    if (is_fence_refusal(code)) {
+        outcome.named = reply.error()->next_offset;
+        restart();
+        return outcome;
+    }
     if (code == ErrorCode::ok) {
         outcome.records = pop();
         sequence_ = (sequence_ + outcome.records) % kSequenceModulus;

@@ -10,6 +10,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string_view>
 
 #include "node/gateway/session/batch_queue.h"
@@ -22,7 +23,13 @@ struct WriteOutcome {
     Status status;
     // These have left the queue: its first records; or, with invalid_record, those of its first batch without a key.
     std::uint32_t records = 0;
+    std::optional<Offset> named{};  // see ErrorResponse::next_offset
 };
+
+// Of a batch with a StampedFence: no attempt has stored it, and none will.
+inline bool is_fence_refusal(ErrorCode code) {
+    return code == ErrorCode::fenced || code == ErrorCode::condition_failed;
+}
 
 class PartitionWriter {
   public:
@@ -46,6 +53,8 @@ class PartitionWriter {
     PartitionIndex partition() const { return partition_; }
     std::uint32_t epoch() const { return epoch_; }
     bool is_sending() const { return call_.is_pending(); }
+    // An attempt to store the oldest batch had an unknown outcome.
+    bool may_be_stored() const { return may_be_stored_; }
     // Even a topic that was recreated takes the next batch.
     bool is_at_sequence_zero() const { return sequence_ == 0; }
     const Retry& retry() const { return retry_; }
@@ -60,7 +69,7 @@ class PartitionWriter {
     Retry retry_;
     std::uint32_t epoch_;
     std::uint32_t sequence_ = 0;  // of the oldest batch
-    bool may_be_stored_ = false;  // an attempt to store the oldest batch had an unknown outcome
+    bool may_be_stored_ = false;
 };
 
 }  // namespace sedge::gateway

@@ -4,6 +4,7 @@
 #include <chrono>
 #include <utility>
 
+#include "node/core/base/feature_level.h"
 #include "node/core/base/health_kinds.h"
 #include "node/io/config/http_options.h"
 #include "node/io/os/log.h"
@@ -29,6 +30,7 @@ gateway::mqtt::MqttOptions engine_options_of(const NodeConfig& config, const std
     options.node_name = node_name;
     options.seed = random_bits();
     options.version = kSoftware;
+    options.is_secured = static_cast<bool>(config.security.keys);
     options.partitions = config.kafka.default_partitions;
     options.replicas = std::max(options.replicas, config.broker.default_replicas);
     return options;
@@ -190,8 +192,12 @@ void MqttListener::wake_at(std::uint64_t time_ms) {
 
 gateway::mqtt::MqttTime MqttListener::now() {
     const Now time = StreamListener::now();
-    return {time.monotonic_ms, time.wall_ms};
+    const AgeClock ages = port().age_clock();
+    return {time.monotonic_ms, time.wall_ms, ages.wall_offset_ms == 0 ? 0 : time.monotonic_ms + ages.wall_offset_ms,
+            time.monotonic_ms + ages.running_offset_ms, ages.running_clock};
 }
+
+bool MqttListener::are_writes_fenced() { return port().feature_level() >= kFeatureLevel4; }
 
 void MqttListener::authenticate(Number number, std::optional<std::string_view> user,
                                 std::optional<std::string_view> password) {

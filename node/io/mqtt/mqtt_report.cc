@@ -13,7 +13,7 @@ namespace {
 
 constexpr std::size_t kMaxLoggedDetailBytes = 512;
 // For how long health tells of each.
-constexpr std::uint64_t kUnstoredToldMs = 10'000, kMqttGapToldMs = 3'600'000;
+constexpr std::uint64_t kUnstoredToldMs = 10'000, kMqttGapToldMs = 3'600'000, kUnfencedMoveToldMs = 600'000;
 constexpr std::uint64_t kMqttStalledMs = 20'000;  // longer than any wait that ends by itself
 
 }  // namespace
@@ -50,6 +50,7 @@ void MqttReport::set_counters(const gateway::mqtt::MqttCounters& counters, std::
     const std::lock_guard lock(mutex_);
     if (counters.unstored_messages != counters_.unstored_messages) last_unstored_ms_ = coarse_monotonic_ms();
     if (counters.gaps != counters_.gaps) last_gap_ms_ = coarse_monotonic_ms();
+    if (counters.unfenced_moves != counters_.unfenced_moves) last_unfenced_move_ms_ = coarse_monotonic_ms();
     counters_ = counters;
     sockets_ = sockets;
     logged_in_ = logged_in;
@@ -82,6 +83,11 @@ void MqttReport::add_problems(const std::string& node, std::vector<HealthProblem
         problems.push_back({HealthKind("mqtt_not_stored"), node,
                             "MQTT publishes wait, because this node cannot store them; the other problems or the "
                             "node's log (mqtt_problem) tell why"});
+    }
+    if (last_unfenced_move_ms_ && now_ms < *last_unfenced_move_ms_ + kUnfencedMoveToldMs) {
+        problems.push_back({HealthKind("mqtt_moved_during_upgrade"), node,
+                            "MQTT rules or partitions have changed while a node runs an older release, so messages "
+                            "from around that time may be out of order. Upgrade all nodes before the next change"});
     }
     if (last_gap_ms_ && now_ms < *last_gap_ms_ + kMqttGapToldMs) {
         problems.push_back({HealthKind("mqtt_gap"), node,

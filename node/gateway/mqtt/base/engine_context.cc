@@ -8,6 +8,8 @@ namespace {
 
 // A failover takes less, and is no problem.
 constexpr std::uint64_t kLastingFailureMs = 3'000;
+// The start of 2020. A clock that shows less was never set, whatever its machine says.
+constexpr std::uint64_t kEarliestRealTimeMs = 1'577'836'800'000;
 
 }  // namespace
 
@@ -67,6 +69,20 @@ EngineContext::EngineContext(RequestChannel& requests, MqttEnvironment& world, c
     : channel(requests), environment(world), options(settings), random_state_(seed), incarnation_(random_number()) {}
 
 std::uint64_t EngineContext::take_next_poll_ms() { return std::exchange(next_poll_ms_, kNeverMs); }
+
+Moment EngineContext::moment(std::uint64_t ago_ms) const {
+    const bool is_dated = now_.confirmed_wall_ms >= kEarliestRealTimeMs + ago_ms;
+    return {is_dated ? now_.confirmed_wall_ms - ago_ms : 0, now_.running_clock, now_.running_ms - ago_ms};
+}
+
+// Running time counts modulo 2^64, since a moment may lie before the node's first start.
+std::uint64_t EngineContext::age_ms(const Moment& since) const {
+    const bool is_dated = since.wall_ms >= kEarliestRealTimeMs && now_.confirmed_wall_ms > since.wall_ms;
+    const auto run_ms = static_cast<std::int64_t>(now_.running_ms - since.running_ms);
+    const bool has_run = since.clock != 0 && since.clock == now_.running_clock && run_ms > 0;
+    return std::max(is_dated ? now_.confirmed_wall_ms - since.wall_ms : 0,
+                    has_run ? static_cast<std::uint64_t>(run_ms) : 0);
+}
 
 // SplitMix64.
 std::uint64_t EngineContext::random_number() {

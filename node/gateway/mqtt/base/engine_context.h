@@ -16,6 +16,7 @@
 #include "node/gateway/mqtt/mqtt_environment.h"
 #include "node/gateway/session/request_channel.h"
 #include "node/gateway/session/retry.h"
+#include "schema/mqtt/session_record.h"
 
 namespace sedge::gateway::mqtt {
 
@@ -94,15 +95,20 @@ class EngineContext {
     bool is_stopping = false;
     // All nodes of the mesh read the records that release 0.3 has added to the sessions' topic.
     bool is_mesh_upgraded = false;
-    bool is_storing_down = false;   // some queue of publishes is
-    bool is_layout_stored = false;  // subscribers can tell where this node puts messages; none is sent until then
-    std::uint64_t resumed_ms = 0;   // the end of the node's last pause, after which its clients may be elsewhere
+    bool is_storing_down = false;     // some queue of publishes is
+    std::uint64_t topic_changes = 0;  // rises whenever the node learns something new about a topic
+
+    bool are_writes_fenced() const { return environment.are_writes_fenced(); }
 
     // Call it at each entry into the engine, which includes the handlers of responses.
     void read_clock() { now_ = environment.now(); }
     std::uint64_t now_ms() const { return now_.monotonic_ms; }
     std::uint64_t wall_ms() const { return now_.wall_ms; }
 
+    // The present, or a time so long ago.
+    Moment moment(std::uint64_t ago_ms = 0) const;
+    // No more than has really passed, whatever the wall clocks have shown.
+    std::uint64_t age_ms(const Moment& since) const;
     // True if the time has come. Otherwise the engine is polled at that time.
     bool is_due(std::uint64_t at_ms) {
         if (at_ms > now_ms()) next_poll_ms_ = std::min(next_poll_ms_, at_ms);

@@ -47,7 +47,7 @@ inline constexpr std::size_t kMeanSessionBytes = 1024;          // times max_ses
 inline constexpr std::size_t kRetainedScanStep = 2'000;
 
 // Seams that the mesh keeps; and the MQTT topics of messages that were relayed before they were stored.
-inline constexpr std::size_t kMaxSeams = 512, kMaxSeamBytes = 8U << 20;
+inline constexpr std::size_t kMaxSeams = 512, kMaxArrivalSeams = 256, kMaxSeamBytes = 8U << 20;
 inline constexpr std::size_t kMaxRelayedNameBytes = 4U << 20;
 inline constexpr std::size_t kMaxRelayedMarks = 50'000;  // of those messages; later ones are known by their header
 
@@ -57,14 +57,16 @@ inline constexpr std::uint64_t kConnectTimeoutMs = 10'000;    // until CONNECT
 inline constexpr std::uint64_t kAcceptTimeoutMs = 30'000;     // from CONNECT until CONNACK
 inline constexpr std::uint64_t kOldWillPatienceMs = 5'000;    // then CONNACK no longer waits for a will's topic
 inline constexpr std::uint64_t kSubscribeTimeoutMs = 15'000;  // until SUBACK
-// A leader takes a batch of publishes only so long after it was sent, or as long as the batch has failed already.
-inline constexpr std::uint64_t kBatchLifeMs = 1'000;
+// Only below feature level 4: a leader takes a batch only so long after it was sent, and a takeover waits as long.
+inline constexpr std::uint64_t kUnfencedMs = 1'000;
+// New publishes wait so long for a move to new rules or partitions, and then go on in the old way until it succeeds.
+inline constexpr std::uint64_t kMovePauseMs = 2'500;
 // A change of leader takes less. Then QoS 0 reaches the node's subscribers without being stored first.
 inline constexpr std::uint64_t kOutageMs = 3'000;
-// For so long after its seam, a node marks its records as following one.
-inline constexpr std::uint64_t kSeamMarksMs = 5'000;
 // The same with an abandoned transaction. Then a clean session connects without being stored first.
 inline constexpr std::uint64_t kSessionOutageMs = 6'000;
+// The longest wait for a silent node, before the others finish a session that it holds.
+inline constexpr std::uint64_t kLongestSilenceMs = 60'000;
 inline constexpr std::uint64_t kLingerMs = 30'000;        // for packets that a closed connection left behind
 inline constexpr std::uint64_t kUnsentAtLimitMs = 2'000;  // at kMaxTotalUnsentBytes, before clients are disconnected
 inline constexpr std::uint64_t kCheckpointMs = 1'000;     // how often a session stores what it has delivered

@@ -4,6 +4,7 @@
 
 #include "node/gateway/mqtt/base/engine_limits.h"
 #include "node/gateway/session/node_roles.h"
+#include "schema/keys/partition_counts.h"
 #include "schema/mqtt/topic_names.h"
 #include "schema/topics/partitioner.h"
 #include "schema/topics/topic_settings.h"
@@ -13,7 +14,6 @@ namespace {
 
 constexpr std::uint64_t kMetadataEveryMs = 1'000;
 constexpr std::uint64_t kGrowthRetryMs = 5'000;
-constexpr std::uint64_t kLateGossipMs = 10'000;
 // A record is larger than its packet, by the names of its headers.
 constexpr std::size_t kRecordOverheadBytes = 32U << 10;
 constexpr std::size_t kRelease02BatchBytes = (1U << 20) + kRecordOverheadBytes;
@@ -28,7 +28,15 @@ MappedTopic::Spec rule_topic_spec(const MqttOptions& options) {
     return {options.partitions, options.replicas, {{"max_batch_bytes", std::to_string(batch_bytes)}}, false};
 }
 
+bool has_setting(const TopicInfo& info, std::string_view key, const auto& passes) {
+    return std::ranges::any_of(info.config, [&](const auto& each) { return each.first == key && passes(each.second); });
+}
+
 }  // namespace
+
+std::uint32_t partition_among(const RecordView& record, std::uint32_t partitions) {
+    return partitions <= 1 ? 0 : partition_of_key(record.key.value_or(ByteView()), partitions).value;
+}
 
 // --- One topic ---
 
@@ -42,6 +50,11 @@ MappedTopic::MappedTopic(EngineContext& context, std::string topic, Spec spec)
 bool MappedTopic::need() {
     if (!is_known()) on_error(ErrorCode::unknown_topic);
     return is_known();
+}
+
+bool MappedTopic::need_created() {
+    may_create_ = !is_known();
+    return need();
 }
 
 bool MappedTopic::is_down() const { return !is_known() && is_needed_ && context_.is_due(needed_since_ms_ + kOutageMs); }
@@ -74,17 +87,13 @@ bool MappedTopic::is_current(std::uint32_t& ticket) {
     return true;
 }
 
-std::uint32_t MappedTopic::partition_of(const RecordView& record) const {
-    return written_partitions_ == 1 ? 0 : partition_of_key(record.key.value_or(ByteView()), written_partitions_).value;
-}
-
 ListOffsetsRequest MappedTopic::end_request(std::uint32_t partition, Isolation isolation) const {
     return {name_, PartitionIndex{partition}, ListOffsetsRequest::At::end, 0, false, isolation};
 }
 
 void MappedTopic::on_metadata(const TopicInfo& info, std::uint32_t storing_nodes) {
+    if (seen_id_tag_ != tag_of(info.id)) ++context_.topic_changes;
     seen_id_tag_ = tag_of(info.id);
-    awaited_until_ms_ = 0;
     if (step_ == Step::none && (tag_of(info.id) != id_tag_ || info.partitions.size() != partitions_)) {
         step_ = Step::look_up;
     }
@@ -107,34 +116,46 @@ void MappedTopic::look_up_again() {
 }
 
 void MappedTopic::on_missing() {
-    if (context_.now_ms() < awaited_until_ms_) return;
-    if (std::exchange(seen_id_tag_, 0) != 0U && awaited_until_ms_ != 0) context_.tasks.wake_waiting();
+    if (awaits_voters_ || seen_id_tag_ == 0U) return;
+    seen_id_tag_ = 0;
+    ++context_.topic_changes;
+    context_.tasks.wake_waiting();
 }
 
 void MappedTopic::on_named(std::uint64_t tag) {
-    if (tag == 0 || tag == tag_ || !named_tags_.insert(tag).second || exists()) return;
-    seen_id_tag_.reset();
-    awaited_until_ms_ = context_.now_ms() + kLateGossipMs;
+    if (tag == 0 || tag == tag_ || !named_tags_.insert(tag).second || (exists() && !was_empty_)) return;
+    if (!exists()) seen_id_tag_.reset();
+    ask_voters();
 }
 
 bool MappedTopic::awaits_partitions(std::uint64_t tag, std::size_t count) {
-    if (tag != tag_ || count <= partitions_) return false;
+    on_named(tag);
+    if (tag != tag_) return was_empty_ && awaits_voters_;  // a restore may have taken the topic
+    if (count <= partitions_) return false;
     if (count > awaited_partitions_) {
         awaited_partitions_ = count;
-        growth_awaited_until_ms_ = context_.now_ms() + kLateGossipMs;
-        on_error(ErrorCode::unknown_partition);
+        ask_voters();
     }
-    return growth_awaited_until_ms_.has_value();
+    return awaits_voters_;
+}
+
+// A lookup that is under way may have begun too early.
+void MappedTopic::ask_voters() {
+    awaits_voters_ = true;
+    if (step_ == Step::create) return;
+    call_.cancel();
+    step_ = Step::look_up;
 }
 
 void MappedTopic::poll() {
-    if (growth_awaited_until_ms_ && context_.is_due(*growth_awaited_until_ms_)) {
-        growth_awaited_until_ms_.reset();
-        context_.tasks.wake_waiting();
-    }
+    if (step_ == Step::none && awaits_voters_) step_ = Step::look_up;
     if (step_ == Step::none || call_.is_pending() || !context_.is_due(retry_.due_ms())) return;
     if (step_ == Step::create) return create(spec_.replicas);
-    call_.start(DescribeTopicRequest{name_, Operation::read}, [this](const Reply& reply) { on_reply(reply); });
+    RequestStamp stamp;
+    stamp.asks_voters = awaits_voters_;
+    call_.start(
+        DescribeTopicRequest{name_, Operation::read},
+        [this, is_from_voters = awaits_voters_](const Reply& reply) { on_reply(reply, is_from_voters); }, {}, stamp);
 }
 
 // The node rejects more replicas than it knows living nodes. Its view is newer than the last metadata.
@@ -146,16 +167,18 @@ void MappedTopic::create(std::uint32_t replicas) {
         if (error != nullptr && error->status.code == ErrorCode::invalid_config && replicas > 1)
             return create(replicas - 1);
         if (error == nullptr) created_tag_ = tag_of(std::get<TopicResponse>(reply.body).topic.id);
-        on_reply(reply);
+        on_reply(reply, false);
     });
 }
 
-void MappedTopic::on_reply(const Reply& reply) {
+void MappedTopic::on_reply(const Reply& reply, bool is_from_voters) {
+    const ErrorCode code = reply.status().code;
+    if (is_from_voters && (code == ErrorCode::ok || code == ErrorCode::unknown_topic)) awaits_voters_ = false;
     if (const ErrorResponse* error = reply.error()) {
         if (step_ == Step::look_up && error->status.code == ErrorCode::unknown_topic) {
             on_missing();
             seen_id_tag_ ? retry_.on_success() : retry_.on_failure(context_.now_ms(), error->status.message);
-            is_needed_ = is_needed_ && is_written_;
+            is_needed_ = is_needed_ && (is_written_ || may_create_);
             step_ = is_needed_ ? Step::create : Step::none;
             return;
         }
@@ -163,13 +186,20 @@ void MappedTopic::on_reply(const Reply& reply) {
         step_ = Step::look_up;
         return context_.on_failure(retry_, action + " the topic '" + name_ + "'", error->status);
     }
-    const TopicInfo& info = std::get<TopicResponse>(reply.body).topic;
+    on_described(std::get<TopicResponse>(reply.body).topic);
+}
+
+void MappedTopic::on_described(const TopicInfo& info) {
+    is_compacted_ = has_setting(info, "cleanup", [](const std::string& value) { return value != "delete"; });
     max_batch_bytes_ = max_batch_bytes_of(info);
     stamps_writer_ = is_turned_on(info, "stamp_writer");
     partitions_ = static_cast<std::uint32_t>(info.partitions.size());
     if (std::exchange(id_tag_, tag_of(info.id)) != id_tag_) {
         most_replicas_ = awaited_partitions_ = 0;
-        written_partitions_ = std::max(partitions_, 1U);
+        const bool has_grown =
+            has_setting(info, kGrownFrom, [](const std::string& value) { return value != kNeverGrown; });
+        first_partitions_ = has_grown && partitions_ > 1 ? 0 : partitions_;
+        if (written_partitions_ == 0) written_partitions_ = partitions_;
     }
     seen_id_tag_ = id_tag_;
     ancestors_ = spec_.is_internal ? TopicAncestors() : ancestors_of(info);
@@ -178,8 +208,9 @@ void MappedTopic::on_reply(const Reply& reply) {
                  std::ranges::all_of(info.partitions, [](const auto& each) { return each.start == each.end; });
     if (!info.partitions.empty()) most_replicas_ = std::max(most_replicas_, info.partitions.front().replicas.size());
     step_ = Step::none;
-    is_needed_ = false;
+    is_needed_ = may_create_ = false;
     ++lookups_;
+    ++context_.topic_changes;
     retry_.on_success();
     context_.tasks.wake_waiting();
 }
@@ -258,6 +289,9 @@ std::optional<std::string> MeshView::name_of_foreign(const MappedTopic& topic, s
     const bool has_name = is_topic_name(key);
     const bool is_reserved = key.starts_with("$SYS") && matches("$SYS/#", key) && !is_open_to_publishers(rules, key);
     if (has_name && !is_reserved && routes_.has_led_to(topic.name(), key, is_before)) return std::string();
+    // A link or a program still writes in the old way. Without permissions it could as well write the new topic.
+    if (has_name && !is_reserved && !context_.options.is_secured && routes_.has_moved_from(topic.name(), key))
+        return std::string();
     std::string name = topic.name() + "/" + std::string(has_name ? key : "");
     if (!has_name || !is_topic_name(name)) name = topic.name();
     const auto rule = std::ranges::find_if(rules, [&](const MqttRule& each) { return matches(each.filter, name); });
@@ -271,7 +305,8 @@ bool MeshView::was_mapped(const MappedTopic& topic, std::string_view key) const 
         return !rules.empty() && topic_for(rules, key) == topic.name();
     };
     return is_topic_name(key) &&
-           (std::ranges::any_of(routes_.rules(), maps) || std::ranges::any_of(routes_.other_rules(), leads));
+           (std::ranges::any_of(routes_.rules(), maps) || routes_.has_moved_from(topic.name(), key) ||
+            std::ranges::any_of(routes_.other_rules(), leads));
 }
 
 // --- Rules ---
@@ -305,28 +340,22 @@ void MeshView::on_access_changed() {
     for (auto& [name, topic] : topics_) topic.look_up_again();
 }
 
-bool MeshView::expects_seam(const MappedTopic& topic) const {
-    return (are_rules_current_ && wanted_rules_ != routes_.rules()) ||
-           routes_.has_other_layout(topic.name(), topic.is_written() ? topic.partitions() : 1);
-}
-
 void MeshView::on_rules(const Reply& reply) {
     if (const ErrorResponse* error = reply.error())
         return context_.on_failure(rules_retry_, "list the rules", error->status);
     rules_retry_.on_success();
-    wanted_rules_ = std::get<MqttRulesResponse>(reply.body).rules;
-    wanted_rules_.insert(wanted_rules_.end(), context_.options.rules.begin(), context_.options.rules.end());
+    set_rules_of_mesh(std::get<MqttRulesResponse>(reply.body).rules);
     are_rules_current_ = true;
     context_.tasks.wake_waiting();
 }
 
-// --- Nodes ---
-
-bool MeshView::is_current(std::uint32_t& ticket) {
-    if (ticket == 0) ticket = listings_ + (call_.is_pending() ? 2 : 1);
-    wanted_listings_ = std::max(wanted_listings_, ticket);
-    return listings_ >= ticket;
+void MeshView::set_rules_of_mesh(Routes::Rules rules) {
+    wanted_rules_ = rules_of_mesh_ = std::move(rules);
+    wanted_rules_.insert(wanted_rules_.end(), context_.options.rules.begin(), context_.options.rules.end());
+    ++rules_changes_;
 }
+
+// --- Nodes ---
 
 bool MeshView::is_alive(std::string_view node) const {
     return living_.empty() || std::ranges::binary_search(living_, node, std::less<>());
@@ -351,7 +380,7 @@ void MeshView::poll() {
     for (auto& [name, topic] : topics_) topic.poll();
     if (!are_rules_current_ && !rules_call_.is_pending() && context_.is_due(rules_retry_.due_ms()))
         rules_call_.start(ListMqttRulesRequest{}, [this](const Reply& reply) { on_rules(reply); });
-    if (call_.is_pending() || (listings_ >= wanted_listings_ && !context_.is_due(next_metadata_ms_))) return;
+    if (call_.is_pending() || !context_.is_due(next_metadata_ms_)) return;
     MetadataRequest request;
     for (const auto& [name, topic] : topics_) request.topics.emplace_back(name);
     next_metadata_ms_ = kNeverMs;
@@ -360,7 +389,6 @@ void MeshView::poll() {
 
 void MeshView::on_metadata(const Reply& reply) {
     context_.read_clock();
-    if (listings_++ < wanted_listings_) context_.tasks.wake_waiting();
     const auto* metadata = std::get_if<MetadataResponse>(&reply.body);
     next_metadata_ms_ =
         std::min(next_metadata_ms_, context_.now_ms() + (metadata != nullptr ? kMetadataEveryMs : kTickMs));
@@ -388,7 +416,9 @@ void MeshView::list_nodes() {
 void MeshView::on_nodes(const std::vector<NodeInfo>& nodes) {
     living_.clear();
     storing_nodes_ = 0;
-    members_ = nodes.size();
+    members_.clear();
+    possible_writers_.clear();
+    stopped_.clear();
     context_.is_mesh_upgraded = true;
     Routes::Names writers, unheard;
     for (const NodeInfo& node : nodes) {
@@ -396,13 +426,20 @@ void MeshView::on_nodes(const std::vector<NodeInfo>& nodes) {
         if (std::ranges::any_of(node.labels, [](const auto& label) { return label.first == kMqttLabel; }))
             writers.insert(node.name);
         if (node.version.empty()) unheard.insert(node.name);
+        members_.insert(node.name);
+        const bool may_write = writers.contains(node.name) || node.version.empty();
+        if (may_write) possible_writers_.insert(node.name);
+        if (node.state == "left" || !may_write) stopped_.insert(node.name);
         if (node.state != "alive" && node.state != "suspect") continue;
         living_.push_back(node.name);
         dead_since_ms_.erase(node.name);
         if (takes_replicas(node)) ++storing_nodes_;
     }
     std::ranges::sort(living_);
-    routes_.set_writers(std::move(writers), std::move(unheard), context_.options.node_name);
+    // A node that was replaced is listed beside its successor.
+    std::erase_if(stopped_, [&](const std::string& node) { return is_alive(node) && writers.contains(node); });
+    routes_.set_writers(std::move(writers), std::move(unheard), context_.options.node_name,
+                        context_.are_writes_fenced());
 }
 
 }  // namespace sedge::gateway::mqtt

@@ -23,6 +23,9 @@
 
 namespace sedge::gateway::mqtt {
 
+// Where a key lies among so many partitions.
+std::uint32_t partition_among(const RecordView& record, std::uint32_t partitions);
+
 class MappedTopic {
   public:
     struct Spec {
@@ -38,6 +41,8 @@ class MappedTopic {
     bool is_known() const { return partitions_ > 0; }
     // Like is_known(), but looks the topic up or creates it. Waiting tasks are woken when that is done.
     bool need();
+    // The same for a topic that this node is about to write to.
+    bool need_created();
     // It has been needed for a while, and cannot be looked up or created.
     bool is_down() const;
     bool is_looking_up() const { return step_ != Step::none; }
@@ -62,10 +67,13 @@ class MappedTopic {
     // As of the last lookup, so a restore may have taken it since.
     bool was_empty() const { return was_empty_; }
     std::uint32_t partitions() const { return partitions_; }
-    // Those that this node writes to. They follow a topic that has grown only behind a seam.
+    // Those that it had when this node first saw it, if it had never grown then; otherwise 0.
+    std::uint32_t first_partitions() const { return first_partitions_; }
+    // Those that this node places messages in; see Placement.
     std::uint32_t written_partitions() const { return written_partitions_; }
-    void set_written_partitions(std::uint32_t count) { written_partitions_ = std::clamp(count, 1U, partitions_); }
-    std::uint32_t partition_of(const RecordView& record) const;
+    void set_written_partitions(std::uint32_t count) { written_partitions_ = count; }
+    std::uint32_t partition_of(const RecordView& record) const { return partition_among(record, written_partitions_); }
+    bool is_compacted() const { return is_compacted_; }
     std::size_t max_batch_bytes() const { return max_batch_bytes_; }
     bool stamps_writer() const { return stamps_writer_; }
     bool is_replicated() const { return most_replicas_ > 1; }
@@ -79,10 +87,11 @@ class MappedTopic {
     void on_missing();
     // Its settings may have changed.
     void look_up_again();
-    // Another node has seen the topic with this tag. If this node has not, gossip may be late, and for a while the
-    // topic does not count as missing.
+    // Another node has seen the topic with this tag. If this node has not, gossip may be late, and the topic counts as
+    // missing only once the voters say so.
     void on_named(std::uint64_t tag);
-    // The same for a number of partitions. Waiting tasks are woken when the result may have become false.
+    // Whether a stored cursor shows that the last lookup may be outdated, and the voters have yet to tell. Waiting
+    // tasks are woken when the result may have become false.
     bool awaits_partitions(std::uint64_t tag, std::size_t count);
     void poll();
 
@@ -90,7 +99,9 @@ class MappedTopic {
     enum class Step : std::uint8_t { none, look_up, create };
 
     void create(std::uint32_t replicas);
-    void on_reply(const Reply& reply);
+    void ask_voters();
+    void on_reply(const Reply& reply, bool is_from_voters);
+    void on_described(const TopicInfo& info);
 
     EngineContext& context_;
     const std::string name_;
@@ -103,14 +114,14 @@ class MappedTopic {
     std::uint32_t lookups_ = 0;  // that have succeeded
     std::uint64_t needed_since_ms_ = 0;
     bool is_written_ = true, was_empty_ = false, has_raised_limit_ = false, stamps_writer_ = false;
+    bool may_create_ = false, is_compacted_ = false;
+    bool awaits_voters_ = false;
     std::optional<std::uint64_t> seen_id_tag_;
     std::set<std::uint64_t> named_tags_;
-    std::uint64_t awaited_until_ms_ = 0;
     std::size_t awaited_partitions_ = 0;
-    std::optional<std::uint64_t> growth_awaited_until_ms_;
     std::uint64_t tag_ = 0, id_tag_ = 0;
     TopicAncestors ancestors_;
-    std::uint32_t partitions_ = 0, written_partitions_ = 1;
+    std::uint32_t partitions_ = 0, first_partitions_ = 0, written_partitions_ = 0;
     std::size_t max_batch_bytes_ = limits::kDefaultBatchBytes;
     std::uint64_t created_tag_ = 0;
     std::size_t most_replicas_ = 0;
@@ -149,15 +160,23 @@ class MeshView {
     void set_rules(Routes::Rules rules);
     // The mesh's rules and then the file's; nullptr until the node has listed them, and after each change of access.
     const Routes::Rules* wanted_rules() const { return are_rules_current_ ? &wanted_rules_ : nullptr; }
+    // The same, but the last known ones.
+    const Routes::Rules& last_wanted_rules() const { return wanted_rules_; }
+    const Routes::Rules& rules_of_mesh() const { return rules_of_mesh_; }
+    void set_rules_of_mesh(Routes::Rules rules);
     void on_access_changed();
-    // Whether a seam is to be expected that moves messages to or within the topic.
-    bool expects_seam(const MappedTopic& topic) const;
-    // True once the nodes and topics have been listed after the first call with this ticket, which is 0 at first.
-    // Waiting tasks are woken then.
-    bool is_current(std::uint32_t& ticket);
+    // Rises when the wanted rules or a topic have changed.
+    std::uint64_t version() const { return context_.topic_changes + rules_changes_; }
+
+    bool knows_members() const { return !members_.empty(); }
+    bool is_member(std::string_view node) const { return members_.contains(node); }
+    // The members that have an MQTT port, or may have one.
+    const Routes::Names& possible_writers() const { return possible_writers_; }
+    // It has left the mesh, or runs without an MQTT port.
+    bool has_stopped_serving(std::string_view node) const { return stopped_.contains(node); }
     bool has_living_peers() const { return living_.size() > 1; }
     // A node that is taken for dead may be at work all the same.
-    bool is_only_member() const { return members_ == 1; }
+    bool is_only_member() const { return members_.size() == 1; }
 
     // For how long this node has taken another one for dead or gone, counted from `not_before_ms`; 0 if it lives.
     std::uint64_t dead_for_ms(std::string_view node, std::uint64_t not_before_ms);
@@ -180,13 +199,13 @@ class MeshView {
     Routes routes_;
     std::uint64_t followed_version_ = 0;
     std::vector<const MappedTopic*> existing_others_;  // that only other rules name
-    Routes::Rules wanted_rules_;
+    Routes::Rules rules_of_mesh_, wanted_rules_;
+    std::uint64_t rules_changes_ = 0;
     bool are_rules_current_ = false;
     RequestChannel::Call rules_call_;
     Retry rules_retry_;
-    std::uint32_t listings_ = 0, wanted_listings_ = 0;
     std::uint32_t storing_nodes_ = 0;
-    std::size_t members_ = 0;
+    Routes::Names members_, possible_writers_, stopped_;
     std::map<std::string, MappedTopic, std::less<>> topics_;
     MappedTopic* sessions_;
     MappedTopic* retained_;

@@ -57,8 +57,7 @@ void RecordMaker::add(std::string_view name, std::optional<std::string_view> val
     if (value) record_.headers.push_back({name, as_bytes(*value)});
 }
 
-RecordView& RecordMaker::make(const Publish& publish, std::uint64_t wall_ms, std::string_view no_local_id,
-                              bool follows_seam) {
+RecordView& RecordMaker::make(const Publish& publish, std::uint64_t wall_ms, std::string_view no_local_id) {
     const Properties& properties = publish.properties;
     record_.timestamp_ms = wall_ms;
     record_.key = as_bytes(publish.topic);
@@ -71,7 +70,6 @@ RecordView& RecordMaker::make(const Publish& publish, std::uint64_t wall_ms, std
     }
     add(kQosHeader, digit_text(static_cast<std::uint8_t>(publish.qos)));
     if (publish.retain) add(kRetainHeader, "1");
-    if (follows_seam) add(kSeamHeader, "1");
     if (!no_local_id.empty()) add(kNoLocalHeader, no_local_id);
     if (properties.message_expiry_s) {
         add(kExpiryHeader, texts_.emplace_back(std::to_string(*properties.message_expiry_s)));
@@ -138,6 +136,11 @@ Publish MqttMessage::to_publish(Version protocol, std::uint64_t wall_ms) const {
 RecordView as_retained(RecordView record) {
     if (record.value && record.value->empty()) record.value.reset();
     return record;
+}
+
+void stamp_writer(RecordView& record, std::string_view user) {
+    std::erase_if(record.headers, [](const RecordHeader& each) { return each.name == kWriterHeader; });
+    record.headers.push_back({kWriterHeader, as_bytes(user.empty() ? std::string_view("anonymous") : user)});
 }
 
 std::size_t batch_bytes_of(const RecordView& record) {

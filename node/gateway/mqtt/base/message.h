@@ -19,7 +19,7 @@ namespace sedge::gateway::mqtt {
 
 // A subscriber's node must know the seams before it delivers this record.
 inline constexpr std::string_view kSeamHeader = "mqtt.seam";
-// The record was stored after its client had moved on, so subscribers do not get it.
+// Of release 0.3: the record was stored after its client had moved on, so subscribers do not get it.
 inline constexpr std::string_view kLateHeader = "mqtt.late";
 // The message has reached its node's subscribers during an outage, when the sessions' log had this length.
 inline constexpr std::string_view kRelayedHeader = "mqtt.relayed";
@@ -36,8 +36,7 @@ class RecordMaker {
   public:
     // The result refers to the arguments, and is valid until the next call. `no_local_id` is the id of a publisher
     // that does not want its own messages, or empty.
-    RecordView& make(const Publish& publish, std::uint64_t wall_ms, std::string_view no_local_id,
-                     bool follows_seam = false);
+    RecordView& make(const Publish& publish, std::uint64_t wall_ms, std::string_view no_local_id);
 
   private:
     void add(std::string_view name, std::optional<std::string_view> value);
@@ -76,6 +75,8 @@ struct MqttMessage {
 RecordView as_retained(RecordView record);
 // Removes the retained message of the record's MQTT topic.
 inline RecordView as_cleared(const RecordView& record) { return {record.timestamp_ms, record.key, std::nullopt, {}}; }
+// For a topic with stamp_writer. The record then refers to `user`, which is empty for a client without one.
+void stamp_writer(RecordView& record, std::string_view user);
 // An upper bound for the size of a batch that holds only this record.
 std::size_t batch_bytes_of(const RecordView& record);
 

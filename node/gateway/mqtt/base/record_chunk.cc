@@ -14,6 +14,11 @@ constexpr std::size_t kMaxChunkBytes = 2U << 20;
 
 }  // namespace
 
+std::optional<BatchHeader> first_batch_of(const Reply& reply) {
+    BatchCursor batches(reply.frames);
+    return reply.error() == nullptr && batches.next() ? std::optional(batches.header()) : std::nullopt;
+}
+
 FetchRequest RecordChunk::request(std::string_view topic, std::uint32_t partition, std::uint64_t from,
                                   std::uint32_t max_wait_ms) {
     return fetch_of(topic, PartitionIndex{partition}, Offset{from}, kChunkFetchBytes, max_wait_ms);
@@ -41,6 +46,8 @@ bool RecordChunk::is_full() const {
 // A client can store a batch whose body is malformed. Subscribers get the records before the flaw.
 void RecordChunk::add_batch(const BatchHeader& header, ByteView batch) {
     std::uint64_t end = header.end_offset().value;
+    if (first_epoch_ == 0) first_epoch_ = header.epoch.value;
+    last_epoch_ = std::max(last_epoch_, header.epoch.value);
     Buffer scratch;
     const auto body = batch_body(header, batch, scratch);
     bytes_ += batch.size() + scratch.size();
@@ -52,7 +59,7 @@ void RecordChunk::add_batch(const BatchHeader& header, ByteView batch) {
             return false;
         }
         view_bytes += sizeof(ChunkRecord) + sizeof(std::string_view) + record.headers.size() * sizeof(RecordHeader);
-        records_.push_back({offset.value, header.append_time_ms, MqttMessage(record)});
+        records_.push_back({offset.value, header.epoch.value, MqttMessage(record)});
         if (records_.back().message.is_late) records_.pop_back();
         return true;
     };

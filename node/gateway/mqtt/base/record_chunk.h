@@ -18,9 +18,12 @@ namespace sedge::gateway::mqtt {
 
 struct ChunkRecord {
     std::uint64_t offset = 0;
-    std::uint64_t append_time_ms = 0;
+    std::uint32_t epoch = 0;
     MqttMessage message;
 };
+
+// Of a fetch's response; nothing if it has none.
+std::optional<BatchHeader> first_batch_of(const Reply& reply);
 
 // Holds all committed records from begin() up to end(), and the memory to which they refer.
 class RecordChunk {
@@ -40,6 +43,11 @@ class RecordChunk {
     std::uint64_t begin() const { return begin_; }
     std::uint64_t end() const { return end_; }
     bool is_gap() const { return is_gap_; }
+    // Some offset has no record, as after compaction or a transaction.
+    bool has_holes() const { return records_.size() < end_ - begin_; }
+    // Of its first and its last batch; 0 if it has none.
+    std::uint32_t first_epoch() const { return first_epoch_; }
+    std::uint32_t last_epoch() const { return last_epoch_; }
     std::size_t size_bytes() const { return bytes_; }
     // Those at `offset` and behind it.
     std::span<const ChunkRecord> records_from(std::uint64_t offset) const;
@@ -66,6 +74,7 @@ class RecordChunk {
 
     std::uint64_t begin_;
     std::uint64_t end_;
+    std::uint32_t first_epoch_ = 0, last_epoch_ = 0;
     bool is_gap_ = false;
     std::size_t bytes_ = sizeof(RecordChunk);
     std::vector<ChunkRecord> records_;

@@ -27,12 +27,19 @@ void Routes::set_rules(Rules rules) {
     if (std::exchange(rules_, std::move(rules)) != rules_) rebuild();
 }
 
-void Routes::set_writers(Names nodes, Names unheard, std::string_view own) {
+void Routes::set_writers(Names nodes, Names unheard, std::string_view own, bool are_fenced) {
     own_node_ = own;
-    if (nodes == listening_ && unheard == unheard_) return;
+    if (nodes == listening_ && unheard == unheard_ && are_fenced == are_fenced_) return;
     writers_ = listening_ = std::move(nodes);
     unheard_ = std::move(unheard);
+    are_fenced_ = are_fenced;
     if (!seams_.empty()) rebuild();
+}
+
+void Routes::set_listed_writers(Names writers) {
+    if (writers == listed_) return;
+    listed_ = std::move(writers);
+    rebuild();
 }
 
 // A write that was repeated keeps its first place.
@@ -57,10 +64,10 @@ void Routes::on_record(const SessionKey& key, std::optional<ByteView> value) {
     rebuild();
 }
 
-void Routes::expire_before(std::uint64_t wall_ms) {
+void Routes::expire(const std::function<bool(const Seam&)>& is_too_old) {
     bool has_changed = false;
     for (StoredSeam& each : seams_) {
-        const bool has_expired = each.seam.wall_ms < wall_ms;
+        const bool has_expired = is_too_old(each.seam);
         has_changed = std::exchange(each.has_expired, has_expired) != has_expired || has_changed;
     }
     if (has_changed) rebuild();
@@ -71,6 +78,7 @@ void Routes::rebuild() {
         if (rules != rules_ && std::ranges::count(lists, rules) == 0) lists.push_back(rules);
     };
     writers_ = listening_;
+    writers_.insert(listed_.begin(), listed_.end());
     for (const std::string& node : unheard_) {
         if (last_seam_of(node) != nullptr) writers_.insert(node);
     }
@@ -78,7 +86,8 @@ void Routes::rebuild() {
     if (seams_.empty()) add(in_use_, Rules());  // the first seam will say so
     for (const std::string& node : writers_) {
         const StoredSeam* last = last_seam_of(node);
-        if (node != own_node_ && !seams_.empty()) add(in_use_, last != nullptr ? last->seam.rules : Rules());
+        if (last != nullptr) add(in_use_, last->seam.rules);
+        if (last == nullptr && node != own_node_ && (listed_.empty() || !are_fenced_)) add(in_use_, Rules());
     }
     others_ = in_use_;
     for (const StoredSeam& each : seams_) {
@@ -87,15 +96,6 @@ void Routes::rebuild() {
         add(others_, each.seam.rules);
     }
     ++version_;
-}
-
-bool Routes::has_other_layout(std::string_view topic, std::uint32_t partitions) const {
-    const auto has_fewer = [&](const std::string& node) {
-        const StoredSeam* last = last_seam_of(node);
-        const TopicOffsets* ends = last != nullptr ? find_offsets(last->seam.ends, topic) : nullptr;
-        return ends == nullptr || ends->offsets.size() < partitions;
-    };
-    return !in_use_.empty() || (partitions > 1 && std::ranges::any_of(writers_, has_fewer));
 }
 
 // The last rules of a node that has gone count up to the newest seam.
@@ -107,8 +107,15 @@ bool Routes::has_led_to(std::string_view topic, std::string_view name, const IsB
         if (each.has_expired) return false;
         if (leads(each.seam.former_rules) && is_before(each.seam.ends)) return true;
         if (!leads(each.seam.rules) || last_seam_of(each.node) != &each) return false;
-        return each.node == own_node_ || (!has_mqtt_port(each.node) && is_before(seams_.back().seam.ends));
+        return !is_writer(each.node) && is_before(seams_.back().seam.ends);
     });
+}
+
+bool Routes::has_moved_from(std::string_view topic, std::string_view name) const {
+    const auto leads = [&](const Rules& rules) { return topic_for(rules, name) == topic; };
+    return std::ranges::any_of(others_, leads) && std::ranges::any_of(seams_, [&](const StoredSeam& each) {
+               return !each.has_expired && leads(each.seam.former_rules);
+           });
 }
 
 const std::vector<TopicOffsets>* Routes::first_ends_for(std::string_view topic,

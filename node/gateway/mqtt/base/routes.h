@@ -38,28 +38,28 @@ class Routes {
     const Rules& rules() const { return rules_; }
     // In the order of their log, but the restored ones first.
     const std::vector<StoredSeam>& seams() const { return seams_; }
-    // nullptr if the node has none. It then writes without rules, and to one partition.
+    // nullptr if the writer has none.
     const StoredSeam* last_seam_of(std::string_view node) const;
-    bool has_mqtt_port(std::string_view node) const { return writers_.contains(node); }
+    // It is listed in the layout, or is a member with an MQTT port.
+    bool is_writer(std::string_view name) const { return writers_.contains(name); }
     // Rises with each change that may concern a subscriber.
     std::uint64_t version() const { return version_; }
 
     void set_rules(Rules rules);
     // The members with an MQTT port, living or not, and those whose ports are unknown, which count if they have a seam.
-    // `own` is this node.
-    void set_writers(Names nodes, Names unheard, std::string_view own);
+    // `own` is this node. Unless `are_fenced`, a node without seams may be an older one, which has no rules.
+    void set_writers(Names nodes, Names unheard, std::string_view own, bool are_fenced);
+    void set_listed_writers(Names writers);
     void on_record(const SessionKey& key, std::optional<ByteView> value);
-    void expire_before(std::uint64_t wall_ms);
+    void expire(const std::function<bool(const Seam&)>& is_too_old);
     void touch() { ++version_; }
 
     // The rules other than rules() under which a message may lie, each list once.
     const std::vector<Rules>& other_rules() const { return others_; }
-    // Those among them that another node's last seam has.
-    const std::vector<Rules>& rules_in_use() const { return in_use_; }
-    // Whether some node's last seam has other rules than this node, or fewer partitions of the topic.
-    bool has_other_layout(std::string_view topic, std::uint32_t partitions) const;
     // Whether some node may have put a message with this MQTT topic into `topic`, at the record's offset.
     bool has_led_to(std::string_view topic, std::string_view name, const IsBefore& is_before) const;
+    // Whether a change of rules has taken this MQTT topic from `topic`.
+    bool has_moved_from(std::string_view topic, std::string_view name) const;
     // The ends of the first seam from which on the topic may hold messages for a filter; nullptr if there is none.
     const std::vector<TopicOffsets>* first_ends_for(std::string_view topic,
                                                     std::span<const std::string_view> filters) const;
@@ -69,10 +69,11 @@ class Routes {
 
     Rules rules_;
     std::vector<StoredSeam> seams_;
-    Names listening_, unheard_, writers_;
+    Names listening_, unheard_, listed_, writers_;
     std::string own_node_;
     std::vector<Rules> others_;
-    std::vector<Rules> in_use_;  // by other nodes
+    std::vector<Rules> in_use_;  // by some writer
+    bool are_fenced_ = false;
     std::uint64_t version_ = 1;
 };
 

@@ -43,10 +43,12 @@ bool UserRights::reads_all_of(std::string_view topic, std::string_view filter) c
 RightsDirectory::RightsDirectory(EngineContext& context)
     : context_(context),
       unrestricted_(
-          std::make_shared<UserRights>(UserRights{true, true, {{Operation::manage, ResourceKind::topic, "*"}}})) {}
+          std::make_shared<UserRights>(UserRights{true, true, {{Operation::manage, ResourceKind::topic, "*"}}})),
+      revocations_call_(context.channel) {}
 
 std::shared_ptr<const UserRights> RightsDirectory::find(std::string_view user) {
     if (user.empty() || user == kAdminName) return unrestricted_;
+    wants_revocations_ = true;
     std::weak_ptr<UserRights>& slot = users_[std::string(user)];
     std::shared_ptr<UserRights> rights = slot.lock();
     if (!rights) {
@@ -56,7 +58,30 @@ std::shared_ptr<const UserRights> RightsDirectory::find(std::string_view user) {
     return rights;
 }
 
+std::uint64_t RightsDirectory::revocation_of(std::string_view user) {
+    if (user.empty()) return 1;
+    wants_revocations_ = true;
+    if (!knows_revocations_) return 0;
+    const auto found = revocations_.find(user);
+    return 1 + (found == revocations_.end() ? 0 : found->second);
+}
+
+void RightsDirectory::on_revocations(const Reply& reply) {
+    if (const ErrorResponse* error = reply.error()) {
+        context_.read_clock();
+        return revocations_retry_.on_failure(context_.now_ms(), error->status.message);
+    }
+    revocations_retry_.on_success();
+    const auto& page = std::get<RevocationsResponse>(reply.body);
+    for (const Revocation& each : page.revocations) revocations_[each.user] = each.until_ms;
+    knows_revocations_ = !page.more || page.revocations.empty();
+    if (knows_revocations_) context_.tasks.wake_waiting();
+}
+
 void RightsDirectory::on_access_changed() {
+    revocations_.clear();
+    revocations_call_.cancel();
+    knows_revocations_ = false;
     ++generation_;
     wanted_.clear();
     std::erase_if(users_, [](const auto& each) { return each.second.expired(); });
@@ -67,6 +92,11 @@ void RightsDirectory::on_access_changed() {
 }
 
 void RightsDirectory::poll() {
+    if (wants_revocations_ && !knows_revocations_ && !revocations_call_.is_pending() &&
+        context_.is_due(revocations_retry_.due_ms())) {
+        const std::string after = revocations_.empty() ? std::string() : revocations_.rbegin()->first;
+        revocations_call_.start(ListRevocationsRequest{after}, [this](const Reply& reply) { on_revocations(reply); });
+    }
     calls_.remove_if([](const RequestChannel::Call& call) { return !call.is_pending(); });
     while (!wanted_.empty() && calls_.size() < kMaxRightsLookups && context_.is_due(retry_.due_ms())) {
         const std::string user = std::move(wanted_.front());

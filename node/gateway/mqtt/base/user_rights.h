@@ -35,11 +35,15 @@ class RightsDirectory {
 
     // The result stays up to date. The empty name and the admin may use all topics.
     std::shared_ptr<const UserRights> find(std::string_view user);
+    // As SessionTerms::revocation, for a login at this time. It is 0 from a change of the mesh's users until they have
+    // been read again. A task may wait() for that.
+    std::uint64_t revocation_of(std::string_view user);
     void on_access_changed();
     void poll();
 
   private:
     void on_reply(const std::string& user, std::uint64_t generation, const Reply& reply);
+    void on_revocations(const Reply& reply);
 
     EngineContext& context_;
     const std::shared_ptr<const UserRights> unrestricted_;
@@ -48,6 +52,10 @@ class RightsDirectory {
     std::list<RequestChannel::Call> calls_;
     Retry retry_;
     std::uint64_t generation_ = 0;
+    std::map<std::string, std::uint64_t, std::less<>> revocations_;
+    RequestChannel::Call revocations_call_;
+    Retry revocations_retry_;
+    bool wants_revocations_ = false, knows_revocations_ = false;
 };
 
 }  // namespace sedge::gateway::mqtt

@@ -116,8 +116,8 @@ void ClientSession::on_tick() {
         wire.fail(Reason::server_unavailable, MqttProblem::unavailable, "the client's session could not be stored");
     } else if (!wire.has_socket() && wire.silent_ms() >= kLingerMs) {
         wire.fail(Reason::success, MqttProblem::unavailable, "the last packets of a closed connection are dropped");
-    } else if (phase_ == Phase::online && keep_alive_s_ != 0 && wire.has_socket() && can_be_heard &&
-               wire.silent_ms() >= std::uint64_t{keep_alive_s_} * 1500) {
+    } else if (phase_ == Phase::online && core_.terms.keep_alive_s != 0 && wire.has_socket() && can_be_heard &&
+               wire.silent_ms() >= std::uint64_t{core_.terms.keep_alive_s} * 1500) {
         wire.fail(Reason::keep_alive_timeout, MqttProblem::timeout,
                   "the client was silent for 1.5 times its keep-alive");
     }
@@ -224,14 +224,21 @@ SessionDelivery& ClientSession::delivery() {
 
 // --- The lease ---
 
+SessionTerms ClientSession::stored_terms() const {
+    SessionTerms terms = core_.terms;
+    if (terms.is_connected && terms.revocation == 0) terms.revocation = core_.services.rights.revocation_of(terms.user);
+    terms.is_connected = terms.is_connected || leaves_unstored_;
+    return terms;
+}
+
 StoredSession ClientSession::snapshot() {
-    return {core_.terms, core_.is_persistent() ? intake_.received() : std::vector<PacketId>(),
-            delivery_ ? delivery_->snapshot() : DeliveryState()};
+    return {stored_terms(), core_.is_persistent() ? intake_.received() : std::vector<PacketId>(),
+            delivery_ ? delivery_->snapshot() : DeliveryState(), core_.former_node};
 }
 
 std::optional<SessionDelta> ClientSession::delta() {
     if (phase_ != Phase::online || !core_.is_persistent() || !delivery_) return std::nullopt;
-    SessionDelta change{{core_.terms, intake_.received(), {}}};
+    SessionDelta change{{stored_terms(), intake_.received(), {}, core_.former_node}};
     if (!delivery_->store_changes_into(change)) return std::nullopt;
     return change;
 }
@@ -241,6 +248,20 @@ void ClientSession::on_staged_done(PacketId id, Reason reason) {
     if (reason == Reason::success || !must_yield()) core_.terms.will = Buffer();
     is_will_staged_ = false;
     if (reason == Reason::success) ++core_.context().counters.wills;
+}
+
+void ClientSession::redirect(StagedMessage& message, MappedTopic& topic) {
+    if (!core_.rights->is_known) return;
+    RecordView record = unpack_record(message.record).value_or(RecordView());
+    if (!core_.rights->allows(Operation::write, topic.name(), record.key)) {
+        core_.wire.report(MqttProblem::not_authorized, "a new rule has moved a message that user '" + core_.terms.user +
+                                                           "' may not write to the topic '" + topic.name() + "'");
+        message.topic = nullptr;
+        return;
+    }
+    if (topic.stamps_writer()) stamp_writer(record, core_.terms.user);
+    message.record = pack_record(record);
+    message.topic = &topic;
 }
 
 // A will whose topic is down must not keep a device out for good. It is outdated anyway, as the device is back.
@@ -261,7 +282,6 @@ void ClientSession::advance() {
         before = phase_;
         if (phase_ > Phase::claiming && core_.lease->is_fenced()) {
             if (wire.is_open()) ++core_.context().counters.takeovers;
-            if (!intake_.is_idle() && phase_ != Phase::storing) core_.services.queues.on_ousted(number());
             wire.close(wire.is_accepted() ? Reason::session_taken_over : Reason::server_busy);
             return retire();
         }
@@ -311,7 +331,7 @@ bool ClientSession::check_will() {
 void ClientSession::claim() {
     const std::optional<ConnectRequest>& request = opening_->request;
     SessionWriter& writer = core_.services.writer;
-    if (!core_.services.layout.has_rules() && (!request || core_.wire.is_open())) return wait();
+    if (!core_.services.placement.has_rules() && (!request || core_.wire.is_open())) return wait();
     if (!core_.lease && !check_will()) return;
     if (request && request->is_id_assigned && core_.wire.is_open() && request->terms.expiry_s == 0 &&
         request->terms.will.empty()) {
@@ -334,7 +354,7 @@ void ClientSession::claim() {
 }
 
 void ClientSession::note_ousted_nodes() {
-    for (const SessionRow& row : core_.services.writer.table().rows(core_.lease->id())) {
+    for (const SessionRow& row : core_.services.table.rows(core_.lease->id())) {
         const SessionHeader holder = row.header();
         has_ousted_other_node_ |=
             holder.incarnation != core_.context().incarnation() && holder.kind != SessionHeader::Kind::offline;
@@ -352,7 +372,9 @@ void ClientSession::confirm_claim() {
 // The claim has ended the earlier connection, if there was one.
 void ClientSession::inherit(StoredSession state) {
     core_.terms = std::move(state.terms);
-    if (std::exchange(core_.terms.is_connected, false)) core_.terms.closed_wall_ms = core_.context().wall_ms();
+    core_.former_node = std::move(state.former_node);
+    if (core_.services.placement.has_rules_of(core_.former_node)) core_.former_node.clear();
+    note_closed(core_.services.table.offline_ms(core_.lease->id()));
     if (core_.services.owners.is_removed(core_.terms.user)) core_.terms.expiry_s = 0;
     core_.rights = core_.services.rights.find(core_.terms.user);
     intake_.set_received(std::move(state.received));
@@ -361,13 +383,25 @@ void ClientSession::inherit(StoredSession state) {
     }
 }
 
+// From here on the session ages by this node's running time too. A confirmed date stays as it is.
+void ClientSession::note_closed(std::uint64_t ago_ms) {
+    SessionTerms& terms = core_.terms;
+    const std::uint64_t date_ms = terms.is_connected ? 0 : terms.closed.wall_ms;
+    if (terms.is_connected) terms.closed_wall_ms = core_.context().wall_ms();
+    terms.is_connected = false;
+    terms.closed = core_.context().moment(ago_ms);
+    if (terms.closed.wall_ms == 0) terms.closed.wall_ms = date_ms;
+}
+
 void ClientSession::bury() {
     if (!opening_->request) return;
     const ConnectRequest& request = *opening_->request;
-    const std::uint64_t wall_ms = core_.context().wall_ms();
-    const bool goes_on = !request.clean_start && core_.is_persistent() && wall_ms < core_.terms.end_wall_ms();
-    const bool is_will_due = !goes_on || core_.terms.will_delay_s == 0 || wall_ms >= core_.terms.will_wall_ms();
-    if ((is_will_due || is_will_staged_) && !publish_will()) return;
+    const bool goes_on = !request.clean_start && closed_for_ms() < core_.terms.end_after_ms();
+    const bool is_will_due = !goes_on || closed_for_ms() >= core_.terms.will_after_ms();
+    if ((is_will_due || is_will_staged_) && !publish_will()) {
+        const bool is_behind_outage = !is_will_staged_ && core_.has_unstored() && core_.services.queues.is_any_down();
+        if (!is_behind_outage || !gives_up_staged()) return;
+    }
     if (!goes_on) {
         delivery_.reset();
         intake_.set_received({});
@@ -375,7 +409,6 @@ void ClientSession::bury() {
     core_.terms = request.terms;
     core_.rights = core_.services.rights.find(core_.terms.user);
     opening_->is_session_present = goes_on;
-    keep_alive_s_ = request.keep_alive_s;
     window_ = request.window;
     if (delivery_) delivery_->window().set_size(window_);
     if (core_.lease->was_written() && !opening_->is_provisional) core_.lease->write(SessionLease::Content::state);
@@ -414,34 +447,37 @@ void ClientSession::begin_closing() {
     if (delivery_) delivery_->suspend();
     if (core_.terms.is_connected) {
         if (!core_.wire.is_accepted()) core_.terms.will = Buffer();
-        core_.terms.is_connected = false;
-        core_.terms.closed_wall_ms = core_.context().wall_ms();
+        core_.terms.revocation = stored_terms().revocation;
+        note_closed(0);
     }
     phase_ = Phase::closing;
 }
 
-// A will follows the client's last publishes. An ended session stays in the table for a while if another node may still
-// write its older state, which would otherwise come back to life.
+// A will follows the client's last publishes, and so does the end of its connection. If those cannot be stored, the
+// session stays connected in the table, and is finished later. An ended session stays in the table for a while if
+// another node may still write its older state, which would otherwise come back to life.
 void ClientSession::finish_closing() {
     const SessionTerms& terms = core_.terms;
-    const std::uint64_t wall_ms = core_.context().wall_ms();
     intake_.advance();
     if (opening_ && opening_->is_provisional) {
         if (const auto will = unpack_record(terms.will); will && !is_contended_) intake_.relay_will(*will);
         return retire();
     }
-    const bool is_will_due = std::min(terms.will_delay_s, terms.expiry_s) == 0 || wall_ms >= terms.will_wall_ms();
-    if (!terms.will.empty() && is_will_due && !must_yield() && (!intake_.is_idle() || !publish_will())) return;
-    if (!core_.lease->is_settled()) return;
     if (!core_.lease->was_written()) return retire();
-    const bool has_ended = !core_.is_persistent() || wall_ms >= terms.end_wall_ms();
+    leaves_unstored_ = core_.has_unstored();
+    if (leaves_unstored_ && !must_yield() && !core_.services.queues.is_any_down()) return wait();
+    const bool is_will_due = !leaves_unstored_ && closed_for_ms() >= terms.will_after_ms();
+    if (!terms.will.empty() && is_will_due && !must_yield() && !publish_will()) return;
+    if (!core_.lease->is_settled()) return;
+    const bool has_ended = closed_for_ms() >= terms.end_after_ms();
     if (has_ended) {
         if (core_.is_persistent()) ++core_.context().counters.expired_sessions;
         core_.terms.expiry_s = 0;
-        core_.terms.closed_wall_ms = wall_ms;
+        core_.terms.closed_wall_ms = core_.context().wall_ms();
+        core_.terms.closed = core_.context().moment();
         delivery_.reset();
     }
-    const bool is_gone = has_ended && terms.will.empty() && !has_ousted_other_node_;
+    const bool is_gone = has_ended && terms.will.empty() && !has_ousted_other_node_ && !leaves_unstored_;
     core_.lease->write(is_gone ? SessionLease::Content::end : SessionLease::Content::state);
     phase_ = Phase::storing;
 }
@@ -451,7 +487,17 @@ bool ClientSession::publish_will() {
     std::optional<RecordView> will = unpack_record(core_.terms.will);
     if (!will || is_will_staged_) return !will;
     SessionServices& services = core_.services;
-    if (!services.layout.is_ready()) return core_.not_yet();
+    if (!services.layout.is_ready() || core_.has_unstored()) return core_.not_yet();
+    if (core_.terms.revocation != 0) {
+        const std::uint64_t revocation = services.rights.revocation_of(core_.terms.user);
+        if (revocation == 0) return core_.not_yet();
+        if (revocation > core_.terms.revocation) {
+            core_.wire.report(MqttProblem::not_authorized,
+                              "a will is dropped: user '" + core_.terms.user + "' is revoked");
+            core_.terms.will = Buffer();
+            return true;
+        }
+    }
     const MqttMessage message(*will);
     MappedTopic& topic = services.mesh.topic_of(message.topic);
     if (!core_.rights->is_known) return core_.not_yet();
@@ -463,9 +509,8 @@ bool ClientSession::publish_will() {
         return true;
     }
     const bool has_topic = topic.need();
-    if ((message.retain && !services.retained.need()) || !has_topic || !services.layout.may_write(topic))
+    if ((message.retain && !services.retained.need()) || !has_topic || !core_.follows_former_node())
         return core_.not_yet();
-    if (services.layout.follows_seam()) will->headers.push_back({kSeamHeader, as_bytes("1")});
     will->timestamp_ms = core_.context().wall_ms();
     const std::string version = message.retain ? services.retained.version_for(*will) : std::string();
     core_.complete(*will, topic, version);
@@ -477,8 +522,6 @@ bool ClientSession::publish_will() {
 void ClientSession::retire() {
     core_.wire.close();
     if (delivery_) delivery_->suspend();
-    if (core_.lease && !intake_.is_idle())
-        core_.services.orphans.add(number(), core_.lease->id(), core_.lease->ballot());
     core_.services.writer.release(core_.lease);
     phase_ = Phase::retired;
     owner_.on_retired(number());

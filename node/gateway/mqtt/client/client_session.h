@@ -74,6 +74,7 @@ class ClientSession final : public LeaseHolder, private PacketHandler {
     StoredSession snapshot() override;
     std::optional<SessionDelta> delta() override;
     void on_staged_done(PacketId id, Reason reason) override;
+    void redirect(StagedMessage& message, MappedTopic& topic) override;
     bool gives_up_staged() override;
     bool on_contender(TaskNumber contender) override;
     bool takes_packets() override;
@@ -96,6 +97,9 @@ class ClientSession final : public LeaseHolder, private PacketHandler {
     void serve();
     void begin_closing();
     void finish_closing();
+    SessionTerms stored_terms() const;
+    void note_closed(std::uint64_t ago_ms);
+    std::uint64_t closed_for_ms() const { return core_.context().age_ms(core_.terms.closed); }
     bool publish_will();
     void retire();
 
@@ -106,12 +110,12 @@ class ClientSession final : public LeaseHolder, private PacketHandler {
     std::unique_ptr<Opening> opening_;
     std::uint64_t deadline_ms_;  // to get online, or to yield to a contender
     std::uint32_t will_bytes_ = 0;
-    std::uint16_t keep_alive_s_ = 0;
     std::uint16_t window_ = 1;
     Phase phase_;
     bool is_bridge_ = false;
     bool is_contended_ = false;
     bool is_will_staged_ = false;
+    bool leaves_unstored_ = false;
     bool has_ousted_other_node_ = false;
 };
 

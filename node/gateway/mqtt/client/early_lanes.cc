@@ -13,6 +13,7 @@ bool EarlyLanes::take(const Key& key, std::uint64_t number, bool is_possible) {
 
 // Other nodes count from other random numbers.
 bool EarlyLanes::on_read(const Key& key, std::uint64_t number) {
+    if (requeued_.erase(number) > 0) return true;
     const auto found = lanes_.find(key);
     if (found == lanes_.end()) return false;
     Lane& lane = found->second;
@@ -22,7 +23,12 @@ bool EarlyLanes::on_read(const Key& key, std::uint64_t number) {
 }
 
 bool EarlyLanes::has_taken(std::uint64_t number) const {
-    return std::ranges::any_of(lanes_, [number](const auto& each) { return each.second.has_taken(number); });
+    return requeued_.contains(number) ||
+           std::ranges::any_of(lanes_, [number](const auto& each) { return each.second.has_taken(number); });
+}
+
+void EarlyLanes::on_requeued(std::uint64_t number) {
+    if (has_taken(number)) requeued_.insert(number);
 }
 
 void EarlyLanes::on_subscribed() {

@@ -7,6 +7,7 @@
 
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string_view>
 #include <utility>
 
@@ -23,6 +24,8 @@ class EarlyLanes {
     bool on_read(const Key& key, std::uint64_t number);
     // The same question for a message that is relayed, and may still be read afterwards.
     bool has_taken(std::uint64_t number) const;
+    // The record with that number will come from another lane's log.
+    void on_requeued(std::uint64_t number);
     // Publishes that match a new filter may be under way.
     void on_subscribed();
 
@@ -38,6 +41,7 @@ class EarlyLanes {
     };
 
     std::map<Key, Lane> lanes_;
+    std::set<std::uint64_t> requeued_;  // that were taken
 };
 
 }  // namespace sedge::gateway::mqtt

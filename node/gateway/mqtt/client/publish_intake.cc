@@ -49,15 +49,14 @@ Handling PublishIntake::take(const Publish& publish, bool marks_local) {
     SessionServices& services = core_.services;
     if (publish.qos == QoS::exactly_once && handle_repeat(publish.id)) return Handling::done;
     if (publish.qos == QoS::exactly_once && received_.size() >= kMaxUnreleasedAtLimit &&
-        (received_.size() >= kMaxUnreleased || (core_.is_persistent() && !services.writer.table().has_capacity()))) {
+        (received_.size() >= kMaxUnreleased || (core_.is_persistent() && !services.table.has_capacity()))) {
         core_.wire.fail(Reason::quota_exceeded, MqttProblem::limit,
                         "the client has too many QoS 2 publishes without PUBREL");
         return Handling::done;
     }
     // A client that exceeds the Receive Maximum, as MQTT.js does, is only slowed down.
     if (pending_.size() >= kReceiveMaximum) return Handling::later;
-    if (!core_.rights->is_known || !services.layout.is_ready() || !services.layout.admits(seam_ticket_))
-        return core_.wait();
+    if (!core_.rights->is_known || !services.layout.is_ready()) return core_.wait();
     if (!is_open_to_publishers(services.mesh.routes().rules(), publish.topic)) {
         return refuse(publish, Reason::not_authorized, MqttProblem::not_authorized,
                       "the topic '" + std::string(excerpt(publish.topic)) + "' begins with '$', and no rule names it");
@@ -75,15 +74,18 @@ Handling PublishIntake::take(const Publish& publish, bool marks_local) {
     const bool has_topic = topic.need();
     RetainedStore& retained = services.retained;
     const bool may_retain = !publish.retain || retained.need() || (retained.is_down() && retained.topic().is_known());
-    RecordView& record = services.records.make(publish, core_.context().wall_ms(), marks_local ? core_.client_id() : "",
-                                               services.layout.follows_seam());
+    RecordView& record =
+        services.records.make(publish, core_.context().wall_ms(), marks_local ? core_.client_id() : "");
     const std::string version = publish.retain ? retained.version_for(record) : std::string();
     core_.complete(record, topic, version);
     if (!has_topic || !may_retain) {
         const bool is_down = has_topic ? retained.is_down() : topic.is_down();
         return is_down && publish.qos == QoS::at_most_once ? relay_only(record) : core_.wait();
     }
-    if (!services.layout.may_write(topic)) return core_.wait();
+    if (!core_.follows_former_node()) {
+        const bool is_down = services.context.now_ms() >= services.layout.awaited_ms() + kOutageMs;
+        return is_down && publish.qos == QoS::at_most_once ? relay_only(record) : core_.wait();
+    }
     const std::size_t added_bytes = core_.context().options.delivers_early ? kNumberHeaderBytes : 0;
     if (batch_bytes_of(record) + added_bytes > topic.max_batch_bytes()) {
         if (topic.raise_batch_limit() || !topic.is_current(lookup_ticket_))
@@ -115,7 +117,8 @@ Handling PublishIntake::store(const Publish& publish, MappedTopic& topic, const 
     if (!pending_.empty() && pending.is_staged != is_staging_) return Handling::later;
     if (pending.is_staged) {
         // Half of the budget stays for the other kind, which must go on while transactions cannot.
-        if (services.context.memory.queued_bytes >= kMaxTotalQueuedBytes / 2) return core_.wait();
+        if (services.context.memory.queued_bytes >= kMaxTotalQueuedBytes / 2 || core_.has_unstored())
+            return core_.wait();
         used_queues_.clear();
         core_.lease->stage(
             {&topic, pack_record(record), publish.retain, publish.id, !publish.retain || core_.may_retain(record)});
@@ -147,17 +150,20 @@ Handling PublishIntake::enqueue(const Publish& publish, MappedTopic& topic, cons
         return is_down && is_relayable ? relay_only(record) : core_.wait();
     }
     if (queue.is_down() && is_relayable && !services.relay.deliver_queued(record)) return relay_only(record);
+    if (!core_.source)
+        core_.source = services.sources.open(core_.lease->id(), core_.terms.user, core_.rights, core_.lease->ballot());
+    core_.source->follow(core_.lease->needs());
     if (copies != nullptr) {
         RecordView copy = core_.may_retain(record) ? as_retained(record) : as_cleared(record);
         const std::string place = stored_in(topic.name(), topic.id_tag()),
                           burst = services.bursts.header_for(publish.topic);
         if (copy.value) copy.headers.push_back({kStoredInHeader, as_bytes(place)});
         if (!burst.empty()) copy.headers.push_back({kBurstHeader, as_bytes(burst)});
-        pending.retained = copies->add(copy, core_.task.number(), nullptr);
+        pending.retained = copies->add(copy, core_.source, core_.task.number(), nullptr);
     }
     pending.stored = services.context.options.delivers_early
                          ? queue_numbered(queue, topic, record, pending.retained.batch)
-                         : queue.add(record, core_.task.number(), pending.retained.batch);
+                         : queue.add(record, core_.source, core_.task.number(), pending.retained.batch);
     if (copies != nullptr) services.bursts.on_queued(publish.topic, pending.stored.batch);
     return Handling::done;
 }
@@ -172,10 +178,10 @@ PublishTicket PublishIntake::queue_numbered(PartitionQueue& queue, const MappedT
     const std::string number = std::to_string(queue.take_number());
     record.headers.push_back({kNumberHeader, as_bytes(number)});
     const MqttMessage message(std::move(record));
-    const bool may_be_early = message.may_be_early() && !is_first && !message.follows_seam && !queue.is_down();
+    const bool may_be_early = message.may_be_early() && !is_first && !queue.is_down();
     for (const auto& [task, reader] : services.feeds.index().find(message.topic))
         reader->target().offer_queued(message, topic.name(), queue.partition(), may_be_early);
-    return queue.add(message.record, core_.task.number(), after);
+    return queue.add(message.record, core_.source, core_.task.number(), after);
 }
 
 Handling PublishIntake::relay_only(const RecordView& record) {

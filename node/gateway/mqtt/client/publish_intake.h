@@ -69,9 +69,8 @@ class PublishIntake {
     std::vector<const PartitionQueue*> used_queues_;  // since the last staged publish, under these routes
     std::uint64_t routes_version_ = 0;
     std::uint32_t lookup_ticket_ = 0;  // while a publish waits for its topic's present limit
-    std::uint32_t seam_ticket_ = 0;
-    bool is_closing_ = false;  // the last of pending_ will close the connection
-    bool is_staging_ = false;  // the kind of those in pending_
+    bool is_closing_ = false;          // the last of pending_ will close the connection
+    bool is_staging_ = false;          // the kind of those in pending_
 };
 
 }  // namespace sedge::gateway::mqtt

@@ -65,7 +65,7 @@ bool SendWindow::send(const MqttMessage& message, const DeliveryTerms& terms, co
         const bool is_retained = place.feed == nullptr;
         sent_.push_back(
             {{publish.id, terms.qos, false, is_retained, is_retained ? std::string(message.topic) : place.feed->name(),
-              place.tag, place.partition, is_retained ? message.record.timestamp_ms : place.offset},
+              place.tag, place.partition, is_retained ? message.record.timestamp_ms : place.offset, place.epoch},
              receipt});
     }
     if (terms.qos == QoS::exactly_once && core_.is_persistent()) core_.store_before_sending();

@@ -53,7 +53,7 @@ std::optional<ConnectRequest> ConnectRequest::from(const Connect& connect, Sessi
     request.asked_expiry_s = is_old && !connect.clean_start ? UINT32_MAX : properties.session_expiry_s.value_or(0);
     request.max_packet_bytes = properties.maximum_packet_size.value_or(UINT32_MAX);
     request.window = std::min(properties.receive_maximum.value_or(kDefaultSendWindow), kMaxSendWindow);
-    request.keep_alive_s = connect.keep_alive_s;
+    request.terms.keep_alive_s = connect.keep_alive_s;
     request.clean_start = connect.clean_start;
     request.is_version_31 = connect.is_version_31;
     request.terms.is_connected = true;
@@ -110,8 +110,9 @@ SessionClaim::Access SessionClaim::access_to(const SessionHeader& holder) {
     const bool is_offline = holder.kind == SessionHeader::Kind::offline;
     if (holder.user.empty()) return is_offline ? Access::inherits : Access::denied;
     if (is_offline) {
-        const SessionTerms terms = core_.services.writer.table().state(id_).value_or(StoredSession()).terms;
-        if (!terms.is_connected && terms.end_wall_ms() <= core_.context().wall_ms()) return Access::replaces;
+        const SessionTerms terms = core_.services.table.state(id_).value_or(StoredSession()).terms;
+        if (!terms.is_connected && core_.services.table.offline_ms(id_) >= terms.end_after_ms())
+            return Access::replaces;
     }
     holder_rights_ = core_.services.rights.find(holder.user);
     if (!holder_rights_->is_known) return Access::pending;
@@ -130,7 +131,7 @@ SessionClaim::Outcome SessionClaim::deny() {
 // A claim disconnects the session's client, so the user is checked before it is written.
 SessionClaim::Outcome SessionClaim::acquire() {
     SessionWriter& writer = core_.services.writer;
-    SessionTable& table = writer.table();
+    SessionTable& table = core_.services.table;
     if (!table.need() && !may_be_provisional()) return Outcome::pending;
     const SessionLease* local = writer.find(id_);
     if (local != nullptr && request_ == nullptr) return Outcome::failed;
@@ -166,27 +167,40 @@ SessionClaim::Outcome SessionClaim::acquire() {
     return Outcome::pending;
 }
 
-// The client's last publishes may still be on their way from its former node, and must not follow its next ones.
-// That holds for a node that seems dead too, since gossip may not have heard that it is back.
-bool SessionClaim::may_have_late_batch(const SessionHeader& holder) {
+// A session is stored as connected for as long as its node may have unstored publishes of it. Only a claim that has met
+// such a state need raise the floors. The latest of those stands in for the ones whose sessions have ended since.
+std::uint64_t SessionClaim::position_to_follow() const {
+    SessionTable& table = core_.services.table;
+    const auto is_connected = [](const SessionRow& row) { return row.header().kind == SessionHeader::Kind::connected; };
+    return std::ranges::any_of(table.rows(id_), is_connected) ? table.tail().confirmed_position()
+                                                              : table.takeover_position();
+}
+
+// An older node neither enforces fences nor names one. That holds for a node that seems dead too, since gossip may not
+// have heard that it is back.
+bool SessionClaim::awaits_unfenced_batches(const SessionHeader& holder) {
     EngineContext& context = core_.context();
     MeshView& mesh = core_.services.mesh;
     const bool is_own = holder.node == context.options.node_name && holder.incarnation == context.incarnation();
-    if (holder.kind != SessionHeader::Kind::connected || is_own || !mesh.has_living_peers()) return false;
+    if (context.are_writes_fenced() || holder.kind != SessionHeader::Kind::connected || is_own ||
+        !mesh.has_living_peers())
+        return false;
     if (!settled_ms_) settled_ms_ = context.now_ms();
-    return context.now_ms() < *settled_ms_ + kBatchLifeMs;
+    return context.now_ms() < *settled_ms_ + kUnfencedMs;
 }
 
 SessionClaim::Outcome SessionClaim::confirm() {
     if (!core_.lease->is_settled()) return Outcome::pending;
-    const SessionTable& table = core_.services.writer.table();
+    const SessionTable& table = core_.services.table;
+    core_.lease->set_needs(position_to_follow());
     const SessionRow* row = table.state_row(id_);
     if (row == nullptr) return Outcome::held;
     const Access access = access_to(row->header());
     if (access == Access::pending) return Outcome::pending;
     if (access == Access::denied) return deny();
-    if (may_have_late_batch(row->header())) return Outcome::pending;
+    if (awaits_unfenced_batches(row->header())) return Outcome::pending;
     inherited_ = table.state(id_);
+    if (inherited_ && inherited_->former_node.empty()) inherited_->former_node = row->header().node;
     // Another user's session ends here. Its will remains to be published.
     if (inherited_ && access == Access::replaces) inherited_->terms.expiry_s = 0;
     return Outcome::held;

@@ -20,7 +20,6 @@ struct ConnectRequest {
     std::uint32_t asked_expiry_s = 0;
     std::uint32_t max_packet_bytes = UINT32_MAX;
     std::uint16_t window = 0;
-    std::uint16_t keep_alive_s = 0;
     bool clean_start = false;
     bool is_id_assigned = false;
     bool is_version_31 = false;
@@ -50,7 +49,8 @@ class SessionClaim {
 
     Outcome acquire();
     Outcome confirm();
-    bool may_have_late_batch(const SessionHeader& holder);
+    bool awaits_unfenced_batches(const SessionHeader& holder);
+    std::uint64_t position_to_follow() const;
     Access access_to(const SessionHeader& holder);
     Outcome deny();
     bool may_be_provisional();

@@ -2,22 +2,21 @@
 #pragma once
 
 #include <memory>
+#include <string>
 #include <string_view>
 #include <utility>
 
 #include "node/gateway/mqtt/base/message.h"
 #include "node/gateway/mqtt/base/user_rights.h"
 #include "node/gateway/mqtt/client/client_wire.h"
-#include "node/gateway/mqtt/feed/layout_keeper.h"
 #include "node/gateway/mqtt/feed/system_topics.h"
+#include "node/gateway/mqtt/layout/layout_mover.h"
 #include "node/gateway/mqtt/share/share_planner.h"
 #include "node/gateway/mqtt/store/copied_retained.h"
-#include "node/gateway/mqtt/store/orphan_watch.h"
-#include "node/gateway/mqtt/store/publish_queue.h"
+#include "node/gateway/mqtt/store/publish_queues.h"
 #include "node/gateway/mqtt/store/retained_bursts.h"
 #include "node/gateway/mqtt/store/retained_store.h"
 #include "node/gateway/mqtt/store/session_owners.h"
-#include "schema/topics/topic_settings.h"
 
 namespace sedge::gateway::mqtt {
 
@@ -32,16 +31,19 @@ struct SessionServices {
     RightsDirectory rights{context};
     RetainedStore retained{context, mesh};
     CopiedRetained copies{context, mesh, retained};
-    SessionWriter writer{context, mesh};
-    SessionOwners owners{context, writer.table()};
-    MqttFeeds feeds{context, mesh, writer.table().tail()};
-    LayoutKeeper layout{context, mesh, writer.table(), feeds};
+    SessionTable table{context, mesh};
+    Placement placement{context, mesh, table};
+    LayoutMover layout{context, mesh, table, placement};
+    PublishSources sources{context, table};
+    SessionWriter writer{context, mesh, table, placement, sources};
+    SessionOwners owners{context, table};
+    MqttFeeds feeds{context, mesh, table.tail()};
     LocalRelay relay{context, mesh, feeds, retained};
     SystemTopics figures;
-    PublishQueues queues{context, writer.table().tail(), [this](const RecordView& record) {
-                             if (MqttMessage(record).qos == QoS::at_most_once) relay.deliver_queued(record);
-                         }};
-    OrphanWatch orphans{context, writer.table(), queues};
+    PublishQueues queues{
+        context, table, placement,
+        [this](const RecordView& record, std::uint64_t sent_after_ms) { relay.on_stranded(record, sent_after_ms); },
+        [this](const RecordView& record) { feeds.on_requeued(MqttMessage(record)); }};
     RetainedBursts bursts{context, mesh.retained_topic(), queues};
     SharePlanner shares{context, mesh, writer, feeds, relay};
     RecordMaker records;
@@ -54,12 +56,23 @@ struct SessionCore {
     std::shared_ptr<SessionLease> lease{};
     std::shared_ptr<const UserRights> rights{};  // of terms.user
     SessionTerms terms{};
+    std::shared_ptr<PublishSource> source{};  // from the first publish on
+    std::string former_node{};                // see StoredSession::former_node
+    std::uint64_t arrival_ticket = 0;
 
     EngineContext& context() const { return services.context; }
     // Requires a lease.
     std::string_view client_id() const { return std::string_view(lease->id()).substr(kClientIdPrefix.size()); }
     // Whether the session outlives its connection. Only then must the mesh know its subscriptions and packet ids.
     bool is_persistent() const { return terms.expiry_s > 0; }
+    // Whether records of this client wait in the node's queues, also from an earlier connection. A task may wait() for
+    // it, and for the following.
+    bool has_unstored() const { return services.sources.has_unstored(lease->id()); }
+    // Whether its next messages follow those that it has sent through another node.
+    bool follows_former_node() {
+        if (!former_node.empty() && services.layout.follows(former_node, arrival_ticket)) former_node.clear();
+        return former_node.empty();
+    }
     // Stores the session. What is sent in order from now on leaves only when that is done.
     void store_before_sending() { wire.hold_until(lease->write(SessionLease::Content::state)); }
     // At the limit a message still reaches its subscribers. It then clears the retained one, which it has outdated.
@@ -71,10 +84,7 @@ struct SessionCore {
     // Adds the headers that only this node can set. `version` is a result of RetainedStore::version_for().
     void complete(RecordView& record, const MappedTopic& topic, const std::string& version) const {
         if (!version.empty()) record.headers.push_back({kVersionHeader, as_bytes(version)});
-        if (!topic.stamps_writer()) return;
-        std::erase_if(record.headers, [](const RecordHeader& each) { return each.name == kWriterHeader; });
-        record.headers.push_back(
-            {kWriterHeader, as_bytes(terms.user.empty() ? std::string_view("anonymous") : terms.user)});
+        if (topic.stamps_writer()) stamp_writer(record, terms.user);
     }
     // Completes "may not write".
     std::string forbidden_write(const std::string& topic, std::string_view key) const {

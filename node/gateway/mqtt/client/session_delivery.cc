@@ -20,7 +20,7 @@ SessionDelivery::SessionDelivery(SessionCore& core, DeliveryState stored)
     : core_(core),
       window_(core, std::move(stored.in_flight), stored.last_id),
       subscriptions_(core, *this, *this, std::move(stored.subscriptions), std::move(stored.cursors)),
-      begun_wall_ms_(core.context().wall_ms()) {
+      begun_ms_(core.context().now_ms()) {
     is_cut_open_ = subscriptions_.has_scans();
 }
 
@@ -70,17 +70,17 @@ bool SessionDelivery::offer(const MqttMessage& message, const RecordPlace& place
     const std::optional<DeliveryTerms> terms = subscriptions_.terms_for(message, place);
     if (!terms || (is_backlog && terms->qos == QoS::at_most_once) || may_have_got(message)) return true;
     if (!may_deliver() || window_.next_repeat() != nullptr || is_cut_open_) return false;
-    if (message.is_expired(core_.context().wall_ms()) || core_.services.relay.has_overtaken(message)) return true;
+    if (message.is_expired(core_.context().wall_ms()) || core_.services.relay.has_overtaken(message, place))
+        return true;
     if (!core_.rights->allows(Operation::read, place.feed->name(), message.record.key)) return true;
     if (!window_.has_capacity(terms->qos)) return false;
     has_changed_ = window_.send(message, *terms, {0, place}) || has_changed_;
     return true;
 }
 
-void SessionDelivery::offer_relayed(const MqttMessage& message, std::string_view topic) {
-    // It may be stored, with only its acknowledgement late, and have reached an earlier connection at another node.
-    const bool is_older = message.record.timestamp_ms < begun_wall_ms_ && begun_wall_ms_ <= core_.context().wall_ms();
-    if (is_older && core_.is_persistent()) return;
+void SessionDelivery::offer_relayed(const MqttMessage& message, std::string_view topic, std::uint64_t sent_after_ms) {
+    // It may have reached an earlier connection at another node.
+    if (sent_after_ms < begun_ms_ && core_.is_persistent()) return;
     if (early_ && early_->has_taken(message.number) && message.may_be_early()) return;
     const std::optional<DeliveryTerms> terms = subscriptions_.terms_for(message, {});
     if (!terms || !core_.wire.is_accepted() || !core_.rights->allows(Operation::read, topic, message.record.key))
@@ -107,6 +107,10 @@ void SessionDelivery::offer_queued(const MqttMessage& message, std::string_view 
     if (!early_->take({topic, partition}, message.number, is_possible)) return;
     window_.send(message, *terms, {});
     ++core_.context().counters.early_deliveries;
+}
+
+void SessionDelivery::on_requeued(const MqttMessage& message) {
+    if (early_ && message.may_be_early()) early_->on_requeued(message.number);
 }
 
 void SessionDelivery::on_subscribed() {
@@ -163,12 +167,15 @@ bool SessionDelivery::repeat(const InFlightMessage& stored) {
     if (feed != nullptr && !is_missing && core_.rights->allows_some(Operation::read, stored.topic)) {
         if (!feed->need() || feed->awaits_partitions(stored.tag, std::size_t{stored.partition} + 1))
             return core_.not_yet();
-        place = {feed, stored.tag, stored.partition, stored.offset};
+        place = {feed, stored.tag, stored.partition, stored.offset, stored.epoch};
         if (feed->still_has(stored.tag, stored.partition, stored.offset)) {
             const RecordChunk* chunk = feed->chunk_at(stored.partition, stored.offset, core_.task.number());
             if (chunk == nullptr) return false;
             const auto records = chunk->records_from(stored.offset);
-            if (!records.empty() && records.front().offset == stored.offset) message = records.front().message;
+            const bool is_same =
+                !records.empty() && records.front().offset == stored.offset &&
+                (stored.epoch == 0 || stored.tag != feed->tag() || records.front().epoch == stored.epoch);
+            if (is_same) message = records.front().message;
             if (message && !core_.rights->allows(Operation::read, stored.topic, message->record.key)) message.reset();
         }
     }

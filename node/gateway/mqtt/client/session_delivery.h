@@ -35,9 +35,10 @@ class SessionDelivery final : private FeedTarget, private ShareMember {
 
   private:
     bool offer(const MqttMessage& message, const RecordPlace& place, bool is_backlog) override;
-    void offer_relayed(const MqttMessage& message, std::string_view topic) override;
+    void offer_relayed(const MqttMessage& message, std::string_view topic, std::uint64_t sent_after_ms) override;
     void offer_queued(const MqttMessage& message, std::string_view topic, std::uint32_t partition,
                       bool may_be_early) override;
+    void on_requeued(const MqttMessage& message) override;
     Outcome offer_shared(std::string_view share, const MqttMessage& message, const ShareReceipt& receipt) override;
 
     bool may_deliver();
@@ -54,7 +55,7 @@ class SessionDelivery final : private FeedTarget, private ShareMember {
     SendWindow window_;
     SubscriptionSet subscriptions_;
     std::unique_ptr<EarlyLanes> early_;  // from the first offer_queued()
-    const std::uint64_t begun_wall_ms_;
+    const std::uint64_t begun_ms_;
     std::uint64_t stored_progress_ = 0;
     std::uint64_t next_checkpoint_ms_ = 0;
     std::uint64_t checked_routes_ = 0;  // their version

@@ -69,7 +69,7 @@ void SessionHost::poll() {
         context.tasks.wake_waiting();
     }
     if (!sessions_.empty() && context.is_due(next_tick_ms_)) tick();
-    if (!services_.writer.table().sessions().empty() && !context.is_stopping && context.is_due(next_reap_ms_)) reap();
+    if (!services_.table.sessions().empty() && !context.is_stopping && context.is_due(next_reap_ms_)) reap();
 }
 
 // Waiting tasks are woken too, so that they notice their deadlines.
@@ -98,7 +98,7 @@ void SessionHost::limit_output() {
 // A node that is cut off takes all others for dead. It therefore judges only while it is in touch with the log.
 void SessionHost::reap() {
     EngineContext& context = services_.context;
-    SessionTable& table = services_.writer.table();
+    SessionTable& table = services_.table;
     context.is_due(next_reap_ms_ = context.now_ms() + kTickMs + table.sessions().size() / kSessionsReapedPerMs);
     const std::optional<std::uint64_t> in_touch_since_ms = table.tail().in_touch_since_ms();
     if (!in_touch_since_ms) return;
@@ -117,11 +117,23 @@ bool SessionHost::is_due(const std::string& id, const SessionHeader& holder, std
     const bool is_slot = id.starts_with(kSlotIdPrefix);
     if (is_slot && services_.shares.may_have_members(share_of_slot_id(id))) return false;
     if (holder.kind != SessionHeader::Kind::offline) {
-        return is_own || services_.mesh.dead_for_ms(holder.node, in_touch_since_ms) >= grace_ms;
+        if (services_.sources.has_unstored(id)) return false;
+        if (is_own) return true;
+        const std::uint64_t dead_ms = services_.mesh.dead_for_ms(holder.node, in_touch_since_ms);
+        if (services_.mesh.has_stopped_serving(holder.node))
+            return dead_ms >= grace_ms || services_.mesh.is_alive(holder.node);
+        return dead_ms >= grace_ms && dead_ms + kReapGraceMs >= grace_ms + silence_limit_ms(id);
     }
-    const std::uint64_t wall_ms = services_.context.wall_ms();
-    if (services_.owners.is_removed(holder.user)) return true;
-    return wall_ms >= grace_ms && wall_ms - grace_ms >= holder.due_wall_ms;
+    return services_.owners.is_removed(holder.user) || services_.table.overdue_ms(id) >= grace_ms;
+}
+
+// A node that is silent may only be out of range, with its clients still connected. Their sessions and wills wait as
+// long as they would at a single broker that heard nothing.
+std::uint64_t SessionHost::silence_limit_ms(std::string_view id) const {
+    const SessionTerms terms = services_.table.state(id).value_or(StoredSession()).terms;
+    if (!terms.is_connected || id.starts_with(kSlotIdPrefix)) return 0;
+    const std::uint64_t silence_ms = std::uint64_t{terms.keep_alive_s} * 1500;
+    return silence_ms == 0 ? kLongestSilenceMs : std::min(silence_ms, kLongestSilenceMs);
 }
 
 }  // namespace sedge::gateway::mqtt

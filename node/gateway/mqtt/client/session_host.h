@@ -39,6 +39,7 @@ class SessionHost final : private SessionOwner {
     void tick();
     void limit_output();
     void reap();
+    std::uint64_t silence_limit_ms(std::string_view id) const;
     bool is_due(const std::string& id, const SessionHeader& holder, std::uint64_t in_touch_since_ms);
 
     SessionServices& services_;

@@ -217,7 +217,7 @@ SubscriptionSet::Subscriptions::iterator SubscriptionSet::insert(std::string_vie
         bytes_ + subscription_bytes(text, added) > kMaxSubscriptionBytes ||
         core_.context().memory.subscription_bytes >= kMaxTotalSubscriptionBytes ||
         (is_share && !core_.services.shares.has_capacity_for(text)) ||
-        ((core_.is_persistent() || is_share) && !core_.services.writer.table().has_capacity())) {
+        ((core_.is_persistent() || is_share) && !core_.services.table.has_capacity())) {
         core_.wire.report(MqttProblem::limit, "the session, the node or the mesh has too many subscriptions");
         return subscriptions_.end();
     }

@@ -29,7 +29,7 @@ SubscriptionStart::Outcome SubscriptionStart::advance(const std::vector<std::str
 
 // A reader begins a topic that it hears of later at that topic's seam, which must not be older than the subscription.
 bool SubscriptionStart::has_read_seams() {
-    LogTail& sessions = core_.services.writer.table().tail();
+    LogTail& sessions = core_.services.table.tail();
     if (core_.services.mesh.is_only_member() || !sessions.is_loaded()) return true;
     if (!sync_) sync_ = sessions.request_sync();
     return sessions.is_synced(*sync_) || core_.context().now_ms() >= deadline_ms_;

@@ -2,6 +2,9 @@
 
 #include <utility>
 
+#include "node/gateway/mqtt/base/record_chunk.h"
+#include "node/gateway/session/fetching.h"
+
 namespace sedge::gateway::mqtt {
 namespace {
 
@@ -30,9 +33,11 @@ bool EndsFinder::finish_round() {
     FeedEnds& ends = *running_->ends;
     if (std::exchange(ends.tag, topic_.tag()) != topic_.tag()) {
         ends.offsets.clear();
+        ends.epochs.clear();
         for (Asker& each : askers_) each.call.cancel();
     }
     ends.offsets.resize(topic_.partitions());
+    ends.epochs.resize(topic_.partitions());
     while (askers_.size() < topic_.partitions()) askers_.emplace_back(context_.channel);
     running_->needs_lookup = running_->needs_lookup && !topic_.is_current(running_->lookup);
     const bool is_complete = topic_.need() && ends.is_complete() && !running_->needs_lookup;
@@ -43,7 +48,6 @@ bool EndsFinder::finish_round() {
         return false;
     }
     ends.is_done = true;
-    ends.done_wall_ms = context_.wall_ms();
     for (const TaskNumber waiter : running_->waiters) context_.tasks.wake(waiter);
     for (Asker& each : askers_) each.call.cancel();
     running_.reset();
@@ -60,11 +64,32 @@ void EndsFinder::ask(std::uint32_t partition) {
             return context_.on_failure(asker.retry, "read the topic '" + topic_.name() + "'", error->status);
         }
         asker.retry.on_success();
-        ends->offsets[partition] = std::max(std::get<ListOffsetsResponse>(reply.body).offset,
-                                            restored_end(topic_.ancestors(), PartitionIndex{partition}))
-                                       .value;
+        const Offset end = std::get<ListOffsetsResponse>(reply.body).offset;
+        const Offset restored = restored_end(topic_.ancestors(), PartitionIndex{partition});
+        if (known_epoch_ && end > restored) return find_epoch(partition, end.value);
+        ends->offsets[partition] = std::max(end, restored).value;
     };
     asker.call.start(topic_.end_request(partition, isolation_), on_reply);
+}
+
+void EndsFinder::find_epoch(std::uint32_t partition, std::uint64_t end) {
+    const std::shared_ptr<FeedEnds> ends = running_->ends;
+    ends->epochs[partition] = known_epoch_(partition, end);
+    if (ends->epochs[partition] != 0) {
+        ends->offsets[partition] = end;
+        return;
+    }
+    const Offset last{end - 1};
+    const auto on_reply = [this, partition, last, ends](const Reply& reply) {
+        const std::optional<BatchHeader> batch = first_batch_of(reply);
+        const ErrorResponse* error = reply.error();
+        if (!batch && (error == nullptr || !end_of_gap(error->status.code, error->next_offset, last)))
+            return context_.on_failure(askers_[partition].retry, "read the topic '" + topic_.name() + "'",
+                                       reply.status());
+        ends->epochs[partition] = batch ? batch->epoch.value : 0;
+        ends->offsets[partition] = last.value + 1;
+    };
+    askers_[partition].call.start(probe_of(topic_.name(), PartitionIndex{partition}, last), on_reply);
 }
 
 }  // namespace sedge::gateway::mqtt

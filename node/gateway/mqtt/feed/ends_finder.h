@@ -4,8 +4,10 @@
 #include <algorithm>
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <memory>
 #include <optional>
+#include <utility>
 #include <vector>
 
 #include "node/gateway/mqtt/base/mesh_view.h"
@@ -16,8 +18,8 @@ namespace sedge::gateway::mqtt {
 struct FeedEnds {
     bool is_done = false;
     std::uint64_t tag = 0;
-    std::uint64_t done_wall_ms = 0;
     std::vector<std::optional<std::uint64_t>> offsets{};  // nothing for a partition that did not respond in time
+    std::vector<std::uint32_t> epochs{};                  // of the records before those offsets; 0: not known
 
     bool is_complete() const {
         return !offsets.empty() && std::ranges::all_of(offsets, [](const auto& each) { return each.has_value(); });
@@ -26,8 +28,12 @@ struct FeedEnds {
 
 class EndsFinder {
   public:
-    EndsFinder(EngineContext& context, MappedTopic& topic, Isolation isolation)
-        : context_(context), topic_(topic), isolation_(isolation) {}
+    // The epoch of the last record before an offset of a partition, if the caller knows it; otherwise 0.
+    using KnownEpoch = std::function<std::uint32_t(std::uint32_t partition, std::uint64_t end)>;
+
+    // Without `known_epoch` it finds no epochs.
+    EndsFinder(EngineContext& context, MappedTopic& topic, Isolation isolation, KnownEpoch known_epoch)
+        : context_(context), topic_(topic), isolation_(isolation), known_epoch_(std::move(known_epoch)) {}
 
     // Wakes `waiter` when they are done, which takes at most a few seconds.
     std::shared_ptr<const FeedEnds> request(TaskNumber waiter);
@@ -50,10 +56,12 @@ class EndsFinder {
 
     bool finish_round();
     void ask(std::uint32_t partition);
+    void find_epoch(std::uint32_t partition, std::uint64_t end);
 
     EngineContext& context_;
     MappedTopic& topic_;
     const Isolation isolation_;
+    const KnownEpoch known_epoch_;
     std::deque<Asker> askers_;  // by partition
     std::unique_ptr<Round> running_;
     std::unique_ptr<Round> next_;

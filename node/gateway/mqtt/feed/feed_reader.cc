@@ -11,7 +11,9 @@ constexpr std::size_t kMaxLookedUpFilters = 64;
 }  // namespace
 
 bool RecordPlace::is_before(const std::vector<TopicOffsets>& list) const {
-    return !list.empty() && offset < feed->offset_in(list, partition).value_or(0);
+    if (list.empty() || offset >= feed->offset_in(list, partition).value_or(0)) return false;
+    const TopicOffsets* entry = find_offsets(list, feed->name());
+    return entry->tag != tag || entry->epoch_of(partition) == 0 || epoch <= entry->epoch_of(partition);
 }
 
 FeedReader::FeedReader(MqttFeeds& feeds, FeedTarget& target, EngineTask& task, std::vector<Offsets> starts)
@@ -146,7 +148,7 @@ void FeedReader::attach(TopicFeed& feed, const FeedEnds& ends) {
     const bool was_away = fitting_ && !fitting_->starts.empty();
     if (was_away) feed.on_resumed_at(fitting_->starts.front());
     const Offsets open_ends = was_away && fitting_->open_ends ? fitting_->open_ends->offsets() : Offsets();
-    std::vector<std::uint64_t> starts;
+    TopicOffsets starts;
     for (std::uint32_t partition = 0; partition < feed.partitions(); ++partition) {
         const bool has_end = ends.tag == feed.tag() && partition < ends.offsets.size();
         static constexpr std::optional<std::uint64_t> kNoEnd;
@@ -155,9 +157,12 @@ void FeedReader::attach(TopicFeed& feed, const FeedEnds& ends) {
         const std::uint64_t next =
             std::min(start_in(feed, partition, seam).value_or(end.value_or(0)), end.value_or(UINT64_MAX));
         const std::uint64_t backlog_end =
-            end ? std::max(*end, feed.offset_in(open_ends, partition).value_or(0)) : ends.done_wall_ms;
-        attachment.cursors.push_back({next, was_away ? backlog_end : 0, false, !end});
-        starts.push_back(end.value_or(next));
+            end ? std::max(*end, feed.offset_in(open_ends, partition).value_or(0)) : UINT64_MAX;
+        attachment.cursors.push_back({next, was_away ? backlog_end : 0, end ? ends.epochs[partition] : 0, false,
+                                      was_away && !end ? feed.request_live_end(partition) : 0});
+        if (was_away) add_doubts(attachment, partition);
+        starts.offsets.push_back(end.value_or(next));
+        starts.epochs.push_back(end ? ends.epochs[partition] : epoch_of(attachment, partition));
     }
     feed.add_reader(starts);
     attachments_.push_back(std::move(attachment));
@@ -165,7 +170,50 @@ void FeedReader::attach(TopicFeed& feed, const FeedEnds& ends) {
     passed_seam_ = 0;
 }
 
+void FeedReader::add_doubts(Attachment& attachment, std::uint32_t partition) {
+    TopicFeed& feed = *attachment.feed;
+    const std::uint32_t present = attachment.cursors[partition].epoch;
+    for (const Offsets& each : fitting_->starts) {
+        const TopicOffsets* start = find_offsets(each, feed.name());
+        if (start == nullptr || start->tag != feed.tag() || partition >= start->offsets.size()) continue;
+        const std::uint32_t epoch = start->epoch_of(partition);
+        if (epoch == 0 || (present != 0 && present <= epoch)) continue;
+        const std::uint64_t offset = start->offsets[partition];
+        attachment.doubts.push_back(
+            {partition, epoch, offset, feed.check_history(partition, offset, epoch, task_.number())});
+    }
+}
+
+// Returns true once the cursor has none.
+bool FeedReader::settle_doubts(Attachment& attachment, std::uint32_t partition) {
+    Cursor& cursor = attachment.cursors[partition];
+    std::erase_if(attachment.doubts, [&](const Doubt& each) {
+        if (each.partition != partition || !each.check->is_done) return false;
+        if (each.check->shared_end < cursor.next) passed_seam_ = 0;
+        cursor.next = std::min(cursor.next, std::max(each.check->shared_end, attachment.feed->own_start(partition)));
+        cursor.epoch = std::max(cursor.epoch, each.epoch);
+        return true;
+    });
+    return std::ranges::count(attachment.doubts, partition, &Doubt::partition) == 0;
+}
+
 // --- The cursors ---
+
+void FeedReader::fit_cursors() {
+    for (Attachment& each : attachments_) fit(each);
+    if (is_behind_) task_.wake();
+}
+
+std::uint32_t FeedReader::epoch_of(const Attachment& attachment, std::uint32_t partition) {
+    std::uint32_t doubted = UINT32_MAX;
+    for (const Doubt& each : attachment.doubts) {
+        if (each.partition == partition) doubted = std::min(doubted, each.epoch);
+    }
+    const Cursor& cursor = attachment.cursors[partition];
+    if (doubted != UINT32_MAX) return doubted;
+    const bool is_beyond_feed = cursor.next > attachment.feed->live_position(partition);
+    return is_beyond_feed ? cursor.epoch : attachment.feed->epoch(partition);
+}
 
 FeedReader::Attachment* FeedReader::find(std::string_view topic) {
     for (Attachment& each : attachments_) {
@@ -185,15 +233,26 @@ void FeedReader::fit(Attachment& attachment) {
             former.front().offsets.push_back(cursor.is_live ? UINT64_MAX : cursor.next);
         const bool is_recreated = former.front().tag != feed.tag();
         hold_ = nullptr;
+        if (is_recreated) attachment.doubts.clear();
         attachment.cursors.resize(feed.partitions());
         for (std::uint32_t partition = 0; partition < feed.partitions(); ++partition) {
             Cursor& cursor = attachment.cursors[partition];
             cursor.next = is_recreated ? feed.offset_in(former, partition).value_or(0)
                                        : std::min(cursor.next, feed.live_position(partition));
-            cursor.backlog_end = 0;
+            cursor.backlog_end = cursor.end_ticket = 0;
         }
     }
     attachment.cursors.resize(feed.partitions());
+}
+
+bool FeedReader::is_backlog(Attachment& attachment, std::uint32_t partition, const ChunkRecord& record) {
+    Cursor& cursor = attachment.cursors[partition];
+    if (const auto end =
+            cursor.end_ticket != 0 ? attachment.feed->live_end(partition, cursor.end_ticket) : std::nullopt) {
+        cursor.backlog_end = *end;
+        cursor.end_ticket = 0;
+    }
+    return record.offset < cursor.backlog_end;
 }
 
 std::uint64_t FeedReader::position_of(const Attachment& attachment, std::uint32_t partition) {
@@ -252,8 +311,8 @@ void FeedReader::on_live(TopicFeed& feed, std::uint32_t partition, const ChunkRe
     attachment->cursors[partition].next = record.offset;
     const bool is_allowed = record.offset < limit_of(*attachment, partition);
     Cursor& cursor = attachment->cursors[partition];
-    const RecordPlace place{&feed, feed.tag(), partition, record.offset};
-    cursor.is_live = is_allowed && target_.offer(record.message, place, cursor.is_backlog(record));
+    const RecordPlace place{&feed, feed.tag(), partition, record.offset, record.epoch};
+    cursor.is_live = is_allowed && target_.offer(record.message, place, is_backlog(*attachment, partition, record));
     cursor.next = record.offset + (cursor.is_live ? 1 : 0);
     if (cursor.is_live) return;
     is_behind_ = true;
@@ -293,6 +352,7 @@ bool FeedReader::catch_up_once() {
 // Returns false if the target has refused a record.
 bool FeedReader::catch_up(Attachment& attachment, std::uint32_t partition) {
     TopicFeed& feed = *attachment.feed;
+    if (!attachment.doubts.empty() && !settle_doubts(attachment, partition)) return true;
     const std::uint64_t limit = limit_of(attachment, partition);
     Cursor& cursor = attachment.cursors[partition];
     while (cursor.next < feed.live_position(partition)) {
@@ -305,8 +365,8 @@ bool FeedReader::catch_up(Attachment& attachment, std::uint32_t partition) {
             for (const ChunkRecord& record : chunk->records_from(cursor.next)) {
                 cursor.next = record.offset;
                 if (record.offset >= limit) return true;
-                const RecordPlace place{&feed, feed.tag(), partition, record.offset};
-                if (!target_.offer(record.message, place, cursor.is_backlog(record))) return false;
+                const RecordPlace place{&feed, feed.tag(), partition, record.offset, record.epoch};
+                if (!target_.offer(record.message, place, is_backlog(attachment, partition, record))) return false;
             }
         }
         cursor.next = chunk->end();
@@ -324,7 +384,12 @@ FeedReader::Offsets FeedReader::positions(const Offsets& floor) {
         for (std::uint32_t partition = 0; partition < each.cursors.size(); ++partition) {
             const std::uint64_t least =
                 std::min(each.feed->offset_in(floor, partition).value_or(0), each.cursors[partition].backlog_end);
-            topic.offsets.push_back(std::max(position_of(each, partition), least));
+            const bool is_floor = least > position_of(each, partition);
+            const TopicOffsets* of_floor = is_floor ? find_offsets(floor, topic.topic) : nullptr;
+            topic.offsets.push_back(is_floor ? least : position_of(each, partition));
+            topic.epochs.push_back(!is_floor                    ? epoch_of(each, partition)
+                                   : of_floor->tag == topic.tag ? of_floor->epoch_of(partition)
+                                                                : 0);
         }
     }
     for (const TopicOffsets& each : floor) {

@@ -23,9 +23,10 @@ struct RecordPlace {
     std::uint64_t tag = 0;
     std::uint32_t partition = 0;
     std::uint64_t offset = 0;
+    std::uint32_t epoch = 0;  // of the record
     bool operator==(const RecordPlace&) const = default;
 
-    // Whether it lies below its partition's offset in the list.
+    // Whether it lies below its partition's offset in the list, and has not replaced a lost record there.
     bool is_before(const std::vector<TopicOffsets>& list) const;
 };
 
@@ -34,12 +35,15 @@ class FeedTarget {
     // Returns false if it cannot take the message now; it must then call catch_up() when it can. The message need not
     // match any filter. `is_backlog`: it was stored before the reader was attached.
     virtual bool offer(const MqttMessage& message, const RecordPlace& place, bool is_backlog) = 0;
-    // A message of QoS 0 that has passed no log, and belongs into `topic`. It is not offered again.
-    virtual void offer_relayed(const MqttMessage& message, std::string_view topic) = 0;
+    // A message of QoS 0 that has passed no log, and belongs into `topic`. It is not offered again. From
+    // `sent_after_ms` on it may have been stored all the same, with only its acknowledgement late.
+    virtual void offer_relayed(const MqttMessage& message, std::string_view topic, std::uint64_t sent_after_ms) = 0;
     // A message with a number has been queued for that partition. The target may deliver it now if `may_be_early`, and
     // must then skip its record.
     virtual void offer_queued(const MqttMessage& /*message*/, std::string_view /*topic*/, std::uint32_t /*partition*/,
                               bool /*may_be_early*/) {}
+    // Such a message has moved to another partition's queue, and keeps its number.
+    virtual void on_requeued(const MqttMessage& /*message*/) {}
 
   protected:
     ~FeedTarget() = default;
@@ -88,25 +92,31 @@ class FeedReader {
     std::uint64_t progress();
     bool has_passed(const TopicOffsets& offsets);
 
+    // After a feed's generation has changed.
+    void fit_cursors();
     void on_live(TopicFeed& feed, std::uint32_t partition, const ChunkRecord& record);
     FeedTarget& target() { return target_; }
 
   private:
+    // A stored position in an earlier epoch of its log, which may have lost records since.
+    struct Doubt {
+        std::uint32_t partition = 0, epoch = 0;
+        std::uint64_t offset = 0;
+        std::shared_ptr<const HistoryCheck> check{};
+    };
     struct Cursor {
         std::uint64_t next = 0;
         std::uint64_t backlog_end = 0;
+        std::uint32_t epoch = 0;  // for the offsets beyond the feed's live position
         bool is_live = true;
-        bool ends_by_time = false;  // the partition did not tell its end, so backlog_end is a time
-
-        bool is_backlog(const ChunkRecord& record) const {
-            return (ends_by_time ? record.append_time_ms : record.offset) < backlog_end;
-        }
+        std::uint32_t end_ticket = 0;  // the partition did not tell its end; all is backlog until the feed finds it
     };
     struct Attachment {
         TopicFeed* feed = nullptr;
         std::uint64_t tag = 0;
         std::uint32_t generation = 0;
         std::vector<Cursor> cursors;
+        std::vector<Doubt> doubts{};  // their cursors stand still
     };
 
     struct Fitting {
@@ -125,7 +135,11 @@ class FeedReader {
     std::optional<std::uint64_t> start_in(const TopicFeed& feed, std::uint32_t partition, const Offsets* seam) const;
     const Offsets* first_seam_for(TopicFeed& feed) const;
     Attachment* find(std::string_view topic);
+    void add_doubts(Attachment& attachment, std::uint32_t partition);
+    bool settle_doubts(Attachment& attachment, std::uint32_t partition);
     void fit(Attachment& attachment);
+    static std::uint32_t epoch_of(const Attachment& attachment, std::uint32_t partition);
+    static bool is_backlog(Attachment& attachment, std::uint32_t partition, const ChunkRecord& record);
     static std::uint64_t position_of(const Attachment& attachment, std::uint32_t partition);
     const Routes::StoredSeam* open_seam();
     std::uint64_t limit_of(const Attachment& attachment, std::uint32_t partition);

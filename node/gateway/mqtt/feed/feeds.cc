@@ -12,7 +12,9 @@ TopicFeed* MqttFeeds::find(std::string_view topic) {
     const auto on_live = [this](TopicFeed& feed, std::uint32_t partition, const RecordChunk& chunk) {
         dispatch(feed, partition, chunk);
     };
-    return &feeds_.try_emplace(mapped->name(), context_, mesh_, sessions_, *mapped, cache_, on_live).first->second;
+    const auto on_rewound = [this] { index_.for_each_reader([](FeedReader& reader) { reader.fit_cursors(); }); };
+    return &feeds_.try_emplace(mapped->name(), context_, mesh_, sessions_, *mapped, cache_, on_live, on_rewound)
+                .first->second;
 }
 
 void MqttFeeds::add_feeds_of(std::string_view filter, std::vector<TopicFeed*>& list) {
@@ -38,6 +40,21 @@ void MqttFeeds::dispatch(TopicFeed& feed, std::uint32_t partition, const RecordC
     for (const TaskNumber task : std::exchange(awaiting_progress_, {})) context_.tasks.wake(task);
 }
 
+std::vector<TopicFeed*> MqttFeeds::existing() {
+    Routes::Rules all = routes().rules();
+    for (const Routes::Rules& rules : routes().other_rules()) all.insert(all.end(), rules.begin(), rules.end());
+    std::vector<TopicFeed*> list;
+    for (const MappedTopic* topic : mesh_.topics_of(all)) {
+        if (topic->exists()) list.push_back(find(topic->name()));
+    }
+    return list;
+}
+
+void MqttFeeds::on_requeued(const MqttMessage& message) {
+    if (message.number == 0) return;
+    for (const auto& [task, reader] : index_.find(message.topic)) reader->target().on_requeued(message);
+}
+
 void MqttFeeds::poll() {
     seams_known_from_ = knows_seams() ? std::min(seams_known_from_, routes().version()) : UINT64_MAX;
     for (auto& [name, feed] : feeds_) feed.poll();
@@ -60,6 +77,7 @@ TopicOffsets EndsQuery::offsets_of(const TopicFeed& feed) const {
     for (const auto& [each, found] : ends_) {
         if (each != &feed) continue;
         result.tag = found->tag;
+        result.epochs = found->epochs;
         for (const auto& offset : found->offsets) result.offsets.push_back(offset.value_or(0));
     }
     return result;

@@ -31,6 +31,10 @@ class MqttFeeds {
     TopicFeed* find(std::string_view topic);
     // Adds those that may hold a message for the filter, unless the list has them.
     void add_feeds_of(std::string_view filter, std::vector<TopicFeed*>& list);
+    // Those of all rules in the seams, as far as their topics exist.
+    std::vector<TopicFeed*> existing();
+    // A queued message moves to another partition.
+    void on_requeued(const MqttMessage& message);
     // Wakes the task when any feed has moved on.
     void wake_at_progress(TaskNumber task) { awaiting_progress_.insert(task); }
 

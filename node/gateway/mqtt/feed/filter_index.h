@@ -29,6 +29,10 @@ class FilterIndex {
         const auto first = filters_.lower_bound({prefix, 0});
         return first != filters_.end() && first->first.first.starts_with(prefix);
     }
+    // Once for each of its filters.
+    void for_each_reader(const auto& visit) const {
+        for (const auto& [filter, reader] : filters_) visit(*reader);
+    }
     // Each reader once, by its task's number. Valid until the next call.
     const std::vector<Match>& find(std::string_view name);
 

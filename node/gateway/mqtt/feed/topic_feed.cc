@@ -8,21 +8,25 @@ namespace sedge::gateway::mqtt {
 namespace {
 
 constexpr std::uint32_t kLiveWaitMs = 5'000;
-// How long a chunk waits for the sessions' log: if a seam is due, and if there only may be one.
-constexpr std::uint64_t kSeamPatienceMs = 30'000, kHoldMs = 2'000;
 
 }  // namespace
 
 TopicFeed::TopicFeed(EngineContext& context, MeshView& mesh, LogTail& sessions, MappedTopic& topic, ChunkCache& cache,
-                     OnLive on_live)
+                     OnLive on_live, std::function<void()> on_rewound)
     : context_(context),
       mesh_(mesh),
       sessions_(sessions),
       topic_(topic),
       cache_(cache),
       on_live_(std::move(on_live)),
-      stable_ends_(context, topic, Isolation::committed),
-      all_ends_(context, topic, Isolation::uncommitted) {}
+      on_rewound_(std::move(on_rewound)),
+      stable_ends_(context, topic, Isolation::committed,
+                   [this](std::uint32_t partition, std::uint64_t end) {
+                       const bool is_live =
+                           readers_ > 0 && partition < partitions() && !partitions_[partition].live_check;
+                       return is_live && end <= live_position(partition) ? epoch(partition) : 0;
+                   }),
+      all_ends_(context, topic, Isolation::uncommitted, nullptr) {}
 
 bool TopicFeed::need() {
     fit_layout();
@@ -33,6 +37,7 @@ bool TopicFeed::need() {
 void TopicFeed::fit_layout() {
     if (topic_.tag() != tag_) {
         for (Partition& partition : partitions_) wake_wanted(partition, 0, UINT64_MAX);
+        context_.tasks.wake_waiting();
         partitions_.clear();
         tag_ = topic_.tag();
         id_tag_ = topic_.id_tag();
@@ -40,7 +45,7 @@ void TopicFeed::fit_layout() {
         ++generation_;
     }
     while (partitions_.size() < topic_.partitions()) {
-        Partition& added = partitions_.emplace_back(context_.channel, partitions(), cache_.new_log());
+        Partition& added = partitions_.emplace_back(context_, topic_, partitions(), cache_.new_log());
         added.live_position = own_start(added.index);
     }
 }
@@ -70,12 +75,15 @@ bool TopicFeed::still_has(std::uint64_t tag, std::uint32_t partition, std::uint6
     return tag == tag_;
 }
 
-void TopicFeed::add_reader(const std::vector<std::uint64_t>& starts) {
+void TopicFeed::add_reader(const TopicOffsets& starts) {
     if (readers_++ > 0) return;
+    has_synced_ = false;
     for (Partition& partition : partitions_) {
-        partition.live_position =
-            partition.index < starts.size() ? starts[partition.index] : own_start(partition.index);
-        partition.is_beyond_end = false;
+        const std::uint32_t index = partition.index;
+        partition.live_position = index < starts.offsets.size() ? starts.offsets[index] : own_start(index);
+        if (partition.epoch != starts.epoch_of(index)) partition.log = cache_.new_log();
+        partition.epoch = starts.epoch_of(index);
+        partition.live_check.reset();
     }
 }
 
@@ -95,6 +103,7 @@ void TopicFeed::poll() {
     all_ends_.poll();
     for (Partition& partition : partitions_) {
         release_chunks(partition);
+        partition.history.poll();
         if (readers_ > 0) poll_live(partition);
         if (!partition.wanted.empty()) poll_load(partition);
     }
@@ -116,53 +125,31 @@ Result<RecordChunk> TopicFeed::decode(std::uint64_t from, const Reply& reply) {
     return RecordChunk::decode(reply, from);
 }
 
-// A record's mark says that it follows a recent seam. It says nothing of older ones.
-bool TopicFeed::may_lack_old_seams() const {
-    constexpr std::uint64_t kMarginMs = 500;
-    const std::optional<std::uint64_t> complete_ms = sessions_.complete_at_ms();
-    return complete_ms ? context_.now_ms() + kMarginMs >= *complete_ms + kSeamMarksMs
-                       : mesh_.sessions_topic().seen_id_tag() != 0U;
+// Each writer marks its first record behind a seam. The reader may have missed that one: by starting behind it, or
+// through retention or compaction.
+bool TopicFeed::may_follow_unknown_seam(const RecordChunk& chunk) const {
+    const std::span<const ChunkRecord> records = chunk.records_from(0);
+    if (std::ranges::any_of(records, [](const ChunkRecord& each) { return each.message.follows_seam; })) return true;
+    if (mesh_.sessions_topic().seen_id_tag() == 0U) return false;
+    if (chunk.is_gap() || (topic_.is_compacted() && chunk.has_holes())) return true;
+    return !has_synced_ && std::ranges::any_of(records, [this](const ChunkRecord& each) {
+        return each.message.is_from_mqtt && &mesh_.topic_of(each.message.topic) != &topic_;
+    });
 }
 
-// Another node may have written by rules whose seam this node has not read yet. The first records of a topic may come
-// from a restore, which changes the topic's tag.
+// The first records of a topic may come from a restore, which changes the topic's tag.
 std::unique_ptr<TopicFeed::Held> TopicFeed::hold(RecordChunk chunk) {
-    auto held = std::make_unique<Held>(Held{std::move(chunk), context_.now_ms()});
+    auto held = std::make_unique<Held>(Held{std::move(chunk)});
     held->needs_lookup = topic_.was_empty();
-    if (mesh_.is_only_member()) return held;
-    const bool is_behind = may_lack_old_seams();
-    if (!is_behind) waited_ = Wait::none;
-    if (waited_ == Wait::long_one) return held;
-    bool is_strange = false;
-    for (const ChunkRecord& each : held->chunk.records_from(0)) {
-        const MqttMessage& message = each.message;
-        held->follows_seam = held->follows_seam || message.follows_seam;
-        is_strange = is_strange || (message.is_from_mqtt && &mesh_.topic_of(message.topic) != &topic_);
-    }
-    if (held->follows_seam || (is_behind ? waited_ == Wait::none || mesh_.expects_seam(topic_) : is_strange)) {
-        held->sync = sessions_.request_sync();
-        sessions_.poll();
-    }
+    if (may_follow_unknown_seam(held->chunk)) held->sync = sessions_.request_stable_sync();
     return held;
 }
 
-// Each wait is spent once in an outage of the sessions' log, so that live messages flow again.
 bool TopicFeed::may_release(Held& held) {
     held.needs_lookup = held.needs_lookup && !topic_.is_current(held.lookup);
-    const bool is_synced = !held.sync || sessions_.is_synced(*held.sync);
-    if (is_synced && !held.needs_lookup) return true;
-    if (!context_.is_due(held.since_ms + kHoldMs)) return false;
-    if (is_synced) return true;
-    if (!held.follows_seam && !mesh_.expects_seam(topic_)) {
-        waited_ = std::max(waited_, Wait::short_one);
-        return true;
-    }
-    if (!context_.is_due(held.since_ms + kSeamPatienceMs)) return false;
-    if (std::exchange(waited_, Wait::long_one) != Wait::long_one) {
-        context_.report_gap("subscribers may miss records of the topic '" + name() + "' or get them out of order, " +
-                            "because its rules or partitions have changed and this node cannot read how");
-    }
-    return true;
+    if (held.sync && !(mesh_.sessions_topic().need() && sessions_.has_stable_sync(*held.sync))) return false;
+    has_synced_ = has_synced_ || held.sync;
+    return !held.needs_lookup;
 }
 
 RecordChunk TopicFeed::release(const Partition& partition, std::unique_ptr<Held> held) {
@@ -212,6 +199,7 @@ void TopicFeed::on_resumed_at(const std::vector<TopicOffsets>& cursors) {
 void TopicFeed::release_chunks(Partition& partition) {
     if (partition.live_chunk && may_release(*partition.live_chunk)) {
         const RecordChunk& chunk = cache_.add(partition.log, release(partition, std::move(partition.live_chunk)));
+        partition.epoch = std::max(partition.epoch, chunk.last_epoch());
         on_live_(*this, partition.index, chunk);
         partition.live_position = chunk.end();
     }
@@ -223,43 +211,71 @@ void TopicFeed::release_chunks(Partition& partition) {
 
 // --- The end of the log ---
 
+std::uint32_t TopicFeed::request_live_end(std::uint32_t partition) {
+    Partition& log = partitions_[partition];
+    log.live_call.cancel();
+    return log.wanted_end = log.found_end + 1;
+}
+
+std::optional<std::uint64_t> TopicFeed::live_end(std::uint32_t partition, std::uint32_t ticket) const {
+    const Partition& log = partitions_[partition];
+    return log.found_end >= ticket ? std::optional(log.live_end) : std::nullopt;
+}
+
 void TopicFeed::poll_live(Partition& partition) {
-    if (partition.live_call.is_pending() || partition.live_chunk || !context_.is_due(partition.live_retry.due_ms()))
+    if (partition.live_check && partition.live_check->is_done) on_live_checked(partition);
+    if (partition.live_check || partition.live_call.is_pending() || partition.live_chunk ||
+        !context_.is_due(partition.live_retry.due_ms()))
         return;
-    if (partition.is_beyond_end) {
-        return partition.live_call.start(topic_.end_request(partition.index, Isolation::committed),
-                                         [this, &partition](const Reply& reply) { on_live_end(partition, reply); });
+    const std::uint32_t wait_ms = partition.found_end < partition.wanted_end ? 0 : kLiveWaitMs;
+    partition.live_call.start(RecordChunk::request(name(), partition.index, partition.live_position, wait_ms),
+                              [this, &partition, version = mesh_.routes().version()](const Reply& reply) {
+                                  on_live_reply(partition, version, reply);
+                              });
+}
+
+// A log that has lost records may have grown again before this node noticed. The chunk is fetched again after the
+// check.
+void TopicFeed::on_live_reply(Partition& partition, std::uint64_t routes_version, const Reply& reply) {
+    auto chunk = decode(partition.live_position, reply);
+    if (!chunk.ok()) {
+        if (chunk.status().code != ErrorCode::unknown_topic) check_live(partition, partition.epoch);
+        return on_failure(partition.live_retry, chunk.status());
     }
-    const auto on_reply = [this, &partition, version = mesh_.routes().version()](const Reply& reply) {
-        auto chunk = decode(partition.live_position, reply);
-        if (!chunk.ok()) {
-            partition.is_beyond_end = chunk.status().code == ErrorCode::offset_out_of_range;
-            return on_failure(partition.live_retry, chunk.status());
-        }
-        partition.live_retry.on_success();
-        if (const auto* response = std::get_if<FetchResponse>(&reply.body)) {
-            partition.known_end = std::max(response->end.value, chunk->end());
-            partition.known_end_version = version;
-        }
-        if (chunk->end() > partition.live_position) partition.live_chunk = hold(std::move(*chunk));
-    };
-    partition.live_call.start(RecordChunk::request(name(), partition.index, partition.live_position, kLiveWaitMs),
-                              on_reply);
+    partition.live_retry.on_success();
+    if (partition.epoch != 0 && chunk->first_epoch() > partition.epoch)
+        return check_live(partition, chunk->first_epoch());
+    if (const auto* response = std::get_if<FetchResponse>(&reply.body)) {
+        partition.known_end = std::max(response->end.value, chunk->end());
+        partition.known_end_version = routes_version;
+        if (partition.found_end < partition.wanted_end) partition.live_end = partition.known_end;
+        partition.found_end = partition.wanted_end;
+    }
+    if (chunk->end() > partition.live_position) partition.live_chunk = hold(std::move(*chunk));
+}
+
+// Without an epoch, the check finds only where the log ends.
+void TopicFeed::check_live(Partition& partition, std::uint32_t next_epoch) {
+    const std::uint32_t epoch = partition.epoch != 0 ? partition.epoch : UINT32_MAX;
+    partition.live_check = partition.history.check(partition.live_position, epoch, 0);
+    partition.next_epoch = next_epoch;
 }
 
 // The log was truncated, or the topic recreated. In the second case the readers start again at offset 0 as soon as a
 // fetch or the metadata shows the new id.
-void TopicFeed::on_live_end(Partition& partition, const Reply& reply) {
-    if (const ErrorResponse* error = reply.error()) return on_failure(partition.live_retry, error->status);
-    partition.is_beyond_end = false;
-    const std::uint64_t end =
-        std::max(std::get<ListOffsetsResponse>(reply.body).offset.value, own_start(partition.index));
-    if (end >= partition.live_position) return;
+void TopicFeed::on_live_checked(Partition& partition) {
+    const std::uint64_t end = std::max(partition.live_check->shared_end, own_start(partition.index));
+    partition.live_check.reset();
+    if (end >= partition.live_position) {
+        partition.epoch = partition.next_epoch;
+        return;
+    }
     partition.live_position = end;
     partition.log = cache_.new_log();
     partition.loaded_chunk.reset();
     ++generation_;
     wake_wanted(partition, 0, UINT64_MAX);
+    on_rewound_();
 }
 
 // --- Readers that are behind ---

@@ -16,6 +16,7 @@
 #include <utility>
 #include <vector>
 
+#include "node/gateway/mqtt/base/log_history.h"
 #include "node/gateway/mqtt/base/mesh_view.h"
 #include "node/gateway/mqtt/feed/chunk_cache.h"
 #include "node/gateway/mqtt/feed/ends_finder.h"
@@ -27,15 +28,16 @@ class TopicFeed {
   public:
     using OnLive = std::function<void(TopicFeed&, std::uint32_t partition, const RecordChunk&)>;
 
+    // `on_rewound`: a log has lost records that were read. Each reader must fit its cursors before further ones come.
     TopicFeed(EngineContext& context, MeshView& mesh, LogTail& sessions, MappedTopic& topic, ChunkCache& cache,
-              OnLive on_live);
+              OnLive on_live, std::function<void()> on_rewound);
 
     const std::string& name() const { return topic_.name(); }
     // Whether the topic is known, which all that follows requires, except request_ends(). A task may wait() for it.
     bool need();
     std::uint64_t tag() const { return tag_; }
     std::uint32_t partitions() const { return static_cast<std::uint32_t>(partitions_.size()); }
-    // Whether a stored cursor names partitions that this node has not heard of yet. A task may wait() for them.
+    // Whether a stored cursor names partitions, or a restore, that this node has not heard of yet. A task may wait().
     bool awaits_partitions(std::uint64_t tag, std::size_t count) { return topic_.awaits_partitions(tag, count); }
     // Rises when the topic is recreated, or a log loses records that were read.
     std::uint32_t generation() const { return generation_; }
@@ -56,10 +58,20 @@ class TopicFeed {
     // A session that was away comes back with these cursors.
     void on_resumed_at(const std::vector<TopicOffsets>& cursors);
     // The first reader says where the live reading of each partition starts.
-    void add_reader(const std::vector<std::uint64_t>& starts);
+    void add_reader(const TopicOffsets& starts);
     void remove_reader();
     // OnLive gets the records from here on.
     std::uint64_t live_position(std::uint32_t partition) const { return partitions_[partition].live_position; }
+    // For a partition that does not respond now: where it ends when the live reading next hears from it.
+    std::uint32_t request_live_end(std::uint32_t partition);
+    std::optional<std::uint64_t> live_end(std::uint32_t partition, std::uint32_t ticket) const;
+    // No record below live_position() has a higher leader epoch; 0: not known.
+    std::uint32_t epoch(std::uint32_t partition) const { return partitions_[partition].epoch; }
+    // See LogHistory::check().
+    std::shared_ptr<const HistoryCheck> check_history(std::uint32_t partition, std::uint64_t offset,
+                                                      std::uint32_t epoch, TaskNumber waiter) {
+        return partitions_[partition].history.check(offset, epoch, waiter);
+    }
     // The chunk with that offset. Returns nullptr if it must be loaded, and wakes `waiter` when it is.
     const RecordChunk* chunk_at(std::uint32_t partition, std::uint64_t offset, TaskNumber waiter);
 
@@ -69,25 +81,31 @@ class TopicFeed {
     void poll();
 
   private:
-    enum class Wait : std::uint8_t { none, short_one, long_one };
     // A chunk that waits until the node knows what its records mean.
     struct Held {
         RecordChunk chunk;
-        std::uint64_t since_ms = 0;
         std::optional<LogTail::SyncTicket> sync{};
         std::uint32_t lookup = 0;
         bool needs_lookup = false;
-        bool follows_seam = false;
     };
     struct Partition {
-        Partition(RequestChannel& channel, std::uint32_t number, ChunkCache::LogNumber cached_as)
-            : index(number), log(cached_as), live_call(channel), load_call(channel) {}
+        Partition(EngineContext& context, MappedTopic& topic, std::uint32_t number, ChunkCache::LogNumber cached_as)
+            : index(number),
+              log(cached_as),
+              history(context, topic, number),
+              live_call(context.channel),
+              load_call(context.channel) {}
 
         std::uint32_t index;
         ChunkCache::LogNumber log;
         std::uint64_t live_position = 0;
         std::uint64_t lost_from = UINT64_MAX;
-        bool is_beyond_end = false;
+        std::uint32_t epoch = 0;
+        std::uint32_t next_epoch = 0;                 // that has caused live_check
+        std::uint32_t wanted_end = 0, found_end = 0;  // tickets
+        std::uint64_t live_end = 0;
+        LogHistory history;
+        std::shared_ptr<const HistoryCheck> live_check;  // the live reading waits for it
         bool loads_lowest = false;
         std::uint64_t last_loaded = 0;
         std::set<std::pair<std::uint64_t, TaskNumber>> wanted;
@@ -103,11 +121,13 @@ class TopicFeed {
 
     void fit_layout();
     void poll_live(Partition& partition);
-    void on_live_end(Partition& partition, const Reply& reply);
+    void on_live_reply(Partition& partition, std::uint64_t routes_version, const Reply& reply);
+    void check_live(Partition& partition, std::uint32_t next_epoch);
+    void on_live_checked(Partition& partition);
     void poll_load(Partition& partition);
     void on_loaded(Partition& partition, std::uint64_t from, const Reply& reply);
     Result<RecordChunk> decode(std::uint64_t from, const Reply& reply);
-    bool may_lack_old_seams() const;
+    bool may_follow_unknown_seam(const RecordChunk& chunk) const;
     std::unique_ptr<Held> hold(RecordChunk chunk);
     bool may_release(Held& held);
     RecordChunk release(const Partition& partition, std::unique_ptr<Held> held);
@@ -121,9 +141,10 @@ class TopicFeed {
     MappedTopic& topic_;
     ChunkCache& cache_;
     const OnLive on_live_;
+    const std::function<void()> on_rewound_;
     std::uint64_t tag_ = 0, id_tag_ = 0;
     TopicAncestors ancestors_;
-    Wait waited_ = Wait::none;  // in vain, since the sessions' log was last read to its end
+    bool has_synced_ = false;  // with the sessions' log, since the live reading began
     std::uint32_t generation_ = 0;
     std::deque<Partition> partitions_;
     std::size_t readers_ = 0;

@@ -83,7 +83,7 @@ void SharePlanner::add_member(const std::string& share, const std::vector<TopicO
         if (other == nullptr || other->tag != topic.tag) continue;
         topic.offsets.resize(std::min(topic.offsets.size(), other->offsets.size()));
         for (std::size_t i = 0; i < topic.offsets.size(); ++i) {
-            topic.offsets[i] = std::min(topic.offsets[i], other->offsets[i]);
+            if (other->offsets[i] < topic.offsets[i]) topic.take_from(*other, i);
         }
     }
     if (header.kind == SessionHeader::Kind::connected) found.nodes.emplace_back(header.node);
@@ -120,8 +120,9 @@ void SharePlanner::assign_slots() {
             const auto found = slots_.find(id);
             return found != slots_.end() && !found->second->is_leaving();
         };
-        if (readers_.contains(text) && !std::ranges::all_of(std::span(planned).subspan(planned_before), is_held))
-            reader_of(text)->await_other_slots();
+        if (readers_.contains(text))
+            reader_of(text)->set_awaits_others(
+                !std::ranges::all_of(std::span(planned).subspan(planned_before), is_held));
     }
     awaited_since_ms_ = std::move(awaited);
     std::ranges::sort(planned);

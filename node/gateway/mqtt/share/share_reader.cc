@@ -34,12 +34,12 @@ ShareReader::~ShareReader() { directory_.remove_slot(number()); }
 
 // --- The slots ---
 
-void ShareReader::expect(std::size_t slot, TaskNumber task) {
-    slots_[slot] = {State::expected, task};
-    holds_until_ms_ = context_.now_ms() + kOutageMs;
-}
+void ShareReader::expect(std::size_t slot, TaskNumber task) { slots_[slot] = {State::expected, task}; }
 
-void ShareReader::await_other_slots() { awaits_until_ms_ = context_.now_ms() + 2 * kTickMs; }
+void ShareReader::set_awaits_others(bool awaits) {
+    if (awaits_others_ && !awaits) wake();
+    awaits_others_ = awaits;
+}
 
 void ShareReader::start(std::size_t slot, std::vector<TopicOffsets> floor) {
     slots_[slot].state = State::starting;
@@ -62,10 +62,7 @@ void ShareReader::remove(std::size_t slot) {
 
 bool ShareReader::has(State state) const { return std::ranges::count(slots_, state, &Slot::state) > 0; }
 
-bool ShareReader::is_holding() const {
-    return context_.now_ms() < awaits_until_ms_ ||
-           (context_.now_ms() < holds_until_ms_ && (has(State::expected) || has(State::starting)));
-}
+bool ShareReader::is_holding() const { return awaits_others_ || has(State::expected) || has(State::starting); }
 
 bool ShareReader::is_owed(std::size_t slot) const {
     return std::ranges::any_of(unsettled_, [slot](const Unsettled& each) {
@@ -102,7 +99,7 @@ std::vector<TopicOffsets> ShareReader::cursors_of(std::size_t slot) {
 // --- Reading ---
 
 void ShareReader::advance() {
-    if (has(State::expected) && is_holding()) return wait();
+    if (has(State::expected)) return;
     if (has(State::starting)) restart();
     if (!reader_ || !reader_->fit_routes()) return;
     if (std::exchange(has_new_floors_, false)) {
@@ -125,7 +122,7 @@ void ShareReader::restart() {
 bool ShareReader::offer(const MqttMessage& message, const RecordPlace& place, bool /*is_backlog*/) {
     Slot& slot = slots_[slot_of_offset(place.offset)];
     if (slot.state != State::reading || place.is_before(slot.floor) || !matches(filter_, message.topic)) return true;
-    if (message.is_expired(context_.wall_ms()) || relay_.has_overtaken(message)) return true;
+    if (message.is_expired(context_.wall_ms()) || relay_.has_overtaken(message, place)) return true;
     if (is_holding() || returned_ > 0 || unsettled_.size() >= kMaxUnsettled) return false;
     const auto outcome = directory_.offer(share_, message, {number(), place});
     if (outcome == ShareMember::Outcome::refused) {
@@ -137,7 +134,7 @@ bool ShareReader::offer(const MqttMessage& message, const RecordPlace& place, bo
     return true;
 }
 
-void ShareReader::offer_relayed(const MqttMessage& message, std::string_view topic) {
+void ShareReader::offer_relayed(const MqttMessage& message, std::string_view topic, std::uint64_t /*sent_after_ms*/) {
     directory_.offer(share_, message, {0, {}, topic});
 }
 

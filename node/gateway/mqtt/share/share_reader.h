@@ -28,11 +28,11 @@ class ShareReader final : public EngineTask, private FeedTarget, private ShareSo
 
     const std::string& share() const { return share_; }
 
-    // The slot is being claimed. Its records may be older than the others', which therefore wait a moment.
+    // The slot is being claimed. Its records may be older than the others', which therefore wait.
     // `task` is woken when one of its messages is settled after stop().
     void expect(std::size_t slot, TaskNumber task);
-    // Further slots are about to come from another node, and may have older records. Holds until after the next tick.
-    void await_other_slots();
+    // Further slots are about to come from another node, and may have older records.
+    void set_awaits_others(bool awaits);
     // Delivers the slot's records from the highest of these offsets on.
     void start(std::size_t slot, std::vector<TopicOffsets> floor);
     void stop(std::size_t slot);
@@ -61,7 +61,7 @@ class ShareReader final : public EngineTask, private FeedTarget, private ShareSo
 
     void advance() override;
     bool offer(const MqttMessage& message, const RecordPlace& place, bool is_backlog) override;
-    void offer_relayed(const MqttMessage& message, std::string_view topic) override;
+    void offer_relayed(const MqttMessage& message, std::string_view topic, std::uint64_t sent_after_ms) override;
     void on_settled(const RecordPlace& place, bool is_acknowledged) override;
 
     bool has(State state) const;
@@ -80,7 +80,7 @@ class ShareReader final : public EngineTask, private FeedTarget, private ShareSo
     std::optional<FeedReader> reader_;
     std::deque<Unsettled> unsettled_;  // in the order of delivery
     std::size_t returned_ = 0;
-    std::uint64_t holds_until_ms_ = 0, awaits_until_ms_ = 0;
+    bool awaits_others_ = false;
     bool has_new_floors_ = false;
 };
 

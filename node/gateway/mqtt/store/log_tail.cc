@@ -15,7 +15,9 @@ LogTail::LogTail(EngineContext& context, MappedTopic& topic, OnRecord on_record)
       topic_(topic),
       on_record_(std::move(on_record)),
       fetch_call_(context.channel),
-      sync_call_(context.channel) {}
+      history_(context, topic, 0),
+      sync_(context.channel, Isolation::uncommitted),
+      stable_sync_(context.channel, Isolation::committed) {}
 
 std::optional<std::uint64_t> LogTail::in_touch_since_ms() const {
     return context_.now_ms() < last_touch_ms_ + kOutOfTouchMs ? first_touch_ms_ : std::nullopt;
@@ -23,7 +25,9 @@ std::optional<std::uint64_t> LogTail::in_touch_since_ms() const {
 
 void LogTail::poll() {
     if (!topic_.is_known()) return;
-    poll_sync();
+    poll_sync(sync_);
+    poll_sync(stable_sync_);
+    if (check_ && !has_same_history()) return;
     // A forwarded fetch may be lost, and its time-out is long. The second one may take its time, as on a slow line.
     const bool seems_lost = fetch_call_.is_pending() && context_.is_due(lost_at_ms_);
     if (seems_lost) fetch_call_.cancel();
@@ -32,7 +36,7 @@ void LogTail::poll() {
     context_.is_due(lost_at_ms_);
     const bool is_at_end = first_touch_ms_ && position_ == confirmed_position_;
     fetch_call_.start(RecordChunk::request(topic_.name(), 0, position_, is_at_end ? kTailWaitMs : 0),
-                      [this, asked_ms = context_.now_ms()](const Reply& reply) { on_fetched(reply, asked_ms); });
+                      [this](const Reply& reply) { on_fetched(reply); });
 }
 
 bool LogTail::is_same_log(const FetchResponse& response) {
@@ -44,26 +48,38 @@ bool LogTail::is_same_log(const FetchResponse& response) {
     return true;
 }
 
-void LogTail::on_end(End end) {
-    if (!unreached_end_ || position_ >= end.offset) unreached_end_ = end;
-    if (position_ < unreached_end_->offset) return;
-    complete_at_ms_ = std::exchange(unreached_end_, end)->at_ms;
+bool LogTail::has_same_history() {
+    history_.poll();
+    if (!check_->is_done) return false;
+    if (check_->shared_end < position_) {
+        demand_restart();
+        return false;
+    }
+    check_.reset();
+    return true;
 }
 
-void LogTail::on_fetched(const Reply& reply, std::uint64_t asked_ms) {
+void LogTail::demand_restart() {
+    context_.demand_restart("the topic '" + topic_.name() + "' no longer continues what this node has read");
+    context_.is_due(context_.now_ms() + 1);
+}
+
+void LogTail::on_fetched(const Reply& reply) {
     context_.read_clock();
     const auto* response = std::get_if<FetchResponse>(&reply.body);
     const auto chunk = RecordChunk::decode(reply, position_);
     const bool is_beyond_end = !chunk.ok() && chunk.status().code == ErrorCode::offset_out_of_range;
-    if (is_beyond_end || (response != nullptr && !is_same_log(*response))) {
-        return context_.demand_restart("the topic '" + topic_.name() + "' no longer continues what this node has read");
-    }
+    if (is_beyond_end || (response != nullptr && !is_same_log(*response))) return demand_restart();
     if (!chunk.ok()) {
         first_touch_ms_.reset();
         topic_.on_error(chunk.status().code);
         return context_.on_failure(fetch_retry_, "read the topic '" + topic_.name() + "'", chunk.status());
     }
     fetch_retry_.on_success();
+    // The records are fetched again after the check.
+    if (epoch_ != 0 && chunk->first_epoch() > epoch_) check_ = history_.check(position_, epoch_, 0);
+    epoch_ = std::max(epoch_, check_ ? chunk->first_epoch() : chunk->last_epoch());
+    if (check_) return;
     for (const ChunkRecord& each : chunk->records_from(position_)) {
         position_ = each.offset;
         on_record_(each.message.record);
@@ -71,27 +87,25 @@ void LogTail::on_fetched(const Reply& reply, std::uint64_t asked_ms) {
     position_ = chunk->end();
     if (response == nullptr || position_ < response->stable_end.value_or(response->high_watermark).value) return;
     confirmed_position_ = position_;
-    on_end({response->high_watermark.value, asked_ms});
     if (!in_touch_since_ms()) first_touch_ms_ = context_.now_ms();
     last_touch_ms_ = context_.now_ms();
     if (!std::exchange(is_loaded_, true)) context_.tasks.wake_waiting();
 }
 
-void LogTail::poll_sync() {
-    if (sync_end_ && is_loaded_ && confirmed_position_ >= *sync_end_) {
-        sync_end_.reset();
-        finished_sync_ = started_sync_;
+void LogTail::poll_sync(Sync& sync) {
+    if (sync.end && is_loaded_ && confirmed_position_ >= *sync.end) {
+        sync.end.reset();
+        sync.finished = sync.started;
         context_.tasks.wake_waiting();
     }
-    if (finished_sync_ >= wanted_sync_ || sync_end_ || sync_call_.is_pending()) return;
-    if (!context_.is_due(sync_retry_.due_ms())) return;
-    ++started_sync_;
-    sync_call_.start(topic_.end_request(0, Isolation::uncommitted), [this](const Reply& reply) {
-        if (const ErrorResponse* error = reply.error()) {
-            return context_.on_failure(sync_retry_, "read the topic '" + topic_.name() + "'", error->status);
-        }
-        sync_retry_.on_success();
-        sync_end_ = std::get<ListOffsetsResponse>(reply.body).offset.value;
+    if (sync.finished >= sync.wanted || sync.end || sync.call.is_pending()) return;
+    if (!context_.is_due(sync.retry.due_ms())) return;
+    ++sync.started;
+    sync.call.start(topic_.end_request(0, sync.isolation), [this, &sync](const Reply& reply) {
+        if (const ErrorResponse* error = reply.error())
+            return context_.on_failure(sync.retry, "read the topic '" + topic_.name() + "'", error->status);
+        sync.retry.on_success();
+        sync.end = std::get<ListOffsetsResponse>(reply.body).offset.value;
     });
 }
 

@@ -3,8 +3,10 @@
 
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <optional>
 
+#include "node/gateway/mqtt/base/log_history.h"
 #include "node/gateway/mqtt/base/mesh_view.h"
 #include "node/gateway/mqtt/base/record_chunk.h"
 
@@ -27,34 +29,40 @@ class LogTail {
     bool is_loaded() const { return is_loaded_; }
     // Since when it has been in touch with the log's leader; nothing if it is not now.
     std::optional<std::uint64_t> in_touch_since_ms() const;
-    // It has read all that was acknowledged before this time; nothing at first. An open transaction holds it back.
-    std::optional<std::uint64_t> complete_at_ms() const { return complete_at_ms_; }
 
     // is_synced() holds once the tail has read all that was acknowledged before this call, and all transactions that
     // were open then. Waiting tasks are woken then.
-    SyncTicket request_sync() { return wanted_sync_ = started_sync_ + 1; }
-    bool is_synced(SyncTicket ticket) const { return finished_sync_ >= ticket; }
+    SyncTicket request_sync() { return sync_.request(); }
+    bool is_synced(SyncTicket ticket) const { return sync_.finished >= ticket; }
+    // The same for all that any reader can have read before the call. No open transaction holds that back.
+    SyncTicket request_stable_sync() { return stable_sync_.request(); }
+    bool has_stable_sync(SyncTicket ticket) const { return stable_sync_.finished >= ticket; }
 
     void poll();
 
   private:
-    struct End {
-        std::uint64_t offset = 0;
-        std::uint64_t at_ms = 0;
+    struct Sync {
+        Sync(RequestChannel& channel, Isolation of_end) : isolation(of_end), call(channel) {}
+        SyncTicket request() { return wanted = started + 1; }
+
+        const Isolation isolation;
+        RequestChannel::Call call;
+        Retry retry;
+        SyncTicket wanted = 0, started = 0, finished = 0;
+        std::optional<std::uint64_t> end;
     };
 
-    void on_fetched(const Reply& reply, std::uint64_t asked_ms);
-    void on_end(End end);
+    void on_fetched(const Reply& reply);
+    bool has_same_history();
+    void demand_restart();
     bool is_same_log(const FetchResponse& response);
-    void poll_sync();
+    void poll_sync(Sync& sync);
 
     EngineContext& context_;
     MappedTopic& topic_;
     const OnRecord on_record_;
     RequestChannel::Call fetch_call_;
-    RequestChannel::Call sync_call_;
     Retry fetch_retry_;
-    Retry sync_retry_;
     std::uint64_t position_ = 0;
     std::uint64_t confirmed_position_ = 0;
     std::uint64_t tag_ = 0;
@@ -63,12 +71,10 @@ class LogTail {
     std::optional<std::uint64_t> first_touch_ms_;
     std::uint64_t last_touch_ms_ = 0;
     std::uint64_t lost_at_ms_ = kNeverMs;
-    std::optional<std::uint64_t> complete_at_ms_;
-    std::optional<End> unreached_end_;
-    SyncTicket wanted_sync_ = 0;
-    SyncTicket started_sync_ = 0;
-    SyncTicket finished_sync_ = 0;
-    std::optional<std::uint64_t> sync_end_;
+    std::uint32_t epoch_ = 0;  // no record below position_ has a higher one
+    LogHistory history_;
+    std::shared_ptr<const HistoryCheck> check_;
+    Sync sync_, stable_sync_;
 };
 
 }  // namespace sedge::gateway::mqtt

@@ -1,50 +1,86 @@
 #include "node/gateway/mqtt/store/publish_queue.h"
 
 #include <algorithm>
+#include <cassert>
+#include <string>
+#include <utility>
 
 #include "node/gateway/mqtt/base/engine_limits.h"
 #include "node/gateway/mqtt/base/message.h"
+#include "schema/mqtt/packed_record.h"
 
 namespace sedge::gateway::mqtt {
 namespace {
 
 constexpr std::size_t kLargestSharedBatchBytes = 512U << 10;
-constexpr std::uint64_t kStuckQueueMs = 1'000;
+
+std::uint64_t needs_of(const QueuedBatch& batch) {
+    std::uint64_t needs = 0;
+    for (const RecordRun& run : batch.runs()) needs = std::max(needs, run.source ? run.source->needs() : 0);
+    return needs;
+}
 
 }  // namespace
 
-PartitionQueue::PartitionQueue(EngineContext& context, LogTail& sessions, MappedTopic& topic, std::uint32_t partition,
-                               const OnStranded& on_stranded)
+PartitionQueue::PartitionQueue(EngineContext& context, SessionTable& table, Placement& placement,
+                               Placement::Place place, const OnStranded& on_stranded)
     : context_(context),
-      sessions_(sessions),
-      topic_(topic),
-      writer_(context.channel, PartitionIndex{partition}, ProducerId{context.random_number() | 1}, 0),
+      table_(table),
+      placement_(placement),
+      topic_(*place.topic),
+      writer_(context.channel, PartitionIndex{place.partition}, ProducerId{context.random_number() | 1}, 0),
+      fence_(table, placement),
       on_stranded_(on_stranded) {}
+
+// --- Queueing ---
 
 bool PartitionQueue::has_capacity() const {
     return queued_bytes_ < kMaxPartitionQueuedBytes && context_.memory.queued_bytes < kMaxTotalQueuedBytes;
 }
 
-PublishTicket PartitionQueue::add(const RecordView& record, TaskNumber waiter, const OutcomeRef& after) {
+PublishTicket PartitionQueue::add(const RecordView& record, const std::shared_ptr<PublishSource>& source,
+                                  TaskNumber waiter, const OutcomeRef& after) {
+    Entry& entry = entry_with_room(record);
+    if (!entry.outcome || entry.outcome->is_done) entry.outcome = std::make_shared<PublishOutcome>();
+    PublishOutcome& outcome = *entry.outcome;
+    if (outcome.waiters.empty() || outcome.waiters.back() != waiter) outcome.waiters.push_back(waiter);
+    ++outcome.unsettled;
+    if (source) source->on_queued();
+    RecordRun run{source, entry.outcome, after, outcome.records++};
+    if (is_down_) run.relayed_at = table_.tail().position();
+    append(entry, record, std::move(run));
+    return {entry.outcome, outcome.records - 1};
+}
+
+void PartitionQueue::insert(const RecordView& record, RecordRun run) {
+    is_down_ = false;  // so that the next poll strands this record too
+    append(entry_with_room(record), record, std::move(run));
+}
+
+PartitionQueue::Entry& PartitionQueue::entry_with_room(const RecordView& record) {
     const std::size_t limit = std::min(topic_.max_batch_bytes(), kLargestSharedBatchBytes);
-    if (batches_.empty() || batches_.back().builder.empty() ||
-        batches_.back().size_bytes + batch_bytes_of(record) > limit) {
-        batches_.emplace_back().begun_ms = context_.now_ms();
-    }
-    Batch& batch = batches_.back();
-    const std::uint32_t position = batch.builder.count();
-    batch.builder.add(record.timestamp_ms, record.key, record.value, record.headers);
-    const std::size_t added = batch.builder.size_bytes() - std::exchange(batch.size_bytes, batch.builder.size_bytes());
-    queued_bytes_ += added;
-    context_.memory.queued_bytes += added;
-    if (after) batch.after = after;
-    if (is_down_) {
-        batch.stranded = position + 1;
-        batch.relayed_at = batch.relayed_at.value_or(sessions_.position());
-    }
-    if (batch.runs.empty() || batch.runs.back().waiter != waiter) batch.runs.push_back({waiter, position});
-    ++batch.runs.back().records;
-    return {batch.outcome, position};
+    const QueuedBatch* last = batches_.empty() ? nullptr : &batches_.back().batch;
+    if (last == nullptr || !last->is_open() || last->size_bytes() + batch_bytes_of(record) > limit)
+        batches_.push_back({QueuedBatch(context_.now_ms())});
+    return batches_.back();
+}
+
+void PartitionQueue::append(Entry& entry, const RecordView& record, RecordRun run) {
+    const std::size_t before = entry.batch.size_bytes();
+    entry.lacks_relay_headers = entry.lacks_relay_headers || run.relayed_at;
+    entry.fit_version = 0;
+    entry.batch.add(record, std::move(run));
+    queued_bytes_ += entry.batch.size_bytes() - before;
+    context_.memory.queued_bytes += entry.batch.size_bytes() - before;
+}
+
+void PartitionQueue::rewrite(Entry& entry, const QueuedBatch::Visitor& visit) {
+    assert(&entry != &batches_.front() || !writer_.is_sending());
+    const std::size_t before = entry.batch.size_bytes();
+    entry.fit_version = 0;
+    entry.batch.rewrite(visit);
+    queued_bytes_ += entry.batch.size_bytes() - before;
+    context_.memory.queued_bytes += entry.batch.size_bytes() - before;
 }
 
 std::uint64_t PartitionQueue::take_number() {
@@ -52,180 +88,208 @@ std::uint64_t PartitionQueue::take_number() {
     return ++last_number_;
 }
 
-void PartitionQueue::poll() {
-    if (batches_.empty()) return;
-    watch_for_outage();
-    if (writer_.is_sending() || (!context_.is_layout_stored && topic_.name() != kRetainedTopic)) return;
-    Batch& batch = batches_.front();
-    // Close the batch also if it must wait: further records could keep it waiting for ever.
-    if (!batch.builder.empty()) writer_.queue().push(batch.builder);
-    if ((batch.after && !batch.after->is_done) || !context_.is_due(writer_.retry().due_ms()) || !knows_sessions())
-        return;
-    if (!ousted_.empty()) leave_out_ousted();
-    if (writer_.queue().empty()) {
-        finish(Reason::session_taken_over);
-        context_.is_due(context_.now_ms() + 1);
-        return;
+bool PartitionQueue::holds_relayed() const {
+    return std::ranges::any_of(batches_, [](const Entry& entry) {
+        return std::ranges::any_of(entry.batch.runs(), [](const RecordRun& run) { return run.relayed_at.has_value(); });
+    });
+}
+
+void PartitionQueue::remove_empty() {
+    const bool was_full = !has_capacity();
+    if (!batches_.empty() && batches_.front().batch.empty()) {
+        writer_.abandon();
+        finished_ms_ = context_.now_ms();
+        is_down_ = false;
     }
-    if (batch.relayed_at) mark_relayed();
-    batch.was_sent = true;
-    // After a pause of the node, the queue thus looks for takeovers before the batch can be stored.
+    batches_.remove_if([this](const Entry& entry) {
+        if (!entry.batch.empty()) return false;
+        queued_bytes_ -= entry.batch.size_bytes();
+        context_.memory.queued_bytes -= entry.batch.size_bytes();
+        return true;
+    });
+    if (was_full) context_.tasks.wake_waiting();
+}
+
+// --- A change of the layout ---
+
+bool PartitionQueue::holds_messages() const { return topic_.name() != kRetainedTopic; }
+
+bool PartitionQueue::is_in_doubt(const Entry& entry) const {
+    return &entry == &batches_.front() && (writer_.is_sending() || writer_.may_be_stored());
+}
+
+PartitionQueue::Fit PartitionQueue::fit_of(Entry& entry) {
+    if (placement_.is_adopted() || !holds_messages()) return Fit::stays;
+    if (entry.fit_version == placement_.target_version()) return entry.fit;
+    entry.fit_version = placement_.target_version();
+    entry.fit = Fit::stays;
+    entry.batch.for_each([&](const RecordView& record, const RecordRun& /*run*/) {
+        const std::optional<Placement::Place> target = placement_.target_of(record);
+        const bool stays = target && target->topic == &topic_ && target->partition == partition();
+        entry.fit = std::max(entry.fit, stays ? Fit::stays : target ? Fit::moves : Fit::unknown);
+    });
+    return entry.fit;
+}
+
+bool PartitionQueue::can_release_moved() {
+    const auto knows_rights = [](const RecordRun& run) { return !run.source || run.source->rights().is_known; };
+    bool can_release = true;
+    for (Entry& entry : batches_) {
+        const Fit fit = fit_of(entry);
+        const bool can_move =
+            fit == Fit::moves && !is_in_doubt(entry) && std::ranges::all_of(entry.batch.runs(), knows_rights);
+        can_release = can_release && (fit == Fit::stays || can_move);
+    }
+    return can_release;
+}
+
+void PartitionQueue::take_moved(std::vector<Moved>& moved) {
+    for (Entry& entry : batches_) {
+        if (fit_of(entry) == Fit::stays) continue;
+        assert(!is_in_doubt(entry));
+        entry.mark = 0;
+        rewrite(entry, [&](const RecordView& record, RecordRun& run) {
+            const Placement::Place target = placement_.target_of(record).value_or(Placement::Place{&topic_});
+            if (target.topic == &topic_ && target.partition == partition()) return true;
+            moved.push_back({pack_record(record), std::move(run), target});
+            return false;
+        });
+    }
+    remove_empty();
+}
+
+// --- Sending ---
+
+void PartitionQueue::poll() {
+    while (!batches_.empty()) {
+        watch_for_outage();
+        Entry& entry = batches_.front();
+        // Close the batch also if it must wait: further records could keep it waiting for ever.
+        if (entry.batch.is_open()) entry.batch.close(writer_.queue());
+        // Whatever a partition has stored went with it when its topic was deleted.
+        if (partition() >= topic_.partitions() && !writer_.is_sending() && writer_.may_be_stored()) writer_.restart();
+        if (writer_.is_sending() || !may_send(entry)) return;
+        if (!writer_.may_be_stored()) drop_outdated(entry);
+        if (!entry.batch.empty())
+            return send(entry, !holds_messages() || (placement_.may_write(topic_) && fit_of(entry) == Fit::stays));
+        remove_empty();
+    }
+}
+
+// Without fences, a batch that has waited may have missed a takeover, whose new holder waits only kUnfencedMs.
+bool PartitionQueue::may_send(const Entry& entry) {
+    const auto waits_for_copy = [](const RecordRun& run) { return run.after && !run.after->is_done; };
+    if (std::ranges::any_of(entry.batch.runs(), waits_for_copy) || !context_.is_due(writer_.retry().due_ms()))
+        return false;
+    if (!fence_.is_ready()) {
+        caught_up_ms_ = kNeverMs;
+        return false;
+    }
+    caught_up_ms_ = std::min(caught_up_ms_, context_.now_ms());
+    const bool has_waited = context_.now_ms() >= std::max(entry.batch.begun_ms(), caught_up_ms_) + kUnfencedMs;
+    if (!has_waited || context_.are_writes_fenced() || !table_.tail().is_loaded()) return true;
+    fence_.catch_up();
+    caught_up_ms_ = kNeverMs;
+    return false;
+}
+
+// The records of a client that has moved are still stored if the leader takes them, since it may not repeat them.
+void PartitionQueue::drop_outdated(Entry& entry) {
+    const std::uint64_t least =
+        context_.are_writes_fenced() ? std::max(fence_.least(), needs_of(entry.batch)) : UINT64_MAX;
+    const auto is_outdated = [least](const RecordRun& run) {
+        return run.source && (run.source->is_dropped() || run.source->valid_to() < least);
+    };
+    if (std::ranges::none_of(entry.batch.runs(), is_outdated)) return;
+    entry.mark = 0;
+    rewrite(entry, [&](const RecordView& /*record*/, RecordRun& run) {
+        if (!is_outdated(run)) return true;
+        if (!run.source->is_dropped()) {
+            context_.environment.on_problem(MqttProblem::unavailable, 0,
+                                            "a client's last unacknowledged publishes are left out, because it has "
+                                            "gone on at another node");
+        }
+        run.source->drop();
+        run.settle(1, Reason::session_taken_over, context_.tasks);
+        return false;
+    });
+}
+
+// A subscriber that has got a relayed message here may be at another node by now.
+void PartitionQueue::add_headers(Entry& entry) {
+    const std::uint64_t mark = writer_.may_be_stored() ? 0 : placement_.mark();
+    bool lacks_mark = mark != 0 && mark != stored_mark_ && mark != entry.mark;
+    if (!holds_messages() || (!lacks_mark && !entry.lacks_relay_headers)) return;
+    if (lacks_mark) entry.mark = mark;
+    entry.lacks_relay_headers = false;
+    std::string position;
+    rewrite(entry, [&](RecordView& record, const RecordRun& run) {
+        const MqttMessage message(record);
+        if (lacks_mark && !message.follows_seam) record.headers.push_back({kSeamHeader, as_bytes("1")});
+        lacks_mark = false;
+        if (!run.relayed_at || message.relayed_at || message.qos != QoS::at_most_once) return true;
+        position = std::to_string(*run.relayed_at);
+        record.headers.push_back({kRelayedHeader, as_bytes(position)});
+        return true;
+    });
+}
+
+// A batch that is out of place is sent only to learn whether it is stored.
+void PartitionQueue::send(Entry& entry, bool is_placed) {
+    if (is_placed) entry.valid_to = placement_.read_to();
+    for (const RecordRun& run : entry.batch.runs()) {
+        if (run.source) entry.valid_to = std::min(entry.valid_to, run.source->valid_to());
+    }
+    const std::uint64_t needs = needs_of(entry.batch);
+    if (!writer_.may_be_stored() && (!is_placed || entry.valid_to < needs)) return;
+    assert(writer_.may_be_stored() || entry.valid_to >= fence_.least());
+    add_headers(entry);
+    entry.first_sent_ms = std::min(entry.first_sent_ms, context_.now_ms());
     RequestStamp stamp;
-    stamp.expires_ms =
-        context_.now_ms() + std::max(kBatchLifeMs, std::min(context_.now_ms() - batch.begun_ms, kLingerMs));
+    stamp.fence = fence_.stamp(entry.valid_to, needs);
+    if (!context_.are_writes_fenced()) {
+        const std::uint64_t waited_ms = context_.now_ms() - entry.batch.begun_ms();
+        stamp.expires_ms = context_.now_ms() + std::clamp(waited_ms, kUnfencedMs, kLingerMs);
+    }
     writer_.send(
         topic_.name(), topic_.max_batch_bytes(), [this](const WriteOutcome& outcome) { on_outcome(outcome); }, stamp);
 }
 
-// A subscriber that has got a relayed message here may be at another node by now.
-void PartitionQueue::mark_relayed() {
-    Batch& batch = batches_.front();
-    const std::string position = std::to_string(std::exchange(batch.relayed_at, {}).value_or(0));
-    if (topic_.name() == kRetainedTopic) return;
-    writer_.queue().drain([&](RecordView record) {
-        if (MqttMessage(record).qos == QoS::at_most_once)
-            record.headers.push_back({kRelayedHeader, as_bytes(position)});
-        batch.builder.add(record.timestamp_ms, record.key, record.value, record.headers);
-    });
-    writer_.queue().push(batch.builder);
-}
-
-void PartitionQueue::watch_for_outage() {
-    if (is_down_ || (!is_disk_full_ && !context_.is_due(std::max(batches_.front().begun_ms, finished_ms_) + kOutageMs)))
-        return;
-    is_down_ = true;
-    context_.tasks.wake_waiting();
-    if (topic_.name() == kRetainedTopic) return;
-    for (Batch& batch : batches_) {
-        if (batch.builder.empty() && writer_.queue().empty()) continue;
-        const Buffer bytes =
-            batch.builder.empty() ? writer_.queue().front().bytes : BatchBuilder(batch.builder).finish();
-        std::uint32_t count = 0;
-        (void)for_each_record(bytes, [&](Offset /*offset*/, const RecordView& record) {
-            // The batch may be stored and delivered, with only its acknowledgement lost.
-            const bool may_be_delivered = batch.was_sent && record.timestamp_ms <= topic_.offered_until_ms();
-            if (++count > batch.stranded && !may_be_delivered) on_stranded_(record);
-            return true;
-        });
-        if (std::exchange(batch.stranded, count) == 0) batch.relayed_at = sessions_.position();
-    }
-}
-
-bool PartitionQueue::is_stuck(std::uint64_t since_ms) const {
-    return !batches_.empty() && context_.now_ms() >= std::max(batches_.front().begun_ms, since_ms) + kStuckQueueMs;
-}
-
-// The sessions that the sync fences call on_ousted() before the queues are polled again.
-bool PartitionQueue::knows_sessions() {
-    if ((!is_stuck(synced_ms_) && synced_ms_ >= context_.resumed_ms) || !sessions_.is_loaded()) return true;
-    if (!sync_) {
-        sync_ = sessions_.request_sync();
-        sessions_.poll();
-    }
-    if (!sync_ || !sessions_.is_synced(*sync_)) return false;
-    sync_.reset();
-    synced_ms_ = context_.now_ms();
-    return true;
-}
-
-void PartitionQueue::on_ousted(TaskNumber task) {
-    if (!batches_.empty()) ousted_[task] = finished_ + batches_.size();
-}
-
-// If the batch may be stored already, what remains of it would be stored twice. That harms no retained message.
-// A queue that moves keeps the records: their client may not repeat those of QoS 0.
-void PartitionQueue::leave_out_ousted() {
-    Batch& batch = batches_.front();
-    const auto is_ousted = [this](const Run& run) { return !run.is_marked && ousted_.contains(run.waiter); };
-    if (std::ranges::none_of(batch.runs, is_ousted)) return;
-    const bool leaves_out = topic_.name() == kRetainedTopic ||
-                            (is_stuck(0) && (!batch.was_sent || std::ranges::all_of(batch.runs, is_ousted)));
-    if (leaves_out && batch.was_sent) writer_.restart();
-    auto run = batch.runs.begin();
-    std::uint32_t taken = 0;
-    writer_.queue().drain([&](RecordView record) {
-        while (taken == run->records) ++run, taken = 0;
-        ++taken;
-        if (is_ousted(*run) && leaves_out) return;
-        if (is_ousted(*run)) record.headers.push_back({kLateHeader, as_bytes("1")});
-        batch.builder.add(record.timestamp_ms, record.key, record.value, record.headers);
-    });
-    if (leaves_out) std::erase_if(batch.runs, is_ousted);
-    for (Run& each : batch.runs) each.is_marked = each.is_marked || is_ousted(each);
-    if (!batch.builder.empty()) writer_.queue().push(batch.builder);
-}
-
 void PartitionQueue::on_outcome(const WriteOutcome& outcome) {
     const Status& status = outcome.status;
-    Batch& batch = batches_.front();
+    Entry& entry = batches_.front();
+    context_.read_clock();
     is_disk_full_ = status.code == ErrorCode::disk_full;
-    std::uint32_t left = outcome.records;
-    for (auto run = batch.runs.begin(); left != 0; ++run) {
-        const std::uint32_t settled = std::min(left, run->records);
-        for (std::uint32_t i = 0; !status.ok() && i < settled; ++i)
-            batch.outcome->rejected.push_back(run->position + i);
-        run->position += settled;
-        run->records -= settled;
-        left -= settled;
-    }
+    if (fence_.on_outcome(outcome)) return;
+    if (status.ok() && entry.mark != 0) stored_mark_ = entry.mark;
+    if (outcome.records != 0) entry.mark = 0;
+    entry.fit_version = 0;
+    entry.batch.settle(outcome.records, status.ok() ? Reason::success : Reason::quota_exceeded, context_.tasks);
     if (!status.ok()) {
         const std::string action = "write to the topic '" + topic_.name() + "'";
         topic_.on_error(status.code);
-        const bool has_lost_partition =
-            status.code == ErrorCode::unknown_partition && writer_.partition().value >= topic_.partitions();
-        if (outcome.records == 0 && !has_lost_partition)
-            return context_.report_if_lasting(writer_.retry(), action, status);
+        if (outcome.records == 0) return context_.report_if_lasting(writer_.retry(), action, status);
         // The topic has changed since the batch was built.
-        const MqttProblem problem = has_lost_partition ? MqttProblem::unavailable : MqttProblem::too_large;
-        context_.environment.on_problem(problem, 0, "cannot " + action + ": " + status.message);
-        if (has_lost_partition) return finish(Reason::implementation_specific_error);
+        context_.environment.on_problem(MqttProblem::too_large, 0, "cannot " + action + ": " + status.message);
     }
-    if (writer_.queue().empty()) finish(Reason::success);
+    if (entry.batch.empty()) remove_empty();
 }
 
-void PartitionQueue::finish(Reason reason) {
-    const Batch& batch = batches_.front();
-    batch.outcome->is_done = true;
-    batch.outcome->reason = reason;
-    if (reason != Reason::success) writer_.abandon();
-    for (const Run& run : batch.runs) context_.tasks.wake(run.waiter);
-    if (!has_capacity()) context_.tasks.wake_waiting();
-    queued_bytes_ -= batch.size_bytes;
-    context_.memory.queued_bytes -= batch.size_bytes;
-    batches_.pop_front();
-    ++finished_;
-    finished_ms_ = context_.now_ms();
-    is_down_ = false;
-    std::erase_if(ousted_, [this](const auto& each) { return each.second <= finished_; });
-    sync_.reset();
-}
-
-PartitionQueue& PublishQueues::queue_for(MappedTopic& topic, const RecordView& record) {
-    const std::uint32_t partition = topic.partition_of(record);
-    return queues_.try_emplace({topic.name(), partition}, context_, sessions_, topic, partition, on_stranded_)
-        .first->second;
-}
-
-bool PublishQueues::empty() const {
-    return std::ranges::all_of(queues_, [](const auto& each) { return each.second.empty(); });
-}
-
-bool PublishQueues::is_any_down() const {
-    return std::ranges::any_of(queues_, [](const auto& each) { return each.second.is_down(); });
-}
-
-std::uint64_t PublishQueues::oldest_batch_ms() const {
-    std::uint64_t oldest_ms = kNeverMs;
-    for (const auto& [place, queue] : queues_) oldest_ms = std::min(oldest_ms, queue.oldest_batch_ms());
-    return oldest_ms;
-}
-
-void PublishQueues::on_ousted(TaskNumber task) {
-    for (auto& [place, queue] : queues_) queue.on_ousted(task);
-}
-
-void PublishQueues::poll() {
-    for (auto& [place, queue] : queues_) queue.poll();
+void PartitionQueue::watch_for_outage() {
+    if (is_down_ || (!is_disk_full_ && !context_.is_due(std::max(oldest_batch_ms(), finished_ms_) + kOutageMs))) return;
+    is_down_ = true;
+    context_.tasks.wake_waiting();
+    if (!holds_messages()) return;
+    for (Entry& entry : batches_) {
+        entry.batch.for_each([&](const RecordView& record, const RecordRun& run) {
+            // The batch may be stored and delivered, with only its acknowledgement lost.
+            const bool may_be_delivered =
+                entry.first_sent_ms != kNeverMs && record.timestamp_ms <= topic_.offered_until_ms();
+            if (!run.relayed_at && !may_be_delivered) on_stranded_(record, entry.first_sent_ms);
+        });
+        entry.batch.set_relayed(table_.tail().position());
+        entry.lacks_relay_headers = true;
+    }
 }
 
 }  // namespace sedge::gateway::mqtt

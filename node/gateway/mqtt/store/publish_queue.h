@@ -1,132 +1,107 @@
-// Stores the publishes that need no transaction. Those of all connections share a batch for each partition. Pure.
+// Stores the publishes of one partition that need no transaction. Those of all connections share a batch. Pure.
 //
-// While a queue is stuck, for example on a node that is cut off, a client may move to another node, repeat its
-// unacknowledged publishes there and go on. The old copies must not follow its newer messages, least of all as retained
-// ones. A stuck queue therefore catches up with the sessions' log before it sends, and leaves those records out. Where
-// that would store others twice, or the queue moves, it marks them with kLateHeader instead.
+// Invariants:
+//  - A batch says up to which position of the sessions' log it is valid, so the leader refuses it once a later claim or
+//    move has taken effect there.
+//  - A batch that may be stored is sent again as it is, until the leader has acknowledged or refused it. Only then do
+//    its records move to another queue, or drop out with their source.
 #pragma once
 
-#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <list>
-#include <map>
 #include <memory>
 #include <optional>
-#include <string_view>
-#include <utility>
 #include <vector>
 
-#include "node/gateway/mqtt/store/log_tail.h"
-#include "node/gateway/session/partition_writer.h"
+#include "node/gateway/mqtt/store/fence_follower.h"
+#include "node/gateway/mqtt/store/queued_batch.h"
 
 namespace sedge::gateway::mqtt {
 
-// Of one batch.
-struct PublishOutcome {
-    bool is_done = false;
-    Reason reason = Reason::success;
-    std::vector<std::uint32_t> rejected{};  // the positions of the records that the topic does not take, sorted
-};
-using OutcomeRef = std::shared_ptr<const PublishOutcome>;
-
-// Of one record.
-struct PublishTicket {
-    OutcomeRef batch{};
-    std::uint32_t position = 0;
-
-    // Requires batch->is_done.
-    Reason reason() const {
-        return std::ranges::binary_search(batch->rejected, position) ? Reason::quota_exceeded : batch->reason;
-    }
-};
-
-// Gets the records of a queue that is down.
-using OnStranded = std::function<void(const RecordView&)>;
+// Gets the records of a queue that is down, each with the time when it was first sent, or kNeverMs.
+using OnStranded = std::function<void(const RecordView&, std::uint64_t sent_after_ms)>;
 
 class PartitionQueue {
   public:
-    PartitionQueue(EngineContext& context, LogTail& sessions, MappedTopic& topic, std::uint32_t partition,
+    // A record that the layout wants elsewhere.
+    struct Moved {
+        Buffer record;  // see pack_record()
+        RecordRun run;
+        Placement::Place target;
+    };
+
+    PartitionQueue(EngineContext& context, SessionTable& table, Placement& placement, Placement::Place place,
                    const OnStranded& on_stranded);
 
     // A task may wait() for it.
     bool has_capacity() const;
     // Copies the record, and wakes `waiter` at the outcome. The record is sent only when `after` is done, if it is
-    // given; those of all calls must come from one queue.
-    PublishTicket add(const RecordView& record, TaskNumber waiter, const OutcomeRef& after);
+    // given.
+    PublishTicket add(const RecordView& record, const std::shared_ptr<PublishSource>& source, TaskNumber waiter,
+                      const OutcomeRef& after);
     // For kNumberHeader. They count up from a random number.
     std::uint64_t take_number();
+
+    const MappedTopic& topic() const { return topic_; }
     std::uint32_t partition() const { return writer_.partition().value; }
     bool empty() const { return batches_.empty(); }
-    std::uint64_t oldest_batch_ms() const { return batches_.empty() ? kNeverMs : batches_.front().begun_ms; }
+    std::uint64_t oldest_batch_ms() const { return batches_.empty() ? kNeverMs : batches_.front().batch.begun_ms(); }
     // The disk is full, or nothing has been stored for kOutageMs. OnStranded has got the records that were queued then.
     bool is_down() const { return is_down_; }
-    // Another node has taken the task's session.
-    void on_ousted(TaskNumber task);
+
+    // Whether some record has been handed to the relay.
+    bool holds_relayed() const;
+
+    // Whether take_moved() can take all records whose target is another partition.
+    bool can_release_moved();
+    void take_moved(std::vector<Moved>& moved);
+    // For a record from another queue's take_moved().
+    void insert(const RecordView& record, RecordRun run);
+
     void poll();
 
   private:
-    // A task's consecutive records that have no outcome yet.
-    struct Run {
-        TaskNumber waiter = 0;
-        std::uint32_t position = 0, records = 0;
-        bool is_marked = false;
-    };
-    struct Batch {
-        BatchBuilder builder;  // empty once the writer has the records
-        std::size_t size_bytes = 0;
-        std::shared_ptr<PublishOutcome> outcome = std::make_shared<PublishOutcome>();
-        OutcomeRef after;
-        std::vector<Run> runs;
-        std::uint64_t begun_ms = 0;
-        std::uint32_t stranded = 0;               // its first records, which OnStranded must not get any more
-        std::optional<std::uint64_t> relayed_at;  // the position in the sessions' log, until its records are marked
-        bool was_sent = false;
+    enum class Fit : std::uint8_t { stays, moves, unknown };
+    struct Entry {
+        QueuedBatch batch;
+        std::shared_ptr<PublishOutcome> outcome{};  // of the records that add() brings
+        Fit fit = Fit::unknown;
+        std::uint64_t fit_version = 0;  // see Placement::target_version()
+        std::uint64_t valid_to = 0;     // when it was last sent
+        std::uint64_t mark = 0;         // see Placement::mark()
+        std::uint64_t first_sent_ms = kNeverMs;
+        bool lacks_relay_headers = false;
     };
 
-    bool is_stuck(std::uint64_t since_ms) const;
-    bool knows_sessions();
-    void leave_out_ousted();
-    void mark_relayed();
+    Entry& entry_with_room(const RecordView& record);
+    void append(Entry& entry, const RecordView& record, RecordRun run);
+    void rewrite(Entry& entry, const QueuedBatch::Visitor& visit);
+    bool holds_messages() const;
+    bool is_in_doubt(const Entry& entry) const;
+    Fit fit_of(Entry& entry);
+    bool may_send(const Entry& entry);
+    void drop_outdated(Entry& entry);
+    void add_headers(Entry& entry);
+    void send(Entry& entry, bool is_placed);
     void watch_for_outage();
     void on_outcome(const WriteOutcome& outcome);
-    void finish(Reason reason);
+    void remove_empty();
 
     EngineContext& context_;
-    LogTail& sessions_;
+    SessionTable& table_;
+    Placement& placement_;
     MappedTopic& topic_;
     PartitionWriter writer_;
-    std::list<Batch> batches_;
-    std::size_t queued_bytes_ = 0;
+    FenceFollower fence_;
     const OnStranded& on_stranded_;
-    std::map<TaskNumber, std::uint64_t> ousted_;  // until so many batches are finished
-    std::uint64_t finished_ = 0, finished_ms_ = 0;
-    bool is_down_ = false, is_disk_full_ = false;
-    std::optional<LogTail::SyncTicket> sync_;
-    std::uint64_t synced_ms_ = 0;
+    std::list<Entry> batches_;
+    std::size_t queued_bytes_ = 0;
+    std::uint64_t finished_ms_ = 0, caught_up_ms_ = 0;
+    std::uint64_t stored_mark_ = 0;
     std::uint64_t last_number_ = 0;
-};
-
-class PublishQueues {
-  public:
-    PublishQueues(EngineContext& context, LogTail& sessions, OnStranded on_stranded)
-        : context_(context), sessions_(sessions), on_stranded_(std::move(on_stranded)) {}
-
-    // Requires topic.is_known().
-    PartitionQueue& queue_for(MappedTopic& topic, const RecordView& record);
-    bool empty() const;
-    bool is_any_down() const;
-    // When it was begun; kNeverMs if there is none.
-    std::uint64_t oldest_batch_ms() const;
-    void on_ousted(TaskNumber task);
-    void poll();
-
-  private:
-    EngineContext& context_;
-    LogTail& sessions_;
-    const OnStranded on_stranded_;
-    std::map<std::pair<std::string_view, std::uint32_t>, PartitionQueue> queues_;
+    bool is_down_ = false, is_disk_full_ = false;
 };
 
 }  // namespace sedge::gateway::mqtt

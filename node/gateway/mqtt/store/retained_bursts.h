@@ -11,7 +11,7 @@
 #include <string>
 #include <string_view>
 
-#include "node/gateway/mqtt/store/publish_queue.h"
+#include "node/gateway/mqtt/store/publish_queues.h"
 
 namespace sedge::gateway::mqtt {
 
@@ -46,7 +46,7 @@ class RetainedBursts {
         const std::string key = std::string(kBurstEndPrefix) + context_.options.node_name,
                           value = std::to_string(stored);
         const RecordView end{context_.wall_ms(), as_bytes(key), as_bytes(value), {}};
-        queues_.queue_for(retained_, end).add(end, 0, nullptr);
+        queues_.queue_for(retained_, end).add(end, nullptr, 0, nullptr);
     }
 
   private:

@@ -21,11 +21,12 @@ class SessionWriter;
 
 // A message that is stored in one transaction with its session.
 struct StagedMessage {
-    MappedTopic* topic = nullptr;  // is_known()
+    MappedTopic* topic = nullptr;  // is_known(); nullptr once a new rule has made it forbidden
     Buffer record{};               // see pack_record()
     bool retain = false;
-    PacketId id = 0;      // joins the session's received ids. 0: it is the will, which leaves the session
-    bool is_kept = true;  // with `retain`; see SessionCore::may_retain()
+    PacketId id = 0;                   // joins the session's received ids. 0: it is the will, which leaves the session
+    bool is_kept = true;               // with `retain`; see SessionCore::may_retain()
+    std::uint64_t routes_version = 0;  // under which `topic` is known to be right
 };
 
 class LeaseHolder : public EngineTask {
@@ -38,6 +39,8 @@ class LeaseHolder : public EngineTask {
     virtual std::optional<SessionDelta> delta() { return std::nullopt; }
     // A staged message is committed, or has failed for good. From now on snapshot() must reflect that.
     virtual void on_staged_done(PacketId id, Reason reason) = 0;
+    // A new rule maps a staged message to `topic`, which is known. Sets the message's topic, unless that must wait.
+    virtual void redirect(StagedMessage& /*message*/, MappedTopic& /*topic*/) {}
     // Asked when the partition of a staged message has failed for seconds while the sessions' topic works.
     // True fails all its staged messages.
     virtual bool gives_up_staged() { return false; }
@@ -70,6 +73,9 @@ class SessionLease : public std::enable_shared_from_this<SessionLease> {
     bool is_settled() const { return stored_ == wanted_ && staged_.empty(); }
     bool was_written() const { return was_written_; }
     bool is_fenced() const { return is_fenced_; }
+    // The client's messages must follow this position of the sessions' log; see StampedFence::needs.
+    std::uint64_t needs() const { return needs_; }
+    void set_needs(std::uint64_t position) { needs_ = position; }
 
   private:
     friend class SessionWriter;
@@ -83,6 +89,7 @@ class SessionLease : public std::enable_shared_from_this<SessionLease> {
     std::list<StagedMessage> staged_;
     std::uint64_t staged_pause_ms_ = 0;  // 0 unless the partition of a staged message has failed
     std::uint64_t staged_due_ms_ = 0;
+    std::uint64_t needs_ = 0;
     std::uint32_t wanted_ = 0;  // versions wrap around
     std::uint32_t taken_ = 0;
     std::uint32_t stored_ = 0;

@@ -7,10 +7,9 @@
 
 namespace sedge::gateway::mqtt {
 
-SessionTable::SessionTable(EngineContext& context, MeshView& mesh, OnRecord on_record)
+SessionTable::SessionTable(EngineContext& context, MeshView& mesh)
     : context_(context),
       topic_(mesh.sessions_topic()),
-      on_record_(std::move(on_record)),
       tail_(context, topic_, [this](const RecordView& record) { apply(record); }),
       routes_(mesh.routes()) {}
 
@@ -35,17 +34,52 @@ void SessionTable::apply(const RecordView& record) {
     const auto key = decode_session_key(as_text(record.key.value_or(ByteView())));
     // No real ballot lies beyond its own record, and one that did could never be outbid.
     if (!key || key->ballot.position > tail_.position()) return;
-    if (key->id.starts_with(kSeamIdPrefix)) return routes_.on_record(*key, record.value);
+    if (key->id == kTakeoverId) {
+        takeover_position_ = tail_.position() + 1;
+        return;
+    }
+    if (const bool is_seam = key->id.starts_with(kSeamIdPrefix); is_seam || key->id == kLayoutId) {
+        if (layouts_.apply(*key, record.value) && is_seam) routes_.on_record(*key, record.value);
+        return;
+    }
     const bool was_sharing = sharing_.erase(key->id) > 0;
     count(key->id, false);
     rows_.apply(*key, record.value);
     count(key->id, true);
+    note_absence(*key);
     const SessionRow* with_state = state_row(key->id);
     const bool has_shares = with_state != nullptr && with_state->header().has_shares;
     if (has_shares) sharing_.insert(sessions().find(key->id)->first);
     if (key->is_delta) return;
     if (was_sharing || has_shares || key->id.starts_with(kSlotIdPrefix)) ++share_version_;
-    on_record_(*key, !record.value);
+    for (const OnRecord& listener : listeners_) listener(*key, !record.value);
+}
+
+void SessionTable::note_absence(const SessionKey& key) {
+    const SessionRow* row = state_row(key.id);
+    const auto known = absences_.find(key.id);
+    if (row == nullptr || row->header().kind != SessionHeader::Kind::offline) {
+        if (known != absences_.end()) absences_.erase(known);
+    } else if (known == absences_.end() || key.ballot >= row->ballot) {
+        const SessionTerms terms = state(key.id).value_or(StoredSession()).terms;
+        const bool is_same =
+            known != absences_.end() && known->second.closed == terms.closed && terms.closed != Moment();
+        const std::uint64_t read_ms = is_same ? known->second.read_ms : context_.now_ms();
+        absences_.insert_or_assign(std::string(key.id), Absence{terms.closed, read_ms, terms.due_after_ms()});
+    }
+}
+
+std::uint64_t SessionTable::offline_ms(std::string_view id) const {
+    const auto found = absences_.find(id);
+    if (found == absences_.end()) return 0;
+    return std::max(context_.age_ms(found->second.closed), context_.now_ms() - found->second.read_ms);
+}
+
+std::optional<std::uint64_t> SessionTable::overdue_ms(std::string_view id) const {
+    const auto found = absences_.find(id);
+    if (found == absences_.end()) return std::nullopt;
+    const std::uint64_t age_ms = offline_ms(id), due_ms = found->second.due_after_ms;
+    return age_ms >= due_ms ? std::optional(age_ms - due_ms) : std::nullopt;
 }
 
 void SessionTable::count(std::string_view id, bool is_added) {

@@ -10,9 +10,11 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "node/gateway/mqtt/store/log_tail.h"
+#include "schema/mqtt/layout_record.h"
 #include "schema/mqtt/session_rows.h"
 
 namespace sedge::gateway::mqtt {
@@ -24,7 +26,9 @@ class SessionTable {
     using OnRecord = std::function<void(const SessionKey& key, bool is_tombstone)>;
 
     // It hands the seams to the mesh's routes.
-    SessionTable(EngineContext& context, MeshView& mesh, OnRecord on_record);
+    SessionTable(EngineContext& context, MeshView& mesh);
+    // The listener must live as long as the table is polled.
+    void add_listener(OnRecord on_record) { listeners_.push_back(std::move(on_record)); }
 
     LogTail& tail() { return tail_; }
     // Whether the sessions are loaded. It creates the topic if it is missing; a task may wait() for it.
@@ -35,6 +39,15 @@ class SessionTable {
     std::span<const SessionRow> rows(std::string_view id) const { return rows_.rows(id); }
     const SessionRow* state_row(std::string_view id) const { return rows_.state_row(id); }
     std::optional<StoredSession> state(std::string_view id) const { return rows_.state(id); }
+
+    // Of a session whose state is offline: for how long it has been so at least, and how much longer than its
+    // SessionTerms::due_after_ms().
+    std::uint64_t offline_ms(std::string_view id) const;
+    std::optional<std::uint64_t> overdue_ms(std::string_view id) const;
+
+    const LayoutLog& layouts() const { return layouts_; }
+    // Behind the last claim that has taken a connected session.
+    std::uint64_t takeover_position() const { return takeover_position_; }
 
     // The number of each user's sessions.
     const Users& users() const { return users_; }
@@ -52,15 +65,25 @@ class SessionTable {
     std::uint64_t share_version() const { return share_version_; }
 
   private:
+    struct Absence {
+        Moment closed;
+        std::uint64_t read_ms = 0;  // for a moment by another node's clock
+        std::uint64_t due_after_ms = 0;
+    };
+
     void apply(const RecordView& record);
+    void note_absence(const SessionKey& key);
     void count(std::string_view id, bool is_added);
 
     EngineContext& context_;
     MappedTopic& topic_;
-    const OnRecord on_record_;
+    std::vector<OnRecord> listeners_;
     LogTail tail_;
     Routes& routes_;
     SessionRows rows_;
+    LayoutLog layouts_;
+    std::uint64_t takeover_position_ = 0;
+    std::map<std::string, Absence, std::less<>> absences_;
     Users users_;
     std::set<std::string_view> sharing_;  // keys of sessions()
     std::size_t client_sessions_ = 0;

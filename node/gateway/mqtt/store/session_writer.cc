@@ -37,12 +37,17 @@ void SessionLease::stage(StagedMessage message) {
 
 // --- The leases ---
 
-SessionWriter::SessionWriter(EngineContext& context, MeshView& mesh)
+SessionWriter::SessionWriter(EngineContext& context, MeshView& mesh, SessionTable& table, const Placement& placement,
+                             PublishSources& sources)
     : context_(context),
       mesh_(mesh),
-      table_(context, mesh, [this](const SessionKey& key, bool is_tombstone) { on_record(key, is_tombstone); }),
+      table_(table),
+      placement_(placement),
+      sources_(sources),
       transactions_(context),
-      call_(context.channel) {}
+      call_(context.channel) {
+    table.add_listener([this](const SessionKey& key, bool is_tombstone) { on_record(key, is_tombstone); });
+}
 
 const SessionLease* SessionWriter::find(std::string_view id) const {
     const auto found = leases_.find(id);
@@ -57,6 +62,7 @@ std::shared_ptr<SessionLease> SessionWriter::acquire(LeaseHolder& holder, std::s
                                context_.random_number() % kPrecedence + (yields ? 0 : kPrecedence)};
     auto lease = std::make_shared<SessionLease>(*this, holder, std::move(id), std::move(user), ballot);
     leases_.emplace(lease->id(), lease.get());
+    sources_.on_lease(lease->id(), ballot);
     return lease;
 }
 
@@ -110,11 +116,23 @@ void SessionWriter::fence(SessionLease& lease) {
 // --- Rounds ---
 
 void SessionWriter::poll() {
-    table_.tail().poll();
     if (round_) advance_round();
     if (!round_ && !listed_.empty() && table_.need()) start_round();
     transactions_.poll();
-    if (!table_.tail().is_synced(sync_)) table_.tail().poll();
+}
+
+void SessionWriter::redirect_staged(SessionLease& lease) {
+    for (StagedMessage& each : lease.staged_) {
+        if (each.topic == nullptr || each.routes_version == mesh_.routes().version()) continue;
+        const RecordView record = unpack_record(each.record).value_or(RecordView());
+        MappedTopic& topic = mesh_.topic_of(as_text(record.key.value_or(ByteView())));
+        context_.memory.queued_bytes -= each.record.size();
+        if (&topic != each.topic && topic.need()) lease.holder_->redirect(each, topic);
+        context_.memory.queued_bytes += each.record.size();
+        if (each.topic == &topic) each.routes_version = mesh_.routes().version();
+    }
+    while (!lease.staged_.empty() && lease.staged_.front().topic == nullptr)
+        finish_staged(lease, Reason::not_authorized);
 }
 
 // After a failure the writer first catches up with the log. A node that was cut off for an hour thus finds its sessions
@@ -130,14 +148,16 @@ void SessionWriter::start_round() {
                                     return !lease->staged_.empty() && lease->staged_pause_ms_ == 0;
                                 });
     const auto has_turn = [&](const SessionLease& lease) {
-        return !is_plain && context_.is_layout_stored && !lease.staged_.empty() &&
+        return !is_plain && placement_.is_writing() && placement_.is_adopted() && !lease.staged_.empty() &&
                (!skips_suspects || lease.staged_pause_ms_ == 0) && context_.is_due(lease.staged_due_ms_) &&
                transactions_.need();
     };
-    WriteRound& round = round_.emplace(context_, mesh_, table_, max_items_);
+    WriteRound& round = round_.emplace(context_, mesh_, table_, placement_, marks_, max_items_);
+    round_layout_ = placement_.layout().version;
     std::erase_if(listed_, [&](const std::shared_ptr<SessionLease>& lease) {
         if (!lease->is_fenced_) {
             if (round.is_full()) return false;
+            redirect_staged(*lease);
             const std::size_t members = round.members().size();
             round.add(lease, has_turn(*lease));
             if (round.members().size() == members && !lease->staged_.empty()) return false;
@@ -152,7 +172,7 @@ void SessionWriter::start_round() {
     auto [request, body] = round.finish(round.is_transactional() ? transactions_.producer() : plain_producer_);
     step_ = Step::produce;
     call_.start(
-        request, [this](const Reply& reply) { on_produced(reply); }, std::move(body));
+        request, [this](const Reply& reply) { on_produced(reply); }, std::move(body), round.stamp());
 }
 
 // An abort names only the partitions that have responded: it would wait for ever for one without a leader. Batches in
@@ -220,7 +240,8 @@ void SessionWriter::advance_round() {
     const auto& members = round_->members();
     if (step_ == Step::check_claims && position >= round_offset_) {
         const auto has_lost_message = [](const auto& each) { return each.messages > 0 && each.lease->is_fenced(); };
-        transactions_.end(std::ranges::none_of(members, has_lost_message), round_->partitions());
+        const bool has_moved = table_.layouts().layout().version != round_layout_;
+        transactions_.end(!has_moved && std::ranges::none_of(members, has_lost_message), round_->partitions());
         step_ = Step::end_transaction;
     }
     if (const auto outcome = transactions_.take_outcome()) {
@@ -244,6 +265,7 @@ void SessionWriter::finish_round() {
         lease->holder_->wake();
     }
     if (round_->is_transactional()) {
+        round_->on_committed();
         message_retry_.on_success();
         has_transaction_failed_ = false;
         context_.tasks.wake_waiting();

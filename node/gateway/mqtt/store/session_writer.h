@@ -3,8 +3,9 @@
 // The writer works in rounds, one at a time; all sessions of the node share a round and its syncs.
 //  1. It produces the sessions' records. With staged messages, the round is a transaction that holds those too.
 //  2. It reads the log up to its own batch, and thereby learns of every claim that came first.
-//  3. It commits the transaction if no session with a message has been fenced, and aborts it otherwise. A claim behind
-//     the batch is harmless: its node cannot read that claim back before the transaction has ended.
+//  3. It commits the transaction if no session with a message has been fenced and the layout is the same, and aborts
+//     it otherwise. A claim or an intent behind the batch is harmless: its node cannot read it back before the
+//     transaction has ended.
 // A failed round is not resent. Its sessions are written anew, in a higher producer epoch that fences the old batch.
 #pragma once
 
@@ -17,17 +18,19 @@
 #include <string_view>
 #include <vector>
 
+#include "node/gateway/mqtt/layout/placement.h"
 #include "node/gateway/mqtt/store/node_transactions.h"
+#include "node/gateway/mqtt/store/publish_source.h"
 #include "node/gateway/mqtt/store/write_round.h"
 
 namespace sedge::gateway::mqtt {
 
 class SessionWriter {
   public:
-    SessionWriter(EngineContext& context, MeshView& mesh);
+    SessionWriter(EngineContext& context, MeshView& mesh, SessionTable& table, const Placement& placement,
+                  PublishSources& sources);
 
     SessionTable& table() { return table_; }
-
     // This node's lease on a session; nullptr if it has none.
     const SessionLease* find(std::string_view id) const;
     // A lease that has not written anything. Requires !find(id), and a loaded table before the first write.
@@ -54,6 +57,7 @@ class SessionWriter {
     void enlist(SessionLease& lease);
     void on_record(const SessionKey& key, bool is_tombstone);
     void fence(SessionLease& lease);
+    void redirect_staged(SessionLease& lease);
     void start_round();
     void on_produced(const Reply& reply);
     void on_part_failed(std::size_t part, const Status& status);
@@ -65,13 +69,16 @@ class SessionWriter {
 
     EngineContext& context_;
     MeshView& mesh_;
-    SessionTable table_;
+    SessionTable& table_;
+    const Placement& placement_;
+    PublishSources& sources_;
+    WriteRound::Marks marks_;
     NodeTransactions transactions_;
     std::map<std::string_view, SessionLease*> leases_;
     std::vector<std::shared_ptr<SessionLease>> listed_;  // those with something to write
     std::optional<WriteRound> round_;
     Step step_ = Step::produce;
-    std::uint64_t round_offset_ = 0;
+    std::uint64_t round_offset_ = 0, round_layout_ = 0;
     std::size_t max_items_ = SIZE_MAX;
     TransactionResponse plain_producer_;
     bool is_plain_round_due_ = false;

@@ -13,8 +13,15 @@ constexpr std::uint32_t kLeastDeltaBaseBytes = 2U << 10;
 
 }  // namespace
 
-WriteRound::WriteRound(EngineContext& context, MeshView& mesh, const SessionTable& table, std::size_t max_items)
-    : context_(context), mesh_(mesh), table_(table), max_items_(max_items) {
+WriteRound::WriteRound(EngineContext& context, MeshView& mesh, const SessionTable& table, const Placement& placement,
+                       Marks& marks, std::size_t max_items)
+    : context_(context),
+      mesh_(mesh),
+      table_(table),
+      placement_(placement),
+      marks_(marks),
+      mark_(placement.mark()),
+      max_items_(max_items) {
     part_for(mesh.sessions_topic(), 0);
 }
 
@@ -49,17 +56,24 @@ void WriteRound::add(const std::shared_ptr<SessionLease>& lease, bool with_messa
         if ((content != Content::state && content != Content::end) || row.ballot >= lease->ballot()) continue;
         add_session_record(*lease, row.ballot, nullptr);
         if (!row.delta.empty()) add_session_record(*lease, row.ballot, nullptr, true);
+        const bool was_connected = row.header().kind == SessionHeader::Kind::connected;
+        has_takeover_ = has_takeover_ || (was_connected && lease->id().starts_with(kClientIdPrefix));
     }
     members_.push_back(std::move(member));
 }
 
 bool WriteRound::add_message(const StagedMessage& message) {
+    if (message.routes_version != mesh_.routes().version() || !placement_.may_write(*message.topic)) return false;
     const RecordView record = unpack_record(message.record).value_or(RecordView());
     const std::size_t bytes = batch_bytes_of(record);
     if (messages_ > 0 && (messages_ >= max_items_ || message_bytes_ + bytes > kRoundMessageBytes)) return false;
-    BatchBuilder& builder = part_for(*message.topic, message.topic->partition_of(record)).builder;
+    const std::uint32_t partition = message.topic->partition_of(record);
+    BatchBuilder& builder = part_for(*message.topic, partition).builder;
     if (!builder.empty() && builder.size_bytes() + bytes > message.topic->max_batch_bytes()) return false;
-    builder.add(record.timestamp_ms, record.key, record.value, record.headers);
+    std::vector<RecordHeader> headers = record.headers;
+    if (builder.empty() && mark_ != 0 && marks_[{message.topic->name(), partition}] != mark_)
+        headers.push_back({kSeamHeader, as_bytes("1")});
+    builder.add(record.timestamp_ms, record.key, record.value, headers);
     if (message.retain) {
         RecordView retained = message.is_kept ? as_retained(record) : as_cleared(record);
         const std::string place = stored_in(message.topic->name(), message.topic->id_tag());
@@ -103,6 +117,10 @@ void WriteRound::add_session_record(const SessionLease& lease, const SessionBall
 }
 
 std::pair<ProduceManyRequest, Buffer> WriteRound::finish(const TransactionResponse& producer) {
+    if (has_takeover_) {
+        parts_.front().builder.add(context_.wall_ms(), as_bytes(encode_session_key({kTakeoverId, {}})), as_bytes("1"));
+        ++session_records_;
+    }
     ProduceManyRequest request;
     Buffer body;
     for (Part& part : parts_) {
@@ -115,6 +133,19 @@ std::pair<ProduceManyRequest, Buffer> WriteRound::finish(const TransactionRespon
             {part.topic->name(), PartitionIndex{part.partition}, static_cast<std::uint32_t>(batch.size())});
     }
     return {std::move(request), std::move(body)};
+}
+
+RequestStamp WriteRound::stamp() const {
+    RequestStamp stamp;
+    for (const Member& each : members_) {
+        if (each.messages > 0) stamp.fence.needs = std::max(stamp.fence.needs, each.lease->needs());
+    }
+    return stamp;
+}
+
+void WriteRound::on_committed() {
+    if (mark_ == 0) return;
+    for (const Part& part : parts_) marks_[{part.topic->name(), part.partition}] = mark_;
 }
 
 bool WriteRound::has_message_in(const Member& member, std::size_t part) const {

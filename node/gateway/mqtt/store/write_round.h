@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "node/gateway/mqtt/layout/placement.h"
 #include "node/gateway/mqtt/store/session_lease.h"
 #include "node/gateway/mqtt/store/session_table.h"
 
@@ -23,8 +24,12 @@ class WriteRound {
         bool is_delta = false;
     };
 
+    // By topic and partition: the Placement::mark() under which a committed record has had kSeamHeader.
+    using Marks = std::map<std::pair<std::string_view, std::uint32_t>, std::uint64_t>;
+
     // It takes at most `max_items` sessions, and as many messages.
-    WriteRound(EngineContext& context, MeshView& mesh, const SessionTable& table, std::size_t max_items);
+    WriteRound(EngineContext& context, MeshView& mesh, const SessionTable& table, const Placement& placement,
+               Marks& marks, std::size_t max_items);
 
     bool is_full() const;
     // Adds the lease's record and, if asked, as many of its staged messages as fit. Requires !is_full().
@@ -37,6 +42,9 @@ class WriteRound {
     // One batch for each partition, at sequence 0. Part 0 is the sessions' topic. Call it once.
     std::pair<ProduceManyRequest, Buffer> finish(const TransactionResponse& producer);
     // These are for the time after finish().
+    // The transaction checks itself that it is not outdated, so it only raises the partitions' floors.
+    RequestStamp stamp() const;
+    void on_committed();
     const std::vector<NamedPartition>& partitions() const { return partitions_; }
     std::uint32_t session_records() const { return session_records_; }
     MappedTopic& topic_of_part(std::size_t part) const { return *parts_[part].topic; }
@@ -58,7 +66,11 @@ class WriteRound {
     EngineContext& context_;
     MeshView& mesh_;
     const SessionTable& table_;
+    const Placement& placement_;
+    Marks& marks_;
+    const std::uint64_t mark_;
     const std::size_t max_items_;
+    bool has_takeover_ = false;
     std::vector<Part> parts_;
     std::map<std::pair<std::string_view, std::uint32_t>, std::size_t> part_numbers_;
     std::vector<NamedPartition> partitions_;

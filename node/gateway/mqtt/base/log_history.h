@@ -1,0 +1,59 @@
+// Finds out how much of a partition's log is still what a reader has seen. Pure.
+//
+// A log that has lost its end, as after `topic recover`, gives the same offsets to new records. Those have a higher
+// leader epoch than any that the reader has seen.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include "node/gateway/mqtt/base/mesh_view.h"
+#include "node/gateway/session/divergence_search.h"
+
+namespace sedge::gateway::mqtt {
+
+struct HistoryCheck {
+    bool is_done = false;
+    // The log is unchanged below this offset. It is no lower than the one asked for, if nothing has changed.
+    std::uint64_t shared_end = 0;
+};
+
+class LogHistory {
+  public:
+    LogHistory(EngineContext& context, MappedTopic& topic, std::uint32_t partition)
+        : context_(context), topic_(topic), partition_(partition), call_(context.channel) {}
+
+    // The reader has seen the log up to `offset`, and no epoch above `epoch`. Wakes `waiter` when the check is done.
+    // Concurrent callers share the requests.
+    std::shared_ptr<const HistoryCheck> check(std::uint64_t offset, std::uint32_t epoch, TaskNumber waiter);
+    void poll();
+
+  private:
+    struct Round {
+        std::shared_ptr<HistoryCheck> check = std::make_shared<HistoryCheck>();
+        std::uint64_t offset = 0;
+        std::vector<TaskNumber> waiters{};
+    };
+    struct Running {
+        Round round;
+        DivergenceSearch search;
+        bool needs_end = false;
+    };
+
+    void on_probe(Running& running, const Reply& reply);
+    void on_end(Running& running, const Reply& reply);
+    void on_failure(const Status& status);
+
+    EngineContext& context_;
+    MappedTopic& topic_;
+    const std::uint32_t partition_;
+    RequestChannel::Call call_;
+    Retry retry_;
+    std::map<std::uint32_t, Round> waiting_;  // by epoch
+    std::unique_ptr<Running> running_;
+};
+
+}  // namespace sedge::gateway::mqtt

@@ -1,0 +1,98 @@
+#include "node/gateway/mqtt/layout/ends_survey.h"
+
+#include <algorithm>
+
+namespace sedge::gateway::mqtt {
+
+EndsSurvey::EndsSurvey(EngineContext& context, const TopicNames& topics, std::uint64_t seals_at)
+    : context_(context), seals_at_(seals_at), calls_(context.channel) {
+    for (const std::string& name : topics) topics_.push_back({name});
+}
+
+bool EndsSurvey::Topic::is_done() const {
+    return is_described && std::ranges::all_of(ends, [](const auto& each) { return each.has_value(); });
+}
+
+bool EndsSurvey::poll() {
+    for (Topic& topic : topics_) {
+        if (!topic.is_done() && topic.pending == 0 && context_.is_due(topic.retry.due_ms())) ask(topic);
+    }
+    return std::ranges::all_of(topics_, &Topic::is_done);
+}
+
+void EndsSurvey::ask(Topic& topic) {
+    RequestStamp stamp;
+    if (!topic.is_described) {
+        stamp.asks_voters = true;
+        ++topic.pending;
+        return calls_.start(
+            DescribeTopicRequest{topic.name, Operation::read},
+            [this, &topic](const Reply& reply) { on_described(topic, reply); }, {}, stamp);
+    }
+    stamp.fence.needs = seals_at_;
+    for (std::uint32_t partition = 0; partition < topic.ends.size(); ++partition) {
+        if (topic.ends[partition]) continue;
+        ++topic.pending;
+        const ListOffsetsRequest request{topic.name, PartitionIndex{partition}, ListOffsetsRequest::At::end, 0,
+                                         false,      Isolation::uncommitted};
+        calls_.start(
+            request, [this, &topic, partition](const Reply& reply) { on_end(topic, partition, reply); }, {}, stamp);
+    }
+}
+
+void EndsSurvey::on_described(Topic& topic, const Reply& reply) {
+    --topic.pending;
+    if (const ErrorResponse* error = reply.error()) {
+        if (error->status.code != ErrorCode::unknown_topic) return on_failure(topic, error->status);
+        topic = {topic.name, true};
+        return;
+    }
+    const TopicInfo& info = std::get<TopicResponse>(reply.body).topic;
+    const TopicAncestors ancestors = ancestors_of(info);
+    if (tag_of(info.id) != topic.id_tag) topic.ends.clear();
+    topic.is_described = true;
+    topic.id_tag = tag_of(info.id);
+    topic.tag = tag_of(info.id, ancestors);
+    topic.ends.resize(info.partitions.size());
+    topic.restored_ends.clear();
+    for (const PartitionInfo& each : info.partitions)
+        topic.restored_ends.push_back(restored_end(ancestors, each.partition).value);
+}
+
+// The records of a restore that is under way are old, so they lie before the end.
+void EndsSurvey::on_end(Topic& topic, std::uint32_t partition, const Reply& reply) {
+    --topic.pending;
+    if (const ErrorResponse* error = reply.error()) {
+        const ErrorCode code = error->status.code;
+        if (code == ErrorCode::unknown_topic || code == ErrorCode::unknown_partition) topic.is_described = false;
+        return on_failure(topic, error->status);
+    }
+    topic.ends[partition] =
+        std::max(std::get<ListOffsetsResponse>(reply.body).offset.value, topic.restored_ends[partition]);
+}
+
+void EndsSurvey::on_failure(Topic& topic, const Status& status) {
+    context_.on_failure(topic.retry, "move to new rules or partitions, which needs the topic '" + topic.name + "'",
+                        status);
+}
+
+std::vector<TopicOffsets> EndsSurvey::ends() const {
+    std::vector<TopicOffsets> all;
+    for (const Topic& topic : topics_) {
+        if (topic.ends.empty()) continue;
+        TopicOffsets& ends = all.emplace_back(TopicOffsets{topic.name, topic.tag});
+        for (const std::optional<std::uint64_t>& end : topic.ends) ends.offsets.push_back(end.value_or(0));
+    }
+    return all;
+}
+
+std::vector<TopicWidth> EndsSurvey::widths() const {
+    std::vector<TopicWidth> all;
+    for (const Topic& topic : topics_) {
+        if (!topic.ends.empty())
+            all.push_back({topic.name, topic.id_tag, static_cast<std::uint32_t>(topic.ends.size())});
+    }
+    return all;
+}
+
+}  // namespace sedge::gateway::mqtt

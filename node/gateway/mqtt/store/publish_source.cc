@@ -1,0 +1,70 @@
+#include "node/gateway/mqtt/store/publish_source.h"
+
+#include <cassert>
+#include <utility>
+
+namespace sedge::gateway::mqtt {
+
+PublishSource::PublishSource(PublishSources& all, std::string id, std::string user,
+                             std::shared_ptr<const UserRights> rights, SessionBallot ballot)
+    : all_(all), id_(std::move(id)), user_(std::move(user)), rights_(std::move(rights)), ballots_{ballot} {}
+
+PublishSource::~PublishSource() {
+    if (!is_outdated()) all_.sources_.erase(id_);
+}
+
+void PublishSource::on_settled(std::size_t records) {
+    assert(records <= unstored_);
+    unstored_ -= records;
+    if (unstored_ != 0) return;
+    ballots_.erase(ballots_.begin(), ballots_.end() - 1);
+    if (is_awaited_) all_.context_.tasks.wake_waiting();
+    is_awaited_ = false;
+}
+
+PublishSources::PublishSources(EngineContext& context, SessionTable& table) : context_(context), table_(table) {
+    table.add_listener([this](const SessionKey& key, bool /*is_tombstone*/) { on_record(key); });
+}
+
+std::shared_ptr<PublishSource> PublishSources::open(const std::string& id, const std::string& user,
+                                                    std::shared_ptr<const UserRights> rights, SessionBallot ballot) {
+    if (const auto found = sources_.find(id); found != sources_.end()) {
+        if (found->second->user_ == user) return found->second->shared_from_this();
+        outdate(found);
+    }
+    auto source = std::make_shared<PublishSource>(*this, id, user, std::move(rights), ballot);
+    sources_.emplace(source->id_, source.get());
+    return source;
+}
+
+void PublishSources::on_lease(std::string_view id, SessionBallot ballot) {
+    const auto found = sources_.find(id);
+    if (found == sources_.end()) return;
+    PublishSource& source = *found->second;
+    if (source.unstored_ == 0) return outdate(found);
+    source.ballots_.push_back(ballot);
+}
+
+bool PublishSources::has_unstored(std::string_view id) {
+    const auto found = sources_.find(id);
+    if (found == sources_.end() || found->second->unstored_ == 0) return false;
+    found->second->is_awaited_ = true;
+    return true;
+}
+
+// Compaction may leave only a tombstone of the claim.
+void PublishSources::on_record(const SessionKey& key) {
+    const auto found = sources_.find(key.id);
+    if (found == sources_.end()) return;
+    const std::vector<SessionBallot>& own = found->second->ballots_;
+    if (key.ballot > std::ranges::min(own) && std::ranges::count(own, key.ballot) == 0) outdate(found);
+}
+
+// The claim itself may lie anywhere behind the last confirmed position.
+void PublishSources::outdate(Sources::iterator source) {
+    source->second->valid_to_ = table_.tail().confirmed_position();
+    if (source->second->is_awaited_) context_.tasks.wake_waiting();
+    sources_.erase(source);
+}
+
+}  // namespace sedge::gateway::mqtt
