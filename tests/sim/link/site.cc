@@ -60,7 +60,10 @@ std::unique_ptr<MeshNode> Site::make_node(std::size_t index) {
         });
     };
     out.on_written = out.on_stored = [](const node::JournalEntry&) {};
-    out.on_effects = [this, index](const node::Effects& effects) { feature_levels_[index] = effects.feature_level; };
+    out.on_effects = [this, index](const node::Effects& effects) {
+        feature_levels_[index] = effects.feature_level;
+        age_clocks_[index] = effects.age_clock;
+    };
     return std::make_unique<MeshNode>(index, time_.random.fork(), MeshBug::none, std::move(out));
 }
 
@@ -137,6 +140,7 @@ void Site::end(std::size_t index, bool power_cut) {
     time_.note(name_ + "/" + node(index).name() + (power_cut ? " loses power" : " is killed"));
     time_.mark(power_cut ? "power cuts" : "kills");
     hooks_.on_end(index);
+    age_clocks_.erase(index);
     node(index).end(power_cut);
     stream_->on_end(index);
     std::vector<Receiver> receivers;

@@ -62,6 +62,7 @@ class Site {
     MeshNode& node(std::size_t index) { return *nodes_[index]; }
     // The mesh's, as far as the node knows; 0 before its first turn.
     std::uint32_t feature_level(std::size_t index) { return feature_levels_[index]; }
+    const node::AgeClock& age_clock(std::size_t index) { return age_clocks_[index]; }
 
     // --- Clients ---
     // Requires a running node. Returns the connection's name. `login`: see principal_of_client().
@@ -110,6 +111,7 @@ class Site {
     std::unique_ptr<MeshStream> stream_;
     std::map<std::string, Client> clients_;
     std::map<std::size_t, std::uint32_t> feature_levels_;
+    std::map<std::size_t, node::AgeClock> age_clocks_;
     std::uint64_t connections_ = 0;
     std::vector<std::uint64_t> isolated_until_us_, stalled_until_us_;
     std::function<void(Buffer&)> tamper_;

@@ -112,6 +112,7 @@ node::Member MeshNode::member() const {
 
 node::Now MeshNode::own_time(node::Now now) const {
     now.wall_ms = static_cast<std::uint64_t>(static_cast<std::int64_t>(now.wall_ms) + clock_ahead_ms);
+    now.wall_is_trusted = now.wall_is_trusted && is_clock_synchronised;
     now.monotonic_ms += monotonic_ahead_ms;
     return now;
 }

@@ -97,6 +97,7 @@ class MeshNode {
     bool turn(node::Now now, std::uint64_t now_us);
     std::uint64_t next_us(std::uint64_t now_us);
     std::int64_t clock_ahead_ms = 0;  // of its wall clock
+    bool is_clock_synchronised = true;  // as its system says
     std::uint64_t monotonic_ahead_ms = 0;  // of its other clock; changes only while it does not run
     std::uint32_t feature_level = node::kNewestFeatureLevel;  // of its next start
 

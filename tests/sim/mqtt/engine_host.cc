@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "node/core/base/feature_level.h"
 #include "node/gateway/mqtt/codec/packet_encoder.h"
 #include "tests/sim/violation.h"
 
@@ -143,7 +144,16 @@ void EngineHost::follow_access() {
         post([](mq::MqttBroker& broker) { broker.on_access_changed(); });
 }
 
-mq::MqttTime EngineHost::now() { return {around_.time.clock.now_ms(), around_.time.clock.wall_ms()}; }
+mq::MqttTime EngineHost::now() {
+    const VirtualClock& clock = around_.time.clock;
+    const node::AgeClock& ages = around_.site.age_clock(node_);
+    const std::uint64_t wall_ms = clock.wall_ms() + static_cast<std::uint64_t>(around_.site.node(node_).clock_ahead_ms);
+    return {clock.now_us() * around_.speed / 1000, wall_ms,
+            ages.wall_offset_ms == 0 ? 0 : clock.now_ms() + ages.wall_offset_ms,
+            clock.now_ms() + ages.running_offset_ms, ages.running_clock};
+}
+
+bool EngineHost::are_writes_fenced() { return around_.site.feature_level(node_) >= node::kFeatureLevel4; }
 
 void EngineHost::authenticate(mq::ConnectionNumber connection, std::optional<std::string_view> user,
                               std::optional<std::string_view> /*password*/) {
@@ -172,12 +182,13 @@ void EngineHost::close(mq::ConnectionNumber connection) {
     connections_.erase(connection);
 }
 
-void EngineHost::on_problem(mq::MqttProblem problem, mq::ConnectionNumber /*connection*/, std::string_view detail) {
+void EngineHost::on_problem(mq::MqttProblem problem, mq::ConnectionNumber connection, std::string_view detail) {
     ++around_.problems[problem];
-    if (detail.starts_with("the will of the client")) ++around_.dropped_wills;
-    constexpr std::string_view kOvertaken = "subscribers skip a message of QoS 0 of '";
+    if (detail.starts_with("the will of the client") && connection != 0)
+        around_.dropped_wills.insert(connection_of(connection).socket->label);
+    constexpr std::string_view kOvertaken = "subscribers skip the message of QoS 0 at ";
     if (detail.starts_with(kOvertaken))
-        around_.overtaken.emplace(node_, detail.substr(kOvertaken.size(), detail.rfind('\'') - kOvertaken.size()));
+        around_.overtaken.emplace(node_, detail.substr(kOvertaken.size(), detail.find(',') - kOvertaken.size()));
     around_.time.note(around_.site.node(node_).name() + " reports: " + std::string(detail));
 }
 
@@ -190,8 +201,7 @@ void EngineHost::on_response(Buffer header, Buffer body) {
     }
     planter_.plant_in_response(header);
     post([this, head = std::move(header), rest = SharedBytes::take(std::move(body))](mq::MqttBroker&) {
-        channel_.on_response(around_.time.clock.now_ms(), head,
-                             rest.empty() ? std::vector<SharedBytes>() : std::vector{rest});
+        channel_.on_response(now().monotonic_ms, head, rest.empty() ? std::vector<SharedBytes>() : std::vector{rest});
     });
 }
 
@@ -207,6 +217,12 @@ bool EngineHost::responds_itself(const gateway::EncodedRequest& request) {
     if (around_.fails_metadata && listing != nullptr && !listing->topics.empty()) {
         Buffer header;
         encode_response(decoded.correlation_id, ErrorResponse{{ErrorCode::timed_out, "not now"}, {}, {}, {}}, header);
+        on_response(std::move(header), {});
+        return true;
+    }
+    if (std::holds_alternative<ListRevocationsRequest>(decoded.body)) {
+        Buffer header;
+        encode_response(decoded.correlation_id, RevocationsResponse{around_.revocations}, header);
         on_response(std::move(header), {});
         return true;
     }
@@ -226,6 +242,18 @@ bool EngineHost::responds_itself(const gateway::EncodedRequest& request) {
     encode_response(decoded.correlation_id, body, header);
     on_response(std::move(header), {});
     return true;
+}
+
+void EngineHost::use_core_time(gateway::EncodedRequest& request) const {
+    if (around_.speed == 1) return;
+    request.stamp.expires_ms /= around_.speed;
+    Request decoded = std::get<Request>(decode_request(request.header));
+    auto* fetch = std::get_if<FetchRequest>(&decoded.body);
+    if (fetch == nullptr) return;
+    fetch->max_wait_ms /= static_cast<std::uint32_t>(around_.speed);
+    Buffer header;
+    encode_request(decoded.correlation_id, decoded.body, header);
+    request.header = std::move(header);
 }
 
 void EngineHost::post(Event event) {
@@ -249,11 +277,12 @@ void EngineHost::poll() {
     if (node.paused(around_.time.clock.now_us())) return wake_at(around_.time.clock.now_us() + 20'000);
     for (const Event& event : std::exchange(events_, {})) event(broker_);
     const std::uint64_t next_ms = broker_.poll();
-    require(next_ms > around_.time.clock.now_ms(), "the engine leaves nothing undone in a poll");
-    if (next_ms < kNever / 1000) wake_at(next_ms * 1000);
+    require(next_ms > now().monotonic_ms, "the engine leaves nothing undone in a poll");
+    if (next_ms < kNever / 1000) wake_at(next_ms * 1000 / around_.speed);
     while (channel_.has_request()) {
         gateway::EncodedRequest request = channel_.take_request();
         planter_.plant(request);
+        use_core_time(request);
         if (responds_itself(request)) continue;
         around_.site.send(node_, node.nonce(), link_to_node_, std::move(request.header), std::move(request.body),
                           request.stamp);

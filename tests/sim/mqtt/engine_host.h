@@ -30,6 +30,7 @@ class MqttSocket : public std::enable_shared_from_this<MqttSocket> {
     // Every byte from the engine must decode.
     std::function<void(const mq::Packet&)> on_packet = [](const mq::Packet&) {};
     std::function<void()> on_closed = [] {};
+    std::pair<std::string, std::uint64_t> label;  // the device, and the number of its attempt
 
     void send(const mq::Packet& packet);
     void send_bytes(Buffer bytes);
@@ -65,14 +66,18 @@ struct MqttSurroundings {
     Site& site;
     mq::MqttOptions options{};
     MqttBug bug = MqttBug::none;
-    // The hosts answer list_users from this, and accept any password.
+    // The hosts answer list_users and list_revocations from these, and accept any password.
     std::map<std::string, std::vector<Permission>, std::less<>> users{};
+    std::vector<Revocation> revocations{};
     std::map<mq::MqttProblem, std::uint64_t> problems{};
     std::uint64_t produce_requests = 0;
     bool fails_metadata = false;  // as at a node that may not know all topics yet
     std::function<std::uint64_t(std::size_t node, const RequestBody&)> response_delay_us{};
-    std::uint64_t dropped_wills = 0;                            // that a node has reported
-    std::set<std::pair<std::size_t, std::string>> overtaken{};  // nodes, and the MQTT topics that they have reported
+    std::uint64_t speed = 1;  // of the engines' monotonic clocks
+    // What the nodes have reported: the connections before which a will was dropped, by their sockets' labels; and the
+    // records that a node's subscribers skip, as "TOPIC/PARTITION@OFFSET".
+    std::set<std::pair<std::string, std::uint64_t>> dropped_wills{};
+    std::set<std::pair<std::size_t, std::string>> overtaken{};
 };
 
 class EngineHost final : public std::enable_shared_from_this<EngineHost>, private mq::MqttEnvironment {
@@ -101,6 +106,7 @@ class EngineHost final : public std::enable_shared_from_this<EngineHost>, privat
     };
 
     mq::MqttTime now() override;
+    bool are_writes_fenced() override;
     void authenticate(mq::ConnectionNumber connection, std::optional<std::string_view> user,
                       std::optional<std::string_view> password) override;
     void send(mq::ConnectionNumber connection, Buffer packets) override;
@@ -112,6 +118,7 @@ class EngineHost final : public std::enable_shared_from_this<EngineHost>, privat
     void read(mq::ConnectionNumber connection);
     void on_response(Buffer header, Buffer body);
     bool responds_itself(const gateway::EncodedRequest& request);
+    void use_core_time(gateway::EncodedRequest& request) const;
     void wake_at(std::uint64_t time_us);
     void poll();
 

@@ -1,5 +1,6 @@
 #include "tests/sim/mqtt/log_listing.h"
 
+#include "schema/mqtt/layout_record.h"
 #include "schema/mqtt/session_record.h"
 #include "schema/topics/mqtt_topics.h"
 
@@ -27,6 +28,10 @@ std::string content_of(const LoggedRecord& record) {
         const auto seam = mqtt::decode_seam(value);
         if (!seam) return "deleted";
         return "from" + listed(seam->former_rules) + " to" + listed(seam->rules) + " at" + listed(seam->ends);
+    }
+    if (const auto layout = record.key.starts_with(mqtt::kLayoutId) ? mqtt::decode_layout(value) : std::nullopt) {
+        return "layout " + std::to_string(layout->version) +
+               (layout->is_intent() ? ", intent of " + layout->mover : "") + listed(layout->rules);
     }
     const auto header = mqtt::decode_session_header(value);
     const auto state = mqtt::decode_session_state(value);

@@ -63,14 +63,16 @@ void ModelDevice::connect() {
     const auto node = static_cast<std::size_t>(random_.below(world_.site.size()));
     if (world_.host(node) == nullptr) return;
     world_.time.note(name_ + " dials n" + std::to_string(node + 1) + ", attempt " + std::to_string(attempt_ + 1));
+    node_ = node;
     socket_ = world_.host(node)->dial(version_);
     socket_->on_packet = [this](const mq::Packet& packet) { on_packet(packet); };
     socket_->on_closed = [this] { drop(Ending::abnormal); };
     heard_ms_ = world_.time.clock.now_ms();
     const std::string topic = "w/" + name_, will = "off " + std::to_string(++attempt_);
-    mq::Connect packet{version_, name_, false, kDeviceKeepAliveS};
+    socket_->label = {name_, attempt_};
+    mq::Connect packet{version_, name_, false, static_cast<std::uint16_t>(kDeviceKeepAliveS * world_.around.speed)};
     packet.will = mq::Will{topic, as_bytes(will), mq::QoS::exactly_once, true};
-    packet.properties.session_expiry_s = 3600;
+    packet.properties.session_expiry_s = static_cast<std::uint32_t>(3600 * world_.around.speed);
     packet.properties.receive_maximum = receive_maximum_;
     socket_->send(packet);
 }
@@ -80,6 +82,7 @@ void ModelDevice::drop(Ending ending) {
     if (std::exchange(is_online_, false)) connections_[attempt_] = ending;
     socket_.reset();
     unfinished_.clear();
+    last_numbers_.clear();
 }
 
 void ModelDevice::disturb() {
@@ -218,6 +221,11 @@ void ModelDevice::on_publish(const mq::Publish& publish) {
     const bool is_promised = subscribed_after_ && number > (*subscribed_after_)[topic] && !topic.ends_with('0');
     if (is_new && is_promised && (role_ == Role::subscriber || demands_order_) && number != *numbers.rbegin())
         violated(what + " out of order");
+    // Whoever repeats a message also repeats those behind it. A late copy stands alone.
+    const std::uint64_t last = std::exchange(last_numbers_[topic], number);
+    if (is_promised && role_ == Role::subscriber && topic.ends_with('1') && last > (*subscribed_after_)[topic] &&
+        number > last + 1)
+        violated(what + " behind a late copy of " + std::to_string(last));
     world_.time.mark(role_ == Role::subscriber ? "deliveries" : "shared deliveries");
 }
 

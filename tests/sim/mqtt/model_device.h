@@ -39,6 +39,7 @@ class ModelDevice {
     void demand_order() { demands_order_ = true; }
     // Ends the connection in one of several ways. The device comes back at some node.
     void disturb();
+    bool is_at(std::size_t node) const { return socket_ && node_ == node; }
     // Closes the connection, and makes no other until come_back().
     void leave();
     void come_back() { away_until_ms_ = 0; }
@@ -85,6 +86,7 @@ class ModelDevice {
     const mq::QoS subscription_qos_;
     const std::uint16_t receive_maximum_;
     std::shared_ptr<MqttSocket> socket_;
+    std::size_t node_ = 0;  // of socket_
     std::uint64_t attempt_ = 0;
     std::uint64_t heard_ms_ = 0, pinged_ms_ = 0, away_until_ms_ = 0;
     bool is_online_ = false, is_winding_down_ = false, is_dead_ = false, demands_order_ = false;
@@ -94,6 +96,7 @@ class ModelDevice {
     std::set<mq::PacketId> unfinished_;  // the same, of this connection only
     std::optional<std::map<std::string, std::uint64_t>> subscribed_after_;
     std::map<std::string, std::set<std::uint64_t>> received_;
+    std::map<std::string, std::uint64_t> last_numbers_;  // that this connection has got, by topic
     std::map<std::uint64_t, Ending> connections_;
 };
 

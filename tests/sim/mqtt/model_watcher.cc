@@ -40,7 +40,8 @@ void ModelWatcher::connect() {
     socket_ = host->dial(mq::Version::v5);
     socket_->on_packet = [this](const mq::Packet& packet) { on_packet(packet); };
     socket_->on_closed = [this] { socket_.reset(); };
-    socket_->send(mq::Connect{mq::Version::v5, "", true, kWatcherKeepAliveS});
+    socket_->send(
+        mq::Connect{mq::Version::v5, "", true, static_cast<std::uint16_t>(kWatcherKeepAliveS * world_.around.speed)});
     socket_->send(mq::Subscribe{1, {{random_.one_in(2) ? "t/#" : "t/+/0"}}});
 }
 
@@ -56,7 +57,7 @@ void ModelWatcher::on_packet(const mq::Packet& packet) {
         world_.time.note(name_ + " has subscribed");
         at_suback_ = streams_;
         // In an outage, a subscription is granted before its topics can be read.
-        is_provisional_ = heard_ms_ >= dialed_ms_ + mq::kOutageMs;
+        is_provisional_ = heard_ms_ >= dialed_ms_ + mq::kOutageMs / world_.around.speed;
     }
     if (const auto* publish = std::get_if<mq::Publish>(&packet)) on_publish(*publish);
 }
@@ -77,17 +78,14 @@ void ModelWatcher::on_publish(const mq::Publish& publish) {
     if (later != numbers.end() && connection_of(*later) == connection_of(number)) violated(what + " out of order");
 }
 
-std::string ModelWatcher::missing_of(const std::string& topic, const std::vector<std::string>& logged) const {
-    if (!socket_ || !at_suback_ || is_provisional_ || !topic.starts_with("t/") || !topic.ends_with('0')) return {};
-    if (world_.around.overtaken.contains({node_, topic})) return {};
-    const std::uint64_t before = at_suback_->contains(topic) ? at_suback_->at(topic).sent : 0;
-    for (const std::string& payload : logged) {
-        const std::uint64_t number = std::stoull(payload);
-        if (number > before && (!received_.contains(topic) || !received_.at(topic).contains(number)))
-            return name_ + " lacks " + topic + " " + std::to_string(number);
-    }
+bool ModelWatcher::lacks(const std::string& topic, const LoggedRecord& record) const {
+    if (!socket_ || !at_suback_ || is_provisional_) return false;
     world_.time.mark("watchers checked");
-    return {};
+    const std::uint64_t number = std::stoull(record.value);
+    if (at_suback_->contains(record.key) && number <= at_suback_->at(record.key).sent) return false;
+    if (received_.contains(record.key) && received_.at(record.key).contains(number)) return false;
+    const std::string place = topic + "/" + std::to_string(record.partition) + "@" + std::to_string(record.offset);
+    return !world_.around.overtaken.contains({node_, place});
 }
 
 }  // namespace sedge::sim

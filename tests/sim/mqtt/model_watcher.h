@@ -20,9 +20,10 @@ class ModelWatcher {
     // Closes the connection, and makes no other until come_back().
     void leave();
     void come_back() { is_away_ = false; }
-    // It must get those of the stream's messages that were sent after its last SUBACK, unless its node has told health
-    // that a relayed one has overtaken some. Empty if it has.
-    std::string missing_of(const std::string& topic, const std::vector<std::string>& logged) const;
+    const std::string& name() const { return name_; }
+    // It must get a stored message of QoS 0 that was sent after its last SUBACK, unless its node has told health that a
+    // relayed one has overtaken this one.
+    bool lacks(const std::string& topic, const LoggedRecord& record) const;
 
   private:
     void on_time();

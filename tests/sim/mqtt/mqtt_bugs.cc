@@ -25,6 +25,11 @@ std::span<const MqttBugName> mqtt_bugs() {
         MqttBugName{MqttBug::skip_ahead, "skip_ahead"},
         MqttBugName{MqttBug::retain_first_value, "retain_first_value"},
         MqttBugName{MqttBug::forget_number, "forget_number"},
+        MqttBugName{MqttBug::no_seal, "no_seal"},
+        MqttBugName{MqttBug::always_valid, "always_valid"},
+        MqttBugName{MqttBug::needs_nothing, "needs_nothing"},
+        MqttBugName{MqttBug::forget_mark, "forget_mark"},
+        MqttBugName{MqttBug::forget_seam_ends, "forget_seam_ends"},
     };
     return kAll;
 }
@@ -42,7 +47,13 @@ void MqttBugPlanter::plant(gateway::EncodedRequest& encoded) {
     if (fetch != nullptr && bug_ == MqttBug::read_uncommitted && fetch->topic != mq::kSessionsTopic) {
         fetch->isolation = Isolation::uncommitted;
     }
-    if (const auto* one = std::get_if<ProduceRequest>(&request.body); one != nullptr && bug_ == MqttBug::forget_number)
+    StampedFence& fence = encoded.stamp.fence;
+    const bool is_seal = std::holds_alternative<ListOffsetsRequest>(request.body);
+    if (bug_ == (is_seal ? MqttBug::no_seal : MqttBug::needs_nothing)) fence.needs = 0;
+    if (bug_ == MqttBug::always_valid && fence.term != StampedFence::kAnyTerm) fence.valid_to = UINT64_MAX;
+    const bool changes_records =
+        bug_ == MqttBug::forget_number || bug_ == MqttBug::forget_mark || bug_ == MqttBug::forget_seam_ends;
+    if (const auto* one = std::get_if<ProduceRequest>(&request.body); one != nullptr && changes_records)
         encoded.body = with_bug(one->topic, encoded.body);
     if (auto* many = std::get_if<ProduceManyRequest>(&request.body)) {
         const Buffer body = std::exchange(encoded.body, {});
@@ -69,7 +80,8 @@ void MqttBugPlanter::plant_in_response(Buffer& header) {
 Buffer MqttBugPlanter::with_bug(std::string_view topic, ByteView batch) {
     const BatchHeader header = *read_batch_header(batch);
     BatchBuilder builder;
-    builder.set_producer(header.producer_id, header.producer_epoch, header.base_sequence);
+    if (header.producer_id != ProducerId{})
+        builder.set_producer(header.producer_id, header.producer_epoch, header.base_sequence);
     if (header.is_transactional) builder.set_transactional();
     (void)for_each_record(batch, [&](Offset, RecordView& record) {
         const std::string key(as_text(record.key.value_or(ByteView())));
@@ -84,6 +96,8 @@ Buffer MqttBugPlanter::with_bug(std::string_view topic, ByteView batch) {
         }
         if (bug_ == MqttBug::forget_number && record.timestamp_ms % 3 == 0)
             std::erase_if(record.headers, [](const RecordHeader& each) { return each.name == mq::kNumberHeader; });
+        if (bug_ == MqttBug::forget_mark)
+            std::erase_if(record.headers, [](const RecordHeader& each) { return each.name == mq::kSeamHeader; });
         builder.add(record.timestamp_ms, record.key, record.value, record.headers);
         return true;
     });
@@ -91,7 +105,13 @@ Buffer MqttBugPlanter::with_bug(std::string_view topic, ByteView batch) {
 }
 
 Buffer MqttBugPlanter::session_with_bug(std::string_view key, ByteView value) {
-    const auto header = mq::decode_session_header(value);
+    if (auto seam = key.starts_with(mq::kSeamIdPrefix) ? mq::decode_seam(value) : std::nullopt) {
+        for (mq::TopicOffsets& ends : seam->ends) {
+            if (bug_ == MqttBug::forget_seam_ends) std::ranges::fill(ends.offsets, 0);
+        }
+        return mq::encode_seam(*seam);
+    }
+    const auto header = key.starts_with(mq::kLayoutId) ? std::nullopt : mq::decode_session_header(value);
     auto state = mq::decode_session_state(value);
     if (!header || !state) return {value.begin(), value.end()};
     if (bug_ == MqttBug::forget_received) state->received.clear();

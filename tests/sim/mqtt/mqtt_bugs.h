@@ -25,6 +25,11 @@ enum class MqttBug : std::uint8_t {
     skip_ahead,          // a slot of a shared subscription stores cursors behind unacknowledged messages
     retain_first_value,  // a retained message is not replaced
     forget_number,       // some records lack the number by which a subscriber knows that it has got them early
+    no_seal,             // a move only asks for the partitions' ends
+    always_valid,        // a batch claims that nothing outdates it
+    needs_nothing,       // a session's next holder raises no floor
+    forget_mark,         // the first record behind a seam does not say so
+    forget_seam_ends,    // a seam has its topics' starts in place of their ends
 };
 
 struct MqttBugName {

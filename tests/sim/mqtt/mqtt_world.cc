@@ -2,7 +2,8 @@
 
 namespace sedge::sim {
 
-MqttWorld::MqttWorld(std::uint64_t seed, std::size_t nodes, mq::MqttOptions options, MqttBug bug, bool is_verbose)
+MqttWorld::MqttWorld(std::uint64_t seed, std::size_t nodes, mq::MqttOptions options, MqttBug bug, bool is_verbose,
+                     std::uint32_t feature_level)
     : SiteWorld(seed, nodes,
                 {[this](std::size_t node) {
                      hosts_[node] = std::make_shared<EngineHost>(around, node);
@@ -16,6 +17,7 @@ MqttWorld::MqttWorld(std::uint64_t seed, std::size_t nodes, mq::MqttOptions opti
       around{time, site, std::move(options), bug},
       hosts_(nodes) {
     site.open_mqtt_ports();
+    for (std::size_t node = 0; node < nodes; ++node) site.node(node).feature_level = feature_level;
     form_mesh();
 }
 
@@ -55,6 +57,19 @@ void MqttWorld::await_stop(std::size_t node, const std::weak_ptr<EngineHost>& st
     if (is_stopped) time.mark("clean stops");
     end(node, false);
     then();
+}
+
+void MqttWorld::set_clock(std::size_t node, std::int64_t error_ms) {
+    if (site.node(node).clock_ahead_ms == error_ms) return;
+    time.note(site.node(node).name() + "'s clock is off by " + std::to_string(error_ms) + " ms");
+    site.node(node).clock_ahead_ms = error_ms;
+    site.node(node).is_clock_synchronised = error_ms == 0;
+}
+
+void MqttWorld::speed_up_waits(std::uint64_t factor) {
+    around.speed = factor;
+    if (factor > 1) time.mark("fast waits");
+    on_access_changed();  // the engines must ask for their next polls anew
 }
 
 void MqttWorld::on_access_changed() {

@@ -17,7 +17,7 @@ class MqttWorld : public SiteWorld {
   public:
     // Returns when the nodes have formed their mesh.
     MqttWorld(std::uint64_t seed, std::size_t nodes, mq::MqttOptions options = {}, MqttBug bug = MqttBug::none,
-              bool is_verbose = false);
+              bool is_verbose = false, std::uint32_t feature_level = node::kNewestFeatureLevel);
 
     MqttSurroundings around;
 
@@ -30,6 +30,10 @@ class MqttWorld : public SiteWorld {
     void stop(std::size_t node, std::function<void()> then);
     // Returns when new nodes of the same names have formed a new mesh.
     void replace_mesh();
+    // A node whose wall clock is off says that it is not synchronised.
+    void set_clock(std::size_t node, std::int64_t error_ms);
+    // From now on the engines' clocks run so many times as fast, which divides all their waits. Call it only once.
+    void speed_up_waits(std::uint64_t factor);
     // An empty list of permissions is a user too; erase it from `around.users` to remove it.
     void on_access_changed();
 
