@@ -64,6 +64,7 @@ TEST_CASE("a session keeps its cursors in partitions that its node has not heard
     mqtt::StoredSession grown = stored_session();
     grown.delivery.cursors.at(0).offsets = {0, 3};
     append_session(world, "c/s", "n2", &grown);
+    delay_responses<DescribeTopicRequest>(world, 0, "mqtt", 5'000);
     {
         const ScriptedClient subscriber(world, lasting_connect("s"), 0, false);
         ScriptedClient(world, lasting_connect("p")).publish("t/a", "x", kQos2);
@@ -71,29 +72,23 @@ TEST_CASE("a session keeps its cursors in partitions that its node has not heard
     }
     world.pass(1'000);
     CHECK(stored_session().delivery.cursors.at(0).offsets.size() == 2);
-    CHECK(ScriptedClient(world, lasting_connect("s")).take(1) == Texts{"x"});  // the wait has an end
+    CHECK(ScriptedClient(world, lasting_connect("s")).take(1) == Texts{"x"});  // the voters end the wait
 }
 
-TEST_CASE("a node waits for the rule that others follow already", "[late_node]") {
+TEST_CASE("the first layout goes on from the seams of release 0.3", "[late_node]") {
     MqttWorld world(2, 1);
-    ScriptedClient(world, lasting_connect("d")).publish("t/a", "old");
-    const std::vector<MqttRule> rules{{"t/#", "moved"}};
-    BatchBuilder seams;
-    for (const std::uint64_t tie : {1U, 2U}) {
-        const mqtt::Seam seam{world.time.clock.wall_ms(), tie == 1 ? std::vector<MqttRule>() : rules, rules, {}};
-        seams.add(seam.wall_ms, as_bytes(mqtt::encode_session_key({"w/n2", {0, tie}})), mqtt::encode_seam(seam));
-    }
-    append(world, kMqttSessionsTopic, seams);
-    if (GENERATE(false, true)) {
-        world.end(0, false);
-        world.site.start(0);
-    }
-    ScriptedClient device(world, lasting_connect("d"));
-    device.socket->send(mq::Publish{"t/a", as_bytes("new"), kQos1, false, false, 77});
-    world.pass(500);
-    REQUIRE(world.ask(AddMqttRuleRequest{"t/#", "moved"}).error() == nullptr);
-    REQUIRE(world.until([&] { return device.responses.contains(77); }));
-    CHECK(world.read_all("moved").size() == 1);
+    ScriptedClient(world, lasting_connect("s")).subscribe({"t/#", kQos1});
+    REQUIRE(world.ask(CreateTopicRequest{"former", 1, 1, {}}).error() == nullptr);
+    produce_natively(world, "former", "t/a", "old");
+    const mqtt::Seam seam{world.time.clock.wall_ms(), {}, {{"t/#", "former"}}, {}};
+    BatchBuilder batch;
+    batch.add(seam.wall_ms, as_bytes(mqtt::encode_session_key({"w/n1", {0, 1}})), mqtt::encode_seam(seam));
+    append(world, kMqttSessionsTopic, batch);
+    world.end(0, false);
+    world.site.start(0);
+    ScriptedClient(world, lasting_connect("d")).publish("t/a", "new");
+    CHECK(world.read_all("mqtt").size() == 1);
+    CHECK(ScriptedClient(world, lasting_connect("s")).take(2) == Texts{"old", "new"});
 }
 
 TEST_CASE("the rules of a member count while its ports are unknown", "[late_node]") {
@@ -101,23 +96,25 @@ TEST_CASE("the rules of a member count while its ports are unknown", "[late_node
     const Buffer seam = mqtt::encode_seam({1, {}, {{"t/#", "moved"}}, {}});
     routes.on_record({"w/n2", {}}, seam);
     const bool is_member = GENERATE(false, true);
-    routes.set_writers({"n1"}, is_member ? mq::Routes::Names{"n2"} : mq::Routes::Names{}, "n1");
+    routes.set_writers({"n1"}, is_member ? mq::Routes::Names{"n2"} : mq::Routes::Names{}, "n1", true);
     CHECK(routes.has_led_to("moved", "t/a", [](const auto&) { return false; }) == is_member);
 }
 
-TEST_CASE("records wait for a seam that an open transaction holds back", "[late_node]") {
-    MqttWorld world(3, 3);
+TEST_CASE("records wait for a seam that their reader's node has not read, however long", "[late_node]") {
+    MqttWorld world(3, 3, {.rules = {{"u/#", "moved"}}});
     ScriptedClient subscriber(world, lasting_connect("s"), 2), publisher(world, lasting_connect("p"), 0);
-    subscriber.subscribe({"t/#", kQos1});
+    subscriber.subscribe({"#", kQos1});
+    publisher.publish("u/a", "other");
     publisher.publish("t/a", "old");
-    REQUIRE(subscriber.take(1) == Texts{"old"});
-    open_transaction(world, kMqttSessionsTopic, 20'000);
+    REQUIRE(subscriber.take(2).size() == 2);
+    delay_responses<FetchRequest>(world, 2, kMqttSessionsTopic, 70'000);
+    world.pass(3'000);
     REQUIRE(world.ask(AddMqttRuleRequest{"t/#", "moved"}).error() == nullptr);
-    world.pass(6'000);
-    produce_natively(world, "mqtt", "t/a", "unmarked");
-    world.pass(5'000);
-    CHECK(subscriber.messages.size() == 1);
-    CHECK(subscriber.take(1) == Texts{"unmarked"});
+    publisher.publish("t/a", "new");
+    world.pass(60'000);
+    CHECK(subscriber.messages.size() == 2);
+    CHECK(subscriber.take(1) == Texts{"new"});
+    CHECK(subscriber.messages.back().topic == "t/a");
     CHECK(counters_of(world, 2).gaps == 0);
 }
 
@@ -207,6 +204,22 @@ TEST_CASE("a restored session gets its backlog from a topic that the node has se
     CHECK(counters_of(world).gaps == 0);
 }
 
+TEST_CASE("a restored session waits for its node's lookup of the topic, however long", "[late_node]") {
+    const std::uint64_t seed = GENERATE(range(1U, 13U));
+    CAPTURE(seed);
+    MqttWorld world(seed, 1);
+    ScriptedClient(world, lasting_connect("s")).subscribe({"t/#", kQos1});
+    world.pass(1'000);
+    ScriptedClient(world, lasting_connect("p")).publish("t/a", "before");
+    world.pass(1'000);
+    restore_onto_new_mesh(world);
+    delay_responses<DescribeTopicRequest>(world, 0, "mqtt", 4'000);
+    ScriptedClient subscriber(world, lasting_connect("s"));
+    world.pass(5'000);
+    CHECK(subscriber.take(1) == Texts{"before"});
+    CHECK(counters_of(world).gaps == 0);
+}
+
 TEST_CASE("a node whose fetch is lost soon learns that its session has gone", "[late_node]") {
     const std::size_t at = GENERATE(0U, 1U, 2U);
     MqttWorld world(6, 3);
@@ -253,8 +266,9 @@ TEST_CASE("a session that moves gets no relayed copy of what it has got from the
 }
 
 // Gossip may be wrong about it, and its client's last batch on its way.
-TEST_CASE("a session is taken from a node that seems dead only after its batches have expired", "[late_node]") {
-    MqttWorld world(4, 3);
+TEST_CASE("a takeover waits for batches to expire only while a node enforces no fences", "[late_node]") {
+    const bool has_older_node = GENERATE(false, true);
+    MqttWorld world(4, 3, {}, MqttBug::none, false, has_older_node ? 3 : node::kNewestFeatureLevel);
     ScriptedClient(world, lasting_connect("other")).publish("t/a", "x");
     world.end(2, false);
     world.pass(10'000);
@@ -266,7 +280,7 @@ TEST_CASE("a session is taken from a node that seems dead only after its batches
     append_session(world, "c/p", "n3", &state);
     const std::uint64_t begun_ms = world.time.clock.now_ms();
     CHECK(ScriptedClient(world, lasting_connect("p")).session_present);
-    CHECK(world.time.clock.now_ms() - begun_ms >= mq::kBatchLifeMs);
+    CHECK((world.time.clock.now_ms() - begun_ms >= mq::kUnfencedMs) == has_older_node);
 }
 
 TEST_CASE("a node that cannot list its topics yet delivers by the rules of the others", "[late_node]") {

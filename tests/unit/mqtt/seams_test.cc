@@ -2,6 +2,7 @@
 #include <functional>
 #include <set>
 
+#include "schema/mqtt/layout_record.h"
 #include "schema/mqtt/session_record.h"
 #include "tests/unit/mqtt/scripted_client.h"
 
@@ -15,6 +16,16 @@ void send_to(MqttWorld& world, std::size_t node, const RequestBody& request) {
     encode_request(1, request, header);
     world.site.send(node, world.site.node(node).nonce(), "operator", std::move(header), {});
     world.pass(100);
+}
+
+std::vector<mqtt::Seam> seams_of(MqttWorld& world) {
+    std::vector<mqtt::Seam> seams;
+    for (const LoggedRecord& each : world.read_all(kMqttSessionsTopic)) {
+        const auto seam =
+            each.key.starts_with(mqtt::kSeamIdPrefix) ? mqtt::decode_seam(as_bytes(each.value)) : std::nullopt;
+        if (seam) seams.push_back(*seam);
+    }
+    return seams;
 }
 
 void leave_behind(MqttWorld& world, std::size_t node, bool is_paused, std::uint64_t duration_ms) {
@@ -71,43 +82,92 @@ TEST_CASE("a subscriber misses nothing at a node that was away while a rule came
 }
 
 TEST_CASE("a node does not write in the old way once another has moved", "[seams]") {
-    MqttWorld world(5, 3, {.rules = {{"lost/#", "lost"}}});
+    const std::uint64_t away_ms = GENERATE(1'500U, 70'000U);
+    MqttWorld world(5, 3);
+    ScriptedClient ahead(world, lasting_connect("a"), 0), behind(world, lasting_connect("b"), 1);
+    ahead.publish("t/a", "old");
+    behind.publish("t/b", "old");
+    leave_behind(world, 1, false, away_ms);
+    behind.socket->send(mq::Publish{"t/b", as_bytes("late"), kQos1, false, false, 77});
+    REQUIRE(world.until([&] {
+        send_to(world, 0, AddMqttRuleRequest{"t/#", "moved"});
+        return ahead.publish("t/a", "new") && !world.read_all("moved").empty();
+    }));
+    REQUIRE(world.until([&] { return behind.responses.contains(77) || !behind.socket->is_open(); }, 90'000));
+    const mqtt::Seam seam = seams_of(world).back();
+    const std::uint64_t end = mqtt::find_offsets(seam.ends, "mqtt")->offsets.at(0);
+    CHECK(world.read_all("mqtt").back().offset < end);
+    CHECK(counters_of(world, 1).gaps == 0);
+}
+
+TEST_CASE("a move waits for the topics that messages leave or enter, and for no other", "[seams]") {
+    MqttWorld world(5, 3);
     const gateway::Reply created = world.ask(CreateTopicRequest{"lost", 1, 1, {}});
     const std::string& holder = std::get<TopicResponse>(created.body).topic.partitions.at(0).replicas.at(0);
-    const std::size_t down = std::stoul(holder.substr(1)) - 1, ahead = (down + 1) % 3, behind = (down + 2) % 3;
-    ScriptedClient first(world, lasting_connect("a"), ahead);
-    first.publish("t/a", "old");
-    ScriptedClient(world, lasting_connect("b"), behind).publish("t/a", "old");
-    leave_behind(world, behind, true, 1'500);
-    send_to(world, ahead, AddMqttRuleRequest{"t/#", "moved"});
-    REQUIRE(world.until([&] { return first.publish("t/a", "new") && !world.read_all("moved").empty(); }, 4'000));
+    const std::size_t down = std::stoul(holder.substr(1)) - 1, node = (down + 1) % 3;
+    ScriptedClient publisher(world, lasting_connect("p"), node);
+    send_to(world, node, AddMqttRuleRequest{"lost/#", "lost"});
+    publisher.publish("t/a", "1");
     world.end(down, false);
-    const bool changes_again = GENERATE(false, true);
-    CAPTURE(changes_again);
-    if (changes_again) send_to(world, ahead, AddMqttRuleRequest{"u/#", "moved"});
     world.pass(5'000);
-    ScriptedClient second(world, lasting_connect("b"), behind);
-    second.socket->send(mq::Publish{"t/a", as_bytes("late"), kQos1, false, false, 77});
-    world.pass(6'000);
-    CHECK_FALSE(second.responses.contains(77));
 
-    SECTION("it moves when it can") {
-        world.site.start(down);
-        REQUIRE(world.until([&] { return second.responses.contains(77); }));
-        CHECK(world.read_all("moved").back().value == "late");
-        CHECK(counters_of(world, behind).gaps == 0);
-    }
-    SECTION("it keeps waiting while it is out of touch") {
-        leave_behind(world, behind, false, 3'500);
-        world.site.start(down);
-        REQUIRE(world.until([&] { return second.responses.contains(77); }));
-        CHECK(world.read_all("moved").back().value == "late");
-    }
-    SECTION("it goes on in the end, and tells health") {
-        REQUIRE(world.until([&] { return second.responses.contains(77); }));
-        CHECK(world.read_all("mqtt").back().value == "late");
-        CHECK(counters_of(world, behind).gaps == 1);
-    }
+    send_to(world, node, AddMqttRuleRequest{"t/#", "moved"});
+    publisher.publish("t/a", "2");
+    CHECK(world.read_all("moved").size() == 1);
+
+    send_to(world, node, AddMqttRuleRequest{"t/#", "lost"});
+    CHECK(publisher.publish("t/a", "3") == mq::Reason::success);
+    CHECK(world.read_all("moved").size() == 2);
+    world.site.start(down);
+    REQUIRE(world.until([&] { return publisher.publish("t/a", "4") && !world.read_all("lost").empty(); }));
+    CHECK(counters_of(world, node).gaps == 0);
+}
+
+TEST_CASE("the other nodes cancel the move of a node that has died", "[seams]") {
+    MqttWorld world(5, 3);
+    ScriptedClient subscriber(world, lasting_connect("s"), 1), publisher(world, lasting_connect("p"), 2);
+    subscriber.subscribe({"t/#", kQos1});
+    publisher.publish("t/a", "1");
+    mqtt::Layout intent{.version = 1, .mover = "gone"};
+    BatchBuilder batch;
+    batch.add(0, as_bytes(mqtt::encode_session_key({mqtt::kLayoutId, {}})), mqtt::encode_layout(intent));
+    ProduceRequest request;
+    request.topic = kMqttSessionsTopic;
+    request.partition = PartitionIndex{};
+    REQUIRE(world.ask(request, batch.finish()).error() == nullptr);
+    world.pass(100);
+    CHECK(publisher.publish("t/a", "2") == mq::Reason::success);
+    CHECK(subscriber.take(2) == Texts{"1", "2"});
+}
+
+TEST_CASE("a queued publish that a new rule moves needs the permission for its new topic", "[seams]") {
+    const mq::QoS qos = GENERATE(kQos1, kQos2);
+    const bool may_write_both = GENERATE(false, true);
+    MqttWorld world(5, 3);
+    world.around.users["u"] = {{Operation::write, ResourceKind::topic, may_write_both ? "*" : "mqtt"}};
+    ScriptedClient(world, lasting_connect("other"), 1).publish("t/b", "x");
+    ScriptedClient publisher(world, as_user(lasting_connect("p"), "u"), 0);
+    publisher.publish("t/a", "1", qos);
+    leave_behind(world, 0, false, 1'800);
+    publisher.socket->send(mq::Publish{"t/a", as_bytes("2"), qos, false, false, 77});
+    world.pass(1'300);
+    send_to(world, 1, AddMqttRuleRequest{"t/#", "moved"});
+    REQUIRE(world.until([&] { return publisher.responses.contains(77); }));
+    const bool is_in_old_topic = world.read_all("mqtt").size() == 3;
+    CHECK(world.read_all("moved").size() == (may_write_both && !is_in_old_topic ? 1 : 0));
+    CHECK(publisher.responses[77] ==
+          (may_write_both || is_in_old_topic ? mq::Reason::success : mq::Reason::not_authorized));
+}
+
+TEST_CASE("a record that a program writes in the old way is delivered, or reported if it could be forged", "[seams]") {
+    const bool is_secured = GENERATE(false, true);
+    MqttWorld world(1, 1, {.is_secured = is_secured});
+    ScriptedClient(world, lasting_connect("valve")).subscribe({"cmd/#", kQos1});
+    send_to(world, 0, AddMqttRuleRequest{"cmd/#", "commands"});
+    world.pass(1'000);
+    produce_natively(world, "mqtt", "cmd/valve", "close");
+    CHECK(ScriptedClient(world, lasting_connect("valve")).take(1) == (is_secured ? Texts{} : Texts{"close"}));
+    CHECK(counters_of(world).gaps == (is_secured ? 1 : 0));
 }
 
 TEST_CASE("a client keeps its order when the only node that has used a rule dies", "[seams]") {
@@ -127,7 +187,7 @@ TEST_CASE("a client keeps its order when the only node that has used a rule dies
     CHECK(ScriptedClient(world, lasting_connect("s"), 2).take(2) == Texts{"1", "2"});
 }
 
-TEST_CASE("a client keeps its order when it comes from a node that has not moved yet", "[seams]") {
+TEST_CASE("a client keeps its order when it comes from a node with other rules", "[seams]") {
     const std::uint64_t seed = GENERATE(range(1U, 10U));
     CAPTURE(seed);
     MqttWorld world(seed, 3);
@@ -143,9 +203,8 @@ TEST_CASE("a client keeps its order when it comes from a node that has not moved
     }
     world.pass(5'000);
     ScriptedClient(world, lasting_connect("p"), 0).publish("t/a", "2");
-    const auto is_seam = [](const LoggedRecord& each) { return each.key.starts_with("w/n2@"); };
-    const auto seams_before = std::ranges::count_if(world.read_all("__mqtt_sessions"), is_seam);
-    ScriptedClient newcomer(world, clean_connect(""), 1);
+    const std::size_t seams_before = seams_of(world).size();
+    ScriptedClient newcomer(world, lasting_connect("p"), 1);
     const bool is_out_of_touch = GENERATE(false, true);
     CAPTURE(is_out_of_touch);
     if (is_out_of_touch) {
@@ -156,11 +215,10 @@ TEST_CASE("a client keeps its order when it comes from a node that has not moved
     Texts got = ScriptedClient(world, lasting_connect("s"), 2).take(4);
     std::erase(got, "other");
     CHECK(got == Texts{"1", "2", "3"});
-    world.until([&] { return std::ranges::count_if(world.read_all("__mqtt_sessions"), is_seam) > seams_before; });
-    std::vector<LoggedRecord> seams = world.read_all("__mqtt_sessions");
-    std::erase_if(seams, std::not_fn(is_seam));
-    REQUIRE(std::ssize(seams) == seams_before + 1);
-    const mqtt::Seam last = mqtt::decode_seam(as_bytes(seams.back().value)).value_or(mqtt::Seam());
+    world.until([&] { return seams_of(world).size() > seams_before; });
+    const std::vector<mqtt::Seam> seams = seams_of(world);
+    REQUIRE(seams.size() == seams_before + 1);
+    const mqtt::Seam& last = seams.back();
     CHECK(last.ends.size() == 2);
     for (const mqtt::TopicOffsets& ends : last.ends) CHECK(ends.offsets.at(0) == (ends.topic == "moved" ? 1 : 2));
 }
@@ -218,14 +276,18 @@ TEST_CASE("health hears of publishes that wait for a seam in a whole mesh", "[se
     ScriptedClient(world, lasting_connect("p")).publish("t/a", "1");
     world.end(0, false);
     world.around.options.rules = {{"t/#", "moved"}};
-    world.around.fails_metadata = true;
+    const std::uint64_t slow_until_us = world.time.clock.now_us() + 23'000'000;
+    world.around.response_delay_us = [&](std::size_t, const RequestBody& request) -> std::uint64_t {
+        const auto* listing = std::get_if<ListOffsetsRequest>(&request);
+        if (listing == nullptr || listing->topic != "mqtt") return 0;
+        return slow_until_us - std::min(slow_until_us, world.time.clock.now_us());
+    };
     world.site.start(0);
     ScriptedClient publisher(world, lasting_connect("p"));
     publisher.socket->send(mq::Publish{"t/a", as_bytes("2"), qos, false, false, 77});
     world.pass(21'000);
     REQUIRE_FALSE(publisher.responses.contains(77));
     CHECK(counters_of(world).waited_ms >= 20'000);
-    world.around.fails_metadata = false;
     REQUIRE(world.until([&] { return publisher.responses.contains(77); }));
     CHECK(counters_of(world).waited_ms == 0);
 }

@@ -52,6 +52,7 @@ TEST_CASE("the other nodes publish the wills of a node that stays dead", "[sessi
     watcher.subscribe({"state", kQos1});
     ScriptedClient device(world, with_will(clean_connect("d"), "state"), 0);
     world.end(0, true);
+    world.pass(60'000);
     CHECK(watcher.take(1) == Texts{"gone"});
     CHECK(world.until([&] { return counters_of(world, 1).sessions == 1; }, 70'000));
     CHECK(watcher.take(0).empty());

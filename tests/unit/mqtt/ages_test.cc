@@ -1,0 +1,121 @@
+// When sessions expire and wills are published: with wrong clocks, silent nodes and revoked users.
+#include "tests/unit/mqtt/scripted_client.h"
+
+namespace sedge::sim {
+namespace {
+
+constexpr std::int64_t kYearMs = 365 * 86'400'000LL;
+
+mq::Connect with_keep_alive(mq::Connect connect, std::uint16_t keep_alive_s) {
+    connect.keep_alive_s = keep_alive_s;
+    return connect;
+}
+
+void restart(MqttWorld& world) {
+    world.end(0, true);
+    world.site.start(0);
+}
+
+}  // namespace
+
+TEST_CASE("a session survives a boot with a wrong clock, and the step to the right time", "[ages]") {
+    const std::int64_t error_ms = GENERATE(-50 * kYearMs, kYearMs);
+    const bool was_connected = GENERATE(false, true);
+    MqttWorld world(1, 1);
+    ScriptedClient device(world, lasting_connect("d"));
+    device.subscribe({"t/#", kQos1});
+    if (!was_connected) device.disconnect();
+    world.pass(1'000);
+    world.set_clock(0, error_ms);
+    restart(world);
+    world.pass(4'000);
+    world.set_clock(0, 0);
+    world.pass(4'000);
+    produce_natively(world, "mqtt", "t/a", "close");
+    CHECK(ScriptedClient(world, lasting_connect("d")).take(1) == Texts{"close"});
+}
+
+TEST_CASE("without a right clock a session expires by running time, over restarts", "[ages]") {
+    MqttWorld world(1, 1);
+    world.set_clock(0, -50 * kYearMs);
+    ScriptedClient(world, lasting_connect("d", 300)).publish("t/a", "so that the node counts its running time");
+    for (int round = 1; round <= 4; ++round) {
+        world.pass(100'000);
+        if (round != 3) CHECK(counters_of(world).sessions == (round < 3 ? 1 : 0));
+        restart(world);
+    }
+}
+
+TEST_CASE("with a right clock the time without power counts", "[ages]") {
+    MqttWorld world(1, 1);
+    ScriptedClient(world, lasting_connect("d", 60)).disconnect();
+    world.pass(1'000);
+    world.end(0, true);
+    world.pass(60'000);
+    world.site.start(0);
+    CHECK_FALSE(ScriptedClient(world, lasting_connect("d", 60)).session_present);
+}
+
+TEST_CASE("a will's delay does not end because the clock is set", "[ages]") {
+    MqttWorld world(1, 1);
+    world.set_clock(0, -50 * kYearMs);
+    ScriptedClient(world, with_will(lasting_connect("d"), "w", 30)).socket->close();
+    world.pass(1'000);
+    world.set_clock(0, 0);
+    world.pass(28'000);
+    CHECK(world.read_all("mqtt").empty());
+    world.pass(2'000);
+    CHECK(world.read_all("mqtt").size() == 1);
+}
+
+TEST_CASE("a silent node's wills wait for one and a half keep-alives, and at most a minute", "[ages]") {
+    const auto [keep_alive_s, wait_s] = GENERATE(table<std::uint16_t, std::uint64_t>({{20, 30}, {600, 60}, {0, 60}}));
+    MqttWorld world(1, 3);
+    ScriptedClient watcher(world, lasting_connect("watcher"), 0);
+    watcher.subscribe({"w", kQos1});
+    const ScriptedClient device(world, with_keep_alive(with_will(lasting_connect("d"), "w"), keep_alive_s), 2);
+    world.end(2, true);
+    world.pass(wait_s * 1000);
+    CHECK(watcher.messages.empty());
+    CHECK(world.until([&] { return !watcher.messages.empty(); }, 10'000));
+}
+
+TEST_CASE("a short fade publishes no will, and keeps the device connected", "[ages]") {
+    MqttWorld world(1, 3);
+    ScriptedClient device(world, with_keep_alive(with_will(lasting_connect("d"), "w"), 60), 2);
+    world.site.isolate(2, 15'000'000);
+    world.pass(40'000);
+    CHECK(device.publish("t/a", "still here") == mq::Reason::success);
+    CHECK(world.read_all("mqtt").size() == 1);
+}
+
+TEST_CASE("a node that restarts publishes its wills at once", "[ages]") {
+    MqttWorld world(1, 3);
+    ScriptedClient watcher(world, lasting_connect("watcher"), 0);
+    watcher.subscribe({"w", kQos1});
+    const ScriptedClient device(world, with_will(lasting_connect("d"), "w"), 2);
+    world.end(2, true);
+    world.site.start(2);
+    CHECK(world.until([&] { return !watcher.messages.empty(); }, 8'000));
+}
+
+TEST_CASE("a revocation drops the delayed wills of earlier logins only", "[ages]") {
+    MqttWorld world(1, 1);
+    world.around.users["u"] = {{Operation::write, ResourceKind::topic, "*"}};
+    world.around.revocations = {{"u", 1}};
+    ScriptedClient(world, as_user(with_will(lasting_connect("stolen"), "w/stolen", 10), "u")).socket->close();
+    world.pass(1'000);
+    world.around.revocations = {{"u", 2}};
+    world.on_access_changed();
+    ScriptedClient(world, as_user(with_will(lasting_connect("later"), "w/later", 10), "u")).socket->close();
+    if (GENERATE(false, true)) {
+        world.pass(1'000);
+        restart(world);
+    }
+    world.pass(15'000);
+    const std::vector<LoggedRecord> wills = world.read_all("mqtt");
+    REQUIRE(wills.size() == 1);
+    CHECK(wills.front().key == "w/later");
+}
+
+}  // namespace sedge::sim

@@ -1,0 +1,97 @@
+// A client moves on while its former node still has publishes of it.
+#include "node/core/peer/peer_envelope.h"
+#include "schema/topics/mqtt_topics.h"
+#include "tests/unit/mqtt/scripted_client.h"
+
+namespace sedge::sim {
+namespace {
+
+Texts values_in(MqttWorld& world, std::string_view topic) {
+    Texts values;
+    for (const LoggedRecord& each : world.read_all(topic)) values.push_back(each.value);
+    return values;
+}
+
+// Creates the default topic on one node, and returns another.
+std::size_t create_elsewhere(MqttWorld& world) {
+    const gateway::Reply created = world.ask(CreateTopicRequest{"mqtt", 1, 1, {}});
+    return std::stoul(std::get<TopicResponse>(created.body).topic.partitions.at(0).replicas.at(0).substr(1)) % 3;
+}
+
+}  // namespace
+
+TEST_CASE("a late batch does not follow its client's newer messages, however late it is", "[fence]") {
+    const std::uint64_t stall_ms = GENERATE(1'500U, 4'000U, 70'000U);
+    const bool leader_restarts = GENERATE(false, true);
+    const bool is_clean = GENERATE(false, true);
+    CAPTURE(stall_ms, leader_restarts, is_clean);
+    MqttWorld world(1, 3);
+    const std::size_t former = create_elsewhere(world), next = (former + 1) % 3, leader = (former + 2) % 3;
+    const mq::Connect connect = is_clean ? clean_connect("d") : lasting_connect("d");
+    ScriptedClient first(world, connect, former), neighbour(world, lasting_connect("n"), former);
+    first.publish("t/a", "1");
+    world.site.stall_forwarding(former, stall_ms * 1000);
+    first.socket->send(mq::Publish{"t/a", as_bytes("late"), kQos1, false, false, 77});
+    neighbour.socket->send(mq::Publish{"t/b", as_bytes("neighbour's"), kQos1, false, false, 77});
+    world.pass(100);
+    ScriptedClient(world, connect, next).publish("t/a", "2");
+    if (leader_restarts) {
+        world.end(leader, false);
+        world.site.start(leader);
+    }
+    REQUIRE(world.until([&] { return neighbour.responses.contains(77); }, 120'000));
+    CHECK(values_in(world, "mqtt") == Texts{"1", "2", "neighbour's"});
+}
+
+TEST_CASE("a batch that is stored, but not acknowledged before a takeover, is stored once", "[fence]") {
+    MqttWorld world(1, 3);
+    const std::size_t former = create_elsewhere(world);
+    ScriptedClient first(world, lasting_connect("d"), former), neighbour(world, lasting_connect("n"), former);
+    first.publish("t/a", "1");
+    world.pass(100);
+    bool loses_replies = true;
+    world.site.tamper_with_peers([&](Buffer& frame) {
+        const auto envelope = node::decode_peer_envelope(frame);
+        if (loses_replies && envelope && envelope->kind == node::PeerKind::forward_reply &&
+            envelope->to.value == world.site.node(former).id())
+            frame.assign(1, std::byte{});
+    });
+    neighbour.socket->send(mq::Publish{"t/b", as_bytes("once"), kQos1, false, false, 77});
+    world.pass(100);
+    ScriptedClient(world, lasting_connect("d"), (former + 1) % 3).publish("t/a", "2");
+    loses_replies = false;
+    REQUIRE(world.until([&] { return neighbour.responses.contains(77); }, 60'000));
+    world.site.tamper_with_peers({});
+    CHECK(values_in(world, "mqtt") == Texts{"1", "once", "2"});
+}
+
+TEST_CASE("clients that come and go in order hold up no node that reads the sessions slowly", "[fence]") {
+    MqttWorld world(1, 3);
+    ScriptedClient slow(world, lasting_connect("slow"), 0);
+    slow.publish("t/a", "first");
+    world.around.response_delay_us = [](std::size_t node, const RequestBody& request) -> std::uint64_t {
+        const auto* fetch = std::get_if<FetchRequest>(&request);
+        return node == 0 && fetch != nullptr && fetch->topic == kMqttSessionsTopic ? 60'000'000 : 0;
+    };
+    world.pass(3'000);
+    for (std::size_t round = 0; round < 6; ++round) {
+        ScriptedClient sensor(world, lasting_connect("sensor"), 1 + round % 2);
+        sensor.publish("t/b", "x");
+        sensor.disconnect();
+        world.pass(200);
+        CHECK(slow.publish("t/a", "next") == mq::Reason::success);
+    }
+}
+
+TEST_CASE("a floor from a log of sessions that is gone stops no publish", "[fence]") {
+    MqttWorld world(1, 1);
+    ScriptedClient(world, lasting_connect("d")).publish("t/a", "1");
+    Buffer header;
+    encode_request(1, ListOffsetsRequest{"mqtt", {}, ListOffsetsRequest::At::end}, header);
+    RequestStamp seal;
+    seal.fence.needs = 1'000'000;
+    world.site.send(0, world.site.node(0).nonce(), "former engine", std::move(header), {}, seal);
+    CHECK(ScriptedClient(world, lasting_connect("d")).publish("t/a", "2") == mq::Reason::success);
+}
+
+}  // namespace sedge::sim

@@ -1,0 +1,80 @@
+// A topic loses its last records, and gives their offsets to new ones.
+#include "tests/unit/mqtt/scripted_client.h"
+
+namespace sedge::sim {
+namespace {
+
+// The default topic lies on one node, which gets an old disk. The sessions have three replicas.
+class ForgetfulWorld : public MqttWorld {
+  public:
+    ForgetfulWorld() : MqttWorld(1, 3) {
+        const gateway::Reply created = ask(CreateTopicRequest{"mqtt", 1, 1, {}});
+        holder_ = std::stoul(std::get<TopicResponse>(created.body).topic.partitions.at(0).replicas.at(0).substr(1)) - 1;
+    }
+
+    std::size_t other_node() const { return (holder_ + 1) % 3; }
+    Texts publish(const std::string& prefix, std::size_t count) {
+        Texts payloads;
+        while (payloads.size() < count)
+            produce_natively(*this, "mqtt", "t/a", payloads.emplace_back(prefix + std::to_string(payloads.size())));
+        return payloads;
+    }
+    void save_disk() {
+        pass(2'000);
+        saved_ = site.node(holder_).backup();
+    }
+    void return_to_saved_disk() {
+        end(holder_, true);
+        site.node(holder_).put_back(saved_.value_or(MeshBackup()));
+        site.start(holder_);
+        pass(15'000);
+    }
+
+  private:
+    std::size_t holder_ = 0;
+    std::optional<MeshBackup> saved_;
+};
+
+}  // namespace
+
+TEST_CASE("an absent session gets all records that have replaced lost ones", "[history]") {
+    const std::string filter = GENERATE("t/#", "$share/g/t/#");
+    const bool has_got_any = GENERATE(false, true);
+    const std::size_t new_records = GENERATE(3U, 12U);
+    CAPTURE(filter, has_got_any, new_records);
+    ForgetfulWorld world;
+    world.publish("kept ", 2);
+    world.save_disk();
+    if (!has_got_any) world.publish("lost ", 8);
+    {
+        ScriptedClient device(world, lasting_connect("d"), world.other_node());
+        device.subscribe({filter, kQos1});
+        if (has_got_any) REQUIRE(device.take(world.publish("lost ", 8).size()).size() == 8);
+        device.disconnect();
+    }
+    world.pass(3'000);
+    world.return_to_saved_disk();
+    const Texts expected = world.publish("new ", new_records);
+    CHECK(ScriptedClient(world, lasting_connect("d"), world.other_node()).take(new_records) == expected);
+}
+
+TEST_CASE("a connected subscriber gets them too, if its node hears of the loss only afterwards", "[history]") {
+    ForgetfulWorld world;
+    ScriptedClient device(world, lasting_connect("d"), world.other_node());
+    device.subscribe({"t/#", kQos1});
+    REQUIRE(device.take(world.publish("kept ", 2).size()).size() == 2);
+    world.save_disk();
+    REQUIRE(device.take(world.publish("lost ", 8).size()).size() == 8);
+    const std::uint64_t deaf_until_us = world.time.clock.now_us() + 40'000'000;
+    world.around.response_delay_us = [&](std::size_t, const RequestBody& request) -> std::uint64_t {
+        const auto* fetch = std::get_if<FetchRequest>(&request);
+        if (fetch == nullptr || fetch->topic != "mqtt") return 0;
+        return deaf_until_us - std::min(deaf_until_us, world.time.clock.now_us());
+    };
+    world.pass(11'000);
+    world.return_to_saved_disk();
+    const Texts expected = world.publish("new ", 12);
+    CHECK(device.take(12) == expected);
+}
+
+}  // namespace sedge::sim
