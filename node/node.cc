@@ -20,6 +20,7 @@
 #include "node/io/link/link_port.h"
 #include "node/io/link/mesh_sealer.h"
 #include "node/io/mqtt/mqtt_listener.h"
+#include "node/io/net/certificate_dates.h"
 #include "node/io/os/allocator.h"
 #include "node/io/os/file.h"
 #include "node/io/os/log.h"
@@ -30,6 +31,7 @@
 #include "node/io/shell_metrics.h"
 #include "node/io/storage/segment/lmdb_check.h"
 #include "node/io/storage/segment/segment_writer.h"
+#include "node/io/storage/trusted_time_file.h"
 
 namespace sedge::node {
 namespace {
@@ -135,6 +137,8 @@ Status Node::open_directory() {
     auto directory = DataDirectory::open(config_.data_directory, config_.name);
     if (!directory.ok()) return directory.status();
     directory_ = std::make_unique<DataDirectory>(std::move(directory).value());
+    trusted_time_ = std::make_unique<TrustedTimeFile>(config_.data_directory);
+    set_latest_trusted_time(trusted_time_->wall_ms());
     if (const std::string& name = directory_->identity().node_name; name != config_.name) {
         log_info("name_kept", {{"name", name}, {"ignored", config_.name}});
     }
@@ -333,6 +337,7 @@ void Node::create_loop() {
     hooks.look_at_disk = [this] {
         disk_free_bytes_ = free_bytes(File::open(config_.data_directory, O_RDONLY | O_DIRECTORY)).value_or(UINT64_MAX);
         certificates_.look_at_files();
+        trusted_time_->store_if_due();
         restart_if_address_changed();
     };
     hooks.access_changed = [this] { quotas_.refresh(); };
@@ -404,6 +409,10 @@ void Node::on_ready() {
 
 void Node::housekeeping(Now now) {
     hooks_.progress(now);
+    if (const std::uint64_t offset_ms = loop_->age_clock().wall_offset_ms; offset_ms != 0) {
+        trusted_time_->on_trusted(now.monotonic_ms + offset_ms);
+        set_latest_trusted_time(trusted_time_->wall_ms());
+    }
     const auto clients = clients_->statistics();
     auto peers = peers_->statistics();
     stream_->count(peers);

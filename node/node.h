@@ -29,6 +29,7 @@ namespace sedge::node {
 
 class LinkPort;
 class OwnHost;
+class TrustedTimeFile;
 class ZmqPlainPort;
 
 // Called on the thread that runs the node, except for `fatal`.
@@ -113,7 +114,8 @@ class Node {
     TransportLimits transport_limits_;
     SegmentWait segment_wait_;
     std::unique_ptr<DataDirectory> directory_;  // its lock covers everything below
-    std::unique_ptr<OwnHost> own_host_;         // null if the options name the advertised host
+    std::unique_ptr<TrustedTimeFile> trusted_time_;
+    std::unique_ptr<OwnHost> own_host_;  // null if the options name the advertised host
     std::unique_ptr<Broker> broker_;
     std::unique_ptr<Journal> journal_;
     NetworkThread network_;

@@ -12,6 +12,7 @@
 #include <cstring>
 
 #include "node/io/config/config_values.h"
+#include "node/io/net/certificate_dates.h"
 
 namespace sedge::node {
 namespace {
@@ -90,7 +91,7 @@ Status use_client_ca(asio::ssl::context& context, const PemFile& pem) {
     SSL_CTX_set_client_CA_list(context.native_handle(), SSL_load_client_CA_file(pem.path.c_str()));
     // The file's certificates are the anchors, also one that a root has signed. That root and its other CAs are not.
     X509_STORE_set_flags(SSL_CTX_get_cert_store(context.native_handle()), X509_V_FLAG_PARTIAL_CHAIN);
-    context.set_verify_mode(asio::ssl::verify_peer);
+    verify_peers_by_floor(*context.native_handle());
     return {};
 }
 

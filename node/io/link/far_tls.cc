@@ -6,6 +6,7 @@
 
 #include <ctime>
 
+#include "node/io/net/certificate_dates.h"
 #include "schema/pem/pem_texts.h"
 #include "schema/text/iso_time.h"
 
@@ -32,7 +33,7 @@ Status FarTls::load() {
     const std::shared_ptr<SSL_CTX> context(SSL_CTX_new(TLS_client_method()), SSL_CTX_free);
     if (!context) return {ErrorCode::busy, "OpenSSL has no memory"};
     SSL_CTX_set_min_proto_version(context.get(), TLS1_2_VERSION);
-    SSL_CTX_set_verify(context.get(), SSL_VERIFY_PEER, nullptr);
+    verify_peers_by_floor(*context);
     // A user may name an intermediate CA, or the far side's own certificate.
     X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(context.get()), X509_V_FLAG_PARTIAL_CHAIN);
     const Result<pem::Identity> loaded = pem::load_identity(credentials_);
