@@ -5,6 +5,7 @@
 
 #include "node/core/base/health_kinds.h"
 #include "node/core/log/transactions/open_records.h"
+#include "schema/topics/mqtt_topics.h"
 
 namespace sedge::node {
 namespace {
@@ -27,7 +28,7 @@ void RetentionEnforcer::expire_records(Now now) {
     const auto confirmed_ms = clock_.is_wall_confirmed(now) ? std::optional(now.wall_ms) : std::nullopt;
     const std::uint64_t running_ms = clock_.running_ms(now);
     std::size_t moves = 0;
-    bool has_ageing_records = false;
+    bool has_ageing_records = catalogue_.find(kMqttSessionsTopic) != nullptr;  // sessions and wills age too
     topic_awaiting_clock_.clear();
     for (const auto& [name, topic] : catalogue_.topics()) {
         const RetentionPolicy policy = topic->retention();

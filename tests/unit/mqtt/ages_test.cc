@@ -38,7 +38,7 @@ TEST_CASE("a session survives a boot with a wrong clock, and the step to the rig
 TEST_CASE("without a right clock a session expires by running time, over restarts", "[ages]") {
     MqttWorld world(1, 1);
     world.set_clock(0, -50 * kYearMs);
-    ScriptedClient(world, lasting_connect("d", 300)).publish("t/a", "so that the node counts its running time");
+    ScriptedClient(world, lasting_connect("d", 300)).disconnect();
     for (int round = 1; round <= 4; ++round) {
         world.pass(100'000);
         if (round != 3) CHECK(counters_of(world).sessions == (round < 3 ? 1 : 0));
