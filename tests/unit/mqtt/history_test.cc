@@ -58,6 +58,31 @@ TEST_CASE("an absent session gets all records that have replaced lost ones", "[h
     CHECK(ScriptedClient(world, lasting_connect("d"), world.other_node()).take(new_records) == expected);
 }
 
+TEST_CASE("a cursor beyond a lost end has not passed a later seam", "[history]") {
+    const std::string filter = GENERATE("t/#", "$share/g/t/#");
+    ForgetfulWorld world;
+    world.publish("kept ", 2);
+    world.save_disk();
+    {
+        ScriptedClient device(world, lasting_connect("d"), world.other_node());
+        device.subscribe({filter, kQos1});
+        REQUIRE(device.take(world.publish("lost ", 8).size()).size() == 8);
+        device.disconnect();
+    }
+    world.pass(3'000);
+    world.return_to_saved_disk();
+    ScriptedClient publisher(world, lasting_connect("p"), world.other_node());
+    publisher.publish("t/a", "before");
+    REQUIRE(world.ask(AddMqttRuleRequest{"t/#", "moved"}).error() == nullptr);
+    world.pass(3'000);
+    publisher.publish("t/a", "after");
+    world.around.response_delay_us = [](std::size_t, const RequestBody& body) -> std::uint64_t {
+        const auto* fetch = std::get_if<FetchRequest>(&body);
+        return fetch != nullptr && fetch->topic == "mqtt" ? 200'000 : 0;
+    };
+    CHECK(ScriptedClient(world, lasting_connect("d"), world.other_node()).take(2) == Texts{"before", "after"});
+}
+
 TEST_CASE("a connected subscriber gets them too, if its node hears of the loss only afterwards", "[history]") {
     ForgetfulWorld world;
     ScriptedClient device(world, lasting_connect("d"), world.other_node());

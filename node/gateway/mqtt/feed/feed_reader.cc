@@ -260,7 +260,7 @@ std::uint64_t FeedReader::position_of(const Attachment& attachment, std::uint32_
     return cursor.is_live ? std::max(cursor.next, attachment.feed->live_position(partition)) : cursor.next;
 }
 
-// The first seam that some cursor has not reached.
+// The first seam that some cursor has not reached. One that is in doubt may yet go back.
 const Routes::StoredSeam* FeedReader::open_seam() {
     const auto& seams = feeds_.routes().seams();
     if (seams.empty() || seams.back().number <= passed_seam_) return nullptr;
@@ -269,7 +269,8 @@ const Routes::StoredSeam* FeedReader::open_seam() {
         for (Attachment& each : attachments_) {
             fit(each);
             for (std::uint32_t partition = 0; partition < each.cursors.size(); ++partition) {
-                if (position_of(each, partition) < each.feed->end_at(seam, partition)) return &seam;
+                const bool is_doubted = std::ranges::count(each.doubts, partition, &Doubt::partition) > 0;
+                if ((is_doubted ? 0 : position_of(each, partition)) < each.feed->end_at(seam, partition)) return &seam;
             }
         }
         passed_seam_ = seam.number;
