@@ -159,6 +159,21 @@ TEST_CASE("a queued publish that a new rule moves needs the permission for its n
           (may_write_both || is_in_old_topic ? mq::Reason::success : mq::Reason::not_authorized));
 }
 
+TEST_CASE("a new rule shows no retained message to a user who may not read its former topic", "[seams]") {
+    const bool may_read_both = GENERATE(false, true);
+    MqttWorld world(5, 1);
+    world.around.users["u"] = {{Operation::read, ResourceKind::topic, may_read_both ? "*" : "moved"}};
+    ScriptedClient publisher(world, lasting_connect("p"));
+    publisher.publish("t/a", "secret", kQos1, true);
+    REQUIRE(world.ask(AddMqttRuleRequest{"t/#", "moved"}).error() == nullptr);
+    world.pass(3'000);
+    publisher.publish("t/b", "public", kQos1, true);
+    ScriptedClient reader(world, as_user(lasting_connect("r"), "u"));
+    reader.subscribe({"t/#", kQos1});
+    const Texts expected = may_read_both ? Texts{"secret", "public"} : Texts{"public"};
+    CHECK(reader.take(expected.size()) == expected);
+}
+
 TEST_CASE("a record that a program writes in the old way is delivered, or reported if it could be forged", "[seams]") {
     const bool is_secured = GENERATE(false, true);
     MqttWorld world(1, 1, {.is_secured = is_secured});

@@ -141,9 +141,13 @@ ShareMember::Outcome SessionDelivery::offer_shared(std::string_view share, const
 
 // --- Messages that were in flight ---
 
+// The rules may have changed since the message was stored, and must not hand it to the readers of another topic.
 bool SessionDelivery::may_read_retained(const MqttMessage& message) const {
-    return core_.rights->allows(Operation::read, core_.services.mesh.topic_of(message.topic).name(),
-                                as_bytes(message.topic));
+    const auto may_read = [&](const MappedTopic& topic) {
+        return core_.rights->allows(Operation::read, topic.name(), as_bytes(message.topic));
+    };
+    const MappedTopic* holder = core_.services.retained.holder_of(message.topic);
+    return may_read(core_.services.mesh.topic_of(message.topic)) && (holder == nullptr || may_read(*holder));
 }
 
 // Returns true if none is left.

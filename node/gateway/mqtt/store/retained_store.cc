@@ -194,6 +194,11 @@ std::optional<MqttMessage> RetainedStore::find(std::string_view name) const {
     return found == messages_.end() ? std::nullopt : unless_ended(found->second);
 }
 
+const MappedTopic* RetainedStore::holder_of(std::string_view name) const {
+    const auto found = messages_.find(name);
+    return found == messages_.end() || found->second.source == nullptr ? nullptr : found->second.source->second.topic;
+}
+
 std::optional<MqttMessage> RetainedStore::next(std::string_view filter, std::string& from, std::size_t& steps,
                                                std::uint64_t end) const {
     const std::size_t wildcard = filter.find_first_of("+#");

@@ -44,6 +44,8 @@ class RetainedStore {
 
     // A result is valid until the next poll or response. Expired messages are never returned.
     std::optional<MqttMessage> find(std::string_view name) const;
+    // The topic that has the message's record; nullptr if that is not known.
+    const MappedTopic* holder_of(std::string_view name) const;
     // Looks for the first message that matches the filter and whose topic is not before `from`, and moves `from` there.
     // Each message that it examines costs a step. If the steps run out, it returns nothing and `from` tells where to go
     // on. It leaves out the messages from the offset `end` of the topic on.
