@@ -6,6 +6,12 @@
 #include "schema/mqtt/mqtt_rule.h"
 
 namespace sedge::gateway::mqtt {
+namespace {
+
+// A mesh whose nodes all enforce fences takes some seconds to agree on that.
+constexpr std::uint64_t kFeatureLevelLagMs = 10'000;
+
+}  // namespace
 
 std::string_view Placement::writer() const {
     const std::string& node = context_.options.node_name;
@@ -56,6 +62,10 @@ void Placement::adopt() {
 
 void Placement::poll() {
     read_layout();
+    if (unfenced_report_ms_ != kNeverMs && context_.is_due(unfenced_report_ms_)) {
+        unfenced_report_ms_ = kNeverMs;
+        if (!context_.are_writes_fenced()) ++context_.counters.unfenced_moves;
+    }
     const Routes::Rules* wanted = mesh_.wanted_rules();
     if (wanted == nullptr && !has_rules_) return;
     const Inputs inputs{layout_.version, mesh_.routes().version(), mesh_.version(), is_known_};
@@ -80,7 +90,8 @@ void Placement::read_layout() {
     assert(newest.version > layout_.version);
     const bool has_moved =
         newest.has_moved_records && (newest.rules != layout_.rules || newest.widths != layout_.widths);
-    if (has_moved && !is_first_reading && !context_.are_writes_fenced()) ++context_.counters.unfenced_moves;
+    if (has_moved && !is_first_reading && !context_.are_writes_fenced())
+        unfenced_report_ms_ = std::min(unfenced_report_ms_, context_.now_ms() + kFeatureLevelLagMs);
     layout_ = newest;
     Routes::Names writers;
     for (const auto& [name, rules] : layout_.writers) writers.insert(name);
