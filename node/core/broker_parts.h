@@ -7,7 +7,6 @@
 #include "node/core/balance/balancer.h"
 #include "node/core/base/random.h"
 #include "node/core/broker.h"
-#include "node/core/cluster/voter_lookups.h"
 #include "node/core/compaction/compactor.h"
 #include "node/core/compaction/tombstone_keeper.h"
 #include "node/core/dispatch/peer_dispatcher.h"
@@ -27,6 +26,7 @@
 #include "node/core/topics/move_reporter.h"
 #include "node/core/topics/name_collector.h"
 #include "node/core/topics/retention_enforcer.h"
+#include "node/core/topics/voter_lookups.h"
 
 namespace sedge::node {
 
@@ -151,8 +151,9 @@ struct Broker::Parts {
     RequestRouter router{options, catalogue, responder, writes, cluster, directory, forwarder};
     AbortFence abort_fence;
     WriteFences write_fences{context, responder, appender, replicas};
-    ProduceService produce{context, responder,   writes,       appender,       replicas,  router,
-                           cluster, abort_fence, write_fences, key_conditions, stray_keys};
+    ProduceService produce{context,        responder, writes,  appender,
+                           replicas,       router,    cluster, {abort_fence, write_fences},
+                           key_conditions, stray_keys};
     FetchService fetch{context, responder, reads, replicas, integrity, authorizer, directory};
     ProduceManyService produce_many{responder, authorizer, client_facts, forwarder, router, produce};
     FetchManyService fetch_many{context, responder, authorizer, forwarder, router, fetch, link_cycles};

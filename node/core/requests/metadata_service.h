@@ -13,11 +13,11 @@
 #include "node/core/access/authorizer.h"
 #include "node/core/base/core_context.h"
 #include "node/core/base/lifecycle.h"
-#include "node/core/cluster/voter_lookups.h"
 #include "node/core/requests/forwarder.h"
 #include "node/core/requests/request_router.h"
 #include "node/core/startup/startup_fencing.h"
 #include "node/core/topics/topic_describer.h"
+#include "node/core/topics/voter_lookups.h"
 
 namespace sedge::node {
 

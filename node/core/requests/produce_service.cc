@@ -74,8 +74,7 @@ std::optional<Buffer> key_of_single_record(const ClientBatch& batch, ByteView by
 
 ProduceService::ProduceService(const CoreContext& context, Responder& responder, WriteQueue& writes,
                                LogAppender& appender, ReplicaManager& replicas, const RequestRouter& router,
-                               const Cluster& cluster, AbortFence& abort_fence, WriteFences& fences,
-                               KeyConditions& conditions, StrayKeys& strays)
+                               const Cluster& cluster, Fences fences, KeyConditions& conditions, StrayKeys& strays)
     : options_(context.options),
       lifecycle_(context.lifecycle),
       catalogue_(context.catalogue),
@@ -85,8 +84,8 @@ ProduceService::ProduceService(const CoreContext& context, Responder& responder,
       replicas_(replicas),
       router_(router),
       cluster_(cluster),
-      abort_fence_(abort_fence),
-      fences_(fences),
+      abort_fence_(fences.aborts),
+      fences_(fences.writes),
       conditions_(conditions),
       strays_(strays) {}
 

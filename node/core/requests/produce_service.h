@@ -29,10 +29,14 @@ class ProduceService {
     struct Counters {
         std::uint64_t requests = 0, duplicates = 0;
     };
+    struct Fences {
+        AbortFence& aborts;
+        WriteFences& writes;
+    };
 
     ProduceService(const CoreContext& context, Responder& responder, WriteQueue& writes, LogAppender& appender,
-                   ReplicaManager& replicas, const RequestRouter& router, const Cluster& cluster,
-                   AbortFence& abort_fence, WriteFences& fences, KeyConditions& conditions, StrayKeys& strays);
+                   ReplicaManager& replicas, const RequestRouter& router, const Cluster& cluster, Fences fences,
+                   KeyConditions& conditions, StrayKeys& strays);
 
     // Requires that the request is a ProduceRequest which the router has left to this node.
     void on_produce(Now now, const ConnectionId& from, const Request& request, InboundMessage& message);

@@ -13,8 +13,8 @@
 #include "node/core/base/part.h"
 #include "node/core/cluster/register_editor.h"
 #include "node/core/cluster/stored_register.h"
-#include "node/core/cluster/voter_lookups.h"
 #include "node/core/journal/write_queue.h"
+#include "node/core/topics/voter_lookups.h"
 #include "schema/mqtt_rules.h"
 
 namespace sedge::node {

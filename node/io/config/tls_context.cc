@@ -11,8 +11,8 @@
 #include <cstdio>
 #include <cstring>
 
+#include "node/io/config/certificate_dates.h"
 #include "node/io/config/config_values.h"
-#include "node/io/net/certificate_dates.h"
 
 namespace sedge::node {
 namespace {

@@ -6,7 +6,7 @@
 
 #include <ctime>
 
-#include "node/io/net/certificate_dates.h"
+#include "node/io/config/certificate_dates.h"
 #include "schema/pem/pem_texts.h"
 #include "schema/text/iso_time.h"
 

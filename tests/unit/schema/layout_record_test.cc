@@ -13,7 +13,7 @@ Layout numbered_layout(std::uint64_t version, const std::string& topic) {
     return layout;
 }
 
-SessionKey key_under(std::string_view id, std::uint64_t position) { return {std::string(id), {position, 1}}; }
+SessionKey key_under(std::string_view id, std::uint64_t position) { return {id, {position, 1}}; }
 
 TEST_CASE("a layout reads as it was written, and a part of one does not read", "[layout_record]") {
     const Layout layout = numbered_layout(4, "readings");

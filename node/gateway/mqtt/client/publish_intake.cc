@@ -151,7 +151,7 @@ Handling PublishIntake::enqueue(const Publish& publish, MappedTopic& topic, cons
     }
     if (queue.is_down() && is_relayable && !services.relay.deliver_queued(record)) return relay_only(record);
     if (!core_.source)
-        core_.source = services.sources.open(core_.lease->id(), core_.terms.user, core_.rights, core_.lease->ballot());
+        core_.source = services.sources.add(core_.lease->id(), core_.terms.user, core_.rights, core_.lease->ballot());
     core_.source->follow(core_.lease->needs());
     if (copies != nullptr) {
         RecordView copy = core_.may_retain(record) ? as_retained(record) : as_cleared(record);

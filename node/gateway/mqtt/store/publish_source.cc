@@ -26,8 +26,8 @@ PublishSources::PublishSources(EngineContext& context, SessionTable& table) : co
     table.add_listener([this](const SessionKey& key, bool /*is_tombstone*/) { on_record(key); });
 }
 
-std::shared_ptr<PublishSource> PublishSources::open(const std::string& id, const std::string& user,
-                                                    std::shared_ptr<const UserRights> rights, SessionBallot ballot) {
+std::shared_ptr<PublishSource> PublishSources::add(const std::string& id, const std::string& user,
+                                                   std::shared_ptr<const UserRights> rights, SessionBallot ballot) {
     if (const auto found = sources_.find(id); found != sources_.end()) {
         if (found->second->user_ == user) return found->second->shared_from_this();
         outdate(found);

@@ -60,8 +60,8 @@ class PublishSources {
     PublishSources(EngineContext& context, SessionTable& table);
 
     // For the holder of the session's lease at this node.
-    std::shared_ptr<PublishSource> open(const std::string& id, const std::string& user,
-                                        std::shared_ptr<const UserRights> rights, SessionBallot ballot);
+    std::shared_ptr<PublishSource> add(const std::string& id, const std::string& user,
+                                       std::shared_ptr<const UserRights> rights, SessionBallot ballot);
     // This node has taken a lease on the session.
     void on_lease(std::string_view id, SessionBallot ballot);
     // Whether records of the session are queued that no other node's claim has outdated. A task may wait() for it.

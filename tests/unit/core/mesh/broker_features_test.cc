@@ -67,6 +67,7 @@ TEST_CASE("an old node joins during an upgrade, and is told why it cannot afterw
         for (std::size_t i = 0; i < 3; ++i) mesh.kill(i, false);
         for (std::size_t i = 0; i < 4; ++i) mesh.start(i);
         REQUIRE(mesh.until([&] { return !mesh.runs(3); }, 40'000));
-        CHECK_THAT(mesh.node(3).last_words, Catch::Contains("feature level 3") && Catch::Contains("Upgrade sedged"));
+        CHECK_THAT(mesh.node(3).last_words, Catch::Contains("feature level " + std::to_string(kNewestFeatureLevel)) &&
+                                                Catch::Contains("Upgrade sedged"));
     }
 }

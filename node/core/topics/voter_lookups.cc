@@ -1,4 +1,4 @@
-#include "node/core/cluster/voter_lookups.h"
+#include "node/core/topics/voter_lookups.h"
 
 #include <cassert>
 #include <utility>

@@ -1,4 +1,4 @@
-#include "node/io/net/certificate_dates.h"
+#include "node/io/config/certificate_dates.h"
 
 #include <openssl/ssl.h>
 #include <openssl/x509.h>
