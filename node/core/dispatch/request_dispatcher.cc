@@ -65,6 +65,13 @@ void RequestDispatcher::reject_undecodable(const ConnectionId& from, const Reque
     responder_.respond(from, *error.correlation_id, response);
 }
 
+void RequestDispatcher::serve_list_offsets(Now now, const ConnectionId& from, std::uint64_t correlation_id,
+                                           const ListOffsetsRequest& request) {
+    if (!admit_other(from, correlation_id)) return;
+    if (from.stamp.fence.is_set()) return to_.fences.on_seal(now, from, correlation_id, request);
+    to_.fetch.on_list_offsets(now, from, correlation_id, request);
+}
+
 // ProduceService admits its requests itself, because with acks=0 not even an error gets a response.
 // A fetch that the client's allowance does not cover waits in FetchService.
 void RequestDispatcher::serve(Now now, const ConnectionId& from, const Request& request, InboundMessage& message) {
@@ -75,11 +82,7 @@ void RequestDispatcher::serve(Now now, const ConnectionId& from, const Request& 
             [&](const FetchRequest& body) { to_.fetch.on_fetch(now, from, id, body); },
             [&](const ProduceManyRequest&) { to_.produce_many.on_request(now, from, request, message); },
             [&](const FetchManyRequest& body) { to_.fetch_many.on_request(now, from, id, body); },
-            [&](const ListOffsetsRequest& body) {
-                if (!admit_other(from, id)) return;
-                if (from.stamp.fence.is_set()) return to_.fences.on_seal(now, from, id, body);
-                to_.fetch.on_list_offsets(now, from, id, body);
-            },
+            [&](const ListOffsetsRequest& body) { serve_list_offsets(now, from, id, body); },
             [&](const GetKeyRequest& body) {
                 if (admit_other(from, id)) to_.get_key.on_request(now, from, id, body);
             },

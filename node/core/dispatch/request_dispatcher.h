@@ -83,6 +83,8 @@ class RequestDispatcher {
     void reject_undecodable(const ConnectionId& from, const RequestError& error);
     void route_or_serve(Now now, const ConnectionId& from, const Request& request, InboundMessage& message);
     void serve(Now now, const ConnectionId& from, const Request& request, InboundMessage& message);
+    void serve_list_offsets(Now now, const ConnectionId& from, std::uint64_t correlation_id,
+                            const ListOffsetsRequest& request);
     // Each of these includes the one before it, and rejects the request if it returns false.
     bool admit_other(const ConnectionId& from, std::uint64_t correlation_id);
     bool admit_admin(const ConnectionId& from, std::uint64_t correlation_id);
