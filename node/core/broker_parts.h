@@ -41,6 +41,7 @@ struct Broker::Parts {
         reads.connect(copies);
         fencing.connect(replicas);
         joins.connect(events);
+        group_log.connect(voter_lookups);
         replicas.connect({&fetch_many, &monitor, &integrity, &group_log});
         applier.add_listener(monitor);
         applier.add_listener(integrity);
@@ -89,7 +90,8 @@ struct Broker::Parts {
     FeatureUpgrade upgrade{context, cluster};
     DiskHistory disks{options, cluster, writes};
     VoterManager voters{options, lifecycle, cluster, disks, upgrade};
-    VoterLookups voter_lookups{catalogue, cluster};
+    TopicListing listing{context, cluster, peers};
+    VoterLookups voter_lookups{catalogue, cluster, responder, listing};
     SurvivorSurvey survey{options, lifecycle, cluster, peers};
 
     // --- Users and permissions ---
@@ -112,7 +114,7 @@ struct Broker::Parts {
     JournalReplay replay{options, catalogue, cluster, acceptor, members, clock, appender, disks, sent};
     Incarnations incarnations{cluster, disks};
     DiskRenewal renewal{context, writes, acceptor, appender};
-    StartupFencing fencing{context, cluster, peers, writes, acceptor, disks, incarnations, renewal};
+    StartupFencing fencing{context, cluster, peers, writes, acceptor, disks, incarnations, renewal, listing};
     JoinService joins{options, lifecycle, cluster, peers, notes, disks, fencing};
 
     // --- Replication ---
@@ -216,17 +218,17 @@ struct Broker::Parts {
         incarnations,
         fencing,
         {acceptor, gossiper, clock, joins, recovery, replicas, stream, forwarder, integrity, monitor, requests,
-         balancer, survey, purges, transactions, compactions, links.last_ends()}};
+         balancer, survey, listing, purges, transactions, compactions, links.last_ends()}};
 
     // Every Part, in the order in which they start and tick.
     const std::vector<Part*> in_order{
-        &gossiper,       &cluster,       &voters,      &applier,     &collector,     &stale_topics, &quorum,
-        &stream,         &replicas,      &fencing,     &forwarder,   &proposer,      &topics,       &user_applier,
-        &revocations,    &user_proposer, &access_log,  &recovery,    &group_log,     &transactions, &balancer,
-        &links,          &health,        &integrity,   &monitor,     &limits,        &fetch,        &fetch_many,
-        &retention,      &purges,        &compactor,   &compactions, &reclaimer,     &mqtt_rules,   &key_indexes,
-        &key_conditions, &key_lookups,   &key_settler, &link_cycles, &voter_lookups, &get_key,      &tombstones,
-        &invitations,    &stray_keys};
+        &gossiper,     &cluster,        &voters,        &applier,     &collector,   &stale_topics,  &quorum,
+        &stream,       &replicas,       &listing,       &fencing,     &forwarder,   &proposer,      &topics,
+        &user_applier, &revocations,    &user_proposer, &access_log,  &recovery,    &group_log,     &transactions,
+        &balancer,     &links,          &health,        &integrity,   &monitor,     &limits,        &fetch,
+        &fetch_many,   &retention,      &purges,        &compactor,   &compactions, &reclaimer,     &mqtt_rules,
+        &key_indexes,  &key_conditions, &key_lookups,   &key_settler, &link_cycles, &voter_lookups, &get_key,
+        &tombstones,   &invitations,    &stray_keys};
 };
 
 }  // namespace sedge::node

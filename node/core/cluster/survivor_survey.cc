@@ -55,9 +55,12 @@ void SurvivorSurvey::request(Now now, NodeId node, Peer& peer) {
 bool SurvivorSurvey::on_request(const PeerEnvelope& envelope) {
     const auto asked = decode_vote_request(envelope.payload);
     if (!asked) return false;
-    if (running_ && envelope.from < options_.node_id) running_->yields = true;
+    const bool is_listing = asked->acceptor != AcceptorId{};
+    if (running_ && !is_listing && envelope.from < options_.node_id) running_->yields = true;
     SurveyPage page{own_vote(), running_.has_value(), cluster_.registers().newest_values(asked->from)};
     page.values.nonce = asked->nonce;
+    const RegisterKey family = is_listing ? asked->from.substr(0, asked->from.find('/') + 1) : RegisterKey();
+    std::erase_if(page.values.accepted, [&](const auto& each) { return !each.first.starts_with(family); });
     Buffer payload;
     encode_survey_page(page, payload);
     peers_.send(envelope.from, PeerKind::survey_page, payload);

@@ -1,5 +1,7 @@
 // The messages with which a node that is to force a quorum finds the survivors and collects their registers. The
 // request is a VoteRequest, whose nonce names the survey. Feature level 2.
+//
+// A request that names its acceptor forces nothing. It only lists the keys with the same first level (TopicListing).
 #pragma once
 
 #include <optional>

@@ -62,7 +62,7 @@ bool PeerDispatcher::dispatch(Now now, const PeerEnvelope& envelope, InboundMess
         case PeerKind::vote_request:
         case PeerKind::vote_page: return on_register_message(now, envelope);
         case PeerKind::survey_request: return to_.survey.on_request(envelope);
-        case PeerKind::survey_page: return to_.survey.on_page(now, envelope);
+        case PeerKind::survey_page: return to_.survey.on_page(now, envelope) && to_.listing.on_page(now, envelope);
 
         case PeerKind::follow: return reject_if_superseded(envelope) || to_.replicas.on_follows(now, envelope);
         case PeerKind::progress: return reject_if_superseded(envelope) || to_.replicas.on_progress(now, envelope);

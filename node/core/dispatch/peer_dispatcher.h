@@ -35,6 +35,7 @@ struct PeerReceivers {
     RequestDispatcher& requests;
     Balancer& balancer;
     SurvivorSurvey& survey;
+    TopicListing& listing;
     PurgeService& purges;
     TransactionService& transactions;
     CompactService& compactions;

@@ -12,8 +12,8 @@ namespace {
 
 constexpr std::size_t kLeastPartitionBytes = 20;  // of a record, for each partition that it shares out
 constexpr std::size_t kSharedPerTick = 20'000;    // partitions, which take some 50 ms; then others have their turn
-// A new coordinator may hear of a topic later than of what was committed there: by then it knows which ones are deleted.
-constexpr std::uint64_t kHearOfTopicsMs = 60'000;
+// Looking for the offsets of deleted topics takes a pass over all groups.
+constexpr std::uint64_t kForgetEveryMs = 60'000;
 // A member has let go of partitions, and there was no time or room to note that: it says so again after this time, since others wait for them.
 constexpr std::uint32_t kSayAgainMs = 100;
 constexpr std::size_t kMatchesPerPartition = 32;  // comparisons with a pattern that take as long as sharing out a partition
@@ -39,7 +39,7 @@ GroupCoordinator::GroupCoordinator(const Catalogue& topics, GroupLimits limits, 
 
 void GroupCoordinator::begin(std::uint64_t now_ms) {
     last_tick_ms_ = now_ms;
-    forget_ms_ = now_ms + kHearOfTopicsMs;
+    forget_ms_ = now_ms + kForgetEveryMs;
     wake_at(forget_ms_);
     for (const auto& [name, group] : groups()) {
         if (!group.members.by_id.empty()) room_taken_in_all_ += room_taken_[name] = room_taken_by(group.members);
@@ -375,8 +375,8 @@ GroupCoordinator::Output GroupCoordinator::on_tick(std::uint64_t now_ms, GroupRo
     look_at_sessions(now_ms);
     if (store_.room().has_all() && !has_followed_topics()) follow_topics(now_ms);
     if (now_ms >= forget_ms_) {
-        forget_ms_ = UINT64_MAX;
-        store_.forget_deleted_topics();
+        forget_ms_ = are_topics_confirmed_ ? UINT64_MAX : now_ms + kForgetEveryMs;
+        if (are_topics_confirmed_) store_.forget_deleted_topics();
     }
     classic_.on_tick(now_ms);
     expiry_.on_tick(now_ms);
@@ -413,7 +413,7 @@ void GroupCoordinator::follow_topics(std::uint64_t now_ms) {
         topics_followed_ = topics_.changes();
         is_short_of_room_ = is_to_share_again_ = false;
     }
-    forget_ms_ = std::min(forget_ms_, now_ms + kHearOfTopicsMs);
+    forget_ms_ = std::min(forget_ms_, now_ms + kForgetEveryMs);
     std::size_t done = 0;
     for (auto group = groups().lower_bound(follow_from_); group != groups().end(); ++group) {
         if (done >= kSharedPerTick) {

@@ -54,6 +54,8 @@ class GroupCoordinator {
     bool restore(std::string_view group, ByteView value) { return store_.apply(group, value); }
     // All records have been restored.
     void begin(std::uint64_t now_ms);
+    // The catalogue has every topic that those records name, unless it is deleted. Until then no offset is forgotten.
+    void on_topics_confirmed() { are_topics_confirmed_ = true; }
 
     Output on_request(std::uint64_t now_ms, Asker from, const RequestBody& request, GroupRoom room);
     // Puts out who has been silent for too long, answers who has waited for long enough, and follows the topics.
@@ -141,6 +143,7 @@ class GroupCoordinator {
     std::string follow_from_;                // the group to go on with
     std::size_t shared_since_tick_ = 0;      // partitions, for members that came and went
     std::uint64_t forget_ms_ = UINT64_MAX;   // when the offsets of deleted topics go
+    bool are_topics_confirmed_ = false;
     std::uint64_t last_tick_ms_ = 0, next_tick_ms_ = UINT64_MAX;
 };
 

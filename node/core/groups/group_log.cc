@@ -141,6 +141,7 @@ void GroupLog::continue_loading(Now now, Partition& log) {
     if (const auto lost_to = log.lost_until(term_.loaded_to)) term_.loaded_to = *lost_to;
     if (term_.loaded_to >= log.end) {
         term_.is_loaded = true;
+        term_.topics_listed = term_.loaded_to == Offset{} ? 0 : voters_->listing().request();
         term_.coordinator->begin(now.monotonic_ms);
         return carry_out(now, *catalogue_.find(log.id.topic),
                          term_.transactions->begin(now, leadership_.others_until_ms));
@@ -298,13 +299,16 @@ void GroupLog::carry_out(Now now, Topic& topic, GroupCoordinator::Output output)
     const std::uint64_t round = log.is_replicated() ? ReplicaManager::next_round(log) : 0;
     for (GroupCoordinator::Reply& reply : output.replies) {
         authorizer_.filter_group_response(reply.to.from, reply.body);
-        // This refusal reveals no decision. Behind a record that cannot commit it would become a mere time-out.
-        if (auto* error = std::get_if<ErrorResponse>(&reply.body);
-            error != nullptr && error->status.code == ErrorCode::not_enough_replicas) {
+        // These refusals reveal no decision. Behind a record that cannot commit they would become mere time-outs.
+        auto* error = std::get_if<ErrorResponse>(&reply.body);
+        const ErrorCode code = error != nullptr ? error->status.code : ErrorCode::ok;
+        if (code == ErrorCode::not_enough_replicas) {
             responder_.reject(reply.to.from, reply.to.correlation_id, std::move(error->status));
-            continue;
+        } else if (code == ErrorCode::unknown_topic || code == ErrorCode::unknown_partition) {
+            voters_->reject_as_missing(now, reply.to.from, reply.to.correlation_id, std::move(error->status));
+        } else {
+            responses_.add(now, std::move(reply), log.end, round);
         }
-        responses_.add(now, std::move(reply), log.end, round);
     }
     if (!appended.ok()) return discard_coordinator();
     if (log.is_replicated() && !output.replies.empty()) replicas_.renew_lease(now, log);
@@ -373,6 +377,7 @@ void GroupLog::on_tick(Now now) {
     if (!has_coordinator() || check_leadership() == nullptr) return;
     Topic& topic = *catalogue_.find(term_.log.topic);
     if (!load(now, topic)) return;
+    if (voters_->listing().is_done(term_.topics_listed)) term_.coordinator->on_topics_confirmed();
     if (now.monotonic_ms >= term_.coordinator->next_tick_ms()) {
         GroupRoom capacity = ensure_capacity(now, topic, RoomFor::sharing);
         carry_out(now, topic, term_.coordinator->on_tick(now.monotonic_ms, std::move(capacity)));

@@ -27,6 +27,7 @@
 #include "node/core/log/log_appender.h"
 #include "node/core/replication/replica_listeners.h"
 #include "node/core/replication/replica_manager.h"
+#include "node/core/topics/voter_lookups.h"
 
 namespace sedge::node {
 
@@ -35,7 +36,8 @@ class GroupLog final : public LeaseWaiter, public Part, private ReadOwner {
     GroupLog(const CoreContext& context, Responder& responder, DiskReads& disk, WriteQueue& writes,
              LogAppender& appender, ReplicaManager& replicas, DamageListener& damage, Authorizer& authorizer,
              const Cluster& cluster, MarkerSender& markers);
-    // Call it before the first load().
+    // Call both before the first load().
+    void connect(VoterLookups& voters) { voters_ = &voters; }
     void set_listener(GroupListener& listener) { listener_ = &listener; }
 
     // Starts or continues to load the coordinator, and returns true once it is loaded. This node must lead `topic`.
@@ -84,7 +86,8 @@ class GroupLog final : public LeaseWaiter, public Part, private ReadOwner {
         Epoch epoch;
         bool is_loaded = false;
         Offset loaded_to;
-        std::uint64_t read_id = 0;  // 0: no read is running
+        TopicListing::Ticket topics_listed = 0;  // after the log was loaded
+        std::uint64_t read_id = 0;               // 0: no read is running
         std::uint64_t next_read_ms = 0;
         std::optional<Snapshot> snapshot;
         std::size_t snapshot_bytes = 0;  // of the last snapshot
@@ -133,6 +136,7 @@ class GroupLog final : public LeaseWaiter, public Part, private ReadOwner {
     Random& random_;
     MarkerSender& markers_;
     GroupListener* listener_ = nullptr;
+    VoterLookups* voters_ = nullptr;
 
     TransactionEvents transaction_events_;
     Leadership leadership_;

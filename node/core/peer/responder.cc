@@ -44,12 +44,17 @@ void Responder::respond(const ConnectionId& to, std::uint64_t correlation_id, co
 void Responder::reject(const ConnectionId& to, std::uint64_t correlation_id, Status status,
                        std::optional<Offset> next_offset) {
     assert(!status.ok());
-    // The node that forwarded the request knows the partition, so the topic has probably just grown.
+    // The forwarding node has routed the request by this partition. A retry ends when either node has caught up.
     if (status.code == ErrorCode::unknown_partition && !to.is_client()) status.code = ErrorCode::not_leader;
     // A client takes unknown_topic as final, but the topic's register update may still be on its way to this node.
     if (status.code == ErrorCode::unknown_topic && (!to.is_client() || !lifecycle_.knows_all_topics())) {
         status = {ErrorCode::not_leader, node_name(options_) + " may not know all topics yet; try again"};
     }
+    reject_for_mesh(to, correlation_id, std::move(status), next_offset);
+}
+
+void Responder::reject_for_mesh(const ConnectionId& to, std::uint64_t correlation_id, Status status,
+                                std::optional<Offset> next_offset) {
     count_error(status.code);
     if (reports_a_limit(status.code)) limits_->on_limit(to_string(status.code), status.message);
     respond(to, correlation_id, ErrorResponse{std::move(status), next_offset, {}, {}});

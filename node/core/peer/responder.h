@@ -43,9 +43,13 @@ class Responder {
 
     // A response that does not fit a frame becomes the error record_too_large.
     void respond(const ConnectionId& to, std::uint64_t correlation_id, const ResponseBody& body);
-    // Counts the error. unknown_topic becomes not_leader, which clients retry, if this node may not know all topics.
+    // Counts the error. unknown_topic and unknown_partition become not_leader, which clients retry, if another node
+    // knows better or this one is still starting.
     void reject(const ConnectionId& to, std::uint64_t correlation_id, Status status,
                 std::optional<Offset> next_offset = std::nullopt);
+    // The same for an error that the voters have confirmed, which stays as it is.
+    void reject_for_mesh(const ConnectionId& to, std::uint64_t correlation_id, Status status,
+                         std::optional<Offset> next_offset = std::nullopt);
 
     // For a response that leaves later, or that gets body frames: encode() now and deliver() then.
     static Send encode(const ConnectionId& to, std::uint64_t correlation_id, const ResponseBody& body);

@@ -42,12 +42,6 @@ ForwardFence::Deadline deadline_for(const ConnectionId& from, const Request& req
         request.body);
 }
 
-bool sends_commit_elsewhere(ByteView header) {
-    const auto response = decode_response(header, RequestBody(CommitOffsetsRequest()).index());
-    const auto* error = response.ok() ? std::get_if<ErrorResponse>(&response->body) : nullptr;
-    return error != nullptr && error->status.code == ErrorCode::not_leader;
-}
-
 }  // namespace
 
 bool Forwarder::has_capacity_for(std::size_t requests) const {
@@ -81,10 +75,10 @@ Result<std::uint64_t> Forwarder::forward(Now now, const ConnectionId& from, cons
         return Status{ErrorCode::busy, "too many requests wait; wait for their answers first"};
 
     const std::uint64_t deadline_ms = now.monotonic_ms + hop.wait_ms + fence_.patience_ms();
-    const std::uint64_t ticket = hop.expects_response
-                                     ? track({hop.to, deadline_ms, from, request.correlation_id, is_long_poll,
-                                              access_of(from, request.body), hop.missing})
-                                     : 0;
+    const std::uint64_t ticket =
+        hop.expects_response
+            ? track({hop.to, deadline_ms, from, request.correlation_id, is_long_poll, access_of(from, request.body)})
+            : 0;
     const auto deadline = ticket == 0 ? ForwardFence::Deadline::none : deadline_for(from, request, frames);
     fence_.send(now, hop.to, {ticket, std::move(frames), deadline, from.stamp});
     ++sent_;
@@ -152,8 +146,6 @@ void Forwarder::on_response(const PeerEnvelope& envelope, InboundMessage& messag
     if (request.from.part_of != PartOf::nothing && response_correlation_id(header) != request.correlation_id)
         return responder_.reject(request.from, request.correlation_id,
                                  {ErrorCode::timed_out, "the leader's response does not parse; try again"});
-    if (!request.missing.ok() && sends_commit_elsewhere(header))
-        return responder_.reject(request.from, request.correlation_id, request.missing);
 
     const auto filtered = request.access ? request.access->filter(authorizer_, request.from, header) : std::nullopt;
     if (const auto* error = filtered ? std::get_if<ErrorResponse>(&*filtered) : nullptr)

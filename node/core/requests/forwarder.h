@@ -55,9 +55,6 @@ class Forwarder final : public Part {
         std::uint64_t wait_ms = 0;  // how long the target may delay its response on purpose
         bool is_produce = false;
         bool expects_response = true;
-        // Of a commit: what it names that this node does not have. The target says not_leader if it lacks that too,
-        // since it may be the one that is behind. The client then gets this error, or it would retry for ever.
-        Status missing{};
     };
 
     Forwarder(Tickets& tickets, PeerSender& peers, Responder& responder, const Cluster& cluster, Authorizer& authorizer)
@@ -104,7 +101,6 @@ class Forwarder final : public Part {
         std::uint64_t correlation_id = 0;
         bool is_long_poll = false;                          // counts as a waiting request on the client's account
         std::unique_ptr<ForwardedAccess> access = nullptr;  // only if the client's permissions are limited
-        Status missing{};
         // Of a query:
         QueryListener* listener = nullptr;
         std::uint64_t query = 0;

@@ -52,18 +52,6 @@ std::string partition_text(const Topic& topic, PartitionIndex index) {
     return "partition " + std::to_string(index.value) + " of topic '" + topic.description.name + "'";
 }
 
-Status missing_for_commit(const Catalogue& catalogue, const RequestBody& body) {
-    const auto* commit = std::get_if<CommitOffsetsRequest>(&body);
-    if (commit == nullptr) return {};
-    for (const GroupOffset& each : commit->offsets) {
-        const Topic* topic = catalogue.find(each.topic);
-        if (topic == nullptr) return no_topic(each.topic);
-        if (each.partition.value >= topic->partitions.size())
-            return no_partition(topic->description.name, topic->partitions.size());
-    }
-    return {};
-}
-
 }  // namespace
 
 RequestRouter::RequestRouter(const BrokerOptions& options, const Catalogue& catalogue, Responder& responder,
@@ -87,8 +75,7 @@ bool RequestRouter::route_elsewhere(Now now, const ConnectionId& from, const Req
     const bool expects_response = produce == nullptr || produce->acks != Acks::none;
     if (found.leader) {
         found.error = forwarder_.forward(now, from, request, message,
-                                         {*found.leader, found.wait_ms, produce != nullptr, expects_response,
-                                          missing_for_commit(catalogue_, request.body)});
+                                         {*found.leader, found.wait_ms, produce != nullptr, expects_response});
     }
     if (!found.error.ok() && expects_response) responder_.reject(from, request.correlation_id, std::move(found.error));
     return true;

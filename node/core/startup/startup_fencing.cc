@@ -16,7 +16,7 @@ namespace sedge::node {
 
 StartupFencing::StartupFencing(const CoreContext& context, Cluster& cluster, PeerSender& peers,
                                const WriteQueue& writes, const AcceptorStore& acceptor, DiskHistory& disks,
-                               Incarnations& incarnations, DiskRenewal& renewal)
+                               Incarnations& incarnations, DiskRenewal& renewal, TopicListing& listing)
     : options_(context.options),
       lifecycle_(context.lifecycle),
       catalogue_(context.catalogue),
@@ -26,6 +26,7 @@ StartupFencing::StartupFencing(const CoreContext& context, Cluster& cluster, Pee
       disks_(disks),
       incarnations_(incarnations),
       renewal_(renewal),
+      listing_(listing),
       remarks_(context.remarks),
       requester_(context.options, cluster, peers, disks) {}
 
@@ -68,7 +69,7 @@ void StartupFencing::on_tick(Now now) {
         case Stage::renewing: return finish(now);
         case Stage::admitted:
             next_step_ms_ = now.monotonic_ms + life_limits::kAskAgainMs;
-            if (!knows_groups_placement()) return;
+            if (!knows_groups_placement() || (listing_.is_possible() && !listing_.is_done(topics_listed_))) return;
             lifecycle_.on_topics_known();
             next_step_ms_ = UINT64_MAX;
             return;
@@ -79,9 +80,9 @@ std::uint64_t StartupFencing::next_tick_ms() const {
     return std::min(next_step_ms_, cluster_.is_alone() ? next_rejoin_ms_ : UINT64_MAX);
 }
 
-// Topics arrive in pages. While they keep coming, more may follow.
+// Release 0.1 cannot list its topics, which arrive in pages. While they keep coming, more may follow.
 void StartupFencing::on_topic_learned(Now now) {
-    if (lifecycle_.stage() != Stage::admitted || lifecycle_.knows_topics()) return;
+    if (lifecycle_.stage() != Stage::admitted || lifecycle_.knows_topics() || listing_.is_possible()) return;
     next_step_ms_ = std::max(next_step_ms_, now.monotonic_ms + life_limits::kNewsMs);
 }
 
@@ -365,6 +366,7 @@ void StartupFencing::finish(Now now) {
     }
     registers.keep_silent(now.monotonic_ms, false);
     confirm_groups_placement(now);
+    topics_listed_ = listing_.request();
     listener_->on_admitted(now);
 }
 

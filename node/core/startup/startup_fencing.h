@@ -16,6 +16,7 @@
 #include "node/core/startup/incarnations.h"
 #include "node/core/startup/join_refusals.h"
 #include "node/core/startup/join_requester.h"
+#include "node/core/startup/topic_listing.h"
 
 namespace sedge::node {
 
@@ -31,7 +32,8 @@ class AdmissionListener {
 class StartupFencing final : public DiskMarkSource, public Part, public ProblemSource {
   public:
     StartupFencing(const CoreContext& context, Cluster& cluster, PeerSender& peers, const WriteQueue& writes,
-                   const AcceptorStore& acceptor, DiskHistory& disks, Incarnations& incarnations, DiskRenewal& renewal);
+                   const AcceptorStore& acceptor, DiskHistory& disks, Incarnations& incarnations, DiskRenewal& renewal,
+                   TopicListing& listing);
     // Required before start().
     void connect(AdmissionListener& listener) { listener_ = &listener; }
 
@@ -104,6 +106,7 @@ class StartupFencing final : public DiskMarkSource, public Part, public ProblemS
     DiskHistory& disks_;
     Incarnations& incarnations_;
     DiskRenewal& renewal_;
+    TopicListing& listing_;
     std::vector<Remark>& remarks_;
     AdmissionListener* listener_ = nullptr;
 
@@ -116,6 +119,7 @@ class StartupFencing final : public DiskMarkSource, public Part, public ProblemS
     bool has_seen_voters_added_ = false;  // to this only voter, which a restored disk may attempt too
     bool was_replaced_ = false;           // after its admission, and checks again
     AcceptorId claimed_acceptor_;
+    TopicListing::Ticket topics_listed_ = 0;
     std::optional<std::uint32_t> groups_placement_ = 0;  // its version at the voters; empty while they are asked
     std::uint64_t listens_until_ms_ = 0;                 // checking lasts at least until then
     std::optional<std::uint64_t> copies_votes_since_ms_;

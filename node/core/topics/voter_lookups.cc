@@ -1,9 +1,11 @@
 #include "node/core/topics/voter_lookups.h"
 
+#include <algorithm>
 #include <cassert>
 #include <utility>
 
 #include "node/core/base/errors.h"
+#include "node/core/base/mesh_limits.h"
 #include "node/core/log/topic/topic_register.h"
 
 namespace sedge::node {
@@ -52,7 +54,31 @@ Status VoterLookups::compare_topic(const std::string& name, const RegisterValue&
     return {};
 }
 
+void VoterLookups::reject_as_missing(Now now, const ConnectionId& to, std::uint64_t correlation_id, Status status) {
+    if (!listing_.is_possible()) return responder_.reject(to, correlation_id, std::move(status));
+    if (rejections_.size() >= mesh_limits::kMaxForwarded)
+        return responder_.reject(to, correlation_id,
+                                 {ErrorCode::busy, "too many requests wait for the voters; try again"});
+    rejections_.push_back({to, correlation_id, std::move(status), listing_.request(), catalogue_.changes(),
+                           now.monotonic_ms + cluster_.query_timeout_ms()});
+    release_rejections(now);
+}
+
+void VoterLookups::release_rejections(Now now) {
+    for (; !rejections_.empty(); rejections_.pop_front()) {
+        Rejection& oldest = rejections_.front();
+        if (!listing_.is_done(oldest.listed)) {
+            if (now.monotonic_ms < oldest.deadline_ms) return;
+            oldest.status = no_answer_from_voters("which topics the mesh has");
+        } else if (oldest.catalogue_changes != catalogue_.changes()) {
+            oldest.status = {ErrorCode::not_leader, "the topics have just changed; try again"};
+        }
+        responder_.reject_for_mesh(oldest.to, oldest.correlation_id, std::move(oldest.status));
+    }
+}
+
 void VoterLookups::on_tick(Now now) {
+    release_rejections(now);
     while (!lookups_.empty() && lookups_.front()->deadline_ms <= now.monotonic_ms) {
         const std::shared_ptr<Lookup> oldest = lookups_.front();
         finish(now, *oldest, nullptr);
@@ -60,7 +86,8 @@ void VoterLookups::on_tick(Now now) {
 }
 
 std::uint64_t VoterLookups::next_tick_ms() const {
-    return lookups_.empty() ? UINT64_MAX : lookups_.front()->deadline_ms;
+    return std::min(lookups_.empty() ? UINT64_MAX : lookups_.front()->deadline_ms,
+                    rejections_.empty() ? UINT64_MAX : rejections_.front().deadline_ms);
 }
 
 }  // namespace sedge::node

@@ -62,6 +62,9 @@ TEST_CASE("the offsets of a deleted topic are forgotten in the end", "[group_coo
     SECTION("by the coordinator that sees it go") {}
     SECTION("by the next one") { node.fail_over(); }
     node.pass(100);
+    node.pass(10 * kMinuteMs);
+    CHECK(!node.coordinator->groups().empty());  // the topic may only be late
+    node.coordinator->on_topics_confirmed();
     node.pass(kMinuteMs);
     CHECK(node.coordinator->groups().empty());
     CHECK(node.error_of(commits("", 0, {{"new", {}, Offset{7}}})) == ErrorCode::ok);

@@ -152,6 +152,7 @@ TEST_CASE("metadata is bounded over all groups", "[group_features]") {
         REQUIRE(node.error_of(DeleteOffsetsRequest{"g", {{"t"}}}) == ErrorCode::ok);
     }
     SECTION("a deleted topic frees it") {
+        node.coordinator->on_topics_confirmed();
         node.topics.remove(topic);
         node.run_for(2 * kMinuteMs);
     }
