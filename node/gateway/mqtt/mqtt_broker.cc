@@ -103,6 +103,7 @@ std::uint64_t MqttBroker::poll() {
     EngineContext& context = parts_->services.context;
     context.read_clock();
     context.take_next_poll_ms();
+    context.has_sent_batch = false;
     context.tasks.wake_yielded();
     do {
         parts_->poll_once();

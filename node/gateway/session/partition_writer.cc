@@ -1,12 +1,14 @@
 #include "node/gateway/session/partition_writer.h"
 
 #include <algorithm>
+#include <cassert>
 #include <utility>
 
 namespace sedge::gateway {
 
 void PartitionWriter::send(std::string_view topic, std::size_t max_batch_bytes, OnOutcome on_outcome,
                            const RequestStamp& stamp) {
+    early_.reset();
     Buffer batch = queue_.front().bytes;  // the node patches its copy in place
     renumber_batch(batch, epoch_, sequence_);
     ProduceRequest request;
@@ -18,7 +20,47 @@ void PartitionWriter::send(std::string_view topic, std::size_t max_batch_bytes, 
     call_.start(request, std::move(handler), std::move(batch), stamp);
 }
 
+// The partition recognizes the duplicates of only so many batches.
+bool PartitionWriter::can_send_ahead() const {
+    return is_sending() && (early_ || !may_be_stored_) && !retry_.stall() && queue_.has_one_batch() &&
+           ahead_.size() + 1 < limits::kBatchesInFlight;
+}
+
+void PartitionWriter::send_ahead(std::string_view topic, BatchBuilder records, const RequestStamp& stamp) {
+    assert(can_send_ahead() && !records.empty());
+    std::uint32_t sequence = sequence_ + queue_.front().records;
+    for (const auto& each : ahead_) sequence += each->records;
+    records.set_producer(producer_, epoch_, sequence % kSequenceModulus);
+    SentAhead& sent = *ahead_.emplace_back(std::make_unique<SentAhead>(channel_, records.count()));
+    ProduceRequest request;
+    request.topic = topic;
+    request.partition = partition_;
+    const auto on_reply = [&sent](const Reply& reply) { sent.is_stored = reply.error() == nullptr; };
+    sent.call.start(request, on_reply, records.finish(), stamp);
+}
+
+std::optional<WriteOutcome> PartitionWriter::take_outcome() {
+    if (!early_ || !early_->is_stored) return std::nullopt;
+    assert(early_->records == queue_.front().records);
+    return WriteOutcome{{}, on_stored()};
+}
+
+std::uint32_t PartitionWriter::on_stored() {
+    const std::uint32_t records = pop();
+    sequence_ = (sequence_ + records) % kSequenceModulus;
+    retry_.on_success();
+    early_.reset();
+    may_be_stored_ = !ahead_.empty();
+    if (may_be_stored_) {
+        early_ = std::move(ahead_.front());
+        ahead_.pop_front();
+    }
+    return records;
+}
+
 void PartitionWriter::restart() {
+    early_.reset();
+    ahead_.clear();
     ++epoch_;
     sequence_ = 0;
     may_be_stored_ = false;
@@ -44,11 +86,11 @@ WriteOutcome PartitionWriter::on_reply(const Reply& reply, std::size_t max_batch
         restart();
         return outcome;
     }
-    if (code == ErrorCode::ok) {
-        outcome.records = pop();
-        sequence_ = (sequence_ + outcome.records) % kSequenceModulus;
-        may_be_stored_ = false;
-    } else if (code == ErrorCode::record_too_large && queue_.front().records > 1) {
+    if (code == ErrorCode::ok) return {outcome.status, on_stored()};
+    // No batch follows one that was never stored.
+    if (!ahead_.empty() && !may_be_stored_ && !is_maybe_done(code)) restart();
+    for (const auto& each : ahead_) each->call.cancel();
+    if (code == ErrorCode::record_too_large && queue_.front().records > 1) {
         queue_.split_front(std::min(max_batch_bytes, queue_.front().bytes.size() / 2));
     } else if (code == ErrorCode::record_too_large) {
         outcome.records = pop();

@@ -96,6 +96,7 @@ class EngineContext {
     // All nodes of the mesh read the records that release 0.3 has added to the sessions' topic.
     bool is_mesh_upgraded = false;
     bool is_storing_down = false;     // some queue of publishes is
+    bool has_sent_batch = false;      // of publishes, in this poll; a write that leaves now shares its sync
     std::uint64_t topic_changes = 0;  // rises whenever the node learns something new about a topic
 
     bool are_writes_fenced() const { return environment.are_writes_fenced(); }

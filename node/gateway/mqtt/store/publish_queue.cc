@@ -13,6 +13,7 @@ namespace sedge::gateway::mqtt {
 namespace {
 
 constexpr std::size_t kLargestSharedBatchBytes = 512U << 10;
+constexpr std::uint64_t kLongRoundTripMs = 40, kLongestRoundTripMs = 2'000;
 
 std::uint64_t needs_of(const QueuedBatch& batch) {
     std::uint64_t needs = 0;
@@ -60,7 +61,8 @@ void PartitionQueue::insert(const RecordView& record, RecordRun run) {
 PartitionQueue::Entry& PartitionQueue::entry_with_room(const RecordView& record) {
     const std::size_t limit = std::min(topic_.max_batch_bytes(), kLargestSharedBatchBytes);
     const QueuedBatch* last = batches_.empty() ? nullptr : &batches_.back().batch;
-    if (last == nullptr || !last->is_open() || last->size_bytes() + batch_bytes_of(record) > limit)
+    if (last == nullptr || !last->is_open() || batches_.back().first_sent_ms != kNeverMs ||
+        last->size_bytes() + batch_bytes_of(record) > limit)
         batches_.push_back({QueuedBatch(context_.now_ms())});
     return batches_.back();
 }
@@ -115,7 +117,9 @@ void PartitionQueue::remove_empty() {
 bool PartitionQueue::holds_messages() const { return topic_.name() != kRetainedTopic; }
 
 bool PartitionQueue::is_in_doubt(const Entry& entry) const {
-    return &entry == &batches_.front() && (writer_.is_sending() || writer_.may_be_stored());
+    if (!writer_.is_sending() && !writer_.may_be_stored()) return false;
+    const auto end = std::next(batches_.begin(), static_cast<std::ptrdiff_t>(1 + writer_.batches_ahead()));
+    return std::any_of(batches_.begin(), end, [&](const Entry& each) { return &each == &entry; });
 }
 
 PartitionQueue::Fit PartitionQueue::fit_of(Entry& entry) {
@@ -166,9 +170,14 @@ void PartitionQueue::poll() {
         Entry& entry = batches_.front();
         // Close the batch also if it must wait: further records could keep it waiting for ever.
         if (entry.batch.is_open()) entry.batch.close(writer_.queue());
+        if (const std::optional<WriteOutcome> outcome = writer_.take_outcome()) {
+            on_outcome(*outcome);
+            continue;
+        }
         // Whatever a partition has stored went with it when its topic was deleted.
         if (partition() >= topic_.partitions() && !writer_.is_sending() && writer_.may_be_stored()) writer_.restart();
-        if (writer_.is_sending() || !may_send(entry)) return;
+        if (writer_.is_sending()) return send_ahead();
+        if (!may_send(entry)) return;
         if (!writer_.may_be_stored()) drop_outdated(entry);
         if (!entry.batch.empty())
             return send(entry, !holds_messages() || (placement_.may_write(topic_) && fit_of(entry) == Fit::stays));
@@ -217,7 +226,7 @@ void PartitionQueue::drop_outdated(Entry& entry) {
 
 // A subscriber that has got a relayed message here may be at another node by now.
 void PartitionQueue::add_headers(Entry& entry) {
-    const std::uint64_t mark = writer_.may_be_stored() ? 0 : placement_.mark();
+    const std::uint64_t mark = is_in_doubt(entry) ? 0 : placement_.mark();
     bool lacks_mark = mark != 0 && mark != stored_mark_ && mark != entry.mark;
     if (!holds_messages() || (!lacks_mark && !entry.lacks_relay_headers)) return;
     if (lacks_mark) entry.mark = mark;
@@ -245,6 +254,8 @@ void PartitionQueue::send(Entry& entry, bool is_placed) {
     assert(writer_.may_be_stored() || entry.valid_to >= fence_.least());
     add_headers(entry);
     entry.first_sent_ms = std::min(entry.first_sent_ms, context_.now_ms());
+    last_sent_ms_ = context_.now_ms();
+    context_.has_sent_batch = true;
     RequestStamp stamp;
     stamp.fence = fence_.stamp(entry.valid_to, needs);
     if (!context_.are_writes_fenced()) {
@@ -255,12 +266,36 @@ void PartitionQueue::send(Entry& entry, bool is_placed) {
         topic_.name(), topic_.max_batch_bytes(), [this](const WriteOutcome& outcome) { on_outcome(outcome); }, stamp);
 }
 
+// The batches are spread over the round trip. Anything unusual waits until its batch is the oldest.
+void PartitionQueue::send_ahead() {
+    const std::size_t sent = 1 + writer_.batches_ahead();
+    if (round_trip_ms_ < kLongRoundTripMs || batches_.size() <= sent || !writer_.can_send_ahead()) return;
+    if (!context_.is_due(last_sent_ms_ + round_trip_ms_ / limits::kBatchesInFlight) || !context_.are_writes_fenced())
+        return;
+    Entry& entry = *std::next(batches_.begin(), static_cast<std::ptrdiff_t>(sent));
+    const auto is_usual = [](const RecordRun& run) { return !run.after && !(run.source && run.source->is_outdated()); };
+    const std::uint64_t needs = needs_of(entry.batch);
+    if (is_down_ || !std::ranges::all_of(entry.batch.runs(), is_usual) || placement_.read_to() < needs) return;
+    if (holds_messages() && !(placement_.may_write(topic_) && placement_.is_adopted())) return;
+    add_headers(entry);
+    entry.valid_to = placement_.read_to();
+    entry.first_sent_ms = std::min(entry.first_sent_ms, context_.now_ms());
+    last_sent_ms_ = context_.now_ms();
+    context_.has_sent_batch = true;
+    RequestStamp stamp;
+    stamp.fence = fence_.stamp(entry.valid_to, needs);
+    writer_.send_ahead(topic_.name(), entry.batch.records(), stamp);
+}
+
 void PartitionQueue::on_outcome(const WriteOutcome& outcome) {
     const Status& status = outcome.status;
     Entry& entry = batches_.front();
     context_.read_clock();
     is_disk_full_ = status.code == ErrorCode::disk_full;
     if (fence_.on_outcome(outcome)) return;
+    if (status.ok())
+        round_trip_ms_ =
+            (3 * round_trip_ms_ + std::min(context_.now_ms() - entry.first_sent_ms, kLongestRoundTripMs)) / 4;
     if (status.ok() && entry.mark != 0) stored_mark_ = entry.mark;
     if (outcome.records != 0) entry.mark = 0;
     entry.fit_version = 0;

@@ -5,6 +5,8 @@
 //    move has taken effect there.
 //  - A batch that may be stored is sent again as it is, until the leader has acknowledged or refused it. Only then do
 //    its records move to another queue, or drop out with their source.
+//
+// Where an acknowledgement takes long, several batches are in flight. Elsewhere one large batch is faster.
 #pragma once
 
 #include <cstddef>
@@ -85,6 +87,7 @@ class PartitionQueue {
     void drop_outdated(Entry& entry);
     void add_headers(Entry& entry);
     void send(Entry& entry, bool is_placed);
+    void send_ahead();
     void watch_for_outage();
     void on_outcome(const WriteOutcome& outcome);
     void remove_empty();
@@ -99,6 +102,7 @@ class PartitionQueue {
     std::list<Entry> batches_;
     std::size_t queued_bytes_ = 0;
     std::uint64_t finished_ms_ = 0, caught_up_ms_ = 0;
+    std::uint64_t last_sent_ms_ = 0, round_trip_ms_ = 0;  // until a batch is acknowledged, smoothed
     std::uint64_t stored_mark_ = 0;
     std::uint64_t last_number_ = 0;
     bool is_down_ = false, is_disk_full_ = false;

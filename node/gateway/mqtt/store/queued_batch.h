@@ -63,7 +63,8 @@ class QueuedBatch {
     std::uint64_t begun_ms() const { return begun_ms_; }
     const std::vector<RecordRun>& runs() const { return runs_; }
 
-    // Requires is_open().
+    // These two require is_open().
+    const BatchBuilder& records() const { return builder_; }
     void add(const RecordView& record, RecordRun run);
     // Hands the records to a writer's empty queue, which must outlive the batch. It takes no further ones.
     void close(BatchQueue& holder);
