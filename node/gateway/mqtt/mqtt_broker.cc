@@ -33,9 +33,9 @@ struct MqttParts {
         services.shares.poll();
         services.figures.poll();
         if (services.context.tasks.has_ready()) return;  // their writes can join the same batches
-        services.writer.poll();
         services.bursts.poll();
         services.queues.poll();
+        services.writer.poll();
         services.context.is_storing_down = services.queues.is_any_down();
         if (services.relay.has_notes() && !services.queues.holds_relayed()) services.relay.review_notes();
         services.copies.poll();

@@ -63,6 +63,16 @@ void ThreadedPort::submit(const Client& client, gateway::EncodedRequest request)
     waker_.wake();
 }
 
+void ThreadedPort::submit_all(const Client& client, gateway::RequestChannel& channel) {
+    if (!channel.has_request()) return;
+    {
+        const std::lock_guard lock(mutex_);
+        while (channel.has_request()) requests_.push_back({client, channel.take_request()});
+        has_requests_.store(true);
+    }
+    waker_.wake();
+}
+
 void ThreadedPort::withdraw(std::uint64_t client) {
     const std::lock_guard lock(mutex_);
     std::erase_if(requests_, [client](const Queued& each) { return each.client.number == client; });

@@ -48,6 +48,8 @@ class ThreadedPort final : public ClientPort {
     // For a connection that has ended.
     void release(std::uint64_t client);
     void submit(const Client& client, gateway::EncodedRequest request);
+    // The loop finds all requests of the channel at once, so their writes share a sync.
+    void submit_all(const Client& client, gateway::RequestChannel& channel);
     // Drops the connection's requests that the loop has not taken yet.
     void withdraw(std::uint64_t client);
     void report_drained();

@@ -168,7 +168,7 @@ void MqttListener::turn() {
     const std::uint64_t engine_due_ms = engine_->poll();
     is_turn_scheduled_ = false;
     const ThreadedPort::Client engine_client{0, "mqtt", {Principal::Kind::admin}};
-    while (channel_.has_request()) port().submit(engine_client, channel_.take_request());
+    port().submit_all(engine_client, channel_);
     const std::uint64_t pause_ms = sockets_->flush();
     report_.set_counters(engine_->counters(), sockets_->size(), sockets_->logged_in());
     const std::uint64_t now_ms = now().monotonic_ms;

@@ -67,6 +67,8 @@ class SessionLease : public std::enable_shared_from_this<SessionLease> {
 
     // Returns the version to wait for. A state is taken from the holder when the write starts.
     std::uint32_t write(Content content);
+    // Writes the state together with the node's next other write, or after kSharedSyncWaitMs.
+    void write_soon();
     void stage(StagedMessage message);
     // Whether that version, or a later one, is stored.
     bool has_stored(std::uint32_t version) const { return static_cast<std::int32_t>(stored_ - version) >= 0; }
@@ -98,6 +100,7 @@ class SessionLease : public std::enable_shared_from_this<SessionLease> {
     bool may_have_delta_ = false;
     Content content_ = Content::claim;
     bool is_listed_ = false;
+    bool is_deferred_ = false;
     bool was_written_ = false;
     bool is_fenced_ = false;
 };

@@ -21,10 +21,18 @@ SessionLease::SessionLease(SessionWriter& writer, LeaseHolder& holder, std::stri
 
 std::uint32_t SessionLease::write(Content content) {
     content_ = content;
+    is_deferred_ = false;
     was_written_ = true;
     wanted_ = taken_ + 1;
     writer_.enlist(*this);
     return wanted_;
+}
+
+void SessionLease::write_soon() {
+    if (is_deferred_) return;
+    is_deferred_ = true;
+    if (writer_.deferred_.empty()) writer_.deferred_until_ms_ = writer_.context_.now_ms() + kSharedSyncWaitMs;
+    writer_.deferred_.push_back(shared_from_this());
 }
 
 void SessionLease::stage(StagedMessage message) {
@@ -117,8 +125,17 @@ void SessionWriter::fence(SessionLease& lease) {
 
 void SessionWriter::poll() {
     if (round_) advance_round();
+    if (!deferred_.empty()) enlist_deferred();
     if (!round_ && !listed_.empty() && table_.need()) start_round();
     transactions_.poll();
+}
+
+void SessionWriter::enlist_deferred() {
+    if (!context_.has_sent_batch && listed_.empty() && !context_.is_due(deferred_until_ms_)) return;
+    for (const std::shared_ptr<SessionLease>& lease : deferred_) {
+        if (lease->is_deferred_ && !lease->is_fenced_) lease->write(SessionLease::Content::state);
+    }
+    deferred_.clear();
 }
 
 void SessionWriter::redirect_staged(SessionLease& lease) {

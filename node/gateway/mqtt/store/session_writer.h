@@ -58,6 +58,7 @@ class SessionWriter {
     void on_record(const SessionKey& key, bool is_tombstone);
     void fence(SessionLease& lease);
     void redirect_staged(SessionLease& lease);
+    void enlist_deferred();
     void start_round();
     void on_produced(const Reply& reply);
     void on_part_failed(std::size_t part, const Status& status);
@@ -75,7 +76,9 @@ class SessionWriter {
     WriteRound::Marks marks_;
     NodeTransactions transactions_;
     std::map<std::string_view, SessionLease*> leases_;
-    std::vector<std::shared_ptr<SessionLease>> listed_;  // those with something to write
+    std::vector<std::shared_ptr<SessionLease>> listed_;    // those with something to write
+    std::vector<std::shared_ptr<SessionLease>> deferred_;  // see write_soon()
+    std::uint64_t deferred_until_ms_ = 0;
     std::optional<WriteRound> round_;
     Step step_ = Step::produce;
     std::uint64_t round_offset_ = 0, round_layout_ = 0;
