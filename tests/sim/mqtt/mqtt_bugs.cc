@@ -38,7 +38,8 @@ void MqttBugPlanter::plant(gateway::EncodedRequest& encoded) {
     if (bug_ == MqttBug::none) return;
     const Buffer header = std::exchange(encoded.header, {});
     Request request = std::get<Request>(decode_request(header));
-    if (std::holds_alternative<ProduceRequest>(request.body)) produces_.insert(request.correlation_id);
+    const auto* produce = std::get_if<ProduceRequest>(&request.body);
+    if (produce != nullptr && produce->topic != mq::kSessionsTopic) produces_.insert(request.correlation_id);
     auto* end = std::get_if<EndTransactionRequest>(&request.body);
     // Only the first attempt, so that the engine can end a transaction that has timed out.
     if (end != nullptr && bug_ == MqttBug::commit_anyway)
@@ -51,10 +52,7 @@ void MqttBugPlanter::plant(gateway::EncodedRequest& encoded) {
     const bool is_seal = std::holds_alternative<ListOffsetsRequest>(request.body);
     if (bug_ == (is_seal ? MqttBug::no_seal : MqttBug::needs_nothing)) fence.needs = 0;
     if (bug_ == MqttBug::always_valid && fence.term != StampedFence::kAnyTerm) fence.valid_to = UINT64_MAX;
-    const bool changes_records =
-        bug_ == MqttBug::forget_number || bug_ == MqttBug::forget_mark || bug_ == MqttBug::forget_seam_ends;
-    if (const auto* one = std::get_if<ProduceRequest>(&request.body); one != nullptr && changes_records)
-        encoded.body = with_bug(one->topic, encoded.body);
+    if (produce != nullptr) encoded.body = with_bug(produce->topic, encoded.body);
     if (auto* many = std::get_if<ProduceManyRequest>(&request.body)) {
         const Buffer body = std::exchange(encoded.body, {});
         ByteView rest = body;

@@ -99,6 +99,14 @@ class EngineContext {
     bool has_sent_batch = false;      // of publishes, in this poll; a write that leaves now shares its sync
     std::uint64_t topic_changes = 0;  // rises whenever the node learns something new about a topic
 
+    // A subscriber has got a message from the relay whose batch may yet be stored without kRelayedHeader. The node's
+    // next write of sessions therefore counts as a takeover.
+    bool owes_takeover = false;
+    // The highest position that a session at this node must follow. Finding the end of a backlog seals the partition
+    // with it, so no such batch lies behind that end.
+    std::uint64_t seal_position = 0;
+    RequestStamp seal() const { return {.fence = {.needs = seal_position}}; }
+
     bool are_writes_fenced() const { return environment.are_writes_fenced(); }
 
     // Call it at each entry into the engine, which includes the handlers of responses.

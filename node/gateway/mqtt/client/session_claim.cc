@@ -167,15 +167,6 @@ SessionClaim::Outcome SessionClaim::acquire() {
     return Outcome::pending;
 }
 
-// A session is stored as connected for as long as its node may have unstored publishes of it. Only a claim that has met
-// such a state need raise the floors. The latest of those stands in for the ones whose sessions have ended since.
-std::uint64_t SessionClaim::position_to_follow() const {
-    SessionTable& table = core_.services.table;
-    const auto is_connected = [](const SessionRow& row) { return row.header().kind == SessionHeader::Kind::connected; };
-    return std::ranges::any_of(table.rows(id_), is_connected) ? table.tail().confirmed_position()
-                                                              : table.takeover_position();
-}
-
 // An older node neither enforces fences nor names one. That holds for a node that seems dead too, since gossip may not
 // have heard that it is back.
 bool SessionClaim::awaits_unfenced_batches(const SessionHeader& holder) {
@@ -192,7 +183,7 @@ bool SessionClaim::awaits_unfenced_batches(const SessionHeader& holder) {
 SessionClaim::Outcome SessionClaim::confirm() {
     if (!core_.lease->is_settled()) return Outcome::pending;
     const SessionTable& table = core_.services.table;
-    core_.lease->set_needs(position_to_follow());
+    core_.lease->follow_former_holders();
     const SessionRow* row = table.state_row(id_);
     if (row == nullptr) return Outcome::held;
     const Access access = access_to(row->header());

@@ -50,7 +50,6 @@ class SessionClaim {
     Outcome acquire();
     Outcome confirm();
     bool awaits_unfenced_batches(const SessionHeader& holder);
-    std::uint64_t position_to_follow() const;
     Access access_to(const SessionHeader& holder);
     Outcome deny();
     bool may_be_provisional();

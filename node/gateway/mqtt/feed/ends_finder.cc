@@ -69,7 +69,8 @@ void EndsFinder::ask(std::uint32_t partition) {
         if (known_epoch_ && end > restored) return find_epoch(partition, end.value);
         ends->offsets[partition] = std::max(end, restored).value;
     };
-    asker.call.start(topic_.end_request(partition, isolation_), on_reply);
+    asker.call.start(topic_.end_request(partition, isolation_), on_reply, {},
+                     isolation_ == Isolation::uncommitted ? context_.seal() : RequestStamp());
 }
 
 void EndsFinder::find_epoch(std::uint32_t partition, std::uint64_t end) {

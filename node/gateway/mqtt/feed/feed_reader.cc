@@ -156,10 +156,12 @@ void FeedReader::attach(TopicFeed& feed, const FeedEnds& ends) {
         // The log may have been truncated.
         const std::uint64_t next =
             std::min(start_in(feed, partition, seam).value_or(end.value_or(0)), end.value_or(UINT64_MAX));
+        const bool is_sealed =
+            end && !(was_away && fitting_->open_ends && fitting_->open_ends->is_missing(feed, partition));
         const std::uint64_t backlog_end =
-            end ? std::max(*end, feed.offset_in(open_ends, partition).value_or(0)) : UINT64_MAX;
+            end && is_sealed ? std::max(*end, feed.offset_in(open_ends, partition).value_or(0)) : UINT64_MAX;
         attachment.cursors.push_back({next, was_away ? backlog_end : 0, end ? ends.epochs[partition] : 0, false,
-                                      was_away && !end ? feed.request_live_end(partition) : 0});
+                                      was_away && !is_sealed ? feed.request_live_end(partition) : 0});
         if (was_away) add_doubts(attachment, partition);
         starts.offsets.push_back(end.value_or(next));
         starts.epochs.push_back(end ? ends.epochs[partition] : epoch_of(attachment, partition));

@@ -72,6 +72,12 @@ bool EndsQuery::is_complete() const {
     return std::ranges::all_of(ends_, [](const auto& each) { return each.second->is_complete(); });
 }
 
+bool EndsQuery::is_missing(const TopicFeed& feed, std::uint32_t partition) const {
+    return std::ranges::any_of(ends_, [&](const auto& each) {
+        return each.first == &feed && partition < each.second->offsets.size() && !each.second->offsets[partition];
+    });
+}
+
 TopicOffsets EndsQuery::offsets_of(const TopicFeed& feed) const {
     TopicOffsets result{feed.name()};
     for (const auto& [each, found] : ends_) {

@@ -63,6 +63,7 @@ class EndsQuery {
     // Whether every partition has responded. Requires is_done(), as do the following.
     bool is_complete() const;
     const std::vector<std::pair<TopicFeed*, std::shared_ptr<const FeedEnds>>>& ends() const { return ends_; }
+    bool is_missing(const TopicFeed& feed, std::uint32_t partition) const;
     // Requires that the query has the feed. A partition that has not responded has offset 0.
     TopicOffsets offsets_of(const TopicFeed& feed) const;
     std::vector<TopicOffsets> offsets() const;

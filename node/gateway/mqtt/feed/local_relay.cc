@@ -28,7 +28,9 @@ void LocalRelay::deliver(const RecordView& record, std::uint64_t sent_after_ms) 
 }
 
 void LocalRelay::on_stranded(const RecordView& record, std::uint64_t sent_after_ms) {
-    if (MqttMessage(record).qos == QoS::at_most_once) deliver_queued(record, sent_after_ms);
+    if (MqttMessage(record).qos != QoS::at_most_once) return;
+    context_.owes_takeover = context_.owes_takeover || sent_after_ms != kNeverMs;
+    deliver_queued(record, sent_after_ms);
 }
 
 bool LocalRelay::deliver_queued(const RecordView& record, std::uint64_t sent_after_ms) {

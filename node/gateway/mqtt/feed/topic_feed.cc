@@ -227,11 +227,21 @@ void TopicFeed::poll_live(Partition& partition) {
     if (partition.live_check || partition.live_call.is_pending() || partition.live_chunk ||
         !context_.is_due(partition.live_retry.due_ms()))
         return;
-    const std::uint32_t wait_ms = partition.found_end < partition.wanted_end ? 0 : kLiveWaitMs;
-    partition.live_call.start(RecordChunk::request(name(), partition.index, partition.live_position, wait_ms),
+    if (partition.found_end < partition.wanted_end) return find_live_end(partition);
+    partition.live_call.start(RecordChunk::request(name(), partition.index, partition.live_position, kLiveWaitMs),
                               [this, &partition, version = mesh_.routes().version()](const Reply& reply) {
                                   on_live_reply(partition, version, reply);
                               });
+}
+
+void TopicFeed::find_live_end(Partition& partition) {
+    const auto on_reply = [this, &partition](const Reply& reply) {
+        if (const ErrorResponse* error = reply.error()) return on_failure(partition.live_retry, error->status);
+        partition.live_end = std::get<ListOffsetsResponse>(reply.body).offset.value;
+        partition.found_end = partition.wanted_end;
+    };
+    partition.live_call.start(topic_.end_request(partition.index, Isolation::uncommitted), on_reply, {},
+                              context_.seal());
 }
 
 // A log that has lost records may have grown again before this node noticed. The chunk is fetched again after the
@@ -248,8 +258,6 @@ void TopicFeed::on_live_reply(Partition& partition, std::uint64_t routes_version
     if (const auto* response = std::get_if<FetchResponse>(&reply.body)) {
         partition.known_end = std::max(response->end.value, chunk->end());
         partition.known_end_version = routes_version;
-        if (partition.found_end < partition.wanted_end) partition.live_end = partition.known_end;
-        partition.found_end = partition.wanted_end;
     }
     if (chunk->end() > partition.live_position) partition.live_chunk = hold(std::move(*chunk));
 }

@@ -121,6 +121,7 @@ class TopicFeed {
 
     void fit_layout();
     void poll_live(Partition& partition);
+    void find_live_end(Partition& partition);
     void on_live_reply(Partition& partition, std::uint64_t routes_version, const Reply& reply);
     void check_live(Partition& partition, std::uint32_t next_epoch);
     void on_live_checked(Partition& partition);

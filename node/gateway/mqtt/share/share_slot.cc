@@ -78,6 +78,7 @@ void ShareSlot::advance() {
         std::vector<TopicOffsets> floor =
             writer_.table().state(lease_->id()).value_or(StoredSession()).delivery.cursors;
         for (const TopicOffsets& birth : since_) raise_to(floor, birth);
+        lease_->follow_former_holders();
         reader_->start(slot_, std::move(floor));
         phase_ = Phase::delivering;
         lease_->write(SessionLease::Content::state);

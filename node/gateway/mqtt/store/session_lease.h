@@ -77,7 +77,8 @@ class SessionLease : public std::enable_shared_from_this<SessionLease> {
     bool is_fenced() const { return is_fenced_; }
     // The client's messages must follow this position of the sessions' log; see StampedFence::needs.
     std::uint64_t needs() const { return needs_; }
-    void set_needs(std::uint64_t position) { needs_ = position; }
+    // Call it once the claim is stored.
+    void follow_former_holders();
 
   private:
     friend class SessionWriter;

@@ -46,7 +46,7 @@ class SessionTable {
     std::optional<std::uint64_t> overdue_ms(std::string_view id) const;
 
     const LayoutLog& layouts() const { return layouts_; }
-    // Behind the last claim that has taken a connected session.
+    // Behind the last claim that has taken a session whose holder may still write.
     std::uint64_t takeover_position() const { return takeover_position_; }
 
     // The number of each user's sessions.

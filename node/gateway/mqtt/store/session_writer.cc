@@ -35,6 +35,16 @@ void SessionLease::write_soon() {
     writer_.deferred_.push_back(shared_from_this());
 }
 
+// A session is stored as connected for as long as its node may have unstored publishes of it. Only a claim that has met
+// such a state need raise the floors. The latest of those stands in for the ones whose sessions have ended since.
+void SessionLease::follow_former_holders() {
+    SessionTable& table = writer_.table_;
+    const auto is_connected = [](const SessionRow& row) { return row.header().kind == SessionHeader::Kind::connected; };
+    needs_ = std::ranges::any_of(table.rows(id_), is_connected) ? table.tail().confirmed_position()
+                                                                : table.takeover_position();
+    writer_.context_.seal_position = std::max(writer_.context_.seal_position, needs_);
+}
+
 void SessionLease::stage(StagedMessage message) {
     if (is_fenced_) return;
     was_written_ = true;
@@ -53,6 +63,7 @@ SessionWriter::SessionWriter(EngineContext& context, MeshView& mesh, SessionTabl
       placement_(placement),
       sources_(sources),
       transactions_(context),
+      fence_(table, placement),
       call_(context.channel) {
     table.add_listener([this](const SessionKey& key, bool is_tombstone) { on_record(key, is_tombstone); });
 }
@@ -155,7 +166,7 @@ void SessionWriter::redirect_staged(SessionLease& lease) {
 // After a failure the writer first catches up with the log. A node that was cut off for an hour thus finds its sessions
 // fenced before it writes their old states.
 void SessionWriter::start_round() {
-    if (!table_.tail().is_synced(sync_) || !context_.is_due(retry_.due_ms())) return;
+    if (!table_.tail().is_synced(sync_) || !fence_.is_ready() || !context_.is_due(retry_.due_ms())) return;
     // Only a plain batch fences the late copy of a failed plain batch.
     const bool is_plain = is_plain_round_due_ && std::ranges::any_of(listed_, [](const auto& lease) {
                               return !lease->is_fenced_ && lease->wanted_ != lease->stored_;
@@ -188,8 +199,28 @@ void SessionWriter::start_round() {
     }
     auto [request, body] = round.finish(round.is_transactional() ? transactions_.producer() : plain_producer_);
     step_ = Step::produce;
+    if (!round.is_transactional()) return send_plain(std::move(body));
     call_.start(
         request, [this](const Reply& reply) { on_produced(reply); }, std::move(body), round.stamp());
+}
+
+void SessionWriter::send_plain(Buffer batch) {
+    ProduceRequest request;
+    request.topic = kSessionsTopic;
+    request.partition = PartitionIndex{};
+    RequestStamp stamp;
+    stamp.fence = fence_.stamp(table_.tail().confirmed_position(), round_->stamp().fence.needs);
+    const auto on_reply = [this](const Reply& reply) {
+        context_.read_clock();
+        if (const ErrorResponse* error = reply.error()) {
+            if (fence_.on_outcome({error->status, 0, error->next_offset})) return repeat_round();
+            on_part_failed(0, error->status);
+            return fail_round();
+        }
+        round_offset_ = std::get<ProduceResponse>(reply.body).offset.value;
+        step_ = Step::read_back;
+    };
+    call_.start(request, on_reply, std::move(batch), stamp);
 }
 
 // An abort names only the partitions that have responded: it would wait for ever for one without a leader. Batches in
@@ -211,13 +242,11 @@ void SessionWriter::on_produced(const Reply& reply) {
     }
     if (produced != nullptr && failed.empty()) {
         round_offset_ = produced->partitions.front().offset.value;
-        step_ = round_->is_transactional() ? Step::check_claims : Step::read_back;
-    } else if (round_->is_transactional()) {
+        step_ = Step::check_claims;
+    } else {
         if (!failed.empty() && failed.front() != 0) pause_suspects(failed);
         transactions_.end(false, std::move(written));
         step_ = Step::end_transaction;
-    } else {
-        fail_round();
     }
 }
 
@@ -256,9 +285,9 @@ void SessionWriter::advance_round() {
     const std::uint64_t position = table_.tail().confirmed_position();
     const auto& members = round_->members();
     if (step_ == Step::check_claims && position >= round_offset_) {
-        const auto has_lost_message = [](const auto& each) { return each.messages > 0 && each.lease->is_fenced(); };
+        const auto is_fenced = [](const auto& each) { return each.lease->is_fenced(); };
         const bool has_moved = table_.layouts().layout().version != round_layout_;
-        transactions_.end(!has_moved && std::ranges::none_of(members, has_lost_message), round_->partitions());
+        transactions_.end(!has_moved && std::ranges::none_of(members, is_fenced), round_->partitions());
         step_ = Step::end_transaction;
     }
     if (const auto outcome = transactions_.take_outcome()) {
@@ -297,14 +326,19 @@ void SessionWriter::finish_round() {
 void SessionWriter::fail_round() {
     ++failures_;
     has_transaction_failed_ = has_transaction_failed_ || round_->is_transactional();
+    repeat_round();
+    is_plain_round_due_ = true;
+    sync_ = table_.tail().request_sync();
+}
+
+void SessionWriter::repeat_round() {
+    context_.owes_takeover = context_.owes_takeover || round_->has_takeover();
     for (const WriteRound::Member& each : round_->members()) {
         each.lease->base_bytes_ = 0;
         enlist(*each.lease);
         if (each.lease->holder_ != nullptr) each.lease->holder_->wake();
     }
     round_.reset();
-    is_plain_round_due_ = true;
-    sync_ = table_.tail().request_sync();
 }
 
 void SessionWriter::finish_staged(SessionLease& lease, Reason reason) {

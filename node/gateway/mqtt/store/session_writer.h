@@ -3,10 +3,13 @@
 // The writer works in rounds, one at a time; all sessions of the node share a round and its syncs.
 //  1. It produces the sessions' records. With staged messages, the round is a transaction that holds those too.
 //  2. It reads the log up to its own batch, and thereby learns of every claim that came first.
-//  3. It commits the transaction if no session with a message has been fenced and the layout is the same, and aborts
+//  3. It commits the transaction if none of its sessions has been fenced and the layout is the same, and aborts
 //     it otherwise. A claim or an intent behind the batch is harmless: its node cannot read it back before the
 //     transaction has ended.
 // A failed round is not resent. Its sessions are written anew, in a higher producer epoch that fences the old batch.
+//
+// The end of a session leaves no ballot that would outbid a former holder's late write. So it raises the floor of the
+// sessions' own log above every takeover, and the leader refuses the plain rounds of nodes that have missed one.
 #pragma once
 
 #include <cstddef>
@@ -19,6 +22,7 @@
 #include <vector>
 
 #include "node/gateway/mqtt/layout/placement.h"
+#include "node/gateway/mqtt/store/fence_follower.h"
 #include "node/gateway/mqtt/store/node_transactions.h"
 #include "node/gateway/mqtt/store/publish_source.h"
 #include "node/gateway/mqtt/store/write_round.h"
@@ -60,12 +64,14 @@ class SessionWriter {
     void redirect_staged(SessionLease& lease);
     void enlist_deferred();
     void start_round();
+    void send_plain(Buffer batch);
     void on_produced(const Reply& reply);
     void on_part_failed(std::size_t part, const Status& status);
     void pause_suspects(const std::vector<std::size_t>& failed_parts);
     void advance_round();
     void finish_round();
     void fail_round();
+    void repeat_round();
     void finish_staged(SessionLease& lease, Reason reason);
 
     EngineContext& context_;
@@ -75,6 +81,7 @@ class SessionWriter {
     PublishSources& sources_;
     WriteRound::Marks marks_;
     NodeTransactions transactions_;
+    FenceFollower fence_;
     std::map<std::string_view, SessionLease*> leases_;
     std::vector<std::shared_ptr<SessionLease>> listed_;    // those with something to write
     std::vector<std::shared_ptr<SessionLease>> deferred_;  // see write_soon()

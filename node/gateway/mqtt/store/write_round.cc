@@ -56,9 +56,9 @@ void WriteRound::add(const std::shared_ptr<SessionLease>& lease, bool with_messa
         if ((content != Content::state && content != Content::end) || row.ballot >= lease->ballot()) continue;
         add_session_record(*lease, row.ballot, nullptr);
         if (!row.delta.empty()) add_session_record(*lease, row.ballot, nullptr, true);
-        const bool was_connected = row.header().kind == SessionHeader::Kind::connected;
-        has_takeover_ = has_takeover_ || (was_connected && lease->id().starts_with(kClientIdPrefix));
+        has_takeover_ = has_takeover_ || row.header().kind != SessionHeader::Kind::offline;
     }
+    has_end_ = has_end_ || content == Content::end;
     members_.push_back(std::move(member));
 }
 
@@ -117,6 +117,8 @@ void WriteRound::add_session_record(const SessionLease& lease, const SessionBall
 }
 
 std::pair<ProduceManyRequest, Buffer> WriteRound::finish(const TransactionResponse& producer) {
+    has_takeover_ = has_takeover_ || context_.owes_takeover;
+    context_.owes_takeover = false;
     if (has_takeover_) {
         parts_.front().builder.add(context_.wall_ms(), as_bytes(encode_session_key({kTakeoverId, {}})), as_bytes("1"));
         ++session_records_;
@@ -137,6 +139,7 @@ std::pair<ProduceManyRequest, Buffer> WriteRound::finish(const TransactionRespon
 
 RequestStamp WriteRound::stamp() const {
     RequestStamp stamp;
+    if (has_end_) stamp.fence.needs = table_.takeover_position();
     for (const Member& each : members_) {
         if (each.messages > 0) stamp.fence.needs = std::max(stamp.fence.needs, each.lease->needs());
     }

@@ -45,6 +45,7 @@ class WriteRound {
     // The transaction checks itself that it is not outdated, so it only raises the partitions' floors.
     RequestStamp stamp() const;
     void on_committed();
+    bool has_takeover() const { return has_takeover_; }
     const std::vector<NamedPartition>& partitions() const { return partitions_; }
     std::uint32_t session_records() const { return session_records_; }
     MappedTopic& topic_of_part(std::size_t part) const { return *parts_[part].topic; }
@@ -70,7 +71,7 @@ class WriteRound {
     Marks& marks_;
     const std::uint64_t mark_;
     const std::size_t max_items_;
-    bool has_takeover_ = false;
+    bool has_takeover_ = false, has_end_ = false;
     std::vector<Part> parts_;
     std::map<std::pair<std::string_view, std::uint32_t>, std::size_t> part_numbers_;
     std::vector<NamedPartition> partitions_;
