@@ -453,16 +453,30 @@ void ClientSession::begin_closing() {
     phase_ = Phase::closing;
 }
 
+// The will reaches this node's subscribers at once. A retained one must also replace what the client has retained, so
+// the session waits for its claim, which loses if the client has connected elsewhere. True once the claim is stored.
+bool ClientSession::close_provisional() {
+    const std::optional<RecordView> will = is_contended_ ? std::nullopt : unpack_record(core_.terms.will);
+    SessionClaim::Outcome outcome = SessionClaim::Outcome::failed;
+    if (will && opening_->claim) {
+        if (!opening_->claim->outlives_connection()) intake_.relay_will(*will);
+        opening_->claim->outlive_connection();
+        if (MqttMessage(*will).retain && !core_.context().is_stopping) outcome = opening_->claim->advance();
+    }
+    if (outcome == SessionClaim::Outcome::failed) retire();
+    if (outcome != SessionClaim::Outcome::held) return core_.not_yet();
+    note_ousted_nodes();
+    opening_.reset();
+    return true;
+}
+
 // A will follows the client's last publishes, and so does the end of its connection. If those cannot be stored, the
 // session stays connected in the table, and is finished later. An ended session stays in the table for a while if
 // another node may still write its older state, which would otherwise come back to life.
 void ClientSession::finish_closing() {
     const SessionTerms& terms = core_.terms;
     intake_.advance();
-    if (opening_ && opening_->is_provisional) {
-        if (const auto will = unpack_record(terms.will); will && !is_contended_) intake_.relay_will(*will);
-        return retire();
-    }
+    if (opening_ && opening_->is_provisional && !close_provisional()) return;
     if (!core_.lease->was_written()) return retire();
     leaves_unstored_ = core_.has_unstored();
     if (leaves_unstored_ && !must_yield() && !core_.services.queues.is_any_down()) return wait();

@@ -96,6 +96,7 @@ class ClientSession final : public LeaseHolder, private PacketHandler {
     void resume();
     void serve();
     void begin_closing();
+    bool close_provisional();
     void finish_closing();
     SessionTerms stored_terms() const;
     void note_closed(std::uint64_t ago_ms);

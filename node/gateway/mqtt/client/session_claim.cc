@@ -82,16 +82,17 @@ SessionClaim::SessionClaim(SessionCore& core, std::string id, const ConnectReque
 
 SessionClaim::Outcome SessionClaim::advance() {
     SessionWriter& writer = core_.services.writer;
-    const bool is_wanted = request_ != nullptr ? core_.wire.is_open() : writer.failures() == writer_failures_;
+    const bool is_wanted =
+        request_ != nullptr ? core_.wire.is_open() || outlives_connection_ : writer.failures() == writer_failures_;
     if (core_.lease && core_.lease->is_fenced()) {
         writer.release(core_.lease);
-        if (request_ == nullptr || is_withdrawing_) return Outcome::failed;
+        if (request_ == nullptr || is_withdrawing_ || outlives_connection_) return Outcome::failed;
         if (attempts_ >= kMaxClaimAttempts) core_.wire.close(Reason::server_busy);
     }
     if (is_withdrawing_) return core_.lease->is_settled() ? Outcome::failed : Outcome::pending;
     // A claim that is not wanted any more must not be written later, when the client may be back at another node. If it
     // is in the log already, the reaper finds it.
-    if (!is_wanted || (request_ != nullptr && !core_.wire.is_open())) return Outcome::failed;
+    if (!is_wanted || (request_ != nullptr && !core_.wire.is_open() && !outlives_connection_)) return Outcome::failed;
     const Outcome outcome = core_.lease ? confirm() : acquire();
     if (outcome == Outcome::pending && (!core_.lease || core_.lease->is_settled())) core_.task.wait();
     const bool is_waiting = outcome == Outcome::pending && core_.lease && !is_withdrawing_;

@@ -41,6 +41,9 @@ class SessionClaim {
 
     // The task is woken until the outcome is known. After `failed` the wire is closed, and any lease is settled.
     Outcome advance();
+    // The claim goes on although its connection has ended, but is not made again.
+    void outlive_connection() { outlives_connection_ = true; }
+    bool outlives_connection() const { return outlives_connection_; }
     // After `held`: the session as its last holder left it; nothing if there is none that this client may have.
     std::optional<StoredSession>& inherited() { return inherited_; }
 
@@ -62,7 +65,7 @@ class SessionClaim {
     std::optional<StoredSession> inherited_;
     std::optional<std::uint64_t> settled_ms_;
     int attempts_ = 0;
-    bool is_withdrawing_ = false;
+    bool is_withdrawing_ = false, outlives_connection_ = false;
 };
 
 }  // namespace sedge::gateway::mqtt
